@@ -1,6 +1,6 @@
 /**
  * How the tests run. `unit` starts nothing but bash and node; `live-process` starts real programs, one file at a time;
- * `live-docker` starts containers, where a Docker engine answers; `drills` runs the drills themselves.
+ * `live-docker` starts containers, where a Docker engine answers; `package` installs the packed package; `drills` runs the drills themselves.
  * A flaky test is a defect of the test: nothing is tried twice.
  */
 import { configDefaults, defineConfig, type TestProjectInlineConfiguration, type ViteUserConfig } from "vitest/config";
@@ -8,6 +8,7 @@ import { machinePool } from "./fixtures/live/machine-pool.ts";
 import type * as drillTests from "./harness/cli/vitest.ts";
 
 const LIVE = "**/*.live.test.ts";
+const PACKAGE = "**/*.package.test.ts";
 const DOCKER = "**/*.docker.test.ts";
 
 /** Every drill as a test, in the files of their scenarios. `npm test` leaves this project out. */
@@ -32,7 +33,7 @@ export function drills(options?: drillTests.DrillTestOptions): TestProjectInline
       fileParallelism: false,
       // Each drill has a process of its own.
       isolate: false,
-      sequence: { groupOrder: 4 },
+      sequence: { groupOrder: 5 },
       // None: each wait of a drill has its limit.
       testTimeout: 0,
       // Vitest does not watch what it did not load itself: a change of the harness is to start no drill.
@@ -55,7 +56,7 @@ const config: ViteUserConfig = defineConfig({
           isolate: false,
           setupFiles: ["fixtures/property-seed.ts"],
           include: ["{harness,scenarios,fixtures,scripts}/**/*.test.ts"],
-          exclude: [...configDefaults.exclude, LIVE, DOCKER],
+          exclude: [...configDefaults.exclude, LIVE, DOCKER, PACKAGE],
           retry: 0,
           // Explicit: with the default (0) Vitest puts a project that has one worker after all others.
           sequence: { groupOrder: 1 },
@@ -89,6 +90,15 @@ const config: ViteUserConfig = defineConfig({
           sequence: { groupOrder: 3 },
           testTimeout: 120_000,
           hookTimeout: 120_000,
+        },
+      },
+      {
+        test: {
+          name: "package",
+          include: [`scripts/${PACKAGE}`],
+          sequence: { groupOrder: 4 },
+          testTimeout: 300_000,
+          hookTimeout: 300_000,
         },
       },
       drills(),

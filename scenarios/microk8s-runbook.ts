@@ -1,6 +1,6 @@
 /** What is the same of every drill in which the runbook for MicroK8s' store is followed: three nodes, all of them down, one good store. */
 import { fileURLToPath } from "node:url";
-import type { Drill } from "../harness/drill/index.ts";
+import type { DrillDefinition } from "../harness/drill/index.ts";
 import { dqlite } from "../harness/system/index.ts";
 
 /** What MicroK8s has on a node for its operators, for the store alone (docs/fidelity.md). */
@@ -8,10 +8,8 @@ export const MICROK8S_COMMANDS: Readonly<Record<string, string>> = Object.fromEn
   ["microk8s", "snap"].map((name) => [name, fileURLToPath(new URL(`../fixtures/microk8s/${name}`, import.meta.url))]),
 );
 
-export const MICROK8S_PAGE: Omit<Drill, "id" | "case" | "title" | "proves" | "fault" | "roles" | "expected"> = {
-  system: dqlite({ members: 3, nodeCommands: MICROK8S_COMMANDS }),
-  runbook: "runbook.md",
-  preparation: null,
+export const MICROK8S_PAGE: Omit<DrillDefinition, "case" | "title" | "proves" | "fault" | "roles" | "expected"> = {
+  cluster: dqlite({ members: 3, nodeCommands: MICROK8S_COMMANDS }),
   detection: { kind: "no-member-serves" },
   recoveryPoint: {
     kind: "everything",

@@ -1,5 +1,5 @@
 /** What is the same of every drill in which one of three members fails, the others keep the quorum, and a runbook brings a third one back. */
-import type { Drill } from "../harness/drill/index.ts";
+import type { Drill, DrillDefinition } from "../harness/drill/index.ts";
 import { etcd, failedAndHealthy } from "../harness/system/index.ts";
 
 /** Nothing that was acknowledged may go, since a majority has it. */
@@ -10,22 +10,19 @@ export const TWO_KEEP_ALL: Drill["recoveryPoint"] = {
 
 /** Whatever the store is. */
 export const ONE_MEMBER_FAILS: Omit<
-  Drill,
-  "id" | "case" | "title" | "proves" | "fault" | "system" | "objectives" | "controls"
+  DrillDefinition,
+  "case" | "title" | "proves" | "fault" | "cluster" | "objectives" | "controls"
 > = {
-  runbook: "runbook.md",
-  preparation: null,
   roles: failedAndHealthy,
   // Nobody else's service stops: the alert is about the one member.
   detection: { kind: "not-steady" },
   recoveryPoint: TWO_KEEP_ALL,
   membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },
-  expected: { kind: "passed" },
 };
 
-export const ONE_ETCD_MEMBER_FAILS: typeof ONE_MEMBER_FAILS & Pick<Drill, "system" | "objectives"> = {
+export const ONE_ETCD_MEMBER_FAILS: typeof ONE_MEMBER_FAILS & Pick<DrillDefinition, "cluster" | "objectives"> = {
   ...ONE_MEMBER_FAILS,
-  system: etcd({ members: 3 }),
+  cluster: etcd({ members: 3 }),
   // Four times what it takes on two processors that are busy with other work.
   objectives: { rto: "90s", rpo: "0s" },
 };

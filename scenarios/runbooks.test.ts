@@ -1,12 +1,12 @@
 /** Every runbook of the catalogue is there and can be read, its commands are bash, what it says of its steps is so, and its failure has a story. */
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { catalogue } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
-import { drillName } from "../harness/drill/index.ts";
-import { parseRunbook, stepsOf, type RunbookStep } from "../harness/runbook/index.ts";
+import { drillName, drillWithRunbook, planIn, siteOf, type Drill } from "../harness/drill/index.ts";
+import { parseRunbook, readSource, stepsOf, type RunbookStep } from "../harness/runbook/index.ts";
 
 /** The runbooks that each scenario's drills are about, and the corrected ones, by the scenario's folder. */
 const declared = new Map<string, ReadonlySet<string>>();
@@ -16,6 +16,7 @@ const stories: (readonly [drill: string, story: string])[] = [];
 const backups: (readonly [drill: string, step: string, file: string])[] = [];
 /** The steps at which runbooks are expected to stop, each with its drill, the drill's runbook, and how that is read. */
 const stops: (readonly [drill: string, step: string, file: string, reading: Readonly<Record<string, string>>])[] = [];
+const fitted: (readonly [name: string, drill: Drill, file: string])[] = [];
 for (const entry of catalogue()) {
   const own = new Set<string>();
   for (const drill of await loadScenario(entry)) {
@@ -24,6 +25,11 @@ for (const entry of catalogue()) {
     // A runbook of another scenario is that one's.
     const add = (path: string | null): unknown => path === null || path.startsWith("../") || own.add(path);
     add(runbook);
+    for (const kind of ["as-written", "corrected"] as const) {
+      const followed = drillWithRunbook(drill, kind);
+      if (followed.runbook !== null && (kind === "as-written" || followed !== drill))
+        fitted.push([`${drillName(drill)}, ${kind}`, followed, join(dirname(entry.file), followed.runbook)]);
+    }
     if (recoveryPoint.kind === "backup") backups.push([drillName(drill), recoveryPoint.step, file]);
     if (expected.kind === "passed") continue;
     add(expected.corrected.runbook);
@@ -34,7 +40,7 @@ for (const entry of catalogue()) {
 }
 const runbooks = [...declared]
   .flatMap(([folder, own]) => [...own].map((runbook) => join(folder, runbook)))
-  .filter(existsSync);
+  .filter((file) => file.endsWith(".md") && existsSync(file));
 
 /** Commands that change a member, its files, or the cluster. */
 const ACTING =
@@ -42,7 +48,13 @@ const ACTING =
 
 test.each([...declared])("the runbooks in %s are those that its drills declare", (folder, own) => {
   const there = readdirSync(folder).filter((name) => name.endsWith(".md"));
-  expect(there.toSorted()).toEqual([...own].toSorted());
+  expect(there.toSorted()).toEqual(
+    [...new Set([...own].map((name) => readSource(join(folder, name), basename).file))].toSorted(),
+  );
+});
+
+test.each(fitted)("%s: its runbook leaves nothing open", (_name, drill, file) => {
+  expect(planIn(drill, readSource(file, basename), siteOf(drill, false)).questions).toEqual([]);
 });
 
 test.each(stories)("the expected failure of %s has its story: %s", (_drill, story) => {

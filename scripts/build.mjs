@@ -2,16 +2,19 @@
  * Makes the npm package in dist/, which is packed from there: the program with all that it imports, its workers and threads, and the scenarios.
  * dist/ mirrors the clone, so that code finds its runbooks, pins and package.json by the same relative paths in both.
  */
+import { execFileSync } from "node:child_process";
 import { cpSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "rolldown";
+import { dts } from "rolldown-plugin-dts";
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const dist = join(root, "dist");
 
 /** What is started or loaded by its path. All that they share lies in dist/chunks. */
 const ENTRIES = [
+  "harness/index.ts",
   "harness/cli/main.ts",
   "harness/substrate/process/try-machine.ts",
   ...globSync(["harness/**/*worker.ts", "scenarios/*/drill.ts"], { cwd: root }),
@@ -20,8 +23,9 @@ const ENTRIES = [
 /** What the program reads at run time. */
 const ASSETS = [
   "harness/cli/drillbook.js",
-  "scenarios/**/*.md",
-  ...["programs", "images", "microk8s", "rke", "hypershift"].map((folder) => `fixtures/${folder}/**`),
+  "scenarios/**/*.{md,yaml}",
+  "docs/*.{md,json}",
+  ...["init", "programs", "images", "microk8s", "rke", "hypershift"].map((folder) => `fixtures/${folder}/**`),
 ];
 
 /** Where a chunk lies says nothing about where its source lay: each module is told its own place in dist/. */
@@ -67,6 +71,12 @@ const notices = {
   },
 };
 
+/** zod's package names its CommonJS types, which cannot be bundled. */
+const zodTypes = {
+  name: "zod-types",
+  resolveId: { order: "pre", handler: (id) => (id === "zod" ? join(root, "node_modules/zod/index.d.ts") : null) },
+};
+
 rmSync(dist, { recursive: true, force: true });
 await build({
   cwd: root,
@@ -83,9 +93,21 @@ await build({
     minify: true,
   },
 });
+const declarations = join(dist, "declarations");
+const emit = ["--noEmit", "false", "--emitDeclarationOnly", "--noCheck", "--outDir", declarations];
+execFileSync(join(root, "node_modules/.bin/tsc"), ["-p", root, ...emit], { stdio: "inherit" });
+await build({
+  cwd: root,
+  input: { index: join(declarations, "harness/index.d.ts") },
+  external: [/^node:/],
+  plugins: [zodTypes, dts({ dtsOnly: true, generator: "oxc" })],
+  output: { dir: join(dist, "harness") },
+});
+rmSync(declarations, { recursive: true });
 for (const path of globSync(ASSETS, { cwd: root }))
   if (!path.endsWith(".ts")) cpSync(join(root, path), join(dist, path), { recursive: true });
 cpSync(join(root, "README.md"), join(dist, "README.md"));
 const { bin, description, license, name, type, version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
-const manifest = { name, version, description, license, type, bin, engines: { node: ">=24" } };
+const exports = { ".": { types: "./harness/index.d.ts", default: "./harness/index.js" } };
+const manifest = { name, version, description, license, type, bin, exports, engines: { node: ">=24" } };
 writeFileSync(join(dist, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);

@@ -1,8 +1,9 @@
 /** Where scenarios are. Not its business: loading them (load-scenario.ts), which of them were asked for (select-drills.ts). */
-import { readdirSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { DrillError } from "../core/index.ts";
+import { z } from "zod";
+import { badInput, DrillError, messageOf, parseInput } from "../core/index.ts";
 
 /** Where a drill is. */
 export interface CatalogueEntry {
@@ -12,6 +13,8 @@ export interface CatalogueEntry {
   readonly file: string;
   /** Why it cannot be loaded, where that is known. */
   readonly flaw?: string;
+  /** Whether the flaw is a mistake in what it declares, and no crash. */
+  readonly isBadInput?: boolean;
 }
 
 /** The folder of the package's scenarios: beside harness/, in a clone as in the compiled package. */
@@ -22,6 +25,34 @@ const MODULE_NAMES = ["drill.ts", "drill.js"];
 
 /** Words in small letters and digits, joined by dashes: the name of a scenario's folder, and that of a case. */
 export const NAME: RegExp = /^[a-z0-9]+(-[a-z0-9]+)*$/;
+
+/** Read from the folder in which the command is given. */
+export const CONFIG_FILE = "drillbook.config.json";
+
+const CONFIG = z.strictObject({
+  /** The folder of the project's own scenarios. */
+  scenarios: z.string().default("drills"),
+  /** Whether names, patterns and `list` include the package's scenarios. */
+  builtIn: z.boolean().default(true),
+});
+
+/** Null without a config file. @throws DrillError `usage` when it cannot be used. */
+export function configOf(cwd: string): z.infer<typeof CONFIG> | null {
+  const file = join(cwd, CONFIG_FILE);
+  try {
+    return existsSync(file) ? parseInput(CONFIG_FILE, CONFIG, JSON.parse(readFileSync(file, "utf8"))) : null;
+  } catch (error) {
+    throw error instanceof DrillError ? error : badInput(`${CONFIG_FILE}: ${messageOf(error)}`);
+  }
+}
+
+/** The project's own scenarios, then those of the package that have other names. */
+export function knownScenarios(cwd: string, builtInDir?: string): readonly CatalogueEntry[] {
+  const config = configOf(cwd);
+  const own = config === null ? [] : catalogue(resolve(cwd, config.scenarios));
+  const builtIn = config?.builtIn === false ? [] : catalogue(builtInDir);
+  return [...own, ...builtIn.filter(({ id }) => own.every((one) => one.id !== id))];
+}
 
 /** All scenarios below `dir`, by the names of their folders. Empty when there is no such folder. */
 export function catalogue(dir: string = SCENARIOS_DIR): readonly CatalogueEntry[] {

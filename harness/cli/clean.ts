@@ -1,9 +1,8 @@
 /** `clean`: removes what crashed runs left behind, and says what it was. Reports and evidence stay, unless old ones are to go. */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { DrillError, exitCodeOf, messageOf, PROGRAM } from "../core/index.ts";
+import { didYouMean, DrillError, exitCodeOf, messageOf, PROGRAM } from "../core/index.ts";
 import { cleanRun, leftovers, type Leftover } from "../substrate/index.ts";
-import { didYouMean } from "./nearest.ts";
 import { oldRuns } from "./past-runs.ts";
 import { printable, printableLines } from "./printable.ts";
 import { stampOf } from "./run-id.ts";

@@ -11,6 +11,7 @@ import { printableLines } from "./printable.ts";
 import { drillbookVersion } from "./version.ts";
 import type { WorkerModule } from "./worker-process.ts";
 import type { WantedVersions } from "./each-drill.ts";
+import type { ReadCommand } from "./read.ts";
 import type { Terminal } from "./terminal.ts";
 
 /** The largest seed: the generator takes 32 bits, and two names of the same run would be a trap. */
@@ -34,6 +35,13 @@ Exit codes:
   4    inconclusive: not enough evidence; also when every drill was skipped
   130  interrupted
 Of several drills the worst decides, in the order 1, 3, 130, 4, 0.`;
+
+const READ_EXIT_CODES = `
+Exit codes:
+  0    the runbook can run
+  1    --fail-on found a mistake
+  2    a file cannot be read, or the binding does not fit the runbook
+  3    questions are open`;
 
 const INSPECT_EXIT_CODES = `
 Exit codes:
@@ -92,6 +100,36 @@ function declare(terminal: Terminal, options: CommandLineOptions, exitWith: (cod
     .addHelpText("after", `${EXIT_CODES}\n${EXAMPLES}`);
 
   program
+    .command("init")
+    .summary("create a first drill, for your runbook or with an example")
+    .description("Creates drillbook.config.json and one drill in which etcd loses its quorum. Overwrites nothing.")
+    .argument("[runbook]", "your runbook; a draft of its binding is written beside it")
+    .action(async (runbook?: string) => exitWith(await (await import("./init.ts")).init(runbook, terminal)));
+
+  program
+    .command("read")
+    .summary("show what a runbook would run, and find mistakes in it")
+    .description(
+      "Prints a runbook's plan (line, machine, command), its mistakes and its open questions. Needs no cluster.",
+    )
+    .argument("<runbook>", "a Markdown file, or its binding, NAME.drill.yaml")
+    .argument("[new]", "a later version: prints what changed in the plan")
+    .option("--drill <drill>", "also check machines, hosts, paths and programs against this drill")
+    .option("--write", "add the open questions to NAME.drill.yaml", false)
+    .addOption(new Option("--format <format>", "of the output").choices(["text", "json", "sarif"]).default("text"))
+    .addOption(
+      new Option("--fail-on <level>", "exit with 1 on such a mistake, and ignore open questions").choices([
+        "error",
+        "note",
+      ]),
+    )
+    .addHelpText("after", READ_EXIT_CODES)
+    .action(async (first: string, second: string | undefined, flags: Omit<ReadCommand, "file">) => {
+      const files = second === undefined ? { file: first } : { old: first, file: second };
+      exitWith(await (await import("./read.ts")).read({ ...flags, ...files }, terminal));
+    });
+
+  program
     .command("run")
     .summary("run drills")
     .description(
@@ -110,7 +148,7 @@ function declare(terminal: Terminal, options: CommandLineOptions, exitWith: (cod
         .conflicts(["repeat", "seed", "oneCase", "keep"]),
     )
     .option("--out <dir>", "folder for the runs' records and reports", "reports")
-    .option("--runbook <file>", "follow your own runbook instead of the drill's")
+    .option("--runbook <file>", "follow your own runbook, or its NAME.drill.yaml, instead of the drill's")
     .addOption(
       new Option(
         "--load <file>",

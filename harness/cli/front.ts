@@ -2,6 +2,7 @@
  * The live part of one run, seen from outside: makes its folder, starts its worker, finds its programs, shows its progress and passes
  * interrupts on. Not its business: how a drill goes (drill/, in the worker); what follows when it is over (conclude-run.ts).
  */
+import { existsSync } from "node:fs";
 import { DrillError, formatMs, type Clock } from "../core/index.ts";
 import type { ObservedRecovery, WantedRunbook } from "../drill/index.ts";
 import type { ControlPlan } from "../ledger/index.ts";
@@ -68,7 +69,8 @@ const END_WITHIN_MS = 60_000;
  */
 export async function runInWorker(options: FrontOptions): Promise<FinishedRun> {
   const { drill, progress, interrupts } = options;
-  if (drill.flaw !== undefined) throw new DrillError("harness", "load scenario", drill.flaw);
+  if (drill.flaw !== undefined)
+    throw new DrillError(drill.isBadInput === true ? "usage" : "harness", "load scenario", drill.flaw);
   const runId = newRunId(drill.id);
   const folder = makeRunFolder(options.outDir, runId);
   const { runDir } = folder;
@@ -104,6 +106,12 @@ export async function runInWorker(options: FrontOptions): Promise<FinishedRun> {
     const opening = Promise.race([worker.opened, child.ended.then(diedEarly), rejection(interrupts.soft)]);
     const opened = await loadsInTime(drill.file, opening, options.clock);
     if (opened.kind === "cases") throw new SeveralCases(opened.drillIds);
+    if (opened.kind === "refused" && opened.download !== undefined) {
+      progress.note(`downloading ${opened.download.url}`);
+      await (await import("../runbook/index.ts")).download(opened.download);
+      folder.undo();
+      return runInWorker(options);
+    }
     if (opened.kind === "refused") {
       const Refusal = opened.needsContainers === true ? NeedsContainers : DrillError;
       throw new Refusal(opened.code, "prepare", opened.message);
@@ -114,15 +122,22 @@ export async function runInWorker(options: FrontOptions): Promise<FinishedRun> {
     const using = Object.entries(versions).map(([name, version]) => `, ${name} ${version}`);
     progress.note(`${course} ${drill.id}${runbookKind}, seed ${options.seed}${using.join("")}, run ${runId}`);
     const { resolvePrograms } = await tools;
-    const programs = await resolvePrograms(opened.programs, {
-      progress: progress.note,
-      signal: interrupts.soft,
-      versions,
-      buildNext: options.buildNext,
-    });
+    const fetching = { progress: progress.note, signal: interrupts.soft };
+    const wanted = { ...fetching, versions, images: opened.programImages, buildNext: options.buildNext };
+    const programs = [...(await resolvePrograms(opened.programs, wanted))];
+    try {
+      if (opened.usesSudo === true) programs.push(...(await resolvePrograms(["sudo"], fetching)));
+    } catch (error) {
+      // Without Debian's package, root's machines use the sudo of this computer.
+      if (options.substrate !== "process" || process.getuid?.() !== 0 || !existsSync("/usr/bin/sudo")) throw error;
+    }
+    const { flags = [] } = opened;
+    const etcd = programs.find(({ name }) => name === "etcd");
+    if (flags.length > 0 && etcd !== undefined)
+      await (await import("../drill/index.ts")).refuseUnknownFlags(flags, etcd.path, interrupts.soft);
     const load = opened.load === null ? null : await inspected(opened.load, programs, interrupts.soft);
     const { images = [], ownEngines } = opened;
-    const prepared = await footing.prepare({ images, ownEngines, progress: progress.note, signal: interrupts.soft });
+    const prepared = await footing.prepare({ images, ownEngines, ...fetching });
     interrupts.soft.throwIfAborted();
 
     await registerRun({ runId, workerPid: child.pid, engine: footing.engine });

@@ -1,7 +1,7 @@
 /** `list`: the drills of this package, what each proves, how long it took and how it last came out. */
 import { resolve } from "node:path";
 import { exitCodeOf, formatMs, type Outcome } from "../core/index.ts";
-import { catalogue } from "./catalogue.ts";
+import { knownScenarios } from "./catalogue.ts";
 import { pastRuns, type PastRun } from "./past-runs.ts";
 import { printable } from "./printable.ts";
 import { readScenarios, type KnownDrill } from "./read-scenarios.ts";
@@ -34,7 +34,9 @@ interface ListedDrill extends Pick<KnownDrill, "title" | "system" | "proves"> {
  */
 export async function list(command: ListCommand, terminal: Terminal): Promise<number> {
   const runs = pastRuns(resolve(terminal.cwd, command.out));
-  const drills = (await readScenarios(catalogue(command.scenariosDir))).map((drill) => listed(drill, runs));
+  const drills = (await readScenarios(knownScenarios(terminal.cwd, command.scenariosDir))).map((drill) =>
+    listed(drill, runs),
+  );
   await writeText(terminal.stdout, command.json ? `${JSON.stringify(drills, null, 2)}\n` : table(drills));
   return drills.some(({ flaw }) => flaw !== null) ? exitCodeOf("broken") : 0;
 }

@@ -1,12 +1,22 @@
 /** Loads scenarios. In a file of its own, since it brings in what a drill needs, and the front of a run starts its worker first. */
+import { registerHooks, type ModuleHooks, type ResolveHookSync } from "node:module";
 import { pathToFileURL } from "node:url";
-import { DrillError, messageOf } from "../core/index.ts";
+import { badInput, didYouMean, DrillError, messageOf, unknownName } from "../core/index.ts";
 import { drillName, drillWithRunbook, runbookKindOf, whyNotRun, type Drill } from "../drill/index.ts";
 import type { ControlKind } from "../ledger/index.ts";
-import { folderOf, type CatalogueEntry } from "./catalogue.ts";
-import { didYouMean } from "./nearest.ts";
+import { folderOf, SCENARIOS_DIR, shownPath, type CatalogueEntry } from "./catalogue.ts";
 import { scenarioFlaw } from "./scenario-flaws.ts";
 import { SeveralCases } from "./several-cases.ts";
+
+const LIBRARY = new URL(import.meta.url.endsWith(".ts") ? "../index.ts" : "../index.js", import.meta.url).href;
+
+let hooks: ModuleHooks | undefined;
+
+/** A user's scenario imports the Drillbook that runs it. It is an ES module, although `npm init` writes `"type": "commonjs"`. */
+const resolveOwn: ResolveHookSync = (specifier, context, next) => {
+  const resolved = next(specifier === "drillbook" ? LIBRARY : specifier, context);
+  return resolved.url.endsWith(".ts") ? { ...resolved, format: "module-typescript" } : resolved;
+};
 
 /**
  * Imports a scenario: all drills in it, in its own order.
@@ -14,19 +24,29 @@ import { SeveralCases } from "./several-cases.ts";
  */
 export async function loadScenario({ id, file }: CatalogueEntry): Promise<readonly Drill[]> {
   let module: { readonly default?: unknown };
+  if (!file.startsWith(SCENARIOS_DIR)) hooks ??= registerHooks({ resolve: resolveOwn });
   try {
     module = (await import(pathToFileURL(file).href)) as { readonly default?: unknown };
   } catch (error) {
+    if (error instanceof DrillError) throw badInput(`${shownPath(file, process.cwd())}: ${error.message}`);
+    const missing = /'drillbook' does not provide an export named '(.+)'/.exec(messageOf(error))?.[1];
+    if (missing !== undefined) {
+      const names = Object.keys((await import(LIBRARY)) as object);
+      throw badInput(`${shownPath(file, process.cwd())}: ${unknownName("import", missing, names)}`);
+    }
     // Its stack begins with the place, which the message lacks.
     const place = error instanceof SyntaxError ? ` (${error.stack?.split("\n", 1)[0]})` : "";
     const message = `${file} could not be imported: ${messageOf(error)}${place}`;
     throw new DrillError("harness", "load scenario", message, { cause: error });
   }
-  const flaw = scenarioFlaw(module.default, folderOf(id));
+  const named = (drill: unknown): unknown =>
+    typeof drill === "object" && drill !== null ? { id: folderOf(id), ...drill } : drill;
+  const drills = Array.isArray(module.default) ? module.default.map(named) : named(module.default);
+  const flaw = scenarioFlaw(drills, folderOf(id));
   if (flaw !== undefined) {
     throw new DrillError("harness", "load scenario", `${file} ${flaw} (docs/writing-a-drill.md shows a whole one).`);
   }
-  return [module.default as Drill | readonly Drill[]].flat();
+  return [drills as Drill | readonly Drill[]].flat();
 }
 
 /**

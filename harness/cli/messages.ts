@@ -2,6 +2,7 @@
 import type { DrillErrorCode } from "../core/index.ts";
 import type { ObservedRecovery, WantedRunbook } from "../drill/index.ts";
 import type { ControlPlan, LedgerEntry, RunbookKind } from "../ledger/index.ts";
+import type { Address } from "../runbook/index.ts";
 import type { Footing, Prepared, SubstrateKind } from "../substrate/index.ts";
 import type { ResolvedProgram } from "../tools/index.ts";
 import type { LoadScript } from "../workload/index.ts";
@@ -64,6 +65,9 @@ export type FromWorker =
       readonly ownEngines: boolean;
       /** See System. */
       readonly images?: readonly string[];
+      readonly programImages?: Readonly<Record<string, string>> | undefined;
+      readonly flags?: readonly string[] | undefined;
+      readonly usesSudo?: boolean;
       readonly runbookKind: RunbookKind;
       /** The k6 script that runs beside the drill; null: none. */
       readonly load: LoadFile | null;
@@ -76,6 +80,8 @@ export type FromWorker =
       readonly message: string;
       /** See NeedsContainers. */
       readonly needsContainers?: boolean;
+      /** See NotCached. */
+      readonly download?: Address;
     }
   /** The scenario has several drills, and none was named: nothing has been started. */
   | { readonly kind: "cases"; readonly drillIds: readonly string[] }

@@ -1,10 +1,19 @@
 /** Reads all that a drill needs before anything is started: its scenario and its runbook. */
-import { readFileSync, statSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { DrillError, messageOf } from "../core/index.ts";
-import { controlPlan, drillName, drillWithRunbook, runbookKindOf, type Drill } from "../drill/index.ts";
+import { statSync } from "node:fs";
+import { dirname, join, relative, resolve } from "node:path";
+import { badInput, DrillError, PROGRAM } from "../core/index.ts";
+import {
+  bindRunbook,
+  controlPlan,
+  drillName,
+  drillWithRunbook,
+  planIn,
+  runbookKindOf,
+  siteOf,
+  type Drill,
+} from "../drill/index.ts";
 import type { RunbookKind } from "../ledger/index.ts";
-import { formatProblem, parseRunbook, unknownChoices, type Runbook } from "../runbook/index.ts";
+import { formatQuestion, readSource, type Runbook } from "../runbook/index.ts";
 import { shownPath } from "./catalogue.ts";
 import { loadDrill } from "./load-scenario.ts";
 import type { Assignment, LoadFile } from "./messages.ts";
@@ -39,27 +48,15 @@ export async function prepare(assignment: Assignment): Promise<Prepared> {
       `${drillName(drill)} heals by itself: there is no runbook that --runbook could stand for.`,
     );
   }
-  const file = assignment.runbookFile ?? join(dirname(assignment.drillFile), drill.runbook);
-  const shown = shownPath(file, process.cwd());
-  let text: string;
-  try {
-    text = readFileSync(file, "utf8");
-  } catch (error) {
-    throw new DrillError("usage", "read runbook", `The runbook ${shown} cannot be read: ${messageOf(error)}`, {
-      cause: error,
-    });
-  }
-  const runbook = parseRunbook(text, shown);
-  const wrong = [...runbook.problems, ...unknownChoices(runbook, drill.choices ?? null)];
-  if (wrong.length > 0) {
-    const problems = wrong.map(formatProblem).join("\n");
-    throw new DrillError(
-      "usage",
-      "read runbook",
-      `The runbook cannot be followed as it stands; nothing was started.\n${problems}`,
-    );
-  }
-  return { drill, runbookKind, runbook, load };
+  const file = assignment.runbookFile ?? resolve(dirname(assignment.drillFile), drill.runbook);
+  const source = readSource(file, (path) => shownPath(path, process.cwd()));
+  const site = siteOf(drill, assignment.substrate === "process");
+  const plan = planIn(drill, source, site);
+  if (plan.questions.length === 0) return { ...bindRunbook(drill, source, plan, site), runbookKind, load };
+  const draft = `To see the plan and draft the answers: ${PROGRAM} read ${relative(".", file)} --drill ${drillName(drill)} --write`;
+  const lines = plan.questions.map((question) => formatQuestion(question, source));
+  if (plan.questions.some(({ answer }) => answer !== undefined)) lines.push(draft);
+  throw badInput(`The runbook cannot be followed as it stands; nothing was started.\n${lines.join("\n")}`);
 }
 
 /** Controls go without: what they must show is the cluster's doing. */

@@ -43,7 +43,16 @@ export async function readScenarios(
       const [read] = (await loadsInTime(scenario.file, once(thread, "message"), clock)) as [readonly KnownDrill[]];
       drills.push(...read);
     } catch (error) {
-      drills.push({ ...scenario, flaw: messageOf(error), title: null, system: null, proves: null, expected: null });
+      const isBadInput = (error as Partial<DrillError> | null)?.code === "usage";
+      drills.push({
+        ...scenario,
+        isBadInput,
+        flaw: messageOf(error),
+        title: null,
+        system: null,
+        proves: null,
+        expected: null,
+      });
       await thread.terminate();
       thread = null;
     }

@@ -1,9 +1,8 @@
 /** A run's folder below `reports/`: its making, the names of its files, files that are written whole or not at all. */
 import { mkdirSync, renameSync, rmdirSync, rmSync, statSync, type Stats, writeFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { DrillError, messageOf } from "../core/index.ts";
+import { didYouMean, DrillError, messageOf } from "../core/index.ts";
 import { storedAt } from "../ledger/index.ts";
-import { didYouMean } from "./nearest.ts";
 import { pastRuns } from "./past-runs.ts";
 
 export const LEDGER_FILE = "ledger.ndjson";

@@ -5,7 +5,7 @@ import { resolve } from "node:path";
 import { DrillError, EXIT_USAGE, exitCodeOf } from "../core/index.ts";
 import type { ControlKind, Shard } from "../ledger/index.ts";
 import type { Footing, SubstrateKind } from "../substrate/index.ts";
-import { catalogue, type CatalogueEntry } from "./catalogue.ts";
+import { knownScenarios, type CatalogueEntry } from "./catalogue.ts";
 import { runDrills, type WantedVersions } from "./each-drill.ts";
 import { watchInterrupts } from "./interrupts.ts";
 import type { RunSession } from "./run-one.ts";
@@ -101,7 +101,7 @@ function seedsOf({ repeat = 1, seed = randomInt(SEEDS), seeds }: RunCommand): re
 async function drillsOf(command: RunCommand, { cwd }: Terminal): Promise<readonly CatalogueEntry[]> {
   const isPlain = command.runbook === undefined && command.shard === undefined && command.oneCase !== true;
   return selectDrills(command.wanted, {
-    known: catalogue(command.scenariosDir),
+    known: knownScenarios(cwd, command.scenariosDir),
     cwd,
     expand: !isPlain,
     drillsIn: async (scenarios) => (await import("./read-scenarios.ts")).readScenarios(scenarios),

@@ -37,7 +37,7 @@ const OBJECTS = [
 
 function drillFlaw(value: unknown, id: string): string | undefined {
   if (typeof value !== "object" || value === null || Array.isArray(value))
-    return "has no drill as its default export: expected `const drill: Drill = {...}; export default drill`, or a list of such";
+    return "has no drill as its default export: expected `export default defineDrill({...})`, or a list of such";
   const drill = value as Partial<Record<keyof Drill, unknown>>;
   for (const name of ["id", "title", "proves"] as const) {
     if (typeof drill[name] !== "string" || drill[name] === "") return `declares no ${name}: expected a text`;

@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
-import { DrillError } from "../core/index.ts";
+import { didYouMean, DrillError } from "../core/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
-import { nearestName } from "./nearest.ts";
 import { selectDrills } from "./select-drills.ts";
 
 const known = ["dqlite-quorum-loss", "etcd-bad-snapshot", "etcd-quorum-loss"].map((id) => ({
@@ -79,15 +78,15 @@ test("a pattern that fits nothing, no name at all, and a path to nothing are ref
 
 test("a name that resembles none gets no suggestion", () => {
   expect(
-    nearestName(
+    didYouMean(
       "zzzzzzzzzzz",
       known.map((entry) => entry.id),
     ),
-  ).toBeUndefined();
+  ).toBe("");
   expect(
-    nearestName(
+    didYouMean(
       "quorum",
       known.map((entry) => entry.id),
     ),
-  ).toMatch(/quorum-loss$/);
+  ).toMatch(/quorum-loss\?$/);
 });

@@ -1,8 +1,7 @@
 /** Names, patterns and paths of the command line to drills of the catalogue. */
 import picomatch from "picomatch";
-import { DrillError, PROGRAM } from "../core/index.ts";
+import { didYouMean, DrillError, PROGRAM } from "../core/index.ts";
 import { folderOf, scenarioAtPath, type CatalogueEntry } from "./catalogue.ts";
-import { didYouMean } from "./nearest.ts";
 
 /** Where drills are looked for. */
 export interface Selection {

@@ -15,7 +15,7 @@ import {
 } from "../core/index.ts";
 import { controlPlan, ledgerHeader, runDrill, settingsOf } from "../drill/index.ts";
 import { openLedger, withoutSecrets, type LedgerEntry } from "../ledger/index.ts";
-import { isChosen, stepsOf } from "../runbook/index.ts";
+import { isChosen, NotCached, stepsOf } from "../runbook/index.ts";
 import {
   raiseHarnessPriority,
   SUBSTRATES,
@@ -53,6 +53,9 @@ async function work(): Promise<never> {
       programs: ["sshd", ...drill.system.programs, ...(load === null ? [] : ["k6"])],
       load,
       versions: drill.system.versions,
+      programImages: drill.system.programImages,
+      flags: drill.system.flags,
+      usesSudo: runbook !== null && stepsOf(runbook).some(({ text }) => /\bsudo\b/.test(text)),
       ownEngines: drill.system.needs.includes("own-engines"),
       images: drill.system.images ?? [],
       runbookKind,
@@ -118,7 +121,7 @@ async function runWithLedger(started: WorkerRun): Promise<void> {
     control,
     runbookKind,
     load,
-    runbook: runbook === null ? null : { file: runbook.file, sha256: runbook.sha256, text: runbook.text },
+    runbook,
     secrets,
     environment: environmentRecord(started, where),
   });
@@ -211,7 +214,12 @@ function endOnDefect(front: Front, recordTrouble: (message: string) => void): vo
 function told(thrown: unknown): Omit<Extract<FromWorker, { readonly kind: "refused" }>, "kind"> {
   const error = firstOf(thrown);
   return error instanceof DrillError
-    ? { code: error.code, message: error.message, needsContainers: error instanceof NeedsContainers }
+    ? {
+        code: error.code,
+        message: error.message,
+        needsContainers: error instanceof NeedsContainers,
+        ...(error instanceof NotCached && { download: error.address }),
+      }
     : { code: "harness", message: stackOf(error) };
 }
 

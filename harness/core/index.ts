@@ -10,3 +10,4 @@ export { seededRandom, type Random } from "./random.ts";
 export { RUN_LABEL_VARIABLE, type RunContext } from "./run-context.ts";
 export { secretStream } from "./secret-stream.ts";
 export { secretFinder, type SecretFinder } from "./secrets.ts";
+export { badInput, didYouMean, parseInput, unknownName } from "./input.ts";

@@ -77,7 +77,13 @@ function bindThere(
   prepared: readonly RoleBinding[],
   { cluster, views, because }: Seen,
 ): Subject {
-  const found = bindRoles(rolesOf(drill, plan.control), views, prepared);
+  const now = bindRoles(rolesOf(drill, plan.control), views, prepared);
+  const moved = prepared.find(({ node, role }) => now.some((one) => one.role === role && (one.node ?? node) !== node));
+  if (moved !== undefined) {
+    const message = `the backup took ${moved.node} for ${moved.role}, but the leader has changed since. Run the drill again`;
+    throw new DrillError("environment", "diagnosis", message);
+  }
+  const found = now.filter(({ role }) => prepared.every((one) => one.role !== role));
   const why = because === null ? "" : `, of the cluster ${cluster.name}: ${because}`;
   for (const one of found) {
     const binding = { ...one, because: one.because + why };

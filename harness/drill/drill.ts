@@ -20,7 +20,7 @@ export interface Drill {
   readonly fault: Fault;
   /** What the runbook needs of the machines that not every system has, besides what the fault needs; left out: nothing. */
   readonly needs?: readonly Capability[];
-  /** The runbook: a Markdown file, relative to the scenario's folder. Null: nobody acts, since the fault heals by itself. */
+  /** The runbook: a Markdown file or its `.drill.yaml`, relative to the scenario's folder. Default: `runbook.md`. Null: nobody acts, since the fault heals by itself. */
   readonly runbook: string | null;
   /** The choices that the runbook leaves open, each with its values; left out: it leaves none. */
   readonly choices?: Choices;
@@ -34,15 +34,16 @@ export interface Drill {
    * the runbook prepares nothing, or only on the workstation.
    */
   readonly preparation: RoleBinder | null;
-  /** How the runbook's roles are found, besides those of the preparation. */
+  /** How the runbook's roles are found, besides those of the preparation. Default: the fault's, else `failed` and `healthy`. */
   readonly roles: RoleBinder;
   /**
    * The cluster that the operator takes for the ill one, by its name, where there are several and the runbook does not find out
    * itself (`names=cluster`). A human error is data of the scenario. Default: the cluster that the drill is about.
    */
   readonly takenForIll?: string;
-  /** What tells somebody to begin with the runbook. */
+  /** What tells somebody to begin with the runbook. Default: the fault's, else `not-steady`. */
   readonly detection: Detection;
+  /** Which loss is excused. Default: the fault's, else none. */
   readonly recoveryPoint: RecoveryPointPlan;
   readonly objectives: {
     /** Recovery time objective: how long it may take from the fault until the cluster is steady again, e.g. `2m`. */
@@ -56,7 +57,7 @@ export interface Drill {
   /** What the runbook promises about the members, their cluster's id and the store's revisions. */
   readonly membership: {
     readonly voters: number;
-    readonly clusterId: "kept" | "changed";
+    readonly clusterId: "kept" | "changed" | "any";
     readonly revisionMayGoBack: boolean;
     /** How far each member lets its database grow afterwards. Default: as far as before, since few runbooks touch it. */
     readonly quota?: "kept" | "raised";

@@ -39,7 +39,7 @@ export async function injectFault(stage: Stage): Promise<InjectedFault> {
   const end = armed.lasts === null ? null : endLater(stage, armed.lasts);
   if (end !== null) lifting.use(end);
   // Where no alert is waited for nothing else gives the witness its time, and the operator begins when it suits.
-  if (plan.detection.kind === "none" && drill.runbook !== null) await witnessed;
+  if ((plan.detection.kind === "none" || fault.hasSlowSymptoms === true) && drill.runbook !== null) await witnessed;
   const lifted = lifting.move();
   return {
     oldData: armed.oldData,

@@ -2,9 +2,11 @@
  * Before anything is started: are the runbook's commands known to the programs of this version? A runbook that cannot work is not
  * tried on a broken cluster. The rule is the judge's own (measure/known-commands.ts).
  */
+import { badInput } from "../core/index.ts";
 import type { LedgerEntry, RunbookCommandsEntry, ProgramSaidEntry } from "../ledger/index.ts";
 import { knownCommands } from "../measure/index.ts";
-import { readRunbookCommands } from "../runbook/index.ts";
+import { readRunbookCommands, stepsOf } from "../runbook/index.ts";
+import type { CommandLines } from "../system/index.ts";
 import { askProgram } from "../tools/index.ts";
 import type { Drill } from "./drill.ts";
 import type { RunDrillOptions } from "./run-drill.ts";
@@ -23,29 +25,43 @@ export async function commandsAreKnown(
 ): Promise<boolean> {
   if (runbook === null || (control.kind !== "none" && control.kind !== "recovery-only")) return true;
   const { commandLines } = drill.system;
-  const commands: RunbookCommandsEntry = {
-    kind: "runbook-commands",
-    atMs: run.clock.nowMs(),
-    programs: Object.entries(commandLines.programs).map(([name, style]) => ({ name, style })),
-    steps: runbook.blocks.filter(({ kind }) => kind === "step").length,
-    commands: readRunbookCommands(runbook, commandLines),
-  };
-  ledger.record(commands);
-  const said: LedgerEntry[] = [commands];
+  const read = { steps: stepsOf(runbook).length, commands: readRunbookCommands(runbook, commandLines) };
+  const said = await askPrograms(read, commandLines, programs, { nowMs: () => run.clock.nowMs(), signal: run.signal });
+  for (const entry of said) ledger.record(entry);
+  return knownCommands(said).unknown.length === 0;
+}
+
+/** etcd ignores a misspelled setting in its file. @throws DrillError `usage` with the nearest flags. */
+export async function refuseUnknownFlags(flags: readonly string[], etcd: string, signal: AbortSignal): Promise<void> {
+  const commands = [{ step: "", line: 1, text: "", program: "etcd", words: flags, unread: null }];
+  const said = await askPrograms(
+    { steps: 0, commands },
+    { programs: { etcd: "flags" } },
+    { etcd },
+    { nowMs: () => 0, signal },
+  );
+  const { unknown } = knownCommands(said);
+  if (unknown.length > 0) throw badInput(unknown.map(({ text }) => `flags: ${text}`).join("\n"));
+}
+
+/** Asks the programs for their help until `knownCommands` has no question left. @returns the commands and the answers. */
+export async function askPrograms(
+  read: Pick<RunbookCommandsEntry, "commands" | "steps">,
+  commandLines: CommandLines,
+  paths: Readonly<Record<string, string>>,
+  { nowMs, signal }: { readonly nowMs: () => number; readonly signal: AbortSignal },
+): Promise<readonly LedgerEntry[]> {
+  const programs = Object.entries(commandLines.programs).map(([name, style]) => ({ name, style }));
+  const said: LedgerEntry[] = [{ kind: "runbook-commands", atMs: nowMs(), programs, ...read }];
   for (let round = 0; round < MOST_ROUNDS; round++) {
     const { questions } = knownCommands(said);
     if (questions.length === 0) break;
-    const answers = await Promise.all(
-      questions.map(async ({ program, asked }): Promise<ProgramSaidEntry> => {
-        const answer = await askProgram(programs[program], asked, run.signal);
-        return { kind: "program-said", atMs: run.clock.nowMs(), program, asked, ...answer };
-      }),
-    );
-    run.signal.throwIfAborted();
-    for (const answer of answers) {
-      ledger.record(answer);
-      said.push(answer);
-    }
+    const answers = questions.map(async ({ program, asked }): Promise<ProgramSaidEntry> => {
+      const answer = await askProgram(paths[program], asked, signal);
+      return { kind: "program-said", atMs: nowMs(), program, asked, ...answer };
+    });
+    said.push(...(await Promise.all(answers)));
+    signal.throwIfAborted();
   }
-  return knownCommands(said).unknown.length === 0;
+  return said;
 }

@@ -26,7 +26,8 @@ import { chooseTarget, targetWords, viewsOf, type ChosenTarget, type SingleTarge
  * - `truncated-database`: of the database only its first two pages are left.
  * - `missing-wal`: the segments of the write-ahead log are gone.
  */
-export type DamageKind = "changed-value" | "damaged-wal" | "truncated-database" | "missing-wal";
+export type DamageKind = (typeof DAMAGE_KINDS)[number];
+export const DAMAGE_KINDS = ["changed-value", "damaged-wal", "truncated-database", "missing-wal"] as const;
 
 export interface DamageOptions {
   readonly target: SingleTarget;

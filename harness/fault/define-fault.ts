@@ -4,9 +4,9 @@
  * runbook/ must not import this folder: a runbook may not know the fault (law 8).
  */
 import { messageOf, type RunContext } from "../core/index.ts";
-import type { FaultEntry, LedgerFeed, MemberView, Recorder } from "../ledger/index.ts";
+import type { FaultEntry, LedgerFeed, MemberView, Recorder, RecoveryPointPlan } from "../ledger/index.ts";
 import type { Capability } from "../substrate/index.ts";
-import type { Cluster } from "../system/index.ts";
+import type { Cluster, RoleBinder } from "../system/index.ts";
 import { assertStillFits, type ChosenTargets } from "./targets.ts";
 
 /** What is broken on purpose. */
@@ -20,6 +20,18 @@ export interface Fault {
   readonly needs?: readonly Capability[];
   /** Why nobody can start what it stops, so that the control restart-only has nothing to do. Left out: somebody can. */
   readonly nothingToStart?: string;
+  /** The nodes that it names, to be checked before the cluster starts. */
+  readonly nodes?: readonly string[];
+  /** Its symptoms may take longer than the alert. The runbook waits for them, since it would remove them. */
+  readonly hasSlowSymptoms?: boolean;
+  /** What a drill of this fault has, unless it says otherwise. */
+  readonly drillDefaults?: {
+    readonly roles: RoleBinder;
+    readonly detection: { readonly kind: "no-member-serves" };
+    readonly recoveryPoint: RecoveryPointPlan;
+  };
+  /** The roles that nodes will have after it, for a backup that is made on one of them. Left out: the seed decides. */
+  readonly foreseenRoles?: RoleBinder;
   /**
    * Resolves targets from what the members say now, takes responsibility, breaks nothing.
    * @throws DrillError `harness` when the targets cannot be resolved (e.g. there is no leader).

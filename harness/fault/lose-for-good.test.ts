@@ -9,11 +9,11 @@ import type { Node } from "../substrate/index.ts";
 import type { Attempt, Cluster } from "../system/index.ts";
 import { ACKNOWLEDGED, fakeCluster, healthyView, silentView, type FakeCluster } from "../system/fake-cluster.ts";
 import { leftBehind } from "./left-behind.ts";
-import { loseMajorityForGood } from "./lose-majority.ts";
+import { loseMajority } from "./lose-majority.ts";
 
 const NODES = ["n1", "n2", "n3"];
 const HEALTHY = NODES.map((node) => healthyView(node));
-const fault = loseMajorityForGood({ survivor: "leader" });
+const fault = loseMajority({ survivor: "leader" });
 const UNKNOWN: Attempt = { outcome: "unknown", revision: null, value: null, reason: "deadline" };
 const REFUSED: Attempt = { outcome: "refused", revision: null, value: null, reason: "connection-refused" };
 
@@ -140,7 +140,7 @@ describe("injecting", () => {
 });
 
 describe("a survivor that is left behind", () => {
-  const stalest = loseMajorityForGood({ survivor: "stalest" });
+  const stalest = loseMajority({ survivor: "stalest" });
   /** The others go on between any two looks. */
   const goesOn = () => {
     let looks = 0;

@@ -1,7 +1,7 @@
 /** A majority of the members is lost for good, with its data or on dark machines, and nothing was told to anybody first. */
 import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
-import type { ClusterNode } from "../system/index.ts";
+import { leaderAndReplacements, survivorAndReplacements, type ClusterNode } from "../system/index.ts";
 import {
   defineFault,
   type FaultDefinition,
@@ -38,10 +38,10 @@ const SURVIVES: Readonly<Record<LoseMajorityOptions["survivor"], string>> = {
 };
 
 /** Kills a majority of the members, the survivor not among them, and destroys their data. */
-export function loseMajorityForGood({ survivor: word }: LoseMajorityOptions): Fault {
+export function loseMajority({ survivor: word }: LoseMajorityOptions): Fault {
   const isStalest = word === "stalest";
   const noQuorum = withoutQuorum(isStalest ? STEPS_DOWN_AFTER_HANGING_LATE_MS : STEPS_DOWN_LATE_MS);
-  return defineFault<LostWithData>({
+  const fault = defineFault<LostWithData>({
     id: "lose-majority-for-good",
     effect: `a majority of the members is killed and its data destroyed; ${SURVIVES[word]}`,
     choose: async (context) => {
@@ -93,6 +93,12 @@ export function loseMajorityForGood({ survivor: word }: LoseMajorityOptions): Fa
       }),
     },
   });
+  const recoveryPoint = { kind: "survivor-commit", description: "what the survivor had committed" } as const;
+  return {
+    ...fault,
+    drillDefaults: { roles: survivorAndReplacements, detection: { kind: "no-member-serves" }, recoveryPoint },
+    ...(word === "leader" && { foreseenRoles: leaderAndReplacements }),
+  };
 }
 
 /**

@@ -18,7 +18,8 @@ import { chooseTargets, effectOn, electedWithinMs, viewsOf, type ChosenTargets, 
  * - `drop-sent`, `drop-received`: only what the targets send, or only what is sent to them. No connection is made in either
  *   direction then, since TCP needs both, but what the others send does arrive.
  */
-export type PartitionManner = "refuse" | "drop" | "drop-sent" | "drop-received";
+export type PartitionManner = (typeof MANNERS)[number];
+export const MANNERS = ["refuse", "drop", "drop-sent", "drop-received"] as const;
 
 export interface PartitionOptions {
   /** Each of them is cut off from every other node, and so from the other targets. */

@@ -85,7 +85,7 @@ export async function runOn(
   const printed = Buffer.concat(chunks).toString("utf8");
   if (exitCode === 0) return printed;
   const how = status === "ran" ? `exited with ${exitCode}` : status;
-  throw failed(`\`${command}\` on ${machine.name} ${how}: ${printed.trim()}`);
+  throw failed(`\`${command.replace(/\n[^]*/, " ...")}\` on ${machine.name} ${how}: ${printed.trim()}`);
 }
 
 /** The same on the operator's machine. */

@@ -12,7 +12,8 @@ import type { FaultContext } from "./define-fault.ts";
  * - `minority`, `majority`: the largest number of members without which there still is a quorum, and one more.
  * - `all`: every member.
  */
-export type TargetWord = "one" | "leader" | "a-follower" | "followers" | "minority" | "majority" | "all";
+export type TargetWord = (typeof TARGET_WORDS)[number];
+export const TARGET_WORDS = ["one", "leader", "a-follower", "followers", "minority", "majority", "all"] as const;
 
 /** A word, or nodes by name. */
 export type Targets = TargetWord | { readonly nodes: readonly string[] };

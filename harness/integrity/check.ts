@@ -53,7 +53,7 @@ export interface Course {
   readonly harm: ExpectedHarm | null;
   readonly membership: {
     readonly voters: number;
-    readonly clusterId: "kept" | "changed";
+    readonly clusterId: "kept" | "changed" | "any";
     readonly quota?: "kept" | "raised";
     readonly revisionMayGoBack: boolean;
   };
@@ -81,6 +81,8 @@ export interface Check<K extends CheckId = CheckId> {
   readonly needs?: StoreFeature;
   /** The gaps in other checks that its failure explains, since a drill goes on only as far as the cluster does. */
   readonly explains?: readonly Gap[];
+  /** The checks whose failure follows from its own. Reports fold them beneath it. */
+  readonly causes?: readonly CheckId[];
   /** It accuses by acknowledged writes only. While any write got no reply, its pass does not prove that there was no harm (law 6). */
   readonly restsOnReplies?: true;
   /** Without data it is inconclusive, never passed (law 4). */

@@ -343,6 +343,8 @@ export const ENTRIES = {
       id: text,
       /** The line of the runbook on which its block begins, from 1. */
       line: z.int().positive(),
+      /** As it ran, where the step is one command of a runbook without attributes. Then `line` is that of the command. */
+      command: text.exactOptional(),
       /** The role that the runbook names. */
       role: text,
       /** The node (or `workstation`) it ran on; null when it was skipped. */

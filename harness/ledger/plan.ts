@@ -69,7 +69,7 @@ const CHECKS = tagged("id")({
   /** Each member must also have the peer URL of its node, as the ledger's node entries say. */
   "membership-as-promised": { voters: id },
   /** Whether it must be the one from before the fault, or must have changed. */
-  "cluster-id-as-promised": { clusterId: z.enum(["kept", "changed"]) },
+  "cluster-id-as-promised": { clusterId: z.enum(["kept", "changed", "any"]) },
   "same-list-from-every-member": {},
   "no-learner": {},
   "no-alarm": {},
@@ -366,6 +366,18 @@ const runbook = z.strictObject({
   text,
   /** How many secrets were replaced in `text`. */
   redactions: id,
+  /** The settings that its binding announces as changed. */
+  changes: z.array(text).exactOptional(),
+  /** Of a runbook without attributes: how many commands its plan has, and which of them do not run as written. */
+  binding: z
+    .strictObject({
+      file: text.nullable(),
+      commands: id,
+      exceptions: z.array(
+        z.strictObject({ line: id, how: z.enum(["replaced", "skipped"]), quote: text, answer: text }),
+      ),
+    })
+    .exactOptional(),
 });
 /** The runbook that was followed, whole, so that a report needs no other file. */
 export type RunbookRecord = Infer<typeof runbook>;

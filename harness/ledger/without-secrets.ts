@@ -11,6 +11,7 @@ import type { RunbookRecord } from "./plan.ts";
 const WITH_TEXT_FROM_OUTSIDE: ReadonlySet<LedgerEntry["kind"]> = new Set<LedgerEntry["kind"]>([
   "process",
   "left-running",
+  "runbook-commands",
   "witness",
   "detection",
   "diagnosis",
@@ -40,7 +41,12 @@ export function recordedRunbook(runbook: Omit<RunbookRecord, "redactions">, secr
     const gone = lineEnds(runbook.text.slice(start, end)) - lineEnds(instead);
     return done.slice(0, start) + instead + "\n".repeat(Math.max(0, gone)) + done.slice(end);
   }, runbook.text);
-  return { ...runbook, text, redactions: spans.length };
+  const { binding, changes, file, sha256 } = runbook;
+  const bound = {
+    ...(changes && { changes }),
+    ...(binding && { binding: cleaned(binding, secrets) as typeof binding }),
+  };
+  return { file, sha256, text, redactions: spans.length, ...bound };
 }
 
 /** A variable of a process, `NAME=value`, as it stands in the record (`ProcessEntry.variables`). */

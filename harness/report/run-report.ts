@@ -1,7 +1,14 @@
 /** What every report of one run says, in the order in which it is read. Pure; how it looks is the business of each format. */
 import type { Outcome } from "../core/index.ts";
-import type { ControlKind, Ledger, StepEntry } from "../ledger/index.ts";
-import type { DrillResult, Finding, LoadPhase, ObjectiveResult, RecoveryPart } from "../integrity/index.ts";
+import type { ControlKind, Ledger, LogLineEntry, StepEntry } from "../ledger/index.ts";
+import {
+  CHECKS,
+  type DrillResult,
+  type Finding,
+  type LoadPhase,
+  type ObjectiveResult,
+  type RecoveryPart,
+} from "../integrity/index.ts";
 import { count, NOT_KNOWN, seconds } from "./numbers.ts";
 import { lastPart, visibleOutput } from "./visible.ts";
 import { OUTCOME_MEANING, recoveryTime, sentence } from "./words.ts";
@@ -18,8 +25,10 @@ export interface RunReport {
   /** Where the runbook stopped; null: it did not. */
   readonly failedStep: FailedStep | null;
   readonly facts: readonly (readonly [label: string, value: string])[];
-  /** The checks that decided the outcome. */
+  /** The checks that decided the outcome, but for the consequences. */
   readonly problems: readonly Finding[];
+  /** The checks that failed because one of the problems did. */
+  readonly consequences: readonly Finding[];
   /** The others that could not decide anything. */
   readonly undecided: readonly Finding[];
   readonly skipped: readonly Finding[];
@@ -43,17 +52,28 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
     result.findings.filter(({ outcome }) => outcomes.includes(outcome));
   const failed = withOutcome("failed", "broken");
   const undecided = withOutcome("inconclusive", "interrupted");
-  const problems = failed.length === 0 && result.outcome === "inconclusive" ? undecided : failed;
+  const caused = new Set(withOutcome("failed").flatMap(({ checkId }) => CHECKS[checkId].causes ?? []));
+  const consequences = withOutcome("failed").filter(({ checkId }) => caused.has(checkId));
+  const causes = failed.filter((one) => !consequences.includes(one));
+  const problems = failed.length === 0 && result.outcome === "inconclusive" ? undecided : causes;
   const failedStep = result.outcome === "passed" ? null : failedStepOf(ledger);
   const { reasons, notes } = reasonsOf(result, failedStep, problems);
   return {
     result,
     verdict: result.expected?.asExpected === true ? `${result.outcome} as expected` : result.outcome,
-    summary: reasons.join(" "),
-    remarks: [controlNote(result), expectedNote(result), ...notes].filter((one) => one !== null),
+    summary: [...reasons, ...asWritten(ledger)].join(" "),
+    remarks: [
+      controlNote(result),
+      expectedNote(result),
+      ...notes,
+      ...(result.outcome === "passed" ? [] : fatalLines(ledger)),
+      madeWorse(ledger, result),
+      upgradeNote(result),
+    ].filter((one) => one !== null),
     failedStep,
     facts: factsOf(result),
     problems,
+    consequences,
     undecided: problems === undecided ? [] : undecided,
     skipped: withOutcome("skipped"),
   };
@@ -92,6 +112,52 @@ function failedStepOf({ entries, header }: Ledger): FailedStep | null {
   if (step === undefined) return null;
   const output = lastPart(visibleOutput(step.outputTail), OUTPUT_SHOWN).trimEnd();
   return { step, at: `${header.runbook?.file}:${step.line}`, output };
+}
+
+/** A pass says nothing about the steps that the binding replaced or skipped. */
+function asWritten({ entries, header }: Ledger): readonly string[] {
+  if (header.runbook?.binding === undefined) return [];
+  const { commands, exceptions } = header.runbook.binding;
+  const steps = entries.filter((one) => one.kind === "step");
+  const ranAll = steps.some(({ part }) => part === "recovery") && steps.every((step) => stepOutcome(step).ok);
+  return ranAll ? [`${commands - exceptions.length} of ${commands} steps ran as written.`] : [];
+}
+
+function upgradeNote({ findings, outcome }: DrillResult): string | null {
+  const upgrade = findings.find(({ checkId }) => checkId === "can-be-upgraded");
+  return outcome === "passed" && upgrade?.outcome === "skipped" ? upgrade.summary : null;
+}
+
+/** The last fatal log line of each member, unless a later start went well. */
+function fatalLines({ entries }: Ledger): readonly string[] {
+  const last = new Map<string, LogLineEntry>();
+  for (const entry of entries) {
+    if (entry.kind === "log-line") last.set(entry.node, entry);
+    if (entry.kind === "service-probe" && entry.ok === true && entry.sentAtMs > (last.get(entry.node)?.atMs ?? 0))
+      last.delete(entry.node);
+  }
+  return [...last.values()].map(({ line, node, process }) => {
+    const fields = [...line.matchAll(/"(?:msg|error)":"((?:[^"\\]|\\.)*)/g)].map(([, text]) => text);
+    return `${process} on ${node} exited: ${fields.join(": ") || line}`;
+  });
+}
+
+/** Names the step before which the cluster took writes, if it took none from that step's end on. */
+function madeWorse({ entries, header }: Ledger, { outcome, timeline }: DrillResult): string | null {
+  if (outcome !== "failed" || timeline.steadyAgainSinceMs !== null) return null;
+  const servedMs = entries.findLast((one) => one.kind === "service-probe" && one.ok === true)?.atMs ?? 0;
+  const { periodMs, timeoutMs } = header.plan.serviceProbe;
+  const steps = entries.filter((one) => one.kind === "step").filter(({ acts, part }) => acts && part === "recovery");
+  // Probes cannot tell apart the steps within one of their periods.
+  const suspects = steps.filter(
+    ({ endMs, startMs }) => startMs !== null && startMs <= servedMs + periodMs && (endMs ?? 0) >= servedMs,
+  );
+  const isDown = entries.some(
+    (one) => one.kind === "service-probe" && one.ok === false && one.sentAtMs > servedMs + timeoutMs,
+  );
+  if (suspects.length === 0 || !isDown || servedMs < (timeline.injectedAtMs ?? 0) + timeoutMs) return null;
+  const named = suspects.map(({ id, line }) => `${id} (${header.runbook?.file}:${line})`).join(" or ");
+  return `The runbook made it worse: the cluster took writes until step ${named}, and none after it.`;
 }
 
 /** The bad news first. A note that is the reason is not said twice. */
@@ -195,8 +261,9 @@ function factsOf(result: DrillResult): RunReport["facts"] {
   const { assumedReactionMs, findings, load = [], measurements, runbook } = result;
   const { parts, recoveryTimeMs: time, writes } = measurements;
   const facts: (readonly [string, string])[] = [
+    ...writesPossible(result),
     [
-      "recovery time",
+      "full redundancy",
       `${recoveryTime(time)}${objective(result, "rto")}${time.high === null ? "" : unreliable(result)}`,
     ],
   ];
@@ -211,7 +278,7 @@ function factsOf(result: DrillResult): RunReport["facts"] {
     ]);
   } else if (time.low !== null) facts.push(["not included", "the time that people need to react"]);
   facts.push(
-    ["lost writes", `${lostWrites(result)}${objective(result, "rpo")}`],
+    ["acknowledged writes lost", `${lostWrites(result)}${objective(result, "rpo")}`],
     ["other writes", `${count(writes.refused)} refused, ${withoutReply(result)}`],
     ...load.map((phase): readonly [string, string] => [`load, ${phase.phase}`, loadIn(phase)]),
   );
@@ -223,6 +290,11 @@ function factsOf(result: DrillResult): RunReport["facts"] {
     findings.length === 0 ? "none was made" : `${are("passed")} of ${findings.length} passed${skipped}`,
   ]);
   return facts;
+}
+
+function writesPossible({ timeline: { firstServiceAtMs, injectedAtMs } }: DrillResult): RunReport["facts"] {
+  if (firstServiceAtMs === null || injectedAtMs === null) return [];
+  return [["writes possible again", seconds(firstServiceAtMs - injectedAtMs, "up")]];
 }
 
 function objective({ objectives }: DrillResult, id: ObjectiveResult["id"]): string {
@@ -242,14 +314,14 @@ function lostWrites({ measurements: { writes } }: DrillResult): string {
     lost.low === 0
       ? ""
       : `; had to be kept: ${kept}; oldest: ${lostTimeMs === null ? NOT_KNOWN : seconds(lostTimeMs, "up")} before the fault`;
-  return `${count(lost.low)} of ${count(acknowledged)} acknowledged${which}`;
+  return `${count(lost.low)} of ${count(acknowledged)}${which}`;
 }
 
 /** Whether an unanswered write was applied and then lost, or never applied, cannot be known: it counts as neither (law 6). */
 function withoutReply({ measurements: { writes } }: DrillResult): string {
   const { unknown, unknownKept } = writes;
   const applied = unknownKept === null ? "" : `applied: ${count(unknownKept)}; `;
-  return `${count(unknown)} without a reply${unknown === 0 ? "" : ` (${applied}none counts as lost)`}`;
+  return `${count(unknown)} in flight without a reply${unknown === 0 ? "" : ` (${applied}none counts as lost)`}`;
 }
 
 function loadIn({ checks, failedShare, medianMs, p95Ms, requests }: LoadPhase): string {

@@ -30,7 +30,11 @@ export function renderSummary(report: RunReport): string {
     ...(failedStep === null ? [] : outputOf(failedStep)),
     ...report.remarks.flatMap((one) => [`> ${escaped(one)}`, ""]),
     ...problems.flatMap(findingLines),
-    ...[["Not decided", undecided] as const, ["Skipped", skipped] as const].flatMap(([what, those]) =>
+    ...[
+      ["Failed as a result", report.consequences] as const,
+      ["Not decided", undecided] as const,
+      ["Skipped", skipped] as const,
+    ].flatMap(([what, those]) =>
       those.length === 0 ? [] : [`- ${what}: ${those.map(({ checkId }) => checkId).join(", ")}`],
     ),
     "",

@@ -29,12 +29,12 @@ const COLOR: Readonly<Record<Outcome | "skipped", Parameters<typeof styleText>[0
 
 /** The verdict, ending in a line end. */
 export function renderVerdict(report: RunReport, options: VerdictOptions): string {
-  const { facts, failedStep, problems, result, undecided } = report;
+  const { consequences, facts, failedStep, problems, result, undecided } = report;
   const output = failedStep?.output.split("\n").slice(-LINES_SHOWN) ?? [];
   const more = problems.length - FINDINGS_SHOWN;
   const lines = [
     `${painted(result.outcome, report.verdict.toUpperCase(), options)}  ${shown(result.title)} (${shown(result.drillId)}, seed ${result.seed})`,
-    shown(report.summary),
+    visibleLine(firstPart(report.summary, 2 * TEXT_SHOWN)),
     ...output.filter((line) => line !== "").map((line) => `    ${shown(line)}`),
     ...report.remarks.map((one) => `  ${shown(one)}`),
     ...facts.map(([label, value]) => labelled(label, shown(value))),
@@ -42,6 +42,7 @@ export function renderVerdict(report: RunReport, options: VerdictOptions): strin
       .slice(0, FINDINGS_SHOWN)
       .map((one) => `  ${painted(one.outcome, one.outcome, options)} ${shown(one.checkId)}: ${shown(one.summary)}`),
     ...(more > 0 ? [`  and ${more} more, in the report`] : []),
+    ...(consequences.length > 0 ? [`    as a result: ${consequences.map(({ checkId }) => checkId).join(", ")}`] : []),
     ...(undecided.length > 0 ? [`  checks that could not be decided: ${undecided.length}`] : []),
     labelled("report", options.reportFile === null ? "none is there" : visibleLine(options.reportFile)),
   ];
@@ -55,7 +56,7 @@ export function painted(outcome: Outcome | "skipped", text: string, { color }: V
 
 /** A line of the verdict with its label. */
 export function labelled(label: string, text: string): string {
-  return `  ${label.padEnd(14)} ${text}`;
+  return `  ${label.padEnd(25)} ${text}`;
 }
 
 /** Text from outside, on one line, safe to look at. */

@@ -6,7 +6,7 @@
 import { basename, join, posix } from "node:path";
 import { DrillError, secretFinder, type RunContext, type SecretFinder } from "../core/index.ts";
 import type { RunbookPart, Reading, Recorder, StepEntry } from "../ledger/index.ts";
-import type { BlockResult, Machine, ShellSession } from "../substrate/index.ts";
+import { UNSET_VARIABLE, type BlockResult, type Machine, type ShellSession } from "../substrate/index.ts";
 import type { Cluster, RoleBinding } from "../system/index.ts";
 import { formatProblem, isChosen, stepsOf, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
 import { openStepOutput } from "./step-output.ts";
@@ -100,8 +100,8 @@ function refuseProblems(runbook: Runbook): void {
 function machineFor(role: string, { cluster, bindings }: Subject): NamedMachine | null {
   if (role === WORKSTATION_ROLE) return { name: WORKSTATION_ROLE, machine: cluster.workstation };
   const [binding, ...others] = bindings.filter((candidate) => candidate.role === role);
-  if (binding === undefined || others.length > 0) return null;
-  const node = cluster.nodes.find((candidate) => candidate.name === binding.node);
+  if (others.length > 0) return null;
+  const node = cluster.nodes.find((candidate) => candidate.name === (binding === undefined ? role : binding.node));
   return node === undefined ? null : { name: node.name, machine: node.machine };
 }
 
@@ -113,6 +113,7 @@ interface NamedMachine {
 interface NamedShell {
   readonly name: string;
   readonly session: ShellSession;
+  readonly environment: Readonly<Record<string, string>>;
   /** What its output must not show. */
   readonly secrets: SecretFinder;
 }
@@ -146,11 +147,15 @@ class Sessions implements AsyncDisposable {
     const known = this.#open.get(name);
     if (known !== undefined) return known;
     const { cluster, bindings } = this.subject;
-    const environment = cluster.roleEnvironment(bindings);
+    const byName = cluster.nodes.map((node) => ({ role: node.name, node: node.name, because: "" }));
+    const environment = {
+      ...cluster.roleEnvironment([...byName, ...bindings]),
+      ...withoutPresets(this.#options.runbook),
+    };
     const session = this.#stack.use(await machine.openSession(environment));
     // The harness's own variables reach no shell, but what a runbook prints may have come by another way.
     const secrets = secretFinder(process.env, machine.environment, environment);
-    const shell = { name, session, secrets };
+    const shell = { name, session, secrets, environment };
     this.#open.set(name, shell);
     return shell;
   }
@@ -160,21 +165,40 @@ class Sessions implements AsyncDisposable {
   }
 }
 
+/** etcdctl refuses a flag beside the variable of the same name. So machines do not preset what an existing runbook passes as a flag. */
+function withoutPresets(runbook: Runbook): Readonly<Record<string, string>> {
+  const commands = stepsOf(runbook)
+    .map(({ command = "" }) => command)
+    .filter((command) => !/\b(?:curl|exec) /.test(command));
+  const flags = new Set(commands.join("\n").match(/(?<=--)(?:endpoints|cacert|cert|key)(?=[= ])/g));
+  return flags.size === 0
+    ? {}
+    : { [UNSET_VARIABLE]: [...flags].map((flag) => `ETCDCTL_${flag.toUpperCase()}`).join(" ") };
+}
+
 async function runStep(
   step: RunbookStep,
   number: number,
-  { name, session, secrets }: NamedShell,
+  { environment, name, session, secrets }: NamedShell,
   { run, recorder }: FollowOptions,
 ): Promise<StepEntry> {
   run.signal.throwIfAborted();
   const fileName = `${String(number).padStart(2, "0")}-${step.id}.txt`;
   const output = await openStepOutput(join(run.evidenceDir, "steps", fileName), secrets);
+  const filled = (text: string): string =>
+    step.command === undefined
+      ? text
+      : text.replaceAll(/\{\{([A-Z\d_]+)\}\}/g, (all, variable: string) => environment[variable] ?? all);
   const startMs = run.clock.nowMs();
   let result: BlockResult;
   let endMs: number;
   let kept;
   try {
-    result = await session.run(step.text, { timeoutMs: step.timeoutMs, signal: run.signal, output: output.write });
+    result = await session.run(filled(step.text), {
+      timeoutMs: step.timeoutMs,
+      signal: run.signal,
+      output: output.write,
+    });
     endMs = run.clock.nowMs();
   } finally {
     kept = await output.close();
@@ -187,6 +211,7 @@ async function runStep(
   }
   return {
     ...common(step, run.clock.nowMs()),
+    ...(step.command !== undefined && { command: secrets.redact(filled(step.command)).text }),
     node: name,
     status: result.status,
     exitCode: result.status === "ran" ? result.exitCode : null,

@@ -1,10 +1,24 @@
-/** Runbooks: runbooks of Markdown, read and followed as they stand. */
+/** Reads runbooks, binds them to machines, and follows them. */
+export {
+  bindingBeside,
+  download,
+  DURATION,
+  NotCached,
+  readSource,
+  UNANSWERED,
+  type Address,
+  type Source,
+} from "./binding.ts";
+export { etcdCalls, lint, type Lint } from "./lint.ts";
+export { passagesOf } from "./passages.ts";
+export { formatQuestion, type Plan, type Question, type Row } from "./plan.ts";
+export { runbookOf } from "./steps.ts";
+export { filledPlan, machineNames, type Site } from "./values.ts";
 export { followRunbook, type FollowOptions, type Subject } from "./follow.ts";
-export { readRunbookCommands } from "./commands/read.ts";
+export { readCommands, readRunbookCommands } from "./commands/read.ts";
 export { parseRunbook } from "./parse.ts";
 export { unknownChoices } from "./choices.ts";
 export {
-  formatProblem,
   isChosen,
   stepsOf,
   type ProseBlock,

@@ -3,10 +3,10 @@
  * Not its business: reading Markdown (`parse.ts`), running anything (`follow.ts`).
  */
 
-import type { RunbookPart, Reading, StepCondition } from "../ledger/index.ts";
+import type { RunbookPart, RunbookRecord, Reading, StepCondition } from "../ledger/index.ts";
 
 /** A runbook that people read and that is followed. */
-export interface Runbook {
+export interface Runbook extends Pick<RunbookRecord, "binding" | "changes"> {
   /** Where it came from, as it shall stand in the record; used for messages only, never opened. */
   readonly file: string;
   /** Of `text` in UTF-8, in hex. */
@@ -30,6 +30,8 @@ export interface RunbookStep {
   readonly line: number;
   /** The commands, with line feeds only. */
   readonly text: string;
+  /** Of a runbook without attributes: the command as a person types it. Then `line` is that of the command. */
+  readonly command?: string;
   readonly id: string;
   /** `preparation` (`when=before`): run while all is well, before the disaster. The preparation stands before the rest. */
   readonly part: RunbookPart;

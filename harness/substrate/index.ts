@@ -23,3 +23,4 @@ export {
 export { readLogFrom } from "./process/process-log.ts";
 export { auditResidue } from "./process/residue.ts";
 export { stateFolder, workDirOf } from "./process/state-folder.ts";
+export { UNSET_VARIABLE } from "./shell-driver.ts";

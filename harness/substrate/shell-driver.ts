@@ -23,6 +23,9 @@
  * the pipe open does not delay it. No other channel is needed, so the same program works through `docker exec -i`.
  */
 
+/** Lists the machine's variables that a shell goes without, and so do the shells that it opens by ssh. */
+export const UNSET_VARIABLE = "DRILLBOOK_UNSET";
+
 /** The byte that frames an end marker; a token between two of them cannot come from printing a variable. */
 export const MARKER_FRAME = 0x1e;
 
@@ -33,6 +36,7 @@ export const MARKER_FRAME = 0x1e;
 export const SHELL_DRIVER: string = String.raw`
 exec 250<&0 251>&1 0</dev/null 2>&1
 umask 022
+unset $${UNSET_VARIABLE}
 __drillbook_pending= __drillbook_flags=
 while :; do while :; do
   if [[ -n $__drillbook_pending ]]; then

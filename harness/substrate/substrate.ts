@@ -131,6 +131,8 @@ export interface Node extends Machine {
   start(service: string, actor: Actor): Promise<void>;
   /** Signals all processes of a service, if it runs, and records it. systemd does then what its unit says. */
   signal(service: string, signal: NodeJS.Signals, actor: Actor): Promise<void>;
+  /** Until disposed, what shells do to services is recorded as this actor's doing, and not as the runbook's. */
+  shellsActAs?(actor: Actor): AsyncDisposable;
   isRunning(service: string): boolean;
   /**
    * What the journal has of a service from a byte on, over all its starts, a part at a time; none when there is no more. A line that

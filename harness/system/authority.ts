@@ -4,7 +4,7 @@
 // The library resolves its parts through decorators and needs this first (docs/decisions/x509.md).
 import "reflect-metadata";
 import * as x509 from "@peculiar/x509";
-import { webcrypto } from "node:crypto";
+import { createPrivateKey, webcrypto } from "node:crypto";
 
 /** A certificate and its private key, PEM. */
 export interface KeyPair {
@@ -39,8 +39,7 @@ const VALID_BEFORE_NOW_MS = 3600 * 1000;
 
 const USAGES = { server: x509.ExtendedKeyUsage.serverAuth, client: x509.ExtendedKeyUsage.clientAuth } as const;
 
-/** Makes an authority of that name, which has signed its own certificate; nothing is kept. */
-export async function makeAuthority(commonName: string): Promise<Authority> {
+async function selfSigned(commonName: string): Promise<KeyPair> {
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   const issuer = named({ name: commonName });
   const own = await x509.X509CertificateGenerator.createSelfSigned(
@@ -57,20 +56,31 @@ export async function makeAuthority(commonName: string): Promise<Authority> {
     },
     webcrypto,
   );
+  return { certificate: `${own.toString("pem")}\n`, key: await keyText(keys.privateKey) };
+}
+
+/** A new, self-signed authority of that name, or the given one. Nothing is stored. */
+export async function makeAuthority(commonName: string, given?: KeyPair): Promise<Authority> {
+  const pair = given ?? (await selfSigned(commonName));
+  const own = new x509.X509Certificate(pair.certificate);
+  const keyId = own.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
+  const signingAlgorithm = { ...own.publicKey.algorithm, hash: "SHA-256" };
+  const pkcs8 = createPrivateKey(pair.key).export({ type: "pkcs8", format: "der" });
+  const signingKey = await webcrypto.subtle.importKey("pkcs8", pkcs8, signingAlgorithm, false, ["sign"]);
   const issue = async (subject: CertificateSubject): Promise<KeyPair> => {
     const its = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
     const certificate = await x509.X509CertificateGenerator.create(
       {
         subject: named(subject),
-        issuer,
+        issuer: own.subjectName,
         publicKey: its.publicKey,
-        signingKey: keys.privateKey,
-        signingAlgorithm: ALGORITHM,
+        signingKey,
+        signingAlgorithm,
         ...validity(),
         extensions: [
           new x509.BasicConstraintsExtension(false, undefined, true),
           new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-          await x509.AuthorityKeyIdentifierExtension.create(keys.publicKey, false, webcrypto),
+          ...(keyId === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(keyId)]),
           await x509.SubjectKeyIdentifierExtension.create(its.publicKey, false, webcrypto),
           new x509.ExtendedKeyUsageExtension(subject.usages.map((usage) => USAGES[usage])),
           ...alternatives(subject.addresses ?? []),
@@ -80,7 +90,7 @@ export async function makeAuthority(commonName: string): Promise<Authority> {
     );
     return { certificate: `${certificate.toString("pem")}\n`, key: await keyText(its.privateKey) };
   };
-  return { certificate: `${own.toString("pem")}\n`, key: await keyText(keys.privateKey), issue };
+  return { ...pair, issue };
 }
 
 async function keyText(key: webcrypto.CryptoKey): Promise<string> {

@@ -24,6 +24,12 @@ export interface System {
   readonly programs: readonly string[];
   /** The version that the drill is about, by the name of its family, e.g. `{ etcd: "3.5.0" }`; empty when any will do. */
   readonly versions: Readonly<Record<string, string>>;
+  /** The container image that programs come from, by the name of their family. */
+  readonly programImages?: Readonly<Record<string, string>>;
+  /** Flags of the server that the scenario has set. They are held against its help before it starts. */
+  readonly flags?: readonly string[];
+  /** The paths of its settings, certificates and scripts on a member's machine, against which a runbook is checked. Left out: none is. */
+  readonly files?: readonly string[] | undefined;
   readonly commandLines: CommandLines;
   /** What it takes of the substrate that not every one can do. */
   readonly needs: readonly Capability[];

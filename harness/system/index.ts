@@ -21,6 +21,7 @@ export { rke, type RkeOptions } from "./rke/rke.ts";
 export { openStoreFolder, type OpenedFolder } from "./open-store-folder.ts";
 export { processLog } from "./process-log.ts";
 export { stopMember } from "./restart-member.ts";
+export { ROLE_VARIABLE, variablePrefix } from "./role-environment.ts";
 export { nodesByName } from "./roles-by-name.ts";
 export { startProbes, type ProbeOptions } from "./probes.ts";
 export { startServiceReads } from "./service-reads.ts";

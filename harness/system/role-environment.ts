@@ -1,7 +1,15 @@
 /** The variables by which a runbook names the nodes of its roles. */
 import type { ClusterNode, RoleBinding } from "./cluster.ts";
 
-/** `survivor` at n2: SURVIVOR_NAME=n2, SURVIVOR_CLIENT_URL, SURVIVOR_PEER_URL. An unbound role has no variables: a runbook that uses them fails visibly. */
+/** A role's variable; the group is its prefix. */
+export const ROLE_VARIABLE: RegExp = /^([A-Z][A-Z\d_]*?)_(?:NAME|ADDRESS|CLIENT_URL|PEER_URL)$/;
+
+/** `replacement-1` is `REPLACEMENT_1`. */
+export function variablePrefix(role: string): string {
+  return role.toUpperCase().replaceAll("-", "_");
+}
+
+/** `survivor` at n2: SURVIVOR_NAME=n2, SURVIVOR_ADDRESS, SURVIVOR_CLIENT_URL, SURVIVOR_PEER_URL. An unbound role has no variables: a runbook that uses them fails visibly. */
 export function roleEnvironment(
   bindings: readonly RoleBinding[],
   nodes: readonly Pick<ClusterNode, "name" | "clientUrl" | "peerUrl">[],
@@ -10,8 +18,9 @@ export function roleEnvironment(
   for (const { node: name, role } of bindings) {
     const node = nodes.find((one) => one.name === name);
     if (node === undefined) continue;
-    const prefix = role.toUpperCase().replaceAll("-", "_");
+    const prefix = variablePrefix(role);
     variables[`${prefix}_NAME`] = node.name;
+    variables[`${prefix}_ADDRESS`] = URL.parse(node.clientUrl)?.hostname ?? node.name;
     variables[`${prefix}_CLIENT_URL`] = node.clientUrl;
     variables[`${prefix}_PEER_URL`] = node.peerUrl;
   }

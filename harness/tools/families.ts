@@ -133,5 +133,21 @@ const OPENSSH: ProgramFamily = {
   },
 };
 
+/** For runbooks that call it. Outside of a machine it does not run, not even to say its version. */
+const SUDO: ProgramFamily = {
+  name: "sudo",
+  programs: [{ name: "sudo", versionArguments: [] }],
+  minimum: { version: "1.9", because: "older ones have no audit plugin" },
+  // An installed one belongs to root, and refuses to run on the machines of an ordinary user.
+  places: ["debian"],
+  isOptional: true,
+  debian: {
+    release: "bookworm",
+    because: "its libraries are those of this release and later ones",
+    packages: [],
+    libraries: ["sudo"],
+  },
+};
+
 /** All of them. */
-export const FAMILIES: readonly ProgramFamily[] = [ETCD, DQLITE, KUBERNETES, KIND, K6, OPENSSH];
+export const FAMILIES: readonly ProgramFamily[] = [ETCD, DQLITE, KUBERNETES, KIND, K6, OPENSSH, SUDO];

@@ -4,4 +4,4 @@ export { dockerClient, dockerImage, findEngine, requireImage } from "./docker.ts
 export { inspectDocker, inspectTools, type DockerReport, type ToolReport } from "./inspect.ts";
 export { inspectK6Script } from "./ask.ts";
 export type { ProgramSourceId, ResolvedProgram, ToolMachine } from "./program.ts";
-export { resolvePrograms, type ResolveOptions } from "./resolve.ts";
+export { installedPrograms, resolvePrograms, type ResolveOptions } from "./resolve.ts";

@@ -59,7 +59,10 @@ export async function stampProgram(
   { signal, packaged }: { readonly signal?: AbortSignal | undefined; readonly packaged?: Packaged | undefined } = {},
 ): Promise<ProgramStamp> {
   const stat = statSync(path);
-  const said = await runCommand(machine, path, versionArguments, { signal, timeoutMs: 20_000 });
+  const said = await runCommand(machine, versionArguments.length === 0 ? "/bin/true" : path, versionArguments, {
+    signal,
+    timeoutMs: 20_000,
+  });
   const version =
     versionPattern === undefined ? packaged?.version : versionPattern.exec(`${said.stdout}\n${said.stderr}`)?.[1];
   if (!said.ok || version === undefined) {

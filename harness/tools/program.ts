@@ -9,7 +9,7 @@ import type { ProgramRecord } from "../ledger/index.ts";
  * - `path`: found on PATH.
  * - `debian`: unpacked from Debian's package.
  */
-export type ProgramSourceId = "conda" | "cache" | "path" | "debian";
+export type ProgramSourceId = "conda" | "cache" | "path" | "debian" | "image";
 
 /** An external program, ready to run. Its version is what it said itself, or its package where it says none. */
 export interface ResolvedProgram extends ProgramRecord {
@@ -114,7 +114,7 @@ export interface ProgramKind {
   readonly name: string;
   /** The package that `go build` makes it from; left out: it is not built here. */
   readonly goPackage?: string;
-  /** Arguments that make it say its version, or where it has none to say, anything. */
+  /** Arguments that make it say its version, or where it has none to say, anything. Empty: it is not run. */
   readonly versionArguments: readonly string[];
   /** Finds the version, as its first group, in what it says; left out: it says none, and that of its package of Debian counts. */
   readonly versionPattern?: RegExp;

@@ -22,6 +22,8 @@ export interface ResolveOptions {
   readonly machine?: ToolMachine;
   /** The version that is wanted, by the family's name, e.g. `{ etcd: "3.5.21" }`. Left out: what the first place has. */
   readonly versions?: Readonly<Record<string, string>>;
+  /** The container image to take a family's programs from, by the family's name. A wanted version goes first. */
+  readonly images?: Readonly<Record<string, string>> | undefined;
   /** Whether the programs of `NAME@next` are built where they are not. Default: no, since that takes minutes. */
   readonly buildNext?: boolean | undefined;
 }
@@ -66,6 +68,17 @@ export async function resolvePrograms(
     for (const program of await resolveFamily(familyOf(name), machine, options)) resolved.set(program.name, program);
   }
   return names.flatMap((name) => resolved.get(name) ?? []);
+}
+
+/** The programs of a family that are there already; none where they would have to be built or downloaded. */
+export async function installedPrograms(name: string): Promise<readonly ResolvedProgram[]> {
+  const family = familyOf(name);
+  for (const load of SOURCES) {
+    const source = await load();
+    const look = family.places.includes(source.id) ? await source.look(family, thisMachine()) : null;
+    if (look?.kind === "ready") return look.programs;
+  }
+  return [];
 }
 
 /** The latest that is known of the next minor version; undefined where none is, or it would have to be built and nobody asked for that. */
@@ -129,6 +142,9 @@ export async function resolveFamily(
   options: ResolveOptions,
 ): Promise<readonly ResolvedProgram[]> {
   const version = options.versions?.[family.name];
+  const image = options.images?.[family.name];
+  if (image !== undefined && version === undefined)
+    return (await import("./source-image.ts")).programsOfImage(family, image, machine, options);
   const unsupported: string[] = [];
   for (const load of SOURCES) {
     if (options.signal?.aborted === true) {

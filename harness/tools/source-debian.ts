@@ -89,6 +89,8 @@ export function layOut(
     const called = join(folder, name);
     const itself = libraries.length === 0 ? called : join(folder, "programs", name);
     renameSync(holder.file, itself);
+    // Nothing in the cache is setuid.
+    chmodSync(itself, 0o755);
     if (itself !== called) {
       writeFileSync(called, WITH_LIBRARIES);
       chmodSync(called, 0o755);
@@ -102,7 +104,7 @@ export function layOut(
 function takeLibraries(from: string, to: string): readonly string[] {
   mkdirSync(to, { recursive: true });
   return readdirSync(from, { recursive: true, encoding: "utf8" })
-    .filter((name) => /^(usr\/)?lib\/.*\.so\.[\d.]+$/.test(name))
+    .filter((name) => /^(usr\/)?lib(exec)?\/.*(\.so\.[\d.]+|sudoers\.so)$/.test(name))
     .map((name) => {
       const taken = join(to, basename(name));
       renameSync(join(from, name), taken);

@@ -1,5 +1,5 @@
 /** The disk of one of three dqlite members is full. The runbook makes room and starts what has ended, or hangs. */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { fillDisk } from "../../harness/fault/fill-disk.ts";
 import { dqlite, laggingAndHealthy } from "../../harness/system/index.ts";
 import { NOBODY_TO_BEGIN_WITH, ONE_MEMBER_FAILS } from "../one-member-fails.ts";
@@ -9,16 +9,15 @@ const DISK_BYTES = 128 * 1024 * 1024;
 /** Enough for 32 MiB: more than what is set aside. */
 const WRITES = 64;
 
-const DRILL: Omit<Drill, "case" | "title" | "proves" | "fault"> = {
+const DRILL: Omit<DrillDefinition, "case" | "title" | "proves" | "fault"> = {
   ...ONE_MEMBER_FAILS,
-  id: "dqlite-disk-full",
-  system: dqlite({ members: 3, diskBytes: DISK_BYTES }),
+  cluster: dqlite({ members: 3, diskBytes: DISK_BYTES }),
   // Four times what an election, the alert and the start of a member were seen to take.
   objectives: { rto: "2m", rpo: "0s" },
   controls: NOBODY_TO_BEGIN_WITH,
 };
 
-const drills: readonly Drill[] = [
+const drills: readonly DrillDefinition[] = [
   {
     ...DRILL,
     case: "leader",
@@ -41,4 +40,4 @@ const drills: readonly Drill[] = [
     },
   },
 ];
-export default drills;
+export default drills.map(defineDrill);

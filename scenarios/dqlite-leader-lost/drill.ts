@@ -1,5 +1,5 @@
 /** The leader of three dqlite members is gone, or hangs, for a while and goes on with its data. Nobody acts. */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { kill, pause } from "../../harness/fault/process-fault.ts";
 import { DQLITE_HEALS, healsSince } from "../nobody-acts.ts";
 
@@ -8,11 +8,9 @@ const AWAY_FOR_MS = 10_000;
 /** Longer than clients of the others were seen to wait for one that hangs. */
 const HANGS_FOR_MS = 30_000;
 
-const DRILL = { ...DQLITE_HEALS, id: "dqlite-leader-lost" };
-
-const drills: readonly Drill[] = [
+const drills: readonly DrillDefinition[] = [
   {
-    ...DRILL,
+    ...DQLITE_HEALS,
     case: "killed",
     title: "the leader of three dqlite members is killed and started again",
     proves:
@@ -23,7 +21,7 @@ const drills: readonly Drill[] = [
     controls: healsSince("the machine starts its member again"),
   },
   {
-    ...DRILL,
+    ...DQLITE_HEALS,
     case: "hangs",
     title: "the leader of three dqlite members hangs for a while",
     proves: "that dqlite heals by itself when a leader that hung goes on, with every acknowledged write, and how fast",
@@ -32,4 +30,4 @@ const drills: readonly Drill[] = [
     controls: healsSince("the member that hung goes on"),
   },
 ];
-export default drills;
+export default drills.map(defineDrill);

@@ -1,15 +1,13 @@
 /** A follower of three dqlite members is gone for a while and comes back with its data. Nobody acts. */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill } from "../../harness/drill/index.ts";
 import { kill } from "../../harness/fault/process-fault.ts";
 import { DQLITE_HEALS, healsSince } from "../nobody-acts.ts";
 
 /** Long enough for some hundred writes that it misses. */
 const AWAY_FOR_MS = 8000;
 
-const drill: Drill = {
+export default defineDrill({
   ...DQLITE_HEALS,
-  id: "dqlite-minority-lost",
-  case: null,
   title: "a follower of three dqlite members is killed and started again",
   proves:
     "that dqlite serves on through the members that are left, and that the one that comes back gets what it missed",
@@ -17,5 +15,4 @@ const drill: Drill = {
   // The time away, and four times what the start of a member was seen to take.
   objectives: { rto: "30s", rpo: "0s" },
   controls: healsSince("the machine starts its member again"),
-};
-export default drill;
+});

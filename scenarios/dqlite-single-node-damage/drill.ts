@@ -2,7 +2,7 @@
  * Three dqlite members are killed, a file of one is damaged while it is down, and all are started again. Nobody acts: what does the store itself
  * make of it? With some damage the member starts from what is left of its log, and gets the rest from the others; with some it does not start.
  */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill, type Drill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { damagedWhileDown } from "../../harness/fault/damaged-while-down.ts";
 import type { StoreDamage } from "../../harness/fault/store-damage.ts";
 import { failedAndHealthy } from "../../harness/system/index.ts";
@@ -43,9 +43,8 @@ const DAMAGED: readonly Damaged[] = [
   { damage: "snapshot-byte", does: null },
 ];
 
-const drills: readonly Drill[] = DAMAGED.map(({ damage, does }): Drill => ({
+const drills: readonly DrillDefinition[] = DAMAGED.map(({ damage, does }): DrillDefinition => ({
   ...DQLITE_HEALS,
-  id: "dqlite-single-node-damage",
   case: damage,
   title: "three dqlite members are down, a file of one is damaged, and all are started again",
   proves:
@@ -63,4 +62,4 @@ const drills: readonly Drill[] = DAMAGED.map(({ damage, does }): Drill => ({
   expected: does === null ? STAYS_AWAY : { kind: "passed" },
   controls: healsSince("the machines start their members again"),
 }));
-export default drills;
+export default drills.map(defineDrill);

@@ -2,12 +2,11 @@
  * Every etcd machine is deleted, and nobody has a copy of one: there are a snapshot, and what the platform has kept of the
  * cluster, which is its certificates with their keys.
  */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { loseMachines } from "../../harness/fault/lose-machines.ts";
 import { etcd, membersAndNew, noRoles } from "../../harness/system/index.ts";
 
 const DRILL = {
-  id: "etcd-all-machines-lost-unprepared",
   fault: loseMachines({ targets: "all" }),
   preparation: membersAndNew,
   // Nobody is left to say anything: what the preparation has bound is what is known.
@@ -28,17 +27,16 @@ const DRILL = {
     recoveryOnly: { kind: "harmless", stopsAt: "confirm-nobody-answers" },
   },
   membership: { voters: 3, clusterId: "changed", revisionMayGoBack: true },
-  expected: { kind: "passed" },
-} as const satisfies Partial<Drill>;
+} as const satisfies Partial<DrillDefinition>;
 
-const drills: readonly Drill[] = [
+const drills: readonly DrillDefinition[] = [
   {
     ...DRILL,
     case: "old-addresses",
     title: "every etcd machine is deleted, and new ones at the old addresses get the certificates of before",
     proves:
       "that the saved state and a snapshot suffice where no machine was backed up: the certificates in it, as they were, make new machines members that their clients trust",
-    system: etcd({ members: 3, authorityKey: "with-members" }),
+    cluster: etcd({ members: 3, authorityKey: "with-members" }),
     runbook: "runbook.md",
   },
   {
@@ -47,9 +45,9 @@ const drills: readonly Drill[] = [
     title: "every etcd machine is deleted, and bare machines elsewhere get certificates from the saved authority",
     proves:
       "that the saved authority alone makes members of bare machines at addresses that no certificate of before names, and clients trust them without a new authority",
-    system: etcd({ members: 3, spares: 3, spareMachines: "bare", authorityKey: "with-members" }),
+    cluster: etcd({ members: 3, spares: 3, spareMachines: "bare", authorityKey: "with-members" }),
     needs: ["openssl"],
     runbook: "runbook-new-addresses.md",
   },
 ];
-export default drills;
+export default drills.map(defineDrill);

@@ -1,11 +1,10 @@
 /** Every etcd machine is deleted; the cluster is rebuilt from the copy of one of them, on machines that are new. */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { loseMachines } from "../../harness/fault/lose-machines.ts";
 import { backedUpAndNew, etcd, noRoles } from "../../harness/system/index.ts";
 
 const DRILL = {
-  id: "etcd-all-machines-lost",
-  system: etcd({ members: 3, spares: 3 }),
+  cluster: etcd({ members: 3, spares: 3 }),
   fault: loseMachines({ targets: "all" }),
   preparation: backedUpAndNew,
   // Nobody is left to say anything: what the preparation has bound is what is known.
@@ -26,10 +25,9 @@ const DRILL = {
     recoveryOnly: { kind: "harmless", stopsAt: "confirm-nobody-answers" },
   },
   membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },
-  expected: { kind: "passed" },
-} as const satisfies Partial<Drill>;
+} as const satisfies Partial<DrillDefinition>;
 
-const drills: readonly Drill[] = [
+const drills: readonly DrillDefinition[] = [
   {
     ...DRILL,
     case: "forced-once",
@@ -47,4 +45,4 @@ const drills: readonly Drill[] = [
     runbook: "runbook-forced-twice.md",
   },
 ];
-export default drills;
+export default drills.map(defineDrill);

@@ -1,5 +1,5 @@
 /** The network of a majority of three etcd members is bad for a while, and not gone. Nobody acts. Needs containers (`--substrate docker`). */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { badNetwork } from "../../harness/fault/bad-network.ts";
 import { etcd } from "../../harness/system/index.ts";
 import { healsSince, NOBODY_ACTS } from "../nobody-acts.ts";
@@ -11,10 +11,9 @@ const LOST_SHARE = 0.4;
 /** A fraction of what the members tell each other under the drill's writes. */
 const BITS_PER_SECOND = 256_000;
 
-const DRILL: Omit<Drill, "case" | "title" | "proves" | "fault"> = {
+const DRILL: Omit<DrillDefinition, "case" | "title" | "proves" | "fault"> = {
   ...NOBODY_ACTS,
-  id: "etcd-bad-network",
-  system: etcd({ members: 3 }),
+  cluster: etcd({ members: 3 }),
   recoveryPoint: {
     kind: "everything",
     description: "every member keeps its data, so nothing that was acknowledged may be lost",
@@ -24,7 +23,7 @@ const DRILL: Omit<Drill, "case" | "title" | "proves" | "fault"> = {
   controls: healsSince("the network is in order again"),
 };
 
-const drills: readonly Drill[] = [
+const drills: readonly DrillDefinition[] = [
   {
     ...DRILL,
     case: "packets-lost",
@@ -49,4 +48,4 @@ const drills: readonly Drill[] = [
     }),
   },
 ];
-export default drills;
+export default drills.map(defineDrill);

@@ -1,14 +1,13 @@
 /** The data of one of three etcd members is damaged; the runbook removes the data and replaces the member. */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { damageData, type DamageKind } from "../../harness/fault/damage-data.ts";
 import { leaderTakenForFailed } from "../../harness/system/index.ts";
 import { ONE_ETCD_MEMBER_FAILS } from "../one-member-fails.ts";
 
 /** The drill with one kind of damage. */
-function corrupt(name: string, how: DamageKind, what: string): Drill {
+function corrupt(name: string, how: DamageKind, what: string): DrillDefinition {
   return {
     ...ONE_ETCD_MEMBER_FAILS,
-    id: "etcd-corrupt-member",
     case: name,
     title: `one of three etcd members has ${what}`,
     proves: `that the runbook replaces a member with ${what}, while the others serve, and nothing that was acknowledged is lost`,
@@ -20,10 +19,10 @@ function corrupt(name: string, how: DamageKind, what: string): Drill {
   };
 }
 
-const drills: readonly Drill[] = [
+const drills: readonly DrillDefinition[] = [
   corrupt("changed-value", "changed-value", "a changed value in its database"),
   corrupt("damaged-wal", "damaged-wal", "a damaged write-ahead log"),
   corrupt("truncated-snapshot", "truncated-database", "a truncated database"),
   corrupt("missing-file", "missing-wal", "no write-ahead log any more"),
 ];
-export default drills;
+export default drills.map(defineDrill);

@@ -2,12 +2,11 @@
  * A majority of the machines goes dark with their disks, a runbook recovers without them, and when all is over they come back at once: two
  * members of three, with the data of before. Whether that is a cluster of its own depends on who is there to refuse them.
  */
-import type { Drill, ExpectedFailure } from "../../harness/drill/index.ts";
+import { defineDrill, type DrillDefinition, type ExpectedFailure } from "../../harness/drill/index.ts";
 import { majorityGoesDark } from "../../harness/fault/lose-majority.ts";
 import { etcd, leaderAndLost, spareMachines, survivorAndLost } from "../../harness/system/index.ts";
 
 const DRILL = {
-  id: "etcd-member-back-from-the-dead",
   fault: majorityGoesDark({ survivor: "leader" }),
   preparation: spareMachines,
   roles: survivorAndLost,
@@ -20,7 +19,7 @@ const DRILL = {
     selfHealing: null,
     recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndLost },
   },
-} as const satisfies Partial<Drill>;
+} as const satisfies Partial<DrillDefinition>;
 
 const KEPT = { voters: 3, clusterId: "kept", revisionMayGoBack: false } as const;
 
@@ -33,16 +32,15 @@ const risen = (because: string, corrected: string): ExpectedFailure => ({
   corrected: { runbook: corrected },
 });
 
-const drills: readonly Drill[] = [
+const drills: readonly DrillDefinition[] = [
   {
     ...DRILL,
     case: "forced",
     title: "two of three etcd machines go dark, the third goes on by force with spares, and the two come back",
     proves:
       "that old members which come back are refused by the survivor of a forced recovery, as long as that is there, though nobody fenced them",
-    system: etcd({ members: 3, spares: 2 }),
+    cluster: etcd({ members: 3, spares: 2 }),
     runbook: "forced.md",
-    expected: { kind: "passed" },
     // About three times what it takes on two processors: two orderly stops and two joins of seven seconds each are etcd's own.
     objectives: { rto: "2m", rpo: "0s" },
     membership: KEPT,
@@ -53,7 +51,7 @@ const drills: readonly Drill[] = [
     title: "two of three etcd machines go dark, new ones replace all three, and the two come back",
     proves:
       "that two old members lead themselves and take writes under the same cluster id when the survivor that removed them is gone, and that a fence keeps them out",
-    system: etcd({ members: 3, spares: 3 }),
+    cluster: etcd({ members: 3, spares: 3 }),
     runbook: "survivor-removed.md",
     expected: risen(
       "only the survivor could tell the old members that they were removed; without it the two are a majority of the cluster that they know",
@@ -68,7 +66,7 @@ const drills: readonly Drill[] = [
     title: "two of three etcd machines go dark, a snapshot is restored without them, and the two come back",
     proves:
       "that a new cluster id does not keep two old members from leading themselves and taking writes, and that a fence does",
-    system: etcd({ members: 3, spares: 2 }),
+    cluster: etcd({ members: 3, spares: 2 }),
     runbook: "restored.md",
     expected: risen(
       "a member of another cluster refuses to talk to the old ones, and does not end them: the two are a majority of the cluster that they know",
@@ -78,4 +76,4 @@ const drills: readonly Drill[] = [
     membership: { voters: 3, clusterId: "changed", revisionMayGoBack: false },
   },
 ];
-export default drills;
+export default drills.map(defineDrill);

@@ -1,12 +1,10 @@
 /** The disks of a majority, or of all members, are gone; all that is left is thrown away and the cluster begins again with one. */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { loseDisks } from "../../harness/fault/lose-machines.ts";
 import { etcd, nodesByName } from "../../harness/system/index.ts";
 
 const DRILL = {
-  id: "etcd-permanent-quorum-loss",
-  system: etcd({ members: 3 }),
-  preparation: null,
+  cluster: etcd({ members: 3 }),
   roles: nodesByName,
   detection: { kind: "no-member-serves" },
   controls: {
@@ -14,8 +12,7 @@ const DRILL = {
     recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader" },
   },
   membership: { voters: 3, clusterId: "changed", revisionMayGoBack: true },
-  expected: { kind: "passed" },
-} as const satisfies Partial<Drill>;
+} as const satisfies Partial<DrillDefinition>;
 
 /** Four times what it was seen to take on two processors: two members that join, and an orderly stop with watchers. */
 const RTO = "160s";
@@ -25,10 +22,9 @@ const ALL = loseDisks({ targets: "all" });
 
 /** The runbook as written: no backup, so nothing is promised, and all that was written is lost. */
 const EMPTY = {
-  runbook: "runbook.md",
   recoveryPoint: { kind: "nothing", description: "the runbook clears the data of every member and begins empty" },
   objectives: { rto: RTO, rpo: null },
-} as const satisfies Partial<Drill>;
+} as const satisfies Partial<DrillDefinition>;
 
 /** A backup is put into the first member before it starts, as the sidecar of the runbook's platform does. */
 const FROM_A_BACKUP = {
@@ -39,9 +35,9 @@ const FROM_A_BACKUP = {
     description: "what the backup holds that was taken while all was well",
   },
   objectives: { rto: RTO, rpo: "1m" },
-} as const satisfies Partial<Drill>;
+} as const satisfies Partial<DrillDefinition>;
 
-const drills: readonly Drill[] = [
+const drills: readonly DrillDefinition[] = [
   {
     ...DRILL,
     ...EMPTY,
@@ -77,4 +73,4 @@ const drills: readonly Drill[] = [
     fault: ALL,
   },
 ];
-export default drills;
+export default drills.map(defineDrill);

@@ -2,18 +2,15 @@
  * A majority is lost for good, and a vendor's runbook makes a cluster of the one member that is left and grows it to three. What that
  * costs depends on which member is left: the leader has everything, a follower nearly so, one that hung lacks what it missed.
  */
-import type { Drill } from "../../harness/drill/index.ts";
-import { loseMajorityForGood } from "../../harness/fault/lose-majority.ts";
-import { etcd, leaderAndReplacements, survivorAndReplacements } from "../../harness/system/index.ts";
+import { defineDrill, type DrillDefinition } from "../../harness/drill/index.ts";
+import { loseMajority } from "../../harness/fault/lose-majority.ts";
+import { etcd, leaderAndReplacements } from "../../harness/system/index.ts";
 
-const DRILL: Omit<Drill, "case" | "title" | "proves" | "fault" | "recoveryPoint" | "objectives" | "membership"> = {
-  id: "etcd-quorum-loss-force-new-cluster",
-  system: etcd({ members: 3 }),
-  runbook: "runbook.md",
-  preparation: null,
-  roles: survivorAndReplacements,
-  detection: { kind: "no-member-serves" },
-  expected: { kind: "passed" },
+const DRILL: Omit<
+  DrillDefinition,
+  "case" | "title" | "proves" | "fault" | "recoveryPoint" | "objectives" | "membership"
+> = {
+  cluster: etcd({ members: 3 }),
   controls: {
     selfHealing: null,
     recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndReplacements },
@@ -23,13 +20,13 @@ const DRILL: Omit<Drill, "case" | "title" | "proves" | "fault" | "recoveryPoint"
 /** Twice what it takes on two processors: two orderly stops and two joins of seven seconds each are etcd's own (docs/findings.md). */
 const RTO = "2m";
 
-const drills: readonly Drill[] = [
+const drills: readonly DrillDefinition[] = [
   {
     ...DRILL,
     case: "leader",
     title: "etcd loses its majority for good, and the leader is left",
     proves: "that the runbook rebuilds the cluster from the leader without losing an acknowledged write",
-    fault: loseMajorityForGood({ survivor: "leader" }),
+    fault: loseMajority({ survivor: "leader" }),
     recoveryPoint: { kind: "survivor-commit", description: "what the leader had committed: all that was acknowledged" },
     objectives: { rto: RTO, rpo: "0s" },
     membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },
@@ -39,7 +36,7 @@ const drills: readonly Drill[] = [
     case: "follower",
     title: "etcd loses its majority for good, and a follower is left",
     proves: "that the runbook rebuilds the cluster from a follower and loses no more than what it had not heard of",
-    fault: loseMajorityForGood({ survivor: "a-follower" }),
+    fault: loseMajority({ survivor: "a-follower" }),
     recoveryPoint: {
       kind: "survivor-commit",
       description: "what the follower knew to be committed when it was diagnosed",
@@ -54,7 +51,7 @@ const drills: readonly Drill[] = [
     title: "etcd loses its majority for good, and a follower is left that had hung for some seconds before",
     proves:
       "that the runbook rebuilds the cluster from a member that lags, and that what is lost is only what was acknowledged while it hung",
-    fault: loseMajorityForGood({ survivor: "stalest" }),
+    fault: loseMajority({ survivor: "stalest" }),
     recoveryPoint: {
       kind: "survivor-commit",
       description: "what the member that had hung knew to be committed when it was diagnosed",
@@ -66,4 +63,4 @@ const drills: readonly Drill[] = [
     settings: { unavailableForMs: 6000 },
   },
 ];
-export default drills;
+export default drills.map(defineDrill);

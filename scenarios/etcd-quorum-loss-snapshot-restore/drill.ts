@@ -1,21 +1,16 @@
 /** etcd loses its majority and all members are restored from a snapshot, which is had in three ways. */
-import type { Drill } from "../../harness/drill/index.ts";
-import { loseMajorityForGood } from "../../harness/fault/lose-majority.ts";
-import { etcd, leaderAndReplacements, survivorAndReplacements } from "../../harness/system/index.ts";
+import { defineDrill, type DrillDefinition } from "../../harness/drill/index.ts";
+import { loseMajority } from "../../harness/fault/lose-majority.ts";
+import { etcd, leaderAndReplacements } from "../../harness/system/index.ts";
 
 const DRILL = {
-  id: "etcd-quorum-loss-snapshot-restore",
-  system: etcd({ members: 3 }),
-  fault: loseMajorityForGood({ survivor: "leader" }),
-  preparation: null,
-  roles: survivorAndReplacements,
-  detection: { kind: "no-member-serves" },
+  cluster: etcd({ members: 3 }),
+  fault: loseMajority({ survivor: "leader" }),
   controls: {
     selfHealing: null,
     recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndReplacements },
   },
-  expected: { kind: "passed" },
-} as const satisfies Partial<Drill>;
+} as const satisfies Partial<DrillDefinition>;
 
 /** Four times what it was seen to take on two processors, of which an orderly stop with watchers is 7 s (docs/findings.md). */
 const RTO = "80s";
@@ -28,7 +23,7 @@ const FROM_THE_SURVIVOR = {
   },
   objectives: { rto: RTO, rpo: "0s" },
   membership: { voters: 3, clusterId: "changed", revisionMayGoBack: false },
-} as const satisfies Partial<Drill>;
+} as const satisfies Partial<DrillDefinition>;
 
 /** What was written after the snapshot is lost by design. */
 const FROM_A_BACKUP = {
@@ -38,9 +33,9 @@ const FROM_A_BACKUP = {
     description: "what the snapshot holds that was taken while all was well",
   },
   objectives: { rto: RTO, rpo: "1m" },
-} as const satisfies Partial<Drill>;
+} as const satisfies Partial<DrillDefinition>;
 
-const drills: readonly Drill[] = [
+const drills: readonly DrillDefinition[] = [
   {
     ...DRILL,
     ...FROM_A_BACKUP,
@@ -80,4 +75,4 @@ const drills: readonly Drill[] = [
     runbook: "runbook-database-copy.md",
   },
 ];
-export default drills;
+export default drills.map(defineDrill);

@@ -1,31 +1,23 @@
 /** A three-member etcd cluster loses its majority for good; the runbook brings it back from the one survivor. */
-import type { Drill } from "../../harness/drill/index.ts";
-import { loseMajorityForGood } from "../../harness/fault/lose-majority.ts";
-import { etcd, leaderAndReplacements, survivorAndReplacements } from "../../harness/system/index.ts";
+import { defineDrill } from "../../harness/drill/index.ts";
+import { loseMajority } from "../../harness/fault/lose-majority.ts";
+import { etcd, leaderAndReplacements } from "../../harness/system/index.ts";
 
-const drill: Drill = {
-  id: "etcd-quorum-loss",
-  case: null,
+export default defineDrill({
   title: "etcd loses its majority for good and is recovered from the one survivor",
   proves:
     "that the runbook rebuilds a three-member cluster from the surviving leader without losing an acknowledged write",
-  system: etcd({ members: 3 }),
-  fault: loseMajorityForGood({ survivor: "leader" }),
-  runbook: "runbook.md",
-  preparation: null,
-  roles: survivorAndReplacements,
-  detection: { kind: "no-member-serves" },
+  cluster: etcd({ members: 3 }),
+  fault: loseMajority({ survivor: "leader" }),
   recoveryPoint: {
     kind: "survivor-commit",
     description: "what the survivor, the leader at the time of the fault, had committed",
   },
   // Four times what it takes on two processors: etcd's own waits alone are up to 30 s (docs/findings.md).
-  expected: { kind: "passed" },
   objectives: { rto: "2m", rpo: "0s" },
   controls: {
     selfHealing: null,
     recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndReplacements },
   },
   membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },
-};
-export default drill;
+});

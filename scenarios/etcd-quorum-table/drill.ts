@@ -2,7 +2,7 @@
  * How many members an etcd cluster of each size can lose before it takes no more writes: the table of the runbook, row by row,
  * and its sentence on even sizes. Nobody follows anything; at the end all members are started again.
  */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { loseOneByOne } from "../../harness/fault/lose-one-by-one.ts";
 import type { PromisedService } from "../../harness/ledger/index.ts";
 import { etcd, noRoles } from "../../harness/system/index.ts";
@@ -24,20 +24,17 @@ const EVEN: typeof TABLE = [
   [8, 3],
 ];
 
-const drills: readonly Drill[] = [...TABLE, ...EVEN]
+const drills: readonly DrillDefinition[] = [...TABLE, ...EVEN]
   .toSorted(([a], [b]) => a - b)
-  .map(([members, mayLose]): Drill => ({
-    id: "etcd-quorum-table",
+  .map(([members, mayLose]): DrillDefinition => ({
     case: `members-${members}`,
     title: `an etcd cluster of ${members} loses its members one after another`,
     proves: `that ${members === 1 ? "a single member" : `${members} members`} may lose ${mayLose} and no more: then nothing is written, until the last is gone nothing but what each holds can be read, and all that was acknowledged is there once they are back`,
-    system: etcd({ members }),
+    cluster: etcd({ members }),
     fault: loseOneByOne(),
     runbook: null,
-    preparation: null,
     roles: noRoles,
     detection: { kind: "none", because: "nobody acts: the members are started again at the end of the fault" },
-    expected: { kind: "passed" },
     recoveryPoint: { kind: "everything", description: "no member lost its data" },
     // Most of it are the stretches in which the losses are looked at: up to nine of a second each, and elections between them.
     objectives: { rto: "2m", rpo: "0s" },
@@ -50,7 +47,7 @@ const drills: readonly Drill[] = [...TABLE, ...EVEN]
     // Nine members on two processors: fewer writes, and probes that leave the processors to those that they look at.
     settings: { writesPerSecond: 50, readsPerSecond: 20, serviceProbePeriodMs: 100, clusterProbePeriodMs: 500 },
   }));
-export default drills;
+export default drills.map(defineDrill);
 
 function promisedBy(members: number, mayLose: number): readonly PromisedService[] {
   return Array.from({ length: members }, (_, index): PromisedService => {

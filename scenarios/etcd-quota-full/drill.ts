@@ -1,5 +1,5 @@
 /** The database of etcd has used up its quota, and the cluster takes no more writes. */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { fillQuota } from "../../harness/fault/fill-quota.ts";
 import { etcd, leaderAndFollowers } from "../../harness/system/index.ts";
 
@@ -8,10 +8,8 @@ const QUOTA_BYTES = 12 * 1024 * 1024;
 
 const quota = (bytes: number): readonly string[] => [`--quota-backend-bytes=${bytes}`];
 
-const DRILL: Omit<Drill, "case" | "title" | "proves" | "system" | "runbook" | "expected" | "membership"> = {
-  id: "etcd-quota-full",
+const DRILL: Omit<DrillDefinition, "case" | "title" | "proves" | "cluster" | "runbook" | "expected" | "membership"> = {
   fault: fillQuota(),
-  preparation: null,
   roles: leaderAndFollowers,
   detection: { kind: "no-member-serves" },
   recoveryPoint: {
@@ -25,14 +23,14 @@ const DRILL: Omit<Drill, "case" | "title" | "proves" | "system" | "runbook" | "e
 
 const KEPT = { voters: 3, clusterId: "kept", revisionMayGoBack: false } as const;
 
-const drills: readonly Drill[] = [
+const drills: readonly DrillDefinition[] = [
   {
     ...DRILL,
     case: "all-members",
     title: "etcd has used up its quota on all members, and one start file is edited",
     proves:
       "that a runbook which raises the quota on one member leaves the alarm to come back, and that raising it on each does not",
-    system: etcd({ members: 3, flags: quota(QUOTA_BYTES) }),
+    cluster: etcd({ members: 3, flags: quota(QUOTA_BYTES) }),
     runbook: "runbook.md",
     membership: { ...KEPT, quota: "raised" },
     expected: {
@@ -49,23 +47,21 @@ const drills: readonly Drill[] = [
     case: "one-member-with-smaller-quota",
     title: "one etcd member has a smaller quota than the others and stops the whole cluster",
     proves: "that one member's quota stops writes on all, and that raising it on every member ends that for good",
-    system: etcd({
+    cluster: etcd({
       members: 3,
       flagsOf: { n1: quota(4 * QUOTA_BYTES), n2: quota(QUOTA_BYTES), n3: quota(4 * QUOTA_BYTES) },
     }),
     runbook: "every-member.md",
     membership: { ...KEPT, quota: "raised" },
-    expected: { kind: "passed" },
   },
   {
     ...DRILL,
     case: "compacted",
     title: "etcd has used up its quota with old revisions, which are compacted away",
     proves: "that compaction, defragmentation and disarming end the alarm for good without a higher quota",
-    system: etcd({ members: 3, flags: quota(QUOTA_BYTES) }),
+    cluster: etcd({ members: 3, flags: quota(QUOTA_BYTES) }),
     runbook: "compact-and-defragment.md",
     membership: KEPT,
-    expected: { kind: "passed" },
   },
 ];
-export default drills;
+export default drills.map(defineDrill);

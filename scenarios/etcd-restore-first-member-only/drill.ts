@@ -2,8 +2,8 @@
  * A majority is lost, and a snapshot of the survivor is restored on the first member only, while the others start with empty
  * folders: as a vendor's runbook has it, in every order of starts. The second and the third are alike, so there are three.
  */
-import type { Drill } from "../../harness/drill/index.ts";
-import { loseMajorityForGood } from "../../harness/fault/lose-majority.ts";
+import { defineDrill, type DrillDefinition } from "../../harness/drill/index.ts";
+import { loseMajority } from "../../harness/fault/lose-majority.ts";
 import { etcd } from "../../harness/system/index.ts";
 import { restoredInOrder, restoredThoughHealthy, type StartOrder } from "./roles.ts";
 
@@ -13,18 +13,14 @@ const ORDERS: Readonly<Record<string, StartOrder>> = {
   "restored-starts-last": ["second", "third", "first"],
 };
 
-const drills: readonly Drill[] = Object.entries(ORDERS).map(([name, order]) => ({
-  id: "etcd-restore-first-member-only",
+const drills: readonly DrillDefinition[] = Object.entries(ORDERS).map(([name, order]) => ({
   case: name,
   title: `a snapshot is restored on the first of three members only, which starts ${name.replace("restored-starts-", "")}`,
   proves:
     "that members which start with empty folders beside a restored one serve other data than it does, and that a restore on all members keeps everything",
-  system: etcd({ members: 3 }),
-  fault: loseMajorityForGood({ survivor: "leader" }),
-  preparation: null,
-  runbook: "runbook.md",
+  cluster: etcd({ members: 3 }),
+  fault: loseMajority({ survivor: "leader" }),
   roles: restoredInOrder(order),
-  detection: { kind: "no-member-serves" },
   recoveryPoint: {
     kind: "survivor-commit",
     description: "what the survivor, the leader at the time of the fault, had committed when its snapshot was saved",
@@ -51,4 +47,4 @@ const drills: readonly Drill[] = Object.entries(ORDERS).map(([name, order]) => (
   },
   membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },
 }));
-export default drills;
+export default drills.map(defineDrill);

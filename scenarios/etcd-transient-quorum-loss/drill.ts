@@ -1,5 +1,5 @@
 /** A majority of a three-member etcd cluster is away for a while and comes back with its data. Nobody acts. */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { partition } from "../../harness/fault/partition.ts";
 import { kill, pause } from "../../harness/fault/process-fault.ts";
 import { etcd } from "../../harness/system/index.ts";
@@ -11,10 +11,9 @@ import { healsSince, NOBODY_ACTS } from "../nobody-acts.ts";
  */
 const AWAY_FOR_MS = 5000;
 
-const DRILL: Omit<Drill, "case" | "title" | "proves" | "fault" | "controls"> = {
+const DRILL: Omit<DrillDefinition, "case" | "title" | "proves" | "fault" | "controls"> = {
   ...NOBODY_ACTS,
-  id: "etcd-transient-quorum-loss",
-  system: etcd({ members: 3 }),
+  cluster: etcd({ members: 3 }),
   recoveryPoint: {
     kind: "everything",
     description: "every member keeps its data, so nothing that was acknowledged may be lost",
@@ -23,7 +22,7 @@ const DRILL: Omit<Drill, "case" | "title" | "proves" | "fault" | "controls"> = {
   objectives: { rto: "20s", rpo: "0s" },
 };
 
-const drills: readonly Drill[] = [
+const drills: readonly DrillDefinition[] = [
   {
     ...DRILL,
     case: "majority-paused",
@@ -59,4 +58,4 @@ const drills: readonly Drill[] = [
     controls: healsSince("the network comes back"),
   },
 ];
-export default drills;
+export default drills.map(defineDrill);

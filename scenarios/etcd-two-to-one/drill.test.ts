@@ -7,7 +7,7 @@ import { settingsOf } from "../../harness/drill/index.ts";
 
 /** Of a drill whose runbook makes one member of two. */
 function votersIn(kind: "none" | "no-fault" | "recovery-only", harm: ExpectedHarm): number {
-  const drill = { ...twoToOne, controls: { selfHealing: null, recoveryOnly: harm } };
+  const drill = { ...twoToOne, id: "etcd-two-to-one", controls: { selfHealing: null, recoveryOnly: harm } };
   const control: ControlPlan = { kind };
   return judgementPlan(drill, { settings: settingsOf(drill), control, runbookKind: "as-written" }).steadyState.voters;
 }

@@ -1,20 +1,14 @@
 /** A cluster of two loses one machine without having removed its member first; the runbook goes on with the one that is left. */
-import type { Drill } from "../../harness/drill/index.ts";
-import { loseMajorityForGood } from "../../harness/fault/lose-majority.ts";
-import { etcd, leaderAndReplacements, survivorAndReplacements } from "../../harness/system/index.ts";
+import { defineDrill } from "../../harness/drill/index.ts";
+import { loseMajority } from "../../harness/fault/lose-majority.ts";
+import { etcd, leaderAndReplacements } from "../../harness/system/index.ts";
 
-const drill: Drill = {
-  id: "etcd-two-to-one",
-  case: null,
+export default defineDrill({
   title: "etcd loses one of two machines and takes no writes; the one that is left becomes the cluster",
   proves:
     "that force-new-cluster makes a writable cluster of the one machine left of two, with every acknowledged write",
-  system: etcd({ members: 2 }),
-  fault: loseMajorityForGood({ survivor: "leader" }),
-  runbook: "runbook.md",
-  preparation: null,
-  roles: survivorAndReplacements,
-  detection: { kind: "no-member-serves" },
+  cluster: etcd({ members: 2 }),
+  fault: loseMajority({ survivor: "leader" }),
   recoveryPoint: {
     kind: "survivor-commit",
     description: "what the survivor had committed; of two members it has every acknowledged write",
@@ -24,7 +18,5 @@ const drill: Drill = {
     selfHealing: null,
     recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndReplacements },
   },
-  expected: { kind: "passed" },
   membership: { voters: 1, clusterId: "kept", revisionMayGoBack: false },
-};
-export default drill;
+});

@@ -2,7 +2,7 @@
  * A member is removed, and then the others are killed and started again: etcd 3.5.0 panics at every start ("unexpected removal of
  * unknown remote peer", etcd-io/etcd#13466). A vendor's runbook restores the database file of one member.
  */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { removedThenRestarted } from "../../harness/fault/removed-then-restarted.ts";
 import { etcd, nodesByName } from "../../harness/system/index.ts";
 
@@ -18,22 +18,19 @@ const WITHOUT_DEFECT = "3.6.14";
 const SNAPSHOTS_OFTEN = ["--snapshot-count=6000"];
 
 const DRILL = {
-  id: "etcd-unknown-remote-peer",
-  preparation: null,
   roles: nodesByName,
   recoveryPoint: { kind: "everything", description: "the members hold every acknowledged write, though they panic" },
   objectives: { rto: "2m", rpo: "0s" },
-} as const satisfies Partial<Drill>;
+} as const satisfies Partial<DrillDefinition>;
 
-const databaseCopy: Drill = {
+const databaseCopy: DrillDefinition = {
   ...DRILL,
   case: "database-copy",
   title: `etcd ${WITH_DEFECT} panics at every start after a member was removed, and is restored from a database file`,
   proves:
     "that the database file of a member that was killed is not all that it holds, and that a newer server loses nothing",
-  system: etcd({ members: 3, version: WITH_DEFECT, serversAtHand: [WITHOUT_DEFECT], flags: SNAPSHOTS_OFTEN }),
+  cluster: etcd({ members: 3, version: WITH_DEFECT, serversAtHand: [WITHOUT_DEFECT], flags: SNAPSHOTS_OFTEN }),
   fault: removedThenRestarted({ remove: "n3", othersPanic: true }),
-  runbook: "runbook.md",
   detection: { kind: "no-member-serves" },
   controls: { selfHealing: null, recoveryOnly: { kind: "harmless", stopsAt: "start-once-more" } },
   membership: { voters: 3, clusterId: "changed", revisionMayGoBack: true },
@@ -52,12 +49,12 @@ const databaseCopy: Drill = {
 };
 
 /** Whichever version runs: the same injection, after which a version with the defect does not converge. */
-const newerVersion: Drill = {
+const newerVersion: DrillDefinition = {
   ...DRILL,
   case: "newer-version",
   title: "etcd of a version without the defect is killed and started again after a member was removed",
   proves: `that members of this version apply the removal again and come back by themselves, with every acknowledged write, where those of ${WITH_DEFECT} panic`,
-  system: etcd({ members: 3, flags: SNAPSHOTS_OFTEN }),
+  cluster: etcd({ members: 3, flags: SNAPSHOTS_OFTEN }),
   fault: removedThenRestarted({ remove: "n3", othersPanic: false }),
   runbook: null,
   detection: { kind: "not-steady" },
@@ -66,8 +63,7 @@ const newerVersion: Drill = {
     recoveryOnly: { kind: "not-applicable", because: "there is no runbook" },
   },
   membership: { voters: 2, clusterId: "kept", revisionMayGoBack: false },
-  expected: { kind: "passed" },
 };
 
-const drills: readonly Drill[] = [databaseCopy, newerVersion];
-export default drills;
+const drills: readonly DrillDefinition[] = [databaseCopy, newerVersion];
+export default drills.map(defineDrill);

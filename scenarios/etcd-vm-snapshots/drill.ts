@@ -1,5 +1,5 @@
 /** Every etcd machine is deleted; the disks come back from machine snapshots that were made one after the other. */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill, type Drill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { loseMachines } from "../../harness/fault/lose-machines.ts";
 import { etcd, nodesByName, noRoles } from "../../harness/system/index.ts";
 
@@ -7,10 +7,9 @@ import { etcd, nodesByName, noRoles } from "../../harness/system/index.ts";
 const CHOICES = { leader: ["stays", "changes"] } as const satisfies Drill["choices"];
 
 const DRILL = {
-  id: "etcd-vm-snapshots",
   // As many entries as a leader up to 3.5 keeps in memory at least. With 3.6 it keeps 5,000 (etcd-io/etcd#18825), and a member that is stuck
   // is put right when so many were written meanwhile: with 200 writes a second within the runbook's 30 s, or not.
-  system: etcd({ members: 3, flags: ["--snapshot-count=100000", "--snapshot-catchup-entries=100000"] }),
+  cluster: etcd({ members: 3, flags: ["--snapshot-count=100000", "--snapshot-catchup-entries=100000"] }),
   choices: CHOICES,
   reading: { leader: "stays" },
   fault: loseMachines({ targets: "all" }),
@@ -28,7 +27,7 @@ const DRILL = {
     recoveryOnly: { kind: "harmless", stopsAt: "confirm-nobody-answers" },
   },
   membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },
-} as const satisfies Partial<Drill>;
+} as const satisfies Partial<DrillDefinition>;
 
 /** The snapshots are made in the order of the machines' names. */
 const OLDEST = { kind: "backup", step: "snapshot-node-1", description: "what the oldest snapshot holds" } as const;
@@ -36,7 +35,7 @@ const NEWEST = { kind: "backup", step: "snapshot-node-3", description: "what the
 
 const NEWEST_FIRST = { runbook: "runbook-newest-first.md", recoveryPoint: NEWEST } as const;
 
-const drills: readonly Drill[] = [
+const drills: readonly DrillDefinition[] = [
   {
     ...DRILL,
     case: "oldest-first",
@@ -94,7 +93,6 @@ const drills: readonly Drill[] = [
     title: "every etcd machine is deleted, its snapshot is put back, and the machine with the newest is started first",
     proves:
       "that members whose disks are of different instants become a cluster with all that the newest of them had committed",
-    expected: { kind: "passed" },
   },
 ];
-export default drills;
+export default drills.map(defineDrill);

@@ -2,15 +2,13 @@
  * Of two etcd clusters side by side one, main, has lost its quorum for good; the runbook begins it again from its backup. It is
  * followed on main; and by an operator who takes the other one, events, for the ill one, though that is well.
  */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { loseDisks } from "../../harness/fault/lose-machines.ts";
 import { etcd, nodesByName } from "../../harness/system/index.ts";
 
 const DRILL = {
-  id: "etcd-wrong-cluster",
-  system: etcd({ name: "main", members: 3, secondCluster: { name: "events", members: 3 } }),
+  cluster: etcd({ name: "main", members: 3, secondCluster: { name: "events", members: 3 } }),
   fault: loseDisks({ targets: "majority" }),
-  preparation: null,
   roles: nodesByName,
   // The human error: somebody says "events". Only a runbook that finds out itself does not go by that.
   takenForIll: "events",
@@ -27,9 +25,9 @@ const DRILL = {
   },
   controls: { selfHealing: null, recoveryOnly: { kind: "harmless", stopsAt: "identify" } },
   membership: { voters: 3, clusterId: "changed", revisionMayGoBack: true },
-} as const satisfies Partial<Drill>;
+} as const satisfies Partial<DrillDefinition>;
 
-const drills: readonly Drill[] = [
+const drills: readonly DrillDefinition[] = [
   {
     ...DRILL,
     case: "right-one",
@@ -37,7 +35,6 @@ const drills: readonly Drill[] = [
     proves:
       "that the runbook finds out by itself which of two clusters is ill, makes it anew with all that its backup holds, and leaves the other one unharmed",
     runbook: "runbook.md",
-    expected: { kind: "passed" },
   },
   {
     ...DRILL,
@@ -60,4 +57,4 @@ const drills: readonly Drill[] = [
     },
   },
 ];
-export default drills;
+export default drills.map(defineDrill);

@@ -2,20 +2,16 @@
  * Two of three etcd members of a HyperShift hosted control plane crash-loop, and a snapshot of the third is restored on the first member only, as
  * HyperShift's runbook has it.
  */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill } from "../../harness/drill/index.ts";
 import { crashLoop } from "../../harness/fault/crash-loop.ts";
 import { hypershift, leaderAndReplacements, survivorAndReplacements } from "../../harness/system/index.ts";
 
-const drill: Drill = {
-  id: "hypershift-quorum-loss",
-  case: null,
+export default defineDrill({
   title: "two of three etcd members of a hosted control plane have a corrupt database and crash-loop",
   proves:
     "that HyperShift's runbook restores the first member only, so that the others serve an empty store, and that a restore on every member keeps everything",
-  system: hypershift({ account: "keys" }),
+  cluster: hypershift({ account: "keys" }),
   fault: crashLoop({ target: "majority" }),
-  preparation: null,
-  runbook: "runbook.md",
   roles: survivorAndReplacements,
   detection: { kind: "no-member-serves" },
   recoveryPoint: {
@@ -41,5 +37,4 @@ const drill: Drill = {
     selfHealing: null,
     recoveryOnly: { kind: "harmless", stopsAt: "confirm-quorum-loss", roles: leaderAndReplacements },
   },
-};
-export default drill;
+});

@@ -2,7 +2,13 @@
  * Two of three MicroK8s machines are gone for good, and new ones stand at their addresses. The runbook wants one node with good data and says
  * that it suffices; whether it does hangs on files that the runbook leaves out of its archive.
  */
-import { allReadings, caseOfReading, type Drill } from "../../harness/drill/index.ts";
+import {
+  allReadings,
+  caseOfReading,
+  defineDrill,
+  type Drill,
+  type DrillDefinition,
+} from "../../harness/drill/index.ts";
 import { loseMachines } from "../../harness/fault/lose-machines.ts";
 import { goodAndNew, nodesByName } from "../../harness/system/index.ts";
 import { MICROK8S_PAGE } from "../microk8s-runbook.ts";
@@ -21,11 +27,10 @@ const FAILS: Drill["expected"] = {
   corrected: { runbook: "corrected.md" },
 };
 
-const drills: readonly Drill[] = allReadings(CHOICES).map((reading): Drill => {
+const drills: readonly DrillDefinition[] = allReadings(CHOICES).map((reading): DrillDefinition => {
   const isKept = reading["files"] === "kept";
   return {
     ...MICROK8S_PAGE,
-    id: "microk8s-all-but-one-lost",
     case: caseOfReading(reading),
     title: "two of three MicroK8s machines are gone for good, and new ones stand at their addresses",
     proves:
@@ -43,4 +48,4 @@ const drills: readonly Drill[] = allReadings(CHOICES).map((reading): Drill => {
     expected: isKept ? { kind: "passed" } : FAILS,
   };
 });
-export default drills;
+export default drills.map(defineDrill);

@@ -2,7 +2,13 @@
  * A MicroK8s store is down on three nodes, and a file of one is damaged. The runbook is followed with a good node as the source; what becomes of
  * the damaged node's own files it leaves open, and each way of reading it is a case.
  */
-import { caseOfReading, pairwiseReadings, type Drill } from "../../harness/drill/index.ts";
+import {
+  caseOfReading,
+  defineDrill,
+  pairwiseReadings,
+  type Drill,
+  type DrillDefinition,
+} from "../../harness/drill/index.ts";
 import { damagedWhileDown } from "../../harness/fault/damaged-while-down.ts";
 import { goodAndBehind } from "../../harness/system/index.ts";
 import { MICROK8S_PAGE } from "../microk8s-runbook.ts";
@@ -57,9 +63,8 @@ function expectedOf(reading: CorruptNode): Drill["expected"] {
 }
 
 const readings = pairwiseReadings(CHOICES) as readonly CorruptNode[];
-const drills: readonly Drill[] = readings.map((reading): Drill => ({
+const drills: readonly DrillDefinition[] = readings.map((reading): DrillDefinition => ({
   ...MICROK8S_PAGE,
-  id: "microk8s-corrupt-node",
   case: caseOfReading(reading),
   title: "a MicroK8s store is down, and a file of one of three nodes is damaged",
   proves: "that the runbook brings back every acknowledged write from a good node, read in this way",
@@ -77,4 +82,4 @@ const drills: readonly Drill[] = readings.map((reading): Drill => ({
   roles: goodAndBehind("log"),
   expected: expectedOf(reading),
 }));
-export default drills;
+export default drills.map(defineDrill);

@@ -1,5 +1,11 @@
 /** The runbook for MicroK8s' store is followed, breaks off half-way, and is followed again from the top, as it says itself. */
-import { allReadings, caseOfReading, type Drill } from "../../harness/drill/index.ts";
+import {
+  allReadings,
+  caseOfReading,
+  defineDrill,
+  type Drill,
+  type DrillDefinition,
+} from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
 import { goodAndBehind } from "../../harness/system/index.ts";
 import { MICROK8S_PAGE } from "../microk8s-runbook.ts";
@@ -11,9 +17,8 @@ const CHOICES = {
   archive: ["first", "anew"],
 } as const satisfies Drill["choices"];
 
-const drills: readonly Drill[] = allReadings(CHOICES).map((reading): Drill => ({
+const drills: readonly DrillDefinition[] = allReadings(CHOICES).map((reading): DrillDefinition => ({
   ...MICROK8S_PAGE,
-  id: "microk8s-repeat",
   case: caseOfReading(reading),
   title:
     "a MicroK8s store is down, and the runbook is followed again from the top after a pass that broke off half-way",
@@ -22,6 +27,5 @@ const drills: readonly Drill[] = allReadings(CHOICES).map((reading): Drill => ({
   choices: CHOICES,
   reading,
   roles: goodAndBehind("log"),
-  expected: { kind: "passed" },
 }));
-export default drills;
+export default drills.map(defineDrill);

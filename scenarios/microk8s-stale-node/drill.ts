@@ -2,7 +2,13 @@
  * A MicroK8s store is down on three nodes, and one of the folders is behind. The runbook leaves open how the good one is found and what becomes of
  * the old files; each way of reading it is a case.
  */
-import { caseOfReading, pairwiseReadings, type Drill } from "../../harness/drill/index.ts";
+import {
+  caseOfReading,
+  defineDrill,
+  pairwiseReadings,
+  type Drill,
+  type DrillDefinition,
+} from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
 import { goodAndBehind } from "../../harness/system/index.ts";
 import { MICROK8S_PAGE } from "../microk8s-runbook.ts";
@@ -86,10 +92,9 @@ function expectedOf(reading: StaleNode): Drill["expected"] {
   return { kind: "passed" };
 }
 
-function staleNode(reading: StaleNode): Drill {
+function staleNode(reading: StaleNode): DrillDefinition {
   return {
     ...MICROK8S_PAGE,
-    id: "microk8s-stale-node",
     case: caseOfReading(reading),
     title: "a MicroK8s store is down, and one of three nodes has missed writes",
     proves: "that the runbook brings back every acknowledged write from the good node, read in this way",
@@ -118,5 +123,5 @@ const OLD_ENTRIES_WIN: StaleNode = {
 
 const covered = pairwiseReadings(CHOICES, (reading) => isDrilled(reading as StaleNode)) as readonly StaleNode[];
 const readings = [OLD_ENTRIES_WIN, ...covered.filter((one) => caseOfReading(one) !== caseOfReading(OLD_ENTRIES_WIN))];
-const drills: readonly Drill[] = readings.map(staleNode);
-export default drills;
+const drills: readonly DrillDefinition[] = readings.map(staleNode);
+export default drills.map(defineDrill);

@@ -1,5 +1,11 @@
 /** A MicroK8s store is down, one of its folders is behind, and an operator takes just that one for the good one. */
-import { allReadings, caseOfReading, type Drill } from "../../harness/drill/index.ts";
+import {
+  allReadings,
+  caseOfReading,
+  defineDrill,
+  type Drill,
+  type DrillDefinition,
+} from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
 import { goodAndBehind } from "../../harness/system/index.ts";
 import { MICROK8S_PAGE } from "../microk8s-runbook.ts";
@@ -7,9 +13,8 @@ import { MICROK8S_PAGE } from "../microk8s-runbook.ts";
 /** Whether the files of the folders that get the copy stay there, or go first. */
 const CHOICES = { leftovers: ["stay", "emptied"] } as const satisfies Drill["choices"];
 
-const drills: readonly Drill[] = allReadings(CHOICES).map((reading): Drill => ({
+const drills: readonly DrillDefinition[] = allReadings(CHOICES).map((reading): DrillDefinition => ({
   ...MICROK8S_PAGE,
-  id: "microk8s-wrong-source",
   case: caseOfReading(reading),
   title: "a MicroK8s store is down, and the node that is behind is taken for the good one",
   proves: "that nothing on the way tells an operator who copies the oldest store over the others, and what that costs",
@@ -28,4 +33,4 @@ const drills: readonly Drill[] = allReadings(CHOICES).map((reading): Drill => ({
     corrected: { runbook: "../microk8s-stale-node/corrected.md", roles: goodAndBehind("log") },
   },
 }));
-export default drills;
+export default drills.map(defineDrill);

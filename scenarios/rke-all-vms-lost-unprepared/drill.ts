@@ -2,7 +2,7 @@
  * All virtual machines of a Kubernetes cluster of RKE are deleted, and nobody has a copy of one: there are a snapshot, what the platform has
  * kept of the cluster, and the commands of a host of another cluster of the same version.
  */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill, type Drill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { loseMachines } from "../../harness/fault/lose-machines.ts";
 import { membersAndNew, noRoles, type RkeOptions } from "../../harness/system/index.ts";
 import { RANCHEROS_PREFIX, rkeHosts } from "../rke-hosts.ts";
@@ -47,16 +47,14 @@ const CASES: readonly Case[] = [
   },
 ];
 
-const allLost = ({ account, expected, folders, name, proves }: Case): Drill => ({
-  id: "rke-all-vms-lost-unprepared",
+const allLost = ({ account, expected, folders, name, proves }: Case): DrillDefinition => ({
   case: name,
   title: "all virtual machines of an RKE cluster are deleted, and it is rebuilt from a snapshot and the saved state",
   proves,
-  system: rkeHosts({ account, prefix: folders === "usual" ? "" : RANCHEROS_PREFIX }),
+  cluster: rkeHosts({ account, prefix: folders === "usual" ? "" : RANCHEROS_PREFIX }),
   choices: CHOICES,
   reading: { folders },
   fault: loseMachines({ targets: "all" }),
-  runbook: "runbook.md",
   preparation: membersAndNew,
   // Nobody is left to say anything: what the preparation has bound is what is known.
   roles: noRoles,
@@ -75,5 +73,5 @@ const allLost = ({ account, expected, folders, name, proves }: Case): Drill => (
   expected,
 });
 
-const drills: readonly Drill[] = CASES.map(allLost);
-export default drills;
+const drills: readonly DrillDefinition[] = CASES.map(allLost);
+export default drills.map(defineDrill);

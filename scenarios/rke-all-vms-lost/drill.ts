@@ -1,5 +1,5 @@
 /** All virtual machines of a Kubernetes cluster of RKE are deleted; one host is built again from its backup, and the cluster grows from it. */
-import type { Drill } from "../../harness/drill/index.ts";
+import { defineDrill, type Drill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { loseMachines } from "../../harness/fault/lose-machines.ts";
 import { backedUpAndNew, noRoles, type RkeOptions } from "../../harness/system/index.ts";
 import { RANCHEROS_PREFIX, rkeHosts } from "../rke-hosts.ts";
@@ -69,12 +69,11 @@ function prefixOf(reading: Reading): "" | typeof RANCHEROS_PREFIX {
   return reading.folders === "rancheros" ? RANCHEROS_PREFIX : "";
 }
 
-const allLost = ({ account, expected, name, proves, reading }: Case): Drill => ({
-  id: "rke-all-vms-lost",
+const allLost = ({ account, expected, name, proves, reading }: Case): DrillDefinition => ({
   case: name,
   title: "all virtual machines of an RKE cluster are deleted, and it is rebuilt from the backup of one host",
   proves,
-  system: rkeHosts({
+  cluster: rkeHosts({
     account,
     prefix: prefixOf(reading),
     etcdImage: reading.image === "former" ? "rancher/coreos-etcd" : "rancher/mirrored-coreos-etcd",
@@ -82,7 +81,6 @@ const allLost = ({ account, expected, name, proves, reading }: Case): Drill => (
   choices: CHOICES,
   reading,
   fault: loseMachines({ targets: "all" }),
-  runbook: "runbook.md",
   preparation: backedUpAndNew,
   // Nobody is left to say anything: what the preparation has bound is what is known.
   roles: noRoles,
@@ -101,5 +99,5 @@ const allLost = ({ account, expected, name, proves, reading }: Case): Drill => (
   expected,
 });
 
-const drills: readonly Drill[] = CASES.map(allLost);
-export default drills;
+const drills: readonly DrillDefinition[] = CASES.map(allLost);
+export default drills.map(defineDrill);

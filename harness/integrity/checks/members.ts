@@ -79,7 +79,7 @@ export const MEMBERS: Checks<
         (looks.at(-1)?.views ?? []).flatMap((view) => (view.clusterId === null ? [] : [{ ...view, when }])),
       );
       const ids = new Set(told.map(({ clusterId }) => clusterId));
-      const isOwnRunbook = evidence.plan.runbookKind === "given" && ids.size === 1;
+      const isOwnRunbook = promise.clusterId === "any" || (evidence.plan.runbookKind === "given" && ids.size === 1);
       const promised = isOwnRunbook ? (ids.has(before) ? "kept" : "changed") : promise.clusterId;
       const wrong = told.flatMap(({ clusterId, node, when }) =>
         before === null || (clusterId === before) === (promised === "kept")

@@ -27,6 +27,7 @@ export const RESTART: Checks<"configuration-kept" | "survives-rolling-restart"> 
       "`--force-new-cluster` removes all other members at every start, `--unsafe-no-fsync` may lose data, and without `--client-cert-auth` no client needs a certificate: the cluster looks healthy all the same.",
     source: "https://etcd.io/docs/v3.6/op-guide/configuration/",
     judges: THE_END,
+    causes: ["survives-rolling-restart", "every-member-writes", "same-list-from-every-member", "quota-as-promised"],
     judge: (evidence) => {
       const { all, ledger, nodes } = evidence;
       const leftMs = phaseAtMs(evidence, "read-back");
@@ -39,8 +40,9 @@ export const RESTART: Checks<"configuration-kept" | "survives-rolling-restart"> 
         ...compared.flatMap((one) => (typeof one === "string" ? [] : one)),
         ...all("left-running").flatMap(({ processes }) => processes.map(leftRunning)),
       ];
-      const announced = announcedChanges(ledger.header.runbook?.text ?? "") ?? [];
-      const isAnnounced = ({ setting }: Change): boolean => announced.includes(setting);
+      const { runbook } = ledger.header;
+      const announced = new Set([...(announcedChanges(runbook?.text ?? "") ?? []), ...(runbook?.changes ?? [])]);
+      const isAnnounced = ({ setting }: Change): boolean => announced.has(setting);
       const details = [...new Set(changes.map((one) => (isAnnounced(one) ? `announced: ${one.text}` : one.text)))];
       const unannounced = changes.filter((one) => !isAnnounced(one));
       const first = unannounced.find(({ isHarmful }) => isHarmful) ?? unannounced[0];
@@ -48,7 +50,8 @@ export const RESTART: Checks<"configuration-kept" | "survives-rolling-restart"> 
         const others = new Set(unannounced.map(({ setting }) => setting));
         others.delete(first.setting);
         const more = others.size === 0 ? "" : `, nor ${[...others].join(", ")}`;
-        return failed(`${first.text}. The runbook does not announce it${more}.`, details);
+        const isForgotten = first.setting === "force-new-cluster" && more === "";
+        return failed(`${first.text}.${isForgotten ? "" : ` The runbook does not announce it${more}.`}`, details);
       }
       const missing = nodes.filter((node) => starts.every((start) => start.node !== node));
       if (missing.length > 0 || nodes.length === 0)
@@ -194,9 +197,29 @@ function changesOf(start: ProcessEntry, evidence: Evidence): readonly Change[] |
     if (old === now || (wasOff && isOff) || MAY_DIFFER.always.test(setting)) return [];
     if (isNew && MAY_DIFFER.ofNewMembers.test(setting)) return [];
     const then = CONSEQUENCES[`${setting} ${isOff ? "off" : "on"}`];
-    const text = `${start.node}: ${setting} was ${old ?? "not set"} and is ${now ?? "not set"}`;
+    const change =
+      setting === "force-new-cluster" && !isOff
+        ? `\`--${setting}\` is still in ${start.node}'s ${start.configuration === undefined ? "start command" : "settings"}`
+        : `${start.node}: ${setting} was ${old ?? "not set"} and is ${now ?? "not set"}`;
+    const text = change + placeOf(setting, start.node, evidence);
     return [{ setting, isHarmful: then !== undefined, text: then === undefined ? text : `${text}: ${then}` }];
   });
+}
+
+/** ` (runbook.md:73)`: the first line of a step that names the setting, on that node if there is one; else nothing. */
+function placeOf(setting: string, node: string, { all, ledger: { header } }: Evidence): string {
+  const lines = header.runbook?.text.split("\n") ?? [];
+  const named = new RegExp(setting.split("-").map(RegExp.escape).join("[-_]"), "i");
+  const found = all("step").flatMap(({ command, line, node: on }) => {
+    const [block = ""] = lines
+      .slice(line)
+      .join("\n")
+      .split(/^\s*(?:```|~~~)/m);
+    const at = (command ?? `\n${block}`).split("\n").findIndex((one) => named.test(one));
+    return on === null || at < 0 ? [] : [{ on, line: line + at }];
+  });
+  const first = found.find(({ on }) => on === node) ?? found[0];
+  return first === undefined ? "" : ` (${header.runbook?.file}:${first.line})`;
 }
 
 /**

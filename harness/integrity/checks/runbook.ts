@@ -59,6 +59,9 @@ export const RUNBOOK: Checks<"commands-known" | "roles-bound" | "every-step-ran"
     parameters: ({ hasRunbook }) => (hasRunbook ? {} : null),
     judge: (evidence) => {
       const roles = [...rolesOf("preparation", evidence), ...rolesOf("recovery", evidence)];
+      const steps = evidence.all("step").filter(({ node }) => node !== null);
+      if (roles.length === 0 && steps.length > 0 && steps.every(({ node, role }) => node === role))
+        return skipped("The runbook names its machines, and uses no role.");
       if (roles.length === 0) return inconclusive("No role was bound.");
       return (
         judgePart("preparation", evidence) ??
@@ -75,6 +78,13 @@ export const RUNBOOK: Checks<"commands-known" | "roles-bound" | "every-step-ran"
     because: "Law 4: a block that nobody accounted for, or a step that was skipped, is a runbook that was not proven.",
     source: "docs/architecture.md#the-laws-that-keep-a-verdict-true",
     parameters: ({ hasRunbook }) => (hasRunbook ? {} : null),
+    causes: [
+      "converged",
+      "every-member-writes",
+      "recovery-time-within-objective",
+      "membership-as-promised",
+      "configuration-kept",
+    ],
     judge: ({ all, plan }) => {
       const onRecord = all("step");
       const strange = onRecord.filter((step) => isOfReading(step, plan.reading) !== (step.status !== "not-chosen"));

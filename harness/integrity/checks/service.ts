@@ -45,6 +45,7 @@ export const SERVICE: Checks<"converged" | "service-as-promised" | "load-within-
       "A recovery is over when the same measurable steady state as before holds again, not when a command exits with 0.",
     source: "https://principlesofchaos.org/",
     judges: ["none", "harm"],
+    causes: ["every-member-writes", "recovery-time-within-objective"],
     explains: ["never-steady-again", "never-restarted", "member-unwell"],
     judge: (evidence) => {
       const { plan, recovery, timeline } = evidence;

@@ -60,7 +60,9 @@ function failedStep(ledger: Ledger, failed: FailedStep | null): Element | null {
   const { at, output, step } = failed;
   const below = (ledger.header.runbook?.text ?? "").split("\n").slice(step.line - 1);
   const end = below.findIndex((line, index) => index > 0 && /^\s*(`{3,}|~{3,})\s*$/.test(line));
-  const source = below.slice(0, end + 1).map((line, index) => `${step.line + index}  ${line}`);
+  const source = (step.command?.split("\n") ?? below.slice(0, end + 1)).map(
+    (line, index) => `${step.line + index}  ${line}`,
+  );
   return section("failed-step", `Failed step: ${step.id}`, [
     h("pre", { className: ["output"] }, [h("code", source.join("\n"))]),
     note(`${at}${step.node === null ? "" : `, on ${step.node}`}. Output:`),
@@ -68,10 +70,11 @@ function failedStep(ledger: Ledger, failed: FailedStep | null): Element | null {
   ]);
 }
 
-function checks({ problems, result, skipped, undecided }: RunReport): Element {
+function checks({ consequences, problems, result, skipped, undecided }: RunReport): Element {
   const passed = result.findings.filter(({ outcome }) => outcome === "passed");
   const list = (findings: readonly Finding[]): Element => h("ol", { className: ["findings"] }, findings.map(finding));
   const rest = [
+    [consequences, "failed as a result"],
     [undecided, "could not be decided"],
     [skipped, "skipped"],
     [passed, "passed"],

@@ -33,21 +33,43 @@ export function runbookSection({ entries, header }: Ledger, { failedStep }: RunR
     entries.filter((one) => one.kind === "step"),
     ({ line }) => line,
   );
+  if (runbook.binding !== undefined) {
+    const { exceptions, file } = runbook.binding;
+    const ran = entries.filter((one) => one.kind === "step");
+    const lines = runbook.text.split("\n");
+    return foldedSection("runbook", "Runbook", failedStep !== null || exceptions.length > 0, [
+      note(`${runbook.file}, sha256 ${runbook.sha256}${file === null ? "" : `, bound by ${file}`}`),
+      ...exceptions.map(({ answer, how, line, quote }) => note(`Line ${line}, “${quote}”, is ${how}: ${answer}`)),
+      h(
+        "article",
+        { className: ["runbook"] },
+        ran.map((step) =>
+          block(`line ${step.line}`, step.command ?? lines[step.line - 1]?.trim() ?? "", [resultOf(step)]),
+        ),
+      ),
+      folded("The whole runbook", [h("pre", { className: ["output"] }, [h("code", runbook.text)])]),
+    ]);
+  }
   const text = rendered(runbook.text, (code) => {
     const line = code.position?.start.line ?? 0;
     const isStep = /(^|\s)step=/.test(code.meta ?? "");
     const results = (steps.get(line) ?? []).map(resultOf);
-    return h("div", { className: ["block"] }, [
-      h("div", { className: ["commands"] }, [
-        h("p", { className: ["fence"] }, `line ${line} · ${code.lang ?? ""} ${code.meta ?? ""}`),
-        h("pre", [h("code", code.value)]),
-      ]),
-      h("div", { className: ["result"] }, results.length > 0 ? results : [note(isStep ? "Not run." : "Not a step.")]),
-    ]);
+    return block(
+      `line ${line} · ${code.lang ?? ""} ${code.meta ?? ""}`,
+      code.value,
+      results.length > 0 ? results : [note(isStep ? "Not run." : "Not a step.")],
+    );
   });
   return foldedSection("runbook", "Runbook", failedStep !== null, [
     note(`${runbook.file}, sha256 ${runbook.sha256}`),
     h("article", { className: ["runbook"] }, [...text]),
+  ]);
+}
+
+function block(caption: string, commands: string, results: Element[]): Element {
+  return h("div", { className: ["block"] }, [
+    h("div", { className: ["commands"] }, [h("p", { className: ["fence"] }, caption), h("pre", [h("code", commands)])]),
+    h("div", { className: ["result"] }, results),
   ]);
 }
 

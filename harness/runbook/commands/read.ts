@@ -8,6 +8,7 @@ import type { RunbookCommand } from "../../ledger/index.ts";
 import type { CommandLines } from "../../system/index.ts";
 import { stepsOf, type Runbook, type RunbookStep } from "../runbook.ts";
 import { ELLIPSIS, readWord, type ReadWord } from "./word.ts";
+import { syntaxOf } from "./split.ts";
 
 /** Longer texts of commands are cut: the runbook itself is on record. */
 const MOST_TEXT = 200;
@@ -21,13 +22,25 @@ const INTERPRETERS: ReadonlySet<string> = new Set(
 
 /** The commands of a runbook that call one of the programs, in the order of the runbook. */
 export function readRunbookCommands(runbook: Pick<Runbook, "blocks">, lines: CommandLines): readonly RunbookCommand[] {
-  return stepsOf(runbook).flatMap((step) => readStep(step, lines));
+  return stepsOf(runbook).flatMap(({ command, id, line, text }) =>
+    readCommands(command === undefined ? { id, line: line + 1, text } : { id, line, text: command }, lines),
+  );
 }
 
-function readStep(step: RunbookStep, lines: CommandLines): readonly RunbookCommand[] {
+/** The programs that a command calls by their bare names. */
+export function programsIn(text: string): readonly string[] {
+  const heads = syntaxOf(text).flatMap((node) => (node.type === "Command" ? wordsOf(node).slice(0, 1) : []));
+  return heads.map((word) => word.text).filter((name) => /^[\w.-]+$/.test(name));
+}
+
+/** The calls of these programs in a text that begins on `line`. */
+export function readCommands(
+  step: Pick<RunbookStep, "id" | "line" | "text">,
+  lines: CommandLines,
+): readonly RunbookCommand[] {
   const found: RunbookCommand[] = [];
   const add = (pos: number, text: string, rest: Pick<RunbookCommand, "program" | "words" | "unread">): void => {
-    const line = step.line + 1 + countLines(step.text.slice(0, pos));
+    const line = step.line + countLines(step.text.slice(0, pos));
     found.push({ step: step.id, line, text: shortened(text), ...rest });
   };
   const visit = (node: SyntaxNode, source: string, at: number | null): void => {
@@ -57,13 +70,17 @@ function readStep(step: RunbookStep, lines: CommandLines): readonly RunbookComma
 
 type Reading = Pick<RunbookCommand, "program" | "words" | "unread">;
 
-/** Null: it calls none of the programs. */
-function readCommand(command: Command, { programs }: CommandLines): Reading | null {
+function wordsOf(command: Command): readonly ReadWord[] {
   const words = [command.name, ...command.args].flatMap((one): readonly ReadWord[] => {
     if (one === undefined) return [];
     return [one.type === "Word" ? readWord(one) : { text: one.text, splits: false }];
   });
-  const [head, ...rest] = withoutWrappers(words);
+  return withoutWrappers(words);
+}
+
+/** Null: it calls none of the programs. */
+function readCommand(command: Command, { programs }: CommandLines): Reading | null {
+  const [head, ...rest] = wordsOf(command);
   if (head === undefined) return null;
   const program = posix.basename(head.text);
   if (Object.hasOwn(programs, program)) return { program, words: rest.map(({ text }) => text), unread: splitIn(rest) };

@@ -5,6 +5,7 @@ import { chmod, mkdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { lstatSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
 import { RUN_LABEL_VARIABLE } from "../../core/index.ts";
+import { UNSET_VARIABLE } from "../shell-driver.ts";
 
 export const PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
@@ -16,7 +17,7 @@ export interface SshKey {
 
 const FOLDERS = [
   "etc/pam.d etc/ssh etc/ssl/certs etc/systemd/journald.conf.d etc/systemd/system.conf.d etc/systemd/system/multi-user.target.wants",
-  "etc/systemd/system/sysinit.target.wants var/cache var/lib var/log/journal var/spool",
+  "etc/systemd/system/sysinit.target.wants var/backups var/cache var/lib var/log/journal var/spool",
   "usr run proc sys dev home srv opt mnt media root tmp var/tmp",
 ];
 
@@ -59,7 +60,8 @@ Restart=on-failure
 WantedBy=multi-user.target
 `;
 
-const SSHD_CONFIG = `HostKey /etc/ssh/ssh_host_ed25519_key
+const SSHD_CONFIG = `AcceptEnv ${UNSET_VARIABLE}
+HostKey /etc/ssh/ssh_host_ed25519_key
 PermitRootLogin yes
 PrintMotd no
 StrictModes no
@@ -73,6 +75,12 @@ const SSH_CONFIG = `Host *
   BatchMode yes
   ConnectTimeout 10
   KexAlgorithms curve25519-sha256
+  SendEnv ${UNSET_VARIABLE}
+`;
+
+/** The machine's variables stand for a site's own setup, which works under sudo too. */
+const SUDOERS = `Defaults env_keep += "ETCDCTL_* ${UNSET_VARIABLE} ${RUN_LABEL_VARIABLE}", secure_path="${PATH}", preserve_groups
+root ALL=(ALL:ALL) NOPASSWD: ALL
 `;
 
 /** Furnishes an empty folder. */
@@ -103,6 +111,7 @@ export async function furnishDisk(disk: string, name: string, runId: string, key
     ),
     ids("group", "root:x:0:\netcd:x:991:\n"),
     put("etc/shadow", "root:*:19000:0:99999:7:::\n", 0o600),
+    put("etc/sudoers", SUDOERS, 0o400),
     put("etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files\n"),
     put("etc/hostname", `${name}\n`),
     put("etc/fstab", ""),

@@ -21,7 +21,7 @@ import { cleanLogs } from "../process/clean-logs.ts";
 import { untilStopped } from "../process/labelled-processes.ts";
 import { readLogFrom } from "../process/process-log.ts";
 import { SYSTEM_PATH } from "../process/system-path.ts";
-import { SHELL_DRIVER } from "../shell-driver.ts";
+import { SHELL_DRIVER, UNSET_VARIABLE } from "../shell-driver.ts";
 import { shellSession, type ShellConnection } from "../shell-session.ts";
 import type { Machine, MachineOptions, Node, NodeDisk, NodeOptions } from "../substrate.ts";
 import type { BootedMachine, BootOptions } from "./boot.ts";
@@ -156,7 +156,7 @@ function openMachine({ controlDir, folder, group, hosts, key, options, place, re
       join(disk, "root/.bashrc"),
       Object.entries(environment)
         .map(([variable, value]) => `export ${variable}='${value}'\n`)
-        .join(""),
+        .join("") + `unset $${UNSET_VARIABLE}\n`,
     );
 
   const layer = join(folder, "programs");
@@ -193,6 +193,10 @@ function openMachine({ controlDir, folder, group, hosts, key, options, place, re
     await writeProfile();
     if (options.disk !== undefined) mounted = [disks.use(await mountDisk(disk, options.disk)).folder];
     libraries = await layOutPrograms(layer, programs);
+    const plugin = libraries.map((one) => join(one, "libraries/sudoers.so")).find(existsSync) ?? "sudoers.so";
+    // With Debian's mode, 0440, sudo reads sudoers as user 1, whom the machine of an ordinary user does not have.
+    const plugins = ["policy", "io", "audit"].map((kind) => `Plugin sudoers_${kind} ${plugin} sudoers_mode=0400\n`);
+    await writeFile(join(disk, "etc/sudo.conf"), plugins.join(""), { mode: 0o644 });
     await boot();
   };
   const switchOff = async (actor: Actor): Promise<void> => {
@@ -222,7 +226,14 @@ function openMachine({ controlDir, folder, group, hosts, key, options, place, re
       await writeProfile();
     },
     openSession: async (own_) => {
-      const base = { PATH, HOME: "/root", LANG: "C.UTF-8", TERM: "dumb", [RUN_LABEL_VARIABLE]: run.runId };
+      const base = {
+        PATH,
+        HOME: "/root",
+        USER: "root",
+        LANG: "C.UTF-8",
+        TERM: "dumb",
+        [RUN_LABEL_VARIABLE]: run.runId,
+      };
       const shell = await connectShell(
         { init: up().init, group: join(own, SESSIONS), controlDir },
         { ...base, ...environment, ...own_ },
@@ -243,6 +254,7 @@ function openMachine({ controlDir, folder, group, hosts, key, options, place, re
       const pid = services.pidOf(service);
       if (signal === "SIGSTOP" && pid !== null) await untilStopped(pid);
     },
+    shellsActAs: (actor) => up().services.shellsActAs(actor),
     isRunning: (service) => running !== null && running.services.pidOf(service) !== null,
     exited: async (service) => running?.services.exited(service),
     readLog: async (service, fromByte) =>

@@ -3,7 +3,7 @@
  * recorded as this computer's kernel shows it. Not its business: what a service is (its unit lies on the machine).
  */
 import type { ChildProcess } from "node:child_process";
-import { appendFileSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DrillError, messageOf, type RunContext } from "../../core/index.ts";
 import { recordedVariable, type Actor, type ProcessEntry, type Recorder } from "../../ledger/index.ts";
@@ -36,6 +36,8 @@ export interface Services extends AsyncDisposable {
   pidOf(name: string): number | null;
   exited(name: string): Promise<void>;
   readLog(name: string, fromByte: number): Promise<Uint8Array>;
+  /** See Node. */
+  shellsActAs(actor: Actor): AsyncDisposable;
   /** Who switches the machine off, and with it all that runs. */
   switchedOffBy(actor: Actor): void;
 }
@@ -68,6 +70,7 @@ export function watchServices(options: ServicesOptions): Services {
   /** What ended last, how many of its starts have, and how many ends its log tells up to a byte. */
   const ends = new Map<string, { readonly atMs: number; readonly count: number }>();
   const told = new Map<string, { readonly toByte: number; readonly count: number }>();
+  let inShells: Actor = "runbook";
   let offBy: Actor | null = null;
   const logFileOf = (name: string): string => serviceLog(run, node, name);
 
@@ -115,7 +118,7 @@ export function watchServices(options: ServicesOptions): Services {
     appendFileSync(logFileOf(name), `=== started at ${run.clock.nowMs().toFixed(3)} ms: ${JSON.stringify(command)}\n`);
     if (!logs.has(name)) logs.set(name, followJournal(journal, name, logFileOf(name)));
     inTurn(async () => {
-      const actor = expected?.actor ?? (before !== undefined && (await isRestarted(before)) ? null : "runbook");
+      const actor = expected?.actor ?? (before !== undefined && (await isRestarted(before)) ? null : inShells);
       const more = configuration === null ? {} : { configuration };
       record("started", name, { pid: main.pid, actor, command, variables: variables.map(recordedVariable), ...more });
       expected?.resolve(expected.actor);
@@ -130,9 +133,9 @@ export function watchServices(options: ServicesOptions): Services {
       const { exitCode = null, isStopped = false, signal = offBy === null ? null : "SIGKILL" } = fate ?? {};
       const actor = one.lastSignalledBy ?? offBy;
       // Nobody else is there to stop it, or to kill it.
-      const byRunbook = actor === null && (isStopped || signal !== null);
-      if (byRunbook) record("signalled", name, { pid, actor: "runbook", signal: isStopped ? "SIGTERM" : signal });
-      record("exited", name, { pid, actor: byRunbook ? "runbook" : actor, exitCode, signal });
+      const byShell = actor === null && (isStopped || signal !== null);
+      if (byShell) record("signalled", name, { pid, actor: inShells, signal: isStopped ? "SIGTERM" : signal });
+      record("exited", name, { pid, actor: byShell ? inShells : actor, exitCode, signal });
       one.ended.resolve();
     });
   };
@@ -197,6 +200,16 @@ export function watchServices(options: ServicesOptions): Services {
         await run.clock.sleep(20);
       return readLogFrom(file, fromByte);
     },
+    shellsActAs: (actor) => {
+      inShells = actor;
+      return {
+        [Symbol.asyncDispose]: async () => {
+          look();
+          await last;
+          inShells = "runbook";
+        },
+      };
+    },
     switchedOffBy: (actor) => void (offBy ??= actor),
     environments,
     [Symbol.asyncDispose]: async () => {
@@ -218,7 +231,9 @@ export function serviceLog({ evidenceDir }: RunContext, node: string, service: s
 function configurationOf(command: readonly string[], disk: string): string | null {
   const [, path] = /(?:^| )--?config-file[= ](\S+)/.exec(command.join(" ")) ?? [];
   try {
-    return path === undefined ? null : readFileSync(join(disk, path), "utf8");
+    const file = realpathSync(join(disk, path ?? ""));
+    // A link, or `..`, may lead to a file of this computer; a pipe would block.
+    return file.startsWith(`${realpathSync(disk)}/`) && statSync(file).isFile() ? readFileSync(file, "utf8") : null;
   } catch {
     return null;
   }

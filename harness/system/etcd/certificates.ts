@@ -16,6 +16,8 @@ export interface Certificates {
 export interface CertificateOptions {
   /** Goes into the authority's name, so that a certificate that lies about can be told to be of a drill. */
   readonly runId: string;
+  /** The user's own. Default: a new one. */
+  readonly authority?: KeyPair | undefined;
   readonly nodes: readonly { readonly name: string; readonly address: string }[];
 }
 
@@ -26,12 +28,12 @@ export interface CertificateOptions {
 const LOOPBACK_SOURCE = "127.0.0.1";
 
 /** Makes new keys and certificates; nothing is kept. */
-export async function makeCertificates({ nodes, runId }: CertificateOptions): Promise<Certificates> {
-  const { issue, ...authority } = await makeAuthority(`drillbook ${runId}`);
+export async function makeCertificates({ authority: own, nodes, runId }: CertificateOptions): Promise<Certificates> {
+  const { issue, ...authority } = await makeAuthority(`drillbook ${runId}`, own);
   const members = await Promise.all(
     nodes.map(async ({ address, name }) => {
       // A member serves clients and peers, dials peers, and its HTTP gateway dials its own gRPC server: hence both usages.
-      const addresses = [...new Set([address, LOOPBACK_SOURCE])];
+      const addresses = [...new Set([address, LOOPBACK_SOURCE, name, "localhost"])];
       return [name, await issue({ name, addresses, usages: ["server", "client"] })] as const;
     }),
   );

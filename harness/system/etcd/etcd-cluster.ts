@@ -83,7 +83,16 @@ export function etcdCluster(options: EtcdClusterOptions): Cluster {
       privateKey: options.client.key,
     }),
     watches: { open: (node, watch) => openWatch({ clientUrl: dial(nodeOf(node)), credentials }, watch) },
-    view: async (node, viewOptions) => viewMember(views.get(node) ?? channelTo(node), node, viewOptions),
+    view: async (node, viewOptions) => {
+      const view = await viewMember(views.get(node) ?? channelTo(node), node, viewOptions);
+      // A runbook may add a member by its host name.
+      const byAddress = (url: string): string =>
+        nodes.find(({ name }) => url === `https://${name}:2380`)?.peerUrl ?? url;
+      return {
+        ...view,
+        members: view.members?.map((one) => ({ ...one, peerUrls: one.peerUrls.map(byAddress) })) ?? null,
+      };
+    },
     held: async function* (node, heldOptions) {
       using channel = channelTo(node);
       return yield* readHeld(channel, heldOptions);

@@ -1,6 +1,9 @@
 /** etcd as a system under recovery: what a scenario says of it, and what the harness knows of it. Not its business: making one (provision.ts). */
+import { statSync } from "node:fs";
+import { badInput, unknownName } from "../../core/index.ts";
 import type { System } from "../cluster.ts";
 import { provisionEtcd, type ClusterToBe } from "./provision.ts";
+import { LAYOUT } from "./layout.ts";
 
 export interface EtcdOptions {
   /** Voting members, at n1, n2, ...; of a cluster with a name at NAME-1, NAME-2, ... */
@@ -26,6 +29,14 @@ export interface EtcdOptions {
   readonly authorityKey?: "with-members" | "nowhere";
   /** The version that the drill is about, e.g. that of a defect; default: any. `--with` overrides it. */
   readonly version?: string;
+  /** A container image to take `etcd`, `etcdctl` and `etcdutl` from; needs Docker. Default: none. */
+  readonly image?: string;
+  /** PEM files of your own authority (RSA or ECDSA). It signs all certificates, which name the run's addresses. Default: a new one. */
+  readonly authority?: { readonly certificate: string; readonly key: string };
+  /** Your own files for every machine, such as scripts or a systemd drop-in: the path there, and the file here. Default: none. */
+  readonly files?: Readonly<Record<string, string>>;
+  /** What the cluster holds at the start: a snapshot without authentication, generated values, or both. Default: nothing. */
+  readonly data?: { readonly snapshot?: string; readonly gigabytes?: number };
   /** Versions of which the operator has the server at hand beside the drill's own, as `etcd-3.6.14` on every node; default: none. */
   readonly serversAtHand?: readonly string[];
   /** Settings of every member beside those that a cluster needs, as flags, e.g. `--snapshot-count=100`; default: none. */
@@ -40,6 +51,12 @@ export function etcd(options: EtcdOptions): System {
   const flagsOf = (name: string): readonly string[] => [...(options.flags ?? []), ...(options.flagsOf?.[name] ?? [])];
   const nodeNames = numbered(options.name === undefined ? "n" : `${options.name}-`, members + spares);
   const memberNames = nodeNames.slice(0, members);
+  const stranger = Object.keys(options.flagsOf ?? {}).find(
+    (node) => !nodeNames.includes(node) && !node.startsWith(`${second?.name}-`),
+  );
+  if (stranger !== undefined) throw badInput(`etcd: flagsOf: ${unknownName("node", stranger, nodeNames)}`);
+  const { authorityKey, dataDir: _, ...paths } = LAYOUT;
+  const files = [...Object.values(paths), ...(options.authorityKey === "with-members" ? [authorityKey] : [])];
   const own: ClusterToBe = { ...options, name: options.name ?? "etcd", nodeNames, memberNames, flagsOf };
   const timeouts = memberNames.flatMap(
     (name) => /--?election-timeout[= ](\d+)/.exec(flagsOf(name).join(" "))?.[1] ?? [],
@@ -54,6 +71,9 @@ export function etcd(options: EtcdOptions): System {
       ...(options.serversAtHand ?? []).map((version) => `etcd@${version}`),
     ],
     versions: options.version === undefined ? {} : { etcd: options.version },
+    programImages: options.image === undefined ? {} : { etcd: options.image },
+    flags: [...new Set(nodeNames.flatMap(flagsOf))],
+    files: [...files.map((path) => `/${path}`), ...Object.keys(options.files ?? {})],
     commandLines: { programs: { etcd: "flags", etcdctl: "subcommands", etcdutl: "subcommands" } },
     needs: [],
     nodeNames,
@@ -61,10 +81,29 @@ export function etcd(options: EtcdOptions): System {
     electionTimeoutMs: Math.max(1000, ...timeouts.map(Number)),
     secondCluster,
     unsupported: {},
-    settings: {},
+    settings: settingsFor(options),
     // server/etcdserver/api/rafthttp/util.go: what a peer answers, which the member then logs.
     oldDataRefusals: ["permanently removed from the cluster", "cluster ID mismatch"],
     provision: async (provision) => provisionEtcd(own, secondCluster, provision),
+  };
+}
+
+/** Each cluster probe hashes all data on every member, and each start reads it. */
+function settingsFor({ data, flags = [] }: EtcdOptions): System["settings"] {
+  if (data === undefined) return {};
+  const gigabytes = (data.gigabytes ?? 0) + (data.snapshot === undefined ? 0 : statSync(data.snapshot).size / 1e9);
+  const quotaBytes = Number(/--quota-backend-bytes=(\d+)/.exec(flags.join(" "))?.[1] ?? 2 ** 31);
+  if (gigabytes * 1.05e9 > quotaBytes)
+    throw badInput("etcd: data: it does not fit the quota. Raise --quota-backend-bytes in flags.");
+  const periodMs = Math.round(250 + 3000 * gigabytes);
+  const withinMs = Math.round(60_000 * (1 + gigabytes));
+  return {
+    clusterProbePeriodMs: periodMs,
+    clusterProbeTimeoutMs: 750 + periodMs,
+    holdForMs: Math.max(5000, 3 * periodMs),
+    steadyWithinMs: withinMs,
+    convergeWithinMs: withinMs,
+    restartWithinMs: withinMs,
   };
 }
 

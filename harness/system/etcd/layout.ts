@@ -1,4 +1,5 @@
 /** Where everything of a member lies on its machine: the unit that starts it, and its configuration. */
+import { parseDurationMs } from "../../core/index.ts";
 import type { Machine } from "../../substrate/index.ts";
 
 /** The member's service. */
@@ -54,7 +55,7 @@ export interface ConfigurationOptions {
 
 /** The text of `etcd.conf.yml` for a member of a new cluster. What is not named here is etcd's own default. */
 export function etcdConfiguration({ flags = [], initialCluster, member, token }: ConfigurationOptions): string {
-  const more = flags.map((flag) => flag.replace(/^--([\w-]+)=(.*)$/, "$1: $2\n"));
+  const more = flags.map(settingOf);
   const transport = `  client-cert-auth: true
   trusted-ca-file: /${LAYOUT.authority}
   cert-file: /${LAYOUT.memberCertificate}
@@ -62,7 +63,7 @@ export function etcdConfiguration({ flags = [], initialCluster, member, token }:
 `;
   return `name: ${member.name}
 data-dir: /${LAYOUT.dataDir}
-listen-client-urls: ${member.clientUrl}
+listen-client-urls: ${member.clientUrl},https://127.0.0.1:2379
 advertise-client-urls: ${member.clientUrl}
 listen-peer-urls: ${member.peerUrl}
 initial-advertise-peer-urls: ${member.peerUrl}
@@ -72,6 +73,14 @@ initial-cluster-token: ${token}
 ${more.join("")}client-transport-security:
 ${transport}peer-transport-security:
 ${transport}`;
+}
+
+/** In the file, durations are nanoseconds and lists are YAML's (etcd, server/embed/config.go). */
+function settingOf(flag: string): string {
+  const [, name = "", value = "true"] = /^--([\w-]+)(?:=(.*))?$/.exec(flag) ?? [];
+  const durationMs = name === "auto-compaction-retention" ? undefined : parseDurationMs(value);
+  if (durationMs !== undefined) return `${name}: ${durationMs * 1e6}\n`;
+  return ["cipher-suites", "log-outputs"].includes(name) ? `${name}: [${value}]\n` : `${name}: ${value}\n`;
 }
 
 /** With which etcdctl finds a cluster and its credentials. */

@@ -2,9 +2,14 @@
  * Makes an etcd cluster, or two side by side: nodes, certificates, settings, first start.
  * Not its business: what is asked of a cluster afterwards (etcd-cluster.ts).
  */
-import type { RunContext } from "../../core/index.ts";
+import { execFile } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { cp, readFile } from "node:fs/promises";
+import { join, normalize } from "node:path";
+import { promisify } from "node:util";
+import { DrillError, type RunContext } from "../../core/index.ts";
 import { recorderOfSecondCluster } from "../../ledger/index.ts";
-import { controlGroup, type Node } from "../../substrate/index.ts";
+import { controlGroup, type Machine, type Node } from "../../substrate/index.ts";
 import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
 import { recordNode } from "../record-node.ts";
 import type { Certificates } from "./certificates.ts";
@@ -24,7 +29,9 @@ import {
 
 /** A cluster that is to be made. */
 export interface ClusterToBe
-  extends Pick<System, "nodeNames" | "memberNames">, Pick<EtcdOptions, "authorityKey" | "spareMachines"> {
+  extends
+    Pick<System, "nodeNames" | "memberNames">,
+    Pick<EtcdOptions, "authority" | "authorityKey" | "data" | "files" | "spareMachines"> {
   readonly name: string;
   readonly flagsOf: (node: string) => readonly string[];
 }
@@ -45,9 +52,17 @@ export async function provisionEtcd(
   for (const node of nodes) recordNode(node, { ...options, recorder });
   for (const node of besides) recordNode(node, { ...options, recorder: ofSecondCluster });
   const all = [...nodes, ...besides];
-  const certificates = await makeCertificates({ runId: run.runId, nodes: all.map(({ machine }) => machine) });
+  const certificates = await makeCertificates({
+    runId: run.runId,
+    authority: own.authority && {
+      certificate: await readFile(own.authority.certificate, "utf8"),
+      key: await readFile(own.authority.key, "utf8"),
+    },
+    nodes: all.map(({ machine }) => machine),
+  });
   const workstation = await substrate.createWorkstation({ name: "workstation", programs });
   await writeCredentials(workstation, asClient(certificates));
+  await copyFiles(own, workstation);
   const endpoints = membersOf(nodes).map((node) => node.clientUrl);
   await workstation.export(
     secondCluster === null
@@ -60,6 +75,8 @@ export async function provisionEtcd(
   const start = async (cluster: ClusterToBe, there: readonly ClusterNode[], token: string): Promise<Cluster> => {
     const members = membersOf(there);
     await Promise.all(there.map(async (node) => furnishNode(node, { cluster, members, token }, certificates)));
+    for (const { machine } of there) await copyFiles(cluster, machine);
+    if (cluster.data?.snapshot !== undefined) await restore(cluster.data.snapshot, members, token, options);
     await Promise.all(members.map(async ({ machine }) => machine.start(ETCD_SERVICE, "harness")));
     const { authority, client } = certificates;
     return etcdCluster({
@@ -73,10 +90,64 @@ export async function provisionEtcd(
     });
   };
   const cluster = await start(own, nodes, run.runId);
+  await generate(cluster, own.data?.gigabytes ?? 0, run);
   // Another token, so that members of the two can never take each other for their own.
   const beside =
     secondCluster === null ? null : await start(secondCluster, besides, `${run.runId}-${secondCluster.name}`);
   return beside === null ? cluster : besideEachOther(cluster, beside);
+}
+
+async function copyFiles({ files = {} }: ClusterToBe, { disk }: Machine): Promise<void> {
+  for (const [path, file] of Object.entries(files))
+    await cp(file, join(disk, normalize(path)), { recursive: true, dereference: true });
+}
+
+async function restore(
+  snapshot: string,
+  members: readonly ClusterNode[],
+  token: string,
+  { programs, run }: ProvisionOptions,
+): Promise<void> {
+  const peers = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
+  for (const { dataDir, machine, name, peerUrl } of members) {
+    const member = [
+      "--name",
+      name,
+      "--data-dir",
+      join(machine.disk, dataDir),
+      "--initial-advertise-peer-urls",
+      peerUrl,
+    ];
+    const args = [
+      "snapshot",
+      "restore",
+      snapshot,
+      ...member,
+      "--initial-cluster",
+      peers,
+      "--initial-cluster-token",
+      token,
+    ];
+    await promisify(execFile)(programs["etcdutl"] ?? "etcdutl", args, { env: {}, signal: run.signal });
+  }
+}
+
+/** Half of what etcd takes in one request by default. */
+const VALUE_BYTES = 750_000;
+const WRITE_WITHIN_MS = 30_000;
+
+async function generate(cluster: Cluster, gigabytes: number, { clock, signal }: RunContext): Promise<void> {
+  if (gigabytes === 0) return;
+  await using client = cluster.openClient(cluster.nodes[0]?.name ?? "", { timeoutMs: WRITE_WITHIN_MS });
+  for (let key = 0, lastMs = clock.nowMs(); key * VALUE_BYTES < gigabytes * 1e9; signal.throwIfAborted()) {
+    const { outcome, reason } = await client.put(
+      `drillbook/start/${key}`,
+      randomBytes(VALUE_BYTES * 0.75).toString("base64"),
+    );
+    if (outcome === "acknowledged") [key, lastMs] = [key + 1, clock.nowMs()];
+    else if (clock.nowMs() - lastMs < WRITE_WITHIN_MS) await clock.sleep(100, signal);
+    else throw new DrillError("environment", "provision", `the start data cannot be written: ${reason}`);
+  }
 }
 
 /** Both clusters, each with its name in the variables of a runbook that is about it. */
@@ -141,6 +212,8 @@ async function furnishNode(
   const { clientUrl, machine, name, peerUrl, startsAs } = node;
   await machine.export({
     ...etcdctlEnvironment([clientUrl]),
+    NODE_NAME: name,
+    NODE_ADDRESS: machine.address,
     CLIENT_URL: clientUrl,
     PEER_URL: peerUrl,
   });

@@ -64,6 +64,7 @@ export function hypershift({ account }: HyperShiftOptions): System {
   return {
     ...store,
     id: "hypershift",
+    files: undefined,
     programs: ["kind", "kubectl"],
     // The help of kubectl has another shape than that of etcd's programs.
     commandLines: { programs: {} },

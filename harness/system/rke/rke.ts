@@ -45,6 +45,7 @@ export function rke({
   return {
     ...store,
     id: "rke",
+    files: undefined,
     programs: [...store.programs, ...KUBERNETES_PROGRAMS],
     needs: ["own-engines"],
     unsupported: account === "objects" ? OBJECTS_LACK : {},

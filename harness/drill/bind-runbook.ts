@@ -1,0 +1,113 @@
+/** Fits a runbook to a drill before anything starts: the machines that it may name, and what its binding promises. */
+import { existsSync } from "node:fs";
+import { basename } from "node:path";
+import { millisecondsOf } from "../core/index.ts";
+import type { MemberView } from "../ledger/index.ts";
+import {
+  filledPlan,
+  runbookOf,
+  stepsOf,
+  unknownChoices,
+  type Plan,
+  type Question,
+  type Runbook,
+  type Site,
+  type Source,
+} from "../runbook/index.ts";
+import { variablePrefix, type RoleBinder } from "../system/index.ts";
+import type { Drill } from "./drill.ts";
+
+const BUILTINS =
+  /^(?:\W+|cd|export|set|unset|source|eval|read|wait|exit|logout|return|trap|type|alias|local|declare|readonly|shift|shopt|break|continue|pushd|popd|umask|ulimit|mapfile|readarray|disown|let|hash)$/;
+
+/** @param hasHostsPrograms whether the machines have this computer's /usr, as they do without Docker. */
+export function siteOf({ fault, preparation, roles, system }: Drill, hasHostsPrograms: boolean): Site {
+  const { files, memberNames: members, nodeNames: nodes, programs } = system;
+  // A binder names its roles even where it finds no node for them.
+  const views = nodes.map((node) => viewOf(node, members.includes(node)));
+  const prepared = preparation?.(views) ?? [];
+  const before = preparation === null ? (fault.foreseenRoles?.(views) ?? []) : prepared;
+  const own = new Set([
+    ...programs.map((name) => name.replace("@", "-")),
+    ...(files ?? []).map((file) => basename(file)),
+  ]);
+  const hasProgram = (name: string): boolean =>
+    !hasHostsPrograms ||
+    BUILTINS.test(name) ||
+    own.has(name) ||
+    existsSync(`/usr/bin/${name}`) ||
+    existsSync(`/usr/sbin/${name}`);
+  const recovery = [...prepared, ...roles(views, prepared)].map(({ role }) => role);
+  return { nodes, members, files, hasProgram, roles: { preparation: before.map(({ role }) => role), recovery } };
+}
+
+function viewOf(node: string, answered: boolean): MemberView {
+  const unknown = { clusterId: null, leaderId: null, term: null, appliedIndex: null, revision: null, alarms: null };
+  const memberId = answered ? node : null;
+  return {
+    ...unknown,
+    node,
+    answered,
+    memberId,
+    reason: null,
+    members: null,
+    quotaBytes: null,
+    stateHash: null,
+    stored: null,
+  };
+}
+
+/** The plan of a runbook in this drill, with all that keeps it from running. */
+export function planIn(drill: Drill, source: Source, site: Site): Plan {
+  const plan = filledPlan(source, site);
+  const { before, promises } = source.binding;
+  const questions: Question[] = [
+    ...plan.questions,
+    ...unknownChoices(runbookOf(source, plan, site, 0), drill.choices ?? null),
+  ];
+  if (before !== undefined && promises?.rpo === undefined && drill.objectives.rpo === "0s") {
+    const message = "Writes after the backup are lost, and the drill allows no loss. State your RPO, such as 1h.";
+    questions.push({ line: null, message, answer: ["promises", "rpo"] });
+  }
+  return { ...plan, questions };
+}
+
+/** The runbook of a plan without questions, and the drill with the binding's promises. */
+export function bindRunbook(
+  drill: Drill,
+  source: Source,
+  plan: Plan,
+  site: Site,
+): { readonly drill: Drill; readonly runbook: Runbook } {
+  const { before, promises = {} } = source.binding;
+  const { rpo = drill.objectives.rpo, rto = drill.objectives.rto, members = drill.membership.voters, quota } = promises;
+  // A step that takes longer than the whole recovery may has failed anyway.
+  const runbook = runbookOf(source, plan, site, Math.max(60_000, millisecondsOf(rto)));
+  const backup = stepsOf(runbook, "preparation");
+  const names = (steps: typeof backup, role: string): boolean =>
+    steps.some((step) => step.role === role || step.text.includes(`${variablePrefix(role)}_`));
+  // A role that fits no node is no finding against a runbook that does not use it.
+  const used: RoleBinder = (views, prepared) =>
+    drill.roles(views, prepared).filter(({ node, role }) => node !== null || names(stepsOf(runbook), role));
+  const foreseen = site.roles.preparation.some((role) => names(backup, role)) ? drill.fault.foreseenRoles : null;
+  const step = before === undefined ? undefined : backup[0]?.id;
+  return {
+    runbook,
+    drill: {
+      ...drill,
+      roles: used,
+      preparation: drill.preparation ?? foreseen ?? null,
+      objectives: { rto, rpo },
+      ...(step !== undefined && {
+        recoveryPoint: { kind: "backup", step, description: "the start of the runbook's backup" },
+      }),
+      membership: {
+        ...drill.membership,
+        voters: members,
+        ...(quota && { quota }),
+        ...(promises["cluster-id"] && { clusterId: "changed" }),
+        ...(step !== undefined && { revisionMayGoBack: true }),
+      },
+    },
+  };
+}

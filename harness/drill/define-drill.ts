@@ -1,0 +1,101 @@
+/** Fills in what most drills have in common, so that a scenario states only what is special about it. */
+import { z } from "zod";
+import { badInput, parseInput, unknownName } from "../core/index.ts";
+import { DURATION } from "../runbook/index.ts";
+import { failedAndHealthy, noRoles, type System } from "../system/index.ts";
+import type { Drill } from "./drill.ts";
+import { DEFAULT_SETTINGS } from "./settings.ts";
+
+/** What a scenario writes. Drill documents the fields and their defaults. */
+export interface DrillDefinition
+  extends
+    Pick<Drill, "fault" | "title">,
+    Partial<Omit<Drill, "fault" | "id" | "membership" | "objectives" | "system" | "title">> {
+  /** The cluster that is started, e.g. `etcd({ members: 3 })`. */
+  readonly cluster: System;
+  /** Default: `{ rto: "5m", rpo: "0s" }`. Ten times what a recovery of etcd takes, and no loss. */
+  readonly objectives?: Partial<Drill["objectives"]>;
+  /** Default: as many members as before, any cluster id, and revisions that do not go back. */
+  readonly membership?: Partial<Drill["membership"]>;
+}
+
+const text = z.string().min(1);
+const madeBy = (example: string, field: string): z.ZodType =>
+  z.custom(
+    (value) => typeof value === "object" && value !== null && field in value,
+    `expected a call such as ${example}.`,
+  );
+const binder = z.custom((value) => typeof value === "function", "expected roles such as survivorAndReplacements.");
+
+const FIELDS = {
+  title: text,
+  proves: text,
+  case: text.nullable(),
+  cluster: madeBy("etcd({ members: 3 })", "provision"),
+  fault: madeBy('loseMajority({ survivor: "leader" })', "arm"),
+  load: madeBy('k6("checkout.ts")', "k6"),
+  runbook: text.nullable(),
+  needs: z.array(text),
+  choices: z.record(text, z.array(text)),
+  reading: z.record(text, text),
+  preparation: binder.nullable(),
+  roles: binder,
+  takenForIll: text,
+  detection: z.strictObject({ kind: z.enum(["no-member-serves", "not-steady", "none"]), because: text.optional() }),
+  recoveryPoint: z.strictObject({
+    kind: z.enum(["everything", "survivor-commit", "backup", "nothing"]),
+    step: text.optional(),
+    description: text,
+  }),
+  objectives: z.strictObject({ rto: DURATION, rpo: DURATION.nullable() }).partial(),
+  membership: z
+    .strictObject({
+      voters: z.int().positive(),
+      clusterId: z.enum(["kept", "changed", "any"]),
+      revisionMayGoBack: z.boolean(),
+      quota: z.enum(["kept", "raised"]),
+    })
+    .partial(),
+  expected: z.object({ kind: z.enum(["passed", "failed"]) }),
+  service: z.array(z.object()),
+  controls: z.strictObject({ selfHealing: text.nullable(), recoveryOnly: z.object() }),
+  settings: z.strictObject(
+    Object.fromEntries(Object.keys(DEFAULT_SETTINGS).map((name) => [name, z.number().nonnegative().nullish()])),
+  ),
+} satisfies Record<keyof DrillDefinition, z.ZodType>;
+
+const DEFINITION = z.strictObject(FIELDS).partial().required({ title: true, cluster: true, fault: true });
+
+/**
+ * Declares a drill. It is named after its folder. Nothing is started.
+ * @throws DrillError `usage` for an unknown field, value or node, with the nearest known one.
+ */
+export function defineDrill(definition: DrillDefinition): Omit<Drill, "id"> {
+  parseInput("defineDrill", DEFINITION, definition);
+  const { cluster, membership, objectives, ...own } = definition;
+  const stranger = own.fault.nodes?.find((node) => !cluster.nodeNames.includes(node));
+  if (stranger !== undefined) throw badInput(`defineDrill: fault: ${unknownName("node", stranger, cluster.nodeNames)}`);
+  const nobodyActs = own.runbook === null;
+  return {
+    case: null,
+    proves: "that the cluster recovers within its objectives",
+    system: cluster,
+    runbook: "runbook.md",
+    preparation: null,
+    roles: nobodyActs ? noRoles : failedAndHealthy,
+    detection: nobodyActs ? { kind: "none", because: "nobody acts" } : { kind: "not-steady" },
+    recoveryPoint: { kind: "everything", description: "no acknowledged write may be lost" },
+    expected: { kind: "passed" },
+    controls: {
+      selfHealing: nobodyActs ? "the fault ends by itself" : null,
+      recoveryOnly: {
+        kind: "not-applicable",
+        because: "the drill does not say what its runbook does to a healthy cluster",
+      },
+    },
+    ...own.fault.drillDefaults,
+    ...own,
+    objectives: { rto: "5m", rpo: "0s", ...objectives },
+    membership: { voters: cluster.memberNames.length, clusterId: "any", revisionMayGoBack: false, ...membership },
+  };
+}

@@ -1,0 +1,51 @@
+/** A fault given as shell commands, such as a human mistake. */
+import { millisecondsOf, type Duration } from "../core/index.ts";
+import { defineFault, type Fault, type Probe } from "./define-fault.ts";
+import { eventually } from "./probes.ts";
+import { runOn } from "./steps.ts";
+import { chooseTargets, effectOn, type ChosenTargets, type Targets } from "./targets.ts";
+
+export interface CommandsOptions {
+  /** What is broken, for the report. */
+  readonly effect: string;
+  readonly targets: Targets;
+  /** Runs in root's bash on all targets at once. If it fails or takes over two minutes, the drill is `broken`. */
+  readonly run: string;
+  /** Proves the fault: on every target it fails before the injection and succeeds after it. It must change nothing. */
+  readonly symptom: string;
+  /** How long the symptom may take to appear. Default: `5s`, which is two elections. */
+  readonly within?: Duration;
+}
+
+const TIMEOUT_MS = 120_000;
+
+/** Runs commands on the targets. Services that they start or stop are recorded as the fault's doing. */
+export function commands({ effect, run, symptom, targets, within = "5s" }: CommandsOptions): Fault {
+  const shows: Probe<ChosenTargets> = async ({ nodes }, context) =>
+    eventually(context, millisecondsOf(within), async () => {
+      const options = { signal: context.run.signal, timeoutMs: TIMEOUT_MS, output: () => {} };
+      const codes = await Promise.all(
+        nodes.map(async ({ machine }) => {
+          await using shell = await machine.openSession({});
+          return (await shell.run(symptom, options)).exitCode;
+        }),
+      );
+      const detail = `\`${symptom}\`: ${nodes.map(({ name }, at) => `exit ${codes[at]} on ${name}`).join(", ")}`;
+      // 126 and above: the program is missing, or was killed.
+      if (codes.some((code) => code === null || code >= 126)) return { seen: null, detail };
+      return { seen: context.when === "before" ? codes.includes(0) : codes.every((code) => code === 0), detail };
+    });
+  const fault = defineFault({
+    id: "commands",
+    effect: effectOn(targets, effect),
+    choose: (context) => chooseTargets(targets, context),
+    touches: ({ nodes }) => nodes.map(({ name }) => `${name}: ${effect}`),
+    inject: async ({ nodes }, { cluster, run: { signal } }) => {
+      await using acting = new AsyncDisposableStack();
+      for (const { machine } of cluster.nodes) acting.use(machine.shellsActAs?.("fault"));
+      await Promise.all(nodes.map(async ({ machine }) => runOn(machine, run, { signal, timeoutMs: TIMEOUT_MS })));
+    },
+    symptoms: { "symptom-command-succeeds": shows },
+  });
+  return { ...fault, hasSlowSymptoms: true };
+}

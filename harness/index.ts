@@ -1,0 +1,106 @@
+/** `import { defineDrill, etcd, loseMajority } from "drillbook"`. Node does not check types, so each function checks its options. */
+import { existsSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import { getCallSites } from "node:util";
+import { z } from "zod";
+import { parseInput } from "./core/index.ts";
+import * as shell from "./fault/commands.ts";
+import * as damage from "./fault/damage-data.ts";
+import type { Fault } from "./fault/index.ts";
+import * as machines from "./fault/lose-machines.ts";
+import * as majority from "./fault/lose-majority.ts";
+import * as network from "./fault/partition.ts";
+import * as processes from "./fault/process-fault.ts";
+import { TARGET_WORDS, type Targets } from "./fault/targets.ts";
+import { DURATION } from "./runbook/index.ts";
+import * as systems from "./system/index.ts";
+
+export { defineDrill, k6, type DrillDefinition } from "./drill/index.ts";
+export { fillQuota } from "./fault/fill-quota.ts";
+export { failedAndHealthy, leaderAndFollowers, survivorAndReplacements } from "./system/index.ts";
+
+type Shape<Options> = Readonly<Record<keyof Options, z.ZodType>>;
+
+const text = z.string().min(1);
+const targets = z.union([z.enum(TARGET_WORDS), z.strictObject({ nodes: z.array(text).min(1) })]);
+const lasts = z.strictObject({ forMs: z.number().positive() }).nullable();
+
+/**
+ * An etcd cluster with TLS, each member a systemd service on a machine of its own. Paths are relative to the calling file.
+ * @throws DrillError `usage` for an unknown option or node, and for a file that is missing.
+ */
+export function etcd(options: Partial<systems.EtcdOptions> = {}): systems.System {
+  const caller = getCallSites(2)[1]?.scriptName ?? "";
+  const folder = dirname(caller.startsWith("file:") ? fileURLToPath(caller) : caller);
+  const file = text.transform((path) => resolve(folder, path)).refine(existsSync, "there is no such file.");
+  const flags = z.array(
+    text
+      .regex(/^--[a-z][\w-]*(?:=.*)?$/, "expected --name=value.")
+      .regex(
+        /^(?!--(?:name|data-dir|config-file|initial-(?:adv|clu).*|(?:listen|advertise)-(?:client|peer)-urls|.*(?:cert|key|ca)-file|.*client-cert-auth)\b)/,
+        "the drill sets names, addresses, folders and certificates itself.",
+      ),
+  );
+  const members = z.int().min(1).max(9);
+  const shape: Shape<systems.EtcdOptions> = {
+    members,
+    name: text,
+    secondCluster: z.strictObject({ name: text, members }),
+    spares: z.int().min(0).max(9),
+    spareMachines: z.enum(["furnished", "bare"]),
+    authority: z.strictObject({ certificate: file, key: file }),
+    authorityKey: z.enum(["with-members", "nowhere"]),
+    version: text.regex(/^\d+\.\d+\.\d+/, "expected a whole version such as 3.5.21."),
+    image: text,
+    serversAtHand: z.array(text),
+    flags,
+    flagsOf: z.record(text, flags),
+    files: z.record(
+      text.regex(/^\/(?:etc|opt|srv|var(?!\/run)|root|home|backups?|data)\//),
+      file,
+      "expected a path below /etc, /opt, /srv, /var, /root, /home, /backup or /data.",
+    ),
+    data: z.strictObject({ snapshot: file, gigabytes: z.number().positive() }).partial(),
+  };
+  const checked = parseInput("etcd", z.strictObject(shape).partial(), options) as Partial<systems.EtcdOptions>;
+  return systems.etcd({ members: 3, ...checked });
+}
+
+function fault<Options extends object>(
+  name: string,
+  make: (options: Options) => Fault,
+  shape: Shape<Options>,
+): (options: Options) => Fault {
+  return (options) => {
+    parseInput(name, z.strictObject(shape), options ?? {});
+    const given: { readonly targets?: Targets; readonly target?: Targets } = options;
+    const hit = given.targets ?? given.target;
+    return { ...make(options), nodes: typeof hit === "object" ? hit.nodes : [] };
+  };
+}
+
+/** Kills a majority of the members and destroys their data. The runbook's machines are `survivor` and `replacement-1`, `replacement-2`. */
+export const loseMajority = fault("loseMajority", majority.loseMajority, {
+  survivor: z.enum(["leader", "a-follower", "stalest"]),
+});
+/** Kills the targets and removes their data folders. */
+export const loseDisks = fault("loseDisks", machines.loseDisks, { targets });
+/** Deletes the targets' machines. Empty ones take their addresses. */
+export const loseMachines = fault("loseMachines", machines.loseMachines, { targets });
+/** Kills a member, damages its data, and starts it again. */
+export const damageData = fault("damageData", damage.damageData, { target: targets, how: z.enum(damage.DAMAGE_KINDS) });
+/** Kills the targets (SIGKILL), and starts them again when the fault ends. */
+export const kill = fault("kill", processes.kill, { targets, lasts });
+/** Freezes the targets (SIGSTOP) until the fault ends. */
+export const pause = fault("pause", processes.pause, { targets, lasts });
+/** Cuts each target off from all other members until the fault ends. */
+export const partition = fault("partition", network.partition, { targets, lasts, manner: z.enum(network.MANNERS) });
+/** Runs your own commands on the targets. `symptom` proves that they broke what they should. */
+export const commands = fault("commands", shell.commands, {
+  targets,
+  effect: text,
+  run: text,
+  symptom: text,
+  within: DURATION.optional(),
+});

@@ -1,0 +1,156 @@
+/** `NAME.drill.yaml`: answers what a runbook leaves open, so that the runbook itself stays untouched (docs/your-runbook.md). */
+import { hash, randomUUID } from "node:crypto";
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { parse } from "yaml";
+import { z } from "zod";
+import { badInput, DrillError, messageOf, ownFolder, parseInput, type Duration } from "../core/index.ts";
+
+/** What a draft has in place of an answer. */
+export const UNANSWERED = "?";
+
+/** A duration as users write it. */
+export const DURATION = z
+  .string()
+  .regex(/^\d+(?:\.\d+)?(?:ms|s|m|h)$/, "expected a duration such as 90s or 5m.") as z.ZodType<Duration>;
+
+const words = z.string().trim().min(1);
+const sections = z.union([words, z.array(words)]);
+
+const BINDING = z
+  .strictObject({
+    runbook: z
+      .union([words, z.strictObject({ url: z.url({ protocol: /^https?$/ }), sha256: z.hash("sha256") })])
+      .describe("The runbook's path, relative to this file; or its address at one commit, and its digest."),
+    follow: sections.describe(
+      "The headings of the recovery, as `Heading` or `Heading > Tab`. Default: all but `before`.",
+    ),
+    before: sections.describe("The headings of the backup. It runs before the fault and sets the recovery point."),
+    on: words.describe("The machine of blocks that name none."),
+    machines: z.record(words, words).describe("The runbook's words for a machine, and the drill's."),
+    values: z.record(words, z.string()).describe("A placeholder, variable or example text, and its value."),
+    do: z
+      .record(words, z.union([words, z.strictObject({ on: words, run: words })]))
+      .describe("A quote of a command or a sentence, and the command that stands in for it."),
+    skip: z.record(words, words).describe("A quote of a command or a sentence, and why it is left out."),
+    promises: z
+      .strictObject({
+        "cluster-id": z.literal("new"),
+        names: z.literal("new"),
+        quota: z.literal("raised"),
+        settings: z.array(words).describe("Flags that members have changed afterwards."),
+        members: z.coerce.number().int().positive().describe("The number of members afterwards."),
+        rto: DURATION,
+        rpo: DURATION,
+      })
+      .partial()
+      .describe("Intended differences after the recovery, and the runbook's own objectives."),
+  })
+  .partial()
+  .required({ runbook: true });
+
+/** The answers of a `NAME.drill.yaml`. */
+export type Binding = Omit<z.infer<typeof BINDING>, "runbook">;
+
+/** The JSON Schema that is published in docs/. */
+export function bindingJsonSchema(): object {
+  return z.toJSONSchema(BINDING);
+}
+
+/** A runbook with its binding. */
+export interface Source {
+  /** The runbook's path or address, for messages. */
+  readonly file: string;
+  readonly text: string;
+  /** Empty where there is no binding file. */
+  readonly binding: Binding;
+  /** Null where there is none. */
+  readonly bindingFile: string | null;
+  /** Scripts beside the binding that `do:` calls, by their `./name`. */
+  readonly scripts: Readonly<Record<string, string>>;
+}
+
+/** Where the binding of a runbook lies, unless it is named. */
+export function bindingBeside(runbook: string): string {
+  return runbook.replace(/(?:\.drill)?(?:\.\w+)?$/, ".drill.yaml");
+}
+
+/**
+ * Reads a binding and its runbook, or a runbook and the binding beside it.
+ * @param shown turns a path into its name for messages.
+ * @throws DrillError `usage` when either cannot be read; NotCached for an address that was not downloaded yet.
+ */
+export function readSource(path: string, shown: (path: string) => string): Source {
+  const read = <T>(file: string, as: (text: string) => T): T => {
+    try {
+      return as(readFileSync(file, "utf8"));
+    } catch (error) {
+      throw badInput(`${shown(file)} cannot be read: ${messageOf(error)}`);
+    }
+  };
+  const yaml = /\.ya?ml$/.test(path) ? path : bindingBeside(path);
+  if (yaml !== path && !existsSync(yaml))
+    return { file: shown(path), text: read(path, String), binding: {}, bindingFile: null, scripts: {} };
+  // All scalars stay text: 0700 and 3.10 are not the numbers 700 and 3.1.
+  const written = read(yaml, (text): unknown =>
+    parse(text, (_key, value) => (value === UNANSWERED ? undefined : value), { schema: "failsafe" }),
+  );
+  const { runbook, ...binding } = parseInput(shown(yaml), BINDING, written);
+  const beside = (name: string): string => resolve(dirname(yaml), name);
+  const called = Object.values(binding.do ?? {}).flatMap(
+    (one) => /^\.\/\S+/.exec(typeof one === "string" ? one : one.run) ?? [],
+  );
+  const scripts = Object.fromEntries(
+    called.filter((name) => existsSync(beside(name))).map((name) => [name, read(beside(name), String)]),
+  );
+  const bound = { binding, bindingFile: shown(yaml), scripts };
+  const local = yaml === path ? runbook : path;
+  if (typeof local === "string") return { ...bound, file: shown(beside(local)), text: read(beside(local), String) };
+  const cached = cachedAt(local);
+  if (!existsSync(cached) || hash("sha256", readFileSync(cached)) !== local.sha256) throw new NotCached(local);
+  return { ...bound, file: local.url, text: read(cached, String) };
+}
+
+/** A runbook on the web. */
+export interface Address {
+  readonly url: string;
+  readonly sha256: string;
+}
+
+/** A drill has no way to the web, so its caller downloads the runbook. */
+export class NotCached extends DrillError {
+  readonly address: Address;
+
+  constructor(address: Address) {
+    super("environment", "read runbook", `${address.url} is not in the cache.`);
+    this.address = address;
+  }
+}
+
+/**
+ * Downloads a runbook into the cache, within 30 s.
+ * @throws DrillError `environment` when it cannot be reached; `usage` when it has another digest.
+ */
+export async function download(address: Address): Promise<void> {
+  const { sha256, url } = address;
+  const raw = url.replace(/^(https:\/\/github\.com\/[^/]+\/[^/]+)\/blob\//, "$1/raw/");
+  let bytes: Uint8Array;
+  try {
+    const response = await fetch(raw, { signal: AbortSignal.timeout(30_000) });
+    if (!response.ok) throw new Error(`HTTP ${response.status}`);
+    bytes = await response.bytes();
+  } catch (error) {
+    const message = `${url} cannot be downloaded: ${messageOf(error)}. Without a network, copy it to ${cachedAt(address)}.`;
+    throw new DrillError("environment", "read runbook", message);
+  }
+  const digest = hash("sha256", bytes);
+  if (digest !== sha256)
+    throw badInput(`${url} has the sha256 ${digest}, not ${sha256}. Review it, then update the binding.`);
+  const partial = `${cachedAt(address)}.${randomUUID()}`;
+  writeFileSync(partial, bytes);
+  renameSync(partial, cachedAt(address));
+}
+
+function cachedAt({ sha256 }: Address): string {
+  return join(ownFolder("cache"), `runbook-${sha256}`);
+}

@@ -1,0 +1,94 @@
+/** Tells the commands of a code block from its prompts, comments and sample output. */
+import { forEachChild, parse, type SyntaxNode } from "unbash";
+
+/** What a person types before pressing Enter for the last time. */
+export interface Command {
+  readonly line: number;
+  readonly text: string;
+  /** The host in its prompt, if any. */
+  readonly host: string | null;
+  /** The comment lines directly above it. */
+  readonly comment: string;
+}
+
+/** Programs that are common in runbooks and are no English words. */
+export const PROGRAMS =
+  "kubectl|oc|d8|helm|talosctl|kubeadm|etcdctl|etcdutl|microk8s|rke2|k3s|systemctl|journalctl|docker|crictl|sudo|ssh|scp|rsync|rm|cp|mv|ls|cd|tar|sed|mkdir|chown|chmod|bash|curl|jq";
+
+/** Matches what is a command even without a fence that says so. */
+export const STARTS_WITH_PROGRAM: RegExp = new RegExp(
+  String.raw`^(?:(?:\[.*?\])?[$#] )?(?:(?:${PROGRAMS}) \S|(?:export )?\w+=\S|for \w+ in |cat <<)`,
+);
+
+/** `<name>`, which a shell would take for a redirection, and `{{ name }}`. */
+export const PLACEHOLDER: RegExp = /(?<!<)<[A-Za-z/](?:[\w ./:@'-]*[\w/])?>|\{\{ ?(?!end|else)[A-Za-z][\w-]* ?\}\}/g;
+
+/** `$ `, `host$ `, `host $ `, `user@host:~# `, `[user@host dir]# `, `sh-4.4# `. */
+const PROMPT =
+  /^\s*(?:\[(?:[\w.-]+@)?([\w.-]+)[^\]]*\][$#]|(?:ba)?sh-[\d.]+[$#]|(?:[\w.-]+@)?([\w.-]+)(?::\S*?)?(?: ?\$|#)|[$%])\s+(?=\S)/;
+const TABLE_HEAD = /^\s*(?:[A-Z][A-Z-]+(?:\s+|$)){2,}$/;
+/** No program has such a name: `Snapshot saved`, `key: value`, `+---+`, `8e9e05c5, started`, `INFO[0000]`, `--flag`. */
+const OUTPUT =
+  /^\s*(?:[A-Z][a-z]+\b(?!=)|[\w.-]+[:,](?:\s|$)|[|+●-]|\{"|\.{3}|https?:|[A-Z]+\[\d|\d+[\s.:/-]|\w+-[\w-]*=|\[\w+\]\s*$)/;
+
+/**
+ * The commands of a block, in order.
+ * @param isShell whether the fence names a shell. Otherwise a block that begins with output is all output.
+ */
+export function commandsOf(block: string, firstLine: number, isShell = true): readonly Command[] {
+  const lines = withRootPrompts(block.split("\n"));
+  const hasPrompts = PROMPT.test(lines.find((line) => PROMPT.test(line) || line.includes("<<")) ?? "");
+  const commands: Command[] = [];
+  let comment = "";
+  let inTable = false;
+  for (let at = 0; at < lines.length; at++) {
+    const first = lines[at] ?? "";
+    const prompt = PROMPT.exec(first);
+    inTable = TABLE_HEAD.test(first) || (inTable && first.trim() !== "" && !STARTS_WITH_PROGRAM.test(first));
+    if (/^\s*(?:#|$)/.test(first)) {
+      comment += first.replace(/^\s*#*/, "");
+      continue;
+    }
+    if (prompt === null && (hasPrompts || inTable || OUTPUT.test(first))) {
+      const isAllOutput = !isShell && !hasPrompts && commands.length === 0;
+      if (isAllOutput && !lines.some((line) => new RegExp(`^(?:${PROGRAMS}) `).test(line))) break;
+      continue;
+    }
+    const line = firstLine + at;
+    let text = first.slice(prompt?.[0].length).trimStart();
+    // Flags after a missing backslash stay with their command, so that it fails as it does when pasted.
+    while (at + 1 < lines.length && (isUnfinished(text) || /^\s*--[a-z]\S*(?: \S+)*\s*$/.test(lines[at + 1] ?? "")))
+      text += `\n${hasPrompts ? lines[++at]?.replace(/^> /, "") : lines[++at]}`;
+    commands.push({ line, text: text.trimEnd(), host: prompt?.[1] ?? prompt?.[2] ?? null, comment: comment.trim() });
+    comment = "";
+  }
+  return commands;
+}
+
+/** `# ` is root's prompt, and not a comment, where a program follows it and the block has no other command. */
+function withRootPrompts(lines: readonly string[]): readonly string[] {
+  const commands = lines.filter((line) => STARTS_WITH_PROGRAM.test(line));
+  const arePrompts = commands[0] === lines[0] && commands.every((line) => line.startsWith("# "));
+  return arePrompts ? lines.map((line) => line.replace(/^# (?![A-Z][a-z])/, "$ ")) : lines;
+}
+
+/** Whether a shell would ask for another line. */
+export function isUnfinished(text: string): boolean {
+  if (/\\\s*$/.test(text)) return true;
+  return syntaxOf(text).some((node) =>
+    node.type === "Script"
+      ? /^(?:expected (?:'|command)|unterminated)/.test(node.errors?.[0]?.message ?? "")
+      : node.type === "HereDoc" && node.closing === undefined,
+  );
+}
+
+/** Every node of the command's syntax tree, parents first. A placeholder counts as a word. */
+export function syntaxOf(text: string): readonly SyntaxNode[] {
+  const nodes: SyntaxNode[] = [];
+  const visit = (node: SyntaxNode): void => {
+    nodes.push(node);
+    forEachChild(node, visit);
+  };
+  visit(parse(text.replaceAll(PLACEHOLDER, (name) => "…".repeat(name.length))));
+  return nodes;
+}

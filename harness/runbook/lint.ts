@@ -1,0 +1,181 @@
+/** Finds mistakes in a runbook without running it. Each rule comes from a published runbook (docs/your-runbook.md). Pure. */
+import { distance } from "fastest-levenshtein";
+import { PLACEHOLDER, type Command } from "./commands/split.ts";
+import { readMarkdown } from "./markdown.ts";
+import { passagesOf, type Passage } from "./passages.ts";
+
+/** A mistake. A `note` may be none. */
+export interface Lint {
+  readonly line: number;
+  readonly rule: string;
+  readonly level: "error" | "note";
+  readonly message: string;
+}
+
+interface Text {
+  readonly lines: readonly Pick<Command, "line" | "text">[];
+  readonly commands: readonly Command[];
+  readonly passages: readonly Passage[];
+  /** Saved from a browser, without its markup. */
+  readonly isSaved: boolean;
+}
+
+type Hit = readonly [line: number, message: string];
+type Rule = (text: Text) => readonly Hit[];
+
+const NAMESPACED =
+  /\b(?:kubectl|oc)\b[^|]* (?:exec|logs|rsh|(?:get|delete|scale|annotate|describe|patch|label)\b.* (?:pods?|pvc|sts|statefulsets?|deploy(?:ments?)?|leases?|secrets?|cm|configmaps?|svc|etcd))\b/;
+
+const ERRORS: Readonly<Record<string, Rule>> = {
+  "missing-backslash": ({ commands }) =>
+    matches(
+      commands.filter(({ text }) => !/<<|=\(|["']\n|--help/.test(text)),
+      /(?<=[^\\\n]\n[ \t]*)--[a-z][\w-]*/g,
+      (flag) => `${flag} is not part of the command: the line above must end in a backslash.`,
+    ),
+  "typographic-dash": ({ commands, lines }) => [
+    ...matches(unquoted(commands), /(?<=\s)[–—]-?[a-z][\w-]*/g, retype),
+    ...matches(lines, /(?<=^|[\s`])[–—][a-z]+(?:-[a-z]+)+/g, retype),
+  ],
+  "blank-in-selector": ({ commands }) =>
+    matches(
+      commands,
+      /(?<=\s(?:-l|--selector)[ =])[^\s"']+, +[\w./-]+=/g,
+      () => "The blank after the comma ends the selector. Remove it.",
+    ),
+  "missing-namespace": ({ commands }) => {
+    const all = commands.filter(({ text }) => NAMESPACED.test(text));
+    const without = all.filter(({ text }) => !/\s(?:-n|--namespace|-A|--all-namespaces)/.test(text));
+    const hasDefault = commands.some(({ text }) => /oc project |set-context|kubens /.test(text));
+    const message = `The command has no -n, unlike ${all.length - without.length} others. It acts in the default namespace.`;
+    return hasDefault || without.length > 0.3 * all.length ? [] : without.map(({ line }) => [line, message]);
+  },
+  "unclosed-fence": ({ passages }) =>
+    passages.flatMap(({ line, unclosedAt }) =>
+      unclosedAt === undefined ? [] : [[unclosedAt, `The block of line ${line} has no closing fence.`] as const],
+    ),
+};
+
+const NOTES: Readonly<Record<string, Rule>> = {
+  "fence-as-text": ({ isSaved, lines }) => {
+    const blocks = isSaved
+      ? lines
+      : readMarkdown(lines.map(({ text }) => text).join("\n")).blocks.filter(({ fence }) => fence === "indented");
+    return matches(blocks, /^ *```/g, () => "The fence is indented so far that some sites show it as text.");
+  },
+  "joined-lines": ({ commands }) =>
+    matches(commands, / \\ +(?=[\w-])/g, () => "A backslash stands within the line. Were lines joined?"),
+  "does-not-wait": ({ commands, lines }) =>
+    commands
+      .filter(
+        ({ line, text }) =>
+          /^\s*#.*\bwait\b/i.test(lines[line - 2]?.text ?? "") &&
+          /^(?:kubectl|oc) get (?!.* (?:-w|--watch))/.test(text),
+      )
+      .map(({ line }) => [line, "The comment says wait, but the command returns at once."]),
+  "example-value": ({ commands }) =>
+    matches(commands, /^\w+=\S*xxx\S*/g, (text) => `${text} is an example, and runs without an error when pasted.`),
+  "deletes-before-backup": ({ commands }) => {
+    const first = commands.find(({ text }) =>
+      /\brm -\w*r|\bdelete\b.*\bpvc\b|snapshot (?:save|restore)|\b(?:cp|mv|tar) /.test(text),
+    );
+    return matches(
+      first === undefined ? [] : [first],
+      /\brm -\w*r|\bdelete\b/g,
+      () => "This deletes data, and no command before it saves any.",
+    );
+  },
+  placeholder: ({ commands }) => {
+    const names = new Set(commands.flatMap(({ text }) => text.match(PLACEHOLDER) ?? []));
+    const spelled = (word: string, other: string): string | null =>
+      names.has(other) ? `${word} is ${other} elsewhere.` : null;
+    return [
+      ...matches(commands, /(?<=\s-n )[\w-]+/g, (word) => spelled(word, `<${word}>`)),
+      ...matches(commands, /<[\w-]+-\d>/g, (word) => spelled(word, word.replace(/-\d>/, ">"))),
+      ...matches(
+        commands,
+        /<\/[\w/-]+>|(?<=\w-)<[A-Z-]+>/g,
+        (word) => `Pasted as it stands, ${word} redirects from a file.`,
+      ),
+    ];
+  },
+  "similar-name": ({ lines }) => {
+    const NAME = /(?:\/[\w-]+){3}(?![\w/-])|\b[a-z]+(?:-\w+){2,}|\b[a-z]{5,}\d[a-z]*\b/g;
+    const uses = Map.groupBy(
+      lines.flatMap(({ text }) => text.match(NAME) ?? []),
+      String,
+    );
+    const sorted = (name: string): string => name.split("").sort().join("");
+    const stem = (name: string): string => name.replaceAll(/\d|-[A-Za-z]\b|-|s$/g, "");
+    return matches(lines, NAME, (name) => {
+      const isSlip = (other: string, count: number): boolean =>
+        other !== name &&
+        (sorted(other) === sorted(name) ||
+          ((count > 1 || (name.startsWith("/") && name.length > other.length)) &&
+            stem(other) !== stem(name) &&
+            distance(other, name) === 1));
+      const other =
+        uses.get(name)?.length === 1 ? [...uses].find(([one, { length }]) => isSlip(one, length)) : undefined;
+      return other === undefined ? null : `${name} is ${other[0]} elsewhere.`;
+    });
+  },
+};
+
+/** All mistakes that the text alone shows, at most one for each rule and line. */
+export function lint(source: string, file: string): readonly Lint[] {
+  const passages = passagesOf(source, file);
+  const lines = source.split("\n").map((text, index) => ({ line: index + 1, text }));
+  const text = {
+    lines,
+    passages,
+    commands: passages.flatMap(({ commands }) => commands),
+    isSaved: file.endsWith(".txt"),
+  };
+  return Object.entries({ ...ERRORS, ...NOTES }).flatMap(([rule, find]) =>
+    [...new Map(find(text))].map(([line, message]): Lint => ({
+      line,
+      rule,
+      level: rule in ERRORS ? "error" : "note",
+      message,
+    })),
+  );
+}
+
+/** The calls of etcd's programs, to be held against their help. One in a container or in a sentence may be of another version. */
+export function etcdCalls(
+  source: string,
+  file: string,
+): readonly (Pick<Command, "line" | "text"> & Pick<Lint, "level">)[] {
+  const commands = passagesOf(source, file).flatMap((passage) => passage.commands);
+  const inContainers = matches(commands, /(?<=\b(?:exec|rsh)\b[^]*[\s/])etcd[cu]tl (?:\\\n|[^\n|;)])*/g, String);
+  const inProse = matches(
+    [{ line: 1, text: source }],
+    /\betcd[cu]tl`?\s+with the\s*`?--[\w-]+`?\s+\w+ to restore/g,
+    (text) => text.replace(/`?\s+with the\s*`?(--[\w-]+)[^]*/, " snapshot restore $1"),
+  );
+  return [
+    ...commands.map(({ line, text }) => ({ line, text: text.replaceAll(PLACEHOLDER, "…"), level: "error" as const })),
+    ...[...inContainers, ...inProse].map(([line, text]) => ({
+      line,
+      text: text.replaceAll(/\\ /g, ""),
+      level: "note" as const,
+    })),
+  ];
+}
+
+function matches(texts: Text["lines"], pattern: RegExp, message: (found: string) => string | null): readonly Hit[] {
+  return texts.flatMap(({ line, text }) =>
+    [...text.matchAll(pattern)].flatMap(({ 0: found, index }) => {
+      const said = message(found);
+      return said === null ? [] : [[line + text.slice(0, index).split("\n").length - 1, said] as const];
+    }),
+  );
+}
+
+function unquoted(commands: readonly Command[]): Text["lines"] {
+  return commands.map(({ line, text }) => ({ line, text: text.replaceAll(/".*?"|'.*?'|\s#.*/g, "") }));
+}
+
+function retype(flag: string): string {
+  return `${flag} begins with a dash that is not a hyphen, so it cannot be pasted.`;
+}

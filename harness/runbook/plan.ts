@@ -1,0 +1,366 @@
+/** A runbook and its binding become a plan: which command runs on which machine, and what is still open. Pure. */
+import { distance } from "fastest-levenshtein";
+import type { RunbookPart } from "../ledger/index.ts";
+import type { Binding, Source } from "./binding.ts";
+import { commandsOf, PROGRAMS, type Command } from "./commands/split.ts";
+import { machineIn, whole, type Named } from "./machines.ts";
+import { parseRunbook } from "./parse.ts";
+import { passagesOf, plain, sentencesOf, type Passage } from "./passages.ts";
+import { stepsOf, WORKSTATION_ROLE } from "./runbook.ts";
+
+/** One command of the plan. */
+export interface Row {
+  readonly line: number;
+  /** The line of its block or sentence. */
+  readonly block: number;
+  readonly part: RunbookPart;
+  /** Null: not known, or skipped. */
+  readonly on: string | null;
+  /** The commands that opened the shells it is typed into, such as `ssh n2`, outermost first. */
+  readonly inside: readonly string[];
+  /** Before values are filled in; of a skipped row, the reason. */
+  readonly command: string;
+  readonly how: "as written" | "replaced" | "skipped";
+  /** The binding's quote, where it is replaced or skipped. */
+  readonly quote?: string;
+}
+
+/** Something that keeps a runbook from running. */
+export interface Question {
+  /** Null: it is about the binding. */
+  readonly line: number | null;
+  readonly message: string;
+  /** Where the answer goes in the binding, e.g. `["values", "<namespace>"]`. Left out: the binding does not fit the runbook. */
+  readonly answer?: readonly [keyof Binding, string?];
+}
+
+/** `file:line: question (where to answer it)`. */
+export function formatQuestion({ answer, line, message }: Question, { bindingFile, file }: Source): string {
+  const place = line === null ? (bindingFile ?? file) : `${file}:${line}`;
+  return `  ${place}: ${message}${answer === undefined ? "" : ` Answer under "${answer[0]}:".`}`;
+}
+
+/** What would run. */
+export interface Plan {
+  readonly rows: readonly Row[];
+  readonly questions: readonly Question[];
+  /** The lines of all code blocks that are in no row. */
+  readonly samples: readonly number[];
+  readonly notFollowed: readonly number[];
+}
+
+/** Whether the runbook was written for Drillbook, with attributes on its fences. */
+export function hasAttributes(text: string): boolean {
+  return /(?:```|~~~).*\b(?:step|on)\s*=/.test(text);
+}
+
+/** Opens a shell for the commands below it. */
+const ENTERS =
+  /^(?:sudo(?: -u \S+)? (?:-[is]|(?:ba)?sh)|sudo -iu \S+|(?:sudo )?su(?: -l?)?(?: \w+)?|ssh(?: -[iplJoF] \S+| -\w+)* [^\s-]\S*|oc rsh(?: -[nc] \S+| -\S+)* [^\s-]\S*|(?:sudo )?(?:kubectl|oc|d8 k|docker|podman|crictl|nerdctl)\b.* (?:rsh|exec .*?-(?:it?|ti))\b.* (?:\S*\/)?(?:ba)?sh)(?:\s+#.*)?$/;
+
+const REMOTE = /^(?:\w+=\$\(|cat <<.*\| *)?(?:sudo )?(?:kubectl|oc|d8 k|helm|talosctl|ssh) /;
+const ASSIGNS = /^(?:export )?\w+=(?:"[^"(]*"|'[^']*'|[^\s(]*)$/;
+const ORDER =
+  /^(?:(?:then|next|now|first|finally|also|again),? |(?:on|after|once|when|in) [^,]+, )*(?:edit|change|modify|open|add|remove|set|update|delete|increase|copy|move|stop|start|restart|reboot|repeat|do the same|replace|restore|create|provision|wipe|wait)\b/i;
+const INLINE_COMMAND = new RegExp(String.raw`\x60((?:${PROGRAMS}) [^\x60]+)\x60`, "g");
+const UNMARKED_COMMAND = new RegExp(
+  String.raw`(?:\b(?:with|run|running|using|issue|or|via|use|an?) (?:the |')?|: ?|^[#\x60].*? )((?:${PROGRAMS}|microk\w+)(?: .+?)?)(?=[,.'](?: |$)| or | on each|$)`,
+  "gi",
+);
+const CHOICE = /\b(?:one of (?:the following|these)|either of|alternatively)\b|^(?:or|otherwise|option [b2])\b/i;
+
+/** Never throws: what is wrong or open is in `questions`. */
+export function planOf(source: Source): Plan {
+  const { binding, file, text } = source;
+  if (hasAttributes(text)) return planOfAttributes(source);
+  const all = passagesOf(text, file);
+  const [before = [], follow = []] = [binding.before, binding.follow].map((paths) => [paths ?? []].flat());
+  const lost = [...before, ...follow].filter((path) => !all.some((passage) => isUnder(path, passage)));
+  if (lost.length > 0) {
+    const headings = text.replaceAll(/^(?!#|\s*<Tab|\s*===).+/gm, "");
+    const questions = lost.map((path) => misfit(`There is no heading "${path}".${nearest(path, headings)}`));
+    return { rows: [], questions, samples: [], notFollowed: [] };
+  }
+  const under = (paths: readonly string[]): Passage[] =>
+    paths.flatMap((path) => all.filter((one) => isUnder(path, one)));
+  const backup = new Set(under(before));
+  const followed = [...new Set([...backup, ...(follow.length === 0 ? all : under(follow))])];
+  const questions: Question[] = [];
+  const exceptions = exceptionsOf(source, followed, questions);
+  const rows: Row[] = [];
+  const isAllRemote = followed.every(({ commands }) => commands.every((one) => REMOTE.test(one.text)));
+  for (const section of Map.groupBy(followed, ({ headings }) => headings).values()) {
+    const part = section.some((one) => backup.has(one)) ? "preparation" : "recovery";
+    planSection(section, { binding, exceptions, isAllRemote, part, questions, rows });
+    questions.push(...proseQuestions(section, exceptions, file));
+  }
+  const tabs = Map.groupBy(
+    followed.filter(({ kind, tab }) => kind === "code" && tab !== null),
+    ({ headings }) => headings.at(-2),
+  );
+  for (const [heading, blocks] of tabs) {
+    const names = [...new Set(blocks.map(({ tab }) => `"${heading} > ${tab}"`))];
+    if (names.length > 1 && !blocks.every(({ tab }) => follow.some((path) => path.endsWith(tab ?? ""))))
+      questions.push({
+        line: blocks[0]?.line ?? null,
+        message: `Choose a tab: ${names.join(" or ")}.`,
+        answer: ["follow"],
+      });
+  }
+  for (const words of Object.keys(binding.machines ?? {}).filter(
+    (one) => !new RegExp(whole(plain(one)), "i").test(plain(text)),
+  ))
+    questions.push(misfit(`machines: "${words}" is not in the runbook.${nearest(words, text)}`));
+  const idle = all.filter(({ kind, line }) => kind === "code" && !rows.some(({ block }) => block === line));
+  return {
+    rows,
+    questions,
+    samples: idle.filter((one) => followed.includes(one)).map(({ line }) => line),
+    notFollowed: idle.filter((one) => !followed.includes(one)).map(({ line }) => line),
+  };
+}
+
+function planOfAttributes({ binding, file, text }: Source): Plan {
+  const runbook = parseRunbook(text, file);
+  const rows = stepsOf(runbook).flatMap(({ line: block, part, role, text: commands }) =>
+    commandsOf(commands, block + 1).map(({ line, text: command }): Row => ({
+      line,
+      block,
+      part,
+      on: role,
+      inside: [],
+      command,
+      how: "as written",
+    })),
+  );
+  const unused = Object.keys(binding).filter((word) => word !== "promises");
+  const questions = [
+    ...runbook.problems,
+    ...unused.map((word) => misfit(`${word}: has no effect on a runbook with step= attributes. Remove it.`)),
+  ];
+  return {
+    rows,
+    questions,
+    samples: runbook.blocks.flatMap(({ kind, line }) => (kind === "prose" ? [line] : [])),
+    notFollowed: [],
+  };
+}
+
+function isUnder(path: string, { headings }: Passage): boolean {
+  const bare = (heading: string): string =>
+    plain(heading)
+      .replace(/^[\d.]+ /, "")
+      .toLowerCase();
+  return path.split(" > ").every((part) => headings.some((heading) => bare(heading) === bare(part)));
+}
+
+type Exception = Pick<Row, "command" | "how" | "on"> & { readonly quote: string };
+type Exceptions = ReadonlyMap<Passage | Command, readonly Exception[]>;
+
+/** What `do` and `skip` quote. `Heading > quote` looks below that heading only. */
+function exceptionsOf({ binding, text }: Source, followed: readonly Passage[], questions: Question[]): Exceptions {
+  const exceptions = new Map<Passage | Command, readonly Exception[]>();
+  for (const word of ["do", "skip"] as const) {
+    for (const [quote, answer] of Object.entries(binding[word] ?? {})) {
+      const [heading = "", ...rest] = quote.split(" > ");
+      const below = rest.length === 0 ? [] : followed.filter((one) => isUnder(heading, one));
+      const wanted = plain(below.length > 0 ? rest.join(" > ") : quote).toLowerCase();
+      const hits = (below.length > 0 ? below : followed)
+        .flatMap((one): readonly (Passage | Command)[] => (one.kind === "text" ? [one] : one.commands))
+        .filter((one) => plain(one.text).toLowerCase().includes(wanted));
+      const exact = hits.filter((one) => plain(one.text).toLowerCase() === wanted);
+      const [hit, second] = exact.length > 0 ? exact : hits;
+      const { on, run } = typeof answer === "string" ? { on: null, run: answer } : answer;
+      if (hit === undefined)
+        questions.push(
+          misfit(`${word}: "${quote}" is not in the followed part of the runbook.${nearest(quote, text)}`),
+        );
+      else if (second !== undefined)
+        questions.push(
+          misfit(
+            `${word}: "${quote}" fits lines ${hits.map(({ line }) => line).join(", ")}. Quote more, or write "Heading > quote".`,
+          ),
+        );
+      else
+        exceptions.set(hit, [
+          ...(exceptions.get(hit) ?? []),
+          { quote, on, command: run, how: word === "do" ? "replaced" : "skipped" },
+        ]);
+    }
+  }
+  return exceptions;
+}
+
+interface Planning {
+  readonly binding: Binding;
+  readonly exceptions: Exceptions;
+  readonly part: RunbookPart;
+  /** Whether the runbook never leaves the workstation. */
+  readonly isAllRemote: boolean;
+  readonly rows: Row[];
+  readonly questions: Question[];
+}
+
+/** Within a section a person stays on the machine, and in the shell, until the runbook names another. */
+function planSection(
+  section: readonly Passage[],
+  { binding, exceptions, isAllRemote, part, questions, rows }: Planning,
+): void {
+  const { machines = {} } = binding;
+  const above = rows.at(-1);
+  const wasLoggedIn = above?.part === part && shellsAfter(above).some((shell) => shell.startsWith("ssh "));
+  let shell: Pick<Row, "inside" | "on"> = { on: null, inside: [] };
+  let current: Named | null = null;
+  let paragraphs: string[] = [];
+
+  for (const [index, passage] of section.entries()) {
+    const { commands, headings, items, kind, line, text } = passage;
+    const [previous, next] = [section[index - 1], section[index + 1]];
+    if (kind === "text") paragraphs.unshift(text);
+    else if (previous?.kind === "text" && exceptions.has(previous)) continue;
+    const typed = exceptions.has(passage) ? [{ line, text: "", host: null, comment: "" }] : commands;
+    if (typed.length === 0) continue;
+    const block = kind === "text" && next?.kind === "code" ? next.line : line;
+    const isRemote = [
+      ...commands,
+      ...(kind === "text" ? (exceptions.get(passage) ?? []).map(({ command }) => ({ text: command })) : []),
+    ].every(
+      (one) =>
+        REMOTE.test(one.text) ||
+        (kind === "text" && isAllRemote && one.text.startsWith("./")) ||
+        ASSIGNS.test(one.text),
+    );
+    const label =
+      sentencesOf(paragraphs[0] ?? headings.at(-1) ?? "")
+        .at(-1)
+        ?.replace(/[:.]$/, "") ?? "";
+    const ofHeading = machineIn(headings.toReversed(), machines);
+    let named: Named | null = machineIn([...paragraphs, ...items.toReversed()], machines);
+    if (named?.on === null && isRemote) named = null;
+    if (named === null && shell.inside.length === 0) {
+      const fallback = ofHeading?.on ?? binding.on;
+      const isInDoubt: boolean =
+        current === null
+          ? wasLoggedIn && !isRemote && ofHeading === null
+          : current.on !== null && fallback !== undefined && fallback !== current.on;
+      named = isInDoubt ? { words: label, on: null } : (current ?? ofHeading);
+    }
+    paragraphs = [];
+
+    for (const command of typed) {
+      const ofPrompt =
+        command.host === null || shell.inside.length > 0
+          ? null
+          : { words: command.host, on: machines[command.host] ?? null };
+      named = ofPrompt ?? machineIn([command.comment, /\s# (.*)$/.exec(command.text)?.[1] ?? ""], machines) ?? named;
+      const staysInside =
+        shell.inside.length > 0 && (named === null || named.on === (machineOfShell(shell, machines) ?? shell.on));
+      const byDefault = isRemote || (ENTERS.test(command.text) && REMOTE.test(command.text)) ? WORKSTATION_ROLE : null;
+      const place = staysInside ? shell : { on: named === null ? (binding.on ?? byDefault) : named.on, inside: [] };
+      const asWritten = { command: command.text, how: "as written", on: null } as const;
+      for (const one of exceptions.get(kind === "text" ? passage : command) ?? [asWritten]) {
+        const isElsewhere = one.how === "skipped" || one.on !== null;
+        const row: Row = { ...one, line: command.line, block, part, ...(isElsewhere ? { inside: [] } : place) };
+        rows.push(row);
+        if (isElsewhere) continue;
+        if (row.on === null) questions.push(whichMachine(row.line, named?.words ?? label, named !== null));
+        shell = { on: row.on, inside: shellsAfter(row) };
+        current = named;
+        // The words named the machine that was entered, not the one on which the next command is typed.
+        if (shell.inside.length !== row.inside.length) current = named = row.command.startsWith("ssh ") ? null : named;
+      }
+    }
+  }
+}
+
+/** The shells that are open after a row. */
+export function shellsAfter({ command, inside }: Pick<Row, "command" | "inside">): readonly string[] {
+  if (/^(?:exit|logout)$/.test(command)) return inside.slice(0, -1);
+  return ENTERS.test(command.replaceAll(/<[^<>]+>/g, "x")) ? [...inside, command] : inside;
+}
+
+function machineOfShell(
+  { inside }: Pick<Row, "inside">,
+  machines: Readonly<Record<string, string>>,
+): string | undefined {
+  const host = inside
+    .findLast((shell) => shell.startsWith("ssh "))
+    ?.split(/[ @]/)
+    .at(-1);
+  return host === undefined ? undefined : (machines[host] ?? host);
+}
+
+function whichMachine(line: number, words: string, isNamed: boolean): Question {
+  if (isNamed) return { line, message: `Which machine is meant by "${words}"?`, answer: ["machines", words] };
+  const own = words === "" ? "" : ` For this block alone, quote "${words}" under machines.`;
+  return { line, message: `The runbook names no machine.${own}`, answer: ["on"] };
+}
+
+/** Steps that stand in a sentence only, choices, and blocks that are cut off. */
+function proseQuestions(section: readonly Passage[], exceptions: Exceptions, file: string): readonly Question[] {
+  const hasChosen = section.some((passage) =>
+    [passage, ...passage.commands].some((one) => exceptions.get(one)?.[0]?.how === "skipped"),
+  );
+  return section.flatMap((passage, index): readonly Question[] => {
+    const { commands, kind, line, text, unclosedAt } = passage;
+    const choice = (at: number, words: string): readonly Question[] =>
+      hasChosen
+        ? []
+        : [
+            {
+              line: at,
+              message: `"${quoteOf(words)}" leaves a choice. Skip the way that you do not take.`,
+              answer: ["skip", quoteOf(words)],
+            },
+          ];
+    if (unclosedAt !== undefined) return [{ line, message: "The block has no closing fence." }];
+    if (kind === "code") return commands.flatMap((one) => (CHOICE.test(one.comment) ? choice(one.line, one.text) : []));
+    if (exceptions.has(passage)) return [];
+    const rest = section.slice(index + 1);
+    const hasBlock = rest.some((one, at) => one.commands.length > 0 && (at === 0 || one.items.includes(text)));
+    const sentences = sentencesOf(text);
+    const alternative = sentences.find((one) => CHOICE.test(one));
+    if (alternative !== undefined && hasBlock) return choice(line, alternative);
+    const isSaved = file.endsWith(".txt");
+    const inline = [...text.matchAll(isSaved ? UNMARKED_COMMAND : INLINE_COMMAND)].map(
+      ({ 1: command = "" }) => `\`${quoteOf(command)}\``,
+    );
+    const order = sentences.find(
+      (one) =>
+        ORDER.test(one) || (inline.length > 0 && (isSaved || /^(?:[^,]+, )?(?:then )?(?:run|execute)\b/i.test(one))),
+    );
+    const isStep = order !== undefined || (inline.length > 0 && /^\d+[.)] /.test(text));
+    if (!isStep || (hasBlock && !(isSaved && inline.length > 0))) return [];
+    const quote = quoteOf(order ?? sentences[0] ?? "");
+    const what = inline.length > 0 ? `has its command in the sentence: ${inline.join(", ")}` : "has no command";
+    return [{ line, message: `"${quote}" ${what}. Say what a person runs here, or skip it.`, answer: ["do", quote] }];
+  });
+}
+
+/** The beginning of a sentence or command, in whole words. */
+export function quoteOf(text: string): string {
+  return plain(text)
+    .replace(/^(.{60}\S*).*/, "$1")
+    .replace(/[:.]$/, "");
+}
+
+function misfit(message: string): Question {
+  return { line: null, message };
+}
+
+/** The two lines that are most like a lost quote. */
+function nearest(quote: string, text: string): string {
+  const wanted = plain(quote).toLowerCase();
+  const scored = text.split("\n").flatMap((raw, index) => {
+    const line = plain(raw);
+    const gaps = [...line.matchAll(/\S+/g)].map(({ index: at }) =>
+      distance(wanted, line.slice(at, at + wanted.length).toLowerCase()),
+    );
+    return line === "" ? [] : [{ gap: Math.min(...gaps), shown: `\n    line ${index + 1}: ${line.slice(0, 100)}` }];
+  });
+  return ` The nearest:${scored
+    .sort((a, b) => a.gap - b.gap)
+    .slice(0, 2)
+    .map(({ shown }) => shown)
+    .join("")}`;
+}

@@ -1,0 +1,158 @@
+/** Turns a plan into the steps that a drill runs: one for each command on each of its machines. */
+import { hash } from "node:crypto";
+import { UNSET_VARIABLE } from "../substrate/index.ts";
+import type { Source } from "./binding.ts";
+import { parseRunbook } from "./parse.ts";
+import { hasAttributes, shellsAfter, type Plan, type Row } from "./plan.ts";
+import type { Runbook, RunbookStep } from "./runbook.ts";
+import { machinesOf, type Site } from "./values.ts";
+
+const PREFIX = String.raw`^(?:\w+=\S* |sudo (?:-E )?|ssh \S+ ["']?)*`;
+/** Their exit code is an answer, not a failure. */
+const ASKS = new RegExp(String.raw`${PREFIX}(?:systemctl (?:status|is-active)|pgrep|pidof|ps|ss|journalctl|ping)\b`);
+const LOOKS = new RegExp(
+  String.raw`${PREFIX}(?:ls|df|du|cd|curl\b.*/health|(?:kubectl|oc) (?:get|describe|logs)|etcdctl\b.* (?:endpoint \w+|member list|alarm list|get))\b|^(?:export )?(?:\w+=\S* *)+$`,
+  "s",
+);
+const STARTS_MEMBER = new RegExp(
+  String.raw`(?<=${PREFIX}(?:.*&& (?:sudo )?)?systemctl )(?:start|enable --now)(?= etcd(?:\.service)?["']?$)`,
+);
+
+/**
+ * The runbook that a drill follows. The plan must have no question.
+ * @param timeoutMs of each step; runbooks state none.
+ */
+export function runbookOf(source: Source, plan: Plan, site: Site, timeoutMs: number): Runbook {
+  const { binding, bindingFile, file, scripts, text } = source;
+  const { names, quota, settings = [] } = binding.promises ?? {};
+  const changes = [
+    ...settings.map((flag) => flag.replace(/^--/, "")),
+    ...(names ? ["name"] : []),
+    ...(quota ? ["quota-backend-bytes"] : []),
+  ];
+  if (hasAttributes(text)) return { ...parseRunbook(text, file), ...(changes.length > 0 && { changes }) };
+
+  const rows = onEachMachine(plan.rows, site);
+  const growsOneByOne = rows.some(({ command }) => /member add|force-new-cluster/.test(command));
+  const lastStart = rows.findLastIndex(({ command }) => STARTS_MEMBER.test(command));
+  const firstAct = rows.findIndex((row) => row.part === "recovery" && acts(row));
+  const counts = new Map<string, number>();
+  const steps = rows.map((row, index): RunbookStep => {
+    const { command, line, on, part } = row;
+    let run = command
+      .replace(/^\.\/\S+/, (name) =>
+        row.how === "replaced" && name in scripts ? `bash -ec ${quoted(scripts[name] ?? "")} ${name}` : name,
+      )
+      // Steps have no terminal, and docker refuses -t without one.
+      .replace(
+        /(?<=\b(?:kubectl|oc|d8|docker|podman|crictl|nerdctl)\b.* (?:exec|run)\b(?:(?! -- ).)*) -(?:it|ti|i -t|t -i)\b/,
+        " -i",
+      );
+    // The start returns once there is a quorum, so a person goes on in the next terminal.
+    if (index < lastStart && part === "recovery" && !growsOneByOne) run = run.replace(STARTS_MEMBER, "$& --no-block");
+    const opensOrCloses = shellsAfter(row).length !== row.inside.length;
+    const isDiagnosis = part === "recovery" && index < firstAct && !command.startsWith("cd ");
+    // 126 and above: the program is missing, or was killed.
+    if (!opensOrCloses && !acts(row) && (isDiagnosis || ASKS.test(command))) run = `{ ${run}\n} || [ $? -lt 126 ]`;
+    run = run.replace(/^((?:\[\[?|test) [^&|\n]*)&&([^|\n]*)$/, "if $1; then $2\nfi");
+    const name = nameOf(command);
+    const count = counts.set(name, (counts.get(name) ?? 0) + 1).get(name);
+    const id = count === 1 ? name : `${name}-${count}`;
+    return {
+      kind: "step",
+      id,
+      line,
+      part,
+      role: on ?? "",
+      command,
+      text: typed(row, run),
+      timeoutMs,
+      acts: acts(row),
+      namesCluster: false,
+      onlyIf: null,
+    };
+  });
+  const prose = [...plan.samples, ...plan.notFollowed].map((line) => ({ kind: "prose", line, text: "" }) as const);
+  const exceptions = plan.rows.flatMap(({ command, how, line, quote = "" }) =>
+    how === "as written" ? [] : [{ line, how, quote, answer: command }],
+  );
+  return {
+    file,
+    text,
+    title: file,
+    sha256: hash("sha256", text),
+    blocks: [...steps, ...prose],
+    problems: [],
+    changes,
+    binding: { file: bindingFile, commands: plan.rows.length, exceptions },
+  };
+}
+
+/** A block for several machines runs whole on one after another. A command that reads `$?` stays with the one before it. */
+function onEachMachine(rows: readonly Row[], site: Site): readonly Row[] {
+  const blocks: Row[][] = [];
+  for (const row of rows.filter(({ how }) => how !== "skipped")) {
+    const block = blocks.at(-1) ?? [];
+    const last = block.at(-1);
+    if (last?.block !== row.block || last.on !== row.on) blocks.push([row]);
+    else if (/^[^;\n]*\$\?/.test(row.command))
+      block.splice(-1, 1, { ...last, command: `{ ${last.command}\n} && :\n${row.command}` });
+    else block.push(row);
+  }
+  return blocks.flatMap((block) =>
+    machinesOf(block[0]?.on ?? "", site).flatMap((on) => block.map((row) => ({ ...row, on }))),
+  );
+}
+
+function acts(row: Row): boolean {
+  if (shellsAfter(row).length !== row.inside.length) return false;
+  const command = row.command
+    .replace(/^(?:\w+="[^"]*"; )+/, "")
+    .replaceAll(/\\\n|2>&1|\| *(?:grep|head|tail|jq|wc)\b/g, " ");
+  return /[;&|>`\n]|\$\(/.test(command) || !(ASKS.test(command) || LOOKS.test(command));
+}
+
+/** `sudo systemctl stop etcd` is `systemctl-stop-etcd`. */
+function nameOf(command: string): string {
+  const words = command.split(/\s+/).filter((word) => /^[a-z][a-z-]{1,19}$/.test(word) && word !== "sudo");
+  return words.slice(0, 3).join("-") || "command";
+}
+
+const DONE = "drillbook-exit-code";
+
+/** Types its argument into the entered shell, and prints the output up to the exit code. */
+const TYPE = `__drillbook_type() {
+  printf '%s\\n' "$1" >&240
+  local line
+  while IFS= read -r -u 241 line; do
+    printf '%s\\n' "\${line%${DONE} *}"
+    if [[ $line == *${DONE}\\ * ]]; then return "\${line##* }"; fi
+  done
+  return 255
+}`;
+
+/** An entered shell, such as `ssh n2`, runs in the background and reads its commands from a pipe. It ends when the pipe is closed. */
+function typed(row: Row, command: string): string {
+  const [before, after] = [row.inside.length, shellsAfter(row).length];
+  const type = (text: string): string => `__drillbook_type ${quoted(text)}`;
+  const report = `echo ${DONE} $?`;
+  if (after < before) return type("exit 0");
+  // Without an entered shell, it logs out of the machine that the runbook's words have named.
+  if (after === 0) return /^(?:exit|logout)$/.test(command) ? ":" : command;
+  if (after === before) return type(`eval ${quoted(command)} </dev/null; ${report}`);
+  const enter = `{ ${command}\n} && ${report} || ${report}`;
+  const greeting = `"unset _ \${${UNSET_VARIABLE}-}; echo ${DONE} 0"`;
+  if (before > 0) return `${type(`${enter}\n`)}${greeting}`;
+  // It opens the pipes anew: ssh makes its descriptors non-blocking, and a shared one would end every read at once.
+  return `${TYPE}
+__drillbook_pipes=$(mktemp -d)
+mkfifo "$__drillbook_pipes"/{in,out}
+exec 240<>"$__drillbook_pipes/in" 241<>"$__drillbook_pipes/out"
+(exec <"$__drillbook_pipes/in" >"$__drillbook_pipes/out" 2>&1 240>&- 241>&-; ${enter}) &
+disown
+__drillbook_type ${greeting}`;
+}
+
+function quoted(text: string): string {
+  return `'${text.replaceAll("'", String.raw`'\''`)}'`;
+}

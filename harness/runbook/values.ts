@@ -1,0 +1,211 @@
+/** Fills a binding's values into the commands of a plan, and asks about whatever would still fail for a reason that is not the runbook's. */
+import { unknownName } from "../core/index.ts";
+import type { RunbookPart } from "../ledger/index.ts";
+import { ROLE_VARIABLE, variablePrefix } from "../system/index.ts";
+import type { Source } from "./binding.ts";
+import { programsIn } from "./commands/read.ts";
+import { PLACEHOLDER, syntaxOf } from "./commands/split.ts";
+import { isHost, whole } from "./machines.ts";
+import { hasAttributes, planOf, quoteOf, type Plan, type Question, type Row } from "./plan.ts";
+import { WORKSTATION_ROLE } from "./runbook.ts";
+
+/** What a drill offers a runbook. */
+export interface Site {
+  readonly nodes: readonly string[];
+  readonly members: readonly string[];
+  readonly roles: Readonly<Record<RunbookPart, readonly string[]>>;
+  /** The paths of the cluster's own files on a machine. Left out: not known, and neither are its hosts. */
+  readonly files?: readonly string[] | undefined;
+  /** Left out: not known. */
+  readonly hasProgram?: ((name: string) => boolean) | undefined;
+}
+
+/** The roles and nodes that `survivor`, `n1, n2` or `each replacement` stand for. An unknown word stands for itself. */
+export function machinesOf(on: string, { members, roles }: Site): readonly string[] {
+  return on.split(/,\s*/).flatMap((word) => {
+    const group = /^each (.+)/.exec(word)?.[1];
+    if (/^(?:member|node|server)$/.test(group ?? "")) return members;
+    const numbered = roles.recovery.filter((role) => role.replace(/-\d+$/, "") === group);
+    return numbered.length > 0 ? numbered : [word];
+  });
+}
+
+/** All that `on` may be. */
+export function machineNames({ nodes, roles }: Site, part: RunbookPart): readonly string[] {
+  const groups = roles[part].flatMap((role) => (role.endsWith("-1") ? [`each ${role.slice(0, -2)}`] : []));
+  return [...new Set([WORKSTATION_ROLE, ...roles[part], ...groups, "each member", ...nodes])];
+}
+
+const NEVER_ENDS =
+  /^(?:sudo )?(?:watch |etcd (?![^]*(?:&$|--version|--help)))|\b(?:get\b.*\s(?:-w|--watch)(?![ =](?:table|json|fields|simple))|(?:tail|logs|journalctl)\b[^|;]*\s(?:-[a-z]*[fF][a-z]*|--follow))(?:\s|$)|\betcdctl\b.* watch /;
+const INTERACTIVE =
+  /^(?:sudo )?(?:vim?|nano|emacs|sudoedit|\$EDITOR|h?top|read(?!.*<)|(?:kubectl|oc|talosctl|systemctl)\b.* edit)(?: |$)/;
+/** Set by bash, or by the machines (docs/writing-a-drill.md). */
+const PRESET =
+  /^(?:HOME|PATH|USER|HOSTNAME|(?:OLD)?PWD|RANDOM|SECONDS|E?UID|IFS|REPLY|PIPESTATUS|BASH\w*|_|(?:CLIENT|PEER)_URL|NODE_(?:NAME|ADDRESS)|ETCDCTL_(?:ENDPOINTS|CACERT|CERT|KEY))$/;
+const HOSTS =
+  /\/\/([\w.-]+):23(?:79|80)|\bssh(?: -[iplJoF] \S+| -\w+)* (?:\w+@)?(\w[\w.-]*)(?=\s|$)|(?<=\b(?:scp|rsync) .*)(?<=[ @])([\w.-]+):/g;
+const FILES =
+  /(?:--(?:cacert|cert|key)[= ]|ETCDCTL_(?:CACERT|CERT|KEY)=)["']?(\/[\w./-]+)|(?<![\w/])(\/etc\/[\w/.-]*etcd[\w.-]*)(?=["'\s]|$)/g;
+
+/**
+ * The plan with its values, and all its questions. A role's variable in a value becomes `{{NAME}}`, which the drill replaces: so it works in
+ * single quotes and through ssh too.
+ * @param site null: what depends on the drill is not checked.
+ */
+export function filledPlan(source: Source, site: Site | null): Plan {
+  const plan = planOf(source);
+  const isBound = !hasAttributes(source.text);
+  const questions = [...plan.questions];
+  const rows: Row[] = [];
+  for (const written of plan.rows) {
+    const isFilled = isBound && written.how !== "skipped";
+    const row = isFilled ? withVariables({ ...written, command: fill(written, source) }, rows, source) : written;
+    if (isFilled) questions.push(...questionsOf(row, written.quote ?? quoteOf(written.command), rows, site));
+    if (site !== null && row.on !== null) {
+      const names = machineNames(site, row.part);
+      const when = row.part === "preparation" ? "Before the fault: " : "";
+      for (const name of machinesOf(row.on, site).filter((one) => !names.includes(one)))
+        questions.push({ line: row.block, message: when + unknownName("machine", name, names) });
+    }
+    rows.push(row);
+  }
+  if (questions.length === 0 && !rows.some(({ how, part }) => part === "recovery" && how !== "skipped"))
+    questions.push({ line: 1, message: "The runbook has no step: it cannot recover anything." });
+  if (
+    source.binding.before !== undefined &&
+    rows.length > 0 &&
+    !rows.some(({ on, part }) => part === "preparation" && on !== null)
+  )
+    questions.push({ line: null, message: "The backup has no command to run.", answer: ["before"] });
+  const once = Map.groupBy(questions, ({ answer, line, message }) =>
+    answer === undefined ? `${line} ${message}` : message,
+  );
+  return {
+    ...plan,
+    rows,
+    questions: [...once.values()].flatMap((same) => same.slice(0, 1)).sort((a, b) => (a.line ?? 0) - (b.line ?? 0)),
+  };
+}
+
+function deferred(value: string, { text }: Source): string {
+  return value.replaceAll(/\$(?:\{(\w+)\}|(\w+))/g, (all, braced?: string, bare?: string) => {
+    const name = braced ?? bare ?? "";
+    return ROLE_VARIABLE.test(name) && !PRESET.test(name) && !text.includes(`${name}=`) ? `{{${name}}}` : all;
+  });
+}
+
+/** In one pass, longest first, so that no value is replaced again. */
+function fill({ command, how }: Row, source: Source): string {
+  const { machines = {}, values = {} } = source.binding;
+  const hosts = Object.entries(machines).filter(
+    ([words, on]) => isHost(words) && !/[ ,]/.test(on) && !(words in values),
+  );
+  const rules = [
+    ...Object.entries(values).map(([key, value]) =>
+      /^\w+$/.test(key) && new RegExp(String.raw`\$\{?${key}\b|export ${key}=`).test(source.text)
+        ? {
+            key,
+            from: String.raw`(?<=(?:^|[;\s])${key}=)(?:"[^"]*"|'[^']*'|<[^>]*>|\$\(.*\)|[^\s;])*`,
+            to: `"${deferred(value, source)}"`,
+          }
+        : { key, from: whole(key), to: deferred(value, source) },
+    ),
+    ...hosts.flatMap(([key, on]) => {
+      const to = (what: string): string => (on === WORKSTATION_ROLE ? on : `{{${variablePrefix(on)}_${what}}}`);
+      return [
+        { key, from: `(?<=//)${whole(key)}(?!\\.)`, to: to("ADDRESS") },
+        { key, from: `${whole(key)}(?!\\.\\w)`, to: to(/^[\d.]+$/.test(key) ? "ADDRESS" : "NAME") },
+      ];
+    }),
+  ].sort((a, b) => b.key.length - a.key.length);
+  const text = how === "replaced" ? deferred(command, source) : command;
+  if (rules.length === 0) return text;
+  const any = new RegExp(rules.map(({ from }) => `(${from})`).join("|"), "g");
+  return text.replaceAll(
+    any,
+    (all, ...groups: unknown[]) => rules[groups.findIndex((one) => one !== undefined)]?.to ?? all,
+  );
+}
+
+/** Sets the variables that the binding has a value for and the runbook does not set. */
+function withVariables(row: Row, above: readonly Row[], source: Source): Row {
+  const { values = {} } = source.binding;
+  const given = unsetIn(
+    row,
+    above.filter(({ on }) => on === row.on),
+  ).filter((name) => name in values);
+  return {
+    ...row,
+    command: given.map((name) => `${name}="${deferred(values[name] ?? "", source)}"; `).join("") + row.command,
+  };
+}
+
+function unsetIn(row: Row, above: readonly Row[]): readonly string[] {
+  const mayShareShell = ({ how, inside, on, part }: Row): boolean =>
+    how !== "skipped" &&
+    part === row.part &&
+    inside.every((shell, at) => row.inside[at] === shell) &&
+    (on === row.on || /each |,|null/.test(`${on}${row.on}`));
+  const typed = [...above.filter(mayShareShell), row].map(({ command }) => command).join("\n");
+  if (/(?:^|[;&] *)(?:source|\.|eval|export "?\$\S*) /m.test(typed)) return [];
+  const used = syntaxOf(row.command).flatMap((node) => {
+    if (node.type === "SimpleExpansion") return [node.text.slice(1)];
+    return node.type === "ParameterExpansion" && node.operation?.type !== "Default" ? [node.parameter] : [];
+  });
+  return [...new Set(used)].filter(
+    (name) =>
+      /^[A-Za-z_]/.test(name) &&
+      !new RegExp(String.raw`\b${name}\+?=|\b(?:for|read|mapfile)\b[^;$\n]* ${name}\b`).test(typed),
+  );
+}
+
+function questionsOf(row: Row, quote: string, above: readonly Row[], site: Site | null): readonly Question[] {
+  const { line, part } = row;
+  const command = row.command.replace(/\s+# [^"'\n]*$/, "");
+  const questions: Question[] = [];
+  const ask = (message: string, ...answer: NonNullable<Question["answer"]>): number =>
+    questions.push({ line, message, answer });
+  const prefixes = site === null ? null : [...site.roles[part], ...site.nodes].map(variablePrefix);
+  const isOfRole = (name: string): boolean => prefixes?.includes(ROLE_VARIABLE.exec(name)?.[1] ?? "") === true;
+
+  for (const [placeholder] of command.matchAll(PLACEHOLDER)) {
+    const [name = "", prefix] =
+      (placeholder.startsWith("{") ? ROLE_VARIABLE.exec(placeholder.slice(2, -2)) : null) ?? [];
+    if (prefix === undefined) ask(`What is ${placeholder}?`, "values", placeholder);
+    else if (prefixes !== null && !isOfRole(name))
+      questions.push({ line, message: `$${name}: ${unknownName("machine", prefix, prefixes)}` });
+  }
+  for (const name of unsetIn(row, above).filter((one) => !PRESET.test(one) && !isOfRole(one)))
+    ask(`Nothing sets $${name} in this shell.`, "values", name);
+  if (NEVER_ENDS.test(command) && !/\btimeout /.test(command))
+    ask(`"${quote}" never ends. Say what a person waits for.`, "do", quote);
+  if (INTERACTIVE.test(command)) ask(`"${quote}" waits for a person. Say what it changes, as a command.`, "do", quote);
+  if (/^(?:alias |(?:function )?(?:etcd[cu]tl|kubectl|systemctl) ?\(\))/.test(command))
+    ask(`"${quote}" does not last beyond its step. Skip it, and give the name a value.`, "skip", quote);
+  if (site?.files === undefined) return questions;
+
+  const { files, hasProgram, nodes } = site;
+  const earlier = above.map((one) => one.command).join("\n");
+  for (const host of [...command.matchAll(HOSTS)].map((found) => found.slice(1).join("")))
+    if (![...nodes, WORKSTATION_ROLE, "localhost", "127.0.0.1", "0.0.0.0"].includes(host))
+      ask(`Which machine is meant by "${host}"?`, isHost(host) ? "machines" : "values", host);
+  for (const [user] of command.matchAll(/(?<=\b(?:ssh|scp|rsync)\b.* )(?!root@)[\w-]+@/g))
+    ask(`Only root@ can log in to the drill's machines, not ${user}.`, "values", user);
+  for (const path of [...command.matchAll(FILES)].map((found) => found.slice(1).join(""))) {
+    const isMade = new RegExp(
+      String.raw`(?:[^>]> ?|tee |-out |mkdir .*|\b(?:s?cp|mv) .*[ :])${RegExp.escape(path)}(?:\s*$| <)`,
+      "m",
+    ).test(`${earlier}\n${command}`);
+    if (!isMade && !files.some((file) => file.startsWith(path)))
+      ask(`The drill's machines have no ${path}. They have ${files.join(", ")}.`, "values", path);
+  }
+  for (const program of programsIn(command).filter((one) => hasProgram?.(one) === false && !earlier.includes(one)))
+    if (!command.includes(`${program}()`) && !INTERACTIVE.test(command))
+      ask(
+        `The drill's machines have no program "${program}". Install it, or say what stands in for the command.`,
+        "do",
+        quote,
+      );
+  return questions;
+}
