@@ -16,8 +16,8 @@ test("the table has each reading once, with its expected outcome", async () => {
       .filter(({ id }) => id.startsWith("microk8s-"))
       .map(loadScenario),
   );
-  const runbook = readFileSync(new URL("../docs/microk8s-readings.md", import.meta.url), "utf8");
-  const rows = runbook.split("\n").flatMap((line) => {
+  const page = readFileSync(new URL("../docs/microk8s-readings.md", import.meta.url), "utf8");
+  const rows = page.split("\n").flatMap((line) => {
     const [, name, declared] = /^\| `(microk8s-[^`]+)` \| ([^|]+) \| [^|]+ \|$/.exec(line) ?? [];
     return name === undefined ? [] : [`${name}: ${declared}`];
   });

@@ -8,7 +8,7 @@ export const MICROK8S_COMMANDS: Readonly<Record<string, string>> = Object.fromEn
   ["microk8s", "snap"].map((name) => [name, fileURLToPath(new URL(`../fixtures/microk8s/${name}`, import.meta.url))]),
 );
 
-export const MICROK8S_PAGE: Omit<Drill, "id" | "case" | "title" | "proves" | "fault" | "roles" | "expected"> = {
+export const MICROK8S_RUNBOOK: Omit<Drill, "id" | "case" | "title" | "proves" | "fault" | "roles" | "expected"> = {
   system: dqlite({ members: 3, nodeCommands: MICROK8S_COMMANDS }),
   runbook: "runbook.md",
   preparation: null,

@@ -16,7 +16,7 @@ import { dockerImage, findEngine, PRIVATE_HOST, type DockerEngine } from "../har
 import { thisMachine } from "../harness/tools/machine.ts";
 import { makeBase } from "./docker-engine/base.ts";
 import { start, status, stop } from "./docker-engine/private.ts";
-import { hindrance } from "./docker-engine/programs.ts";
+import { whyUnavailable } from "./docker-engine/programs.ts";
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
@@ -66,7 +66,7 @@ async function startOne(): Promise<number> {
     if (found.whose === "private") process.stdout.write(`DOCKER_HOST=${PRIVATE_HOST}\n`);
     return 0;
   }
-  const why = hindrance(thisMachine());
+  const why = whyUnavailable(thisMachine());
   if (why !== undefined) {
     say(`no Docker engine answers (${found.reason}), and none can be started: ${why}. Or set DOCKER_HOST to one.`);
     return 4;

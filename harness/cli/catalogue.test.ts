@@ -113,9 +113,9 @@ test.each([
   ["a case that is no name", cases(`"Damaged WAL"`), `declares the case "Damaged WAL"`],
   ["two cases of one name", cases(`"torn"`, `"torn"`), "declares sound.torn twice"],
   ["several drills of which one is no case", cases(`"torn"`, "null"), "one has no case"],
-  ["a expected failure without a finding", SOUND.replace(`{ kind: "passed" }`, FAILS("[]")), "without saying how"],
+  ["an expected failure without a finding", SOUND.replace(`{ kind: "passed" }`, FAILS("[]")), "without saying how"],
   [
-    "a expected failure without a corrected runbook",
+    "an expected failure without a corrected runbook",
     SOUND.replace(`{ kind: "passed" }`, FAILS(`["converged"]`)),
     "no corrected runbook",
   ],

@@ -46,7 +46,7 @@ test.each([
   expect(terminal().out()).toContain(said);
 });
 
-test("one stored run keeps its true outcome, and says what was declared", async () => {
+test("one stored run keeps its true outcome, and says what was expected", async () => {
   await drillbook("run", "fails-as-expected");
   const [asWritten = "none", corrected = "none"] = verdict().runs.map(({ runId }) => runId ?? "none");
   expect(await drillbook("judge", join("reports", asWritten))).toBe(1);

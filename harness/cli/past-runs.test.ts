@@ -23,8 +23,8 @@ const result = (outcome: string, timeSpentMs?: object): string =>
   });
 
 test("runs come oldest first, with the time that they took", () => {
-  stored("20261121T160502Z-d-0002", result("failed", { runbookKind: 3, cluster: 0, waits: 0, harness: 4 }));
-  stored("20261121T160501Z-d-0001", result("passed", { runbookKind: 61_000, cluster: 500, waits: 0, harness: 0.5 }));
+  stored("20261121T160502Z-d-0002", result("failed", { runbook: 3, cluster: 0, waits: 0, harness: 4 }));
+  stored("20261121T160501Z-d-0001", result("passed", { runbook: 61_000, cluster: 500, waits: 0, harness: 0.5 }));
   expect(pastRuns(dir)).toEqual([
     {
       runId: "20261121T160501Z-d-0001",

@@ -63,7 +63,7 @@ export async function run(command: RunCommand, terminal: Terminal): Promise<numb
   const seeds = seedsOf(command);
   const drills = oneCaseOf(await drillsOf(command, terminal), command, seeds[0] ?? 0);
   refuseEmptyShard(command, drills);
-  const runbookFile = runbookKindOf(command, drills, terminal);
+  const runbookFile = givenRunbook(command, drills, terminal);
   // What there is for the substrate is found out by trying, in another process, meanwhile.
   const found = new Map<SubstrateKind, Promise<Footing>>();
   const footing = async (kind: SubstrateKind): Promise<Footing> => {
@@ -125,7 +125,7 @@ function refuseEmptyShard({ shard }: RunCommand, { length }: readonly CatalogueE
 }
 
 /** The runbook that was given instead of the drill's own. It fits one drill only. */
-function runbookKindOf(command: RunCommand, drills: readonly CatalogueEntry[], terminal: Terminal): string | null {
+function givenRunbook(command: RunCommand, drills: readonly CatalogueEntry[], terminal: Terminal): string | null {
   if (command.runbook === undefined) return null;
   if (drills.length !== 1) {
     throw new DrillError(

@@ -76,8 +76,8 @@ test.skipIf(!mayMount)(
     const seen = new Set<string>();
     const kib = (...names: readonly string[]): number =>
       names.reduce((sum, name) => sum + Math.ceil((enough.files[name]?.bytes ?? 0) / 4096) * 4, 16);
-    const beforeRunbook = kib("ledger.ndjson", "worker.log", "result.json", "junit.xml", "summary.md");
-    for (const leftKib of [16, Math.round(kib("ledger.ndjson") / 2), beforeRunbook + kib("report.html") / 2]) {
+    const beforeReport = kib("ledger.ndjson", "worker.log", "result.json", "junit.xml", "summary.md");
+    for (const leftKib of [16, Math.round(kib("ledger.ndjson") / 2), beforeReport + kib("report.html") / 2]) {
       const run = await runOn({ ...disk, leftKib });
       const missing = Object.keys(ENDS).filter((name) => run.files[name] === undefined);
       for (const [name, end] of Object.entries(ENDS)) {

@@ -95,6 +95,6 @@ describe("how long a control waits", () => {
         const sound = soundDrill("survivor", world, run);
         return { ...sound, control: controlPlan(sound.drill, "recovery-only", null) };
       }),
-    ).rejects.toThrow(/not applicable.*the planted bugs runs no controls/);
+    ).rejects.toThrow(/not applicable.*planted bugs run without controls/);
   });
 });

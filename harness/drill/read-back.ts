@@ -12,7 +12,7 @@ import { awaitEntry, type Stage } from "./stage.ts";
 /** A member that lags has this long to come to the marker; then it is asked whether it holds it, and not read when it does not. */
 const REACH_MARKER_WITHIN_MS = 10_000;
 
-/** One runbook of a range; generous, since nothing else runs. */
+/** One page of a range; generous, since nothing else runs. */
 const READ_TIMEOUT_MS = 10_000;
 
 /** Reads every member back and records what it holds. What cannot be read is recorded as incomplete. */

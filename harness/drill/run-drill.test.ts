@@ -29,7 +29,7 @@ interface Staged {
 }
 
 interface Staging {
-  readonly runbookKind?: string;
+  readonly runbookText?: string;
   readonly plant?: MemoryPlant;
   readonly control?: ControlPlan;
   /** Another cluster. */
@@ -43,7 +43,7 @@ interface Staging {
 
 /** Runs a drill in memory, on a clock that is moved on until the drill is over. */
 async function stage({
-  runbookKind = RUNBOOK,
+  runbookText = RUNBOOK,
   plant = {},
   control = { kind: "none" },
   cluster,
@@ -103,7 +103,7 @@ async function stage({
     ledger,
     openSubstrate: async () => Promise.resolve(world.substrate),
     programs: {},
-    runbook: parseRunbook(runbookKind, "runbook.md"),
+    runbook: parseRunbook(runbookText, "runbook.md"),
     settings: settingsOf(drill),
     control,
     runbookKind: "as-written",
@@ -173,7 +173,7 @@ describe("runDrill", () => {
 
   it("does not recover by itself when the runbook does nothing", async () => {
     const { entries, phases } = await stage({
-      runbookKind: "# Runbook\n\n```sh step=nothing on=survivor\ntrue\n```\n",
+      runbookText: "# Runbook\n\n```sh step=nothing on=survivor\ntrue\n```\n",
     });
     expect(phases).not.toContain("rolling-restart");
     expect(ofKind(entries, "marker")).toMatchObject([{ pass: "after-convergence", revision: null }]);

@@ -1,5 +1,5 @@
 /**
- * A second cluster: a second cluster beside the one that the drill is about, which nothing is to happen to. It has clients and probes
+ * A second cluster beside the one that the drill is about, which nothing is to happen to. It has clients and probes
  * of its own, fewer than the drilled cluster's, and its keys are read back once, when the recovery is over.
  * Not looked at: watches, logs, and whether it survives a restart. Not its business: whether it was harmed (integrity/).
  */

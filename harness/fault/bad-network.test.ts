@@ -4,14 +4,14 @@ import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import type { Hindrance, Node } from "../substrate/index.ts";
+import type { Impairment, Node } from "../substrate/index.ts";
 import { fakeCluster, healthyView } from "../system/fake-cluster.ts";
 import { badNetwork } from "./bad-network.ts";
 import type { ArmedFault } from "./define-fault.ts";
 import { lostOf, rateOf } from "./line-quality.ts";
 
-const LOSSY: Hindrance = { kind: "lossy", share: 0.4 };
-const SLOW: Hindrance = { kind: "slow", bitsPerSecond: 800_000 };
+const LOSSY: Impairment = { kind: "lossy", share: 0.4 };
+const SLOW: Impairment = { kind: "slow", bitsPerSecond: 800_000 };
 const HERE = "127.0.0.1";
 
 /** What a block of a shell prints, after what it does. */
@@ -94,7 +94,7 @@ interface Setting {
   readonly seen: (when: "before" | "after") => Promise<readonly (boolean | null)[]>;
 }
 
-async function arm(how: Hindrance, shell = counting()): Promise<Setting> {
+async function arm(how: Impairment, shell = counting()): Promise<Setting> {
   const log: string[] = [];
   const entries: LedgerEntry[] = [];
   const machine: Partial<Node> = {
@@ -103,7 +103,7 @@ async function arm(how: Hindrance, shell = counting()): Promise<Setting> {
       harnessAddress: HERE,
       cut: async () => Promise.resolve(),
       heal: async () => Promise.resolve(),
-      impair: async (hindrance) => void log.push(hindrance?.kind ?? "in order"),
+      impair: async (impairment) => void log.push(impairment?.kind ?? "in order"),
     },
   };
   const run: RunContext = {
@@ -147,7 +147,7 @@ describe("a bad network", () => {
 
   test("is seen by how slowly it comes", async () => {
     // So slow that no busy machine is taken for it.
-    const crawling: Hindrance = { kind: "slow", bitsPerSecond: 1000 };
+    const crawling: Impairment = { kind: "slow", bitsPerSecond: 1000 };
     expect(await (await arm(crawling, sendingIn(0))).seen("before")).toEqual([false]);
     expect(await (await arm(SLOW, sendingIn(600))).seen("after")).toEqual([true]);
   });

@@ -1,5 +1,5 @@
 /** A network that is bad and not gone: of what the targets are sent some is lost, or what they send leaves them slowly. */
-import type { Hindrance } from "../substrate/index.ts";
+import type { Impairment } from "../substrate/index.ts";
 import type { ClusterNode } from "../system/index.ts";
 import { defineFault, type Observation, type ProbeContext, type Fault } from "./define-fault.ts";
 import { lostOf, rateOf } from "./line-quality.ts";
@@ -8,7 +8,7 @@ import { chooseTargets, effectOn, type Targets } from "./targets.ts";
 export interface BadNetworkOptions {
   readonly targets: Targets;
   /** What is bad about it, for whoever talks to the targets, the clients of the harness too. */
-  readonly how: Hindrance;
+  readonly how: Impairment;
   /** After this the fault ends by itself. Null: it is for good, as far as the drill lasts. */
   readonly lasts: { readonly forMs: number } | null;
 }
@@ -19,7 +19,7 @@ export function badNetwork({ how, lasts, targets }: BadNetworkOptions): Fault {
   const what = isLossy
     ? `${Math.round(how.share * 100)} % of the packets that they are sent are lost`
     : `what they send leaves them at ${how.bitsPerSecond / 1000} kbit/s at the most`;
-  const degrade = async (nodes: readonly ClusterNode[], to: Hindrance | null): Promise<unknown> =>
+  const degrade = async (nodes: readonly ClusterNode[], to: Impairment | null): Promise<unknown> =>
     Promise.all(nodes.map(async ({ machine }) => machine.network.impair(to)));
   return defineFault({
     id: "bad-network",
@@ -50,7 +50,7 @@ const RECEIVE_WITHIN_MS = 3000;
 /** What gets through, measured at both ends. */
 async function measured(
   machine: ClusterNode["machine"],
-  how: Hindrance,
+  how: Impairment,
   { run: { signal } }: ProbeContext,
 ): Promise<Observation> {
   if (how.kind === "lossy") {

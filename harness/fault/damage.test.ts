@@ -34,7 +34,7 @@ function record(): Buffer {
   return Buffer.concat([frame, Buffer.alloc(96, "r")]);
 }
 
-/** What the witness says before and after something, by sign. */
+/** What the witness says before and after something, by symptom. */
 async function witnessed(how: DamageKind, act: () => Promise<void>): Promise<Readonly<Record<string, unknown>>> {
   const entries: WitnessEntry[] = [];
   const { signal } = new AbortController();

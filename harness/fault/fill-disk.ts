@@ -85,7 +85,7 @@ async function assertSmallDisk(node: ClusterNode): Promise<void> {
 }
 
 const CHUNK = Buffer.alloc(256 * 1024, "x");
-/** The last room is taken in parts of a runbook. */
+/** The last room is taken in parts of a page. */
 const LAST_CHUNK = CHUNK.subarray(0, 4096);
 /** A store that is written to gives room back now and then (a file that is cut or removed), which is taken as well. */
 const ROUNDS = 100;

@@ -54,7 +54,7 @@ const NOTHING_SEEN = { "members-tell-of-no-space": false, "a-write-is-turned-awa
 const ALL_SEEN = { "members-tell-of-no-space": true, "a-write-is-turned-away-for-space": true };
 
 describe("a quota that is filled", () => {
-  test("writes until a write is turned away for space, and both signs are seen after it and not before", async () => {
+  test("writes until a write is turned away for space, and both symptoms are seen after it and not before", async () => {
     const { armed, entries, look, puts } = await staged({ room: 9 });
     expect(await look("before")).toEqual(NOTHING_SEEN);
     await armed.inject();

@@ -238,7 +238,7 @@ describe("the witness", () => {
     return fault.symptoms.map((symptom) => seen.find((entry) => entry.symptom === symptom)?.seen ?? null);
   }
 
-  test("sees no sign in a healthy cluster, before and after", async () => {
+  test("sees no symptom in a healthy cluster, before and after", async () => {
     expect(await symptoms(healthy, "before")).toEqual([false, false, false, false]);
     expect(await symptoms(healthy, "after")).toEqual([false, false, false, false]);
   });
@@ -262,7 +262,7 @@ describe("the witness", () => {
     ]);
   });
 
-  test("sees every sign when the majority and its folders are gone", async () => {
+  test("sees every symptom when the majority and its folders are gone", async () => {
     await rm(join(home, "var/lib/etcd"), { recursive: true });
     expect(await symptoms(leaderless, "after")).toEqual([true, true, true, true]);
   });

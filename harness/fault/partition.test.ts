@@ -108,7 +108,7 @@ describe("the witness", () => {
   const HEAD = "tcp   sl  local_address rem_address   st tx_queue rx_queue\n";
   const row = (rest: string): string => `${HEAD}tcp    0: 013212C6:094C ${rest} 00000000:00000000\n`;
 
-  test("sees no sign while everybody is reached and somebody leads", async () => {
+  test("sees no symptom while everybody is reached and somebody leads", async () => {
     const { observe, symptoms } = await arm({ targets: "majority", manner: "drop-sent" }, { prints: everybody });
     await observe("before");
     expect(new Set(Object.values(symptoms()))).toEqual(new Set([false]));

@@ -93,7 +93,7 @@ describe("a fault of processes", () => {
     expect(log).toEqual(["armed"]);
   });
 
-  test("that a majority is hit has a sign of its own", () => {
+  test("that a majority is hit has a symptom of its own", () => {
     expect(pause({ targets: "majority", lasts: null }).symptoms).toContain("others-acknowledge-no-write");
     expect(pause({ targets: "one", lasts: null }).symptoms).not.toContain("others-acknowledge-no-write");
     expect(kill({ targets: "one", lasts: null }).symptoms).toContain("target-processes-are-gone");

@@ -123,7 +123,7 @@ describe("the witness", () => {
   const REMOVED = '{"msg":"removed remote peer"}\n';
   const PANIC = '{"msg":"unexpected removal of unknown remote peer"}\n';
   const SKIPPED = '{"msg":"skipped removing already removed peer"}\n';
-  const SIGNS = fault.symptoms;
+  const SYMPTOMS = fault.symptoms;
 
   let server: Server;
   beforeEach(async () => {
@@ -149,8 +149,8 @@ describe("the witness", () => {
     while (!over) await clock.advance(500);
     await observed;
     const seen = options.entries.flatMap((entry) => (entry.kind === "witness" ? [entry] : []));
-    expect(seen.map((entry) => entry.when)).toEqual(SIGNS.map(() => when));
-    return SIGNS.map((symptom) => seen.find((entry) => entry.symptom === symptom)?.seen);
+    expect(seen.map((entry) => entry.when)).toEqual(SYMPTOMS.map(() => when));
+    return SYMPTOMS.map((symptom) => seen.find((entry) => entry.symptom === symptom)?.seen);
   }
 
   test.each<[string, string | null, boolean, readonly (boolean | null)[]]>([

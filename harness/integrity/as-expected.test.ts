@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { healthyLedger } from "../../fixtures/ledgers/build.ts";
-import { expectedFailure } from "../../fixtures/ledgers/declaring.ts";
+import { expectedFailure } from "../../fixtures/ledgers/expecting.ts";
 import {
   changed,
   cutAt,

@@ -58,11 +58,11 @@ function brokenGround(evidence: Evidence): string | null {
 /** The proof, and what stands against it. */
 export interface ProvenFault {
   readonly proof: FaultProof;
-  /** The signs that are contradicted or not known, one sentence each; empty when confirmed. */
+  /** The symptoms that are contradicted or not known, one sentence each; empty when confirmed. */
   readonly open: readonly string[];
 }
 
-/** Whether the fault was what it claims to be, by the signs that the plan declares. */
+/** Whether the fault was what it claims to be, by the symptoms that the plan declares. */
 export function faultProof(evidence: Evidence): FaultProof {
   return proveFault(
     evidence,

@@ -1,10 +1,10 @@
 /**
- * What a expected failure explains of a check that is undecided, and what it does not: planted ledgers in which something that nobody
+ * What an expected failure explains of a check that is undecided, and what it does not: planted ledgers in which something that nobody
  * declared hides behind one, and honest ones that must stay as expected.
  */
 import { describe, expect, test } from "vitest";
 import { healthyLedger } from "../../fixtures/ledgers/build.ts";
-import { declaring, notRead, withoutOldData } from "../../fixtures/ledgers/declaring.ts";
+import { declaring, notRead, withoutOldData } from "../../fixtures/ledgers/expecting.ts";
 import { changed, entriesOf, without, withItems } from "../../fixtures/ledgers/edit.ts";
 import { laggingLedger, openedLast, withoutServiceLedger } from "../../fixtures/ledgers/never-steady-ways.ts";
 import {
@@ -121,7 +121,7 @@ function reaching(view: MemberView): MemberView {
 
 type Hidden = readonly [what: string, check: CheckId, ledger: () => Ledger];
 
-/** Behind a expected failure to converge. */
+/** Behind an expected failure to converge. */
 const BEHIND_CONVERGED: readonly Hidden[] = [
   [
     "a loss on a member that served, whose read-back the harness gave up",
@@ -255,7 +255,7 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
   ],
 ];
 
-/** Behind a expected failure to survive the restart. */
+/** Behind an expected failure to survive the restart. */
 const BEHIND_THE_RESTART: readonly Hidden[] = [
   [
     "a loss on a member whose read-back before the restart was missed",

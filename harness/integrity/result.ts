@@ -36,7 +36,7 @@ const expected = z.strictObject({
   /** Why it is so, or not. */
   why: z.array(text),
 });
-/** A expected failure beside what came of the run. */
+/** An expected failure beside what came of the run. */
 export type ExpectedResult = Infer<typeof expected>;
 
 const lossRange = z.strictObject({ low: count, high: count });

@@ -92,14 +92,14 @@ describe("canonicalLine", () => {
     }
   });
 
-  it("gives a runbook that is the same, byte for byte, as the same array, and another runbook as another one", () => {
+  it("gives a page that is the same, byte for byte, as the same array, and another page as another one", () => {
     const items = Array.from({ length: 100 }, (_, index) => ({ key: `k${index}`, valueHash: "h", revision: "1" }));
     const line = (node: string, last: string): LedgerEntry | undefined => {
-      const runbook = [...items, { key: "last", valueHash: last, revision: "2" }].map((item) => ({
+      const page = [...items, { key: "last", valueHash: last, revision: "2" }].map((item) => ({
         ...heldKey,
         ...item,
       }));
-      return quickly(JSON.stringify({ kind: "read-back", atMs: 1, pass: "after-restart", node, items: runbook }));
+      return quickly(JSON.stringify({ kind: "read-back", atMs: 1, pass: "after-restart", node, items: page }));
     };
     const [one, two, other] = [line("n1", "a"), line("n2", "a"), line("n3", "b")];
     if (one?.kind !== "read-back" || two?.kind !== "read-back" || other?.kind !== "read-back")
@@ -115,5 +115,5 @@ describe("canonicalLine", () => {
   });
 });
 
-/** An item of a runbook, for the fields that do not matter here. */
+/** An item of a page, for the fields that do not matter here. */
 const heldKey = entries.flatMap((entry) => (entry.kind === "read-back" ? entry.items : []))[0];

@@ -66,7 +66,7 @@ function objectOf(shape: Readonly<Record<string, z.ZodType>>): Read<object> {
   };
 }
 
-/** Longer than what is worth a digest, and as long as any runbook of a read-back. */
+/** Longer than what is worth a digest, and as long as any page of a read-back. */
 const LONG_BYTES = 1024;
 
 /**

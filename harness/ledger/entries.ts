@@ -59,7 +59,7 @@ export type ReadBackPass = Infer<typeof pass>;
 
 const part = z.enum(["preparation", "recovery"]);
 /**
- * A part of the runbook: what is done while all is well (`when=before` on the marker), so that there is something to recover
+ * A part of the runbook: what is done while all is well (`when=before` on the code fence), so that there is something to recover
  * from; and what is done when the disaster is there.
  */
 export type RunbookPart = Infer<typeof part>;
@@ -274,13 +274,13 @@ export const ENTRIES = {
       /** What it may touch, for the reader, e.g. the folders that are destroyed. */
       blastRadius: z.array(text),
     },
-    /** One sign of the fault's effect, as its independent witness saw it, when the observation ended. */
+    /** One symptom of the fault's effect, as its independent witness saw it, when the observation ended. */
     witness: {
       sentAtMs: atMs,
       when: z.enum(["before", "after"]),
       /** E.g. `survivor-has-no-leader`. */
       symptom: text,
-      /** True: the sign is there. False: it is not. Null: it could not be observed. */
+      /** True: the symptom is there. False: it is not. Null: it could not be observed. */
       seen: z.boolean().nullable(),
       detail: text,
     },
@@ -485,7 +485,7 @@ export const ENTRIES = {
     "old-data-look": { sentAtMs: atMs, views: z.array(memberView), through: z.array(attempt) },
     /** The recovered members were started by the next minor version of their program; or why that was not tried. */
     upgrade: { notTried: text.nullable(), members: z.array(upgraded) },
-    /** A line of a second cluster, a second cluster that no fault touches: within one that names it, so that it is never taken for the drilled cluster's. */
+    /** A line of the second cluster, which no fault touches: within one that names it, so that it is never taken for the drilled cluster's. */
     "second-cluster": { cluster: text, entry: z.union(Object.values(OF_ANY_CLUSTER)) },
     /** The harness or its environment failed; with such an entry the run is at best `broken`. */
     trouble: { outcome: z.enum(["broken", "interrupted"]), phase: text, message: text },

@@ -49,7 +49,7 @@ export type PromisedService = Infer<typeof promisedService>;
 const CHECKS = tagged("id")({
   "steady-before-fault": {},
   "workload-adequate": {},
-  /** The signs of the fault that its witness must see after the injection, and must not have seen before it. */
+  /** The symptoms of the fault that its witness must see after the injection, and must not have seen before it. */
   "fault-confirmed": { symptoms: z.array(text) },
   "only-the-runbook-acted": {},
   "roles-bound": {},
@@ -140,7 +140,7 @@ export type ExpectedHarm = Infer<typeof expectedHarm>;
 interface HarmCheckPlan {
   readonly id: "harm-as-expected";
   readonly expected: ExpectedHarm;
-  /** Those that the runbook is judged by; their findings are compared with what was declared. */
+  /** Those that the runbook is judged by; their findings are compared with what was expected. */
   readonly checks: readonly CheckPlan[];
 }
 /** One check and its parameters. */

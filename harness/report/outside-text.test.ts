@@ -7,7 +7,7 @@ import { fromHtml } from "hast-util-from-html";
 import { fromMarkdown } from "mdast-util-from-markdown";
 import { XMLParser, XMLValidator } from "fast-xml-parser";
 import { expect, test } from "vitest";
-import { changed, healthyLedger, PAGE_RECORD } from "../../fixtures/ledgers/build.ts";
+import { changed, healthyLedger, RUNBOOK_RECORD } from "../../fixtures/ledgers/build.ts";
 import { HOSTILE } from "../../fixtures/reports/hostile.ts";
 import { judge, lostKeysText } from "../integrity/index.ts";
 import type { Ledger, LedgerEntry } from "../ledger/index.ts";
@@ -186,7 +186,7 @@ test.each(HOSTILE)("%j in every such field changes no output but its text", asyn
 const result = judge(LEDGER);
 
 test.each(HOSTILE)("%j as the runbook brings in nothing that runs or is fetched", async (text) => {
-  const runbook = { ...PAGE_RECORD, text };
+  const runbook = { ...RUNBOOK_RECORD, text };
   const html = await renderHtml({ ...LEDGER, header: { ...LEDGER.header, runbook } }, result);
   const all = tags(fromHtml(html));
   const running = new Set(["script", "img", "iframe", "object", "embed", "link", "base", "form", "evil"]);

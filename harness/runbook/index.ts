@@ -1,4 +1,4 @@
-/** Runbooks: runbooks of Markdown, read and followed as they stand. */
+/** Runbooks: Markdown files, read and followed as they stand. */
 export { followRunbook, type FollowOptions, type Subject } from "./follow.ts";
 export { readRunbookCommands } from "./commands/read.ts";
 export { parseRunbook } from "./parse.ts";

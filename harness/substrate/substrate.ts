@@ -11,9 +11,9 @@ export type Capability =
   | "network-faults"
   /** To delay packets. */
   | "packet-delay"
-  /** To lose some of the packets that a node is sent (`Hindrance`, lossy). */
+  /** To lose some of the packets that a node is sent (`Impairment`, lossy). */
   | "packet-loss"
-  /** To slow down what a node sends (`Hindrance`, slow). */
+  /** To slow down what a node sends (`Impairment`, slow). */
   | "bandwidth"
   /** To set the clock of one node. */
   | "clock-faults"
@@ -151,7 +151,7 @@ export type CutManner = "refuse" | "drop";
  * What is bad about a network that works. `lossy`: of the packets that the node is sent, by whomever, this share (0 to 1) is lost, each by
  * chance. `slow`: whatever it sends, to whomever, leaves it at so many bits a second at the most.
  */
-export type Hindrance =
+export type Impairment =
   | { readonly kind: "lossy"; readonly share: number }
   | { readonly kind: "slow"; readonly bitsPerSecond: number };
 
@@ -170,7 +170,7 @@ export interface NodeNetwork {
    * Impairs it, in place of what impaired it before; null: nothing impairs it any more.
    * @throws DrillError `environment` where that is absent (`packet-loss`, `bandwidth`).
    */
-  impair(hindrance: Hindrance | null): Promise<void>;
+  impair(impairment: Impairment | null): Promise<void>;
 }
 
 /** A kept shell on one machine. */

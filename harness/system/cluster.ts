@@ -39,7 +39,7 @@ export interface System {
   readonly secondCluster: (Pick<System, "memberNames"> & Pick<Cluster, "name">) | null;
   /** Words of a member's log by which it says that the others refuse it, because it was removed or is of another cluster. */
   readonly oldDataRefusals: readonly string[];
-  /** What the store does not support of what drills use and judge, each with the reason; empty when it has all. */
+  /** Features that the store does not support, each with the reason. */
   readonly unsupported: UnsupportedFeatures;
   /** What a drill on this system needs otherwise than by default; the reasons stand where they are declared. */
   readonly settings: Readonly<Partial<SystemSettings>>;

@@ -82,7 +82,7 @@ function opened(path: string, shown: string): number {
   });
 }
 
-/** @throws DrillError with the remedy, for what a person can heal */
+/** @throws DrillError with the remedy, for what the user can fix */
 function withReason<T>(shown: string, act: () => T): T {
   try {
     return act();

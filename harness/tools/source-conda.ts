@@ -3,7 +3,7 @@ import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
 import { runCommand } from "./command.ts";
-import { keep, readKept } from "./kept.ts";
+import { keep, readKept } from "./cache.ts";
 import { findOnPath } from "./machine.ts";
 import type { ProgramFamily, ProgramSource } from "./program.ts";
 

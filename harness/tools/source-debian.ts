@@ -6,7 +6,7 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, writ
 import { basename, join } from "node:path";
 import { DrillError } from "../core/index.ts";
 import { digestOfFiles, packagesOutOfReach, unpackPackages, type UnpackedPackage } from "./debian-packages.ts";
-import { keep, readKept, type Packaged } from "./kept.ts";
+import { keep, readKept, type Packaged } from "./cache.ts";
 import type { DebianPackages, ProgramFamily, ProgramSource } from "./program.ts";
 
 export const debianSource: ProgramSource = {

@@ -4,7 +4,7 @@ import { basename, dirname, join } from "node:path";
 import { DrillError, formatMs } from "../core/index.ts";
 import { runCommand } from "./command.ts";
 import { expectPublished, findGo, GO_ENVIRONMENT, NEEDED_GO, requireVersion, type Go } from "./go.ts";
-import { keep, keptFolders, readKept, type Packaged } from "./kept.ts";
+import { keep, keptFolders, readKept, type Packaged } from "./cache.ts";
 import { buildFlags, pinnedVersions, pinsOf, readPins, type Pins } from "./pins.ts";
 import type { ObtainOptions, ProgramFamily, ProgramSource, ResolvedProgram, ToolMachine } from "./program.ts";
 

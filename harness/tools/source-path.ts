@@ -4,7 +4,7 @@ import { realpathSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError, messageOf } from "../core/index.ts";
 import { installedLibraries, installedVersion } from "./debian-packages.ts";
-import { believedStamps, rememberStamps, resolved, stampProgram } from "./kept.ts";
+import { believedStamps, rememberStamps, resolved, stampProgram } from "./cache.ts";
 import { findOnPath } from "./machine.ts";
 import type { ProgramFamily, ProgramKind, ProgramSource, ResolvedProgram, ToolMachine } from "./program.ts";
 import { isAtLeast } from "./version.ts";

@@ -5,7 +5,7 @@
 import { allReadings, caseOfReading, type Drill } from "../../harness/drill/index.ts";
 import { loseMachines } from "../../harness/fault/lose-machines.ts";
 import { goodAndNew, nodesByName } from "../../harness/system/index.ts";
-import { MICROK8S_PAGE } from "../microk8s-runbook.ts";
+import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
 
 const CHOICES = {
   /** What a new machine gets: the copy of the good store alone, or beside it the old machine's own files, which were kept elsewhere. */
@@ -24,7 +24,7 @@ const FAILS: Drill["expected"] = {
 const drills: readonly Drill[] = allReadings(CHOICES).map((reading): Drill => {
   const isKept = reading["files"] === "kept";
   return {
-    ...MICROK8S_PAGE,
+    ...MICROK8S_RUNBOOK,
     id: "microk8s-all-but-one-lost",
     case: caseOfReading(reading),
     title: "two of three MicroK8s machines are gone for good, and new ones stand at their addresses",

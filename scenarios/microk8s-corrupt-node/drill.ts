@@ -5,7 +5,7 @@
 import { caseOfReading, pairwiseReadings, type Drill } from "../../harness/drill/index.ts";
 import { damagedWhileDown } from "../../harness/fault/damaged-while-down.ts";
 import { goodAndBehind } from "../../harness/system/index.ts";
-import { MICROK8S_PAGE } from "../microk8s-runbook.ts";
+import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
 
 /** What the disaster may be, and the runbook's choices. */
 const CHOICES = {
@@ -58,7 +58,7 @@ function expectedOf(reading: CorruptNode): Drill["expected"] {
 
 const readings = pairwiseReadings(CHOICES) as readonly CorruptNode[];
 const drills: readonly Drill[] = readings.map((reading): Drill => ({
-  ...MICROK8S_PAGE,
+  ...MICROK8S_RUNBOOK,
   id: "microk8s-corrupt-node",
   case: caseOfReading(reading),
   title: "a MicroK8s store is down, and a file of one of three nodes is damaged",

@@ -2,7 +2,7 @@
 import { allReadings, caseOfReading, type Drill } from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
 import { goodAndBehind } from "../../harness/system/index.ts";
-import { MICROK8S_PAGE } from "../microk8s-runbook.ts";
+import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
 
 const CHOICES = {
   /** Where the first pass breaks off. */
@@ -12,7 +12,7 @@ const CHOICES = {
 } as const satisfies Drill["choices"];
 
 const drills: readonly Drill[] = allReadings(CHOICES).map((reading): Drill => ({
-  ...MICROK8S_PAGE,
+  ...MICROK8S_RUNBOOK,
   id: "microk8s-repeat",
   case: caseOfReading(reading),
   title:

@@ -5,7 +5,7 @@
 import { caseOfReading, pairwiseReadings, type Drill } from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
 import { goodAndBehind } from "../../harness/system/index.ts";
-import { MICROK8S_PAGE } from "../microk8s-runbook.ts";
+import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
 
 /** The runbook's choices, and what the disaster may be of those that it does not tell apart. */
 const CHOICES = {
@@ -88,7 +88,7 @@ function expectedOf(reading: StaleNode): Drill["expected"] {
 
 function staleNode(reading: StaleNode): Drill {
   return {
-    ...MICROK8S_PAGE,
+    ...MICROK8S_RUNBOOK,
     id: "microk8s-stale-node",
     case: caseOfReading(reading),
     title: "a MicroK8s store is down, and one of three nodes has missed writes",

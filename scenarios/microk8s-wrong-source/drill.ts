@@ -2,13 +2,13 @@
 import { allReadings, caseOfReading, type Drill } from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
 import { goodAndBehind } from "../../harness/system/index.ts";
-import { MICROK8S_PAGE } from "../microk8s-runbook.ts";
+import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
 
 /** Whether the files of the folders that get the copy stay there, or go first. */
 const CHOICES = { leftovers: ["stay", "emptied"] } as const satisfies Drill["choices"];
 
 const drills: readonly Drill[] = allReadings(CHOICES).map((reading): Drill => ({
-  ...MICROK8S_PAGE,
+  ...MICROK8S_RUNBOOK,
   id: "microk8s-wrong-source",
   case: caseOfReading(reading),
   title: "a MicroK8s store is down, and the node that is behind is taken for the good one",

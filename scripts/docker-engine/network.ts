@@ -87,7 +87,7 @@ export async function lower(run: Run, dataFolder: string): Promise<readonly stri
 
 /**
  * The bridges of the engine's own networks. Its store names them in plain JSON, and can be read when the engine is dead;
- * an old runbook of it may name one that is gone, never one of somebody else's.
+ * an old page of it may name one that is gone, never one of somebody else's.
  */
 export function bridgesOf(dataFolder: string): readonly string[] {
   const store = join(dataFolder, "network/files/local-kv.db");

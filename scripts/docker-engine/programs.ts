@@ -22,7 +22,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** What keeps this computer from having a private engine, with what to do; undefined: nothing does. Asks nobody, changes nothing. */
-export function hindrance(
+export function whyUnavailable(
   machine: ToolMachine,
   kernel: KernelFolders = KERNEL,
   uid: number | undefined = process.getuid?.(),

@@ -7,21 +7,21 @@ What every drill is judged by. Each is a pure function of the ledger in \`harnes
 document or issue (or, where it concerns the harness's own honesty, on one of its laws), and has a mutant that breaks it:
 see the matrix in [track-record.md](track-record.md). Without its data a check is inconclusive, never passed.
 
-This runbook is made from the code: \`npx vitest run harness/integrity/checks/invariants.test.ts -u\`.
+This page is made from the code: \`npx vitest run harness/integrity/checks/invariants.test.ts -u\`.
 
 | invariant | a pass proves | because |
 |---|---|---|
 `;
 
-/** The whole runbook. */
-export function invariantsRunbook(): string {
+/** The whole page. */
+export function invariantsDocument(): string {
   const rows = Object.entries(CHECKS).map(
     ([id, { because, proves, source }]) => `| \`${id}\` | ${proves} | ${because} ${link(source)} |`,
   );
   return `${HEAD}${rows.join("\n")}\n`;
 }
 
-/** A runbook of this project is linked from docs/, where the table lies. */
+/** A page of this project is linked from docs/, where the table lies. */
 function link(address: string): string {
   if (address.startsWith("docs/")) return `([${address}](${address.slice("docs/".length)}))`;
   return `(<${address}>)`;

@@ -1,4 +1,4 @@
-/** The table of the planted bugs in docs/track-record.md, made from the planted bugs itself. A test holds the runbook to it. */
+/** The table of the planted bugs in docs/track-record.md. A test keeps it up to date. */
 import type { PlantedBug } from "../../fixtures/defects/planted.ts";
 import { plantedBugs } from "../../fixtures/defects/planted.ts";
 import { PLANTED_RUNBOOKS } from "../../fixtures/runbooks/etcd-quorum-loss/expected.ts";

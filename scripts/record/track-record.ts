@@ -8,10 +8,10 @@ const FILE = "docs/track-record.md";
  * @throws when the markers are not there.
  */
 export async function writeTrackRecord(name: string, text: string): Promise<void> {
-  const runbook = await readFile(FILE, "utf8");
+  const page = await readFile(FILE, "utf8");
   const begin = `<!-- ${name}:begin -->`;
-  const from = runbook.indexOf(begin);
-  const to = runbook.indexOf(`<!-- ${name}:end -->`);
+  const from = page.indexOf(begin);
+  const to = page.indexOf(`<!-- ${name}:end -->`);
   if (from < 0 || to < from) throw new Error(`${FILE} has no markers for ${name}`);
-  await writeFile(FILE, `${runbook.slice(0, from + begin.length)}\n\n${text}\n\n${runbook.slice(to)}`);
+  await writeFile(FILE, `${page.slice(0, from + begin.length)}\n\n${text}\n\n${page.slice(to)}`);
 }

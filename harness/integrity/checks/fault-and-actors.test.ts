@@ -63,7 +63,7 @@ const planted: readonly Planted[] = [
   ],
   [
     "fault-confirmed",
-    "one sign was there before",
+    "one symptom was there before",
     changed(healthy, "witness", (one, index) => (index === 1 ? { ...one, seen: true } : one)),
     "broken",
     /seen before/,

@@ -2,12 +2,12 @@
 import { existsSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { invariantsRunbook } from "../../../scripts/record/invariants.ts";
+import { invariantsDocument } from "../../../scripts/record/invariants.ts";
 import { CHECKS } from "./index.ts";
 
 // `npx vitest run harness/integrity/checks/invariants.test.ts -u` writes it anew after a wanted change.
 test("docs/invariants.md is that of the code", async () => {
-  await expect(invariantsRunbook()).toMatchFileSnapshot("../../../docs/invariants.md");
+  await expect(invariantsDocument()).toMatchFileSnapshot("../../../docs/invariants.md");
 });
 
 test.each(Object.entries(CHECKS))("%s names a public address, or a heading of this project", (_id, { source }) => {

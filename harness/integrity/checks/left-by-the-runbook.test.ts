@@ -6,7 +6,7 @@ import {
   cutAt,
   healthyLedger,
   NODES,
-  PAGE_RECORD,
+  RUNBOOK_RECORD,
   without,
   withEntries,
   withPlan,
@@ -113,8 +113,8 @@ const onNewNode = (isAlike: boolean): Ledger =>
   );
 
 const announcing = (flag: string, ledger: Ledger): Ledger => {
-  const text = `---\nchanges: [${flag}]\n---\n${PAGE_RECORD.text}`;
-  return { ...ledger, header: { ...ledger.header, runbook: { ...PAGE_RECORD, text } } };
+  const text = `---\nchanges: [${flag}]\n---\n${RUNBOOK_RECORD.text}`;
+  return { ...ledger, header: { ...ledger.header, runbook: { ...RUNBOOK_RECORD, text } } };
 };
 
 /** It never converged: one stream stands bad when the wait ends, and no member is restarted. */

@@ -1,6 +1,6 @@
 /**
  * Draws one chart with echarts on the server and gives it as a tree of plain SVG: known elements and attributes only, no
- * style sheet, no event metadata, no reference to anything outside, ids of its own, and colours that follow the runbook.
+ * style sheet, no event metadata, no reference to anything outside, ids of its own, and colours that follow the page.
  */
 import { LineChart, ScatterChart } from "echarts/charts";
 import { GridComponent, MarkAreaComponent, MarkLineComponent } from "echarts/components";
@@ -16,7 +16,7 @@ echarts.use([LineChart, ScatterChart, GridComponent, MarkAreaComponent, MarkLine
 export type ChartOption = Parameters<echarts.EChartsType["setOption"]>[0];
 
 export interface ChartFrame {
-  /** Unique in the runbook; the ids inside the SVG begin with it. */
+  /** Unique in the page; the ids inside the SVG begin with it. */
   readonly id: string;
   /** What a reader who cannot see it is told. */
   readonly description: string;
@@ -25,7 +25,7 @@ export interface ChartFrame {
 }
 
 /**
- * Colours by meaning. echarts needs real colours; each of these stands for a CSS variable of the runbook (style.ts) and is
+ * Colours by meaning. echarts needs real colours; each of these stands for a CSS variable of the page (style.ts) and is
  * replaced by it, so that one drawing serves light, dark and print.
  */
 export const COLOR = {

@@ -5,7 +5,7 @@ import { h } from "hastscript";
 import { visible, visibleLine } from "../visible.ts";
 import { STYLE } from "./style.ts";
 
-/** Forbids the runbook everything but its own style sheet, should anything ever get past the escaping. */
+/** Forbids the page everything but its own style sheet, should anything ever get past the escaping. */
 const POLICY = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'";
 
 /** What is in a document. */

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import type { Element, Nodes } from "hast";
 import { fromHtml } from "hast-util-from-html";
 import { describe, expect, test } from "vitest";
-import { AT, changed, cutAt, healthyLedger, PAGE_RECORD, without } from "../../../fixtures/ledgers/build.ts";
+import { AT, changed, cutAt, healthyLedger, RUNBOOK_RECORD, without } from "../../../fixtures/ledgers/build.ts";
 import { loadedLedger } from "../../../fixtures/ledgers/loaded.ts";
 import { judge } from "../../integrity/index.ts";
 import type { Ledger, StepEntry } from "../../ledger/index.ts";
@@ -102,7 +102,7 @@ test("a failed step opens the page with its source lines and its output, and eac
   );
   const html = renderPage(ledger, judge(ledger));
   const { line } = ledger.entries.find((one) => one.kind === "step" && one.id === "replace-first") as StepEntry;
-  const [fence = "", command = ""] = PAGE_RECORD.text.split("\n").slice(line - 1);
+  const [fence = "", command = ""] = RUNBOOK_RECORD.text.split("\n").slice(line - 1);
   expect(byId(html, "failed-step")).toContain(`${line} ${fence} ${line + 1} ${command}`);
   expect(byId(html, "failed-step")).toMatch(/it failed $/);
   const blocks = elements(parsed(html)).filter((one) => String(one.properties["className"]) === "block");
@@ -130,7 +130,7 @@ test("Markdown of the runbook cannot bring in elements", () => {
     "```sh step=x on=y\n<script>alert(2)</script>\n```",
     "- list\n\n  ```sh step=nested on=y\n  nested\n  ```",
   ].join("\n\n");
-  const ledger: Ledger = { ...LEDGER, header: { ...LEDGER.header, runbook: { ...PAGE_RECORD, text } } };
+  const ledger: Ledger = { ...LEDGER, header: { ...LEDGER.header, runbook: { ...RUNBOOK_RECORD, text } } };
   const html = renderPage(ledger, handMadeResult());
   expectInert(html);
   const links = elements(parsed(html)).flatMap((one) => one.properties["href"] ?? []);

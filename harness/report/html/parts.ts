@@ -1,4 +1,4 @@
-/** Small pieces that several sections of the runbook are built from. */
+/** Small pieces that several sections of the page are built from. */
 import type { Element, ElementContent } from "hast";
 import { h } from "hastscript";
 import type { Outcome } from "../../core/index.ts";

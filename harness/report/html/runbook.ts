@@ -22,7 +22,7 @@ const SCHEMA: Schema = {
   strip: ["script", "style"],
 };
 
-/** Output in the runbook; the whole is in the evidence. */
+/** Output in the report; the whole is in the evidence. */
 const OUTPUT_SHOWN = 4000;
 
 /** The runbook with its results. */

@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { DrillError, messageOf } from "../../core/index.ts";
 import { COMMAND_PATH, type Impairer } from "../process/cuts.ts";
-import type { Hindrance } from "../substrate.ts";
+import type { Impairment } from "../substrate.ts";
 
 /** What may leave at once (tc-tbf(8)): some full packets, so that the rate is what counts. */
 const BURST = "16kb";
@@ -22,8 +22,8 @@ export function impairmentIn(init: () => number): Impairer {
     }
   };
   return {
-    start: async (hindrance) => inNode(commandOf(hindrance, "start")),
-    end: async (hindrance) => inNode(commandOf(hindrance, "end")),
+    start: async (impairment) => inNode(commandOf(impairment, "start")),
+    end: async (impairment) => inNode(commandOf(impairment, "end")),
   };
 }
 
@@ -31,12 +31,12 @@ export function impairmentIn(init: () => number): Impairer {
  * Packets are lost where they arrive: one that is dropped where it is sent from is not lost to its sender, who is told and sends it again.
  * Exported for its test.
  */
-export function commandOf(hindrance: Hindrance, what: "start" | "end"): readonly [string, ...string[]] {
-  if (hindrance.kind === "slow") {
-    const queue = ["tbf", "rate", `${hindrance.bitsPerSecond}bit`, "burst", BURST, "latency", QUEUE];
+export function commandOf(impairment: Impairment, what: "start" | "end"): readonly [string, ...string[]] {
+  if (impairment.kind === "slow") {
+    const queue = ["tbf", "rate", `${impairment.bitsPerSecond}bit`, "burst", BURST, "latency", QUEUE];
     const root = ["dev", "eth0", "root"];
     return what === "start" ? ["tc", "qdisc", "add", ...root, ...queue] : ["tc", "qdisc", "del", ...root];
   }
-  const chance = ["-m", "statistic", "--mode", "random", "--probability", String(hindrance.share)];
+  const chance = ["-m", "statistic", "--mode", "random", "--probability", String(impairment.share)];
   return ["iptables", "--wait", what === "start" ? "-A" : "-D", "INPUT", "-i", "eth0", ...chance, "-j", "DROP"];
 }

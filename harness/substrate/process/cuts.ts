@@ -4,7 +4,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { DrillError, messageOf } from "../../core/index.ts";
-import type { CutManner, Hindrance, NodeNetwork } from "../substrate.ts";
+import type { CutManner, Impairment, NodeNetwork } from "../substrate.ts";
 
 /** A hardware address that nobody has: what is sent to it reaches nobody, and nobody says so. */
 const NOBODY = "02:00:00:00:00:00";
@@ -20,8 +20,8 @@ export interface CuttableNetwork extends NodeNetwork {
 
 /** How a network is impaired, or is not any more, in a namespace where the other is so now. */
 export interface Impairer {
-  start(hindrance: Hindrance): Promise<void>;
-  end(hindrance: Hindrance): Promise<void>;
+  start(impairment: Impairment): Promise<void>;
+  end(impairment: Impairment): Promise<void>;
 }
 
 const CANNOT_IMPAIR: Impairer["start"] = async () =>
@@ -37,14 +37,14 @@ export function cuttable(
   impairer: Impairer = { start: CANNOT_IMPAIR, end: CANNOT_IMPAIR },
 ): CuttableNetwork {
   const cuts = new Map<string, CutManner>();
-  let hindrance: Hindrance | null = null;
+  let impairment: Impairment | null = null;
   return {
     harnessAddress,
     impair: async (next) => {
-      if (hindrance !== null) await impairer.end(hindrance);
-      hindrance = null;
+      if (impairment !== null) await impairer.end(impairment);
+      impairment = null;
       if (next !== null) await impairer.start(next);
-      hindrance = next;
+      impairment = next;
     },
     cut: async (address, manner) => {
       if (cuts.get(address) === manner) return;
@@ -57,7 +57,7 @@ export function cuttable(
       cuts.delete(address);
     },
     cutAgain: async () => {
-      if (hindrance !== null) await impairer.start(hindrance);
+      if (impairment !== null) await impairer.start(impairment);
       if (cuts.size === 0) return;
       await ip(enter(), [...cuts].map(([address, manner]) => `${cutOff(address, manner, "eth0")}\n`).join(""));
     },
