@@ -13,7 +13,7 @@
 import { readdirSync } from "node:fs";
 import { DrillError, messageOf } from "../harness/core/index.ts";
 import { dockerImage, findEngine, PRIVATE_HOST, type DockerEngine } from "../harness/tools/docker.ts";
-import { thisMachine } from "../harness/tools/machine.ts";
+import { thisMachine } from "../harness/tools/program.ts";
 import { makeBase } from "./docker-engine/base.ts";
 import { start, status, stop } from "./docker-engine/private.ts";
 import { whyUnavailable } from "./docker-engine/programs.ts";

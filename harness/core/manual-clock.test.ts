@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { driveToEnd, manualClock } from "./manual-clock.ts";
+import { driveToEnd, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 
 /** A clock that somebody moves on all the time, by sleeping again and again. */
 function ticking(): ReturnType<typeof manualClock> {

@@ -1,7 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { SECRET_MAX_CHARACTERS, secretFinder } from "./secrets.ts";
-import { secretStream } from "./secret-stream.ts";
+import { SECRET_MAX_CHARACTERS, secretFinder, secretStream } from "./secrets.ts";
 
 /** Put together here, so that no scanner takes this file for one that holds a key. */
 const pem = (kind: string, body: string): string =>

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { memoryRoles, memoryWorld, type MemoryPlant, type MemoryWorld } from "../../fixtures/in-memory/cluster.ts";
 import { SETTINGS } from "../../fixtures/in-memory/drive.ts";
 import { DrillError, seededRandom, type RunContext } from "../core/index.ts";
-import { driveToEnd, manualClock, type ManualClock } from "../core/manual-clock.ts";
+import { driveToEnd, manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import { PHASES, type ControlPlan, type LedgerEntry } from "../ledger/index.ts";
 import { leaderAndReplacements, type Cluster } from "../system/index.ts";
 import { parseRunbook } from "../runbook/index.ts";

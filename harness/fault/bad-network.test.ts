@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import type { Impairment, Node } from "../substrate/index.ts";
-import { fakeCluster, healthyView } from "../system/fake-cluster.ts";
+import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
 import { badNetwork } from "./bad-network.ts";
 import type { ArmedFault } from "./define-fault.ts";
 import { lostOf, rateOf } from "./line-quality.ts";

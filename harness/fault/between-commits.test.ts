@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { committingMembers, type CommittingMembers } from "../../fixtures/in-memory/committing-members.ts";
 import { seededRandom } from "../core/index.ts";
-import { driveToEnd, manualClock } from "../core/manual-clock.ts";
+import { driveToEnd, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import { killBetweenCommits } from "./between-commits.ts";
 
 let home: string;

@@ -4,9 +4,9 @@ import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { committingMembers } from "../../fixtures/in-memory/committing-members.ts";
 import { seededRandom } from "../core/index.ts";
-import { driveToEnd, manualClock } from "../core/manual-clock.ts";
+import { driveToEnd, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { healthyView } from "../system/fake-cluster.ts";
+import { healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
 import { damageData } from "./damage-data.ts";
 import { databaseOf } from "./member-files.ts";
 

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { seededRandom, systemClock } from "../core/index.ts";
 import type { WitnessEntry } from "../ledger/index.ts";
 import type { ClusterNode } from "../system/index.ts";
-import { fakeCluster, healthyView } from "../system/fake-cluster.ts";
+import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
 import { damage, damageData, type DamageKind } from "./damage-data.ts";
 
 const VALUE = "a value that is to be changed";

@@ -6,7 +6,7 @@ import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder } from "../ledger/index.ts";
 import type { Node } from "../substrate/index.ts";
 import type { Attempt } from "../system/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyView } from "../system/fake-cluster.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
 import { damagedWhileDown, type DamagedWhileDownOptions } from "./damaged-while-down.ts";
 import type { ArmedFault } from "./define-fault.ts";
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, LedgerFeed, MemberView, OperationEntry } from "../ledger/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyView } from "../system/fake-cluster.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
 import { fallBehind, type FallBehindOptions } from "./fall-behind.ts";
 import type { ArmedFault } from "./define-fault.ts";
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { fakeCluster, healthyView } from "../system/fake-cluster.ts";
+import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
 import { DISK_SYMPTOMS, fillDisk } from "./fill-disk.ts";
 
 const home = mkdtempSync(join(tmpdir(), "drillbook-fill-disk-"));

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
-import { manualClock, driveToEnd } from "../core/manual-clock.ts";
+import { manualClock, driveToEnd } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyView } from "../system/fake-cluster.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { Attempt } from "../system/index.ts";
 import { fillQuota } from "./fill-quota.ts";
 

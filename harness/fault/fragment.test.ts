@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import type { Machine } from "../substrate/index.ts";
-import { ACKNOWLEDGED, fakeCluster } from "../system/fake-cluster.ts";
+import { ACKNOWLEDGED, fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { fragment } from "./fragment.ts";
 
 /** A workstation whose shell answers each command with what is given, and notes it. */

@@ -3,11 +3,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
-import { manualClock } from "../core/manual-clock.ts";
+import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, MemberView, Recorder } from "../ledger/index.ts";
 import type { Node } from "../substrate/index.ts";
 import type { Attempt, Cluster } from "../system/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyView, silentView, type FakeCluster } from "../system/fake-cluster.ts";
+import {
+  ACKNOWLEDGED,
+  fakeCluster,
+  healthyView,
+  silentView,
+  type FakeCluster,
+} from "../../fixtures/in-memory/fake-cluster.ts";
 import { leftBehind } from "./left-behind.ts";
 import { loseMajorityForGood } from "./lose-majority.ts";
 

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder, WitnessEntry } from "../ledger/index.ts";
 import type { EngineAddress, Node } from "../substrate/index.ts";
-import { fakeCluster, healthyView } from "../system/fake-cluster.ts";
+import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { FaultContext } from "./define-fault.ts";
 import { loseImageStore } from "./lose-image-store.ts";
 

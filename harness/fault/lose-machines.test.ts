@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder, WitnessEntry } from "../ledger/index.ts";
 import type { Node } from "../substrate/index.ts";
-import { fakeCluster, healthyView, silentView } from "../system/fake-cluster.ts";
+import { fakeCluster, healthyView, silentView } from "../../fixtures/in-memory/fake-cluster.ts";
 import { loseDisks, loseMachines } from "./lose-machines.ts";
 
 let dir: string;

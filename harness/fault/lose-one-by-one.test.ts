@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 import { expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
-import { manualClock } from "../core/manual-clock.ts";
+import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyView, silentView } from "../system/fake-cluster.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyView, silentView } from "../../fixtures/in-memory/fake-cluster.ts";
 import { loseOneByOne } from "./lose-one-by-one.ts";
 import { NOBODY_LISTENS } from "./probes.ts";
 

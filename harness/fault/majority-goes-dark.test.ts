@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
-import { manualClock } from "../core/manual-clock.ts";
+import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, MemberView, Recorder } from "../ledger/index.ts";
 import type { Attempt } from "../system/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyView, silentView } from "../system/fake-cluster.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyView, silentView } from "../../fixtures/in-memory/fake-cluster.ts";
 import { majorityGoesDark } from "./lose-majority.ts";
 
 const MEMBERS = ["n1", "n2", "n3"];

@@ -1,10 +1,10 @@
 /** Which packets are kept back, and what the witness makes of what the nodes saw. */
 import { describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
-import { manualClock } from "../core/manual-clock.ts";
+import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, MemberView } from "../ledger/index.ts";
 import type { Node } from "../substrate/index.ts";
-import { fakeCluster, healthyView } from "../system/fake-cluster.ts";
+import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { ClusterNode } from "../system/index.ts";
 import type { ArmedFault } from "./define-fault.ts";
 import { partition, type PartitionManner, type PartitionOptions } from "./partition.ts";

@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
-import { driveToEnd, manualClock } from "../core/manual-clock.ts";
+import { driveToEnd, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { Attempt, Cluster, ClusterNode } from "../system/index.ts";
-import { ACKNOWLEDGED, fakeCluster } from "../system/fake-cluster.ts";
+import { ACKNOWLEDGED, fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { databaseOf } from "./member-files.ts";
 import { plantValue } from "./plant-value.ts";
 

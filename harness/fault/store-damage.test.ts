@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { ClusterNode } from "../system/index.ts";
-import { fakeCluster } from "../system/fake-cluster.ts";
+import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { comparedFiles } from "./damaged-while-down.ts";
 import { damageStore, damageWords, partsOf, type StoreDamage } from "./store-damage.ts";
 

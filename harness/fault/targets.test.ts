@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { seededRandom } from "../core/index.ts";
 import type { MemberView } from "../ledger/index.ts";
-import { fakeCluster, healthyView, silentView } from "../system/fake-cluster.ts";
+import { fakeCluster, healthyView, silentView } from "../../fixtures/in-memory/fake-cluster.ts";
 import { chooseTargets, type TargetWord } from "./targets.ts";
 import "../../fixtures/property-seed.ts";
 

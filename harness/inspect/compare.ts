@@ -3,10 +3,7 @@
  * become leader: the higher term of the last entry, and within a term the longer log. What was committed cannot be known from a folder; the
  * freshest of a majority has all of it. Pure.
  */
-import { agreementOf } from "./agreement.ts";
-import { lossOf, type Loss } from "./loss.ts";
-import { pairs } from "./pairs.ts";
-import { comparePositions, isDamaged, type Position, type StoreReport } from "./report.ts";
+import { comparePositions, entryAt, isDamaged, type Position, type StoredLog, type StoreReport } from "./report.ts";
 
 /** A store against the freshest. */
 export interface Candidate {
@@ -191,4 +188,133 @@ function areStrangers(a: StoreReport, b: StoreReport): boolean {
 
 function hex(id: bigint | null): string {
   return id?.toString(16) ?? "unknown";
+}
+
+// How far two logs are one and the same. Raft's log matching property: logs that have an entry with the same index and term are equal up to
+// there (section 5.3 of its paper). So the highest common place says it all, and whatever contradicts it is damage or another cluster.
+
+/** Two entries that cannot both be there in one cluster. */
+export interface Contradiction {
+  readonly index: bigint;
+  readonly what: string;
+}
+
+export interface Agreement {
+  /** Up to this index the two are known to be the same; null: no place is in both. */
+  readonly upTo: bigint | null;
+  readonly contradiction: Contradiction | null;
+}
+
+/** Holds two stores of one kind against each other, entry by entry. */
+function agreementOf(a: StoreReport, b: StoreReport): Agreement {
+  const [inA, inB] = [placesOf(a), placesOf(b)];
+  let upTo: bigint | null = null;
+  for (const [index, term] of inA) if (inB.get(index) === term && (upTo === null || index > upTo)) upTo = index;
+  return { upTo, contradiction: findContradiction(a, b, upTo, inA, inB) };
+}
+
+/** Index to term of all that is known of a log: its entries and its snapshots. */
+function placesOf({ log, snapshots }: StoreReport): ReadonlyMap<bigint, bigint> {
+  const places = new Map(
+    snapshots.map(({ position }: { readonly position: Position }) => [position.index, position.term]),
+  );
+  for (const [index, term] of entriesOf(log)) places.set(index, term);
+  return places;
+}
+
+function* entriesOf(log: StoredLog): Generator<readonly [bigint, bigint]> {
+  for (const run of log)
+    for (const [offset, { term }] of run.entries.entries()) yield [run.firstIndex + BigInt(offset), term];
+}
+
+function findContradiction(
+  a: StoreReport,
+  b: StoreReport,
+  upTo: bigint | null,
+  inA: ReadonlyMap<bigint, bigint>,
+  inB: ReadonlyMap<bigint, bigint>,
+): Contradiction | null {
+  for (const [index, term] of entriesOf(a.log)) {
+    const [mine, other] = [entryAt(a.log, index), entryAt(b.log, index)];
+    if (mine !== undefined && other?.term === term && mine.digest !== other.digest) {
+      return { index, what: `entry ${index} of term ${term} differs in its content` };
+    }
+  }
+  for (const [index, term] of inA) {
+    const other = inB.get(index);
+    if (other !== undefined && other !== term && upTo !== null && index < upTo) {
+      return {
+        index,
+        what: `entry ${index} has term ${term} in one and ${other} in the other, though entry ${upTo} is the same in both`,
+      };
+    }
+  }
+  return null;
+}
+
+// What is lost when one store is chosen and another is not: the entries that only the other has. Bounds, since what lies under a snapshot cannot be
+// held against anything. The numbers count log entries: a write is one, and so is a change of members or a new leader's first entry.
+
+/** The entries of one store that another does not have. */
+export interface Loss {
+  /** Entries from `fromIndex` to `toIndex` of the other store at most; 0: none. */
+  readonly atMost: bigint;
+  /** So many at least, since the chosen log ends before them. */
+  readonly atLeast: bigint;
+  /** Of those that are lost at least, so many are known to be committed: somebody may have been promised them. */
+  readonly knownCommitted: bigint;
+  /** Null when nothing is lost. */
+  readonly fromIndex: bigint | null;
+  readonly toIndex: bigint | null;
+  readonly because: string;
+}
+
+/** What is lost of `other` when `chosen` is taken. `until`: how far the other goes, which may be behind a damage of it. */
+function lossOf(chosen: StoreReport, other: StoreReport, until: Position): Loss {
+  const end = chosen.last?.index ?? 0n;
+  const same = sameUpTo(chosen, other);
+  // What lies behind a damage of the chosen one is not of use there, though it can be read.
+  const { upTo, because } =
+    same.upTo > end ? { upTo: end, because: `nothing behind entry ${end} is of use in the one` } : same;
+  const atMost = until.index > upTo ? until.index - upTo : 0n;
+  const missing = until.index > end ? until.index - end : 0n;
+  const atLeast = missing > atMost ? atMost : missing;
+  const committed = other.committedAtLeast ?? 0n;
+  const committedEnd = committed < until.index ? committed : until.index;
+  return {
+    atMost,
+    atLeast,
+    knownCommitted: committedEnd > end && atLeast > 0n ? committedEnd - end : 0n,
+    fromIndex: atMost === 0n ? null : upTo + 1n,
+    toIndex: atMost === 0n ? null : until.index,
+    because,
+  };
+}
+
+/**
+ * Up to where both hold the same. What a store knows to be committed is also in every store that is fresher than it in raft's order: a leader of
+ * a later term had it, and within one term logs differ in length only (raft's leader completeness, section 5.4.3 of its paper).
+ */
+function sameUpTo(chosen: StoreReport, other: StoreReport): { readonly upTo: bigint; readonly because: string } {
+  const seen = agreementOf(chosen, other).upTo;
+  const isBehind = chosen.last !== null && other.last !== null && comparePositions(chosen.last, other.last) <= 0;
+  const behind = isBehind ? chosen : other;
+  // Members given by hand make a cluster anew, without an election that would promise anything.
+  const isElected = chosen.reconfiguredAt === null && other.reconfiguredAt === null;
+  const proven = isElected ? smaller(behind.committedAtLeast ?? 0n, behind.last?.index ?? 0n) : 0n;
+  if (seen !== null && seen >= proven) return { upTo: seen, because: `both logs hold the same entry ${seen}` };
+  if (proven > 0n) {
+    const what = `no later entry is in both logs; entry ${proven} was committed, so both have had it`;
+    return { upTo: proven, because: what };
+  }
+  return { upTo: 0n, because: "no entry is in both logs, so that nothing can be said of where they part" };
+}
+
+function smaller(a: bigint, b: bigint): bigint {
+  return a < b ? a : b;
+}
+
+/** Every two of several, each pair once. */
+function pairs<T>(all: readonly T[]): readonly (readonly [T, T])[] {
+  return all.flatMap((a, at) => all.slice(at + 1).map((b) => [a, b] as const));
 }

@@ -12,7 +12,7 @@ import { programsOrSkip } from "../../fixtures/live/programs.ts";
 import { startProgram, type StartedProgram } from "../../fixtures/live/started-program.ts";
 import { openStoreFolder } from "../system/open-store-folder.ts";
 import { damageStore, type StoreDamage } from "../fault/store-damage.ts";
-import { fakeCluster } from "../system/fake-cluster.ts";
+import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { inspectStore } from "./inspect-store.ts";
 
 const root = mkdtempSync(join(tmpdir(), "drillbook-dqlite-damage-"));

@@ -13,9 +13,8 @@ import {
 import { MUTANTS } from "../../fixtures/mutants/index.ts";
 import type { CheckId, Ledger, StepEntry } from "../ledger/index.ts";
 import { asExpected } from "./as-expected.ts";
-import { evidenceOf } from "./evidence.ts";
+import { evidenceOf, whereStopped } from "./evidence.ts";
 import { judge, type ExpectedResult, type DrillResult, type Finding } from "./index.ts";
-import { whereStopped } from "./where-stopped.ts";
 
 /** The synthetic drill with a runbook that is expected to fail so. */
 function expecting(ledger: Ledger, ...findings: readonly CheckId[]): Ledger {

@@ -4,11 +4,11 @@
  */
 import { worstOutcome, type Outcome } from "../core/index.ts";
 import type { ExpectedFailurePlan, ExpectedPlan, StepEntry } from "../ledger/index.ts";
+import { CHECKS } from "./checks/index.ts";
 import type { Gap } from "./gaps.ts";
-import { leaveOpen } from "./left-open.ts";
 import type { ExpectedResult, Finding } from "./result.ts";
 import type { Reason } from "./verdict.ts";
-import { couldNotRun, type Stop } from "./where-stopped.ts";
+import { couldNotRun, type Stop } from "./evidence.ts";
 
 /** What is known of the run. */
 export interface JudgedRun {
@@ -123,4 +123,14 @@ function stopFlaws({ stopsAt }: ExpectedFailurePlan, stop: Stop, findings: reado
 
 function how({ exitCode, status }: StepEntry): string {
   return exitCode === null && status !== "ran" ? status : `${status}, exit ${exitCode}`;
+}
+
+// Which undecided checks a failure explains. The drill goes on only as far as the cluster does: where steady state does not return, no member
+// is restarted and nothing is looked at after that, and a member that is down tells nothing. A failure explains only that. A check that is
+// undecided for any other reason too may hide a loss that nobody declared, and stays unexplained.
+
+/** Whether these failures explain every gap of an undecided check. One that names none is undecided for another reason. */
+export function leaveOpen(failures: readonly Finding[], gaps: readonly Gap[]): boolean {
+  const explained = new Set(failures.flatMap(({ checkId }) => CHECKS[checkId].explains ?? []));
+  return gaps.length > 0 && gaps.every((gap) => explained.has(gap));
 }

@@ -3,10 +3,9 @@ import { describe, expect, test } from "vitest";
 import { AT, changed, entriesOf, healthyLedger, withItems, withPlan } from "../../fixtures/ledgers/build.ts";
 import { shortHistory as history } from "../../fixtures/ledgers/short-history.ts";
 import type { HeldKey, Ledger } from "../ledger/index.ts";
-import { duplicateOf } from "./duplicates.ts";
-import { explainKey } from "./explain-key.ts";
+import { duplicateOf } from "./examine.ts";
+import { explainKey, type WriteEntry } from "./key-histories.ts";
 import { judge, type Finding } from "./index.ts";
-import type { WriteEntry } from "./key-histories.ts";
 
 describe("duplicateOf", () => {
   test.each<readonly [writes: string, held: number, revision: string, version: string | null, expected: string | null]>(

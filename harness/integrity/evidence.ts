@@ -1,15 +1,17 @@
 /** Everything that checks look at, derived once from the ledger. */
-import type { JudgementPlan, Ledger, LedgerEntry, UnsupportedFeatures } from "../ledger/index.ts";
+import type { JudgementPlan, Ledger, LedgerEntry, StepEntry, UnsupportedFeatures } from "../ledger/index.ts";
 import {
   measureRecovery,
   memberNodesAfter,
   nodePlaces,
+  secondClusterLedger,
   startingNodes,
   type NodePlace,
   type Recovery,
   type Timeline,
 } from "../measure/index.ts";
 import { accountOf, type Account } from "./account.ts";
+import type { LostWrite } from "./loss-ranges.ts";
 import { unsupportedOf } from "./unsupported-features.ts";
 
 /** The evidence of one drill. */
@@ -76,4 +78,72 @@ function derive(ledger: Ledger): Evidence {
 /** The entries of one kind among the given ones. */
 export function pick<K extends LedgerEntry["kind"]>(entries: readonly LedgerEntry[], kind: K): readonly EntryOf<K>[] {
   return entries.filter((entry): entry is EntryOf<K> => entry.kind === kind);
+}
+
+// Where the runbook stopped, as far as the record tells. Not its business: whether it was to stop there.
+
+/** The first step after the disaster that did not come to a good end, null when the runbook was followed to its end; or why that is not known. */
+export type Stop =
+  | { readonly known: true; readonly at: StepEntry | null }
+  | { readonly known: false; readonly because: string };
+
+/** A step of another reading of the runbook is none at which it stops. */
+export function whereStopped({ all }: Evidence): Stop {
+  const onRecord = all("step");
+  const unprepared = onRecord.find((step) => step.part === "preparation" && isBad(step));
+  if (unprepared !== undefined)
+    return {
+      known: false,
+      because: `The runbook's preparation stopped at ${unprepared.id}, so that nothing is known of the rest.`,
+    };
+  const steps = onRecord.filter((step) => step.part === "recovery");
+  const ended = all("runbook").findLast((entry) => entry.part === "recovery" && entry.event === "ended");
+  if (ended === undefined || steps.length === 0 || steps.length !== ended.steps)
+    return { known: false, because: "It is not on record that the runbook was followed." };
+  return { known: true, at: steps.find(isBad) ?? null };
+}
+
+/** Whether the step was not there to be run, or was killed: then it says nothing of what the runbook does. */
+export function couldNotRun({ exitCode, status }: StepEntry): boolean {
+  return status === "skipped" || (status === "ran" && COULD_NOT_RUN.has(exitCode));
+}
+
+/** bash: found but not executable, not found. */
+const COULD_NOT_RUN: ReadonlySet<number | null> = new Set([126, 127, null]);
+
+function isBad({ exitCode, status }: StepEntry): boolean {
+  return status !== "not-chosen" && (status !== "ran" || exitCode !== 0);
+}
+
+// Lost writes by name.
+
+/** One lost write on one line. */
+export function describeLoss({ write, missingOn, afterRecoveryPoint, objection }: LostWrite): string {
+  const kept = objection === null ? "" : `, and not by design: ${plain(objection)}`;
+  const beyond = afterRecoveryPoint ? ", after the recovery point" : kept;
+  const revision = write.revision === null ? "" : ` at revision ${write.revision}`;
+  return `${printable(write.key)}: ${write.op} ${write.id}${revision} is missing on ${missingOn.map(plain).join(", ")}${beyond}`;
+}
+
+/**
+ * The content of lost-keys.txt: every lost write, one a line, in the order of sending; then those of a second cluster, with its name.
+ * Empty when none is known to be lost.
+ */
+export function lostKeysText(ledger: Ledger): string {
+  const lostIn = (one: Ledger, prefix: string): readonly string[] =>
+    evidenceOf(one).account.lost.map((write) => `${prefix}${describeLoss(write)}\n`);
+  const besides = ledger.header.plan.checks.flatMap((check) =>
+    check.id === "second-cluster-unharmed" ? lostIn(secondClusterLedger(ledger, check), `${check.cluster}: `) : [],
+  );
+  return [...lostIn(ledger, ""), ...besides].join("");
+}
+
+/** A name as it is, or quoted and in plain characters when it holds anything that would blur a line of text. */
+export function printable(name: string): string {
+  return /^[\x21-\x7e]+$/.test(name) ? name : plain(JSON.stringify(name));
+}
+
+/** JSON lets C1 controls and characters that turn a line around stand as they are. */
+function plain(text: string): string {
+  return text.replace(/[^\x20-\x7e]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }

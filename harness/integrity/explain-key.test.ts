@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { shortHistory as history } from "../../fixtures/ledgers/short-history.ts";
 import type { HeldKey } from "../ledger/index.ts";
-import { explainKey } from "./explain-key.ts";
+import { explainKey } from "./key-histories.ts";
 
 const held = (value: string): HeldKey => ({ key: "k", valueHash: value, revision: "1", version: "1" });
 

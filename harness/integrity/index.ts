@@ -2,7 +2,7 @@
 export { CHECKS, checksOf, unsupportedFor } from "./checks/index.ts";
 export type { Course } from "./check.ts";
 export { judge } from "./judge.ts";
-export { lostKeysText } from "./lost-keys.ts";
+export { lostKeysText } from "./evidence.ts";
 export * from "./result.ts";
 export {
   judgeSuite,

@@ -8,7 +8,7 @@ import { loadPhases, loopLag, timeSpent } from "../measure/index.ts";
 import { asExpected } from "./as-expected.ts";
 import { applyCheck } from "./checks/index.ts";
 import { faultProof } from "./blame.ts";
-import { evidenceOf, type Evidence } from "./evidence.ts";
+import { evidenceOf, whereStopped, type Evidence } from "./evidence.ts";
 import type { Gap } from "./gaps.ts";
 import {
   RESULT_SCHEMA_VERSION,
@@ -20,7 +20,6 @@ import {
   type StepResult,
 } from "./result.ts";
 import { verdict } from "./verdict.ts";
-import { whereStopped } from "./where-stopped.ts";
 
 /**
  * Judges a ledger by the plan in its header.

@@ -23,7 +23,7 @@ import { MUTANTS } from "../../fixtures/mutants/index.ts";
 import { HARNESS_STOOD_STILL, type CheckId, type Ledger, type MemberView, type ReadBackPass } from "../ledger/index.ts";
 import type { Gap } from "./gaps.ts";
 import { CHECKS, judge, type ExpectedResult } from "./index.ts";
-import { leaveOpen } from "./left-open.ts";
+import { leaveOpen } from "./as-expected.ts";
 
 function expectedOf(ledger: Ledger): ExpectedResult {
   const { expected } = judge(ledger);

@@ -1,8 +1,7 @@
 /** Where writes lie by the recovery point. Not its business: what is lost (examine.ts), and whether it may be (account.ts). */
 import type { HeldKey, Ledger, RecoveryPointEntry } from "../ledger/index.ts";
 import type { Timeline } from "../measure/index.ts";
-import { explainKey } from "./explain-key.ts";
-import type { Histories, WriteEntry } from "./key-histories.ts";
+import { explainKey, type Histories, type WriteEntry } from "./key-histories.ts";
 import type { Sides } from "./loss-ranges.ts";
 import { revisionOf, type Revision } from "./revision.ts";
 import { unsupportedOf } from "./unsupported-features.ts";

@@ -1,7 +1,7 @@
 /** From findings to the one outcome of the drill, with the laws that no scenario can switch off. */
 import { worstOutcome, type Outcome } from "../core/index.ts";
 import type { Evidence } from "./evidence.ts";
-import { recordFlaws } from "./record-flaws.ts";
+import { recordFlaws } from "./blame.ts";
 import { unsupportedOf } from "./unsupported-features.ts";
 import type { FaultProof, Finding } from "./result.ts";
 

@@ -7,9 +7,9 @@ import fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
 import { HEADER, inOrder } from "../../fixtures/ledgers/build.ts";
 import { seededRandom } from "../core/index.ts";
-import { manualClock } from "../core/manual-clock.ts";
+import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyView, silentView } from "../system/fake-cluster.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyView, silentView } from "../../fixtures/in-memory/fake-cluster.ts";
 import { startProbes } from "../system/index.ts";
 import { measureRecovery } from "./index.ts";
 

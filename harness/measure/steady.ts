@@ -7,8 +7,15 @@
  * is complete when every stream stayed good until `high + holdForMs` and each probe sent until then has been heard.
  */
 import type { GridPlan, JudgementPlan, LedgerEntry } from "../ledger/index.ts";
-import { provesNothing } from "./blind-spots.ts";
-import { clusterFlaws, hashesAreComparable, memberNodes, notTold, startingNodes, type NodePlace } from "./cluster.ts";
+import {
+  clusterFlaws,
+  hashesAreComparable,
+  memberNodes,
+  notTold,
+  provesNothing,
+  startingNodes,
+  type NodePlace,
+} from "./cluster.ts";
 
 /** What of the plan says when a cluster is steady. */
 export type SteadyPlan = Pick<JudgementPlan, "store" | "steadyState" | "holdForMs" | "serviceProbe" | "clusterProbe">;

@@ -1,17 +1,16 @@
 /** Substrates: where nodes live. */
 export type * from "./substrate.ts";
 export { engineEnvironment, tellEngine, type EngineAddress } from "./docker/engine.ts";
-export { RUN_LABEL } from "./docker/labelled.ts";
-export { makeRunNetwork } from "./docker/run-network.ts";
-export { cleanLogs } from "./process/clean-logs.ts";
+export { makeRunNetwork, RUN_LABEL } from "./docker/labelled.ts";
+export { cleanLogs, readLogFrom } from "./process/process-log.ts";
 export { SUBSTRATES, type Footing, type OpenOptions, type Prepared } from "./kinds.ts";
 export { absentInNamespaces, isolationCommand, type WorkerIsolation } from "./process/isolation.ts";
 export { tryMachine } from "./process/try-machine.ts";
 export { controlGroup } from "./machine/group.ts";
 export { openProcessSubstrate } from "./process/open.ts";
-export { spawnInOwnSession } from "./process/own-session.ts";
-export { atNormalPriority, raiseHarnessPriority } from "./process/priority.ts";
+export { atNormalPriority, raiseHarnessPriority, spawnInOwnSession } from "./process/own-session.ts";
 export {
+  auditResidue,
   cleanRun,
   howToEnter,
   leftovers,
@@ -20,6 +19,4 @@ export {
   unregisterRun,
   type Leftover,
 } from "./process/registry.ts";
-export { readLogFrom } from "./process/process-log.ts";
-export { auditResidue } from "./process/residue.ts";
 export { stateFolder, workDirOf } from "./process/state-folder.ts";

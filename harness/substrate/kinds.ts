@@ -82,7 +82,7 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, KindOfSubstrate>> = {
     open: async ({ engine, image, ...options }) => {
       if (engine === null || image === null)
         throw new DrillError("harness", "docker", "containers need an engine and an image, and none was named");
-      const { openDockerSubstrate } = await import("./docker/docker-substrate.ts");
+      const { openDockerSubstrate } = await import("./docker/containers.ts");
       return openDockerSubstrate({ ...options, engine, image: `${image.name}:${image.version}` });
     },
   },

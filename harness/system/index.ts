@@ -1,9 +1,7 @@
 /** Systems: what is recovered, how it is asked, and the probes that watch it. */
 export { makeAuthority } from "./authority.ts";
 export type * from "./cluster.ts";
-export { goodAndBehind, type GoodBy } from "./dqlite/good-data.ts";
-export { goodAndNew } from "./dqlite/good-and-new.ts";
-export { laggingAndHealthy } from "./dqlite/lagging.ts";
+export { goodAndBehind, goodAndNew, laggingAndHealthy, type GoodBy } from "./dqlite/roles.ts";
 export { dqlite, type DqliteOptions } from "./dqlite/dqlite.ts";
 export { etcd, type EtcdOptions } from "./etcd/etcd.ts";
 export { failedAndHealthy, leaderTakenForFailed } from "./etcd/failed-role.ts";
@@ -19,10 +17,9 @@ export { leaderAndLost, spareMachines, survivorAndLost } from "./etcd/lost-roles
 export { hypershift, type HyperShiftOptions } from "./hypershift/hypershift.ts";
 export { rke, type RkeOptions } from "./rke/rke.ts";
 export { openStoreFolder, type OpenedFolder } from "./open-store-folder.ts";
-export { processLog } from "./process-log.ts";
-export { stopMember } from "./restart-member.ts";
+export { processLog, stopMember } from "./members.ts";
 export { nodesByName } from "./roles-by-name.ts";
 export { startProbes, type ProbeOptions } from "./probes.ts";
-export { startServiceReads } from "./service-reads.ts";
+export { startServiceReads } from "./service-probes.ts";
 export { hashValue } from "./value-hash.ts";
 export type * from "./watches.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { manualClock } from "../core/manual-clock.ts";
+import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { watchLoopLag } from "./loop-lag.ts";
+import { watchLoopLag } from "./service-probes.ts";
 
 test("a standstill is recorded with its length, nothing is left out between entries, and the rest is told at the end", async () => {
   const clock = manualClock();

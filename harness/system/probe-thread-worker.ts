@@ -3,13 +3,11 @@ import { createSecureContext } from "node:tls";
 import { parentPort, workerData } from "node:worker_threads";
 import { systemClock } from "../core/index.ts";
 import type { ProbeAccess, SecureAccess, StoreClient } from "./cluster.ts";
-import { dqliteClient } from "./dqlite/client.ts";
-import { writersTurns } from "./dqlite/turns.ts";
+import { dqliteClient, writersTurns } from "./dqlite/client.ts";
 import { openChannel } from "./etcd/channel.ts";
 import { etcdClient } from "./etcd/client.ts";
-import { watchLoopLag } from "./loop-lag.ts";
+import { runServiceProbes, watchLoopLag } from "./service-probes.ts";
 import type { FromProbeThread, ProbeThreadTask } from "./probe-thread.ts";
-import { runServiceProbes } from "./service-probes.ts";
 
 const { baseInstantNs, grid, members } = workerData as ProbeThreadTask;
 const clock = systemClock(baseInstantNs);
@@ -41,7 +39,7 @@ async function openClient(access: ProbeAccess, timeoutMs: number): Promise<Store
       return openDqliteProbeClient(access, timeoutMs);
     case "kubernetes": {
       // Its client is a thousand files, which no other thread of probes should read.
-      const { openKubernetesProbeClient } = await import("./kubernetes/probe-client.ts");
+      const { openKubernetesProbeClient } = await import("./kubernetes/client.ts");
       return openKubernetesProbeClient(access, timeoutMs);
     }
   }

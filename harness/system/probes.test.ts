@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
-import { driveToEnd, manualClock, type ManualClock } from "../core/manual-clock.ts";
+import { driveToEnd, manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, Recorder } from "../ledger/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyView, silentView } from "./fake-cluster.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyView, silentView } from "../../fixtures/in-memory/fake-cluster.ts";
 import { startProbes } from "./probes.ts";
 
 const plan = {

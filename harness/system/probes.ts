@@ -12,10 +12,8 @@ import {
   type UnsupportedFeatures,
 } from "../ledger/index.ts";
 import type { Cluster, ProbeAccess } from "./cluster.ts";
-import { runGrid } from "./grid.ts";
-import { watchLoopLag } from "./loop-lag.ts";
+import { runGrid, runServiceProbes, stoodStillTooLong, watchLoopLag } from "./service-probes.ts";
 import { runProbeThread } from "./probe-thread.ts";
-import { runServiceProbes, stoodStillTooLong } from "./service-probes.ts";
 
 export interface ProbeOptions {
   readonly cluster: Cluster;

@@ -4,8 +4,7 @@ import { globSync, mkdirSync, readdirSync, readFileSync, realpathSync, writeFile
 import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
 import { runCommand } from "./command.ts";
-import { findOnPath } from "./machine.ts";
-import type { LibraryRecord, ToolMachine } from "./program.ts";
+import { findOnPath, type LibraryRecord, type ToolMachine } from "./program.ts";
 
 const KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg";
 const ANSWER_WITHIN_MS = 20_000;

@@ -4,8 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
 import { runCommand, type CommandOptions, type CommandResult } from "./command.ts";
-import { findOnPath, thisMachine } from "./machine.ts";
-import type { ObtainOptions, ToolMachine } from "./program.ts";
+import { findOnPath, thisMachine, type ObtainOptions, type ToolMachine } from "./program.ts";
 
 /** An engine that answers does so at once; one that hangs must not hang the start. */
 const ANSWER_WITHIN_MS = 10_000;

@@ -1,8 +1,7 @@
 /** What `doctor` shows: of each program every place in order, what it has, and why it is asked where it is; and Docker. Makes nothing. */
 import { messageOf } from "../core/index.ts";
 import { BASE_IMAGE, dockerClient, findEngine, imageId, type DockerEngine, type NoDockerEngine } from "./docker.ts";
-import { thisMachine } from "./machine.ts";
-import type { Look, ProgramSourceId, ResolvedProgram, ToolMachine } from "./program.ts";
+import { thisMachine, type Look, type ProgramSourceId, type ResolvedProgram, type ToolMachine } from "./program.ts";
 import { FAMILIES } from "./families.ts";
 import { SOURCES } from "./resolve.ts";
 import { knownVersions, type KnownVersion } from "./source-go.ts";

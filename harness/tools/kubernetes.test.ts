@@ -4,9 +4,8 @@ import { expect, test } from "vitest";
 import { fakeMachine, type FakeMachine } from "../../fixtures/tools/fake-machine.ts";
 import { inspectTools } from "./inspect.ts";
 import { KUBERNETES } from "./families.ts";
-import { thisMachine } from "./machine.ts";
-import { readPins } from "./pins.ts";
-import type { ToolMachine } from "./program.ts";
+import { thisMachine, type ToolMachine } from "./program.ts";
+import { readPins } from "./go.ts";
 import { resolvePrograms } from "./resolve.ts";
 
 const NAMES = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"];

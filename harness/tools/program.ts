@@ -1,4 +1,8 @@
 /** The words of this folder: a program that was found, where it came from, and what a look at one place gave. */
+import { accessSync, constants, statSync } from "node:fs";
+import { delimiter, isAbsolute, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { ownFolder } from "../core/index.ts";
 import type { ProgramRecord } from "../ledger/index.ts";
 
 /**
@@ -133,4 +137,59 @@ export interface ToolMachine {
   /** The machine's own settings of apt, from which the address of a Debian mirror is taken. */
   readonly aptDir: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
+}
+
+// The machine as it is: where programs are looked for and kept. Reads the environment once; starts nothing.
+
+/**
+ * This machine.
+ * @throws DrillError `environment` when its cache is not this user's alone: programs are run from there.
+ */
+export function thisMachine(environment: NodeJS.ProcessEnv = process.env): ToolMachine {
+  return {
+    // A relative folder on PATH would mean something else after every change of directory.
+    searchPath: (environment["PATH"] ?? "").split(delimiter).filter((folder) => isAbsolute(folder)),
+    cacheDir: ownFolder("cache", environment),
+    pinsDir: fileURLToPath(new URL("../../fixtures/programs", import.meta.url)),
+    imagesDir: fileURLToPath(new URL("../../fixtures/images", import.meta.url)),
+    aptDir: "/etc/apt",
+    environment,
+  };
+}
+
+/** The absolute path of an executable on the machine's search path, or undefined. */
+export function findOnPath(machine: ToolMachine, name: string): string | undefined {
+  for (const folder of machine.searchPath) {
+    const path = join(folder, name);
+    try {
+      if (!statSync(path).isFile()) continue;
+      accessSync(path, constants.X_OK);
+      return path;
+    } catch {
+      // Not here, or not for us: the next folder.
+    }
+  }
+  return undefined;
+}
+
+// Compares versions by their leading numbers.
+
+/** True when `version` is `minimum` or later. Only leading numbers count: `3.6.0-rc.1` is at least `3.6`. */
+export function isAtLeast(version: string, minimum: string): boolean {
+  const have = numbers(version);
+  for (const [index, needed] of numbers(minimum).entries()) {
+    const part = have[index] ?? 0;
+    if (part !== needed) return part > needed;
+  }
+  return true;
+}
+
+/** The minor version that follows that of `version`: `3.7` after `3.6.14`. */
+export function nextMinor(version: string): string {
+  const [major = 0, minor = 0] = numbers(version);
+  return `${major}.${minor + 1}`;
+}
+
+function numbers(version: string): readonly number[] {
+  return (/^v?(\d+(?:\.\d+)*)/.exec(version)?.[1] ?? "").split(".").map(Number);
 }

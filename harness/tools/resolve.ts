@@ -1,10 +1,16 @@
 /** Decides where the programs come from: the places are asked in order, and the first one that has them all is taken. */
 import { DrillError, messageOf, PROGRAM } from "../core/index.ts";
 import { FAMILIES } from "./families.ts";
-import { thisMachine } from "./machine.ts";
-import type { ProgramFamily, ProgramSource, ResolvedProgram, ToolMachine } from "./program.ts";
+import {
+  isAtLeast,
+  nextMinor,
+  thisMachine,
+  type ProgramFamily,
+  type ProgramSource,
+  type ResolvedProgram,
+  type ToolMachine,
+} from "./program.ts";
 import { goSource, knownVersions } from "./source-go.ts";
-import { isAtLeast, nextMinor } from "./version.ts";
 
 /** The places in the order in which they are asked. All but Go are loaded when they are needed. */
 export const SOURCES: readonly (() => Promise<ProgramSource>)[] = [

@@ -4,8 +4,7 @@ import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
 import { runCommand } from "./command.ts";
 import { keep, readKept } from "./cache.ts";
-import { findOnPath } from "./machine.ts";
-import type { ProgramFamily, ProgramSource } from "./program.ts";
+import { findOnPath, type ProgramFamily, type ProgramSource } from "./program.ts";
 
 export const condaSource: ProgramSource = {
   id: "conda",

@@ -3,9 +3,20 @@ import { readdirSync, renameSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { DrillError, formatMs } from "../core/index.ts";
 import { runCommand } from "./command.ts";
-import { expectPublished, findGo, GO_ENVIRONMENT, NEEDED_GO, requireVersion, type Go } from "./go.ts";
+import {
+  buildFlags,
+  expectPublished,
+  findGo,
+  GO_ENVIRONMENT,
+  NEEDED_GO,
+  pinnedVersions,
+  pinsOf,
+  readPins,
+  requireVersion,
+  type Go,
+  type Pins,
+} from "./go.ts";
 import { keep, keptFolders, readKept, type Packaged } from "./cache.ts";
-import { buildFlags, pinnedVersions, pinsOf, readPins, type Pins } from "./pins.ts";
 import type { ObtainOptions, ProgramFamily, ProgramSource, ResolvedProgram, ToolMachine } from "./program.ts";
 
 /** How often a build says how far it is. */

@@ -5,9 +5,15 @@ import { join } from "node:path";
 import { DrillError, messageOf } from "../core/index.ts";
 import { installedLibraries, installedVersion } from "./debian-packages.ts";
 import { believedStamps, rememberStamps, resolved, stampProgram } from "./cache.ts";
-import { findOnPath } from "./machine.ts";
-import type { ProgramFamily, ProgramKind, ProgramSource, ResolvedProgram, ToolMachine } from "./program.ts";
-import { isAtLeast } from "./version.ts";
+import {
+  findOnPath,
+  isAtLeast,
+  type ProgramFamily,
+  type ProgramKind,
+  type ProgramSource,
+  type ResolvedProgram,
+  type ToolMachine,
+} from "./program.ts";
 
 export const pathSource: ProgramSource = {
   id: "path",

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isAtLeast } from "./version.ts";
+import { isAtLeast } from "./program.ts";
 
 test.each([
   ["3.6.14", "3.5", true],

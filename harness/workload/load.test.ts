@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { seededRandom } from "../core/index.ts";
-import { manualClock } from "../core/manual-clock.ts";
+import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { fakeCluster } from "../system/fake-cluster.ts";
+import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { startLoad } from "./load.ts";
 
 /** The first time it measures something and fails; then it runs until it is told to end. */

@@ -6,12 +6,11 @@
  * that those revisions are gone, it begins again from now, as one does who then lists anew. Every attempt is recorded.
  * Not its business: whether what it was told is right (integrity/checks/watches.ts).
  */
-import { endpointOf, endpointsOf, startingMembers } from "./endpoints.ts";
+import { endpointOf, endpointsOf, startingMembers, stoppingOnce } from "./clients.ts";
 import type { RunContext } from "../core/index.ts";
 import type { Recorder, WatchEvent } from "../ledger/index.ts";
 import type { Cluster, WatchEnd, Watches } from "../system/index.ts";
 import { WORKLOAD_PREFIX } from "./keys.ts";
-import { stoppingOnce } from "./stopping-once.ts";
 
 /** Between two attempts. etcd's client waits up to 100 ms; a little longer keeps a long outage from filling the ledger. */
 const REOPEN_AFTER_MS = 250;

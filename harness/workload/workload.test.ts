@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { memoryWorld } from "../../fixtures/in-memory/cluster.ts";
 import { seededRandom, type RunContext } from "../core/index.ts";
-import { driveToEnd, manualClock, type ManualClock } from "../core/manual-clock.ts";
+import { driveToEnd, manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import { isFirstOfRequest, type LedgerEntry, type OperationEntry, type WorkloadPlan } from "../ledger/index.ts";
 import { hashValue, type Cluster, type StoreClient } from "../system/index.ts";
 import { startWorkload, type Workload } from "./workload.ts";

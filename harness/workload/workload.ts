@@ -14,9 +14,8 @@ import {
   type StoreWrite,
   type TransactionAttempt,
 } from "../system/index.ts";
-import { endpointOf, endpointsOf, startingMembers, type Endpoint } from "./endpoints.ts";
+import { endpointOf, endpointsOf, startingMembers, stoppingOnce, type Endpoint } from "./clients.ts";
 import { clientKeys, type ClientKeys, type PlannedRequest } from "./keys.ts";
-import { stoppingOnce } from "./stopping-once.ts";
 
 /** Bytes of a value: that of a small object, and enough to make every value differ. */
 const VALUE_BYTES = 128;

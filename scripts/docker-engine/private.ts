@@ -7,7 +7,7 @@ import { DrillError } from "../../harness/core/index.ts";
 import { identityOf, isAlive, type ProcessIdentity } from "../../harness/substrate/process/labelled-processes.ts";
 import { runCommand } from "../../harness/tools/command.ts";
 import { dockerCommand, findEngine, PRIVATE_HOST, type DockerEngine } from "../../harness/tools/docker.ts";
-import { thisMachine } from "../../harness/tools/machine.ts";
+import { thisMachine } from "../../harness/tools/program.ts";
 import { CONTAINERS_GROUP, KERNEL, killGroup, makeGroup, processesOf, removeGroup, thaw, unlessGone } from "./group.ts";
 import { ADDRESS_POOL, BRIDGE, lower, raise, type Run } from "./network.ts";
 import { environmentOf, fetchPrograms } from "./programs.ts";

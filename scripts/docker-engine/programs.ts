@@ -8,8 +8,7 @@ import { cp } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { packagesOutOfReach, unpackPackages } from "../../harness/tools/debian-packages.ts";
 import { privateProgramsFolder } from "../../harness/tools/docker.ts";
-import { findOnPath } from "../../harness/tools/machine.ts";
-import type { ToolMachine } from "../../harness/tools/program.ts";
+import { findOnPath, type ToolMachine } from "../../harness/tools/program.ts";
 import { hierarchyOf, KERNEL, type KernelFolders } from "./group.ts";
 
 const PACKAGES: Readonly<Record<string, readonly string[]>> = {

@@ -2,12 +2,18 @@
  * All segments of a dqlite folder as one log: the closed ones by the indexes in their names, then the open ones, whose entries go on where
  * those end. An open segment does not say its first index (canonical/raft#373), so that a last closed one which is missing cannot be seen.
  */
-import { wholeFile, type FolderView } from "../folder-view.ts";
-import type { Finding, Position } from "../report.ts";
-import { joined, type LogRun, type StoredLog } from "../stored-log.ts";
-import type { BatchEntry } from "./batch.ts";
+import { crc32HighestBitFirst } from "../checksums.ts";
+import { firstNonZero, wholeFile, type FolderView } from "../folder-view.ts";
+import {
+  digestOf,
+  joined,
+  type Finding,
+  type LogRun,
+  type Position,
+  type StoredEntry,
+  type StoredLog,
+} from "../report.ts";
 import type { ClosedSegment, DqliteFiles, OpenSegment } from "./names.ts";
-import { readSegment, type ReadSegment, type SegmentEnd } from "./segment.ts";
 
 /** Open segments are allocated with this size (UV__MAX_SEGMENT_SIZE); larger when one entry is. */
 const OPEN_SEGMENT_BYTES = 8 * 1024 * 1024;
@@ -94,7 +100,7 @@ function flawsOfClosed(
   const flaw = (what: string): readonly Finding[] => [
     finding("damage", file.name, placeOf(end), `${what}; ${consequence(isLast)}`),
   ];
-  if (end.kind !== "clean") return flaw(because(end));
+  if (end.kind !== "clean") return flaw(describeEnd(end));
   if (end.isPadded) return flaw("ends with zeros, which a closed segment never does");
   const expected = endIndex - firstIndex + 1n;
   if (BigInt(entries.length) === expected) return [];
@@ -121,18 +127,18 @@ function flawsOfOpen({ file }: OpenSegment, { entries, end }: ReadSegment, next:
     findings.push(finding("note", file.name, 0, "has a format and no entry; dqlite removes it"));
   }
   if (end.kind === "unknown-format")
-    findings.push(finding("damage", file.name, 0, `${because(end)}; ${consequence(true)}`));
+    findings.push(finding("damage", file.name, 0, `${describeEnd(end)}; ${consequence(true)}`));
   if (end.kind === "broken" && end.entriesBehind.length > 0) {
-    const what = `${because(end)}, and ${end.entriesBehind.length} whole entries follow: damage. dqlite may cut the log off here without a word, and lose them`;
+    const what = `${describeEnd(end)}, and ${end.entriesBehind.length} whole entries follow: damage. dqlite may cut the log off here without a word, and lose them`;
     findings.push(finding("damage", file.name, end.atByte, what));
   } else if (end.kind === "broken") {
-    const what = `${because(end)}: a write that a crash cut off (then nobody was promised it), or damage of the last batch. dqlite drops it without a word`;
+    const what = `${describeEnd(end)}: a write that a crash cut off (then nobody was promised it), or damage of the last batch. dqlite drops it without a word`;
     findings.push(finding("cannot-tell", file.name, end.atByte, what));
   }
   return findings;
 }
 
-function because(end: Exclude<SegmentEnd, { readonly kind: "clean" }>): string {
+function describeEnd(end: Exclude<SegmentEnd, { readonly kind: "clean" }>): string {
   if (end.kind === "broken") return `the batch that begins here is not whole (${end.because})`;
   return end.format === 2n
     ? "has format 2, of which there were two drafts that differ"
@@ -145,4 +151,158 @@ function placeOf(end: SegmentEnd): number | null {
 
 function finding(kind: Finding["kind"], file: string, atByte: number | null, what: string): Finding {
   return { kind, file, atByte, what };
+}
+
+// A dqlite segment: a format word of 8 bytes and then batches. A closed one ends with its last batch; an open one was allocated
+// with zeros (8 MiB) and is filled from its beginning (canonical/raft src/uv_segment.c).
+
+/** The one format that a release has written; two unlike drafts of a format 2 were never the default. */
+const FORMAT = 1n;
+const FORMAT_BYTES = 8;
+
+/** Batches begin at multiples of this, since entries are multiples of it long. */
+const ALIGNMENT_BYTES = 8;
+
+/** Why reading ended where it did. */
+type SegmentEnd =
+  /** With the file, or with zeros up to its end. */
+  | { readonly kind: "clean"; readonly isPadded: boolean; readonly hasFormat: boolean }
+  /** The format word is not the known one. */
+  | { readonly kind: "unknown-format"; readonly format: bigint }
+  /** With something that is no whole batch. */
+  | {
+      readonly kind: "broken";
+      readonly atByte: number;
+      readonly because: string;
+      /** Entries of whole batches that follow all the same: no unfinished write leaves that. */
+      readonly entriesBehind: readonly BatchEntry[];
+    };
+
+/** The entries up to the first byte that does not fit. */
+interface ReadSegment {
+  readonly entries: readonly BatchEntry[];
+  readonly end: SegmentEnd;
+}
+
+/** Reads a closed or an open segment. */
+function readSegment(segment: Buffer): ReadSegment {
+  if (firstNonZero(segment, 0) === segment.length)
+    return { entries: [], end: { kind: "clean", isPadded: true, hasFormat: false } };
+  if (segment.length < FORMAT_BYTES) {
+    return {
+      entries: [],
+      end: { kind: "broken", atByte: 0, because: "the file ends within its format", entriesBehind: [] },
+    };
+  }
+  const format = segment.readBigUInt64LE(0);
+  if (format !== FORMAT) return { entries: [], end: { kind: "unknown-format", format } };
+  const entries: BatchEntry[] = [];
+  let at = FORMAT_BYTES;
+  while (at < segment.length) {
+    const batch = readBatch(segment, at);
+    if (batch.kind === "broken") return { entries, end: endAt(segment, at, batch.because) };
+    for (const entry of batch.entries) entries.push(entry);
+    at = batch.endByte;
+  }
+  return { entries, end: { kind: "clean", isPadded: false, hasFormat: true } };
+}
+
+function endAt(segment: Buffer, atByte: number, because: string): SegmentEnd {
+  if (firstNonZero(segment, atByte) === segment.length) return { kind: "clean", isPadded: true, hasFormat: true };
+  return { kind: "broken", atByte, because, entriesBehind: batchesBehind(segment, atByte) };
+}
+
+function batchesBehind(segment: Buffer, atByte: number): readonly BatchEntry[] {
+  for (let at = atByte + ALIGNMENT_BYTES; at < segment.length; at += ALIGNMENT_BYTES) {
+    const first = readBatch(segment, at);
+    if (first.kind === "broken") continue;
+    const entries = [...first.entries];
+    for (let next = first.endByte; next < segment.length;) {
+      const batch = readBatch(segment, next);
+      if (batch.kind === "broken") break;
+      for (const entry of batch.entries) entries.push(entry);
+      next = batch.endByte;
+    }
+    return entries;
+  }
+  return [];
+}
+
+// One batch of entries in a dqlite segment, the unit that is written and checked (canonical/raft src/uv_encoding.c and
+// uv_segment.c). All numbers are little-endian:
+//
+// 4 bytes  checksum of the header     4 bytes  checksum of the data
+// 8 bytes  number of entries                                              \
+// for each entry: 8 bytes term, 1 byte kind, 3 unused, 4 bytes length     /  header
+// the data of all entries, each a multiple of 8 bytes long
+
+/** The kinds of entries (canonical/raft include/raft.h: RAFT_COMMAND, RAFT_BARRIER, RAFT_CHANGE). */
+export const CHANGE_OF_MEMBERS = 3;
+const ENTRY_KINDS: ReadonlySet<number> = new Set([1, 2, CHANGE_OF_MEMBERS]);
+
+const CHECKSUMS_BYTES = 8;
+const COUNT_BYTES = 8;
+const ENTRY_HEADER_BYTES = 16;
+
+/** dqlite takes no batch for whole with more entries than four words each would fit into a segment of 8 MiB (uv_segment.c). */
+const MOST_ENTRIES = (8 * 1024 * 1024) / 32;
+
+/** An entry with its data, which holds the members when its kind is a change of them. */
+interface BatchEntry extends StoredEntry {
+  readonly kind: number;
+  readonly data: Buffer;
+}
+
+/** A batch that is whole, or why it is not. */
+export type ReadBatch =
+  | { readonly kind: "whole"; readonly entries: readonly BatchEntry[]; readonly endByte: number }
+  | { readonly kind: "broken"; readonly because: string };
+
+/** Reads the batch at a byte of a segment. */
+function readBatch(segment: Buffer, atByte: number): ReadBatch {
+  const headerAt = atByte + CHECKSUMS_BYTES;
+  if (headerAt + COUNT_BYTES > segment.length) return broken("the file ends within its checksums");
+  const count = segment.readBigUInt64LE(headerAt);
+  if (count === 0n) return broken("it has no entries");
+  if (count > MOST_ENTRIES) return broken(`it claims ${count} entries, more than fit`);
+  const dataAt = headerAt + COUNT_BYTES + Number(count) * ENTRY_HEADER_BYTES;
+  if (dataAt > segment.length) return broken("the file ends within its header");
+  if (crc32HighestBitFirst(segment.subarray(headerAt, dataAt)) !== segment.readUInt32LE(atByte)) {
+    return broken("the checksum of its header does not fit");
+  }
+  const headers = Array.from({ length: Number(count) }, (_, index) =>
+    entryHeader(segment, headerAt + COUNT_BYTES + index * ENTRY_HEADER_BYTES),
+  );
+  const endByte = headers.reduce((at, { lengthBytes }) => at + lengthBytes, dataAt);
+  if (endByte > segment.length) return broken("the file ends within its data");
+  if (crc32HighestBitFirst(segment.subarray(dataAt, endByte)) !== segment.readUInt32LE(atByte + 4)) {
+    return broken("the checksum of its data does not fit");
+  }
+  const strange = headers.find(({ kind }) => !ENTRY_KINDS.has(kind));
+  if (strange !== undefined) return broken(`it has an entry of the unknown kind ${strange.kind}`);
+  let at = dataAt;
+  const entries = headers.map(({ term, kind, lengthBytes }): BatchEntry => {
+    const data = segment.subarray(at, at + lengthBytes);
+    at += lengthBytes;
+    return { term, kind, data, digest: digestOf(kind, data) };
+  });
+  return { kind: "whole", entries, endByte };
+}
+
+interface EntryHeader {
+  readonly term: bigint;
+  readonly kind: number;
+  readonly lengthBytes: number;
+}
+
+function entryHeader(segment: Buffer, atByte: number): EntryHeader {
+  return {
+    term: segment.readBigUInt64LE(atByte),
+    kind: segment.readUInt8(atByte + 8),
+    lengthBytes: segment.readUInt32LE(atByte + 12),
+  };
+}
+
+function broken(because: string): ReadBatch {
+  return { kind: "broken", because };
 }

@@ -1,10 +1,19 @@
 /** An etcd data folder (`--data-dir`, or its `member` folder) as a report. */
 import { crc32c } from "../checksums.ts";
 import { wholeFile, type FolderView, type ViewedFile } from "../folder-view.ts";
-import type { Finding, Position, StoredSnapshot, StoreReport, Unchecked } from "../report.ts";
-import { joined, lastOf, reachOf, type StoredLog } from "../stored-log.ts";
+import {
+  joined,
+  lastOf,
+  reachOf,
+  type Finding,
+  type Position,
+  type StoredLog,
+  type StoredSnapshot,
+  type StoreReport,
+  type Unchecked,
+} from "../report.ts";
 import { readBackend, type ReadBackend } from "./backend.ts";
-import { readMessage } from "./protobuf.ts";
+import { readMessage } from "./wal-frame.ts";
 import { runsOf, type WalLog } from "./wal-log.ts";
 import { readWal } from "./wal.ts";
 

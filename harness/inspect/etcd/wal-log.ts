@@ -3,10 +3,8 @@
  * raftpb/raft.proto; api/etcdserverpb Metadata; walpb Snapshot). Records of which a checksum does not cover the type are held against each
  * other instead: what cannot follow what came before is damage.
  */
-import type { Finding, Position } from "../report.ts";
-import { digestOf, type LogRun, type StoredEntry } from "../stored-log.ts";
-import { readMessage } from "./protobuf.ts";
-import { CHECKSUM, ENTRY, METADATA, SNAPSHOT, STATE, type WalRecord } from "./wal-frame.ts";
+import { digestOf, type Finding, type LogRun, type Position, type StoredEntry } from "../report.ts";
+import { CHECKSUM, ENTRY, METADATA, readMessage, SNAPSHOT, STATE, type WalRecord } from "./wal-frame.ts";
 
 const ENTRY_FIELDS = { 1: "number", 2: "number", 3: "number", 4: "bytes" } as const;
 const STATE_FIELDS = { 1: "number", 2: "number", 3: "number" } as const;

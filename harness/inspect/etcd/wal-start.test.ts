@@ -1,7 +1,7 @@
 /** Held against etcd's own code: fixtures/inspect/wal-sweep/main.go says what it made of each bit that was wrong. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { readWalFile } from "./wal-file.ts";
+import { readWalFile } from "./wal.ts";
 import { emptyWalLog, lastIndex, takeRecord } from "./wal-log.ts";
 
 const sweep = (name: string): URL => new URL(`../../../fixtures/inspect/wal-sweep/${name}`, import.meta.url);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { LedgerEntry, ProcessEntry } from "../../ledger/index.ts";
-import { healthyView, silentView } from "../../system/fake-cluster.ts";
+import { healthyView, silentView } from "../../../fixtures/in-memory/fake-cluster.ts";
 import { answeredWithoutProcess } from "./ground.ts";
 
 const process = (event: ProcessEntry["event"], atMs: number, pid: number): LedgerEntry => {

@@ -2,11 +2,10 @@
 import { isFirstOfRequest, type MarkerEntry, type HeldKey, type OperationEntry } from "../../ledger/index.ts";
 import type { Timeline } from "../../measure/index.ts";
 import { inconclusive, neverSteadyAgain, passed, proven, skipped, THE_END, type Checks } from "../check.ts";
-import type { Evidence } from "../evidence.ts";
+import { printable, type Evidence } from "../evidence.ts";
 import type { Gap } from "../gaps.ts";
 import type { Histories, WriteEntry } from "../key-histories.ts";
 import { historyOf, linearizability, readsOf, shortest, type Epoch } from "../linearizability.ts";
-import { printable } from "../lost-keys.ts";
 import { PASSES, type MemberReadBack } from "../read-backs.ts";
 import { revisionOf, type Revision } from "../revision.ts";
 

@@ -4,9 +4,8 @@ import type { CheckId, LedgerEntry, PhaseEntry, ProcessEntry } from "../../ledge
 import { endsTheWait, longestUnwatched, steadyWhileWaiting, type Recovery } from "../../measure/index.ts";
 import { waitAfterFault } from "../blame.ts";
 import { broken, failed, inconclusive, passed, type Checks, type Judged } from "../check.ts";
-import type { Evidence } from "../evidence.ts";
+import { couldNotRun, whereStopped, type Evidence } from "../evidence.ts";
 import type { Finding } from "../result.ts";
-import { couldNotRun, whereStopped } from "../where-stopped.ts";
 import { isBeyondRpo } from "./data.ts";
 
 /** Every one is a check of one control only. */

@@ -1,14 +1,12 @@
 /** Checks of the data: what was acknowledged is there, what was replaced or never written is not, and nothing was applied twice. */
 import { formatMs } from "../../core/index.ts";
-import type { Account } from "../account.ts";
+import type { Account, ReadFault } from "../account.ts";
 import { broken, inconclusive, passed, proven, THE_END, type Checks, type Judged } from "../check.ts";
-import type { Evidence } from "../evidence.ts";
+import { describeLoss, printable, type Evidence } from "../evidence.ts";
 import type { DuplicatedKey, KeyOnMember, TornOnMember } from "../examine.ts";
 import type { WriteEntry } from "../key-histories.ts";
 import { lostTimeMs, type LostWrite } from "../loss-ranges.ts";
-import { describeLoss, printable } from "../lost-keys.ts";
 import type { MemberReadBack } from "../read-backs.ts";
-import type { ReadFault } from "../read-faults.ts";
 
 /** Where etcd says what it promises. */
 const GUARANTEES = "https://etcd.io/docs/v3.6/learning/api_guarantees/";

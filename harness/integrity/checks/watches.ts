@@ -10,10 +10,11 @@ import {
   madeWrites,
   owedWrites,
   watchFaults,
+  watchRecords,
   type OwedWrite,
   type WatchFaults,
+  type WatchRecord,
 } from "../watch-faults.ts";
-import { watchRecords, type WatchRecord } from "../watch-records.ts";
 
 /**
  * A broken connection, a cancelled watch and "these revisions are gone" are all words that a client understands. What no

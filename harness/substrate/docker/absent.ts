@@ -1,8 +1,10 @@
 /** What nodes in containers cannot do here. */
-import { isOnSystemPath } from "../process/system-path.ts";
+import { readFileSync } from "node:fs";
+import { release } from "node:os";
+import { gunzipSync } from "node:zlib";
 import { PROGRAM } from "../../core/index.ts";
+import { isOnSystemPath } from "../process/system-path.ts";
 import type { AbsentCapability, Capability } from "../substrate.ts";
-import { isInKernel, kernelConfiguration } from "./kernel-has.ts";
 
 /** What is here. Tests replace it. */
 export interface HasHere {
@@ -58,4 +60,27 @@ function withoutKernel(capability: Capability, option: string, kernel: string | 
 
 function here(): HasHere {
   return { command: isOnSystemPath, kernel: kernelConfiguration() };
+}
+
+// What this computer's kernel was built with, as far as it tells (proc(5), /proc/config.gz) or as its package does.
+
+/** The text of the kernel's configuration, `CONFIG_X=y` a line; null: nobody tells it here. */
+function kernelConfiguration(): string | null {
+  const places = [
+    () => gunzipSync(readFileSync("/proc/config.gz")).toString(),
+    () => readFileSync(`/boot/config-${release()}`, "utf8"),
+  ];
+  for (const read of places) {
+    try {
+      return read();
+    } catch {
+      // It is not there, or is not told.
+    }
+  }
+  return null;
+}
+
+/** Whether an option is in it, built in or as a module. */
+export function isInKernel(option: string, configuration: string): boolean {
+  return new RegExp(`^CONFIG_${option}=[ym]$`, "m").test(configuration);
 }

@@ -3,19 +3,44 @@
  * folders of this computer.
  */
 import { execFile } from "node:child_process";
-import { dirname } from "node:path";
+import { symlink, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { GenericContainer, getContainerRuntimeClient, PullPolicy } from "testcontainers";
 import { DrillError, messageOf } from "../../core/index.ts";
 import { bootMachine } from "../machine/boot.ts";
 import { inNetworkOf } from "../machine/enter.ts";
 import type { Site } from "../machine/machines.ts";
+import { substrateOn, type SubstrateOptions } from "../machine/substrate-on.ts";
 import { COMMAND_PATH, cuttable, ip } from "../process/cuts.ts";
-import type { EngineAddress } from "./engine.ts";
+import type { Substrate } from "../substrate.ts";
+import { absentInContainers } from "./absent.ts";
+import { tellEngine, type EngineAddress } from "./engine.ts";
 import { impairmentIn } from "./impairment.ts";
-import { removeContainer, removeFromEngine, RUN_LABEL } from "./labelled.ts";
-import { engineOn, installEngine } from "./own-engine.ts";
-import type { RunNetwork } from "./run-network.ts";
+import { makeRunNetwork, removeContainer, removeFromEngine, RUN_LABEL, type RunNetwork } from "./labelled.ts";
+
+// The substrate of containers: machines with the system of an image, on a network of a Docker engine.
+
+export interface DockerSubstrateOptions extends SubstrateOptions {
+  readonly engine: EngineAddress;
+  /** The image of every node. */
+  readonly image: string;
+}
+
+/**
+ * Opens the substrate in `run.workDir`, which is made if it is not there. Disposing it removes all that the engine has of the
+ * run (its label, law 10), and the work folder; `evidenceDir` stays.
+ * @throws DrillError `harness` when the work folder holds something that is not this run's; `environment` when the engine does not do as it is told.
+ */
+export async function openDockerSubstrate({ engine, image, ...options }: DockerSubstrateOptions): Promise<Substrate> {
+  const facts = { kind: "docker", engine, isolation: "containers", absentCapabilities: absentInContainers() } as const;
+  const { runId } = options.run;
+  return substrateOn(facts, options, async () => {
+    const network = await makeRunNetwork(engine, runId, { name: `drillbook-${runId}`, isInternal: true });
+    return containers({ engine, image, network, runId });
+  });
+}
 
 export interface ContainersOptions {
   readonly engine: EngineAddress;
@@ -150,5 +175,54 @@ class MachineContainer extends GenericContainer {
     this.hostConfig.Init = true;
     this.hostConfig.Mounts = folders.map((folder) => ({ Type: "bind", Source: folder, Target: folder }));
     this.createOpts.NetworkingConfig = { EndpointsConfig: { [network]: { IPAMConfig: { IPv4Address: address } } } };
+  }
+}
+
+// A Docker engine as a service of a machine.
+
+/** What is mounted later is seen in containers that ask for it, as `rshared` says. */
+const UNIT = `[Unit]
+Description=Docker Application Container Engine
+
+[Service]
+Type=notify
+ExecStartPre=/bin/mount --make-rshared /
+ExecStart=/usr/sbin/dockerd --host=unix:///run/docker.sock --exec-opt native.cgroupdriver=cgroupfs
+Delegate=yes
+KillMode=process
+Restart=always
+LimitNOFILE=infinity
+
+[Install]
+WantedBy=multi-user.target
+`;
+
+/** Seen: 2 s. */
+const ANSWERS_WITHIN_MS = 60_000;
+const ASK_EVERY_MS = 100;
+
+/** Has it started at boot. */
+async function installEngine(disk: string): Promise<void> {
+  const units = join(disk, "etc/systemd/system");
+  await writeFile(join(units, "docker.service"), UNIT);
+  await symlink("/etc/systemd/system/docker.service", join(units, "multi-user.target.wants/docker.service"));
+}
+
+/**
+ * Waits for the engine: a machine is there when its services run.
+ * @returns how it is reached from here, by the machine's files as the kernel shows them.
+ */
+async function engineOn(init: number, { client }: EngineAddress): Promise<EngineAddress> {
+  const own = { client, host: `unix:///proc/${init}/root/run/docker.sock` };
+  const untilMs = performance.now() + ANSWERS_WITHIN_MS;
+  for (;;) {
+    try {
+      await tellEngine(own, ["version"]);
+      return own;
+    } catch (error) {
+      if (performance.now() > untilMs)
+        throw new DrillError("environment", "provision", `a machine's engine does not answer: ${messageOf(error)}`);
+      await delay(ASK_EVERY_MS);
+    }
   }
 }

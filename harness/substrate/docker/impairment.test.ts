@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { commandOf } from "./impairment.ts";
-import { isInKernel } from "./kernel-has.ts";
+import { isInKernel } from "./absent.ts";
 
 test("what is ended is what was started", () => {
   const lossy = { kind: "lossy", share: 0.3 } as const;

@@ -9,7 +9,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { DrillError, RUN_LABEL_VARIABLE } from "../../core/index.ts";
 import type { EngineAddress } from "../docker/engine.ts";
 import { childrenOf, identityOf, isAlive } from "../process/labelled-processes.ts";
-import { atNormalPriority } from "../process/priority.ts";
+import { atNormalPriority } from "../process/own-session.ts";
 import { PATH } from "./disk.ts";
 
 export interface BootOptions {

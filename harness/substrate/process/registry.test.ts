@@ -6,8 +6,7 @@ import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { identityOf } from "./labelled-processes.ts";
-import { cleanRun, leftovers, readEntry, registerRun, unregisterRun, type Leftover } from "./registry.ts";
-import { auditResidue } from "./residue.ts";
+import { auditResidue, cleanRun, leftovers, readEntry, registerRun, unregisterRun, type Leftover } from "./registry.ts";
 import { runFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./state-folder.ts";
 
 let scratch: string;

@@ -7,12 +7,13 @@ import { lstat, mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { DrillError, messageOf } from "../../core/index.ts";
+import type { ResidueEntry } from "../../ledger/index.ts";
 import type { EngineAddress } from "../docker/engine.ts";
 import { labelledInEngine, removeFromEngine } from "../docker/labelled.ts";
 import { groupsOfRun, removeGroup } from "../machine/group.ts";
 import { childrenOf, identityOf, isAlive, killLabelled, labelledProcesses, showProcess } from "./labelled-processes.ts";
 import type { RunEntry } from "./run-entry.ts";
-import { isRunId, runFolder, runsFolder } from "./state-folder.ts";
+import { isRunId, runFolder, runsFolder, workDirOf } from "./state-folder.ts";
 
 const ENTRY_FILE = "run.json";
 /** How long `cleanRun` keeps killing what is left of a run. */
@@ -182,7 +183,7 @@ export async function howToEnter(runId: string): Promise<readonly string[] | nul
 }
 
 /** What the engine has of a run; where it cannot be asked, that alone. Looks only. */
-export async function seenInEngine(runId: string): Promise<readonly string[]> {
+async function seenInEngine(runId: string): Promise<readonly string[]> {
   const engine = await engineOf(runId);
   if (engine === null) return [];
   try {
@@ -235,4 +236,15 @@ async function bytesBelow(folder: string): Promise<number> {
 async function runIds(): Promise<readonly string[]> {
   const folder = runsFolder();
   return existsSync(folder) ? (await readdir(folder)).filter(isRunId).toSorted() : [];
+}
+
+// What is left of a run, seen from outside its worker (law 9). Looks only.
+
+/** Audits one run. Call it after the run's worker has ended and before its record is removed. */
+export async function auditResidue(runId: string): Promise<Omit<ResidueEntry, "kind" | "atMs">> {
+  return {
+    audited: true,
+    processes: [...labelledProcesses(runId).map(showProcess), ...(await seenInEngine(runId))],
+    folders: [workDirOf(runId), ...groupsOfRun(runId)].filter((path) => existsSync(path)),
+  };
 }

@@ -10,8 +10,7 @@ import { PROGRAMS } from "../../../fixtures/substrate/contract/under-test.ts";
 import { RUN_LABEL_VARIABLE } from "../../core/index.ts";
 import { findNamespaces, isolationCommand } from "./isolation.ts";
 import { labelledProcesses } from "./labelled-processes.ts";
-import { cleanRun, howToEnter, leftovers, markKept, readEntry, registerRun } from "./registry.ts";
-import { auditResidue } from "./residue.ts";
+import { auditResidue, cleanRun, howToEnter, leftovers, markKept, readEntry, registerRun } from "./registry.ts";
 import { runFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./state-folder.ts";
 
 const WORKER = join(import.meta.dirname, "../../../fixtures/substrate/worker.ts");

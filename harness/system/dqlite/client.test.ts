@@ -5,10 +5,8 @@ import type { AddressInfo } from "node:net";
 import { Worker } from "node:worker_threads";
 import { expect, test } from "vitest";
 import type { HttpExchange } from "../http-exchange.ts";
-import { dqliteClient, readAttempt, writeAttempt } from "./client.ts";
-import { isFatalLogLine } from "./fatal-log-line.ts";
-import { OUTCOME_TABLE, rowOf } from "./outcome.ts";
-import { writersTurns } from "./turns.ts";
+import { dqliteClient, OUTCOME_TABLE, readAttempt, rowOf, writeAttempt, writersTurns } from "./client.ts";
+import { isFatalLogLine } from "./dqlite-cluster.ts";
 
 const whole = (text: string, status = 200): HttpExchange => ({ kind: "whole", status, text });
 

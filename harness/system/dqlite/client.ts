@@ -1,8 +1,7 @@
 /** The client of one member's `dqlite-demo`: puts and reads of single keys over HTTP, each one attempt (laws 5 and 6). */
 import type { Attempt, StoreClient } from "../cluster.ts";
 import { openHttp, type HttpExchange } from "../http-exchange.ts";
-import { ERROR, rowOf } from "./outcome.ts";
-import type { Turns } from "./turns.ts";
+import { fitsNoAnswer, NO_ANSWER_ROWS, type NoAnswerPattern, type OutcomeRow as Row } from "../no-answer.ts";
 
 export interface DqliteClientOptions {
   readonly clientUrl: string;
@@ -12,6 +11,9 @@ export interface DqliteClientOptions {
   /** What this member itself holds under a key, in words of an attempt. */
   readonly local: (key: string, timeoutMs: number) => Promise<Attempt>;
 }
+
+/** Begins every answer that tells an error. */
+const ERROR = "Error: ";
 
 /** How Go's database/sql says that there is no such key. */
 const NO_SUCH_KEY = `${ERROR}sql: no rows in result set\n`;
@@ -64,4 +66,133 @@ function none(came: HttpExchange): Attempt {
 
 function lacking(feature: string): never {
   throw new RangeError(`this store lacks ${feature}, and whoever asks must know`);
+}
+
+// Which answer of `dqlite-demo` means which outcome of a write (law 6): one table, first match wins.
+//
+// The server answers 200 whatever happened, and says `done`, a value, or `Error: ` and Go's words for it (go-dqlite
+// cmd/dqlite-demo). None of its errors proves that a write was not applied: Go's database/sql tries a statement again when its
+// connection turned out to be bad, and the driver calls a lost leadership that (driver/driver.go, driverError), so that the error
+// told may be that of a second attempt behind a first one that was replicated after all.
+
+/** A row of the table. */
+export type OutcomeRow = Row<AnswerPattern>;
+
+/** What a row applies to: no answer, an answer whose error has these words, or anything. */
+export type AnswerPattern =
+  | NoAnswerPattern
+  | { readonly kind: "error"; readonly words: string }
+  | { readonly kind: "anything" };
+
+/** The table. */
+export const OUTCOME_TABLE: readonly OutcomeRow[] = [
+  ...NO_ANSWER_ROWS,
+  {
+    reason: "locked",
+    outcome: "unknown",
+    matches: { kind: "error", words: "database is locked" },
+    because:
+      "another write was under way, which refuses this attempt; an earlier one of the same request may have been sent",
+  },
+  {
+    reason: "no-leader",
+    outcome: "unknown",
+    matches: { kind: "error", words: "no available dqlite leader" },
+    because: "no leader was found for this attempt; an earlier one may have been sent to the last one",
+  },
+  {
+    reason: "disk-error",
+    outcome: "unknown",
+    matches: { kind: "error", words: "disk I/O error" },
+    because: "SQLite's word for whatever replication failed with, after the entry was in the leader's log perhaps",
+  },
+  {
+    reason: "other-error",
+    outcome: "unknown",
+    matches: { kind: "error", words: "" },
+    because: "nobody has shown that it cannot have been applied",
+  },
+  {
+    reason: "unreadable-answer",
+    outcome: "unknown",
+    matches: { kind: "anything" },
+    because: "an answer that is not the server's says nothing",
+  },
+];
+
+/** The row that applies to what came back, when it is no acknowledgement. */
+export function rowOf(came: HttpExchange): OutcomeRow {
+  const row = OUTCOME_TABLE.find((candidate) => fits(candidate.matches, came));
+  if (row === undefined) throw new RangeError("the outcome table must end with a row that matches anything");
+  return row;
+}
+
+function fits(pattern: AnswerPattern, came: HttpExchange): boolean {
+  switch (pattern.kind) {
+    case "anything":
+      return true;
+    case "error":
+      return came.kind === "whole" && came.text.startsWith(ERROR) && came.text.includes(pattern.words);
+    case "deadline":
+    case "closed":
+    case "failure":
+      return came.kind !== "whole" && fitsNoAnswer(pattern, came);
+  }
+}
+
+// Turns of all writers of a run, over all its threads. dqlite has one writer at a time, and refuses another one at once
+// (`database is locked`: two of three writes of six busy clients, tried out). MicroK8s's own server tries such a write again, many
+// times; `dqlite-demo` does not, and the harness's clients never do. So they take turns, as the requests of one such server do.
+//
+// A turn lasts at most `GIVE_WAY_MS`, and is waited for at most as long: through a member that hangs nobody else's writes are held
+// up, and those that come then are sent beside it.
+
+/** Above what a write of a healthy member takes on a busy machine (35 ms, 99 %), below the time-out of a probe. */
+const GIVE_WAY_MS = 400;
+
+const FREE = 0;
+/** Whoever has the turn is told apart by a number of its own, so that nobody gives back another's. */
+const LARGEST_NUMBER = 2 ** 31 - 1;
+
+/** The writers of one run. */
+interface Turns {
+  /** What another thread needs to be among them. */
+  readonly shared: SharedArrayBuffer;
+  take(): Promise<Turn>;
+}
+
+/** Disposing it gives the turn to the next, if it still is one's own. */
+export interface Turn extends Disposable {
+  /** False of one who did not wait any longer. */
+  readonly isOurs: boolean;
+  /** How long it was waited for. */
+  readonly waitedMs: number;
+}
+
+/** Turns of a new run, or of that whose threads share this. */
+export function writersTurns(shared: SharedArrayBuffer = new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)): Turns {
+  const state = new Int32Array(shared);
+  return {
+    shared,
+    take: async () => {
+      const own = 1 + Math.floor(Math.random() * LARGEST_NUMBER);
+      const fromMs = performance.now();
+      for (;;) {
+        const has = Atomics.compareExchange(state, 0, FREE, own);
+        const waitedMs = performance.now() - fromMs;
+        if (has === FREE) return ownTurn(state, own, waitedMs);
+        if (waitedMs >= GIVE_WAY_MS) return { isOurs: false, waitedMs, [Symbol.dispose]: () => undefined };
+        await Atomics.waitAsync(state, 0, has, GIVE_WAY_MS - waitedMs).value;
+      }
+    },
+  };
+}
+
+function ownTurn(state: Int32Array, own: number, waitedMs: number): Turn {
+  const giveUp = (): void => {
+    clearTimeout(over);
+    if (Atomics.compareExchange(state, 0, own, FREE) === own) Atomics.notify(state, 0, 1);
+  };
+  const over = setTimeout(giveUp, GIVE_WAY_MS);
+  return { isOurs: true, waitedMs, [Symbol.dispose]: giveUp };
 }

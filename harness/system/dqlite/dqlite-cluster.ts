@@ -1,18 +1,17 @@
 /** A running dqlite cluster, as the rest of the harness uses it. The substrate owns its processes; here are only clients. */
 import { join } from "node:path";
 import { DrillError, type RunContext } from "../../core/index.ts";
+import type { ListedMember, MemberView } from "../../ledger/index.ts";
 import type { Machine } from "../../substrate/index.ts";
 import type { Cluster, ClusterNode } from "../cluster.ts";
-import { restartMember } from "../restart-member.ts";
+import { rowOfNoAnswer } from "../no-answer.ts";
+import { restartMember } from "../members.ts";
 import { roleEnvironment } from "../role-environment.ts";
-import { placeOf } from "./addresses.ts";
-import { dqliteClient } from "./client.ts";
-import { isFatalLogLine } from "./fatal-log-line.ts";
+import { dqliteClient, writersTurns } from "./client.ts";
 import { readHeld, readLocal, type DumpPlace } from "./held.ts";
-import { LAYOUT } from "./layout.ts";
+import { LAYOUT, peerUrlOf, placeOf } from "./layout.ts";
 import { openStoredThread } from "./stored-thread.ts";
-import { writersTurns } from "./turns.ts";
-import { viewMember } from "./view.ts";
+import { ASK_LEADER, ASK_MEMBERS, askNode, leaderIn, membersIn, type WireMember, type WireReply } from "./wire.ts";
 
 export interface DqliteClusterOptions {
   /** What people call it. */
@@ -71,4 +70,60 @@ export function dqliteCluster({ name, nodes, run, workstation }: DqliteClusterOp
     roleEnvironment: (bindings) => roleEnvironment(bindings, nodes),
     [Symbol.asyncDispose]: async () => folders[Symbol.asyncDispose](),
   };
+}
+
+// What one member says of itself and of its cluster, from what it knows alone: it is asked by dqlite's own protocol, since the
+// `dqlite` shell asks the node that it is given for the leader only, and puts every question to that one.
+
+type Place = Pick<ClusterNode, "name" | "peerUrl">;
+
+/** Asks one member, on a connection of its own. Never throws. */
+export async function viewMember(node: Place, timeoutMs: number): Promise<MemberView> {
+  const reply = await askNode(placeOf(node.peerUrl), [ASK_LEADER, ASK_MEMBERS], timeoutMs);
+  return viewIn(reply, node);
+}
+
+/** The view that a reply is. */
+export function viewIn(reply: WireReply, node: Place): MemberView {
+  const [leaderBody, membersBody] = reply.kind === "answers" ? reply.bodies : [];
+  const leader = leaderBody === undefined ? null : leaderIn(leaderBody);
+  const members = membersBody === undefined ? null : membersIn(membersBody);
+  const answered = leader !== null || members !== null;
+  return {
+    node: node.name,
+    answered,
+    reason: answered ? null : reasonOf(reply),
+    clusterId: null,
+    memberId: members?.find(({ address }) => peerUrlOf(address) === node.peerUrl)?.id ?? null,
+    leaderId: leader?.id ?? null,
+    term: null,
+    appliedIndex: null,
+    revision: null,
+    alarms: null,
+    members: members === null ? null : members.map(listed),
+    quotaBytes: null,
+    stateHash: null,
+    stored: null,
+  };
+}
+
+/** dqlite lists neither names nor where clients are served. */
+function listed({ address, id, role }: WireMember): ListedMember {
+  return { memberId: id, name: "", peerUrls: [peerUrlOf(address)], clientUrls: [], isLearner: role !== "voter" };
+}
+
+function reasonOf(reply: WireReply): string {
+  if (reply.kind === "answers") return "unreadable-answer";
+  return reply.kind === "unreadable" ? (reply.said ?? "unreadable-answer") : rowOfNoAnswer(reply).reason;
+}
+
+/**
+ * By which line of its log `dqlite-demo` says that it cannot go on: a panic of the Go runtime, a signal or an assertion of the C
+ * library in it, or the error with which its command ends (github.com/spf13/cobra prints it behind `Error: `).
+ */
+const FATAL = [/^(panic|fatal error): /, /^SIG(ABRT|SEGV|BUS|ILL|FPE): /, /: Assertion `.*' failed\.$/, /^Error: /];
+
+/** Whether a line of the log is fatal. A line that only quotes such words is not. */
+export function isFatalLogLine(line: string): boolean {
+  return FATAL.some((pattern) => pattern.test(line));
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { MemberView } from "../../ledger/index.ts";
-import { healthyView, silentView } from "../fake-cluster.ts";
-import { goodAndNew } from "./good-and-new.ts";
+import { healthyView, silentView } from "../../../fixtures/in-memory/fake-cluster.ts";
+import { goodAndNew } from "./roles.ts";
 
 const withStore = (view: MemberView): MemberView => ({
   ...view,

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { MemberView, StoredLog } from "../../ledger/index.ts";
-import { silentView } from "../fake-cluster.ts";
-import { goodAndBehind, type GoodBy } from "./good-data.ts";
+import { silentView } from "../../../fixtures/in-memory/fake-cluster.ts";
+import { goodAndBehind, type GoodBy } from "./roles.ts";
 
 /** A node that is down, with a store that ends there; `named` is the highest number in its names. */
 function down(

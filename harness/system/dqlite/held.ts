@@ -13,8 +13,7 @@ import { rowOfNoAnswer } from "../no-answer.ts";
 import { hashValue } from "../value-hash.ts";
 import { acknowledged } from "./client.ts";
 import { DATABASE } from "./layout.ts";
-import { dumpIn, type DumpedFile } from "./wire-answers.ts";
-import { askDump, askNode } from "./wire.ts";
+import { askDump, askNode, dumpIn, type DumpedFile } from "./wire.ts";
 
 /** Where a member is asked, and where its files may lie meanwhile. */
 export interface DumpPlace {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { healthyView } from "../fake-cluster.ts";
-import { laggingAndHealthy } from "./lagging.ts";
+import { healthyView } from "../../../fixtures/in-memory/fake-cluster.ts";
+import { laggingAndHealthy } from "./roles.ts";
 
 test("of members that all answer, the one whose log ends first has failed", () => {
   const ends = { n1: 801, n2: 640, n3: 802 };

@@ -3,8 +3,8 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, test } from "vitest";
 import { systemClock } from "../../core/index.ts";
-import { driveToEnd, manualClock } from "../../core/manual-clock.ts";
-import { untilServes } from "./until-serves.ts";
+import { driveToEnd, manualClock } from "../../../fixtures/in-memory/manual-clock.ts";
+import { untilServes } from "./dqlite.ts";
 
 const signal = new AbortController().signal;
 

@@ -2,9 +2,8 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ANSWER, fakeDqliteNode } from "../../../fixtures/system/dqlite-node.ts";
-import { viewIn, viewMember } from "./view.ts";
-import { ASK_LEADER, ASK_MEMBERS, askDump, askNode } from "./wire.ts";
-import { dumpIn, leaderIn, membersIn } from "./wire-answers.ts";
+import { viewIn, viewMember } from "./dqlite-cluster.ts";
+import { ASK_LEADER, ASK_MEMBERS, askDump, askNode, dumpIn, leaderIn, membersIn } from "./wire.ts";
 
 const FIRST = { name: "n1", peerUrl: "dqlite://127.0.0.1:9001" };
 const SECOND = { name: "n2", peerUrl: "dqlite://127.0.0.2:9001" };

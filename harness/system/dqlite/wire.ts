@@ -6,7 +6,65 @@
  */
 import { connect } from "node:net";
 import { codeOf, type NoAnswer } from "../http-exchange.ts";
-import { bodyOfText, bodyOfWord, wordsOf } from "./wire-fields.ts";
+
+/**
+ * The fields of dqlite's messages: words of 8 bytes, little-endian, and texts that end with a zero byte and are filled up to
+ * whole words (https://canonical.com/dqlite/docs/reference/wire-protocol).
+ */
+const WORD_BYTES = 8;
+
+/** Bytes in so many words. */
+function wordsOf(count: number): number {
+  return count * WORD_BYTES;
+}
+
+/** A body of one word. */
+export function bodyOfWord(value: bigint): Buffer {
+  const word = Buffer.alloc(WORD_BYTES);
+  word.writeBigUInt64LE(value);
+  return word;
+}
+
+/** A body of one text. */
+export function bodyOfText(text: string): Buffer {
+  const bytes = Buffer.from(`${text}\0`, "utf8");
+  return Buffer.concat([bytes, Buffer.alloc(paddingOf(bytes.length))]);
+}
+
+/** Reads a body field by field. @throws RangeError where it ends too early. */
+class BodyReader {
+  readonly #body: Buffer;
+  #at = 0;
+
+  constructor(body: Buffer) {
+    this.#body = body;
+  }
+
+  word(): bigint {
+    return this.bytes(WORD_BYTES).readBigUInt64LE(0);
+  }
+
+  text(): string {
+    const end = this.#body.indexOf(0, this.#at);
+    if (end < 0) throw new RangeError("a text without its end");
+    const lengthBytes = end - this.#at;
+    const text = this.bytes(lengthBytes).toString("utf8");
+    this.bytes(1 + paddingOf(lengthBytes + 1));
+    return text;
+  }
+
+  bytes(count: number): Buffer {
+    const next = this.#at + count;
+    if (next > this.#body.length) throw new RangeError("a body that ends too early");
+    const bytes = this.#body.subarray(this.#at, next);
+    this.#at = next;
+    return bytes;
+  }
+}
+
+function paddingOf(lengthBytes: number): number {
+  return (WORD_BYTES - (lengthBytes % WORD_BYTES)) % WORD_BYTES;
+}
 
 /** A request: its type and its body, whole words. */
 interface WireRequest {
@@ -96,5 +154,68 @@ export async function askNode(
     header.writeUInt32LE(request.body.length / HEADER_BYTES, 0);
     header.writeUInt8(request.type, 4);
     socket.write(Buffer.concat([header, request.body]));
+  }
+}
+
+// What the answers of one node say. Each is null when its bytes are not such an answer.
+
+/** A member as a node lists it. */
+export interface WireMember {
+  readonly id: string;
+  /** The address that it replicates at. */
+  readonly address: string;
+  readonly role: "voter" | "stand-by" | "spare";
+}
+
+/** A file of a dump. */
+export interface DumpedFile {
+  readonly name: string;
+  readonly bytes: Buffer;
+}
+
+/** `DQLITE_VOTER`, `DQLITE_STANDBY`, `DQLITE_SPARE` (dqlite src/protocol.h). */
+const ROLES = ["voter", "stand-by", "spare"] as const;
+
+/** The leader's id, which is null when the node knows of none (id 0, without an address). */
+export function leaderIn(body: Buffer): { readonly id: string | null } | null {
+  return read(() => {
+    const fields = new BodyReader(body);
+    const id = fields.word();
+    return { id: id === 0n && fields.text() === "" ? null : String(id) };
+  });
+}
+
+/** The members in the node's newest configuration. */
+export function membersIn(body: Buffer): readonly WireMember[] | null {
+  return read(() => {
+    const fields = new BodyReader(body);
+    return Array.from({ length: Number(fields.word()) }, (): WireMember => {
+      const id = String(fields.word());
+      const address = fields.text();
+      const role = ROLES[Number(fields.word())];
+      if (role === undefined) throw new RangeError("an unknown role");
+      return { id, address, role };
+    });
+  });
+}
+
+/** The files of a database. */
+export function dumpIn(body: Buffer): readonly DumpedFile[] | null {
+  return read(() => {
+    const fields = new BodyReader(body);
+    return Array.from({ length: Number(fields.word()) }, (): DumpedFile => {
+      const name = fields.text();
+      const sizeBytes = fields.word();
+      return { name, bytes: fields.bytes(Number(sizeBytes)) };
+    });
+  });
+}
+
+function read<T>(fields: () => T): T | null {
+  try {
+    return fields();
+  } catch (error) {
+    if (error instanceof RangeError) return null;
+    throw error;
   }
 }

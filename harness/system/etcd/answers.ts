@@ -4,8 +4,7 @@
  * Not its business: asking.
  */
 import type { ListedMember } from "../../ledger/index.ts";
-import type { Message } from "./message.ts";
-import type { Reply } from "./reply.ts";
+import type { Message, Reply } from "./channel.ts";
 
 /** The body of a successful answer; null for any other reply. */
 export function successOf(reply: Reply): Message | null {

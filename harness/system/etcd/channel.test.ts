@@ -17,10 +17,7 @@ import { createSecureContext, createServer as createTlsServer } from "node:tls";
 import { Worker } from "node:worker_threads";
 import { afterEach, describe, expect, test } from "vitest";
 import { makeCertificates } from "./certificates.ts";
-import { openChannel, type Channel } from "./channel.ts";
-import { grpcMessage } from "./grpc.ts";
-import { encode } from "./message.ts";
-import type { Reply } from "./reply.ts";
+import { encode, grpcMessage, openChannel, type Channel, type Reply } from "./channel.ts";
 import { RPC } from "./rpc.ts";
 
 const certificates = await makeCertificates({ runId: "test", nodes: [{ name: "n1", address: "127.0.0.1" }] });

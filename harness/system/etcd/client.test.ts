@@ -2,9 +2,7 @@
 import { describe, expect, test } from "vitest";
 import type { TransactionAttempt } from "../cluster.ts";
 import { etcdClient } from "./client.ts";
-import type { Channel } from "./channel.ts";
-import type { Message } from "./message.ts";
-import type { Reply } from "./reply.ts";
+import type { Channel, Message, Reply } from "./channel.ts";
 
 const header = { cluster_id: "1", member_id: "2", revision: "50" };
 const bytes = (text: string): Buffer => Buffer.from(text);

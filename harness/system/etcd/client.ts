@@ -2,10 +2,8 @@
 import { COMPARE_FAILED } from "../../ledger/index.ts";
 import type { Attempt, StoreClient, Transaction, TransactionAttempt } from "../cluster.ts";
 import { headerOf, rangeOf, successOf, transactionOf, type RangeItem } from "./answers.ts";
-import type { Channel } from "./channel.ts";
+import type { Channel, Message, Reply } from "./channel.ts";
 import { rowOf } from "./outcome.ts";
-import type { Message } from "./message.ts";
-import type { Reply } from "./reply.ts";
 import { RPC } from "./rpc.ts";
 
 /**

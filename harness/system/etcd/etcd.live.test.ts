@@ -6,7 +6,7 @@ import { afterAll, describe, expect, test, vi, type TestContext } from "vitest";
 import { heldBy, leadersOf, provisionedEtcd, shell, viewsOf, type Stage } from "../../../fixtures/live/etcd-cluster.ts";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
 import type { Attempt } from "../cluster.ts";
-import { processLog } from "../process-log.ts";
+import { processLog } from "../members.ts";
 import { hashValue } from "../value-hash.ts";
 import { openChannel } from "./channel.ts";
 import { etcd } from "./etcd.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { MemberView } from "../../ledger/index.ts";
-import { healthyView, silentView } from "../fake-cluster.ts";
+import { healthyView, silentView } from "../../../fixtures/in-memory/fake-cluster.ts";
 import { failedAndHealthy, leaderTakenForFailed } from "./failed-role.ts";
 
 const holding = (node: string, hash: string | null): MemberView => ({

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { clusterUnlikePeers, isFatalLogLine } from "./fatal-log-line.ts";
+import { clusterUnlikePeers, isFatalLogLine } from "./etcd-cluster.ts";
 
 test.each([
   '{"level":"fatal","ts":"2026-01-02T03:04:05.000Z","caller":"etcdmain/etcd.go:204","msg":"discovery failed"}',

@@ -2,9 +2,8 @@ import { describe, expect, test } from "vitest";
 import type { HeldKey } from "../../ledger/index.ts";
 import { hashValue } from "../value-hash.ts";
 import type { HeldEnd } from "../cluster.ts";
-import type { Channel } from "./channel.ts";
+import type { Channel, Reply } from "./channel.ts";
 import { readHeld } from "./held.ts";
-import type { Reply } from "./reply.ts";
 import { RPC } from "./rpc.ts";
 
 const HEADER = { cluster_id: "1", member_id: "2", revision: "50" };

@@ -9,7 +9,7 @@ import { rangeOf, successOf, type RangeItem } from "./answers.ts";
 import type { Channel } from "./channel.ts";
 import { rowOf } from "./outcome.ts";
 import { RPC } from "./rpc.ts";
-import { askHash } from "./state-hash.ts";
+import { askHash } from "./view.ts";
 
 /** Keys in one answer. Small enough for one answer to stay below a second on a slow machine, large enough to be few. */
 const PAGE_KEYS = 1000;

@@ -4,7 +4,7 @@ import { parse } from "yaml";
 import { seededRandom, systemClock } from "../../core/index.ts";
 import type { Node, Substrate } from "../../substrate/index.ts";
 import type { Cluster } from "../cluster.ts";
-import { fakeCluster } from "../fake-cluster.ts";
+import { fakeCluster } from "../../../fixtures/in-memory/fake-cluster.ts";
 import { etcd, type EtcdOptions } from "./etcd.ts";
 import { ETCD_UNIT, etcdConfiguration, LAYOUT, severalClusters } from "./layout.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { healthyView, silentView } from "../fake-cluster.ts";
+import { healthyView, silentView } from "../../../fixtures/in-memory/fake-cluster.ts";
 import { leaderAndLost, spareMachines, survivorAndLost } from "./lost-roles.ts";
 import type { RoleBinding } from "../cluster.ts";
 

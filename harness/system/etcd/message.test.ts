@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { decode, encode } from "./message.ts";
+import { decode, encode } from "./channel.ts";
 import { RPC } from "./rpc.ts";
 
 const HASH = RPC.hashKv.response;

@@ -6,7 +6,7 @@
  * only costs a key.
  */
 import { fitsNoAnswer, NO_ANSWER_ROWS, type NoAnswerPattern, type OutcomeRow as Row } from "../no-answer.ts";
-import type { Reply } from "./reply.ts";
+import type { Reply } from "./channel.ts";
 
 /** A row of the table. */
 export type OutcomeRow = Row<ReplyPattern>;

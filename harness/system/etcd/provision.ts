@@ -6,7 +6,7 @@ import type { RunContext } from "../../core/index.ts";
 import { recorderOfSecondCluster } from "../../ledger/index.ts";
 import { controlGroup, type Node } from "../../substrate/index.ts";
 import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
-import { recordNode } from "../record-node.ts";
+import { recordNode } from "../members.ts";
 import type { Certificates } from "./certificates.ts";
 import { etcdCluster, NEXT_ETCD } from "./etcd-cluster.ts";
 import type { EtcdOptions } from "./etcd.ts";

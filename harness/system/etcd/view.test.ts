@@ -1,7 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { Channel } from "./channel.ts";
-import type { Message } from "./message.ts";
-import type { Reply } from "./reply.ts";
+import type { Channel, Message, Reply } from "./channel.ts";
 import { RPC } from "./rpc.ts";
 import { viewMember } from "./view.ts";
 

@@ -2,13 +2,12 @@
  * What one member says of itself and of its cluster, from what it knows alone: none of these calls needs a leader, and
  * none changes anything.
  */
-import type { MemberView } from "../../ledger/index.ts";
+import type { MemberView, StateHash } from "../../ledger/index.ts";
 import type { ViewOptions } from "../cluster.ts";
-import { membersOf, statusOf, successOf } from "./answers.ts";
+import { hashOf, membersOf, statusOf, successOf } from "./answers.ts";
 import type { Channel } from "./channel.ts";
 import { rowOf } from "./outcome.ts";
 import { RPC } from "./rpc.ts";
-import { askHash } from "./state-hash.ts";
 
 /**
  * Asks one member. A member that answers only in part is `answered`, with null for what it did not say; only one that
@@ -59,4 +58,16 @@ async function quotaInMetrics(channel: Pick<Channel, "page">, timeoutMs: number)
   // Written as a floating-point number, e.g. 2.147483648e+09; exact up to 2^53.
   const bytes = Number(QUOTA.exec(text ?? "")?.[1] ?? NaN);
   return Number.isSafeInteger(bytes) && bytes > 0 ? String(bytes) : null;
+}
+
+// The hash of a member's data at a revision, which it makes from what it holds.
+
+/** Asks once; the hash is null when it was not told, and `answered` says whether anything was. */
+export async function askHash(
+  channel: Pick<Channel, "call">,
+  revision: string,
+  timeoutMs: number,
+): Promise<{ readonly answered: boolean; readonly stateHash: StateHash | null }> {
+  const body = successOf(await channel.call(RPC.hashKv, { revision }, timeoutMs));
+  return { answered: body !== null, stateHash: body === null ? null : hashOf(body, revision) };
 }

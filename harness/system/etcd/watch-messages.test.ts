@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { decode, encode, type Message } from "./message.ts";
+import { decode, encode, type Message } from "./channel.ts";
 import { RPC } from "./rpc.ts";
-import { readWatchMessage, type WatchAnswer } from "./watch-messages.ts";
+import { readWatchMessage, type WatchAnswer } from "./watch.ts";
 
 const header = { cluster_id: "1", member_id: "2", revision: "7" };
 const nothing = {

@@ -2,7 +2,8 @@
  * Connections of HTTP/2 to one server: all requests on one, which nobody else shares. A request that is given up ends its stream
  * alone: fifty may hang at once in an outage and cost no handshake.
  */
-import { oneExchange, type Exchange } from "./exchange.ts";
+import type { IncomingHttpHeaders } from "node:http2";
+import type { NoAnswer } from "../http-exchange.ts";
 import { openLink, type Link, type LinkOptions, type LinkRequest } from "./link.ts";
 
 /** Disposing closes them; exchanges under way end as `closed`. */
@@ -59,4 +60,48 @@ export function openConnections(options: LinkOptions): Connections {
       for (const { link } of links) link[Symbol.dispose]();
     },
   };
+}
+
+// One request on a connection, and its answer if it comes whole and in time.
+
+/** An answer as it came, or why none did. */
+export type Exchange = WholeAnswer | NoAnswer;
+
+/** Everything that the member said to one request. */
+export interface WholeAnswer {
+  readonly kind: "whole";
+  /** HTTP's. */
+  readonly status: number;
+  /** Those before the body, and those after it. */
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Buffer;
+}
+
+/** Sends once, and waits at most `timeoutMs` for the whole answer. */
+export async function oneExchange(link: Link, request: LinkRequest, timeoutMs: number): Promise<Exchange> {
+  const { promise, resolve } = Promise.withResolvers<Exchange>();
+  let headers: IncomingHttpHeaders = {};
+  const parts: Buffer[] = [];
+  const giveUp = link.begin(request, {
+    headers: (told) => {
+      headers = { ...headers, ...told };
+    },
+    data: (part) => void parts.push(part),
+    ended: () => {
+      resolve({ kind: "whole", status: Number(headers[":status"] ?? 0), headers, body: Buffer.concat(parts) });
+    },
+    failed: (failure) => resolve({ kind: "failure", ...failure }),
+  });
+  // One more round of the loop: an answer that lies in the socket while this loop was late is an answer.
+  const deadline = setTimeout(() => {
+    setImmediate(() => {
+      resolve({ kind: "deadline" });
+      giveUp();
+    });
+  }, timeoutMs);
+  try {
+    return await promise;
+  } finally {
+    clearTimeout(deadline);
+  }
 }

@@ -2,7 +2,7 @@
 import { createServer, connect, type AddressInfo, type Socket } from "node:net";
 import { once } from "node:events";
 import { expect, test } from "vitest";
-import { oneExchange } from "./exchange.ts";
+import { oneExchange } from "./connections.ts";
 import type { Link } from "./link.ts";
 
 const TIMEOUT_MS = 50;

@@ -15,9 +15,8 @@ import { etcd } from "../etcd/etcd.ts";
 import { etcdCluster } from "../etcd/etcd-cluster.ts";
 import { OBJECT_SETTINGS, OBJECTS_LACK } from "../kubernetes/object-account.ts";
 import { createKindCluster, KIND_NODE_IMAGE, type KindCluster } from "../kind/kind.ts";
-import { podNode } from "../kind/pod-node.ts";
-import { watchPodProcesses, type PodProcesses } from "../kind/pod-processes.ts";
-import { recordNode } from "../record-node.ts";
+import { podNode, watchPodProcesses, type PodProcesses } from "../kind/pod-node.ts";
+import { recordNode } from "../members.ts";
 
 /** OKD's image of etcd: HyperShift's runbook wants bash and the tools in /usr/bin, which registry.k8s.io/etcd lacks. */
 export const ETCD_IMAGE = "quay.io/openshift/origin-etcd:4.20";

@@ -2,13 +2,14 @@
  * A member in a pod, with the face of a node: its data lie on a volume, and the kubelet starts it again when it ends. What only a machine
  * has (shells, a network of its own, a new machine) it does not have.
  */
-import { readdirSync, statSync } from "node:fs";
+import { spawn } from "node:child_process";
+import { closeSync, mkdirSync, openSync, readdirSync, readFileSync, statSync, writeSync } from "node:fs";
 import { access, readFile, rm, writeFile } from "node:fs/promises";
-import { join } from "node:path";
-import { DrillError } from "../../core/index.ts";
+import { basename, join } from "node:path";
+import { DrillError, type RunContext } from "../../core/index.ts";
+import { recordedVariable, type Actor, type ProcessEntry, type Recorder } from "../../ledger/index.ts";
 import { readLogFrom, type Node } from "../../substrate/index.ts";
 import type { KindCluster } from "./kind.ts";
-import type { PodProcesses } from "./pod-processes.ts";
 
 export interface PodNodeOptions {
   readonly name: string;
@@ -66,4 +67,154 @@ export function podNode({ cluster, name, processes, volume }: PodNodeOptions): N
     deleteMachine: isNoMachine,
     installMachine: isNoMachine,
   };
+}
+
+// The processes of containers in pods, found among this computer's: the kernel shows them here, too. Nothing is asked of the cluster, so
+// that they are seen while it is down. Not its business: which pods there are.
+
+export interface PodProcessesOptions {
+  readonly cluster: Pick<KindCluster, "containerId" | "rootDir">;
+  readonly namespace: string;
+  /** Their names. Each has one container that is watched, with one process of the same name. */
+  readonly pods: readonly string[];
+  readonly process: string;
+  readonly run: RunContext;
+  readonly recorder: Recorder;
+}
+
+/** What runs in the pods. Disposing stops the watching and touches no process. */
+export interface PodProcesses extends Disposable {
+  pidOf(pod: string): number | null;
+  /** Resolves when the pod's process does not run. */
+  exited(pod: string): Promise<void>;
+  /** Nothing happens when it does not run. */
+  signal(pod: string, signal: NodeJS.Signals, actor: Actor): void;
+  /** To be called before somebody deletes the pod: the kubelet then ends the process (SIGTERM), and a new pod takes its place. */
+  isDeletedBy(pod: string, actor: Actor): void;
+  /** What the container has written over all its starts. */
+  logFileOf(pod: string): string;
+}
+
+interface Running {
+  readonly pid: number;
+  readonly ended: PromiseWithResolvers<void>;
+  lastSignalledBy: Actor | null;
+}
+
+/** Shorter than the kubelet needs to start a container again. */
+const LOOK_EVERY_MS = 100;
+/** A container's first program is a shell for some milliseconds; who is another program after this long stays one. */
+const BECOMES_WITHIN_MS = 3000;
+
+/** Begins to watch. */
+export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
+  const { cluster, namespace, pods, process: name, recorder, run } = options;
+  const running = new Map<string, Running>();
+  const lastPod = new Map<string, string>();
+  const deletedBy = new Map<string, Actor>();
+  const others = new Map<number, number>();
+  const logFileOf = (pod: string): string => join(run.evidenceDir, "nodes", pod, `${name}.log`);
+  const record = (
+    event: ProcessEntry["event"],
+    pod: string,
+    more: Pick<ProcessEntry, "actor" | "pid"> & Partial<ProcessEntry>,
+  ): void =>
+    recorder.record({
+      kind: "process",
+      atMs: run.clock.nowMs(),
+      event,
+      node: pod,
+      process: name,
+      command: null,
+      variables: null,
+      exitCode: null,
+      signal: null,
+      ...more,
+    });
+
+  const begin = (pid: number): void => {
+    const command = read(pid, "cmdline").split("\0").slice(0, -1);
+    const variables = read(pid, "environ").split("\0").slice(0, -1);
+    const pod = pods.find((one) => variables.includes(`HOSTNAME=${one}`));
+    // Each new pod has another, so it is recorded as the manifest has it.
+    const address = variables.find((one) => one.startsWith("POD_IP="))?.slice("POD_IP=".length) ?? "";
+    if (pod === undefined || running.has(pod)) return;
+    const uid = /pod([\da-f][\da-f_-]{35})/.exec(read(pid, "cgroup"))?.[1]?.replaceAll("_", "-") ?? "";
+    // The kubelet starts a container of the same pod again by itself; a new pod is there because somebody took the old one away.
+    const isRestart = lastPod.get(pod) === uid;
+    const actor = lastPod.has(pod) ? (isRestart ? null : (deletedBy.get(pod) ?? "runbook")) : "harness";
+    if (!isRestart) deletedBy.delete(pod);
+    lastPod.set(pod, uid);
+    running.set(pod, { pid, ended: Promise.withResolvers(), lastSignalledBy: null });
+    record("started", pod, {
+      pid,
+      actor,
+      command,
+      variables: variables.map((one) => recordedVariable(address === "" ? one : one.replaceAll(address, "$(POD_IP)"))),
+    });
+    keepLog(pod, pid, join(cluster.rootDir, "var/log/pods", `${namespace}_${pod}_${uid}`, name));
+  };
+  /** The kubelet removes a container's log with its pod. */
+  const keepLog = (pod: string, pid: number, folder: string): void => {
+    const [file] = readdirSync(folder).toSorted((a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10));
+    const log = openSync(logFileOf(pod), "a", 0o600);
+    writeSync(log, `=== started at ${run.clock.nowMs().toFixed(3)} ms\n`);
+    // containerd puts the time, the stream and whether the line is whole before each line.
+    const plain = String.raw`sed --unbuffered --regexp-extended 's/^\S+ std(out|err) [FP] //'`;
+    const follow = `tail --bytes=+1 --follow=descriptor --pid=${pid} --sleep-interval=0.2 "$0" | ${plain}`;
+    spawn("sh", ["-c", follow, join(folder, file ?? "0.log")], { stdio: ["ignore", log, "ignore"] }).unref();
+    closeSync(log);
+  };
+  const look = (): void => {
+    for (const [pod, { ended, lastSignalledBy, pid }] of running) {
+      if (basename(read(pid, "cmdline").split("\0")[0] ?? "") === name) continue;
+      running.delete(pod);
+      record("exited", pod, { pid, actor: lastSignalledBy });
+      ended.resolve();
+    }
+    const nowMs = run.clock.nowMs();
+    const watched = new Set([...running.values()].map(({ pid }) => pid));
+    const pids = readdirSync("/proc").flatMap((entry) => (/^\d+$/.test(entry) ? [Number(entry)] : []));
+    for (const pid of others.keys()) if (!pids.includes(pid)) others.delete(pid);
+    for (const pid of pids) {
+      const sinceMs = others.get(pid) ?? nowMs;
+      if (watched.has(pid) || nowMs - sinceMs > BECOMES_WITHIN_MS) continue;
+      others.set(pid, sinceMs);
+      if (read(pid, "comm").trim() === name && read(pid, "cgroup").includes(cluster.containerId)) begin(pid);
+    }
+  };
+
+  const signalled = (pod: string, signal: NodeJS.Signals, actor: Actor): Running | undefined => {
+    const one = running.get(pod);
+    if (one === undefined) return undefined;
+    if (signal !== "SIGSTOP" && signal !== "SIGCONT") one.lastSignalledBy = actor;
+    record("signalled", pod, { pid: one.pid, actor, signal });
+    return one;
+  };
+
+  for (const pod of pods) mkdirSync(join(run.evidenceDir, "nodes", pod), { recursive: true });
+  const timer = setInterval(look, LOOK_EVERY_MS);
+  return {
+    pidOf: (pod) => running.get(pod)?.pid ?? null,
+    exited: async (pod) => running.get(pod)?.ended.promise,
+    signal: (pod, signal, actor) => {
+      const one = signalled(pod, signal, actor);
+      if (one !== undefined) process.kill(one.pid, signal);
+    },
+    isDeletedBy: (pod, actor) => {
+      deletedBy.set(pod, actor);
+      signalled(pod, "SIGTERM", actor);
+    },
+    logFileOf,
+    [Symbol.dispose]: () => clearInterval(timer),
+  };
+}
+
+/** Empty when the process has ended. */
+function read(pid: number, file: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/${file}`, "latin1");
+  } catch {
+    return "";
+  }
 }

@@ -2,10 +2,15 @@
 import { afterAll, expect, test } from "vitest";
 import { heldBy, shell } from "../../../fixtures/live/etcd-cluster.ts";
 import { apiOnEtcd, apiProgramsOrSkip, N1, TIMEOUT_MS } from "../../../fixtures/live/api-on-etcd.ts";
-import { explainKey, type KeyVerdict } from "../../integrity/explain-key.ts";
-import { keyHistories, type KeyHistory, type WriteEntry } from "../../integrity/key-histories.ts";
+import {
+  explainKey,
+  keyHistories,
+  type KeyHistory,
+  type KeyVerdict,
+  type WriteEntry,
+} from "../../integrity/key-histories.ts";
 import { startWorkload, WORKLOAD_PREFIX } from "../../workload/index.ts";
-import { objectNameOf } from "./object-name.ts";
+import { objectNameOf } from "./object.ts";
 import { OBJECTS_LACK } from "./object-account.ts";
 
 const opened = new AsyncDisposableStack();

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { readAttempt, writeAttempt } from "./client.ts";
 import { objectOf, storedIn } from "./object.ts";
-import { readRefusal, type Reply } from "./reply.ts";
+import { readRefusal, type Reply } from "./api.ts";
 
 const NAME = "drillbook.key.c1.0000001";
 const stored = Object.assign(objectOf("drillbook/key/c1/0000001", "v"), {

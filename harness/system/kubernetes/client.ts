@@ -1,11 +1,10 @@
 /** The client of one API server: objects that are applied, deleted and read, each in one call and one attempt (laws 5 and 6). */
+import { createSecureContext } from "node:tls";
 import { PatchStrategy, type V1PodTemplate } from "@kubernetes/client-node";
-import type { Attempt, StoreClient } from "../cluster.ts";
-import type { Api } from "./api.ts";
-import { objectNameOf } from "./object-name.ts";
-import { NAMESPACE, objectOf, RESOURCE, storedIn } from "./object.ts";
+import type { Attempt, SecureAccess, StoreClient } from "../cluster.ts";
+import { openApi, type Api, type Reply } from "./api.ts";
+import { NAMESPACE, objectNameOf, objectOf, RESOURCE, storedIn } from "./object.ts";
 import { rowOf } from "./outcome.ts";
-import type { Reply } from "./reply.ts";
 
 /** By which the API knows whose fields are whose. */
 const FIELD_MANAGER = "drillbook";
@@ -72,4 +71,15 @@ export function readAttempt(reply: Reply<V1PodTemplate>, name: string): Attempt 
 function notAcknowledged(reply: Reply<unknown>): Attempt {
   const { outcome, reason } = rowOf(reply);
   return { outcome, revision: null, value: null, reason };
+}
+
+// The client by which one API server is probed, from a thread of its own: every probe is a stream of one connection.
+
+/** Opens nothing yet. Disposing the client closes its connections. */
+export function openKubernetesProbeClient(
+  { authority, certificate, clientUrl, privateKey }: SecureAccess,
+  timeoutMs: number,
+): StoreClient {
+  const credentials = createSecureContext({ ca: authority, cert: certificate, key: privateKey });
+  return objectClient(openApi({ clientUrl, credentials }), timeoutMs);
 }

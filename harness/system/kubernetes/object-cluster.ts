@@ -3,12 +3,15 @@
  * each host; what members say of themselves, and how they are restarted, stays etcd's.
  */
 import { createSecureContext } from "node:tls";
-import type { RunContext } from "../../core/index.ts";
+import type { Clock, RunContext } from "../../core/index.ts";
+import { MARKER_NOT_HELD, type HeldKey, type StateHash } from "../../ledger/index.ts";
 import type { KeyPair } from "../authority.ts";
-import type { Cluster, ClusterNode } from "../cluster.ts";
+import type { Cluster, ClusterNode, HeldEnd, HeldOptions, Marker } from "../cluster.ts";
+import { hashValue } from "../value-hash.ts";
 import { openApi, type Api } from "./api.ts";
-import { objectClient } from "./client.ts";
-import { readHeldObjects } from "./held.ts";
+import { objectClient, readCached } from "./client.ts";
+import { keyOf, NAMESPACE, storedIn } from "./object.ts";
+import { rowOf } from "./outcome.ts";
 import { openObjectWatch } from "./watch.ts";
 
 export interface ObjectClusterOptions {
@@ -76,4 +79,83 @@ export function objectCluster({ admin, apiUrlOf, authority, run, store }: Object
       await store[Symbol.asyncDispose]();
     },
   };
+}
+
+// What one API server itself holds: its cache of all objects, which it keeps by watching etcd and serves without asking
+// (`resourceVersion=0`). Not its business: what the members of etcd hold (etcd/held.ts), and what should be there.
+
+export interface HeldBy {
+  readonly api: Api;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  /** The hash of what the member of etcd beside this server holds at a revision; null when it was not told. */
+  readonly hashAt: (revision: string) => Promise<StateHash | null>;
+}
+
+/** Keys in one part. */
+const PART_KEYS = 1000;
+/** The cache is behind etcd by milliseconds; a server that never comes to the marker is asked until the time is over. */
+const LOOK_EVERY_MS = 100;
+
+/**
+ * Lists the server's objects as soon as it holds the marker. One that does not within the time-out is not read: an object that is not
+ * there yet is not one that is lost. What it holds under the marker's key is told whatever its number there.
+ */
+async function* readHeldObjects(
+  held: HeldBy,
+  { marker, prefix, timeoutMs }: HeldOptions,
+): AsyncGenerator<readonly HeldKey[], HeldEnd> {
+  const none = { complete: false, revision: null, stateHash: null };
+  if (marker === null) return { ...none, markerValueHash: null, reason: "there is no marker to read behind" };
+  const seen = await awaitMarker(held, marker, timeoutMs);
+  if (seen !== null) return { ...none, ...seen };
+  // All at once: a server that is asked for a part of what it has cached gives all of it (apiserver, pkg/storage/cacher).
+  const reply = await held.api.call(
+    async (core) => core.listNamespacedPodTemplate({ namespace: NAMESPACE, resourceVersion: "0" }),
+    {
+      timeoutMs,
+    },
+  );
+  if (reply.kind !== "answer") return { ...none, markerValueHash: null, reason: whyNot(reply) };
+  const keys = reply.body.items.flatMap(heldKey);
+  const found = keys.find(({ key }) => key === marker.key);
+  const markerValueHash = found?.valueHash ?? null;
+  if (found === undefined || markerValueHash !== hashValue(marker.value))
+    return { ...none, markerValueHash, reason: MARKER_NOT_HELD };
+  const items = keys.filter(({ key }) => key.startsWith(prefix));
+  for (let from = 0; from < items.length; from += PART_KEYS) yield items.slice(from, from + PART_KEYS);
+  const { revision } = found;
+  const stateHash = revision === null ? null : await held.hashAt(revision);
+  return { complete: true, revision, markerValueHash, reason: null, stateHash };
+}
+
+/** Null when the server holds the marker; else why not. */
+async function awaitMarker(
+  { api, clock, signal }: HeldBy,
+  { key, value }: Marker,
+  timeoutMs: number,
+): Promise<Pick<HeldEnd, "markerValueHash" | "reason"> | null> {
+  const untilMs = clock.nowMs() + timeoutMs;
+  for (;;) {
+    const attempt = await readCached(api, key, timeoutMs);
+    if (attempt.value === value) return null;
+    if (clock.nowMs() + LOOK_EVERY_MS >= untilMs) {
+      const markerValueHash = attempt.value === null ? null : hashValue(attempt.value);
+      return { markerValueHash, reason: attempt.reason ?? MARKER_NOT_HELD };
+    }
+    await clock.sleep(LOOK_EVERY_MS, signal);
+  }
+}
+
+/** An object that was not made as these are is told with a value that nobody wrote, so that it is not overlooked. */
+function heldKey(object: Parameters<typeof storedIn>[0]): readonly HeldKey[] {
+  const stored = storedIn(object);
+  const name = object.metadata?.name;
+  if (stored === null || name === undefined) return [];
+  const { revision, value, version } = stored;
+  return [{ key: keyOf(name), valueHash: hashValue(value ?? ""), revision, version }];
+}
+
+function whyNot(reply: Parameters<typeof rowOf>[0]): string {
+  return reply.kind === "refusal" ? reply.message : rowOf(reply).reason;
 }

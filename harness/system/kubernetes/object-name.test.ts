@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { keyOf, objectNameOf } from "./object-name.ts";
+import { keyOf, objectNameOf } from "./object.ts";
 
 test.each([
   ["drillbook/key/c1/0000012", "drillbook.key.c1.0000012"],

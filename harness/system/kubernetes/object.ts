@@ -11,7 +11,6 @@
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions.
  */
 import type { V1PodTemplate } from "@kubernetes/client-node";
-import { objectNameOf } from "./object-name.ts";
 
 /** Where all objects are: it is there as soon as the API is, and everything in it is the run's own. */
 export const NAMESPACE = "default";
@@ -55,4 +54,25 @@ export function storedIn({ kind, metadata, template }: V1PodTemplate): StoredObj
     revision,
     version: generation === undefined ? null : String(generation),
   };
+}
+
+// The names of the objects that stand for keys of the store. Pure.
+
+/** What Kubernetes takes as the name of nearly every object (https://kubernetes.io/docs/concepts/overview/working-with-objects/names), with slashes. */
+const LABEL = "[a-z0-9](?:[-a-z0-9]*[a-z0-9])?";
+const KEY = new RegExp(`^${LABEL}(?:/${LABEL})*$`);
+const LONGEST = 253;
+
+/**
+ * The name of the object of a key: each key has its own, since a key has no dots.
+ * @throws RangeError for a key that has none; the harness's own keys all have one.
+ */
+export function objectNameOf(key: string): string {
+  if (key.length > LONGEST || !KEY.test(key)) throw new RangeError(`no object can be named after the key ${key}`);
+  return key.replaceAll("/", ".");
+}
+
+/** The key of an object, whoever made it. */
+export function keyOf(name: string): string {
+  return name.replaceAll(".", "/");
 }

@@ -9,7 +9,7 @@
 import { NOT_THERE } from "../../ledger/index.ts";
 import { fitsNoAnswer, NO_ANSWER_ROWS, type NoAnswerPattern, type OutcomeRow as Row } from "../no-answer.ts";
 import { RESOURCE } from "./object.ts";
-import type { Reply } from "./reply.ts";
+import type { Reply } from "./api.ts";
 
 /** A row of the table. */
 export type OutcomeRow = Row<ReplyPattern>;

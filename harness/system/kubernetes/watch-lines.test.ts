@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { lineReader, readWatchLine } from "./watch-lines.ts";
+import { lineReader, readWatchLine } from "./watch.ts";
 
 const line = (type: string, object: unknown): string => JSON.stringify({ type, object });
 const object = { kind: "PodTemplate", metadata: { name: "drillbook.key.c1.0000001", resourceVersion: "42" } };

@@ -3,13 +3,12 @@
  * them, the record has it; nothing here restarts one (law 2). What the engine restarts by itself is on record as nobody's.
  */
 import { spawn, type ChildProcess } from "node:child_process";
-import { appendFileSync, mkdirSync, openSync, closeSync } from "node:fs";
+import { appendFileSync, closeSync, mkdirSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { RunContext } from "../../core/index.ts";
 import { recordedVariable, type Actor, type ProcessEntry, type Recorder } from "../../ledger/index.ts";
 import { engineEnvironment, tellEngine, type EngineAddress } from "../../substrate/index.ts";
-import { ownRestarts } from "./own-restarts.ts";
 import { ETCD_SERVICE, NAME_LABEL } from "./services.ts";
 
 export interface MemberContainersOptions {
@@ -176,4 +175,36 @@ export function watchMemberContainers(options: MemberContainersOptions): MemberC
 function secondsOf(nano: number): string {
   const digits = BigInt(nano).toString().padStart(10, "0");
   return `${digits.slice(0, -9)}.${digits.slice(-9)}`;
+}
+
+// Which starts of a container are the engine's own, by its restart policy (`--restart=always`), and which are somebody's. The engine's events
+// do not say; its count of restarts does: it grows by one with each exit that the policy answers, before the exit is told, and whoever
+// starts the container sets it to 0 (Docker 26: moby, daemon/monitor.go, and container/container.go, `ResetRestartManager`).
+
+/** What the engine says of a container when it is asked after a start. */
+export interface Counted {
+  /** `.RestartCount`. */
+  readonly restarts: number;
+  /** `.State.Restarting`: what was started has ended by now, and the count has the restart in it that is to come. */
+  readonly isRestarting: boolean;
+}
+
+/** Told of every start of every container, in order. */
+export interface OwnRestarts {
+  /** Whether this start of the container with this id is the engine's own. */
+  isOwn(id: string, counted: Counted): boolean;
+}
+
+/** Knows of no container yet: the first start of each is somebody's, for nothing is started again that never ran. */
+export function ownRestarts(): OwnRestarts {
+  /** The count at the last start. One that was asked for late may have been higher already. */
+  const atLastStart = new Map<string, number>();
+  return {
+    isOwn: (id, { isRestarting, restarts }) => {
+      const last = atLastStart.get(id);
+      const isOwn = last !== undefined && restarts - (isRestarting ? 1 : 0) > last;
+      atLastStart.set(id, isOwn ? last + 1 : 0);
+      return isOwn;
+    },
+  };
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { ownRestarts, type Counted } from "./own-restarts.ts";
+import { ownRestarts, type Counted } from "./member-containers.ts";
 
 const at = (restarts: number): Counted => ({ restarts, isRestarting: false });
 /** It has ended again since, and the engine waits before it starts it once more. */

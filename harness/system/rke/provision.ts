@@ -10,12 +10,20 @@ import { readLogFrom, type EngineAddress, type Node } from "../../substrate/inde
 import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
 import { etcdCluster } from "../etcd/etcd-cluster.ts";
 import { etcdctlEnvironment, LAYOUT, writeCredentials } from "../etcd/layout.ts";
-import { recordNode } from "../record-node.ts";
-import { imagesNamed, makeImages } from "./images.ts";
+import { recordNode } from "../members.ts";
+import {
+  dockerRun,
+  ETCD_DATA_DIR,
+  ETCD_SERVICE,
+  imagesNamed,
+  makeImages,
+  memberFlag,
+  servicesOf,
+  type Service,
+} from "./services.ts";
 import { watchMemberContainers, type MemberContainers } from "./member-containers.ts";
 import type { Pki } from "./pki.ts";
 import type { RkeOptions } from "./rke.ts";
-import { dockerRun, ETCD_DATA_DIR, ETCD_SERVICE, memberFlag, servicesOf, type Service } from "./services.ts";
 
 /** The folder of certificates on a host. */
 const SSL = "/etc/kubernetes/ssl";

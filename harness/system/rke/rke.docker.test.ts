@@ -6,7 +6,7 @@ import { scratchRun } from "../../../fixtures/substrate/scratch-run.ts";
 import { run } from "../../../fixtures/substrate/contract/under-test.ts";
 import { messageOf } from "../../core/index.ts";
 import { SUBSTRATES, tellEngine, type EngineAddress, type Node } from "../../substrate/index.ts";
-import { KUBERNETES_PROGRAMS } from "./images.ts";
+import { KUBERNETES_PROGRAMS } from "./services.ts";
 import { rke } from "./rke.ts";
 
 const footing = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));

@@ -5,9 +5,8 @@
 import { etcd } from "../etcd/etcd.ts";
 import { OBJECT_SETTINGS, OBJECTS_LACK } from "../kubernetes/object-account.ts";
 import type { System } from "../cluster.ts";
-import { KUBERNETES_PROGRAMS, type EtcdRepository } from "./images.ts";
+import { ELECTION_TIMEOUT_MS, KUBERNETES_PROGRAMS, type EtcdRepository } from "./services.ts";
 import { provisionRke, type ClusterToBe } from "./provision.ts";
-import { ELECTION_TIMEOUT_MS } from "./services.ts";
 
 export interface RkeOptions {
   /** Hosts with etcd and a control plane, at n1, n2, ... */

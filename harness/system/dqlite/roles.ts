@@ -86,3 +86,38 @@ function compare(a: readonly bigint[], b: readonly bigint[]): number {
   }
   return a.length - b.length;
 }
+
+// Roles of a runbook that goes on from the one node of a dqlite cluster that is left, and from new machines in the places of the others. Bound
+// from what the nodes' folders say, never from what was injected (law 8).
+// Not its business: several nodes with a store, of which one is the better (good-data.ts).
+
+/** `good`: the only node with a store. `new-1`, `new-2`...: those without one, by name. Where several have one, nobody is good. */
+export const goodAndNew: RoleBinder = (views) => {
+  const byName = views.toSorted((a, b) => (a.node < b.node ? -1 : 1));
+  const withStore = byName.filter(({ stored }) => stored !== null).map(({ node }) => node);
+  const [only, ...more] = withStore;
+  const good = more.length === 0 ? (only ?? null) : null;
+  const seen = withStore.length === 0 ? "no node has a store" : `with a store: ${withStore.join(", ")}`;
+  return [
+    { role: "good", node: good, because: seen },
+    ...byName
+      .filter(({ stored }) => stored === null)
+      .map(({ node }, index) => ({ role: `new-${index + 1}`, node, because: `${node} has no store; ${seen}` })),
+  ];
+};
+
+// Roles of a runbook about a member that runs, answers, and takes nothing in any more: neither what it says nor who lists it tells. Bound from
+// what the nodes' folders say, never from what was injected (law 8).
+// Not its business: ordering the logs (good-data.ts).
+
+const ROLES: Readonly<Record<string, string>> = { behind: "failed", good: "healthy" };
+
+/**
+ * `failed`: the member whose log ends first. `healthy`: the one whose log ends last. Members that are well differ by a write or two, so that some
+ * member is always the last: a runbook that goes by this looks at that machine itself before it acts.
+ */
+export const laggingAndHealthy: RoleBinder = (views) =>
+  goodAndBehind("log")(views).flatMap(({ because, node, role }) => {
+    const named = ROLES[role];
+    return named === undefined ? [] : [{ role: named, node, because }];
+  });

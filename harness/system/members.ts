@@ -1,6 +1,7 @@
 /** An orderly stop of one member, and its restart. */
 import { DrillError, formatMs, type RunContext } from "../core/index.ts";
-import type { ClusterNode } from "./cluster.ts";
+import type { Node } from "../substrate/index.ts";
+import type { ClusterNode, ProvisionOptions } from "./cluster.ts";
 
 /**
  * Stops the node's member by SIGTERM, waits until its process has ended, and starts it by systemd.
@@ -42,5 +43,29 @@ export async function stopMember(
       "stop",
       `${name}: ${process} was told to stop (SIGTERM) and still runs after ${formatMs(withinMs)}; see its log in the run's evidence`,
     );
+  }
+}
+
+// What is put on record of a node when its cluster is made.
+
+/** Records the node with its addresses. */
+export function recordNode(
+  { clientUrl, machine, name, peerUrl, startsAs }: ClusterNode,
+  { recorder, run }: Pick<ProvisionOptions, "recorder" | "run">,
+): void {
+  const { address } = machine;
+  recorder.record({ kind: "node", atMs: run.clock.nowMs(), node: name, address, clientUrl, peerUrl, startsAs });
+}
+
+// What a process of a node has written.
+
+/** All of it from a byte on, over all its starts. */
+export async function processLog(machine: Pick<Node, "readLog">, process: string, fromByte = 0): Promise<Buffer> {
+  const parts: Uint8Array[] = [];
+  for (let atByte = fromByte; ;) {
+    const part = await machine.readLog(process, atByte);
+    if (part.length === 0) return Buffer.concat(parts);
+    parts.push(part);
+    atByte += part.length;
   }
 }
