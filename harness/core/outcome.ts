@@ -21,13 +21,8 @@ export type Outcome = (typeof OUTCOMES_WORST_FIRST)[number];
  * The worst of the given outcomes. Of none it is `inconclusive`: nothing passes by default.
  */
 export function worstOutcome(outcomes: Iterable<Outcome>): Outcome {
-  let worst: Outcome | undefined;
-  for (const outcome of outcomes) {
-    if (worst === undefined || OUTCOMES_WORST_FIRST.indexOf(outcome) < OUTCOMES_WORST_FIRST.indexOf(worst)) {
-      worst = outcome;
-    }
-  }
-  return worst ?? "inconclusive";
+  const seen = new Set(outcomes);
+  return OUTCOMES_WORST_FIRST.find((outcome) => seen.has(outcome)) ?? "inconclusive";
 }
 
 /** Exit code of a wrong command line: an unknown option, an unknown drill, a value that cannot be read. */
@@ -35,16 +30,5 @@ export const EXIT_USAGE = 2;
 
 /** The process exit code that stands for an outcome. */
 export function exitCodeOf(outcome: Outcome): number {
-  switch (outcome) {
-    case "passed":
-      return 0;
-    case "failed":
-      return 1;
-    case "broken":
-      return 3;
-    case "inconclusive":
-      return 4;
-    case "interrupted":
-      return 130;
-  }
+  return { passed: 0, failed: 1, broken: 3, inconclusive: 4, interrupted: 130 }[outcome];
 }

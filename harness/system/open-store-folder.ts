@@ -6,6 +6,7 @@ import { closeSync, constants, fstatSync, openSync, readdirSync, readSync, statS
 import { join } from "node:path";
 import { DrillError, messageOf } from "../core/index.ts";
 import type { FolderView, ViewedFile } from "../inspect/index.ts";
+import { codeOf } from "./http-exchange.ts";
 
 /** Folders below the store's own that are looked into: etcd's files lie in member/wal. */
 const DEEPEST = 3;
@@ -108,10 +109,6 @@ function withReason<T>(shown: string, act: () => T): T {
         throw new DrillError("environment", PHASE, `${shown} cannot be read: ${messageOf(error)}`, { cause: error });
     }
   }
-}
-
-function codeOf(error: unknown): unknown {
-  return error instanceof Error && "code" in error ? error.code : undefined;
 }
 
 function changeBetween(before: readonly ListedFile[], after: readonly ListedFile[]): string | undefined {

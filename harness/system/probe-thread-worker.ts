@@ -2,7 +2,7 @@
 import { createSecureContext } from "node:tls";
 import { parentPort, workerData } from "node:worker_threads";
 import { systemClock } from "../core/index.ts";
-import type { ProbeAccess, SecureAccess, StoreClient } from "./cluster.ts";
+import type { ProbeAccess, StoreClient } from "./cluster.ts";
 import { dqliteClient, writersTurns } from "./dqlite/client.ts";
 import { openChannel } from "./etcd/channel.ts";
 import { etcdClient } from "./etcd/client.ts";
@@ -30,35 +30,16 @@ await runServiceProbes({
 await watch.ended;
 parentPort?.close();
 
-/** A client of one member, by what the cluster says of how to reach it. */
 async function openClient(access: ProbeAccess, timeoutMs: number): Promise<StoreClient> {
-  switch (access.kind) {
-    case "etcd":
-      return openEtcdProbeClient(access, timeoutMs);
-    case "dqlite":
-      return openDqliteProbeClient(access, timeoutMs);
-    case "kubernetes": {
-      // Its client is a thousand files, which no other thread of probes should read.
-      const { openKubernetesProbeClient } = await import("./kubernetes/client.ts");
-      return openKubernetesProbeClient(access, timeoutMs);
-    }
+  const { clientUrl } = access;
+  if (access.kind === "dqlite") {
+    const local = async (): Promise<never> => Promise.reject(new RangeError("a probe reads nothing"));
+    return dqliteClient({ clientUrl, timeoutMs, turns: writersTurns(access.turns), local });
   }
-}
-
-/** Opens nothing yet. Disposing the client closes its connections. */
-function openEtcdProbeClient(
-  { authority, certificate, clientUrl, privateKey }: SecureAccess,
-  timeoutMs: number,
-): StoreClient {
-  const credentials = createSecureContext({ ca: authority, cert: certificate, key: privateKey });
-  return etcdClient(openChannel({ clientUrl, credentials }), timeoutMs);
-}
-
-/** Opens nothing yet. Disposing the client closes its connections. */
-function openDqliteProbeClient(
-  { clientUrl, turns }: Extract<ProbeAccess, { readonly kind: "dqlite" }>,
-  timeoutMs: number,
-): StoreClient {
-  const local = async (): Promise<never> => Promise.reject(new RangeError("a probe reads nothing"));
-  return dqliteClient({ clientUrl, timeoutMs, turns: writersTurns(turns), local });
+  const credentials = createSecureContext({ ca: access.authority, cert: access.certificate, key: access.privateKey });
+  if (access.kind === "etcd") return etcdClient(openChannel({ clientUrl, credentials }), timeoutMs);
+  // Loaded on demand: the Kubernetes client has a thousand files.
+  const { openApi } = await import("./kubernetes/api.ts");
+  const { objectClient } = await import("./kubernetes/client.ts");
+  return objectClient(openApi({ clientUrl, credentials }), timeoutMs);
 }

@@ -1,7 +1,16 @@
 /** The client of one member's `dqlite-demo`: puts and reads of single keys over HTTP, each one attempt (laws 5 and 6). */
 import type { Attempt, StoreClient } from "../cluster.ts";
 import { openHttp, type HttpExchange } from "../http-exchange.ts";
-import { fitsNoAnswer, NO_ANSWER_ROWS, type NoAnswerPattern, type OutcomeRow as Row } from "../no-answer.ts";
+import {
+  fitsNoAnswer,
+  firstRow,
+  NO_ANSWER_ROWS,
+  acknowledged,
+  notAcknowledged,
+  unknown,
+  type NoAnswerPattern,
+  type OutcomeRow as Row,
+} from "../outcomes.ts";
 
 export interface DqliteClientOptions {
   readonly clientUrl: string;
@@ -45,23 +54,16 @@ function pathOf(key: string): string {
 
 /** Acknowledged only by the one word that the server has for it. */
 export function writeAttempt(came: HttpExchange): Attempt {
-  return came.kind === "whole" && came.status === 200 && came.text === "done\n" ? acknowledged(null) : none(came);
+  return came.kind === "whole" && came.status === 200 && came.text === "done\n"
+    ? acknowledged(null)
+    : notAcknowledged(rowOf(came));
 }
 
 /** A value, or that there is none. The workload writes no value that begins as an error does. */
 export function readAttempt(came: HttpExchange): Attempt {
-  if (came.kind !== "whole" || came.status !== 200 || !came.text.endsWith("\n")) return none(came);
+  if (came.kind !== "whole" || came.status !== 200 || !came.text.endsWith("\n")) return notAcknowledged(rowOf(came));
   if (came.text === NO_SUCH_KEY) return acknowledged(null);
-  return came.text.startsWith(ERROR) ? none(came) : acknowledged(came.text.slice(0, -1));
-}
-
-export function acknowledged(value: string | null): Attempt {
-  return { outcome: "acknowledged", revision: null, value, reason: null };
-}
-
-function none(came: HttpExchange): Attempt {
-  const { outcome, reason } = rowOf(came);
-  return { outcome, revision: null, value: null, reason };
+  return came.text.startsWith(ERROR) ? notAcknowledged(rowOf(came)) : acknowledged(null, came.text.slice(0, -1));
 }
 
 function lacking(feature: string): never {
@@ -87,44 +89,19 @@ export type AnswerPattern =
 /** The table. */
 export const OUTCOME_TABLE: readonly OutcomeRow[] = [
   ...NO_ANSWER_ROWS,
-  {
-    reason: "locked",
-    outcome: "unknown",
-    matches: { kind: "error", words: "database is locked" },
-    because:
-      "another write was under way, which refuses this attempt; an earlier one of the same request may have been sent",
-  },
-  {
-    reason: "no-leader",
-    outcome: "unknown",
-    matches: { kind: "error", words: "no available dqlite leader" },
-    because: "no leader was found for this attempt; an earlier one may have been sent to the last one",
-  },
-  {
-    reason: "disk-error",
-    outcome: "unknown",
-    matches: { kind: "error", words: "disk I/O error" },
-    because: "SQLite's word for whatever replication failed with, after the entry was in the leader's log perhaps",
-  },
-  {
-    reason: "other-error",
-    outcome: "unknown",
-    matches: { kind: "error", words: "" },
-    because: "nobody has shown that it cannot have been applied",
-  },
-  {
-    reason: "unreadable-answer",
-    outcome: "unknown",
-    matches: { kind: "anything" },
-    because: "an answer that is not the server's says nothing",
-  },
+  // Another write was under way, which refuses this attempt; an earlier one of the same request may have been sent.
+  unknown("locked", { kind: "error", words: "database is locked" }),
+  // No leader was found for this attempt; an earlier one may have been sent to the last one.
+  unknown("no-leader", { kind: "error", words: "no available dqlite leader" }),
+  // SQLite's word for whatever replication failed with, after the entry was in the leader's log perhaps.
+  unknown("disk-error", { kind: "error", words: "disk I/O error" }),
+  unknown("other-error", { kind: "error", words: "" }),
+  unknown("unreadable-answer", { kind: "anything" }),
 ];
 
 /** The row that applies to what came back, when it is no acknowledgement. */
 export function rowOf(came: HttpExchange): OutcomeRow {
-  const row = OUTCOME_TABLE.find((candidate) => fits(candidate.matches, came));
-  if (row === undefined) throw new RangeError("the outcome table must end with a row that matches anything");
-  return row;
+  return firstRow(OUTCOME_TABLE, (pattern) => fits(pattern, came));
 }
 
 function fits(pattern: AnswerPattern, came: HttpExchange): boolean {

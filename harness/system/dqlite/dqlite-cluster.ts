@@ -4,7 +4,7 @@ import { DrillError, type RunContext } from "../../core/index.ts";
 import type { ListedMember, MemberView } from "../../ledger/index.ts";
 import type { Machine } from "../../substrate/index.ts";
 import type { Cluster, ClusterNode } from "../cluster.ts";
-import { rowOfNoAnswer } from "../no-answer.ts";
+import { rowOfNoAnswer } from "../outcomes.ts";
 import { restartMember } from "../members.ts";
 import { roleEnvironment } from "../role-environment.ts";
 import { dqliteClient, writersTurns } from "./client.ts";

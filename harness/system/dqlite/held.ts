@@ -9,9 +9,9 @@ import { DatabaseSync } from "node:sqlite";
 import type { Clock } from "../../core/index.ts";
 import { MARKER_NOT_HELD, type HeldKey } from "../../ledger/index.ts";
 import type { Attempt, HeldEnd, HeldOptions } from "../cluster.ts";
-import { rowOfNoAnswer } from "../no-answer.ts";
+import { codeOf } from "../http-exchange.ts";
+import { acknowledged, rowOfNoAnswer } from "../outcomes.ts";
 import { hashValue } from "../value-hash.ts";
-import { acknowledged } from "./client.ts";
 import { DATABASE } from "./layout.ts";
 import { askDump, askNode, dumpIn, type DumpedFile } from "./wire.ts";
 
@@ -69,7 +69,7 @@ export async function* readHeld(
 /** What the member itself holds under one key, as a read. */
 export async function readLocal(place: DumpPlace, key: string, timeoutMs: number): Promise<Attempt> {
   const dumped = await dump(place, timeoutMs);
-  if (dumped.kind === "rows") return acknowledged(dumped.rows.find((row) => row.key === key)?.value ?? null);
+  if (dumped.kind === "rows") return acknowledged(null, dumped.rows.find((row) => row.key === key)?.value ?? null);
   return { outcome: dumped.outcome, revision: null, value: null, reason: dumped.why };
 }
 
@@ -118,15 +118,11 @@ async function rowsOf(files: readonly DumpedFile[], folder: string): Promise<rea
 
 function readRows(path: string): readonly Row[] | null {
   try {
-    const database = new DatabaseSync(path);
-    try {
-      const rows = database.prepare("SELECT key, value FROM model").all();
-      return rows.map(({ key, value }) => ({ key: String(key), value: String(value) }));
-    } finally {
-      database.close();
-    }
+    using database = new DatabaseSync(path);
+    const rows = database.prepare("SELECT key, value FROM model").all();
+    return rows.map(({ key, value }) => ({ key: String(key), value: String(value) }));
   } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "ERR_SQLITE_ERROR") return null;
+    if (codeOf(error) === "ERR_SQLITE_ERROR") return null;
     throw error;
   }
 }

@@ -1,6 +1,7 @@
 /** The client of one member: puts, deletes, linearizable reads and transactions, each one attempt (laws 5 and 6). */
 import { COMPARE_FAILED } from "../../ledger/index.ts";
 import type { Attempt, StoreClient, Transaction, TransactionAttempt } from "../cluster.ts";
+import { acknowledged, notAcknowledged } from "../outcomes.ts";
 import { headerOf, rangeOf, successOf, transactionOf, type RangeItem } from "./answers.ts";
 import type { Channel, Message, Reply } from "./channel.ts";
 import { rowOf } from "./outcome.ts";
@@ -29,20 +30,20 @@ export function etcdClient(channel: Channel, timeoutMs: number): StoreClient {
 function writeAttempt(reply: Reply): Attempt {
   const body = successOf(reply);
   const revision = body === null ? null : (headerOf(body)?.revision ?? null);
-  if (revision === null) return notAcknowledged(reply);
-  return { outcome: "acknowledged", revision, value: null, reason: null };
+  if (revision === null) return notAcknowledged(rowOf(reply));
+  return acknowledged(revision);
 }
 
 function readAttempt(reply: Reply): Attempt {
   const body = successOf(reply);
   const range = body === null ? null : rangeOf(body);
-  if (range === null) return notAcknowledged(reply);
+  if (range === null) return notAcknowledged(rowOf(reply));
   return foundAttempt(range.items);
 }
 
 function foundAttempt([item]: readonly RangeItem[]): Attempt {
-  if (item === undefined) return { outcome: "acknowledged", revision: null, value: null, reason: null };
-  return { outcome: "acknowledged", revision: item.modRevision, value: item.value.toString("utf8"), reason: null };
+  if (item === undefined) return acknowledged(null);
+  return acknowledged(item.modRevision, item.value.toString("utf8"));
 }
 
 function transactionRequest({ writes, onlyIf }: Transaction): Message {
@@ -61,22 +62,12 @@ function transactionRequest({ writes, onlyIf }: Transaction): Message {
 function transactionAttempt(reply: Reply): TransactionAttempt {
   const body = successOf(reply);
   const answer = body === null ? null : transactionOf(body);
-  if (answer === null) return { attempt: notAcknowledged(reply), found: null };
-  if (answer.applied) {
-    return {
-      attempt: { outcome: "acknowledged", revision: answer.revision, value: null, reason: null },
-      found: null,
-    };
-  }
+  if (answer === null) return { attempt: notAcknowledged(rowOf(reply)), found: null };
+  if (answer.applied) return { attempt: acknowledged(answer.revision), found: null };
   return {
     attempt: { outcome: "refused", revision: null, value: null, reason: COMPARE_FAILED },
     found: foundAttempt(answer.found),
   };
-}
-
-function notAcknowledged(reply: Reply): Attempt {
-  const { outcome, reason } = rowOf(reply);
-  return { outcome, revision: null, value: null, reason };
 }
 
 function bytes(text: string): Buffer {

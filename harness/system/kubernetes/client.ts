@@ -1,8 +1,8 @@
 /** The client of one API server: objects that are applied, deleted and read, each in one call and one attempt (laws 5 and 6). */
-import { createSecureContext } from "node:tls";
 import { PatchStrategy, type V1PodTemplate } from "@kubernetes/client-node";
-import type { Attempt, SecureAccess, StoreClient } from "../cluster.ts";
-import { openApi, type Api, type Reply } from "./api.ts";
+import type { Attempt, StoreClient } from "../cluster.ts";
+import { acknowledged, notAcknowledged } from "../outcomes.ts";
+import type { Api, Reply } from "./api.ts";
 import { NAMESPACE, objectNameOf, objectOf, RESOURCE, storedIn } from "./object.ts";
 import { rowOf } from "./outcome.ts";
 
@@ -54,32 +54,16 @@ async function read(api: Api, key: string, options: Parameters<Api["call"]>[1]):
 /** A write is acknowledged only by an answer that names its revision. */
 export function writeAttempt(reply: Reply<V1PodTemplate>): Attempt {
   const stored = reply.kind === "answer" ? storedIn(reply.body) : null;
-  if (stored === null) return notAcknowledged(reply);
-  return { outcome: "acknowledged", revision: stored.revision, value: null, reason: null };
+  if (stored === null) return notAcknowledged(rowOf(reply));
+  return acknowledged(stored.revision);
 }
 
 /** An object, or the server's word that there is none of this name. */
 export function readAttempt(reply: Reply<V1PodTemplate>, name: string): Attempt {
   const isAbsent =
     reply.kind === "refusal" && reply.code === 404 && reply.about?.resource === RESOURCE && reply.about.name === name;
-  if (isAbsent) return { outcome: "acknowledged", revision: null, value: null, reason: null };
+  if (isAbsent) return acknowledged(null);
   const stored = reply.kind === "answer" ? storedIn(reply.body) : null;
-  if (stored === null) return notAcknowledged(reply);
-  return { outcome: "acknowledged", revision: stored.revision, value: stored.value, reason: null };
-}
-
-function notAcknowledged(reply: Reply<unknown>): Attempt {
-  const { outcome, reason } = rowOf(reply);
-  return { outcome, revision: null, value: null, reason };
-}
-
-// The client by which one API server is probed, from a thread of its own: every probe is a stream of one connection.
-
-/** Opens nothing yet. Disposing the client closes its connections. */
-export function openKubernetesProbeClient(
-  { authority, certificate, clientUrl, privateKey }: SecureAccess,
-  timeoutMs: number,
-): StoreClient {
-  const credentials = createSecureContext({ ca: authority, cert: certificate, key: privateKey });
-  return objectClient(openApi({ clientUrl, credentials }), timeoutMs);
+  if (stored === null) return notAcknowledged(rowOf(reply));
+  return acknowledged(stored.revision, stored.value);
 }

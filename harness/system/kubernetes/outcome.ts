@@ -7,7 +7,15 @@
  * transaction itself comes back as one of the statuses that are `unknown` here.
  */
 import { NOT_THERE } from "../../ledger/index.ts";
-import { fitsNoAnswer, NO_ANSWER_ROWS, type NoAnswerPattern, type OutcomeRow as Row } from "../no-answer.ts";
+import {
+  fitsNoAnswer,
+  firstRow,
+  NO_ANSWER_ROWS,
+  refused,
+  unknown,
+  type NoAnswerPattern,
+  type OutcomeRow as Row,
+} from "../outcomes.ts";
 import { RESOURCE } from "./object.ts";
 import type { Reply } from "./api.ts";
 
@@ -23,86 +31,33 @@ export type ReplyPattern =
 /** The table. Statuses: apimachinery, pkg/api/errors/errors.go. */
 export const OUTCOME_TABLE: readonly OutcomeRow[] = [
   ...NO_ANSWER_ROWS,
-  {
-    reason: "unreadable-answer",
-    outcome: "unknown",
-    matches: { kind: "unreadable" },
-    because: "an answer that is not the API's says nothing",
-  },
-  {
-    reason: NOT_THERE,
-    outcome: "refused",
-    matches: { kind: "refusal", codes: [404], about: RESOURCE },
-    because: "what was to be deleted was not there when the server read it from etcd, so it deleted nothing",
-  },
-  {
-    reason: "nobody-handles-it",
-    outcome: "refused",
-    matches: { kind: "refusal", codes: [404] },
-    because: "the server knows no such path, or no such namespace, which it looks up before it writes",
-  },
-  {
-    reason: "invalid",
-    outcome: "refused",
-    matches: { kind: "refusal", codes: [400, 405, 413, 415, 422] },
-    because: "the request itself cannot be applied by any server",
-  },
-  {
-    reason: "unauthenticated",
-    outcome: "refused",
-    matches: { kind: "refusal", codes: [401] },
-    because: "the server does not know who asks, and handled nothing",
-  },
-  {
-    reason: "permission-denied",
-    outcome: "refused",
-    matches: { kind: "refusal", codes: [403] },
-    because: "authorization and admission come before the write",
-  },
-  {
-    reason: "too-many-requests",
-    outcome: "refused",
-    matches: { kind: "refusal", codes: [429] },
-    because: "turned away before it was handled (apiserver, pkg/server/filters)",
-  },
-  {
-    reason: "conflict",
-    outcome: "unknown",
-    matches: { kind: "refusal", codes: [409] },
-    because: "the server tries a patch several times, and tells of the last one",
-  },
-  {
-    reason: "server-deadline",
-    outcome: "unknown",
-    matches: { kind: "refusal", codes: [504] },
-    because: "the server stopped waiting for etcd, or for the end of the request",
-  },
-  {
-    reason: "unavailable",
-    outcome: "unknown",
-    matches: { kind: "refusal", codes: [503] },
-    because: "a part of the server is not there; nobody has shown that it is one before the write",
-  },
-  {
-    reason: "server-error",
-    outcome: "unknown",
-    matches: { kind: "refusal", codes: [500] },
-    because:
-      "what etcd says comes in it, e.g. that the request timed out or the leader changed: it may be in some member's log",
-  },
-  {
-    reason: "other-error",
-    outcome: "unknown",
-    matches: { kind: "anything" },
-    because: "nobody has shown that it cannot have been applied",
-  },
+  unknown("unreadable-answer", { kind: "unreadable" }),
+  // What was to be deleted was not there when the server read it from etcd, so it deleted nothing.
+  refused(NOT_THERE, { kind: "refusal", codes: [404], about: RESOURCE }),
+  // The server knows no such path, or no such namespace, which it looks up before it writes.
+  refused("nobody-handles-it", { kind: "refusal", codes: [404] }),
+  // The request itself cannot be applied by any server.
+  refused("invalid", { kind: "refusal", codes: [400, 405, 413, 415, 422] }),
+  // The server does not know who asks, and handled nothing.
+  refused("unauthenticated", { kind: "refusal", codes: [401] }),
+  // Authorization and admission come before the write.
+  refused("permission-denied", { kind: "refusal", codes: [403] }),
+  // Turned away before it was handled (apiserver, pkg/server/filters).
+  refused("too-many-requests", { kind: "refusal", codes: [429] }),
+  // The server tries a patch several times, and tells of the last one.
+  unknown("conflict", { kind: "refusal", codes: [409] }),
+  // The server stopped waiting for etcd, or for the end of the request.
+  unknown("server-deadline", { kind: "refusal", codes: [504] }),
+  // A part of the server is not there; nobody has shown that it is one before the write.
+  unknown("unavailable", { kind: "refusal", codes: [503] }),
+  // What etcd says comes in it, e.g. that the request timed out or the leader changed: it may be in some member's log.
+  unknown("server-error", { kind: "refusal", codes: [500] }),
+  unknown("other-error", { kind: "anything" }),
 ];
 
 /** The row that applies to a reply that is not an acknowledgement. */
 export function rowOf(reply: Reply<unknown>): OutcomeRow {
-  const row = OUTCOME_TABLE.find((candidate) => fits(candidate.matches, reply));
-  if (row === undefined) throw new RangeError("the outcome table must end with a row that matches anything");
-  return row;
+  return firstRow(OUTCOME_TABLE, (pattern) => fits(pattern, reply));
 }
 
 function fits(pattern: ReplyPattern, reply: Reply<unknown>): boolean {
