@@ -1,12 +1,8 @@
-/** The digest by which files are told apart on record. */
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { pipeline } from "node:stream/promises";
 
-/**
- * SHA-256 of a file, in hex, as sha256sum(1) prints it.
- * @throws the system's error when it cannot be read.
- */
+/** SHA-256 in hex, as sha256sum(1) prints it. */
 export async function digestOf(path: string): Promise<string> {
   const hash = createHash("sha256");
   await pipeline(createReadStream(path), hash);

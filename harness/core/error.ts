@@ -1,6 +1,4 @@
-/**
- * The one error class of the harness. "Not reachable" is never an error here: probes and clients record it (law 5).
- */
+/** An unreachable member is never an error: probes and clients record it (law 5). */
 
 /**
  * What kind of trouble it is; the exit code follows from it.
@@ -13,11 +11,11 @@
  */
 export type DrillErrorCode = "usage" | "environment" | "harness" | "interrupted" | "skipped";
 
-/** An error that says what was being done to what, what was expected, what was seen, and what to do next. */
+/** The message should say what failed and what to do next. */
 export class DrillError extends Error {
   override readonly name: string = "DrillError";
   readonly code: DrillErrorCode;
-  /** The phase of the drill it happened in, or the command that was run; for the reader, never parsed. */
+  /** For display only. */
   readonly phase: string;
 
   constructor(code: DrillErrorCode, phase: string, message: string, options: { readonly cause?: unknown } = {}) {
@@ -27,13 +25,9 @@ export class DrillError extends Error {
   }
 }
 
-/**
- * How a message tells its reader to start this program. Without `--no-install`, npx would fetch whatever the registry has under
- * this name where the package is not installed.
- */
+/** Without `--no-install`, npx would download whatever package the registry has under this name. */
 export const PROGRAM = "npx --no-install drillbook";
 
-/** The message of anything that was thrown. */
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);
 }

@@ -1,4 +1,4 @@
-/** Core: the words that every other folder uses. Imports nothing of the project. */
+/** Shared basics. Imports nothing from the project. */
 export {
   formatMs,
   millisecondsOf,

@@ -1,10 +1,10 @@
-/** Drillbook's folders in the user's home, whose content is believed and run. */
+/** Drillbook runs programs from its cache and state folders, so no other user may be able to write there. */
 import { lstatSync, mkdirSync, realpathSync, statSync } from "node:fs";
 import { homedir, userInfo } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";
 import { DrillError, messageOf } from "./error.ts";
 
-/** The XDG Base Directory Specification: the variable of each kind, and its default below the home folder. */
+/** From the XDG Base Directory Specification. */
 const KINDS = {
   cache: { variable: "XDG_CACHE_HOME", otherwise: ".cache" },
   state: { variable: "XDG_STATE_HOME", otherwise: ".local/state" },
@@ -12,12 +12,7 @@ const KINDS = {
 
 const REMEDY = "Set XDG_CACHE_HOME and XDG_STATE_HOME to folders that only you can write";
 
-/**
- * The folder `drillbook` for what can be made again (`cache`) or what runs leave (`state`). Made for its owner alone where it
- * is missing.
- * @returns its real path: a link on the way to it may be changed later.
- * @throws DrillError `environment` when it cannot be made, is a link, or another user could put something into it.
- */
+/** Creates the folder and returns its real path, since a symlink could change later. Throws if it is unsafe. */
 export function ownFolder(kind: keyof typeof KINDS, environment: NodeJS.ProcessEnv = process.env): string {
   const { variable, otherwise } = KINDS[kind];
   const named = environment[variable];
@@ -59,17 +54,16 @@ function isOwn(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.uid === process.getuid?.();
 }
 
-/** Whether it belongs to the owner of `/`: in some sandboxes root has another number. */
+/** In some sandboxes root has another uid. */
 function isRoots(path: string): boolean {
   return statSync(path).uid === statSync("/").uid;
 }
 
-/** Whether others can put something into a folder, or, of one above it, replace what is in it. */
 function canOthersWrite(path: string, isAbove: boolean): boolean {
   const { gid, mode } = statSync(path);
-  // In a sticky folder, such as /tmp, nobody can replace what belongs to another.
+  // In a sticky folder such as /tmp, users cannot replace each other's files.
   if (isAbove && (mode & 0o1000) !== 0) return false;
-  // Where each user has a group of his own, of his own number, it may write by default (umask 002).
+  // A user's private group has write access by default (umask 002).
   return (mode & 0o002) !== 0 || ((mode & 0o020) !== 0 && gid !== process.getuid?.());
 }
 

@@ -1,62 +1,54 @@
-/**
- * What looks like a secret in a text, and its replacement, before anything of it is written. Pure.
- * It changes only what people read: no exit code, count or time is ever taken from a text that went through here.
- * What it cannot see (a secret without a name and without a form of its own) stands in docs/robustness.md.
- */
+/** Redacts secrets before text is written. For its limits, see docs/robustness.md. */
 import { rules } from "@secretlint/secretlint-rule-preset-recommend";
 
-/** The variables of a process. */
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** A text without its secrets. */
 export interface Redacted {
   readonly text: string;
-  /** How many were replaced. */
   readonly replaced: number;
 }
 
-/** The part of a text from `start` to before `end` must not be written; it reads `instead`. */
 interface SecretSpan {
-  /** Where that begins by which it is known as a secret, such as its name. */
+  /** Start of the context that identifies the secret, such as its name. */
   readonly from: number;
   readonly start: number;
   readonly end: number;
   readonly instead: string;
 }
 
-/** Finds secrets in a text. In `latin1` a text stands for bytes: one character each. */
+/** With `latin1`, each character stands for one byte. */
 export interface SecretFinder {
   find(text: string, reading?: "text" | "latin1"): readonly SecretSpan[];
   redact(text: string, reading?: "text" | "latin1"): Redacted;
 }
 
-/** No secret that is found is longer: a private key of 16,384 bits in PEM, once more in base64. */
+/** Fits a 16,384-bit private key in base64-encoded PEM. */
 export const SECRET_MAX_CHARACTERS = 24_000;
 
-/** A shorter value of a variable would be found in half the words of a runbook. */
+/** Shorter values would match ordinary words. */
 const KNOWN_VALUE_MIN_CHARACTERS = 6;
 
-/** The end of a name that says that its value is secret. */
+/** Name suffixes that mark a value as secret. */
 const NAME =
   "(?:(?<!initial[_-]cluster[_-])token|passw(?:or)?d|passphrase|[_-]pass|[_-]pwd|secret|credentials?|(?:api|access|account|private|secret|encryption|certificate)[_-]?key)";
 const SECRET_VARIABLE = new RegExp(`(?:${NAME}|_KEY|^KEY|PASS|PWD)$`, "i");
 
-/** What stands beside such a name and is no secret: a variable, a file (but not base64), a blank to fill in, a placeholder. */
+/** Values that are not secrets: variables, paths (but not base64) and placeholders. */
 const NO_VALUE = String.raw`["']?(?:[$~<([{*%${"`"}.]|\\(?!")|/(?![\w+/]{8,}=)|(?:true|false|null|none|string|simple|jwt)(?![^\s"',;&|)}\]]))`;
 const VALUE = String.raw`((?!${NO_VALUE})(?:\\"[^"\\\n]{1,16000}\\"|"(?:[^"\\\n]|\\[^\n]){1,8000}"|'[^'\n]{1,16000}'|[^\s"',;&|)}\]\\]{1,16000}))`;
 const QUOTE = String.raw`(?:\\?["'])?`;
 const PEM_KEY = "[A-Z0-9 ]{0,40}PRIVATE KEY[A-Z ]{0,10}-----";
 
 /**
- * Each: what it is, its pattern, flags. The secret is the group at the pattern's end, or all of it. Nothing that must stand
- * before a secret is looked for by lookbehind, since a stream may have written it already.
+ * The secret is the final group, or the whole match. Do not use lookbehind for required context: a stream may have
+ * flushed it already.
  */
 const FORMS: readonly { readonly what: string; readonly pattern: RegExp }[] = (
   [
     ["named a secret", String.raw`${NAME}${QUOTE}(?:=|[ \t]{1,8}=[ \t]{1,8})${VALUE}`, "i"],
     ["named a secret", String.raw`${NAME}${QUOTE}[ \t]{0,8}:[ \t]{0,8}(?=\\?["'][^"'\n]|[^\s"']{6})${VALUE}`, "i"],
     ["named a secret", String.raw`(?<![\w.-])--?[\w.-]{0,64}?${NAME}(?:[ \t]{1,8}|",[ \t]{0,8})(?!-)${VALUE}`, "i"],
-    // Only in capitals: etcdctl prints "key=" before what it stores, and tests count what they "pass".
+    // Upper case only: etcdctl prints "key=", and test runners print "pass=".
     ["named a secret", String.raw`(?:_KEY|PASS|PWD)=(?!\d{1,5}\b)${VALUE}`],
     [
       "named a secret",
@@ -64,7 +56,7 @@ const FORMS: readonly { readonly what: string; readonly pattern: RegExp }[] = (
       "i",
     ],
 
-    // One whose end has not come, or was cut off, reaches as far as a key can.
+    // Also matches a truncated key.
     ["private key", `-----BEGIN ${PEM_KEY}(?:.{0,16384}?-----END ${PEM_KEY}|.{0,16384})`, "s"],
     // A kubeconfig holds keys and certificates in base64: "-----BEGIN", but neither " CERT" nor " PUBL".
     ["private key", "LS0tLS1CRUdJTi(?!BDRVJU|BQVUJM)[A-Za-z0-9+/]{20,22000}={0,2}"],
@@ -92,7 +84,7 @@ const FORMS: readonly { readonly what: string; readonly pattern: RegExp }[] = (
     ["signature", String.raw`[?&](?:sig|[\w-]{0,32}signature)=([^\s"'&\\[]{1,4096})`, "i"],
 
     ["password", String.raw`://[^\s/:@]{0,256}:([^\s/@["'\\]{1,512})(?=@)`],
-    // curl and etcdctl take user and password in one word; other programs take the numbers of a user and a group.
+    // curl and etcdctl take user:password; other programs take uid:gid.
     [
       "password",
       String.raw`(?<![\w-])(?:--(?:proxy-)?user|ETCDCTL_USER|user add|-[A-Za-z]{0,8}[uU])[= \t]{1,8}["']?[\w.@-]{1,64}:(?!\d{1,10}\b)${VALUE}`,
@@ -107,7 +99,7 @@ const FORMS: readonly { readonly what: string; readonly pattern: RegExp }[] = (
   ] as const
 ).map(([what, pattern, flags = ""]) => ({ what, pattern: new RegExp(pattern, `g${flags}`) }));
 
-/** A rule of secretlint, as far as it is used here. */
+/** The part of secretlint's rule API that is used here. */
 interface Rule {
   readonly meta: { readonly id: string };
   create(
@@ -119,7 +111,7 @@ interface Rule {
   ): { file(source: { readonly content: string }): void };
 }
 
-/** The tokens of some twenty vendors. Not the rules that report more than the secret, or what has a form above. */
+/** Skips rules that match more than the secret or that FORMS covers. */
 const VENDORS = (rules as readonly Rule[])
   .filter(({ meta }) => !/-(?:aws|gcp|privatekey|npm|basicauth|connection-string|comments)$/.test(meta.id))
   .map((rule) => {
@@ -139,7 +131,7 @@ const VENDORS = (rules as readonly Rule[])
     };
   });
 
-/** A finder that also knows the values of the variables whose names say that they are secret. */
+/** Also finds the values of environment variables with secret names. */
 export function secretFinder(...environments: readonly Environment[]): SecretFinder {
   const values = environments.flatMap(secretValues);
   const forms = (known: readonly string[]): typeof FORMS =>
@@ -164,7 +156,7 @@ export function secretFinder(...environments: readonly Environment[]): SecretFin
   };
 }
 
-/** The text with the spans replaced; they must be in order and apart, as `find` gives them. */
+/** The spans must be sorted and must not overlap. */
 function replaceSpans(text: string, spans: readonly SecretSpan[]): Redacted {
   let at = 0;
   const parts: string[] = [];
@@ -176,12 +168,11 @@ function replaceSpans(text: string, spans: readonly SecretSpan[]): Redacted {
   return { text: parts.join(""), replaced: spans.length };
 }
 
-/** What stands for a secret. Nothing in it looks like a secret, so that a second pass changes nothing. */
+/** Must not look like a secret, so that redaction is idempotent. */
 function placeholder(what: string): string {
   return `[secret left out: ${what}]`;
 }
 
-/** The values of the variables that are secret by their name, a path or something very short aside. */
 function secretValues(environment: Environment): readonly string[] {
   const noValue = new RegExp(`^${NO_VALUE}`);
   return Object.entries(environment).flatMap(([name, value = ""]) =>
@@ -194,7 +185,6 @@ function anyOf(values: readonly string[]): RegExp {
   return new RegExp(longestFirst.map((value) => RegExp.escape(value)).join("|"), "g");
 }
 
-/** In order and without overlap: spans that touch one secret are one, and read as the widest of them. */
 function apart(spans: readonly SecretSpan[]): readonly SecretSpan[] {
   const result: SecretSpan[] = [];
   for (const span of spans.toSorted((a, b) => a.start - b.start || b.end - a.end)) {
@@ -208,23 +198,16 @@ function apart(spans: readonly SecretSpan[]): readonly SecretSpan[] {
   return result;
 }
 
-// Takes secrets out of bytes that come in arbitrary pieces: what may be the beginning of a secret is held back until its
-// end has been seen. Bytes that are no secret come out as they went in.
-
-/** A stream without its secrets. */
+/** Buffers its tail (about 40 KB at most), because a secret can span chunks. */
 export interface SecretStream {
-  /** Takes the next bytes and gives those that may be written by now. */
   write(chunk: Uint8Array): Buffer;
-  /** The rest. */
   end(): Buffer;
-  /** How many secrets have been replaced so far. */
   replaced(): number;
 }
 
-/** Not for every chunk: a command that prints byte by byte would have its last line looked through thousands of times. */
+/** Scanning every chunk would be slow for commands that print byte by byte. */
 const LOOK_EVERY_BYTES = 8192;
 
-/** A stream that holds back at most some 40,000 bytes more than it was just given. */
 export function secretStream(finder: SecretFinder): SecretStream {
   let held = "";
   let waiting: Buffer[] = [];
@@ -238,7 +221,7 @@ export function secretStream(finder: SecretFinder): SecretStream {
   };
   const take = (text: string, cut: number): Buffer => {
     const spans = finder.find(text, "latin1");
-    // A secret across the cut is not cut, nor is it parted from its name.
+    // Never split a secret, or separate it from its name.
     const upTo = spans.reduceRight((at, { from, end }) => (from < at && end > at ? from : at), cut);
     const done = replaceSpans(
       text.slice(0, upTo),
@@ -264,7 +247,7 @@ export function secretStream(finder: SecretFinder): SecretStream {
   };
 }
 
-/** The end of the last line but one, since a name and its value may stand on two lines; of endless lines, all but what a secret may be long. */
+/** Holds back the last full line, since a name and its value can be on separate lines. */
 function safeCut(text: string): number {
   const last = text.lastIndexOf("\n");
   const lastButOne = last <= 0 ? -1 : text.lastIndexOf("\n", last - 1);

@@ -1,5 +1,3 @@
-/** The checksums of both stores. Facts with their sources; nothing here is fast beyond what a table gives. */
-
 /**
  * dqlite: CRC-32 with the polynomial 0x04c11db7, the highest bit first, beginning with 0 and ending without inversion
  * (canonical/raft src/byte.c, byteCrc32; the table is that of libiberty's crc32.c). It is not the CRC-32 of zip.
@@ -10,7 +8,7 @@ export function crc32HighestBitFirst(bytes: Uint8Array, before = 0): number {
   return crc >>> 0;
 }
 
-/** etcd: CRC-32C as Go's hash/crc32 has it; `before` goes on with an earlier one (etcd server/storage/wal/wal.go, crcTable; pkg/crc). */
+/** etcd: CRC-32C, continued from `before` (etcd server/storage/wal/wal.go, crcTable; pkg/crc). */
 export function crc32c(bytes: Uint8Array, before = 0): number {
   let crc = ~before;
   for (const byte of bytes) crc = (crc >>> 8) ^ (CASTAGNOLI[(crc ^ byte) & 0xff] ?? 0);

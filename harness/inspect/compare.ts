@@ -1,34 +1,30 @@
 /**
- * Which of several stores is the freshest, and what choosing another one would lose. "Freshest" is raft's own order, by which voters let a member
- * become leader: the higher term of the last entry, and within a term the longer log. What was committed cannot be known from a folder; the
- * freshest of a majority has all of it. Pure.
+ * Finds the freshest store in raft's order: highest last term, then longest log. A folder does not show all that was
+ * committed, but the freshest store of a majority contains it.
  */
 import { comparePositions, entryAt, isDamaged, type Position, type StoredLog, type StoreReport } from "./report.ts";
 
-/** A store against the freshest. */
 export interface Candidate {
   readonly folder: string;
-  /** What choosing this one loses of the freshest; null when it cannot be told, and for the freshest itself. */
+  /** Entries lost by choosing this store instead of the freshest. Null if unknown, and for the freshest itself. */
   readonly loss: Loss | null;
-  /** What choosing the freshest loses of this one: entries that only it has. */
+  /** Entries that only this store has. */
   readonly droppedByFreshest: Loss | null;
 }
 
 export interface Comparison {
-  /** The freshest without damage; several that hold the same; none when it cannot be told. */
+  /** Undamaged stores only. Several on a tie; empty if undecidable. */
   readonly freshest: readonly string[];
-  /** Those that show the furthest entry, damaged ones included, and what lies behind their damage. */
+  /** Also counts damaged stores, and entries after the damage. */
   readonly furthest: readonly string[];
-  /** Why there is no freshest; or what is to be known though there is one. */
+  /** Why there is no freshest store, or warnings about it. */
   readonly reasons: readonly string[];
-  /** In the order that they were given. */
   readonly candidates: readonly Candidate[];
   readonly sameNames: readonly SameName[];
-  /** Whether two stores hold what cannot be in one cluster. */
+  /** Two stores cannot belong to the same cluster. */
   readonly contradicts: boolean;
 }
 
-/** Compares what was read. One store alone is the freshest of itself when it is whole. */
 export function compareStores(stores: readonly StoreReport[]): Comparison {
   const contradictions = pairs(stores).flatMap(([a, b]) => contradictionOf(a, b));
   const obstacles = [...contradictions, ...obstaclesOf(stores)];
@@ -59,7 +55,6 @@ function fresherFirst(a: StoreReport, b: StoreReport): number {
   return a.last === null || b.last === null ? 0 : comparePositions(b.last, a.last);
 }
 
-/** The last entry that a store shows, be it behind a damage. */
 function furthestIn({ last, beyond }: StoreReport): Position | null {
   if (last === null || beyond === null) return last ?? beyond;
   return comparePositions(last, beyond) < 0 ? beyond : last;
@@ -102,15 +97,14 @@ function notesOf(stores: readonly StoreReport[], best: StoreReport): readonly st
   ];
 }
 
-/** Files that have the same name in two stores and other content. */
+/** Files with the same name but different content in two stores. */
 interface SameName {
   readonly file: string;
   readonly folders: readonly [string, string];
-  /** Whether the entries differ, too. Two members write the same entries in other batches when all is well. Null: one of the two cannot be read as a whole, or holds no entries. */
+  /** Healthy members can batch the same entries differently. Null if a file is unreadable or has no entries. */
   readonly entriesDiffer: boolean | null;
 }
 
-/** The files of two stores that have one name and other content. */
 function sameNamesOf(a: StoreReport, b: StoreReport): readonly SameName[] {
   return [...a.digests].flatMap(([file, digest]): readonly SameName[] => {
     const other = b.digests.get(file);
@@ -119,7 +113,6 @@ function sameNamesOf(a: StoreReport, b: StoreReport): readonly SameName[] {
   });
 }
 
-/** Of a closed segment, whose name says which entries are in it; null of other files. */
 function entriesDiffer(a: StoreReport, b: StoreReport, file: string): boolean | null {
   const [, first = "", end = ""] = /^(\d{16,20})-(\d{16,20})$/.exec(file) ?? [];
   const isCorrupt = [a, b].some(({ findings }) =>
@@ -137,7 +130,6 @@ function entriesDiffer(a: StoreReport, b: StoreReport, file: string): boolean | 
   return part(a) !== part(b);
 }
 
-/** Why two stores cannot be of one cluster by what they hold; empty: nothing speaks against it. */
 function contradictionOf(a: StoreReport, b: StoreReport): readonly string[] {
   if (a.store !== b.store || isForeign(a, b)) return [];
   const { contradiction } = agreementOf(a, b);
@@ -147,7 +139,7 @@ function contradictionOf(a: StoreReport, b: StoreReport): readonly string[] {
   ];
 }
 
-/** What makes any order of these stores meaningless. */
+/** Reasons why these stores cannot be ranked. */
 function obstaclesOf(stores: readonly StoreReport[]): readonly string[] {
   const kinds = new Set(stores.map(({ store }) => store));
   if (kinds.size > 1) return [`stores of ${[...kinds].join(" and ")} cannot be compared`];
@@ -179,7 +171,7 @@ function isForeign(a: StoreReport, b: StoreReport): boolean {
   );
 }
 
-/** dqlite has no id of the cluster; a common entry or a common member speaks for one cluster. */
+/** dqlite has no cluster id; a shared entry or member suggests one cluster. */
 function areStrangers(a: StoreReport, b: StoreReport): boolean {
   if (a.store !== "dqlite" || b.store !== "dqlite" || a.last === null || b.last === null) return false;
   const common = a.servers.some((one) => b.servers.some(({ id, address }) => id === one.id && address === one.address));
@@ -190,22 +182,18 @@ function hex(id: bigint | null): string {
   return id?.toString(16) ?? "unknown";
 }
 
-// How far two logs are one and the same. Raft's log matching property: logs that have an entry with the same index and term are equal up to
-// there (section 5.3 of its paper). So the highest common place says it all, and whatever contradicts it is damage or another cluster.
-
-/** Two entries that cannot both be there in one cluster. */
 export interface Contradiction {
   readonly index: bigint;
   readonly what: string;
 }
 
 export interface Agreement {
-  /** Up to this index the two are known to be the same; null: no place is in both. */
+  /** The logs match up to this index. Null if they share no position. */
   readonly upTo: bigint | null;
   readonly contradiction: Contradiction | null;
 }
 
-/** Holds two stores of one kind against each other, entry by entry. */
+/** Logs that share an index and term are equal up to there (raft paper, section 5.3). */
 function agreementOf(a: StoreReport, b: StoreReport): Agreement {
   const [inA, inB] = [placesOf(a), placesOf(b)];
   let upTo: bigint | null = null;
@@ -213,7 +201,7 @@ function agreementOf(a: StoreReport, b: StoreReport): Agreement {
   return { upTo, contradiction: findContradiction(a, b, upTo, inA, inB) };
 }
 
-/** Index to term of all that is known of a log: its entries and its snapshots. */
+/** Maps index to term, for entries and snapshots. */
 function placesOf({ log, snapshots }: StoreReport): ReadonlyMap<bigint, bigint> {
   const places = new Map(
     snapshots.map(({ position }: { readonly position: Position }) => [position.index, position.term]),
@@ -252,28 +240,22 @@ function findContradiction(
   return null;
 }
 
-// What is lost when one store is chosen and another is not: the entries that only the other has. Bounds, since what lies under a snapshot cannot be
-// held against anything. The numbers count log entries: a write is one, and so is a change of members or a new leader's first entry.
-
-/** The entries of one store that another does not have. */
+/** Counts raft entries, not only writes. These are bounds, because entries inside a snapshot cannot be compared. */
 export interface Loss {
-  /** Entries from `fromIndex` to `toIndex` of the other store at most; 0: none. */
   readonly atMost: bigint;
-  /** So many at least, since the chosen log ends before them. */
   readonly atLeast: bigint;
-  /** Of those that are lost at least, so many are known to be committed: somebody may have been promised them. */
+  /** The part of `atLeast` that is known to be committed. */
   readonly knownCommitted: bigint;
-  /** Null when nothing is lost. */
   readonly fromIndex: bigint | null;
   readonly toIndex: bigint | null;
   readonly because: string;
 }
 
-/** What is lost of `other` when `chosen` is taken. `until`: how far the other goes, which may be behind a damage of it. */
+/** `until` is the end of the other log, which may lie after damage. */
 function lossOf(chosen: StoreReport, other: StoreReport, until: Position): Loss {
   const end = chosen.last?.index ?? 0n;
   const same = sameUpTo(chosen, other);
-  // What lies behind a damage of the chosen one is not of use there, though it can be read.
+  // The chosen store cannot use entries after its damage.
   const { upTo, because } =
     same.upTo > end ? { upTo: end, because: `nothing behind entry ${end} is of use in the one` } : same;
   const atMost = until.index > upTo ? until.index - upTo : 0n;
@@ -291,15 +273,12 @@ function lossOf(chosen: StoreReport, other: StoreReport, until: Position): Loss 
   };
 }
 
-/**
- * Up to where both hold the same. What a store knows to be committed is also in every store that is fresher than it in raft's order: a leader of
- * a later term had it, and within one term logs differ in length only (raft's leader completeness, section 5.4.3 of its paper).
- */
+/** Every fresher store also has this store's committed entries (raft paper, section 5.4.3). */
 function sameUpTo(chosen: StoreReport, other: StoreReport): { readonly upTo: bigint; readonly because: string } {
   const seen = agreementOf(chosen, other).upTo;
   const isBehind = chosen.last !== null && other.last !== null && comparePositions(chosen.last, other.last) <= 0;
   const behind = isBehind ? chosen : other;
-  // Members given by hand make a cluster anew, without an election that would promise anything.
+  // A manual reconfiguration bypasses the election, so the guarantee does not hold.
   const isElected = chosen.reconfiguredAt === null && other.reconfiguredAt === null;
   const proven = isElected ? smaller(behind.committedAtLeast ?? 0n, behind.last?.index ?? 0n) : 0n;
   if (seen !== null && seen >= proven) return { upTo: seen, because: `both logs hold the same entry ${seen}` };
@@ -314,7 +293,6 @@ function smaller(a: bigint, b: bigint): bigint {
   return a < b ? a : b;
 }
 
-/** Every two of several, each pair once. */
 function pairs<T>(all: readonly T[]): readonly (readonly [T, T])[] {
   return all.flatMap((a, at) => all.slice(at + 1).map((b) => [a, b] as const));
 }

@@ -1,8 +1,4 @@
-/**
- * The exact account of writes: of every acknowledged write whether it is still there on every member, of every write of
- * unknown outcome what became of it, and what is there that should not be.
- * Not its business: whether that is allowed (the checks).
- */
+/** Accounts for every write on every member. The checks decide which results are acceptable. */
 import type { Ledger, OperationEntry } from "../ledger/index.ts";
 import { nodePlaces, startingNodes, type Timeline } from "../measure/index.ts";
 import { objectionsToDesign } from "./by-design.ts";
@@ -31,47 +27,42 @@ import { pointOf, type Point } from "./recovery-point.ts";
 import type { WriteAccount } from "./result.ts";
 import { unsupportedOf } from "./unsupported-features.ts";
 
-/** The whole account. What a completely read member proves is in it even if other members could not be read. */
+/** Includes findings from each fully read member, even if others could not be read. */
 export interface Account {
   readonly totals: WriteAccount;
-  /** The writes that it is made of. */
   readonly histories: Histories;
   readonly lost: readonly LostWrite[];
-  /** Writes of unknown outcome that are missing on some completely read member, in the order of sending. */
+  /** Unanswered writes that are missing on a fully read member. */
   readonly unknownLost: readonly WriteEntry[];
-  /** Old values that are back although the write that replaced them was not to be lost. */
+  /** Old values that are back, although the write that replaced them had to survive. */
   readonly resurrected: readonly KeyOnMember[];
-  /** Values that nobody wrote. */
+  /** Values that no client wrote. */
   readonly phantoms: readonly KeyOnMember[];
-  /** Keys of which a member holds more than one value at once. */
+  /** Keys with several values on one member. */
   readonly heldTwice: readonly KeyOnMember[];
   readonly visibleRefusals: readonly KeyOnMember[];
-  /** Keys of which a write was applied again, but for those that the drill declares (`mayBeRewritten`). */
+  /** Writes applied twice, except those that `mayBeRewritten` allows. */
   readonly duplicated: readonly DuplicatedKey[];
-  /** On how many keys, counted on each member, a write that was applied again would show. */
+  /** Number of keys, summed over members, on which a duplicate would be detectable. */
   readonly wouldShowDuplicates: number;
-  /** Acknowledged transactions of several writes. */
+  /** Acknowledged transactions with several writes. */
   readonly transactions: number;
-  /** Transactions that a completely read member does not hold whole. */
   readonly tornTransactions: readonly TornOnMember[];
-  /** Reads of the workload that no order of its writes explains, but for those whose loss is by design. */
   readonly readFaults: readonly ReadFault[];
-  /** Writes of unknown outcome that may have taken effect only after the first pass of the read-back. */
+  /** Unanswered writes that may have been applied after the first read-back. */
   readonly late: ReadonlySet<WriteEntry>;
-  /** What breaks the rules that the account stands on; then nothing is accused and every total is null. */
+  /** Broken workload rules. With any of them, all totals are null and nothing fails. */
   readonly violations: readonly string[];
-  /** Whether every total that needs the read-back is known. */
   readonly complete: boolean;
-  /** What keeps them from being known: of each read-back that is needed and not complete its gap. Empty when they are known. */
+  /** Why read-backs are incomplete. */
   readonly gaps: readonly Gap[];
   readonly readBacks: readonly MemberReadBack[];
-  /** The revision of the recovery point; null when it is not known, undefined when the drill recorded none. */
+  /** Null if unknown; undefined if the drill recorded none. */
   readonly recoveryPointRevision: string | null | undefined;
-  /** Whether the recovery point is `everything`: then it has no revision, and nothing is lost by design. */
   readonly mustKeepEverything: boolean;
 }
 
-/** Makes the account of a ledger. `nodes`: those of the members after the recovery. */
+/** `nodes` are the members after the recovery. */
 export function accountOf(ledger: Ledger, timeline: Timeline, nodes: readonly string[]): Account {
   const histories = keyHistories(ledger.entries);
   const members = readBacks(ledger, nodes);
@@ -79,7 +70,7 @@ export function accountOf(ledger: Ledger, timeline: Timeline, nodes: readonly st
   const point = pointOf(ledger, timeline, histories);
   const isExempt = mayBeRewritten(ledger, timeline);
   const isSound = violations.length === 0;
-  // A read-back is always after the runbook.
+  // A read-back always follows the runbook.
   const rules: Rules = {
     isExempt: (write) => isExempt(write, Infinity),
     isAfterPoint: point.isAfter,
@@ -139,11 +130,7 @@ export function accountOf(ledger: Ledger, timeline: Timeline, nodes: readonly st
   };
 }
 
-/**
- * Which writes the drill lets be found at another revision. Where revisions may start again (`revision-not-back` with
- * `mayGoBack`), the runbook puts anew what was written before it began, and so only that may have another revision, and only
- * when it is looked at after the runbook began. A write that was sent after that is the recovered store's own.
- */
+/** With `mayGoBack`, the runbook may rewrite earlier writes, so these may have new revisions once it has started. */
 function mayBeRewritten(
   ledger: Ledger,
   { runbookStartedAtMs }: Timeline,
@@ -181,7 +168,7 @@ function totalsOf(
   };
 }
 
-/** All nodes have to be read after convergence, and after the restart too if there was one. */
+/** Every node must be read after convergence, and again after a rolling restart. */
 function gapsOfReadBacks(ledger: Ledger, members: readonly MemberReadBack[]): readonly Gap[] {
   const restarted = ledger.entries.some(
     (entry) => entry.kind === "restart" || (entry.kind === "marker" && entry.pass === "after-restart"),
@@ -190,7 +177,7 @@ function gapsOfReadBacks(ledger: Ledger, members: readonly MemberReadBack[]): re
   return needed.length > 0 ? needed.flatMap(({ gap }) => gap ?? []) : ["unexplained"];
 }
 
-/** A write that is answered after the first marker may be missing there with every right. */
+/** A write that is answered after the first marker may legitimately be missing from the read-back. */
 function writesAfterTheMarker({ entries }: Ledger): readonly string[] {
   const marker = entries.find((entry) => entry.kind === "marker");
   if (marker === undefined) return [];
@@ -200,9 +187,6 @@ function writesAfterTheMarker({ entries }: Ledger): readonly string[] {
       found.push(`${entry.key}: operation ${entry.id} ended after the marker write of the read-back`);
   return found;
 }
-
-// The workload's reads against its writes. Reads are linearizable: each shows the key as it was at one instant between its
-// sending and its answer. Not its business: what members hold in the end (account.ts).
 
 /**
  * What is wrong with a read.
@@ -215,23 +199,20 @@ function writesAfterTheMarker({ entries }: Ledger): readonly string[] {
  */
 export type ReadFaultKind = "absent" | "old" | "foreign" | "refused" | "rewritten";
 
-/** A read that the writes of its key do not explain. */
 export interface ReadFault {
   readonly read: OperationEntry;
   readonly kind: ReadFaultKind;
-  /** The acknowledged write that should have been seen, or whose revision should have been; null when there is none. */
+  /** The acknowledged write that the read should have seen. */
   readonly missed: WriteEntry | null;
 }
 
-/** What a drill excuses. */
 export interface Excuses {
-  /** Whether this write may be found at another revision at this instant. */
+  /** Whether the write may have another revision at this time. */
   readonly isExempt: (write: WriteEntry, seenAtMs: number) => boolean;
-  /** Whether this read may miss this write, since it lies beyond the recovery point and the runbook had begun. */
+  /** Whether the read may miss the write: it is after the recovery point, and the runbook had started. */
   readonly isLostByDesign: (write: WriteEntry, read: OperationEntry) => boolean;
 }
 
-/** The reads that are wrong. Only acknowledged ones say anything. */
 function readFaults(ledger: Ledger, { byKey }: Histories, excuses: Excuses): readonly ReadFault[] {
   const faults: ReadFault[] = [];
   for (const entry of ledger.entries) {
@@ -256,11 +237,7 @@ function faultOf(read: OperationEntry, writes: readonly WriteEntry[], excuses: E
     : null;
 }
 
-/**
- * The writes that a read may show, in the words of the account: one that was sent after the read's answer is not there
- * yet, and one that was not answered when the read was sent may or may not be seen, like one of unknown outcome. Of two
- * equal times neither is taken to be the earlier one, since that accuses less.
- */
+/** Treats writes that overlap the read as unknown. Equal times count as overlap, to avoid false failures. */
 function asSeenBy(read: OperationEntry, writes: readonly WriteEntry[]): KeyHistory {
   return {
     key: read.key,

@@ -1,7 +1,4 @@
-/**
- * Whether a run came out as its scenario declares: exactly the expected findings failed, the runbook stopped where it is declared to,
- * and whatever else is undecided is so because of them. Pure, and beside the true outcome, which it does not change.
- */
+/** Compares a run with its expected failure. The run's own outcome does not change. */
 import { worstOutcome, type Outcome } from "../core/index.ts";
 import type { ExpectedFailurePlan, ExpectedPlan, StepEntry } from "../ledger/index.ts";
 import { CHECKS } from "./checks/index.ts";
@@ -10,22 +7,17 @@ import type { ExpectedResult, Finding } from "./result.ts";
 import type { Reason } from "./verdict.ts";
 import { couldNotRun, type Stop } from "./evidence.ts";
 
-/** What is known of the run. */
 export interface JudgedRun {
   readonly findings: readonly Finding[];
-  /** What keeps an undecided finding so; none where nobody can say. */
   readonly gapsOf: (finding: Finding) => readonly Gap[];
-  /** Why the outcome is worse than the findings say; with any of them nothing is proven to be as expected. */
+  /** Any of these prevents an "as expected" result. */
   readonly reasons: readonly Reason[];
-  /** Where the runbook stopped. */
   readonly stop: Stop;
 }
 
 /**
- * Compares a run with the expected failure; null where a pass is declared.
- *
- * - `false`: another check failed, or one that is expected to fail passed, or the runbook stopped at another step.
- * - `null`: not decided. A runbook whose stop is not known may have stopped elsewhere, and a check that is undecided for a reason of its own may hide a failure that nobody declared.
+ * Returns null if the drill is expected to pass. In the result, `asExpected: null` means undecided: an inconclusive
+ * check or an unknown stopping step could hide another failure.
  */
 export function asExpected(
   expected: ExpectedPlan,
@@ -85,7 +77,6 @@ function decides({ outcome }: Finding): boolean {
   return outcome === "failed" || outcome === "passed";
 }
 
-/** A check that was skipped is not undecided, so it is not here. */
 function outcomeOf({ outcome }: Finding): Outcome {
   return outcome === "skipped" ? "inconclusive" : outcome;
 }
@@ -95,7 +86,6 @@ function exactly(failed: readonly Finding[], stop: Stop): string {
   return `Exactly what is expected failed: ${failed.map(({ checkId }) => checkId).join(", ")}.${at}`;
 }
 
-/** How the stop speaks against the declaration, and what keeps it from being known; both empty where the runbook stopped as expected. */
 interface StopFlaws {
   readonly wrong: readonly string[];
   readonly unknown: readonly string[];
@@ -103,12 +93,11 @@ interface StopFlaws {
 
 const NONE: StopFlaws = { wrong: [], unknown: [] };
 
-/** Whether the runbook stopped, as its finding says. */
 function didStop(findings: readonly Finding[]): boolean {
   return findings.some(({ checkId, outcome }) => checkId === "every-step-ran" && outcome === "failed");
 }
 
-/** Compares the step at which the runbook stopped with those that are declared; where none is declared, the stop is an undeclared failure already. */
+/** If no stop is expected, a stop already counts as an unexpected failure. */
 function stopFlaws({ stopsAt }: ExpectedFailurePlan, stop: Stop, findings: readonly Finding[]): StopFlaws {
   if (stopsAt === null || !didStop(findings)) return NONE;
   if (!stop.known) return { ...NONE, unknown: [stop.because] };
@@ -125,11 +114,7 @@ function how({ exitCode, status }: StepEntry): string {
   return exitCode === null && status !== "ran" ? status : `${status}, exit ${exitCode}`;
 }
 
-// Which undecided checks a failure explains. The drill goes on only as far as the cluster does: where steady state does not return, no member
-// is restarted and nothing is looked at after that, and a member that is down tells nothing. A failure explains only that. A check that is
-// undecided for any other reason too may hide a loss that nobody declared, and stays unexplained.
-
-/** Whether these failures explain every gap of an undecided check. One that names none is undecided for another reason. */
+/** Whether the failures explain every gap of an inconclusive check. Otherwise it could hide an unexpected loss. */
 export function leaveOpen(failures: readonly Finding[], gaps: readonly Gap[]): boolean {
   const explained = new Set(failures.flatMap(({ checkId }) => CHECKS[checkId].explains ?? []));
   return gaps.length > 0 && gaps.every((gap) => explained.has(gap));

@@ -1,4 +1,4 @@
-/** Blame needs proof (law 6): a failure is held against the runbook only where nothing else explains it. */
+/** A failure counts against the runbook only if nothing else explains it (law 6). */
 import { formatMs } from "../core/index.ts";
 import type { LedgerEntry, WitnessEntry } from "../ledger/index.ts";
 import { nodeNames, processorWaitMs, steadyBeforeFault, type Span } from "../measure/index.ts";
@@ -7,13 +7,12 @@ import type { Evidence } from "./evidence.ts";
 import type { FaultProof } from "./result.ts";
 
 /**
- * Where a member's threads wait longer than this for a processor, on average within a second, a delay proves nothing. Seen on two processors: up to 3 ms
- * with twenty compilers and tests beside a drill, which went as fast as alone; 8 to 35 ms with forty busy processes in sessions of their own, when one
- * write in twenty-five was answered in time.
+ * Limit for the mean run-queue wait in any second. Measured on two cores: up to 3 ms under load that did not slow the
+ * drill; 8 to 35 ms when only one write in 25 was answered in time.
  */
 export const WAIT_AT_MOST_MS = 5;
 
-/** What a finding is worth: inconclusive, with the reason, where the drill's own ground did not hold, or the machine was overloaded. */
+/** Downgrades a failure to inconclusive if a precondition failed or the host was overloaded. */
 export function weigh(evidence: Evidence, { during, isProven, ...found }: Judged): Judged {
   const excused = (why: string): Judged => ({ ...found, outcome: "inconclusive", summary: `${found.summary} ${why}.` });
   const ground = found.outcome === "failed" && isProven !== true ? brokenGround(evidence) : null;
@@ -22,13 +21,12 @@ export function weigh(evidence: Evidence, { during, isProven, ...found }: Judged
   return why === null ? found : excused(`That proves nothing: ${why}`);
 }
 
-/** The last seconds before the injection, by which it is judged whether there was something to break. */
 export function justBeforeFault({ plan, timeline }: Evidence): Span {
   const untilMs = timeline.injectedAtMs ?? 0;
   return { fromMs: untilMs - plan.workload.adequacy.windowMs, untilMs };
 }
 
-/** Why nothing that a delay can explain counts within a span; null when the machine had time for the members. */
+/** Describes the CPU starvation in this span, or returns null. */
 export function overload({ all }: Evidence, span: Span): string | null {
   const waitMs = processorWaitMs(all("processor-wait"), span);
   if (waitMs === null) return "nobody measured how long the members waited for a processor";
@@ -37,13 +35,12 @@ export function overload({ all }: Evidence, span: Span): string | null {
     : `the machine was overloaded, and its members had to wait for a processor, ${formatMs(waitMs)} each time. Run the drill with fewer jobs beside it, or on a bigger machine`;
 }
 
-/** From the injection until the wait for steady state was over. */
 export function waitAfterFault({ recovery, timeline }: Evidence): Span {
   const fromMs = timeline.injectedAtMs ?? 0;
   return { fromMs, untilMs: fromMs + (recovery.watchedForMs ?? 0) };
 }
 
-/** Why nothing at all may be held against the runbook; null when there is no such reason. */
+/** Returns the failed precondition that clears the runbook, or null. */
 function brokenGround(evidence: Evidence): string | null {
   if (recordFlaws(evidence.ledger.entries).length > 0) return "its record is not that of one drill";
   if (evidence.all("trouble").some(({ outcome }) => outcome === "broken"))
@@ -54,14 +51,12 @@ function brokenGround(evidence: Evidence): string | null {
   return faultProof(evidence) === "mismatch" ? "the witness contradicts the injector" : null;
 }
 
-/** The proof, and what stands against it. */
 export interface ProvenFault {
   readonly proof: FaultProof;
-  /** The symptoms that are contradicted or not known, one sentence each; empty when confirmed. */
+  /** Symptoms that are contradicted or unknown. */
   readonly open: readonly string[];
 }
 
-/** Whether the fault was what it claims to be, by the symptoms that the plan declares. */
 export function faultProof(evidence: Evidence): FaultProof {
   return proveFault(
     evidence,
@@ -70,9 +65,8 @@ export function faultProof(evidence: Evidence): FaultProof {
 }
 
 /**
- * Weighs the symptoms. Before: an observation that ended before the injection. After: one that was begun after the
- * injection and ended before the first step of the runbook began, since the runbook changes what there is to see, and before the
- * fault was ended, if it ends by itself. Of several the last that could see counts.
+ * An "after" observation must end before the runbook starts and before the fault heals, since both change the symptoms.
+ * The last usable observation counts.
  */
 export function proveFault(evidence: Evidence, symptoms: readonly string[]): ProvenFault {
   const { injectedAtMs, runbookStartedAtMs } = evidence.timeline;
@@ -113,11 +107,7 @@ function lastSeen(observations: readonly WitnessEntry[]): boolean | null {
   return observations.findLast((entry) => entry.seen !== null)?.seen ?? null;
 }
 
-// What shows that a record was tampered with or put together of two: what happens once in a drill is in it more than once, or a role is
-// bound to a node that was never made. Such a record proves nothing, whatever its checks say. Not its business: entries that are missing (each check says
-// what it lacks).
-
-/** The flaws, one sentence each; empty for a record that may be relied on. */
+/** Detects an edited or concatenated ledger: repeated one-time events, or roles bound to unknown nodes. */
 export function recordFlaws(entries: readonly LedgerEntry[]): readonly string[] {
   const times = new Map<string, number>();
   for (const entry of entries) {
@@ -127,7 +117,6 @@ export function recordFlaws(entries: readonly LedgerEntry[]): readonly string[] 
   const doubled = [...times].flatMap(([what, count]) => (count > 1 ? [`${what} is on record ${count} times`] : []));
   const beside = entries.flatMap((entry) => (entry.kind === "second-cluster" ? [entry.entry] : []));
   const nodes = new Set([...nodeNames(entries), ...nodeNames(beside)]);
-  // Without any node on record nobody knows which ones there were.
   const strange = entries.flatMap((entry) =>
     entry.kind === "role" && entry.node !== null && nodes.size > 0 && !nodes.has(entry.node)
       ? [`the role ${entry.role} is bound to ${entry.node}, a node that is not on record`]
@@ -136,7 +125,7 @@ export function recordFlaws(entries: readonly LedgerEntry[]): readonly string[] 
   return [...doubled, ...strange];
 }
 
-/** What happens once in a drill, in words; null for everything else. */
+/** Names the event if it can happen only once in a drill. */
 function onlyOnce(entry: LedgerEntry): string | null {
   switch (entry.kind) {
     case "fault":

@@ -1,35 +1,31 @@
 /**
- * Which writes beyond the recovery point the recovery can have lost by design: it goes back to an earlier state of the
- * store, so it loses what came last, all of it, and for good. Not its business: where the point lies (account.ts).
+ * A restore rolls the store back, so it loses all writes after some point. Any other pattern of loss is a failure, even
+ * after the recovery point.
  */
 import type { LedgerEntry } from "../ledger/index.ts";
 import type { Timeline } from "../measure/index.ts";
 import type { Histories, WriteEntry } from "./key-histories.ts";
 import type { MemberReadBack } from "./read-backs.ts";
 
-/** What is looked at. */
 export interface Ground {
   readonly entries: readonly LedgerEntry[];
   readonly timeline: Timeline;
   readonly histories: Histories;
   readonly members: readonly MemberReadBack[];
-  /** Whether a write lies beyond the recovery point. */
   readonly isAfterPoint: (write: WriteEntry) => boolean;
-  /** Whether the drill lets a write be put anew: then its revision does not tell what the store went back to. */
+  /** The runbook may rewrite this write, so its revision does not show how far the store went back. */
   readonly isExempt: (write: WriteEntry) => boolean;
-  /** Whether revisions tell which of two writes came later; else the clients' clock does: one that was sent after the other's answer. */
+  /** Without revisions, client timestamps order the writes. */
   readonly hasRevisions: boolean;
 }
 
-/** What contradicts a loss by design. */
 export interface Objections {
-  /** Why this write, missing there, was not lost by design; null when nothing speaks against it. */
+  /** Why a rollback cannot explain this loss, or null. */
   readonly toLoss: (write: WriteEntry, missingOn: readonly string[]) => string | null;
-  /** Whether this write, which no member lacks, was certainly there after the runbook. */
+  /** Whether the write was certainly present after the runbook. */
   readonly wasThere: (write: WriteEntry) => boolean;
 }
 
-/** Looks for contradictions, once any is asked for. */
 export function objectionsToDesign(ground: Ground): Objections {
   const members = ground.members.filter((one) => one.complete);
   const readBy = once(() => readsAfterTheRunbook(ground));
@@ -73,16 +69,13 @@ function howLater({ revision }: WriteEntry): string {
   return revision === null ? "which was sent after its answer" : `at the later revision ${revision}`;
 }
 
-/** The value that it put is held, or its key is absent and nothing but this delete can be why. */
+/** Its value is present, or only this delete explains the missing key. */
 function isIn(write: WriteEntry, { held }: MemberReadBack, { histories, isAfterPoint }: Ground): boolean {
   if (write.op === "put") return held.get(write.key)?.valueHash === write.valueHash;
   return !held.has(write.key) && provesDelete(write, histories, isAfterPoint);
 }
 
-/**
- * Whether the absence of its key proves an acknowledged delete: it was the last to be sent, and the put before it had to be
- * kept.
- */
+/** A missing key proves a delete if that was the last write and the put before it had to survive. */
 export function provesDelete(
   write: WriteEntry,
   { byKey }: Histories,
@@ -96,7 +89,7 @@ export function provesDelete(
   );
 }
 
-/** Ids of the reads that were sent after the runbook had ended, by the value that they found. */
+/** Read ids by the value that they returned. */
 function readsAfterTheRunbook({ entries, timeline }: Ground): ReadonlyMap<string, number> {
   const { runbookEndedAtMs } = timeline;
   const found = new Map<string, number>();
@@ -108,10 +101,7 @@ function readsAfterTheRunbook({ entries, timeline }: Ground): ReadonlyMap<string
   return found;
 }
 
-/**
- * Of the puts acknowledged before the runbook, the last one that is held at its own revision: the store went back no further. Without
- * revisions the one that was sent last, of those whose values are held: each value is written once.
- */
+/** The newest surviving put from before the runbook: the store cannot have rolled back further. */
 function lastKeptOfBefore(
   { hasRevisions, histories, timeline: { runbookStartedAtMs }, isExempt }: Ground,
   held: MemberReadBack["held"],

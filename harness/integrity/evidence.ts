@@ -1,4 +1,4 @@
-/** Everything that checks look at, derived once from the ledger. */
+/** The input of all checks, derived once from the ledger. */
 import type { JudgementPlan, Ledger, LedgerEntry, StepEntry, UnsupportedFeatures } from "../ledger/index.ts";
 import {
   measureRecovery,
@@ -14,35 +14,26 @@ import { accountOf, type Account } from "./account.ts";
 import type { LostWrite } from "./loss-ranges.ts";
 import { unsupportedOf } from "./unsupported-features.ts";
 
-/** The evidence of one drill. */
 export interface Evidence {
   readonly ledger: Ledger;
   readonly plan: JudgementPlan;
-  /** What the store does not support, as far as the record agrees. */
   readonly unsupported: UnsupportedFeatures;
-  /**
-   * The nodes of the members: as the last look before the read-back tells, since the runbook may have made members on other
-   * nodes than those of the start; those of the start where nobody told. That they are as many as promised is for
-   * membership-as-promised to say.
-   */
+  /** The members' nodes just before the read-back. The runbook may have moved members to other nodes. */
   readonly nodes: readonly string[];
-  /** The nodes that had a member at the start. */
   readonly startingNodes: readonly string[];
-  /** All nodes, spares too. */
+  /** All nodes, including spares. */
   readonly places: readonly NodePlace[];
   readonly recovery: Recovery;
   readonly timeline: Timeline;
   readonly account: Account;
-  /** All entries of one kind, in order. */
   all<K extends LedgerEntry["kind"]>(kind: K): readonly EntryOf<K>[];
 }
 
-/** The entry of a kind. */
 export type EntryOf<K extends LedgerEntry["kind"]> = Extract<LedgerEntry, { readonly kind: K }>;
 
 const derived = new WeakMap<Ledger, Evidence>();
 
-/** The evidence of a ledger. Derived once: a ledger never changes, and of a million operations it costs seconds. */
+/** Cached, because a million operations take seconds. */
 export function evidenceOf(ledger: Ledger): Evidence {
   const known = derived.get(ledger);
   if (known !== undefined) return known;
@@ -75,19 +66,16 @@ function derive(ledger: Ledger): Evidence {
   };
 }
 
-/** The entries of one kind among the given ones. */
 export function pick<K extends LedgerEntry["kind"]>(entries: readonly LedgerEntry[], kind: K): readonly EntryOf<K>[] {
   return entries.filter((entry): entry is EntryOf<K> => entry.kind === kind);
 }
 
-// Where the runbook stopped, as far as the record tells. Not its business: whether it was to stop there.
-
-/** The first step after the disaster that did not come to a good end, null when the runbook was followed to its end; or why that is not known. */
+/** The first failed recovery step, null if all succeeded, or why that is unknown. */
 export type Stop =
   | { readonly known: true; readonly at: StepEntry | null }
   | { readonly known: false; readonly because: string };
 
-/** A step of another reading of the runbook is none at which it stops. */
+/** Ignores steps that belong to another reading of the runbook. */
 export function whereStopped({ all }: Evidence): Stop {
   const onRecord = all("step");
   const unprepared = onRecord.find((step) => step.part === "preparation" && isBad(step));
@@ -103,21 +91,18 @@ export function whereStopped({ all }: Evidence): Stop {
   return { known: true, at: steps.find(isBad) ?? null };
 }
 
-/** Whether the step was not there to be run, or was killed: then it says nothing of what the runbook does. */
+/** A missing or killed command says nothing about the runbook. */
 export function couldNotRun({ exitCode, status }: StepEntry): boolean {
   return status === "skipped" || (status === "ran" && COULD_NOT_RUN.has(exitCode));
 }
 
-/** bash: found but not executable, not found. */
+/** bash: not executable, not found. */
 const COULD_NOT_RUN: ReadonlySet<number | null> = new Set([126, 127, null]);
 
 function isBad({ exitCode, status }: StepEntry): boolean {
   return status !== "not-chosen" && (status !== "ran" || exitCode !== 0);
 }
 
-// Lost writes by name.
-
-/** One lost write on one line. */
 export function describeLoss({ write, missingOn, afterRecoveryPoint, objection }: LostWrite): string {
   const kept = objection === null ? "" : `, and not by design: ${plain(objection)}`;
   const beyond = afterRecoveryPoint ? ", after the recovery point" : kept;
@@ -125,10 +110,7 @@ export function describeLoss({ write, missingOn, afterRecoveryPoint, objection }
   return `${printable(write.key)}: ${write.op} ${write.id}${revision} is missing on ${missingOn.map(plain).join(", ")}${beyond}`;
 }
 
-/**
- * The content of lost-keys.txt: every lost write, one a line, in the order of sending; then those of a second cluster, with its name.
- * Empty when none is known to be lost.
- */
+/** The content of lost-keys.txt. */
 export function lostKeysText(ledger: Ledger): string {
   const lostIn = (one: Ledger, prefix: string): readonly string[] =>
     evidenceOf(one).account.lost.map((write) => `${prefix}${describeLoss(write)}\n`);
@@ -138,12 +120,11 @@ export function lostKeysText(ledger: Ledger): string {
   return [...lostIn(ledger, ""), ...besides].join("");
 }
 
-/** A name as it is, or quoted and in plain characters when it holds anything that would blur a line of text. */
 export function printable(name: string): string {
   return /^[\x21-\x7e]+$/.test(name) ? name : plain(JSON.stringify(name));
 }
 
-/** JSON lets C1 controls and characters that turn a line around stand as they are. */
+/** JSON.stringify does not escape C1 controls or bidi overrides. */
 function plain(text: string): string {
   return text.replace(/[^\x20-\x7e]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }

@@ -1,7 +1,4 @@
-/**
- * What each completely read member proves of the writes: which are gone there, and what is there that should not be.
- * Not its business: what may be gone (account.ts).
- */
+/** Compares each fully read member with the recorded writes. `Account` documents the fields. */
 import type { HeldKey } from "../ledger/index.ts";
 import { provesDelete } from "./by-design.ts";
 import {
@@ -14,39 +11,30 @@ import {
 } from "./key-histories.ts";
 import type { MemberReadBack } from "./read-backs.ts";
 
-/** A key on a member. */
 export interface KeyOnMember {
   readonly key: string;
   /** E.g. `n2 after-convergence`. */
   readonly on: string;
 }
 
-/** A key of which a member proves that a write was applied again. */
 export type DuplicatedKey = KeyOnMember & Duplicate;
 
-/** A transaction that a member does not hold whole. */
 export interface TornOnMember extends TornTransaction {
   readonly on: string;
 }
 
-/** What the members prove together. */
 export interface Seen {
-  /** Acknowledged writes that are gone, and where. */
   readonly lost: ReadonlyMap<WriteEntry, readonly string[]>;
   readonly resurrected: readonly KeyOnMember[];
   readonly phantoms: readonly KeyOnMember[];
-  /** Keys of which a member holds more than one value at once. */
   readonly heldTwice: readonly KeyOnMember[];
   readonly visibleRefusals: readonly KeyOnMember[];
   readonly duplicated: readonly DuplicatedKey[];
-  /** On how many keys, counted on each member, a write that was applied again would show. */
   readonly wouldShowDuplicates: number;
   readonly tornTransactions: readonly TornOnMember[];
-  /** Writes of unknown outcome that are missing on some completely read member. */
   readonly unknownLost: ReadonlySet<WriteEntry>;
 }
 
-/** What is seen where nothing may be concluded. */
 export const NOTHING_SEEN: Seen = {
   lost: new Map(),
   resurrected: [],
@@ -59,19 +47,15 @@ export const NOTHING_SEEN: Seen = {
   unknownLost: new Set(),
 };
 
-/** What else is to be known of the writes. */
 export interface Rules {
-  /** Whether the drill lets a write be put anew. */
+  /** Whether the runbook may rewrite this write. */
   readonly isExempt: IsExempt;
-  /** Whether a write lies beyond the recovery point. */
   readonly isAfterPoint: (write: WriteEntry) => boolean;
-  /** Writes that may have taken effect only after the first pass (key-histories.ts). */
   readonly late: ReadonlySet<WriteEntry>;
-  /** Infinity when it was never begun. */
+  /** Infinity if it never started. */
   readonly runbookBeganAtMs: number;
 }
 
-/** Examines all members that were read completely. */
 export function examine(histories: Histories, members: readonly MemberReadBack[], rules: Rules): Seen {
   const lost = new Map<WriteEntry, string[]>();
   const resurrected: KeyOnMember[] = [];
@@ -86,7 +70,7 @@ export function examine(histories: Histories, members: readonly MemberReadBack[]
   for (const member of members) {
     if (!member.complete) continue;
     const on = `${member.node} ${member.pass}`;
-    // Members that hold the same share the map (read-backs.ts): what is so once is so of each of them.
+    // Members with identical data share one map (read-backs.ts), so it is examined once.
     const earlier = member.pass === "after-restart" ? firstPassOf(members, member) : null;
     const early =
       earlier === null ? NO_WRITES : deletesThatCameTooEarly(histories, earlier.held, member.held, rules.late);
@@ -123,11 +107,10 @@ export function examine(histories: Histories, members: readonly MemberReadBack[]
   };
 }
 
-/** What a member's state says of the keys. */
 interface Explained {
-  /** Those of which it says more than that their acknowledged writes are kept. */
+  /** Only keys with an anomaly or an unanswered write. */
   readonly keys: readonly { readonly key: string; readonly verdict: KeyVerdict }[];
-  /** Those that nobody wrote. */
+  /** Keys that no client wrote. */
   readonly foreign: readonly string[];
   readonly duplicates: readonly { readonly key: string; readonly duplicate: Duplicate }[];
   readonly wouldShowDuplicates: number;
@@ -163,7 +146,7 @@ function explainAll(
     if (duplicate !== null) duplicates.push({ key, duplicate });
   }
   const foreign = found === heldKeys.size ? [] : [...heldKeys.keys()].filter((key) => !byKey.has(key));
-  // A store that went back further than it may lacks all that came later until the runbook began, whatever had to be kept.
+  // A store that rolled back too far also lacks all later writes up to the runbook's start.
   let keptUntilMs = 0;
   for (const { atMs, key, outcome, sentAtMs, valueHash } of histories.writes)
     if (outcome === "acknowledged" && atMs < runbookBeganAtMs && heldKeys.get(key)?.valueHash === valueHash)
@@ -174,7 +157,7 @@ function explainAll(
   const disproved = new Set(early);
   const unapplied = (fresh: Iterable<KeyVerdict>): readonly WriteEntry[] =>
     deletesOfUnapplied(histories, heldKeys, fresh, isThere, disproved);
-  // A key that is explained otherwise then may show that another transaction is not there either, and so on.
+  // Repeat, because one missing transaction can prove another one missing.
   for (let deletes = unapplied(verdicts.values()); deletes.length > 0;) {
     for (const one of deletes) disproved.add(one);
     const again = [...new Set(deletes.map((one) => one.key))].flatMap((key) => byKey.get(key) ?? []);
@@ -187,25 +170,17 @@ function explainAll(
   return { keys, foreign, duplicates, wouldShowDuplicates, torn };
 }
 
-// Whether a member holds what only a write that was applied again explains: a log entry applied twice, a runbook that dumps
-// and puts. Not its business: what reads saw of it in between (read-faults.ts).
-
-/** How it shows that a write was applied again. */
 type Duplicate =
-  /** An acknowledged put is held at another revision than the one that its writer was told. */
+  /** An acknowledged put is stored at another revision. */
   | { readonly kind: "rewritten"; readonly acknowledged: string; readonly held: string }
-  /** The store counts more puts of the key than were ever sent up to the one that is held, also to nobody's knowledge. */
+  /** The key's version exceeds the number of puts sent. */
   | { readonly kind: "put-again"; readonly sent: number; readonly version: string };
 
-/** Whether the drill lets a write be put anew. */
 type IsExempt = (write: WriteEntry) => boolean;
 
 /**
- * What proves that a write of this key was applied again; null when nothing does.
- *
- * All puts that were sent count, whatever they were answered, and also those before a delete: one that was refused or
- * never answered may have been applied all the same, and a delete may be among what was lost. So nobody is accused for
- * a put that there was. A key to which anything was written that may be put anew can have any count.
+ * Counts all puts sent, even refused ones and those before a delete: any may have been applied, and the delete may be
+ * lost.
  */
 export function duplicateOf(
   { writes }: KeyHistory,
@@ -219,13 +194,12 @@ export function duplicateOf(
   if (rewritten !== null && acknowledged !== null && held.revision !== null && !isExempt(rewritten))
     return { kind: "rewritten", acknowledged, held: held.revision };
   const { version } = held;
-  // One put there was: the one that is held. Nearly all keys have been put once.
+  // Fast path: most keys are put once.
   if (version === null || version === "1" || isExempt(first)) return null;
   const sent = writes.reduce((puts, write, at) => (write.op === "put" && at <= index ? puts + 1 : puts), 0);
   return BigInt(version) > BigInt(sent) ? { kind: "put-again", sent, version } : null;
 }
 
-/** Whether there is anything on record by which a write that was applied again would show. */
 function wouldShow({ writes }: KeyHistory, held: HeldKey, { index }: KeyVerdict, isExempt: IsExempt): boolean {
   const [first] = writes;
   const source = writes[index];
@@ -233,34 +207,22 @@ function wouldShow({ writes }: KeyHistory, held: HeldKey, { index }: KeyVerdict,
   return (held.version !== null && !isExempt(first)) || (source.revision !== null && !isExempt(source));
 }
 
-// Whether members hold transactions whole. Not its business: whether what is missing may be lost (account.ts); half a
-// transaction is wrong wherever the recovery point lies, since all of it has one revision.
-
-/** A transaction that is held in part, or not as one. */
 interface TornTransaction {
   readonly id: number;
-  /** Puts whose very values are there, and deletes that the absence of their keys proves. */
   readonly there: readonly WriteEntry[];
-  /** Writes whose effect is certainly not there. Empty when all are there, but not at one revision. */
+  /** Empty if all writes are present, but at different revisions. */
   readonly missing: readonly WriteEntry[];
 }
 
-/** What is to be known of single writes. */
 export interface TearingRules {
-  /** Whether the absence of its key proves this delete. */
+  /** Whether the missing key proves this delete. */
   readonly isThere: (write: WriteEntry) => boolean;
-  /** Whether a put may be held at another revision than its own. */
   readonly isExempt: (write: WriteEntry) => boolean;
 }
 
 /**
- * The transactions of several writes that one completely read member does not hold whole.
- *
- * Proven there is a put whose value is held, and a delete where nothing else can be why the key is absent. Proven missing
- * is a write that comes after the one that explains its key, for that one is the latest that can. Whatever was superseded,
- * and any other delete of a key that is absent, proves neither: so a transaction is accused only if one of its parts is there and another one is gone. What it was answered does not matter:
- * also one of unknown outcome is applied whole or not at all.
- * @param verdicts at least those that are not plain (`isPlain`): a transaction of which no part is in one of them is whole.
+ * A transaction is torn only if one write is provably present and another provably missing; overwritten ones prove
+ * neither. Unanswered transactions must be atomic too. `verdicts` must include all that are not `isPlain`.
  */
 function tornTransactions(
   { byKey, transactions }: Histories,
@@ -290,7 +252,6 @@ function tornTransactions(
   return torn;
 }
 
-/** The transactions whose writes these verdicts say something about. */
 export function concernedBy(verdicts: Iterable<KeyVerdict>): ReadonlySet<number> {
   const ids = new Set<number>();
   for (const { lost, unknown, rewritten } of verdicts) {
@@ -306,14 +267,7 @@ export function concernedBy(verdicts: Iterable<KeyVerdict>): ReadonlySet<number>
 
 type Held = ReadonlyMap<string, HeldKey>;
 
-/**
- * Of the transactions of which a part is proven missing, the deletes of absent keys: a transaction is applied whole or not
- * at all, so none of its parts explains anything. Nothing is said of one of which a part is proven to be there: that is
- * held in part, and told of as such (transactions.ts).
- * @param isThere whether the absence of its key proves this delete.
- * @param verdicts of the keys to begin with; only their transactions are looked at.
- * @param disproved those that are disproved already.
- */
+/** If part of a transaction is missing and none is provably present, its deletes cannot explain a missing key. */
 function deletesOfUnapplied(
   { byKey, transactions }: Histories,
   held: Held,
@@ -338,11 +292,7 @@ function deletesOfUnapplied(
   return found;
 }
 
-/**
- * The deletes of keys that a member held in an earlier state, when the workload was silent already, and holds no more: none
- * of them had taken effect then, and nobody has sent one since.
- * @param late writes that may have taken effect only in between.
- */
+/** A key that vanished between two read-backs was not deleted by the workload, unless by a `late` write. */
 function deletesThatCameTooEarly(
   { byKey }: Histories,
   earlier: Held,

@@ -1,4 +1,4 @@
-/** Integrity: from a ledger to findings and the verdict. Pure: no clock, no files, no network, no cluster. */
+/** Judges a ledger. Pure: no clock, files or network. */
 export { CHECKS, checksOf, unsupportedFor } from "./checks/index.ts";
 export type { Course } from "./check.ts";
 export { judge } from "./judge.ts";

@@ -1,30 +1,25 @@
 /**
- * The writes of the workload, key by key, and the rules of the workload that make an exact account possible: one writer
- * a key, one write after the other, no further write after one whose outcome is unknown (law 6), and one answer for all
- * parts of a transaction.
+ * Groups writes by key and verifies the workload's rules: one writer per key, no overlapping writes, no write after an
+ * unanswered one (law 6), and one reply per transaction.
  */
 import type { HeldKey, LedgerEntry, OperationEntry, WorkloadStoppedEntry } from "../ledger/index.ts";
 
-/** A put or a delete. */
 export type WriteEntry = OperationEntry & { readonly op: "put" | "delete" };
 
-/** All writes of one key, in the order of sending. */
+/** In send order. */
 export interface KeyHistory {
   readonly key: string;
   readonly writes: readonly WriteEntry[];
 }
 
-/** What was written, and what breaks the rules. */
 export interface Histories {
   readonly byKey: ReadonlyMap<string, KeyHistory>;
   readonly writes: readonly WriteEntry[];
-  /** The writes of each transaction, by its id. */
   readonly transactions: ReadonlyMap<number, readonly WriteEntry[]>;
-  /** Sentences that name the key and the operations. Any of them makes the account unsound. */
+  /** Any violation invalidates the account. */
   readonly violations: readonly string[];
 }
 
-/** Collects the histories of all keys. */
 export function keyHistories(entries: readonly LedgerEntry[]): Histories {
   const writes = entries.filter(isWrite).sort((a, b) => a.id - b.id);
   const byKey = new Map<string, KeyHistory & { readonly writes: WriteEntry[] }>();
@@ -47,7 +42,7 @@ export function keyHistories(entries: readonly LedgerEntry[]): Histories {
   return { byKey, writes, transactions, violations };
 }
 
-/** A transaction is sent and answered at once: its parts can differ in their record only by a defect of the harness. */
+/** Only a harness bug can make the entries of one transaction differ. */
 function isOneAnswer([first, ...others]: readonly WriteEntry[]): boolean {
   return others.every(
     (one) =>
@@ -76,11 +71,7 @@ function violationsOf({ key, writes }: KeyHistory): readonly string[] {
   return violations;
 }
 
-/**
- * The workload's own count against the record. With an operation missing, a value that it wrote looks like one that nobody
- * wrote, and what it replaced looks lost: no account can be made.
- * @returns one sentence when the operations on record are not those that the workload says it sent; empty while it has not said it.
- */
+/** An operation that is missing from the ledger would look like a phantom value or a lost write. */
 export function missingOperations(entries: readonly LedgerEntry[]): readonly string[] {
   const stops: WorkloadStoppedEntry[] = [];
   const operations: OperationEntry[] = [];
@@ -95,7 +86,6 @@ export function missingOperations(entries: readonly LedgerEntry[]): readonly str
     : [`The workload says that it sent ${stopped.sent} operations, and ${operations.length} are on record.`];
 }
 
-/** Whether the ids are 0, 1, 2 and so on, in any order. */
 function areConsecutive(operations: readonly OperationEntry[]): boolean {
   const seen = new Uint8Array(operations.length);
   for (const { id } of operations) {
@@ -105,15 +95,15 @@ function areConsecutive(operations: readonly OperationEntry[]): boolean {
   return true;
 }
 
-/** A process of a node, from its start to its end; infinite where that is not on record. */
+/** A process's lifetime; infinite where the ledger does not show it. */
 interface Life {
   readonly startMs: number;
   endMs: number;
 }
 
 /**
- * Those of unknown outcome that some process can have held back until the workload had stopped: it ran while the write was
- * under way, and it had not ended by then. Of a node without any process on record it is not known, so it counts as such.
+ * Unanswered writes that a running process could still apply after the workload stopped. A node without process entries
+ * counts as running.
  */
 export function lateWrites(
   entries: readonly LedgerEntry[],
@@ -151,39 +141,28 @@ function livesOf(entries: readonly LedgerEntry[], nodes: readonly string[]): rea
   return [...all, ...unwatched];
 }
 
-// Which of a key's writes explains what a member holds of it. The heart of the account; pure, one key at a time.
-
-/** What a member's state of one key says about the key's writes. */
 export interface KeyVerdict {
-  /** The write that explains the state, by its place in the history; -1 is the time before the first one. */
+  /** Index of the write that explains the stored state; -1 means before the first write. */
   readonly index: number;
-  /** Acknowledged writes whose effect is gone: they are later than the write that explains the state. */
+  /** Acknowledged writes after `index`. */
   readonly lost: readonly WriteEntry[];
   /** The member holds a value that a later acknowledged write had replaced or deleted. */
   readonly resurrected: boolean;
-  /** The member holds a value that nobody ever wrote to this key. */
+  /** No client wrote this value to this key. */
   readonly phantom: boolean;
-  /** A refused write that is visible: it was certainly not applied, so the table of outcomes is wrong. */
+  /** A refused write was applied, so the outcome table is wrong. */
   readonly visibleRefusal: WriteEntry | null;
-  /**
-   * The acknowledged put whose value this is, when the member holds it at another revision than the one that was
-   * acknowledged: it was written again by somebody else (a log entry applied twice, a runbook that dumps and puts). Null
-   * also when the write's outcome is unknown: then nobody was told a revision.
-   */
+  /** The acknowledged put, if its value is stored at another revision. */
   readonly rewritten: WriteEntry | null;
-  /** The trailing write of unknown outcome, and whether its effect is there; null when there is none. */
+  /** The last write, if it is unanswered. */
   readonly unknown: { readonly write: WriteEntry; readonly applied: boolean } | null;
 }
 
 const NONE: ReadonlySet<WriteEntry> = new Set();
 
 /**
- * Explains the state of one key on one member that was read completely (`held` null: absent).
- *
- * The state is that after the write with index f, the highest one that is consistent with it: a put of this very value,
- * or for an absent key a delete, or -1, the time before the first write. Refused writes explain nothing, unless their
- * very value is there. Taking the highest index means that whatever can be explained without an accusation is.
- * @param disproved deletes that are certainly not in this state, and so are not why a key is absent.
+ * Finds the latest write that is consistent with the stored value (`held` null: absent), so that the reported loss is
+ * minimal. `disproved` lists deletes that cannot explain a missing key.
  */
 export function explainKey(
   history: KeyHistory,
@@ -218,7 +197,7 @@ export function explainKey(
   };
 }
 
-/** Whether nothing follows from a verdict but that the acknowledged writes of the key are kept. */
+/** True if the verdict only says that all acknowledged writes are present. */
 export function isPlain({ lost, resurrected, phantom, visibleRefusal, rewritten, unknown }: KeyVerdict): boolean {
   return (
     lost.length === 0 && !resurrected && !phantom && visibleRefusal === null && rewritten === null && unknown === null

@@ -1,37 +1,31 @@
 /**
- * Whether a history is linearizable: whether all its operations can be put in one order, in which none comes before one
- * that had returned before it was called, and every read finds what was last written.
- *
- * The search of Wing and Gong (Testing and Verifying Concurrent Objects, 1993), with the memory of Lowe (Testing for
- * Linearizability, 2017): of two partial orders with the same operations and the same state one is enough. No kept
- * library for JavaScript was found; Porcupine (Go) and Knossos (Clojure) do the same.
+ * Wing and Gong's linearizability search (Testing and Verifying Concurrent Objects, 1993) with Lowe's memoization
+ * (Testing for Linearizability, 2017), as in Porcupine and Knossos. No maintained JavaScript library was found.
  */
 import type { OperationEntry } from "../ledger/index.ts";
 import type { Histories, WriteEntry } from "./key-histories.ts";
 
-/** What the search found. `undecided`: it would have taken more steps than are allowed. */
+/** `undecided`: the search hit its step limit. */
 export type Linearizability = "linearizable" | "not-linearizable" | "undecided";
 
-/** Far more than any key with one writer needs, and less than a tenth of a second. */
+/** Far more than a single-writer key needs; takes less than 0.1 s. */
 const MOST_STEPS = 20_000;
-/** Operations without an answer are the bits of a number. */
+/** Unanswered operations must fit in a bit mask. */
 const MOST_OPTIONAL = 30;
 
-/** Undefined: nobody knows yet what it held at first. */
+/** Undefined: the initial value is still unknown. */
 type State = readonly (Value | undefined)[];
 
-/** A partial order: what is in it, and the state after it. */
 interface Partial {
-  /** All operations that must happen below this index are in it. */
+  /** All required operations below this index are ordered. */
   readonly from: number;
-  /** And these above it, sorted. */
+  /** Ordered operations above `from`, sorted. */
   readonly ahead: readonly number[];
-  /** A bit for each optional one. */
+  /** One bit per optional operation. */
   readonly optional: number;
   readonly state: State;
 }
 
-/** Searches an order of the operations. */
 export function linearizability(
   { operations, initial }: RegisterHistory,
   mostSteps: number = MOST_STEPS,
@@ -66,10 +60,7 @@ export function linearizability(
   return "not-linearizable";
 }
 
-/**
- * Whether operations that do not overlap, and have therefore one order only, explain their reads. Nearly all histories of
- * the workload are such, and of those there are many.
- */
+/** Fast path: most histories have no overlap and so only one order. */
 function isInOrderAsItIs(byCall: readonly RegisterOperation[], initial: ReadonlyMap<string, Value>): boolean {
   const state = new Map(initial);
   let untilMs = -Infinity;
@@ -82,10 +73,7 @@ function isInOrderAsItIs(byCall: readonly RegisterOperation[], initial: Readonly
   });
 }
 
-/**
- * The partial order with every read that can come next and finds the state as it is. Such a read can always come at once:
- * it changes nothing, and whoever comes after it only gains.
- */
+/** Takes matching reads greedily, which is safe because they change nothing. */
 function withReads(partial: Partial, must: readonly RegisterOperation[], index: ReadonlyMap<string, number>): Partial {
   for (let now = partial; ;) {
     const next = callable(now, must, firstReturnMs(now, must)).find((at) => {
@@ -98,11 +86,11 @@ function withReads(partial: Partial, must: readonly RegisterOperation[], index: 
 }
 
 function nameOf({ from, ahead, optional, state }: Partial): string {
-  // JSON has no word for undefined.
+  // JSON cannot represent undefined.
   return JSON.stringify([from, ahead, optional, state.map((value) => (value === undefined ? 0 : value))]);
 }
 
-/** The first return among the operations that are still to come: nothing that is called later can come before it. */
+/** No operation that is called after this time can come next. */
 function firstReturnMs(partial: Partial, must: readonly RegisterOperation[]): number {
   let firstMs = Infinity;
   for (let at = partial.from; at < must.length; at++) {
@@ -131,7 +119,7 @@ function including(partial: Partial, at: number): Partial {
   return { ...partial, from, ahead };
 }
 
-/** The state after an operation; null when it cannot come here. */
+/** Returns the next state, or null if the operation cannot come here. */
 function after(
   state: State,
   { act }: RegisterOperation,
@@ -144,7 +132,7 @@ function after(
     return next;
   }
   const at = index.get(act.key) ?? -1;
-  // What held something unknown held what the first read finds, unless that is what somebody writes here.
+  // The first read sets an unknown initial value, unless a write in this history produces that value.
   if (state[at] !== undefined || (act.value !== null && written.has(idOf(act)))) return null;
   return state.with(at, act.value);
 }
@@ -153,59 +141,51 @@ function keysOf({ act }: RegisterOperation): readonly string[] {
   return act.kind === "read" ? [act.key] : act.writes.map((write) => write.key);
 }
 
-/** A value of a register; null: it is absent. */
+/** Null: absent. */
 export type Value = string | null;
 
-/** One operation between its call and its return, in milliseconds of one clock. */
 export interface RegisterOperation {
   readonly id: number;
   readonly callMs: number;
-  /** Infinity when nobody knows that it has ended: it may take effect at any time after its call. */
+  /** Infinity without a reply. */
   readonly returnMs: number;
-  /** It may also never take effect: its answer is not known. Only for writes. */
+  /** An unanswered write, which may never take effect. */
   readonly optional: boolean;
   readonly act:
     | { readonly kind: "read"; readonly key: string; readonly value: Value }
     | { readonly kind: "write"; readonly writes: readonly RegisterWrite[] };
 }
 
-/** One write; several of one operation take effect at once. */
 export interface RegisterWrite {
   readonly key: string;
   readonly value: Value;
 }
 
-/** Operations on some registers, and what these held at first. */
 export interface RegisterHistory {
   readonly operations: readonly RegisterOperation[];
-  /** A register that is not in it held something unknown: absent, or a value that no operation here writes. */
+  /** Other registers start absent, or with a value that this history does not write. */
   readonly initial: ReadonlyMap<string, Value>;
 }
 
-/** The values that reads of a history found, by register. */
 export function valuesRead(operations: readonly RegisterOperation[]): (write: RegisterWrite) => boolean {
   const read = new Set(operations.flatMap(({ act }) => (act.kind === "read" ? [idOf(act)] : [])));
   return (write) => read.has(idOf(write));
 }
 
-/** A name for a value of a register. */
 export function idOf({ key, value }: RegisterWrite): string {
   return JSON.stringify([key, value]);
 }
 
-/** A longer history is cut to its beginning only. */
+/** Longer histories are only truncated, not minimized. */
 const MOST_TRIED = 100;
 
-/**
- * What is left when every operation is taken away without which the rest is still not linearizable. Only such are tried
- * whose absence cannot make a linearizable history look otherwise: reads, and writes that no read found.
- */
+/** Minimizes a counterexample. Removes only reads and unread writes, which cannot create a false violation. */
 export function shortest(history: RegisterHistory): readonly RegisterOperation[] {
   const isWrong = (operations: readonly RegisterOperation[]): boolean =>
     linearizability({ ...history, operations }) === "not-linearizable";
   let left = beginning(history.operations, isWrong);
   if (left.length > MOST_TRIED) return left.slice(-MOST_TRIED);
-  // Reads first: without them more writes are not needed.
+  // Reads first, because that makes more writes removable.
   for (const one of left.toSorted((a, b) => Number(a.act.kind === "write") - Number(b.act.kind === "write"))) {
     const without = left.filter((other) => other !== one);
     const isRead = valuesRead(without);
@@ -215,7 +195,7 @@ export function shortest(history: RegisterHistory): readonly RegisterOperation[]
   return left;
 }
 
-/** The operations up to the answer of the first read that cannot be explained. */
+/** Truncates after the first unexplainable read. */
 function beginning(
   operations: readonly RegisterOperation[],
   isWrong: (operations: readonly RegisterOperation[]) => boolean,
@@ -241,11 +221,10 @@ export interface Epoch {
   readonly name: "before the fault" | "after convergence";
   readonly fromMs: number;
   readonly untilMs: number;
-  /** What was sent from here on and acknowledged before the epoch must be there when it begins; older writes may be lost by design. */
+  /** A restore may have dropped writes from before this time. */
   readonly knownFromMs: number;
 }
 
-/** The reads of an epoch by key: sent in it, and answered in it. */
 export function readsOf(
   operations: readonly OperationEntry[],
   { fromMs, untilMs }: Epoch,
@@ -258,7 +237,7 @@ export function readsOf(
   );
 }
 
-/** The history of some keys in an epoch. Leaving the other keys out leaves a linearizable history linearizable. */
+/** Dropping other keys preserves linearizability. */
 export function historyOf(
   keys: readonly string[],
   reads: ReadonlyMap<string, readonly OperationEntry[]>,
@@ -273,7 +252,7 @@ export function historyOf(
     for (const write of histories.byKey.get(key)?.writes ?? []) {
       if (write.sentAtMs >= epoch.untilMs) continue;
       if (write.outcome === "acknowledged" && write.atMs < epoch.fromMs) {
-        // What an earlier one left is no longer what this key holds.
+        // This write replaces the earlier value.
         initial.delete(key);
         if (write.sentAtMs >= epoch.knownFromMs) initial.set(key, write.valueHash);
         continue;
@@ -286,7 +265,7 @@ export function historyOf(
   }
   const operations = [...requests.values()].flatMap(({ write, writes }) => {
     const answered = write.outcome === "acknowledged" && write.atMs < epoch.untilMs;
-    // Without an answer, what nobody read need not have happened. A refused put that was read is told of elsewhere.
+    // An unanswered write that was never read can be dropped. Another check reports visible refused puts.
     const matters = answered || writes.some((isRead ??= valuesRead(found)));
     if (!matters || (write.outcome === "refused" && write.op === "delete")) return [];
     const returnMs = answered ? write.atMs : Infinity;

@@ -1,4 +1,3 @@
-/** What each member held when it was read back. Not its business: whether that is right (account.ts). */
 import {
   MARKER_NOT_HELD,
   type MarkerEntry,
@@ -11,33 +10,30 @@ import {
 import { cameTo, gapOfMember, gapOfRestart, stayedBehind, tookNoWrite, type Gap } from "./gaps.ts";
 import { unsupportedOf } from "./unsupported-features.ts";
 
-/** Both passes, in order. */
 export const PASSES: readonly ReadBackPass[] = ["after-convergence", "after-restart"];
 
-/** One member in one pass. */
 export interface MemberReadBack {
   readonly pass: ReadBackPass;
   readonly node: string;
-  /** Whether every key that the member held at the marker is in `held`. Only then does an absent key mean anything. */
+  /** A missing key counts only if this is true. */
   readonly complete: boolean;
-  /** Why it is not complete; null when it is. */
+  /** Why it is incomplete. */
   readonly reason: string | null;
-  /** What of the cluster's own doing, by the record, keeps it from being complete; null when it is. */
   readonly gap: Gap | null;
-  /** The record contradicts itself: a defect of the harness. */
+  /** An inconsistent ledger, which means a harness bug. */
   readonly contradiction: boolean;
-  /** By key; of one that it holds more than once the row that comes last, which is the newest one. */
+  /** For duplicate keys, the newest row. */
   readonly held: ReadonlyMap<string, HeldKey>;
-  /** Keys of which it holds more than one value at once: its own data contradicts itself. Only where the store does not support `revisions`. */
+  /** Keys with several values; only in stores without revisions. */
   readonly heldTwice: readonly string[];
   readonly stateHash: StateHash | null;
-  /** At which the marker was acknowledged, and at which this member holds it; null when it was not read, and where the store does not support `revisions`. */
+  /** The marker's revision, as acknowledged and as stored on this member. */
   readonly marker: { readonly toldAt: string; readonly heldAt: string } | null;
-  /** It has come to the marker's revision, and says that it does not hold the marker: an acknowledged write is not there. */
+  /** The member reached the marker's revision without the marker, so it lost an acknowledged write. */
   readonly lacksMarker: boolean;
 }
 
-/** The read-back of each of these nodes in both passes, also of those that were never read. */
+/** Includes nodes that were never read. */
 export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly MemberReadBack[] {
   const hasRevisions = unsupportedOf(ledger).unsupported.revisions === undefined;
   const markers = new Map<ReadBackPass, MarkerEntry>();
@@ -67,7 +63,6 @@ export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly Me
 
 type Page = readonly HeldKey[];
 
-/** What is on record of one member in one pass. */
 interface Recorded {
   readonly pages: Page[];
   readonly ends: ReadBackEndEntry[];
@@ -75,7 +70,7 @@ interface Recorded {
 
 type Held = Pick<MemberReadBack, "held" | "heldTwice">;
 
-/** Members that hold the same share one map where their pages are the very same ones, as the reader makes them. */
+/** Members with identical pages share one map to save memory. */
 function heldOnce(): (pages: readonly Page[]) => Held {
   const known: { readonly pages: readonly Page[]; readonly held: Held }[] = [];
   return (pages) => {
@@ -127,10 +122,7 @@ function numbersOf({ ends: [end], marker }: Judging): MemberReadBack["marker"] {
   return toldAt === null || heldAt === null ? null : { toldAt, heldAt };
 }
 
-/**
- * What no sound reading leaves on record. A key without a revision is none of a store that has them; of such a one no reading gives a
- * key twice. A table of SQL can: then its index and its rows do not agree.
- */
+/** A store with revisions never returns a key twice or without a revision. A corrupt SQL table can return it twice. */
 function contradicts({ ends, pages, heldTwice, marker, hasRevisions }: Judging): boolean {
   const items = pages.reduce((sum, page) => sum + page.length, 0);
   const [end] = ends;
@@ -138,27 +130,23 @@ function contradicts({ ends, pages, heldTwice, marker, hasRevisions }: Judging):
   if (end?.complete !== true) return false;
   const isNumbered = !hasRevisions || pages.every((page) => page.every((item) => item.revision !== null));
   const isTwice = hasRevisions && heldTwice.length > 0;
-  // Whether there is a number, not which: members that differ may number the marker differently.
+  // Check presence only: diverged members can store the marker at different revisions.
   const isReadAtNumber = (end.revision === null) === ((marker?.revision ?? null) === null);
   return end.keys !== items || isTwice || !isReadAtNumber || !isNumbered;
 }
 
-/** Why it is not complete; null when it is. */
 function whyNot({ ends: [end], marker, hasRevisions }: Judging): string | null {
   if (end === undefined) return "it was not read back";
   if (!end.complete) return end.reason ?? "it was read in part only";
   if (marker?.acknowledged !== true || (hasRevisions && marker.revision === null))
     return "there was no marker write to read behind";
-  // A number alone does not show that what it holds is not of before the marker: it may be the number of another write there.
+  // The revision alone is not enough: it can belong to another write on this member.
   return marker.valueHash !== null && end.markerValueHash === marker.valueHash
     ? null
     : "it does not hold the marker write, so it was read too early";
 }
 
-/**
- * Whether the record explains that it is not complete: nobody took the marker, or this member took no write while it was to be read, or it
- * stayed behind the marker, or has come to its revision without it, which fails `members-agree`. Of one that served and was not read nobody knows why: the harness may have missed it.
- */
+/** If a member served but was not read, the gap is unexplained: the harness may have missed it. */
 function gapOf(ledger: Ledger, nodes: readonly string[], judging: Judging): Gap {
   const { pass, node, ends, marker } = judging;
   const [end] = ends;

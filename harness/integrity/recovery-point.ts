@@ -1,4 +1,3 @@
-/** Where writes lie by the recovery point. Not its business: what is lost (examine.ts), and whether it may be (account.ts). */
 import type { HeldKey, Ledger, RecoveryPointEntry } from "../ledger/index.ts";
 import type { Timeline } from "../measure/index.ts";
 import { explainKey, type Histories, type WriteEntry } from "./key-histories.ts";
@@ -6,15 +5,13 @@ import type { Sides } from "./loss-ranges.ts";
 import { revisionOf, type Revision } from "./revision.ts";
 import { unsupportedOf } from "./unsupported-features.ts";
 
-/** The recovery point, and where writes lie by it. */
 export interface Point {
-  /** Null when it is not known, undefined when the drill recorded none. */
+  /** Null if unknown; undefined if the drill recorded none. */
   readonly revision: string | null | undefined;
-  /** Whether it is known on which side of it a write lies. */
   readonly isKnown: boolean;
-  /** Whether an acknowledged write lies beyond it: then it is lost by design, if it is lost and nothing speaks against that. */
+  /** For acknowledged writes. */
   readonly isAfter: (write: WriteEntry) => boolean;
-  /** The same of a write that was never answered, had it been acknowledged. */
+  /** For unanswered writes. */
   readonly sidesOf: (write: WriteEntry) => Sides;
 }
 
@@ -23,7 +20,6 @@ const NOTHING_BEYOND: Pick<Point, "isAfter" | "sidesOf"> = {
   sidesOf: () => ({ toBeKept: true, afterRecoveryPoint: false }),
 };
 
-/** The point of a record. */
 export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histories: Histories): Point {
   const { entries, header } = ledger;
   const { recoveryPoint } = header.plan;
@@ -40,7 +36,7 @@ export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histor
     return { revision, isKnown: false, isAfter: () => false, sidesOf: () => sides };
   }
   const isAfter = (write: WriteEntry): boolean => write.atMs < runbookStartedAtMs && isBeyond(write);
-  // From here on the store was beyond the point, and whatever was sent later has a later revision.
+  // Writes sent after this time have a revision beyond the point.
   let passedAtMs = entry.atMs;
   for (const write of histories.writes)
     if (write.outcome === "acknowledged" && write.atMs < passedAtMs && isAfter(write)) passedAtMs = write.atMs;
@@ -56,8 +52,8 @@ export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histor
 }
 
 /**
- * The revision up to which a backup that this step makes must hold everything: whatever was acknowledged an election time-out before has
- * reached every healthy member. Null when no preparation is on record.
+ * A backup must contain all writes acknowledged one election timeout before it began, since these have reached every
+ * healthy member.
  */
 function mustBeBackedUp({ entries, header }: Ledger, step: string, { writes }: Histories): string | null {
   const begun = entries.flatMap((one) =>
@@ -76,14 +72,14 @@ function mustBeBackedUp({ entries, header }: Ledger, step: string, { writes }: H
   return String(last);
 }
 
-/** Whether a write lies beyond the point; null when the point is not known. */
+/** Null if the recovery point is unknown. */
 function beyondOf(
   ledger: Ledger,
   entry: RecoveryPointEntry,
   histories: Histories,
 ): ((write: WriteEntry) => boolean) | null {
   const hasRevisions = unsupportedOf(ledger).unsupported.revisions === undefined;
-  // Of a runbook that promises to keep nothing everything of before lies beyond it.
+  // If the runbook promises to keep nothing, every write is after the point.
   if (!hasRevisions && ledger.header.plan.recoveryPoint.kind === "nothing") return () => true;
   if (!hasRevisions) return beyondWhatWasHeld(ledger, entry, histories);
   if (entry.revision === null) return null;
@@ -91,10 +87,7 @@ function beyondOf(
   return ({ revision }) => revision !== null && revisionOf(revision) > limit;
 }
 
-/**
- * Beyond what the survivor itself held lies each write that comes after the one which explains what it held of the key. A value that
- * nobody wrote explains nothing, and excuses nothing.
- */
+/** Without revisions, the survivor's value of each key defines the point. A phantom value excuses nothing. */
 function beyondWhatWasHeld(
   { entries }: Ledger,
   { values }: RecoveryPointEntry,

@@ -1,7 +1,4 @@
-/**
- * One verdict over any number of runs: several drills, seeds, versions, controls, corrected runbooks, shards. A pure function of what each run
- * came to; the worst decides. Not its business: a single run (judge.ts).
- */
+/** One verdict over many runs (drills, seeds, versions, controls, shards). The worst result wins. */
 import { z } from "zod";
 import { OUTCOMES_WORST_FIRST, worstOutcome, type Outcome } from "../core/index.ts";
 import { CONTROLS, isOfShard, RUNBOOK_KINDS, type CheckId } from "../ledger/index.ts";
@@ -14,28 +11,26 @@ const ms = z.number();
 const count = z.int().nonnegative();
 const time = z.strictObject({ low: ms.nullable(), high: ms.nullable(), censored: z.boolean() });
 const lost = z.strictObject({ low: count, high: count });
-/** `skipped`: this machine cannot do it, which takes nothing from the others. */
+/** `skipped` does not affect the other runs. */
 const outcome = z.enum([...OUTCOMES_WORST_FIRST, "skipped"]);
 
 const RUN = z.strictObject({
   drillId: text,
-  /** Of `--matrix`, such as `etcd 3.5.21`; null: the drill's own. */
+  /** From `--matrix`, such as `etcd 3.5.21`; null for the default. */
   version: text.nullable(),
   seed: z.int(),
   /** `none` for the drill itself. */
   control: z.enum(["none", ...CONTROLS]),
-  /** The name of its folder. Null: it was not started, and `says` has the reason. */
+  /** Null if the run did not start; `says` has the reason. */
   runId: text.nullable(),
-  /** What it adds to the verdict: a failure that came as expected is `passed`. `refused`: its runbook cannot be used. */
+  /** An expected failure counts as `passed`. `refused`: the runbook is invalid. */
   outcome: z.enum([...outcome.options, "refused"]),
-  /** Whether its runbook is expected to fail. */
   expectsFailure: z.boolean(),
   says: z.array(text),
-  /** What failed outside its own record, such as a full disk. */
+  /** Failures outside the ledger, such as a full disk. */
   problems: z.array(text),
   proves: text.nullable(),
   runbook: z.strictObject({ kind: z.enum(RUNBOOK_KINDS), sha256: text.nullable() }).nullable(),
-  /** Null: not known. */
   recoveryTimeMs: time.nullable(),
   lostWrites: lost.nullable(),
 });
@@ -44,27 +39,27 @@ const DRILL = z.strictObject({
   drillId: text,
   version: text.nullable(),
   outcome,
-  /** Why it is no pass, beyond what its runs say. */
+  /** Reasons beyond those of the individual runs. */
   because: z.array(text),
-  /** Of the runs whose runbook must recover the cluster. */
+  /** Covers only runs whose runbook must recover the cluster. */
   recovery: z.strictObject({
     runs: count,
-    /** The time of the middle run; one that never recovered, or of unknown time, is longer than all others. Null: no run, or not known. */
+    /** A run without a recovery time sorts last. */
     medianMs: time.nullable(),
-    /** With 95 % confidence at least this share of all recoveries takes at most so long. Null: a run has no time, or runs are missing. */
+    /** With 95 % confidence, this share of recoveries takes at most this long. Null if any run or time is missing. */
     bound: z.strictObject({ atMostMs: ms, share: z.number() }).nullable(),
   }),
-  /** The most that one of these runs lost. Null: not known. */
+  /** The maximum over these runs; null if unknown. */
   lostWrites: lost.nullable(),
   runs: z.array(RUN),
 });
 
 const ASKED = z.strictObject({
-  /** In order, also those of other shards. */
+  /** Includes the drills of other shards. */
   drills: z.array(text),
   shard: z.strictObject({ index: count, of: count }).nullable(),
   versions: z.array(text),
-  /** With how many seeds each drill is run. */
+  /** Seeds per drill. */
   seeds: count,
   controls: z.boolean(),
 });
@@ -79,17 +74,14 @@ const SUITE = z.strictObject({
   drills: z.array(DRILL),
 });
 
-/** One run, or why there is none. */
 export type SuiteRun = z.infer<typeof RUN>;
-/** One drill with one version. */
 export type SuiteDrill = z.infer<typeof DRILL>;
 /** `suite.json`. */
 export type SuiteResult = z.infer<typeof SUITE>;
 
-/** What makes an outcome worse, and why. */
 type Reason = readonly [Outcome, string];
 
-/** Without a pass of each of these, a time is no measurement of the recovery. */
+/** A recovery time counts only if these checks passed. */
 const GROUND: readonly CheckId[] = [
   "steady-before-fault",
   "fault-confirmed",
@@ -97,7 +89,7 @@ const GROUND: readonly CheckId[] = [
   "time-trustworthy",
 ];
 
-/** What a judged run adds; `before` is the run before it, to which that of a corrected runbook is compared. */
+/** `before` is the previous run, to which a corrected runbook's run is compared. */
 export function suiteRun(
   result: DrillResult,
   { before, problems, version }: Pick<SuiteRun, "problems" | "version"> & { readonly before: DrillResult | null },
@@ -107,7 +99,6 @@ export function suiteRun(
   const corrects = runbookKind === "corrected" && control === "none" && result.outcome === "passed";
   const notCorrected = corrects ? (before?.expected?.findings ?? []).filter((id) => !hasPassed(id)) : [];
   const isOther = version !== null && !environment.programs.some((one) => `${one.name} ${one.version}` === version);
-  // Notes say why the record, or the fault in it, proves nothing.
   const isSound = result.notes.length + problems.length === 0;
   const reasons: readonly Reason[] = [
     ...notCorrected.map((id) => ["inconclusive", `It does not show that ${id} is put right.`] as const),
@@ -134,14 +125,13 @@ export function suiteRun(
   };
 }
 
-/** The worst findings alone: those that are undecided because another one failed would drown it. */
+/** Lists only the worst findings, so that follow-on findings do not hide the cause. */
 function whyNotPassed({ findings, notes, outcome: worst }: DrillResult): string[] {
   if (worst === "passed") return [];
   const bad = findings.filter((one) => one.outcome === worst);
   return bad.length === 0 ? [...notes] : bad.map(({ checkId, summary }) => `${worst} ${checkId}: ${summary}`);
 }
 
-/** A run that was not started. */
 export function runWithout(
   run: Pick<SuiteRun, "control" | "drillId" | "outcome" | "seed" | "version">,
   because: string,
@@ -150,7 +140,7 @@ export function runWithout(
   return { ...run, ...nothing, expectsFailure: false, says: [because], problems: [] };
 }
 
-/** Judges the runs of what was asked for. Whatever has no run is inconclusive: nothing passes by default. */
+/** A missing run is inconclusive: nothing passes by default. */
 export function judgeSuite(
   { asked, interrupted, startedAt, suiteId }: Pick<SuiteResult, "asked" | "interrupted" | "startedAt" | "suiteId">,
   runs: readonly SuiteRun[],
@@ -208,7 +198,7 @@ function missing(runs: readonly SuiteRun[], { controls, seeds }: SuiteResult["as
   const [first] = runs;
   if (first === undefined) return [["inconclusive", "It was not run."]];
   const bySeed = [...Map.groupBy(runs, ({ seed }) => seed).values()];
-  // What keeps a drill from starting is told once, and no further seed is tried.
+  // A drill that cannot start is reported once, not per seed.
   const isGivenUp = runs.some(({ control, runId }) => runId === null && control === first.control);
   return [
     ...(bySeed.length < seeds && !isGivenUp
@@ -218,7 +208,7 @@ function missing(runs: readonly SuiteRun[], { controls, seeds }: SuiteResult["as
       const own = all.filter(({ control }) => control === "none");
       if (own.length > 0 && own.every(({ expectsFailure }) => expectsFailure))
         return [["inconclusive", "The corrected runbook was not followed."]];
-      // There is no pass to be doubted where the drill itself did not pass.
+      // Controls matter only if the drill passed.
       if (!controls || own.length === 0 || own.some((run) => run.outcome !== "passed")) return [];
       return CONTROLS.filter((kind) => !all.some(({ control }) => control === kind)).map((kind) => [
         "inconclusive",
@@ -246,8 +236,8 @@ function changedRunbook(runs: readonly SuiteRun[]): readonly Reason[] {
 }
 
 /**
- * The bound assumes only that the runs are independent and alike: if a smaller share than this took at most as long as the longest run, the
- * chance that all runs did would be under 5 % (Wilks, Ann. Math. Stat. 12 (1941) 91). It holds for a number of runs that was fixed before.
+ * A distribution-free tolerance bound (Wilks, Ann. Math. Stat. 12 (1941) 91). It assumes independent, identically
+ * distributed runs whose number was fixed in advance.
  */
 function recoveryOf(runs: readonly SuiteRun[], seeds: number): SuiteDrill["recovery"] {
   const endOf = (one: RecoveryTime | null): number =>
@@ -261,12 +251,10 @@ function recoveryOf(runs: readonly SuiteRun[], seeds: number): SuiteDrill["recov
   };
 }
 
-/** The bytes of suite.json. @throws when the result is not what its schema says: a defect of the judge. */
 export function serializeSuite(result: SuiteResult): string {
   return `${JSON.stringify(SUITE.parse(result), undefined, 2)}\n`;
 }
 
-/** Reads a suite.json back. @throws when it is not one of this version. */
 export function parseSuite(json: string): SuiteResult {
   return SUITE.parse(JSON.parse(json));
 }

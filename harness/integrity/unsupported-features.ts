@@ -1,20 +1,13 @@
-/**
- * What the store does not support, by its declaration, as far as the record agrees: a declaration that the record contradicts excuses
- * nothing. Not its business: what is done about it live (workload, read-back).
- */
+/** A feature counts as unsupported only if the ledger does not show it in use. */
 import type { Ledger, LedgerEntry, MemberView, StoreFeature, UnsupportedFeatures } from "../ledger/index.ts";
 
-/** The declaration, held against the record. */
 export interface KnownLacks {
-  /** What is lacking, with the reasons. */
   readonly unsupported: UnsupportedFeatures;
-  /** Why the rest of the declaration is not so, one sentence each. */
   readonly contradicted: readonly string[];
 }
 
 const known = new WeakMap<Ledger, KnownLacks>();
 
-/** What the store of this record lacks. Looked through once for a ledger. */
 export function unsupportedOf(ledger: Ledger): KnownLacks {
   const before = known.get(ledger);
   if (before !== undefined) return before;
@@ -38,14 +31,12 @@ function compare({ entries, header }: Ledger): KnownLacks {
   };
 }
 
-/** The declared features, in no particular order; a name that is unknown here is no declaration. */
 function declared(unsupported: UnsupportedFeatures): readonly (readonly [StoreFeature, string])[] {
   return Object.entries(unsupported) as [StoreFeature, string][];
 }
 
 type Shown = readonly [StoreFeature, string];
 
-/** The features that one entry shows to be there. */
 function shownBy(entry: LedgerEntry): readonly Shown[] {
   switch (entry.kind) {
     case "operation": {

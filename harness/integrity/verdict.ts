@@ -1,26 +1,24 @@
-/** From findings to the one outcome of the drill, with the laws that no scenario can switch off. */
 import { worstOutcome, type Outcome } from "../core/index.ts";
 import type { Evidence } from "./evidence.ts";
 import { recordFlaws } from "./blame.ts";
 import { unsupportedOf } from "./unsupported-features.ts";
 import type { FaultProof, Finding } from "./result.ts";
 
-/** Controls that inject no fault: they need no proof of one. */
+/** These controls inject no fault, so they need no proof of one. */
 const WITHOUT_FAULT: ReadonlySet<string> = new Set(["no-fault", "recovery-only"]);
 
-/** Why an outcome is worse than the findings alone say. */
+/** Why an outcome is worse than its findings. */
 export interface Reason {
   readonly outcome: Outcome;
   readonly text: string;
 }
 
-/** The outcome, and why it is worse than the findings alone say. */
 export interface Verdict {
   readonly outcome: Outcome;
   readonly reasons: readonly Reason[];
 }
 
-/** Merges findings, troubles and laws; the worst word counts. Skipped findings do not count, and without any it is inconclusive. */
+/** The worst outcome wins. No scenario can turn these rules off. */
 export function verdict(evidence: Evidence, findings: readonly Finding[], proof: FaultProof): Verdict {
   const outcomes = findings.flatMap(({ outcome }) => (outcome === "skipped" ? [] : [outcome]));
   const reasons: Reason[] = evidence

@@ -1,38 +1,29 @@
 /**
- * What a watcher was told wrongly, or not told: events out of order, given twice, left out, or none at all.
- *
- * A watch that was taken owes its watcher every change from the revision that was asked for on; and every change that
- * is made while it is open, whatever its revision: a member of a store whose revisions went back takes a watch "from a
- * revision to come" and is silent until then, and the watcher cannot tell that from a store where nothing happens.
+ * Finds missing, repeated and reordered watch events. A watch must deliver every change from its start revision, and
+ * every change made while it is open: after a rollback it silently waits for a future revision.
  */
 import type { WatchEndEntry, WatcherStoppedEntry, WatchEvent, WatchOpenEntry } from "../ledger/index.ts";
 import { printable, type Evidence } from "./evidence.ts";
 import type { Histories, KeyHistory, WriteEntry } from "./key-histories.ts";
 import { keysByRevision, revisionOf, type KeysByRevision, type Revision } from "./revision.ts";
 
-/** What is wrong with one watcher, in sentences; and how much of it was put to the proof. */
 export interface WatchFaults {
-  /** Proven by what was delivered: out of order, twice, or later changes and not these. */
+  /** Proven by the delivered events. */
   readonly faults: readonly string[];
-  /** Nothing came any more, although the watch was open: proven only if the harness did listen. */
+  /** An open watch went quiet. Counts only if the harness was listening. */
   readonly silences: readonly string[];
-  /**
-   * Acknowledged writes that a watch was open for and was never told, because their revisions lie before the one that it
-   * asked for: the store's revisions went back.
-   */
+  /** Writes that the watch missed because revisions went back below its start revision. */
   readonly overtaken: readonly OwedWrite[];
-  /** Acknowledged writes that its last watch, which we ended, had to deliver; 0 when it was not open in the end. */
+  /** Writes that the final watch had to deliver; 0 if none was open. */
   readonly owedInTheEnd: number;
 }
 
-/** What a watcher may be held to. */
 export interface WatchTerms {
   readonly deliverWithinMs: number;
-  /** From when on revisions may start again lower, as the drill declares: the runbook's beginning. Infinity: never. */
+  /** When revisions may be reset; Infinity for never. */
   readonly startsAgainAtMs: number;
 }
 
-/** Holds one watcher's record against what it was owed. */
 export function watchFaults(record: WatchRecord, owed: readonly OwedWrite[], options: WatchTerms): WatchFaults {
   const faults: string[] = [];
   const silences: string[] = [];
@@ -40,7 +31,7 @@ export function watchFaults(record: WatchRecord, owed: readonly OwedWrite[], opt
   const overtaken: OwedWrite[] = [];
   let owedInTheEnd = 0;
   for (const session of record.sessions) {
-    // A watch that begins anew does not go on from the one before: it knows nothing of what that one was told.
+    // A watch from "now" does not continue the previous one.
     if (session.open.fromRevision === null) chain = keysByRevision();
     const { wrong, highest } = inOrder(record, session, chain);
     faults.push(...wrong);
@@ -49,8 +40,7 @@ export function watchFaults(record: WatchRecord, owed: readonly OwedWrite[], opt
     const told = chain;
     const untold = due.filter(({ revision, write }) => !told.has(revision, write.key));
     const asked = askedFrom(session);
-    // A store that starts revisions again gives those of before to other changes: what a watch of then asks for tells
-    // nothing of the writes that were sent before it.
+    // After a reset, revisions are reused, so the start revision says nothing about earlier writes.
     const isAnew = session.open.atMs >= options.startsAgainAtMs;
     const isOvertaken = ({ revision, write }: OwedWrite): boolean =>
       asked !== null && (revision < asked || (isAnew && write.sentAtMs < options.startsAgainAtMs));
@@ -66,20 +56,15 @@ export function watchFaults(record: WatchRecord, owed: readonly OwedWrite[], opt
   return { faults, silences, overtaken, owedInTheEnd };
 }
 
-/** The revision that a watch asked for; null: from now on. */
 function askedFrom({ open }: WatchSession): Revision | null {
   return open.fromRevision === null ? null : revisionOf(open.fromRevision);
 }
 
-/** What one watch delivered. */
 interface Order {
-  /** Events that go back or come again. */
   readonly wrong: readonly string[];
-  /** The highest revision among them; null without any. */
   readonly highest: Revision | null;
 }
 
-/** Looks through the events of one watch; adds them to what the chain of watches has delivered. */
 function inOrder({ watcher }: WatchRecord, session: WatchSession, chain: KeysByRevision): Order {
   const wrong: string[] = [];
   const asked = askedFrom(session);
@@ -97,8 +82,8 @@ function inOrder({ watcher }: WatchRecord, session: WatchSession, chain: KeysByR
 }
 
 /**
- * What this watch had to deliver: if we ended it, all that was acknowledged long enough before that, once it had been open
- * for as long; if it broke, all up to the highest revision that it did deliver, since a watch is told everything in order.
+ * A watch that the harness closed must deliver all writes that are old enough. A broken watch must deliver all up to
+ * its highest revision.
  */
 function dueIn(
   session: WatchSession,
@@ -112,7 +97,7 @@ function dueIn(
   return owed.filter(({ write, revision, mayBeGone }) => {
     const madeMeanwhile = write.sentAtMs > open.atMs;
     const askedFor = asked !== null && revision >= asked;
-    // In a store whose revisions went back, what was made after this watch may have revisions that it had passed.
+    // After a rollback, later writes can reuse revisions that this watch had passed.
     const madeLater = end !== null && write.sentAtMs >= end.atMs;
     if (mayBeGone || madeLater || !(madeMeanwhile || askedFor)) return false;
     const passed = highest !== null && revision <= highest;
@@ -125,17 +110,12 @@ function describeWatch({ watcher }: WatchRecord, { open }: WatchSession): string
   return `${watcher}: the watch of attempt ${open.attempt}, from ${from} on,`;
 }
 
-/** What the workload may have changed. */
 export interface MadeWrites {
   readonly byKey: Histories["byKey"];
-  /** What was acknowledged at a revision, which explains nearly every event. */
   readonly acknowledged: Readonly<Record<WatchEvent["op"], KeysByRevision>>;
 }
 
-/**
- * Everything that the workload sent. Also what was refused: a member that tells of it was given it, so that the harness's
- * own table of outcomes is wrong, which nothing-resurrected says. Null before the workload was stopped: more may have been sent.
- */
+/** Includes refused writes, which nothing-resurrected reports. Null if the workload had not stopped. */
 export function madeWrites({ all, account }: Evidence): MadeWrites | null {
   if (all("workload-stopped").length === 0) return null;
   const { byKey, writes } = account.histories;
@@ -146,9 +126,8 @@ export function madeWrites({ all, account }: Evidence): MadeWrites | null {
 }
 
 /**
- * One sentence for each event of a key that nobody wrote, of a kind of change that nobody made to its key, or of another
- * kind than the one write that was acknowledged at its revision. `revisionsStartAgain`: one revision may then stand for two
- * changes, and the runbook may have cleared keys to put them anew, so that only a foreign key proves anything.
+ * Finds events that no write explains. After a revision reset only unknown keys count, since the runbook may have
+ * rewritten the others.
  */
 export function foreignEvents(
   { watcher, sessions }: WatchRecord,
@@ -167,7 +146,6 @@ export function foreignEvents(
   return foreign;
 }
 
-/** Null when a write of the key may have made the change. */
 function whyForeign(
   { op, revision }: WatchEvent,
   history: KeyHistory | undefined,
@@ -183,15 +161,14 @@ function whyForeign(
   return kinds.size === 0 || kinds.has(op) ? null : `was acknowledged as a ${[...kinds].join(", ")}`;
 }
 
-/** A write that every watch of its time owes its watcher. */
 export interface OwedWrite {
   readonly write: WriteEntry;
   readonly revision: Revision;
-  /** Acknowledged before the runbook began and not known to be within the recovery point: it may be lost by design. */
+  /** The restore may have dropped this write. */
   readonly mayBeGone: boolean;
 }
 
-/** The acknowledged writes that made a revision: puts, and deletes of a key that was certainly there. */
+/** Only puts and deletes of existing keys produce events. */
 export function owedWrites({ all, timeline, account }: Evidence): readonly OwedWrite[] {
   const { runbookStartedAtMs } = timeline;
   const known = account.recoveryPointRevision ?? null;
@@ -201,7 +178,7 @@ export function owedWrites({ all, timeline, account }: Evidence): readonly OwedW
     runbookStartedAtMs !== null &&
     atMs < runbookStartedAtMs &&
     (point === null || revision > point);
-  /** What was put before the runbook may be lost by it, by design or not: other checks say so, and it is no fault of a watch. */
+  /** Other checks report lost writes; the watch is not at fault. */
   const isLostPerhaps = (put: WriteEntry, { atMs }: WriteEntry): boolean =>
     mayBeGone(put.atMs, revisionOf(put.revision ?? "")) ||
     (runbookStartedAtMs !== null && put.sentAtMs < runbookStartedAtMs && atMs >= runbookStartedAtMs);
@@ -209,7 +186,7 @@ export function owedWrites({ all, timeline, account }: Evidence): readonly OwedW
   for (const entry of all("operation")) {
     if (entry.op === "get" || entry.outcome !== "acknowledged" || entry.revision === null) continue;
     const write = entry as WriteEntry;
-    // A delete that finds nothing changes nothing and is told to nobody.
+    // Deleting a missing key produces no event.
     if (write.op === "delete") {
       const before = acknowledgedBefore(write, account.histories);
       if (before?.op !== "put" || isLostPerhaps(before, write)) continue;
@@ -220,7 +197,6 @@ export function owedWrites({ all, timeline, account }: Evidence): readonly OwedW
   return owed;
 }
 
-/** The last write of the same key before this one that was acknowledged at a revision. */
 function acknowledgedBefore(write: WriteEntry, { byKey }: Histories): WriteEntry | null {
   const writes = byKey.get(write.key)?.writes ?? [];
   for (let at = writes.lastIndexOf(write) - 1; at >= 0; at--) {
@@ -230,39 +206,30 @@ function acknowledgedBefore(write: WriteEntry, { byKey }: Histories): WriteEntry
   return null;
 }
 
-/** How many they are, and the first by name. */
 export function describeMissing(missing: readonly OwedWrite[]): string {
   const [first] = missing;
   const named = first === undefined ? "" : `, the first is ${printable(first.write.key)} at revision ${first.revision}`;
   return `${missing.length} acknowledged write(s) were never told to it${named}`;
 }
 
-// What each watcher saw, put together from its entries. Not its business: whether it is right (watch-faults.ts).
-
-/** One open watch, from the member's yes to its end. */
 interface WatchSession {
   readonly open: WatchOpenEntry;
-  /** In the order in which they came. */
   readonly events: readonly WatchEvent[];
-  /** Of each event. */
   readonly revisions: readonly Revision[];
-  /** Null when the record ends before the watch does. */
+  /** Null if the ledger ends first. */
   readonly end: WatchEndEntry | null;
 }
 
-/** One watcher. */
 export interface WatchRecord {
   readonly watcher: string;
   readonly node: string;
   readonly sessions: readonly WatchSession[];
   readonly attempts: number;
-  /** Null when it was not stopped in order. */
   readonly stopped: WatcherStoppedEntry | null;
-  /** How the entries contradict the watcher's own count; null when they do not. Then nothing is held against anybody. */
+  /** A mismatch with the watcher's own count, which invalidates the record. */
   readonly contradiction: string | null;
 }
 
-/** Every watcher on record, in the order of their first entries. */
 export function watchRecords({ all }: Evidence): readonly WatchRecord[] {
   const opens = Map.groupBy(all("watch-open"), (one) => one.watcher);
   const events = Map.groupBy(all("watch-events"), (one) => one.watcher);

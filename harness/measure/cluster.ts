@@ -1,7 +1,4 @@
-/**
- * What the members say of the cluster: on which nodes they are, which may be others than at the start, and what is wrong. No flaw
- * means: they are one cluster, complete and agreed. Live waiting and judging both ask here, so that they cannot differ. Pure.
- */
+/** Evaluates cluster probes. The drill and the judge share this code, so that they cannot disagree. */
 import {
   HARNESS_STOOD_STILL,
   type ClusterProbeEntry,
@@ -16,18 +13,12 @@ import {
   type UnsupportedFeatures,
 } from "../ledger/index.ts";
 
-/** What the members must be. */
 export interface ClusterExpectation extends SteadyStatePlan {
-  /** The nodes of the members, as these list them (`memberNodes`). */
   readonly nodes: readonly string[];
-  /** What no member of this store tells. */
   readonly unsupported: UnsupportedFeatures;
 }
 
-/**
- * Everything that a cluster probe shows to be wrong, one sentence each. What a member that answers left out is not among
- * it (see `notTold`); that it knows of no leader is. A hash that is absent or not comparable is no flaw, and no proof either.
- */
+/** A missing leader is a flaw. Other missing fields and incomparable hashes are not. */
 export function clusterFlaws(probe: ClusterProbeEntry, expected: ClusterExpectation): readonly string[] {
   const flaws: string[] = [];
   const views = new Map(probe.views.map((view) => [view.node, view]));
@@ -56,10 +47,7 @@ export function clusterFlaws(probe: ClusterProbeEntry, expected: ClusterExpectat
   return flaws;
 }
 
-/**
- * What the members that answered left out, one sentence each. A look with any of it is not good, since it does not show
- * that all is well; and it is not bad, since it shows nothing to be wrong.
- */
+/** A probe with missing fields is neither good nor bad. */
 export function notTold(
   probe: ClusterProbeEntry,
   { unsupported, nodes }: Pick<ClusterExpectation, "unsupported" | "nodes">,
@@ -76,17 +64,16 @@ export function notTold(
   });
 }
 
-/** Whether all nodes gave hashes of the same revision with the same compact revision: only then are they evidence. */
+/** Hashes are comparable only at the same revision and compact revision. */
 export function hashesAreComparable(probe: ClusterProbeEntry, nodes: readonly string[]): boolean {
   const grounds = nodes.map((node) => groundOf(probe.views.find((view) => view.node === node)));
   return grounds.every((ground) => ground !== null && ground === grounds[0]);
 }
 
-/** What is wrong with what one member says by itself. */
 function viewFlaws(view: MemberView, { unsupported, voters }: ClusterExpectation): readonly string[] {
   const { node, members } = view;
   const flaws: string[] = [];
-  // A leader is told in one answer with the ids: where these are missing, so may the leader be.
+  // The leader comes in the same reply as the ids, so it can be missing with them.
   const hasId = view.clusterId !== null || unsupported["cluster-id"] !== undefined;
   if (view.leaderId === null && hasId && view.memberId !== null) flaws.push(`${node} knows of no leader`);
   if (view.alarms !== null && view.alarms.length > 0) flaws.push(`${node} has alarms: ${view.alarms.join(", ")}`);
@@ -104,7 +91,7 @@ function viewFlaws(view: MemberView, { unsupported, voters }: ClusterExpectation
   return flaws;
 }
 
-/** Comparable hashes must be equal; each pair counts, also when a third member's is missing. */
+/** Compares pairs, so that one missing hash cannot hide a mismatch. */
 function hashFlaws(views: readonly MemberView[]): readonly string[] {
   const byGround = new Map<string, Set<string>>();
   for (const view of views) {
@@ -135,30 +122,24 @@ function listText(members: readonly ListedMember[]): string {
   return lines.sort().join("\n");
 }
 
-/** Whether all are equal. What a member did not say is no difference. */
+/** Ignores missing values. */
 function same(values: readonly (string | null)[]): boolean {
   return new Set(values.filter((value) => value !== null)).size <= 1;
 }
 
-/** A node, where its member is listed, and whether it had one at the start. */
 export type NodePlace = Pick<NodeEntry, "node" | "peerUrl" | "startsAs">;
 
-/** The nodes on record, in the order in which they were made. */
 export function nodePlaces(entries: readonly LedgerEntry[]): readonly NodePlace[] {
   const places = new Map<string, NodePlace>();
   for (const entry of entries) if (entry.kind === "node" && !places.has(entry.node)) places.set(entry.node, entry);
   return [...places.values()];
 }
 
-/** The nodes that had a member at the start. */
 export function startingNodes(places: readonly NodePlace[]): readonly string[] {
   return places.filter((place) => place.startsAs === "member").map((place) => place.node);
 }
 
-/**
- * The nodes of all members that anybody lists: by the peer URL, or because the node's own member says that it is one of the
- * list (a wrong URL in the list must not take a member out of judgement). Null when nobody told a list.
- */
+/** Matches by peer URL or member id, so that a wrong URL cannot hide a member. Null without a member list. */
 export function memberNodes(views: readonly MemberView[], places: readonly NodePlace[]): readonly string[] | null {
   const listed = views.flatMap((view) => (view.answered ? (view.members ?? []) : []));
   if (listed.length === 0) return null;
@@ -170,7 +151,7 @@ export function memberNodes(views: readonly MemberView[], places: readonly NodeP
     .map((place) => place.node);
 }
 
-/** The members' nodes by the last look that told a list; those of the start where none did. */
+/** Falls back to the starting nodes. */
 export function memberNodesAfter(looks: readonly ClusterProbeEntry[], places: readonly NodePlace[]): readonly string[] {
   for (const look of looks.toReversed()) {
     const nodes = provesNothing(look) ? null : memberNodes(look.views, places);
@@ -179,12 +160,8 @@ export function memberNodesAfter(looks: readonly ClusterProbeEntry[], places: re
   return startingNodes(places);
 }
 
-// Where the harness could not see well: its own loops were late, the members waited for processors, or no probe looked.
-//
-// A recovery interval is true by construction, however late the loops were: its low end is when a probe was sent that failed, its high end
-// when an answer was seen, and a standstill between the two only widens it. What a standstill can hide is a relapse between two looks.
+// Blind spots: a harness stall only widens the recovery interval, but it can hide a relapse between two probes.
 
-/** Whether the harness's own standstill is all that a probe shows. */
 export function provesNothing(entry: LedgerEntry): boolean {
   return (
     (entry.kind === "service-probe" && entry.ok === null) ||
@@ -192,15 +169,13 @@ export function provesNothing(entry: LedgerEntry): boolean {
   );
 }
 
-/** The lag over a span of the run's clock. */
 export interface LoopLag {
-  /** The longest; null when there is no entry for any of the span. */
+  /** Null if no entry covers the span. */
   readonly maxMs: number | null;
   /** The longest stretch of the span that no entry covers. */
   readonly uncoveredMs: number;
 }
 
-/** The lag of a loop between two instants. */
 export function loopLag(
   entries: readonly LedgerEntry[],
   loop: LoopLagEntry["loop"],
@@ -219,16 +194,12 @@ export function loopLag(
   return { maxMs, uncoveredMs: Math.max(uncoveredMs, untilMs - coveredUntilMs) };
 }
 
-/** A stretch of the run's clock. */
 export interface Span {
   readonly fromMs: number;
   readonly untilMs: number;
 }
 
-/**
- * How long a thread of a member that was ready to run waited for a processor: the mean of the worst second within a span. Null when nobody measured
- * then, or no member was found in the whole run.
- */
+/** The members' mean run-queue wait in the worst second of the span; null if not measured. */
 export function processorWaitMs(entries: readonly ProcessorWaitEntry[], { fromMs, untilMs }: Span): number | null {
   if (entries.every(({ turns }) => turns === 0)) return null;
   const waitsMs = entries
@@ -237,14 +208,14 @@ export function processorWaitMs(entries: readonly ProcessorWaitEntry[], { fromMs
   return waitsMs.length === 0 ? null : Math.max(...waitsMs);
 }
 
-/** The longest stretch in which a stream of probes did not look, beyond the period at which it is meant to. */
+/** The longest gap between probes, minus their period. */
 export interface Unwatched {
   readonly longestMs: number;
-  /** Whose stream it was: a node, or null for the looks at the whole cluster. */
+  /** Null for cluster probes. */
   readonly node: string | null;
 }
 
-/** The longest such stretch of any stream between two instants. Probes that prove nothing are no looks. */
+/** Probes during a harness stall count as gaps. */
 export function longestUnwatched(
   entries: readonly LedgerEntry[],
   plan: Pick<JudgementPlan, "serviceProbe" | "clusterProbe">,

@@ -1,4 +1,4 @@
-/** Measure: from a ledger to durations. Pure: no clock, no network, no cluster. */
+/** Derives durations from a ledger. Pure: no clock or network. */
 export { alertRule } from "./alert.ts";
 export {
   longestUnwatched,

@@ -1,4 +1,4 @@
-/** What the user's own load (k6) measured before, during and after the outage, and how k6's thresholds are reckoned on it. */
+/** Evaluates k6 samples and thresholds before, during and after the outage. */
 import {
   ANSWERED_DURATION,
   REQUEST_FAILED,
@@ -8,32 +8,26 @@ import {
 } from "../ledger/index.ts";
 import type { Timeline } from "./recovery.ts";
 
-/** The phases of a drill as clients live through them, in order. */
 export const LOAD_PHASES = ["before", "outage", "after"] as const;
 export type LoadPhaseName = (typeof LOAD_PHASES)[number];
 
-/** One phase for the report. Shares are from 0 to 1; null: there was nothing to measure. */
+/** Shares are 0 to 1; null without samples. */
 export interface LoadPhase {
   readonly phase: LoadPhaseName;
   readonly requests: number;
   readonly failedShare: number | null;
-  /** Of the requests that did not fail: a refused connection takes no time, and would make an outage look fast. */
+  /** Successful requests only: refused connections would make an outage look fast. */
   readonly medianMs: number | null;
   readonly p95Ms: number | null;
   readonly checks: readonly { readonly name: string; readonly passedShare: number }[];
 }
 
-/** All that was measured in one phase. */
 export interface LoadMeasured {
-  /** From the beginning of its first iteration to its last sample; 0 when the load did not run. */
   readonly lastedMs: number;
   readonly metrics: ReadonlyMap<string, { readonly type: LoadMetricType; readonly samples: readonly LoadSample[] }>;
 }
 
-/**
- * Sorts the samples into phases. Before: taken before the fault. After: of iterations that began when steady state had returned, so
- * that a request which hung since the outage accuses nobody. All others: outage.
- */
+/** "After" includes only iterations that began after convergence, so requests stuck since the outage do not count. */
 export function loadMeasured(
   entries: readonly LedgerEntry[],
   { injectedAtMs, steadyAgainSinceMs }: Pick<Timeline, "injectedAtMs" | "steadyAgainSinceMs">,
@@ -62,7 +56,6 @@ export function loadMeasured(
   return { before: measuredIn("before"), outage: measuredIn("outage"), after: measuredIn("after") };
 }
 
-/** The phases for the report; null when the drill had no load. */
 export function loadPhases(entries: readonly LedgerEntry[], timeline: Timeline): readonly LoadPhase[] | null {
   if (!entries.some(({ kind }) => kind === "load" || kind === "load-ended")) return null;
   const measured = loadMeasured(entries, timeline);
@@ -86,9 +79,7 @@ export function loadPhases(entries: readonly LedgerEntry[], timeline: Timeline):
   });
 }
 
-/** A threshold that can be judged on one phase. */
 export interface ReadThreshold {
-  /** The value that is compared; null when the metric has no sample there. */
   valueIn(metric: string, measured: LoadMeasured): number | null;
   holds(value: number): boolean;
 }
@@ -106,8 +97,8 @@ const COMPARE: Readonly<Record<string, (value: number, limit: number) => boolean
 };
 
 /**
- * Reads an expression such as `p(95)<200`, as k6 does (https://grafana.com/docs/k6/latest/using-k6/thresholds/). Null when it is none, and
- * for `count`: how much comes together in a phase depends on how long that lasts.
+ * Parses `p(95)<200` (https://grafana.com/docs/k6/latest/using-k6/thresholds/). Rejects `count`, which depends on the
+ * length of the phase.
  */
 export function readThreshold(expression: string): ReadThreshold | null {
   const [, method = "", percent, operator = "", written = ""] = THRESHOLD.exec(expression) ?? [];
@@ -124,7 +115,7 @@ export function readThreshold(expression: string): ReadThreshold | null {
       if (method === "min") return percentile(values, 0);
       if (method === "max") return percentile(values, 100);
       if (method === "value") return values.at(-1) ?? null;
-      // Of a counter: how much a second.
+      // A counter's rate is per second.
       return type === "counter" ? (mean(values) ?? 0) * (values.length / (lastedMs / 1000)) : mean(values);
     },
     holds: (value) => compare(value, limit),
@@ -135,7 +126,7 @@ function mean(values: readonly number[]): number | null {
   return values.length === 0 ? null : values.reduce((sum, one) => sum + one, 0) / values.length;
 }
 
-/** Between two values it lies in proportion, as in k6. */
+/** Interpolates linearly, as k6 does. */
 function percentile(values: readonly number[], percent: number): number | null {
   const sorted = values.toSorted((a, b) => a - b);
   const at = (percent / 100) * (sorted.length - 1);

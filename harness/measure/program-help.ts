@@ -1,35 +1,26 @@
-/**
- * What a program's own help says: its subcommands and flags. Three forms are known: cobra's own, etcdctl's up to 3.6 (`NAME:`,
- * `--flag=default`), and that of etcd, which is written by hand for Go's flag package. Pure.
- */
+/** Parses `--help` output in three formats: cobra, etcdctl up to 3.6, and etcd's hand-written text. */
 
-/** A help text as far as it was understood. */
 export interface ProgramHelp {
-  /** The subcommand that it is about, word by word; null when it is the help of nothing (an error, say). */
+  /** The subcommand; null if the text is not help. */
   readonly path: readonly string[] | null;
-  /** Whether subcommands follow below that path. */
   readonly isGroup: boolean;
   /** As listed, e.g. `member add` or `restore`. */
   readonly subcommands: readonly string[];
   readonly flags: ReadonlyMap<string, FlagHelp>;
   /** The names that `--feature-gates` takes, e.g. `InitialCorruptCheck`. */
   readonly features: readonly string[];
-  /** What it says of the subcommand being out of date; null when nothing. */
   readonly deprecated: string | null;
 }
 
 export interface FlagHelp {
-  /** Whether the next word is its value, where none stands behind an equals sign. */
   readonly takesValue: boolean;
-  /** What it says of the flag being out of date; null when nothing. */
   readonly deprecated: string | null;
 }
 
 const OUT_OF_DATE = /\b(deprecated|decommissioned)\b/i;
-/** Whether a subcommand is out of date stands in its title; further down the word is about flags. */
+/** Further down, "deprecated" refers to flags. */
 const TITLE_LINES = 12;
 
-/** Reads the help of `program`. */
 export function readHelp(program: string, text: string): ProgramHelp {
   const lines = text.split(/\r?\n/);
   const commands = sections(lines, /^\s*([\w -]+ )?commands:?\s*$/i);
@@ -47,7 +38,6 @@ export function readHelp(program: string, text: string): ProgramHelp {
   };
 }
 
-/** The line that says how the program is called. */
 function usageOf(program: string, lines: readonly string[]): string | null {
   const usage = lines.findIndex((line) => /^\s*usage:/i.test(line));
   const below = usage === -1 ? [] : lines.slice(usage + 1);
@@ -61,7 +51,6 @@ function pathOf(call: string): readonly string[] {
   return end === -1 ? words : words.slice(0, end);
 }
 
-/** The lines below each such heading, up to the next empty one. */
 function sections(lines: readonly string[], heading: RegExp): readonly string[] {
   return lines.flatMap((line, start) => {
     if (!heading.test(line)) return [];
@@ -92,10 +81,9 @@ function flagsOf(lines: readonly string[]): ReadonlyMap<string, FlagHelp> {
   return flags;
 }
 
-/** More names would help nobody. */
 const MOST_NAMES = 3;
 
-/** What became of etcd's flags that were experiments, whose old names are gone in 3.7: plain flags, and features. */
+/** etcd 3.7 replaced `--experimental-*` flags with plain flags and feature gates. */
 export function noMoreExperimental(flag: string, { flags, features }: ProgramHelp): string | null {
   const plain = flag.replace(/^--experimental-/, "--");
   if (plain === flag) return null;
@@ -105,7 +93,6 @@ export function noMoreExperimental(flag: string, { flags, features }: ProgramHel
   return features.includes(feature) ? `: it is --feature-gates=${feature}=true now` : null;
 }
 
-/** The names that share most of its words; an empty text when none shares any. */
 export function nearFlags(flag: string, flags: ReadonlyMap<string, FlagHelp>): string {
   const words = wordsOf(flag);
   const shared = [...flags.keys()]

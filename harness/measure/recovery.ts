@@ -1,7 +1,3 @@
-/**
- * From a ledger to the marks of the run's clock and to the recovery time, an interval. Pure.
- * Not its business: whether that is good enough (integrity/).
- */
 import {
   wasServed,
   type FaultEntry,
@@ -13,13 +9,12 @@ import {
 import { nodePlaces, startingNodes, type NodePlace } from "./cluster.ts";
 import { steadyTracker, type SteadyPlan, type SteadyStatus, type SteadyTracker, type WrongAtEnd } from "./steady.ts";
 
-/** The marks of the run's clock. */
 export interface Timeline {
   readonly injectedAtMs: number | null;
   /** Send time of the first operation or probe sent after the injection that was not acknowledged. */
   readonly firstFailureAtMs: number | null;
   readonly detectedAtMs: number | null;
-  /** When a fault that ends by itself had ended; null of one that is for good, or did not end. */
+  /** Null unless the fault healed by itself. */
   readonly faultEndedAtMs: number | null;
   readonly runbookStartedAtMs: number | null;
   readonly runbookEndedAtMs: number | null;
@@ -29,18 +24,16 @@ export interface Timeline {
   readonly steadyAgainSinceMs: number | null;
 }
 
-/** A part of the recovery time. */
 export interface RecoveryPart {
   readonly part: "visible-after" | "detection" | "reaction" | "runbook" | "until-fault-ends" | "settling";
   readonly durationMs: number;
-  /** What of the runbook's part each of its steps took, and the time between them, adding up to it; empty for other parts. */
+  /** Only for the runbook's part; they add up to it. */
   readonly steps: readonly StepPart[];
 }
 
-/** What one step took of the runbook's part, or (id null) what lay before, between and after the steps. */
+/** A null id stands for the time outside the steps. */
 export interface StepPart {
   readonly id: string | null;
-  /** The line of the runbook; null with the id. */
   readonly line: number | null;
   readonly durationMs: number;
 }
@@ -49,37 +42,32 @@ export interface StepPart {
 export interface RecoveryTime {
   /** Null when nothing was injected. */
   readonly low: number | null;
-  /** Null when it never converged while it was watched. */
+  /** Null if the cluster did not converge. */
   readonly high: number | null;
-  /** True when it never converged: then it is longer than `low`. */
+  /** The cluster did not converge, so only `low` is known. */
   readonly censored: boolean;
 }
 
-/** Everything about time that a ledger says. */
 export interface Recovery {
   readonly timeline: Timeline;
   readonly recoveryTimeMs: RecoveryTime;
   /** The parts of the recovery time in order; their sum is `recoveryTimeMs.high`. Empty when there is no recovery. */
   readonly parts: readonly RecoveryPart[];
   readonly relapses: number;
-  /** How steady state stood when the wait for it ended; null when nothing was injected. */
+  /** At the end of the wait; null if nothing was injected. */
   readonly status: SteadyStatus | null;
-  /** What was seen to be wrong when the wait ended; null when nothing was injected. */
   readonly wrongAtEnd: WrongAtEnd | null;
-  /** What is watched: entries after the injection and before the read-back, in the ledger's order. */
+  /** Entries between the injection and the read-back. */
   readonly watched: readonly LedgerEntry[];
-  /** Whether the wait for convergence was ended by the drill, not by the end of the record. */
+  /** False if the ledger ends during the wait. */
   readonly waitEnded: boolean;
-  /** How long it was watched for convergence, from the injection on; null when nothing was injected. */
   readonly watchedForMs: number | null;
 }
 
-/** The names of the nodes, in the order in which they were made. */
 export function nodeNames(entries: readonly LedgerEntry[]): readonly string[] {
   return [...new Set(entries.filter((entry) => entry.kind === "node").map((entry) => entry.node))];
 }
 
-/** Measures the recovery that a ledger records. */
 export function measureRecovery(ledger: Ledger): Recovery {
   const { entries } = ledger;
   const injectedIndex = entries.findIndex(isInjecting);
@@ -96,7 +84,7 @@ export function measureRecovery(ledger: Ledger): Recovery {
     null;
   const runbookStartedAtMs = runbook("started");
   const runbookEndedAtMs = runbook("ended");
-  // While the runbook may still act, nothing is steady "again" (convergence, docs/glossary.md).
+  // Convergence cannot begin while the runbook may still act.
   const runbookIsOver = runbookStartedAtMs === null || runbookEndedAtMs !== null;
   const since = status?.holdComplete === true && runbookIsOver && !isBeingLifted(watched) ? status.since : null;
 
@@ -124,22 +112,21 @@ export function measureRecovery(ledger: Ledger): Recovery {
   };
 }
 
-/** Whether this entry announces the injection: its time is the instant from which recovery is measured. */
+/** Recovery time is measured from this entry. */
 function isInjecting(entry: LedgerEntry): entry is FaultEntry {
   return entry.kind === "fault" && entry.event === "injecting";
 }
 
-/** Whether the fault was begun to be ended and its end is not on record: it may act yet. */
+/** The fault is still healing and may act again. */
 function isBeingLifted(watched: readonly LedgerEntry[]): boolean {
   return watched.findLast((entry): entry is FaultEntry => entry.kind === "fault")?.event === "lifting";
 }
 
-/** A teardown that comes before the read-back ends a drill that was cut short: nothing was decided by then. */
+/** A teardown before the read-back means that the drill was cut short. */
 function isTeardown(entry: LedgerEntry | undefined): boolean {
   return entry?.kind === "phase" && entry.phase === "teardown";
 }
 
-/** The phases that follow the wait for convergence. */
 export function endsTheWait(entry: LedgerEntry): boolean {
   return entry.kind === "phase" && ["read-back", "rolling-restart", "teardown"].includes(entry.phase);
 }
@@ -158,14 +145,11 @@ function recoveryTime(
   if (injectedAtMs === null || status === null) return { low: null, high: null, censored: false };
   const sinceInjection = (ms: number): number => microseconds(ms - injectedAtMs) / 1000;
   if (since !== null) return { low: sinceInjection(since.lowMs), high: sinceInjection(since.highMs), censored: false };
-  // Only what was seen is claimed: it was last seen not to be steady by the probe that was sent then.
+  // Claim only what was observed: the send time of the last failed probe.
   return { low: sinceInjection(status.notSteadyBeforeMs), high: null, censored: true };
 }
 
-/**
- * Send time of the first operation or service probe, sent after the injection, that was not served. That a spare refuses a probe is
- * no failure: it has no member.
- */
+/** Ignores spares, which have no member. */
 export function firstFailureAtMs(
   watched: readonly LedgerEntry[],
   injectedAtMs: number,
@@ -183,10 +167,7 @@ export function firstFailureAtMs(
   return firstMs;
 }
 
-/**
- * Answer time of the first acknowledged service probe after the service was gone: after no member had acknowledged one
- * for longer than a probe may take. Null when it was never gone, or never came back.
- */
+/** The first successful probe after an outage longer than the probe timeout. */
 export function firstServiceAtMs(
   entries: readonly LedgerEntry[],
   watched: readonly LedgerEntry[],
@@ -204,19 +185,12 @@ export function firstServiceAtMs(
   return null;
 }
 
-/** A time in whole microseconds: the finest that the run's clock tells. Floats do not add up. */
+/** Integers, so that the parts add up exactly. */
 export function microseconds(ms: number): number {
   return Math.round(ms * 1000);
 }
 
-/**
- * Splits the time from injection to steady-again at the marks between them; empty when one of the two is missing.
- *
- * Each mark is kept between the one before it and steady-again, so that no part is negative and the sum is the whole. A
- * mark that is missing ends no part: its part is left out, and its time belongs to the next part that has an end. The
- * hold can begin before the runbook's last look is over; then the runbook's part ends there and settling is 0. Where nobody
- * follows a runbook, the end of a fault that ends by itself is a mark too: settling is then the time of healing.
- */
+/** Marks are clamped, so that no part is negative and the parts add up. A missing mark's time goes to the next part. */
 export function recoveryParts(timeline: Timeline, entries: readonly LedgerEntry[] = []): readonly RecoveryPart[] {
   const { injectedAtMs, steadyAgainSinceMs } = timeline;
   if (injectedAtMs === null || steadyAgainSinceMs === null) return [];
@@ -242,7 +216,6 @@ export function recoveryParts(timeline: Timeline, entries: readonly LedgerEntry[
   return parts;
 }
 
-/** Each step that ran, cut to the span and to what the step before it left; last, when any ran, the rest of the span. */
 function stepParts(
   entries: readonly LedgerEntry[],
   span: {
@@ -251,7 +224,7 @@ function stepParts(
     readonly sinceInjectionUs: (ms: number) => number;
   },
 ): readonly StepPart[] {
-  // What was prepared before the disaster is no part of the recovery.
+  // Preparation steps are not part of the recovery.
   const ran = entries.filter(
     (entry): entry is StepEntry => entry.kind === "step" && entry.part === "recovery" && entry.startMs !== null,
   );
@@ -270,23 +243,17 @@ function stepParts(
   return steps.length === 0 ? [] : [...steps, { id: null, line: null, durationMs: restUs / 1000 }];
 }
 
-// The steady-state rule on other stretches of a drill: before the fault, during a wait that must be in vain, after the rolling restart. Pure.
-
-/** Steady state on one stretch of the record. */
 export interface SteadyWindow {
-  /** How it stood at the end of the stretch. */
   readonly status: SteadyStatus;
-  /** Whether a whole hold was completed at any time within it. */
+  /** A full hold was completed at some point. */
   readonly heldOnce: boolean;
-  /** What was seen to be wrong at its end. */
   readonly wrongAtEnd: WrongAtEnd;
 }
 
-/** From the first probe to the injection (to the end of the record when nothing was injected). */
 export function steadyBeforeFault(ledger: Ledger): SteadyWindow {
   const index = ledger.entries.findIndex(isInjecting);
   const endIndex = index < 0 ? ledger.entries.length : index;
-  // The members that the runbook promises may be others than those of the start.
+  // The runbook may promise other members than the starting ones.
   const voters = startingNodes(nodePlaces(ledger.entries)).length;
   return fold(ledger, endIndex, 0, {
     ...ledger.header.plan,
@@ -294,10 +261,7 @@ export function steadyBeforeFault(ledger: Ledger): SteadyWindow {
   });
 }
 
-/**
- * From the injection until the wait for convergence was over: what a control asks whose cluster must not come back. Null when
- * nothing was injected.
- */
+/** For controls in which the cluster must stay down. */
 export function steadyWhileWaiting(ledger: Ledger): SteadyWindow | null {
   const index = ledger.entries.findIndex(isInjecting);
   const injection = ledger.entries[index];
@@ -308,10 +272,7 @@ export function steadyWhileWaiting(ledger: Ledger): SteadyWindow | null {
 
 const afterRestart = new WeakMap<Ledger, SteadyWindow | null>();
 
-/**
- * From the last restart of a member until the drill says how it ended. Null when no member was restarted, or the drill
- * did not say. Folded once for a ledger: many checks ask.
- */
+/** Cached, because many checks use it. Null if the rolling restart has no result. */
 export function steadyAfterRestart(ledger: Ledger): SteadyWindow | null {
   const known = afterRestart.get(ledger);
   if (known !== undefined) return known;
@@ -324,7 +285,6 @@ export function steadyAfterRestart(ledger: Ledger): SteadyWindow | null {
   return window;
 }
 
-/** The entries before the one that ends the stretch. */
 function fold(
   ledger: Ledger,
   endIndex: number,
@@ -337,7 +297,7 @@ function fold(
   let heldOnce = false;
   for (const entry of entries) {
     tracker.observe(entry);
-    // Asked on the slow grid only: a hold that is broken again before the next look at the cluster is not counted.
+    // Evaluated only on cluster probes, so a hold that breaks before the next one does not count.
     if (!heldOnce && entry.kind === "cluster-probe") heldOnce = tracker.status().holdComplete;
   }
   return {

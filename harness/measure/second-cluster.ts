@@ -1,10 +1,6 @@
-/**
- * A second cluster's record by itself: a ledger in which it is the cluster, so that what measures and judges a cluster can be asked of it.
- * Live watching and judging both take its plan from here. Pure.
- */
+/** Presents the second cluster as a ledger of its own, so that the usual checks apply. */
 import type { SecondClusterCheckPlan, JudgementPlan, Ledger, LedgerEntry } from "../ledger/index.ts";
 
-/** How a second cluster is watched and judged: as the drill's own cluster, but for its size and its clients; nothing of it may be lost. */
 export function secondClusterPlan(
   plan: JudgementPlan,
   { serviceProbe, voters, workload }: SecondClusterCheckPlan,
@@ -20,13 +16,10 @@ export function secondClusterPlan(
   };
 }
 
-/** What is told of the whole drill, and holds for a second cluster too. */
+/** Entry kinds that apply to both clusters. */
 const SHARED: ReadonlySet<LedgerEntry["kind"]> = new Set(["phase", "end", "processor-wait"]);
 
-/**
- * The lines of a second cluster, with those that mark the drill's time: its phases, and the instant of the injection. What the runbook
- * does, there or elsewhere, is left out: the steady-state rule begins anew with each of its acts, and would not see their harm.
- */
+/** Omits the runbook's actions: each would reset the steady-state rule and hide the harm. */
 export function secondClusterLedger({ entries, header, tornTail }: Ledger, check: SecondClusterCheckPlan): Ledger {
   return {
     header: { ...header, plan: secondClusterPlan(header.plan, check) },

@@ -1,11 +1,4 @@
-/**
- * THE steady-state rule, as an incremental fold. The drill waits by it while it runs and the judge applies it to the
- * ledger afterwards, so that they cannot differ.
- *
- * Steady: the service probes of every member's node, by the members' own list, and the cluster probes are good (one that leaves something open is neither good nor bad). It holds since an interval: not before the last
- * bad sample was sent (low), certainly since each stream had its first good answer of the unbroken run (high). The hold
- * is complete when every stream stayed good until `high + holdForMs` and each probe sent until then has been heard.
- */
+/** The steady-state rule, shared by the drill and the judge. See "How times are judged" in docs/ledger-format.md. */
 import type { GridPlan, JudgementPlan, LedgerEntry } from "../ledger/index.ts";
 import {
   clusterFlaws,
@@ -17,53 +10,38 @@ import {
   type NodePlace,
 } from "./cluster.ts";
 
-/** What of the plan says when a cluster is steady. */
 export type SteadyPlan = Pick<JudgementPlan, "store" | "steadyState" | "holdForMs" | "serviceProbe" | "clusterProbe">;
 
-/** How things stand after the entries observed so far. */
 export interface SteadyStatus {
-  /** Whether all streams are good now. */
   readonly steady: boolean;
-  /** Since when; null unless steady. */
   readonly since: { readonly lowMs: number; readonly highMs: number } | null;
-  /** It was certainly not steady for good before this instant: the last bad sample's send time, or `notBeforeMs`. */
+  /** The send time of the last bad sample, or `notBeforeMs`. */
   readonly notSteadyBeforeMs: number;
   readonly holdComplete: boolean;
-  /** What is wrong, or still missing for the hold; for the reader. Empty when the hold is complete. */
+  /** For display; empty when the hold is complete. */
   readonly wrong: readonly string[];
-  /** How often a bad sample ended steady state after it had begun. */
   readonly relapses: number;
-  /** Whether any sample that counts was bad. */
   readonly sawBad: boolean;
-  /** The flaws of the last bad sample of each stream, however long ago. */
+  /** From the last bad sample of each stream, however old. */
   readonly lastFlaws: readonly string[];
 }
 
-/**
- * What was seen to be wrong when a wait ended: the proof that steady state was not there, as opposed to not having been
- * seen for long enough. Streams that had fallen silent by then prove nothing of that moment and are left out.
- */
+/** Proof that the cluster was unhealthy when a wait ended. Silent streams are left out. */
 export interface WrongAtEnd {
-  /** The flaws of the streams whose last sample was bad. */
+  /** From streams whose last sample was bad. */
   readonly standing: readonly string[];
-  /** The flaws of the streams with a bad sample so late that no whole hold fits behind it; those that stand too. */
+  /** From streams whose last bad sample left no time for a hold; includes `standing`. */
   readonly late: readonly string[];
 }
 
-/** Takes entries in the order of the ledger; entries of other kinds are welcome. */
+/** Takes entries in ledger order and ignores unrelated kinds. */
 export interface SteadyTracker {
   observe(entry: LedgerEntry): void;
   status(): SteadyStatus;
-  /** What was wrong when the wait ended, at `endMs`: only the caller knows when, since the fold has no clock. */
   wrongAtEnd(endMs: number): WrongAtEnd;
 }
 
-/**
- * A tracker for these nodes. Whose service probes count follows the members' list; until somebody tells one, those of the
- * start. Samples sent before `notBeforeMs` are no evidence. An acting step of the runbook, or a process that the runbook starts or
- * stops, moves that instant, and so does the end of a fault that ends by itself: steady state counts only after the runbook and
- * the fault have last acted.
- */
+/** Ignores samples sent before `notBeforeMs`. Each runbook action and the end of a fault move that time forward. */
 export function steadyTracker(
   plan: SteadyPlan,
   places: readonly NodePlace[],
@@ -84,7 +62,7 @@ export function steadyTracker(
     return [...nodes.flatMap((node) => services.get(node) ?? []), cluster];
   }
 
-  /** The latest instant that any stream has told of: the fold has no clock. */
+  /** The latest sample time, since the tracker has no clock. */
   const nowMs = (): number => Math.max(...streams.map((stream) => stream.lastHeardMs ?? notBeforeMs));
   const isSilent = (stream: SampleStream): boolean =>
     nowMs() - (stream.lastHeardMs ?? notBeforeMs) > stream.silentAfterMs;
@@ -120,10 +98,10 @@ export function steadyTracker(
 
   return {
     observe: (entry) => {
-      // Nearly all entries of a ledger are operations: they are passed over at once.
+      // Fast path: most entries are operations.
       if (entry.kind === "operation") return;
       if (provesNothing(entry)) {
-        // Nobody looked: neither good nor bad, as if the tick had been left out.
+        // The harness stalled, so treat the probe as not sent.
       } else if (entry.kind === "service-probe") {
         const flaws =
           entry.ok === true ? [] : [`a write through ${entry.node} was not acknowledged: ${entry.reason ?? "?"}`];
@@ -153,7 +131,7 @@ export function steadyTracker(
       const wrong = streams.flatMap((stream) =>
         isSilent(stream) ? [`${stream.name}: no probe has been heard of for too long`] : missing(stream, untilMs),
       );
-      // Of a store without hashes the read-back shows whether members agree, and the steady-state rule does not.
+      // Without hashes, only the read-back shows whether members agree.
       if (wrong.length === 0 && unsupported["state-hash"] === undefined && !cluster.provesAgreement()) {
         wrong.push("the hashes of the members could not be compared yet");
       }
@@ -173,7 +151,7 @@ export function steadyTracker(
         const last = stream.lastBad;
         const heardMs = stream.lastHeardMs ?? notBeforeMs;
         if (last === null || endMs - heardMs > stream.silentAfterMs) return [];
-        // What did not tell after the last bad sample may have been good.
+        // An incomplete sample after the last bad one may have been good.
         const stands = stream.run() === null && last.sentAtMs > (stream.lastOpen?.sentAtMs ?? -Infinity);
         return [{ last, stands, late: stands || endMs - last.sentAtMs <= plan.holdForMs + stream.settledAfterMs }];
       });
@@ -185,7 +163,6 @@ export function steadyTracker(
   };
 }
 
-/** What this stream still lacks for a hold until `untilMs` (infinite: not all streams are good). */
 function missing(stream: SampleStream, untilMs: number): string[] {
   const run = stream.run();
   const bad = stream.lastBad;
@@ -198,41 +175,29 @@ function missing(stream: SampleStream, untilMs: number): string[] {
   return [`${stream.name}: good, but not for long enough yet`];
 }
 
-/** One probe, judged. */
 interface Sample {
   readonly sentAtMs: number;
   readonly atMs: number;
-  /** What it shows to be wrong; empty when it is good, or does not tell. */
   readonly flaws: readonly string[];
-  /** What it leaves open, so that it is not good; no proof of anything wrong. */
+  /** Missing fields, which make the sample neither good nor bad. */
   readonly notTold: readonly string[];
-  /** Whether it proves by comparable hashes that the members hold the same. */
   readonly provesAgreement: boolean;
 }
 
-/**
- * Ticks that may be missing before a stream counts as silent, beside the time-out that a probe under way may take. One
- * late tick is the harness's own jitter, and has a check of its own (time-trustworthy).
- */
+/** Tolerates harness jitter, which time-trustworthy checks separately. */
 const MISSING_PERIODS = 3;
 
-/**
- * The probes of one node, or those of the whole cluster, and the unbroken run of good ones. They may come out of the order in which
- * they were sent: a slow one overlaps those after it.
- */
+/** The probes of one node or of the cluster. They can arrive out of send order. */
 class SampleStream {
   readonly name: string;
-  /** Longer without a sample than this, and the stream has fallen silent. */
   readonly silentAfterMs: number;
-  /** A probe sent this long ago has been answered or given up, and recorded. */
+  /** By this age a probe has finished and is recorded. */
   readonly settledAfterMs: number;
-  /** The bad sample that was sent last. */
   lastBad: Sample | null = null;
-  /** The sample without flaws that left something open and was sent last. */
+  /** The latest incomplete sample. */
   lastOpen: Sample | null = null;
-  /** When the latest sample was answered or given up. */
   lastHeardMs: number | null = null;
-  /** Sent after the last that was not good, in the order of sending. */
+  /** The current streak, in send order. */
   #good: Sample[] = [];
 
   constructor(name: string, { periodMs, timeoutMs }: GridPlan) {
@@ -267,20 +232,18 @@ class SampleStream {
     return Math.max(this.lastBad?.sentAtMs ?? -Infinity, this.lastOpen?.sentAtMs ?? -Infinity);
   }
 
-  /** Forgets samples sent before this instant: they are no evidence. */
   forgetBefore(ms: number): void {
     this.#good = this.#good.filter((one) => one.sentAtMs >= ms);
     if (this.lastBad !== null && this.lastBad.sentAtMs < ms) this.lastBad = null;
     if (this.lastOpen !== null && this.lastOpen.sentAtMs < ms) this.lastOpen = null;
   }
 
-  /** The first and the last good sample of the unbroken run; null when the stream is not known to be good now. */
+  /** The first and last sample of the current streak, or null. */
   run(): { readonly first: Sample; readonly last: Sample } | null {
     const [first, last] = [this.#good[0], this.#good.at(-1)];
     return first === undefined || last === undefined ? null : { first, last };
   }
 
-  /** Whether a sample of the unbroken run proves that the members hold the same. */
   provesAgreement(): boolean {
     return this.#good.some((one) => one.provesAgreement);
   }

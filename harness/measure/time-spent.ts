@@ -1,23 +1,18 @@
-/**
- * How the whole length of a run was spent: on the runbook, on waiting for the cluster, on what the drill declares to wait, and
- * on the harness itself. For whoever pays for the drills; in no verdict. Pure. Not its business: the recovery time (recovery.ts).
- */
+/** Breaks down a run's duration for the report. It does not affect the verdict. */
 import type { JudgementPlan, LedgerEntry, Phase, PhaseEntry } from "../ledger/index.ts";
 import { microseconds, type Timeline } from "./recovery.ts";
 
-/** Milliseconds of a run, from its base instant to its last entry; they add up to that, to the microsecond. */
+/** Milliseconds that add up to the run's duration. */
 export interface TimeSpent {
-  /** The runbook's steps, with whatever they wait for. */
   readonly runbook: number;
-  /** The cluster's own: elections, starts, catching up, orderly stops. */
+  /** Elections, starts, catching up and graceful stops. */
   readonly cluster: number;
-  /** What the plan says is to be waited: the warm-up, the alert's delay, the end of a fault that ends by itself, the last holds, the time that watches are given. */
+  /** Planned waits: warm-up, alert delay, fault duration, holds and watch delivery. */
   readonly waits: number;
-  /** Everything else: nodes and certificates, the injection, the read-backs, the teardown. */
+  /** Provisioning, injection, read-backs and teardown. */
   readonly harness: number;
 }
 
-/** What of a phase is the cluster's, where it is not expected; the rest of the phases is the harness's own. */
 const WAITS_FOR_THE_CLUSTER: ReadonlySet<Phase> = new Set([
   "steady-state",
   "detection",
@@ -28,14 +23,14 @@ const WAITS_FOR_THE_CLUSTER: ReadonlySet<Phase> = new Set([
   "upgrade",
 ]);
 
-/** Splits the run. Short holds (before the fault, between two restarts: half a second each) count as the cluster's. */
+/** The half-second holds before the fault and between restarts count as cluster time. */
 export function timeSpent(
   recorded: readonly LedgerEntry[],
   plan: Pick<JudgementPlan, "checks" | "holdForMs" | "detection">,
   { faultEndedAtMs, steadyAgainSinceMs }: Pick<Timeline, "faultEndedAtMs" | "steadyAgainSinceMs">,
 ): TimeSpent {
   const wholeUs = microseconds(recorded.reduce((latest, { atMs }) => Math.max(latest, atMs), 0));
-  // Nearly all that is recorded, and looked through for every phase.
+  // Filtered once, because every phase scans the entries.
   const entries = recorded.filter(({ kind }) => kind !== "operation");
   const spentUs = { runbook: 0, cluster: 0, waits: 0 };
   for (const { phase, fromMs, untilMs } of spans(entries, wholeUs / 1000)) {
@@ -89,7 +84,7 @@ function waitsMs(
     case "detection":
       return run.plan.detection.kind === "none" ? 0 : run.plan.detection.unavailableForMs;
     case "convergence":
-      // The hold may have begun before the runbook's last look was over.
+      // The hold can begin during the runbook's last read-only step.
       return (
         Math.max(0, (run.faultEndedAtMs ?? run.fromMs) - run.fromMs) +
         (run.steadyAgainSinceMs === null ? 0 : Math.min(run.plan.holdForMs, run.untilMs - run.steadyAgainSinceMs))
@@ -110,7 +105,6 @@ function preparedAtMs(entries: readonly LedgerEntry[], elseMs: number): number {
   return ended?.atMs ?? elseMs;
 }
 
-/** The steps of a runbook follow each other, so their times add up. */
 function runbookTimeUs(entries: readonly LedgerEntry[], fromMs: number, untilMs: number): number {
   let us = 0;
   for (const entry of entries) {

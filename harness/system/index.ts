@@ -1,4 +1,4 @@
-/** Systems: what is recovered, how it is asked, and the probes that watch it. */
+/** The systems under test, with their clients and probes. */
 export { makeAuthority } from "./authority.ts";
 export type * from "./cluster.ts";
 export { goodAndBehind, goodAndNew, laggingAndHealthy, type GoodBy } from "./dqlite/roles.ts";

@@ -1,13 +1,8 @@
-/** An orderly stop of one member, and its restart. */
+/** Member operations that all systems share. */
 import { DrillError, formatMs, type RunContext } from "../core/index.ts";
 import type { Node } from "../substrate/index.ts";
 import type { ClusterNode, ProvisionOptions } from "./cluster.ts";
 
-/**
- * Stops the node's member by SIGTERM, waits until its process has ended, and starts it by systemd.
- * @param stopsWithinMs how long the system itself may take to stop in good order.
- * @throws DrillError `environment` when it does not run as its service, or does not stop in time.
- */
 export async function restartMember(node: ClusterNode, run: RunContext, stopsWithinMs: number): Promise<void> {
   const { machine, process } = node;
   if (!machine.isRunning(process)) {
@@ -21,10 +16,7 @@ export async function restartMember(node: ClusterNode, run: RunContext, stopsWit
   await machine.start(process, "harness");
 }
 
-/**
- * Stops the node's member by SIGTERM, and waits until its process has ended. One that does not run is left as it is.
- * @throws DrillError `environment` when it does not stop in time.
- */
+/** Does nothing if the member is not running. */
 export async function stopMember(
   { machine, name, process }: ClusterNode,
   run: RunContext,
@@ -33,7 +25,7 @@ export async function stopMember(
   await machine.signal(process, "SIGTERM", "harness");
   const waiting = new AbortController();
   const gaveUp = run.clock.sleep(withinMs, AbortSignal.any([waiting.signal, run.signal])).then(() => true);
-  // Its rejection is of interest only while somebody waits for it.
+  // Aborting the timer rejects it.
   gaveUp.catch(() => undefined);
   const stillRuns = await Promise.race([machine.exited(process).then(() => false), gaveUp]);
   waiting.abort();
@@ -46,9 +38,6 @@ export async function stopMember(
   }
 }
 
-// What is put on record of a node when its cluster is made.
-
-/** Records the node with its addresses. */
 export function recordNode(
   { clientUrl, machine, name, peerUrl, startsAs }: ClusterNode,
   { recorder, run }: Pick<ProvisionOptions, "recorder" | "run">,
@@ -57,9 +46,7 @@ export function recordNode(
   recorder.record({ kind: "node", atMs: run.clock.nowMs(), node: name, address, clientUrl, peerUrl, startsAs });
 }
 
-// What a process of a node has written.
-
-/** All of it from a byte on, over all its starts. */
+/** Covers all starts of the process. */
 export async function processLog(machine: Pick<Node, "readLog">, process: string, fromByte = 0): Promise<Buffer> {
   const parts: Uint8Array[] = [];
   for (let atByte = fromByte; ;) {

@@ -1,32 +1,23 @@
-/**
- * A store's folder for the readers in inspect/. Files are opened for reading only, where the system allows it without a trace in their access
- * times; no lock is asked for or taken.
- */
+/** Opens a data folder read-only, without locks and, if permitted, without changing access times. */
 import { closeSync, constants, fstatSync, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError, messageOf } from "../core/index.ts";
 import type { FolderView, ViewedFile } from "../inspect/index.ts";
 import { codeOf } from "./http-exchange.ts";
 
-/** Folders below the store's own that are looked into: etcd's files lie in member/wal. */
+/** etcd's files are in member/wal. */
 const DEEPEST = 3;
 
 const PHASE = "inspect";
 
-/** A folder, and whether it changed since it was opened. */
 export interface OpenedFolder extends FolderView, Disposable {
-  /** When a file in it was written last, as a listing shows it: milliseconds since 1970; null of an empty folder. */
+  /** The newest modification time; null for an empty folder. */
   readonly writtenAtUnixMs: number | null;
-  /** What changed in it while it was open: somebody uses the store. Undefined: nothing that can be seen. */
+  /** Names a file that changed since opening, which means that the store is in use. */
   change(): string | undefined;
 }
 
-/**
- * Opens a folder.
- * @param path where it is
- * @param shown as the person named it
- * @throws DrillError `usage` when it is no folder; `environment` when it, or a file in it, may not be read
- */
+/** `shown` is the path as the user typed it. */
 export function openStoreFolder(path: string, shown: string): OpenedFolder {
   const before = listed(path, shown);
   const open = new Map<string, number>();
@@ -61,7 +52,7 @@ function listed(path: string, shown: string): readonly ListedFile[] {
   const look = (below: string, depth: number): void => {
     for (const { name } of withReason(shown, () => readdirSync(join(path, below), { withFileTypes: true }))) {
       const inside = below === "" ? name : `${below}/${name}`;
-      // A link is followed: a WAL may lie on a disk of its own. One that leads nowhere, or a file that just went away, is none.
+      // Follow symlinks, since the WAL can be on another disk. Skip dangling ones.
       const stats = statSync(join(path, inside), { throwIfNoEntry: false });
       if (stats?.isDirectory() === true && depth < DEEPEST) look(inside, depth + 1);
       if (stats?.isFile() === true) files.push({ name: inside, sizeBytes: stats.size, changedAtMs: stats.mtimeMs });
@@ -76,14 +67,13 @@ function opened(path: string, shown: string): number {
     try {
       return openSync(path, constants.O_RDONLY | (constants.O_NOATIME ?? 0));
     } catch (error) {
-      // Only the owner may leave the access time alone.
+      // Only the owner may use O_NOATIME.
       if (codeOf(error) !== "EPERM") throw error;
       return openSync(path, constants.O_RDONLY);
     }
   });
 }
 
-/** @throws DrillError with the remedy, for what the user can fix */
 function withReason<T>(shown: string, act: () => T): T {
   try {
     return act();

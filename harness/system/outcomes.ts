@@ -1,16 +1,12 @@
 /**
- * What it means for a write that no answer came (law 6): the rows that the outcome tables of all systems have in common.
- *
- * `refused` is an allow-list: only what is certain never to be applied. To call an applied write refused would be a lie; to
- * call a refused one unknown only costs a key.
+ * Classifies writes that got no reply, for all systems. `refused` is an allow-list (law 6): calling an applied write
+ * refused falsifies the verdict, while calling a refused write unknown only retires a key.
  */
 import type { OperationOutcome } from "../ledger/index.ts";
 import type { Attempt } from "./cluster.ts";
 import type { CallStage, NoAnswer } from "./http-exchange.ts";
 
-/** A row of an outcome table. `Pattern` says what it applies to. */
 export interface OutcomeRow<Pattern> {
-  /** Stands in the ledger as the operation's reason. */
   readonly reason: string;
   readonly outcome: Exclude<OperationOutcome, "acknowledged">;
   readonly matches: Pattern;
@@ -41,19 +37,18 @@ export function notAcknowledged({ outcome, reason }: Pick<OutcomeRow<unknown>, "
   return { outcome, revision: null, value: null, reason };
 }
 
-/** What a row applies to. An absent field matches anything. */
+/** An absent field matches anything. */
 export type NoAnswerPattern =
   | { readonly kind: "deadline" | "closed" }
   | { readonly kind: "failure"; readonly stage: CallStage; readonly codes?: readonly string[] };
 
-/** The rows; no two of them fit the same, but that of a failure with codes goes before that without. */
+/** The first match wins. */
 export const NO_ANSWER_ROWS: readonly OutcomeRow<NoAnswerPattern>[] = [
-  // No whole answer in time; the member may still apply it, even much later.
+  // The member may still apply the write, even much later.
   unknown("deadline", { kind: "deadline" }),
   unknown("client-closed", { kind: "closed" }),
   // Nobody listens, so nothing was sent.
   refused("connection-refused", { kind: "failure", stage: "connecting", codes: ["ECONNREFUSED"] }),
-  // There is no way to the address, so nothing was sent.
   refused("unreachable", {
     kind: "failure",
     stage: "connecting",
@@ -65,11 +60,9 @@ export const NO_ANSWER_ROWS: readonly OutcomeRow<NoAnswerPattern>[] = [
   refused("handshake-failed", { kind: "failure", stage: "handshake" }),
   // The connection broke when the request may have arrived already.
   unknown("reset", { kind: "failure", stage: "sent", codes: ["ECONNRESET", "EPIPE", "ERR_STREAM_PREMATURE_CLOSE"] }),
-  // The connection failed when the request may have arrived already.
   unknown("connection-lost", { kind: "failure", stage: "sent" }),
 ];
 
-/** Whether the pattern applies to it. */
 export function fitsNoAnswer(pattern: NoAnswerPattern, came: NoAnswer): boolean {
   if (pattern.kind !== "failure") return came.kind === pattern.kind;
   return (
@@ -79,7 +72,6 @@ export function fitsNoAnswer(pattern: NoAnswerPattern, came: NoAnswer): boolean 
   );
 }
 
-/** The row that applies. */
 export function rowOfNoAnswer(came: NoAnswer): OutcomeRow<NoAnswerPattern> {
   return firstRow(NO_ANSWER_ROWS, (pattern) => fitsNoAnswer(pattern, came));
 }

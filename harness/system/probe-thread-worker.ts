@@ -1,4 +1,4 @@
-/** The thread of the service probes: its own loop, connections and watch. It says what it sees, and ends when it is told to. */
+/** The entry point of the probe thread. */
 import { createSecureContext } from "node:tls";
 import { parentPort, workerData } from "node:worker_threads";
 import { systemClock } from "../core/index.ts";

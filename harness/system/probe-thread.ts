@@ -1,24 +1,17 @@
-/**
- * The service probes' thread, seen from the drill's: started, listened to, ended. The drill's own loop (workload, runbook,
- * ledger) can be busy without delaying a probe: times are stamped in the thread, on the same clock.
- * Not its business: what the thread does (probe-thread-worker.ts).
- */
+/** Runs service probes in a thread, so that a busy drill loop cannot delay them. */
 import { Worker } from "node:worker_threads";
 import { DrillError, messageOf } from "../core/index.ts";
 import type { GridPlan, LoopLagEntry, ServiceProbeEntry } from "../ledger/index.ts";
 import type { ProbeAccess } from "./cluster.ts";
 
-/** What the thread is given; it crosses to it as a copy. */
 export interface ProbeThreadTask {
   readonly members: readonly { readonly node: string; readonly access: ProbeAccess }[];
   readonly grid: GridPlan;
   readonly baseInstantNs: bigint;
 }
 
-/** What the thread says: what it saw. */
 export type FromProbeThread = ServiceProbeEntry | LoopLagEntry;
 
-/** What the thread is told: to end. */
 export const STOP = "stop";
 
 export interface ProbeThreadOptions extends ProbeThreadTask {
@@ -26,19 +19,15 @@ export interface ProbeThreadOptions extends ProbeThreadTask {
   readonly signal: AbortSignal;
 }
 
-/** Beyond the time-out of its last probe, which it waits for, the thread needs milliseconds to end. */
+/** In addition to the last probe's timeout. */
 const ENDS_WITHIN_MS = 5000;
 
-/** The module of the thread: the same kind of file (source or compiled) as this one. */
 const WORKER = new URL(
   import.meta.url.endsWith(".ts") ? "./probe-thread-worker.ts" : "./probe-thread-worker.js",
   import.meta.url,
 );
 
-/**
- * Runs the probes in a thread until aborted, and until the thread has ended.
- * @throws what `record` threw first; DrillError `harness` when the thread failed or did not end in time.
- */
+/** Runs until aborted. Throws if `record` throws, or if the thread fails or hangs. */
 export async function runProbeThread(options: ProbeThreadOptions): Promise<void> {
   const { baseInstantNs, grid, members, record, signal } = options;
   const task: ProbeThreadTask = { members, grid, baseInstantNs };

@@ -1,7 +1,4 @@
-/**
- * The probes of a drill: a fast grid of writes through each member, in a thread of its own where the cluster allows it, and
- * a slow grid of looks at the whole cluster. They record what they see and decide nothing.
- */
+/** Frequent write probes through each member, and slower status probes of the whole cluster. */
 import type { RunContext } from "../core/index.ts";
 import {
   HARNESS_STOOD_STILL,
@@ -22,11 +19,7 @@ export interface ProbeOptions {
   readonly recorder: Recorder;
 }
 
-/**
- * Starts both grids and the watches on the event loops. Disposing ends them, waits for the probes under way (at most their
- * time-out) and closes their connections.
- * @returns a disposable that throws the ledger's error when the probes could not record.
- */
+/** Disposing waits for probes in flight and rethrows ledger errors. */
 export function startProbes(options: ProbeOptions): AsyncDisposable {
   const { cluster, plan, recorder, run } = options;
   const { clock } = run;
@@ -68,7 +61,7 @@ export function startProbes(options: ProbeOptions): AsyncDisposable {
         }),
   ];
   const ended = Promise.all(running);
-  // Nobody awaits it before the disposal; until then its failure must not end the process.
+  // Avoids an unhandled rejection before disposal.
   ended.catch(() => undefined);
   return {
     [Symbol.asyncDispose]: async () => {
@@ -79,7 +72,7 @@ export function startProbes(options: ProbeOptions): AsyncDisposable {
   };
 }
 
-/** What a thread needs to probe every member; null when one of them can only be probed from here. */
+/** Null if any member cannot be probed from another thread. */
 function threadAccess(cluster: Cluster): readonly { readonly node: string; readonly access: ProbeAccess }[] | null {
   const members = [];
   for (const { name } of cluster.nodes) {
@@ -93,20 +86,14 @@ function threadAccess(cluster: Cluster): readonly { readonly node: string; reado
 interface ClusterProbesOptions {
   readonly cluster: Cluster;
   readonly grid: GridPlan;
-  /** What no member of this store tells. */
   readonly unsupported: UnsupportedFeatures;
   readonly run: RunContext;
   readonly recorder: Recorder;
-  /** How long the loop that these probes run in has stood still so far. */
+  /** Total event-loop stall so far. */
   readonly stoodStillMs: () => number;
   readonly signal: AbortSignal;
 }
 
-/**
- * Looks on the grid until aborted, and waits for the looks under way (at most their time-out). Hashes are asked at a
- * revision that each member had reached when it was last seen.
- * @throws what the recorder threw first.
- */
 async function runClusterProbes(options: ClusterProbesOptions): Promise<void> {
   const { cluster, grid, unsupported, recorder, run, signal, stoodStillMs } = options;
   const { timeoutMs } = grid;
@@ -125,12 +112,11 @@ async function runClusterProbes(options: ClusterProbesOptions): Promise<void> {
   await runGrid({ clock: run.clock, signal, grid, what: "looks at the whole cluster", onTick });
 }
 
-/** A member that gave no answer, or not all of it, to a loop that stood still is not accused of it. */
+/** Do not blame a member for a reply that the stalled harness may have missed. */
 function unproven(view: MemberView, unsupported: UnsupportedFeatures): MemberView {
   return isWhole(view, unsupported) ? view : { ...view, reason: HARNESS_STOOD_STILL };
 }
 
-/** Whether nothing is missing that a look is judged by. A leader that is not known may be one that was not told. */
 function isWhole(
   { alarms, answered, clusterId, leaderId, memberId, members }: MemberView,
   unsupported: UnsupportedFeatures,
@@ -139,7 +125,7 @@ function isWhole(
   return answered && told.every((one) => one !== null);
 }
 
-/** The smallest revision that was seen, which every member has data up to; undefined when no member told one. */
+/** The lowest revision seen, so that every member can hash at it. */
 function commonRevision(views: readonly MemberView[]): string | undefined {
   const revisions = views.flatMap((view) => (view.revision === null ? [] : [BigInt(view.revision)]));
   const [first, ...rest] = revisions;

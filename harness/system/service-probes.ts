@@ -1,7 +1,4 @@
-/**
- * The fast grid: writes through each member, as an open model. Runs in whatever thread it is called in, and knows of none.
- * They record what they see and decide nothing.
- */
+/** Probes on a fixed schedule, and the event-loop monitor that validates them. */
 import { DrillError, formatMs, withTimeout, type Clock, type RunContext } from "../core/index.ts";
 import {
   HARNESS_STOOD_STILL,
@@ -13,10 +10,9 @@ import {
 } from "../ledger/index.ts";
 import type { Cluster, StoreClient } from "./cluster.ts";
 
-/** Keys of the service probes begin with this; they are not in the workload's account. */
+/** Not part of the workload's account. */
 const PROBE_PREFIX = "drillbook/probe/";
 
-/** A member, and the client by which it is probed. */
 export interface ProbedMember {
   readonly node: string;
   readonly client: StoreClient;
@@ -27,27 +23,19 @@ export interface ServiceProbesOptions {
   readonly grid: GridPlan;
   readonly clock: Clock;
   readonly record: (entry: ServiceProbeEntry) => void;
-  /** How long the loop that these probes run in has stood still so far. */
+  /** Total event-loop stall so far. */
   readonly stoodStillMs: () => number;
   readonly signal: AbortSignal;
 }
 
-/**
- * A loop that stood still for more than this share of a probe's time-out gave the member too little of it. A smaller
- * standstill leaves enough: a healthy member answers within a twentieth of any time-out that makes sense.
- */
+/** A longer stall invalidates a failed probe. A healthy member needs only a twentieth of the timeout. */
 const STANDSTILL_SHARE = 0.5;
 
-/** Whether a silence of the members proves nothing, since the loop that listened stood still for so much of the time-out. */
 export function stoodStillTooLong(stoodStillMs: number, timeoutMs: number): boolean {
   return stoodStillMs > STANDSTILL_SHARE * timeoutMs;
 }
 
-/**
- * Probes every member on the grid until aborted, waits for the probes under way (at most their time-out), and closes
- * the clients.
- * @throws what `record` threw first.
- */
+/** Runs until aborted, then waits for probes in flight and closes the clients. */
 export async function runServiceProbes(options: ServiceProbesOptions): Promise<void> {
   const { clock, grid, members, signal } = options;
   const grids = members.map(async (member) =>
@@ -67,7 +55,6 @@ export async function runServiceProbes(options: ServiceProbesOptions): Promise<v
   }
 }
 
-/** One write through one member: `ok` only if it was acknowledged. */
 function serviceProbe(options: ServiceProbesOptions, { client, node }: ProbedMember): () => Promise<void> {
   const { clock, grid, record, stoodStillMs } = options;
   const key = `${PROBE_PREFIX}${node}`;
@@ -83,30 +70,20 @@ function serviceProbe(options: ServiceProbesOptions, { client, node }: ProbedMem
   };
 }
 
-// A fixed-rate grid: an open model on the run's clock. What is done on a tick never delays the next tick.
-
 export interface GridOptions {
   readonly clock: Clock;
-  /** Its period, and the time-out that whatever is done on a tick must keep. */
   readonly grid: GridPlan;
-  /** What is done on a tick, in the plural, for the message of those that never end. */
+  /** A plural noun for error messages. */
   readonly what: string;
-  /** Ends the grid. */
   readonly signal: AbortSignal;
-  /** Called on each tick; it must end by itself within the time-out. */
+  /** Must finish within the timeout. It never delays the next tick. */
   readonly onTick: () => Promise<void>;
 }
 
-/** What has a time-out ends milliseconds after it; on a loaded machine within seconds. */
+/** Allows for a loaded host. */
 const BEYOND_TIMEOUT_MS = 5000;
 
-/**
- * Ticks now and then every `periodMs` until aborted, and then waits for what is still under way, so that the record of
- * it is whole. A tick that the event loop came too late for, by more than a period, is left out: the gap shows that
- * nobody looked, where a burst would pretend that somebody did.
- * @throws what `onTick` threw first; the grid ends with it. DrillError `harness` when what is under way does not end:
- * nothing of it is on record, and whoever waits for it would hang with it.
- */
+/** Ticks until aborted, then waits for ticks in flight. Missed ticks are skipped, since a burst would hide the gap. */
 export async function runGrid(options: GridOptions): Promise<void> {
   const { clock, grid, onTick, what } = options;
   const { periodMs, timeoutMs } = grid;
@@ -134,21 +111,16 @@ export async function runGrid(options: GridOptions): Promise<void> {
   throw new DrillError("harness", "probes", message);
 }
 
-// Reads through members, from what each holds and from what all have agreed on, on a grid. They record what they see and decide nothing.
-
 export interface ServiceReadsOptions {
   readonly cluster: Cluster;
   readonly run: RunContext;
   readonly recorder: Recorder;
 }
 
-/** Both are for a stretch of a second: several looks, each of which a healthy member has answered long before it is given up. */
+/** Fits several reads into a period of one second. */
 const GRID: GridPlan = { periodMs: 200, timeoutMs: 900 };
 
-/**
- * Reads through every node, dead or not, on connections of its own. Disposing ends it, and waits for the reads under way
- * (at most their time-out).
- */
+/** Sends local and linearizable reads to every node until disposed. */
 export function startServiceReads({ cluster, recorder, run }: ServiceReadsOptions): AsyncDisposable {
   const stopping = new AbortController();
   const signal = AbortSignal.any([stopping.signal, run.signal]);
@@ -172,7 +144,7 @@ export function startServiceReads({ cluster, recorder, run }: ServiceReadsOption
     ),
   );
   const ended = Promise.all(readings);
-  // Nobody awaits it before the disposal; until then its failure must not end the process.
+  // Avoids an unhandled rejection before disposal.
   ended.catch(() => undefined);
   return {
     [Symbol.asyncDispose]: async () => {
@@ -184,7 +156,7 @@ export function startServiceReads({ cluster, recorder, run }: ServiceReadsOption
   };
 }
 
-/** The key of that node's own service probe: it is there since before the fault. */
+/** Reads the probe key, which exists from before the fault. */
 async function readOnce(
   client: StoreClient,
   node: string,
@@ -195,18 +167,12 @@ async function readOnce(
   return outcome === "acknowledged" ? { ok: true, reason: null } : { ok: false, reason };
 }
 
-// How late one of the harness's own event loops is: what was measured by a loop that stood still is no measurement.
-//
-// Own timers instead of perf_hooks' monitorEventLoopDelay: its reset() also forgets when the last sample was, so that a
-// standstill that begins just before a reset is never counted.
-
-/** A standstill is seen up to this much shorter than it was. Below the period of any probe. */
+/** Below any probe period. Stalls are underestimated by up to this much. */
 const SAMPLE_EVERY_MS = 10;
 
-/** One entry in this time. */
 const RECORD_EVERY_MS = 1000;
 
-/** A timer of an idle loop is late by about a millisecond; what is below this is no standstill. */
+/** Even an idle loop fires timers about a millisecond late. */
 const JITTER_MS = 5;
 
 export interface LoopLagOptions {
@@ -216,15 +182,13 @@ export interface LoopLagOptions {
   readonly signal: AbortSignal;
 }
 
-/** A watch on the loop that it runs in. */
 export interface LoopWatch {
-  /** How long the loop has stood still since the watch began, all standstills together. */
   stoodStillMs(): number;
-  /** Resolves when the watch has ended and its last entry is recorded. */
+  /** Resolves after the last entry is recorded. */
   readonly ended: Promise<void>;
 }
 
-/** Records loop-lag entries until aborted, without a gap between them; the last one covers the rest. */
+/** Avoids monitorEventLoopDelay, which misses a stall that begins just before reset(). */
 export function watchLoopLag(options: LoopLagOptions): LoopWatch {
   const { clock, loop, signal } = options;
   let sinceMs = clock.nowMs();

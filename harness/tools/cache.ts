@@ -1,9 +1,6 @@
 /**
- * Programs in the cache. A folder appears under its name whole or not at all: it is filled under another name and
- * renamed, so that two runs at once do not disturb each other and an aborted one leaves nothing to be believed.
- *
- * Beside the programs lie stamps: what each said of itself, and what its file looked like then. A stamp is believed as long as the
- * file is the same, so that a start need not run three programs to know their versions.
+ * The program cache. Folders appear by atomic rename, so concurrent or aborted runs cannot corrupt them. Stamps store
+ * each program's version, so that startup does not have to run it.
  */
 import { randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from "node:fs";
@@ -22,36 +19,28 @@ import type {
 
 const STAMPS = "programs.json";
 const UNFINISHED = ".unfinished-";
-/** Longer than any build takes; what is older belongs to a run that was killed. */
+/** Longer than any build, so older folders belong to killed runs. */
 const UNFINISHED_FOR_MS = 6 * 3_600_000;
 
-/** One program's file at the time when its version was asked. */
 export interface ProgramStamp extends Pick<ResolvedProgram, "name" | "version" | "sha256"> {
   readonly dataBytes: number;
   readonly modifiedAtMs: number;
-  /** Left out: none of its own. */
   readonly libraries?: readonly LibraryRecord[];
 }
 
-/** What a package says of the program in it, beside what the program says. */
 export interface Packaged {
-  /** Undefined: nothing says it. */
   readonly version: string | undefined;
   readonly libraries: readonly LibraryRecord[];
-  /** Where the program itself lies, when what is called is only a script before it. */
+  /** The real binary, if the program is a wrapper script. */
   readonly itself?: string;
 }
 
-/** The program that was stamped, at its place. */
 export function resolved(stamp: ProgramStamp, source: ProgramSourceId, path: string): ResolvedProgram {
   const { name, version, sha256, libraries = [] } = stamp;
   return { name, version, source, sha256, path, libraries };
 }
 
-/**
- * Asks the program at `path` for its version, and digests its file. One that says none must run all the same.
- * @throws DrillError `environment` when it does not run, or nothing says its version.
- */
+/** Throws if the program does not run or its version is unknown. */
 export async function stampProgram(
   { name, versionArguments, versionPattern }: ProgramKind,
   path: string,
@@ -83,10 +72,7 @@ export async function stampProgram(
   };
 }
 
-/**
- * The stamps of these programs, by their names; undefined when one lacks its stamp or is another file by now. The same bytes with another time,
- * as after the cache was restored from an archive, are believed, and stamped again.
- */
+/** Undefined if any program changed. A new mtime alone, as after restoring a CI cache, only refreshes the stamp. */
 export async function believedStamps(
   file: string,
   programs: Readonly<Record<string, string>>,
@@ -105,24 +91,21 @@ export async function believedStamps(
   return believed;
 }
 
-/** Writes stamps where that is possible: a cache that cannot be written only costs the next start the same question. */
 export function rememberStamps(file: string, stamps: readonly ProgramStamp[]): void {
   try {
     mkdirSync(join(file, ".."), { recursive: true });
     writeStamps(file, stamps);
   } catch {
-    // See above.
+    // A read-only cache only slows down the next start.
   }
 }
 
-/** A reader sees the old ones or the new ones, never half of them. */
 function writeStamps(file: string, stamps: readonly ProgramStamp[]): void {
   const temporary = `${file}.${randomUUID()}`;
   writeFileSync(temporary, `${JSON.stringify(stamps, null, 2)}\n`);
   renameSync(temporary, file);
 }
 
-/** Empty when there are none that can be read, which costs no more than asking again. */
 function readStamps(file: string): readonly ProgramStamp[] {
   try {
     return JSON.parse(readFileSync(file, "utf8")) as readonly ProgramStamp[];
@@ -131,7 +114,6 @@ function readStamps(file: string): readonly ProgramStamp[] {
   }
 }
 
-/** The programs kept in the cache folder `name`, or undefined if not all are there as they were stamped. */
 export async function readKept(
   family: ProgramFamily,
   machine: ToolMachine,
@@ -144,7 +126,6 @@ export async function readKept(
   return stamps?.map((stamp) => resolved(stamp, source, join(folder, stamp.name)));
 }
 
-/** Names of the folders in the cache that begin with `prefix`, in name order. */
 export function keptFolders(machine: Pick<ToolMachine, "cacheDir">, prefix: string): readonly string[] {
   try {
     return readdirSync(machine.cacheDir)
@@ -155,13 +136,7 @@ export function keptFolders(machine: Pick<ToolMachine, "cacheDir">, prefix: stri
   }
 }
 
-/**
- * Makes the cache folder `name`: `fill` puts the family's programs into an empty folder, then each is asked for its
- * version, then the folder gets its name.
- *
- * @throws DrillError `environment` when the cache cannot be written, a program does not run, or `check` refuses them;
- * what `fill` throws.
- */
+/** Fills a temporary folder, stamps its programs and renames it to `name`. */
 export async function keep(
   family: ProgramFamily,
   machine: ToolMachine,
@@ -169,9 +144,9 @@ export async function keep(
     readonly name: string;
     readonly source: ProgramSourceId;
     readonly signal?: AbortSignal | undefined;
-    /** Gives back what packages say of the programs that it put there, by their names; empty where they say it themselves. */
+    /** Returns package metadata for programs that cannot report their version. */
     readonly fill: (folder: string) => Promise<ReadonlyMap<string, Packaged>>;
-    /** Throws when these are not the programs that were meant. */
+    /** Throws to reject the programs. */
     readonly check?: (programs: readonly ResolvedProgram[]) => void;
   },
 ): Promise<readonly ResolvedProgram[]> {
@@ -194,7 +169,7 @@ export async function keep(
   }
 }
 
-/** Renames; if another run was faster and its folder is good, gives that one's programs back instead. */
+/** If another run won the race, returns its programs. */
 async function giveName<T>(
   filling: string,
   folder: string,
@@ -208,13 +183,13 @@ async function giveName<T>(
       const other = await readOther();
       if (other !== undefined) return other;
       if (attempt === 10 || !existsSync(folder)) throw cacheTrouble(folder, error);
-      // A folder of that name whose programs are not as stamped. Taken away by a rename too: never seen half removed.
+      // The existing folder is invalid. Rename it first, so that no run sees it half removed.
       const discarded = `${filling}.discarded`;
       try {
         renameSync(folder, discarded);
         rmSync(discarded, { recursive: true, force: true });
       } catch {
-        // Another run has just taken it away.
+        // Another run removed it first.
       }
     }
   }

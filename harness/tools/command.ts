@@ -1,7 +1,4 @@
-/**
- * Runs a command of the machine and waits for it. Only needed when something must be made or asked, so execa is loaded
- * when the first command runs: a start that finds everything ready does not pay for it.
- */
+/** Loads execa lazily, because most starts run no command. */
 import { execFile } from "node:child_process";
 import { DrillError } from "../core/index.ts";
 import { thisMachine, type ToolMachine } from "./program.ts";
@@ -10,25 +7,20 @@ export interface CommandOptions {
   readonly cwd?: string;
   readonly environment?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal | undefined;
-  /** The command is ended after this long. Default: none; what is waited for is a person's build, under their eyes. */
+  /** Default: none, since builds can take long. */
   readonly timeoutMs?: number;
-  /** Told each line of standard error as it comes. */
   readonly onErrorLine?: (line: string) => void;
 }
 
 export interface CommandResult {
-  /** True when it ended by itself with exit code 0. */
   readonly ok: boolean;
   readonly stdout: string;
   readonly stderr: string;
-  /** What went wrong, in one line; empty when nothing did. */
+  /** A one-line error; empty on success. */
   readonly trouble: string;
 }
 
-/**
- * Runs `file` with `args` and an empty standard input. A command that fails, or cannot be started, is a result.
- * @throws DrillError `interrupted` when the signal aborts; the command is stopped first.
- */
+/** Returns failures as results. Throws only when the signal aborts. */
 export async function runCommand(
   machine: ToolMachine,
   file: string,
@@ -76,25 +68,18 @@ function lastLine(text: string): string | undefined {
   return text.trim().split("\n").at(-1) || undefined;
 }
 
-// Asks a program how it is called, and k6 what a script wants.
-
-/** A help text comes at once; a program that hangs must not hang the drill. */
 const ANSWER_WITHIN_MS = 10_000;
-/** Longer than any help (that of etcd has 25,000). */
+/** etcd's help has 25,000. */
 const MOST_CHARACTERS = 100_000;
 
-/** What came of it. */
 export interface ProgramAnswer {
-  /** Null when it could not be run, or was ended because it did not answer. */
+  /** Null if it could not start or timed out. */
   readonly exitCode: number | null;
-  /** Standard output and then standard error; where there is no exit code, what went wrong. */
+  /** stdout and stderr, or the error if there is no exit code. */
   readonly output: string;
 }
 
-/**
- * Runs the program at `path` with an empty environment, so that no variable counts as a flag, and an empty standard input.
- * Never throws; an abort ends it.
- */
+/** Uses an empty environment, so that no variable acts as a flag. Never throws. */
 export async function askProgram(
   path: string | undefined,
   args: readonly string[],
@@ -112,19 +97,17 @@ export async function askProgram(
   return promise;
 }
 
-/** Runs the script's init code and gives its options, or what k6 has against it. */
 export async function inspectK6Script(
   program: string,
   file: string,
   { environment, signal }: Required<Pick<CommandOptions, "environment" | "signal">>,
 ): Promise<{ readonly options: K6Options } | { readonly refusal: string }> {
-  // With the requirements k6 reads the thresholds, too, and refuses those that its metrics cannot have.
+  // With --execution-requirements, k6 also validates the thresholds.
   const args = ["inspect", "--execution-requirements", "--include-system-env-vars", "--log-format=raw", file];
   const said = await runCommand(thisMachine(), program, args, { environment, signal });
   return said.ok ? { options: JSON.parse(said.stdout) as K6Options } : { refusal: said.stderr.trim() || said.trouble };
 }
 
-/** The options of a script that are used here. */
 export interface K6Options {
   readonly thresholds: Readonly<Record<string, readonly (string | { readonly threshold: string })[]>> | null;
 }

@@ -1,4 +1,4 @@
-/** Debian's packages: downloaded and unpacked without installing them, and what the package manager says of installed ones. */
+/** Downloads and unpacks Debian packages without installing them. */
 import { createHash } from "node:crypto";
 import { globSync, mkdirSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,26 +9,19 @@ import { findOnPath, type LibraryRecord, type ToolMachine } from "./program.ts";
 const KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg";
 const ANSWER_WITHIN_MS = 20_000;
 
-/** One that was unpacked. */
 export interface UnpackedPackage {
   readonly name: string;
   readonly version: string;
   readonly folder: string;
 }
 
-/** Why packages of Debian cannot be had on this machine, or undefined. Asks nobody. */
 export function packagesOutOfReach(machine: ToolMachine): string | undefined {
   const missing = ["apt-get", "dpkg", "dpkg-deb"].filter((name) => findOnPath(machine, name) === undefined);
   if (missing.length > 0) return `no ${missing.join(", no ")} on PATH`;
   return findMirror(machine.aptDir) === undefined ? `${machine.aptDir} names no mirror of Debian` : undefined;
 }
 
-/**
- * Downloads packages of a release and unpacks each into a folder of its own below `folder`, which is empty or new. apt gets a
- * configuration, lists and a state there. It takes only what Debian's own keys have signed: they sign the checksums of the lists
- * of packages, which have the checksum of each package (apt-secure(8)).
- * @throws DrillError `environment` when it does not work out, `interrupted` when the signal aborts.
- */
+/** Runs apt with private state in `folder` and accepts only Debian's signatures (apt-secure(8)). */
 export async function unpackPackages(
   machine: ToolMachine,
   options: {
@@ -57,17 +50,13 @@ export async function unpackPackages(
   return unpacked;
 }
 
-/**
- * The mirror of Debian that the machine itself uses.
- * @throws DrillError `environment` when it names none.
- */
 export function mirrorOf(machine: ToolMachine): string {
   const mirror = findMirror(machine.aptDir);
   if (mirror === undefined) throw new DrillError("environment", "programs", `${machine.aptDir} names no mirror.`);
   return mirror;
 }
 
-/** The address of a Debian mirror that the machine itself uses, from sources in either format (sources.list(5)). */
+/** Reads both formats of sources.list(5). */
 export function findMirror(aptDir: string): string | undefined {
   const files = globSync("{sources.list,sources.list.d/*.{list,sources}}", { cwd: aptDir }).toSorted();
   return files
@@ -82,11 +71,10 @@ interface SourceEntry {
   readonly uri: string;
   readonly suites: string;
   readonly components: string;
-  /** Undefined: any key that the machine trusts will do. */
   readonly signedBy: string | undefined;
 }
 
-/** Other archives call their suites `stable`, too: it must be signed by Debian or, where no key is named, say whose it is. */
+/** Other archives also have a `stable` suite, so check the key or the URI. */
 function isDebians({ components, signedBy, suites, uri }: SourceEntry): boolean {
   const isRelease = /(^|\s)(bullseye|bookworm|trixie|forky|sid|oldstable|stable|testing|unstable)(\s|$)/.test(suites);
   const isSigned = signedBy === undefined ? uri.includes("debian") : signedBy.includes("/debian-archive-");
@@ -100,7 +88,6 @@ function readLine(line: string): SourceEntry {
   return { uri, suites, components, signedBy: /signed-by=(\S+)/.exec(options)?.[1] };
 }
 
-/** A paragraph of `Field: values`. */
 function readStanza(stanza: string): SourceEntry {
   const field = (name: string): string | undefined => new RegExp(`^${name}:[ \\t]*(.*)$`, "im").exec(stanza)?.[1];
   const [uri = ""] = field("URIs")?.split(/\s+/) ?? [];
@@ -108,7 +95,6 @@ function readStanza(stanza: string): SourceEntry {
   return { uri, suites: field("Suites") ?? "", components, signedBy: field("Signed-By") };
 }
 
-/** @returns the path of the configuration file */
 function writeAptConfiguration(apt: string, mirror: string, release: string): string {
   for (const folder of ["lists/partial", "cache/archives/partial", "none", "unpacked"]) {
     mkdirSync(join(apt, folder), { recursive: true });
@@ -125,9 +111,9 @@ function writeAptConfiguration(apt: string, mirror: string, release: string): st
     "Dir::State::lists": join(apt, "lists"),
     "Dir::State::status": join(apt, "status"),
     "Dir::Cache": join(apt, "cache"),
-    // Mirrors that are kept for good serve release files that have run out. The signature is checked all the same.
+    // Archived mirrors serve expired release files. The signature is still checked.
     "Acquire::Check-Valid-Until": "false",
-    // apt's own user could not write below a private folder.
+    // The _apt user cannot write to a private folder.
     "APT::Sandbox::User": "root",
   };
   const file = join(apt, "apt.conf");
@@ -136,13 +122,11 @@ function writeAptConfiguration(apt: string, mirror: string, release: string): st
   return file;
 }
 
-/** The version of the installed package to which a file belongs; undefined: to none, or there is no such package manager. */
 export async function installedVersion(machine: ToolMachine, file: string): Promise<string | undefined> {
   const owner = (await ask(machine, "-S", file))?.split(": ")[0]?.split(",")[0];
   return owner === undefined ? undefined : versionOf(machine, owner);
 }
 
-/** The installed ones of these packages of libraries. */
 export async function installedLibraries(
   machine: ToolMachine,
   packages: readonly string[],
@@ -157,7 +141,6 @@ export async function installedLibraries(
   return records;
 }
 
-/** sha256 of the files that several names lead to, in the order of their paths. */
 export function digestOfFiles(names: readonly string[]): string {
   const hash = createHash("sha256");
   for (const path of new Set(names.map((name) => realpathSync(name)).toSorted())) hash.update(readFileSync(path));
@@ -165,7 +148,7 @@ export function digestOfFiles(names: readonly string[]): string {
 }
 
 async function versionOf(machine: ToolMachine, name: string): Promise<string | undefined> {
-  // A package that was removed and left its settings has a version, too.
+  // A removed package with leftover configuration also has a version.
   const said = await ask(machine, "-W", "-f", "${db:Status-Status} ${Version}\\n", name);
   return /^installed (\S+)/m.exec(said ?? "")?.[1];
 }

@@ -1,4 +1,4 @@
-/** Go: whether it is here, and what can be had with it beyond what is pinned. */
+/** The Go toolchain and the pinned module versions. */
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -6,16 +6,12 @@ import { DrillError, messageOf } from "../core/index.ts";
 import { runCommand } from "./command.ts";
 import { findOnPath, isAtLeast, type ProgramFamily, type ToolMachine } from "./program.ts";
 
-/** What the pinned go.mod asks for (its `go` line). */
+/** The `go` line of the pinned go.mod. */
 export const NEEDED_GO = "1.25";
 
-/** A list of versions is a question of some hundred bytes. */
 const ANSWER_WITHIN_MS = 60_000;
 
-/**
- * A build must depend on the pins alone: not on a workspace around the clone, on flags set for other projects, or on another Go that
- * this one would fetch.
- */
+/** Keeps the user's workspace, flags and toolchain downloads from affecting the build. */
 export const GO_ENVIRONMENT = { CGO_ENABLED: "0", GOFLAGS: "", GOWORK: "off", GOTOOLCHAIN: "local" } as const;
 
 export interface Go {
@@ -25,7 +21,6 @@ export interface Go {
   readonly newEnough: boolean;
 }
 
-/** The Go on PATH, or undefined when there is none or it does not say its version. */
 export async function findGo(machine: ToolMachine): Promise<Go | undefined> {
   const path = findOnPath(machine, "go");
   if (path === undefined) return undefined;
@@ -34,7 +29,7 @@ export async function findGo(machine: ToolMachine): Promise<Go | undefined> {
   return version === undefined ? undefined : { path, version, newEnough: isAtLeast(version, NEEDED_GO) };
 }
 
-/** The first line of the VERSION file at the root of Go's installation: asking `go version` costs a start 10-30 ms. */
+/** Faster than `go version`, which takes 10 to 30 ms. */
 function writtenVersion(path: string): string | undefined {
   try {
     const [line] = readFileSync(join(dirname(realpathSync(path)), "..", "VERSION"), "utf8").split("\n");
@@ -44,7 +39,7 @@ function writtenVersion(path: string): string | undefined {
   }
 }
 
-/** Writes a go.mod that requires the family's modules at one version. Go adds the others by its own rule, so that two machines choose the same. */
+/** Go resolves the other modules deterministically. */
 export function requireVersion({ name: family, programs }: ProgramFamily, version: string, folder: string): void {
   const requirements = programs.flatMap(({ goPackage }) => goPackage ?? []).map((name) => `\t${name} v${version}\n`);
   writeFileSync(
@@ -53,10 +48,7 @@ export function requireVersion({ name: family, programs }: ProgramFamily, versio
   );
 }
 
-/**
- * Asks where Go has its modules from whether the version is there.
- * @throws DrillError `usage` when it is not, or nothing of the family is built without pins, naming those that can be had; `environment` when nobody answers.
- */
+/** Throws `usage` with the available versions if this one cannot be built. */
 export async function expectPublished(
   family: ProgramFamily,
   machine: ToolMachine,
@@ -83,12 +75,7 @@ export async function expectPublished(
   refuse(`its Go module is not published in that version. Those that can be had: ${releases.join(", ") || "none"}`);
 }
 
-// Reads what is pinned: the version in a family's go.mod, and a digest of all that decides what a build gives.
-
-/**
- * How the programs are built, beside their pins. `-trimpath` and no build id from version control: the same Go and
- * pins give the same bytes anywhere. `-s -w` leaves out symbols that only debuggers read. No cgo: they need no libc.
- */
+/** `-trimpath` and `-buildvcs=false` make builds reproducible. `-s -w` strips debug symbols. */
 export function buildFlags({ go }: ProgramFamily, version: string): readonly string[] {
   const linkerFlags = ["-s", "-w", ...(go?.linkerFlags?.(version) ?? [])];
   return ["-mod=readonly", "-trimpath", "-buildvcs=false", `-ldflags=${linkerFlags.join(" ")}`];
@@ -99,19 +86,15 @@ export interface Pins {
   readonly folder: string;
   /** Without the leading v. */
   readonly version: string;
-  /** Of go.mod, go.sum and the flags. */
+  /** Covers go.mod, go.sum and the build flags. */
   readonly digest: string;
 }
 
-/**
- * The pins of a family: of the version that drills run with unless another one is asked for.
- * @throws DrillError `harness` when its go.mod or go.sum is missing, or pins nothing.
- */
+/** The pins of the default version. */
 export function readPins(family: ProgramFamily, machine: ToolMachine): Pins {
   return readPinsIn(join(machine.pinsDir, family.name), family);
 }
 
-/** The pins of one version; undefined when that version is not among the pinned ones. */
 export function pinsOf(family: ProgramFamily, machine: ToolMachine, version: string): Pins | undefined {
   const own = readPins(family, machine);
   if (own.version === version) return own;
@@ -119,7 +102,7 @@ export function pinsOf(family: ProgramFamily, machine: ToolMachine, version: str
   return existsSync(join(folder, "go.mod")) ? readPinsIn(folder, family) : undefined;
 }
 
-/** Every pinned version, the family's own first. */
+/** The default version comes first. */
 export function pinnedVersions(family: ProgramFamily, machine: ToolMachine): readonly string[] {
   const own = readPins(family, machine).version;
   const others = readdirSync(join(machine.pinsDir, family.name)).filter(

@@ -1,4 +1,4 @@
-/** Tools: finds or makes the external programs, with their versions for the record. */
+/** Finds or builds external programs. */
 export { askProgram, inspectK6Script, type ProgramAnswer } from "./command.ts";
 export { dockerClient, dockerImage, findEngine, requireImage } from "./docker.ts";
 export { inspectDocker, inspectTools, type DockerReport, type ToolReport } from "./inspect.ts";

@@ -1,4 +1,4 @@
-/** What `doctor` shows: of each program every place in order, what it has, and why it is asked where it is; and Docker. Makes nothing. */
+/** Collects the data for `doctor` without building or installing anything. */
 import { messageOf } from "../core/index.ts";
 import { BASE_IMAGE, dockerClient, findEngine, imageId, type DockerEngine, type NoDockerEngine } from "./docker.ts";
 import { thisMachine, type Look, type ProgramSourceId, type ResolvedProgram, type ToolMachine } from "./program.ts";
@@ -6,22 +6,18 @@ import { FAMILIES } from "./families.ts";
 import { SOURCES } from "./resolve.ts";
 import { knownVersions, type KnownVersion } from "./source-go.ts";
 
-/** One family of programs, as a drill would get it now. */
 export interface ToolReport {
-  /** E.g. `etcd`. */
   readonly family: string;
   readonly programs: readonly string[];
-  /** Whether drills run without them, but for those of a system of their own. */
+  /** Only some drills need it. */
   readonly isOptional: boolean;
   /** `ready`: a drill starts at once; `obtainable`: the next run makes them first; `missing`: no place has them. */
   readonly state: "ready" | "obtainable" | "missing";
-  /** The ones that would run now; empty unless ready. */
   readonly resolved: readonly ResolvedProgram[];
-  /** Other versions for `--with`: those that are built already, and those whose modules are pinned. */
+  /** Built or pinned versions for `--with`. */
   readonly versions: readonly KnownVersion[];
-  /** Whether that is so of any published version. */
   readonly buildsUnpinned: boolean;
-  /** Every place, in the order in which a run asks them; the first that is not absent is taken. */
+  /** In lookup order. */
   readonly places: readonly PlaceReport[];
 }
 
@@ -30,13 +26,10 @@ export interface PlaceReport {
   readonly title: string;
   readonly because: string;
   readonly state: Look["kind"];
-  /** What is there, what it takes to have it, or what is missing. */
   readonly detail: string;
-  /** What to do to have the programs from here; null when there is nothing to do. */
   readonly remedy: string | null;
 }
 
-/** Looks at every place; makes nothing. Asks a Docker engine and unknown programs on PATH, so it may take a second. */
 export async function inspectTools(machine: ToolMachine = thisMachine()): Promise<readonly ToolReport[]> {
   return Promise.all(
     FAMILIES.map(async (family) => {
@@ -67,19 +60,14 @@ export async function inspectTools(machine: ToolMachine = thisMachine()): Promis
   );
 }
 
-/** Docker, as a drill in containers would find it now. */
 export interface DockerReport {
-  /** Absolute path of the client; null: there is none. */
   readonly client: string | null;
-  /** The engine that answers; null: none does. */
   readonly engine: Pick<DockerEngine, "version" | "clientVersion" | "whose"> | null;
-  /** Why none answers and what to do; null: one does. */
   readonly trouble: NoDockerEngine | null;
-  /** The image that those of the machines are built on. `id`: null: the engine does not have it yet. */
+  /** The machines' base image. `id` is null if the engine lacks it. */
   readonly base: { readonly reference: string; readonly id: string | null };
 }
 
-/** Asks the engine twice, so it may take a second. */
 export async function inspectDocker(machine: ToolMachine = thisMachine()): Promise<DockerReport> {
   const found = await findEngine(machine);
   const client = dockerClient(machine) ?? null;

@@ -1,4 +1,4 @@
-/** Programs of conda-forge, in a folder of their own: ready in seconds where building them takes many minutes. */
+/** Downloads programs from conda-forge that would take minutes to build. */
 import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
@@ -34,7 +34,7 @@ export const condaSource: ProgramSource = {
           "micromamba",
           [
             ...["create", "--yes", "--quiet", "--prefix", prefix, "--root-prefix", join(folder, "packages")],
-            // What they depend on are libraries that this computer has.
+            // The host already has the libraries that they need.
             ...["--channel", "conda-forge", "--override-channels", "--no-deps"],
             ...Object.entries(sha256).map(([name, digest]) => `${name}[version=${version},sha256=${digest}]`),
           ],

@@ -1,4 +1,4 @@
-/** Programs built here from pinned Go modules, and kept: the same version on every machine. */
+/** Builds programs from pinned Go modules, so that every host gets the same version. */
 import { readdirSync, renameSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { DrillError, formatMs } from "../core/index.ts";
@@ -19,7 +19,6 @@ import {
 import { keep, keptFolders, readKept, type Packaged } from "./cache.ts";
 import type { ObtainOptions, ProgramFamily, ProgramSource, ResolvedProgram, ToolMachine } from "./program.ts";
 
-/** How often a build says how far it is. */
 const PROGRESS_PERIOD_MS = 3_000;
 
 export const goSource: ProgramSource = {
@@ -32,7 +31,7 @@ export const goSource: ProgramSource = {
     const go = await findGo(machine);
     const exact = go?.newEnough === true ? folderName(family, recipe, go) : undefined;
     const prefix = `${family.name}-${recipe.version}-${recipe.digest}-go`;
-    // Without a Go to build with, one that was built from the same pins by another Go is as good.
+    // Without a usable Go, accept a build of the same pins by any Go version.
     const candidates = exact === undefined ? keptFolders(machine, prefix).toReversed() : [exact];
     for (const name of candidates) {
       const programs = await readKept(family, machine, name, "cache");
@@ -61,15 +60,13 @@ export const goSource: ProgramSource = {
   },
 };
 
-/** A version that a drill can be run with. */
 export interface KnownVersion {
   readonly version: string;
-  /** False: it is built by the first run that asks for it. */
   readonly built: boolean;
   readonly pinned: boolean;
 }
 
-/** The versions for `--with`, the lowest first. From the names of the cache's folders alone: what is in them is looked at when a run takes it. */
+/** Goes by folder names only; a run verifies the contents. */
 export function knownVersions(family: ProgramFamily, machine: ToolMachine): readonly KnownVersion[] {
   if (family.go === undefined) return [];
   const pinned = pinnedVersions(family, machine);
@@ -81,7 +78,7 @@ export function knownVersions(family: ProgramFamily, machine: ToolMachine): read
     .map((version) => ({ version, built: built.includes(version), pinned: pinned.includes(version) }));
 }
 
-/** What is built: the pins of its version; without pins (`folder` is null) Go chooses the modules. */
+/** `folder` is null for an unpinned version. */
 type Recipe = Pick<Pins, "version" | "digest"> & { readonly folder: string | null };
 
 function recipeOf(family: ProgramFamily, machine: ToolMachine, wanted: string | undefined): Recipe {
@@ -89,7 +86,7 @@ function recipeOf(family: ProgramFamily, machine: ToolMachine, wanted: string | 
   return pinsOf(family, machine, wanted) ?? { version: wanted, digest: "unpinned", folder: null };
 }
 
-/** All that decides what the build gives is in the name, so a change of any of it never finds what another left. */
+/** The name includes all build inputs, so a stale build is never reused. */
 function folderName(family: ProgramFamily, { version, digest }: Recipe, go: Go): string {
   return `${family.name}-${version}-${digest}-go${go.version}`;
 }
@@ -102,7 +99,7 @@ async function build(
   const names = `${family.programs.map(({ name }) => name).join(", ")} ${recipe.version}`;
   if (recipe.folder === null) requireVersion(family, recipe.version, folder);
   const pinned = buildFlags(family, recipe.version);
-  // Without pins Go chooses the modules and writes them, with their sums, beside the programs.
+  // Without pins, Go resolves the modules and writes go.sum beside the programs.
   const flags = recipe.folder === null ? [...pinned, "-mod=mod"] : pinned;
   progress(`building ${names} with Go ${go.version}: only the first time, ${family.go?.takes}`);
   const startedMs = performance.now();

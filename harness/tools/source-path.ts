@@ -1,4 +1,4 @@
-/** Programs that the machine has already. Their version is whatever they say; it goes into the record. */
+/** Programs already on PATH. */
 import { createHash } from "node:crypto";
 import { realpathSync } from "node:fs";
 import { join } from "node:path";
@@ -45,7 +45,6 @@ export const pathSource: ProgramSource = {
   },
 };
 
-/** Asks the program, unless its file is as it was when it was last asked. */
 async function identify(
   { debian }: ProgramFamily,
   kind: ProgramKind,

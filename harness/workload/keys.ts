@@ -1,64 +1,48 @@
-/**
- * What each client writes: new keys, overwrites, deletes and transactions over several of its keys, so that every key has
- * one writer and its operations follow each other. That is what lets the account say for each key exactly what must be there.
- * Not its business: sending.
- */
+/** Each key has one writer and no overlapping writes, so that the judge knows its exact expected value. */
 import type { Random } from "../core/index.ts";
 import type { UnsupportedFeatures } from "../ledger/index.ts";
 import type { Attempt, Transaction } from "../system/index.ts";
 
-/** Keys of the workload begin with this; probes, markers and witnesses use other prefixes and are not in the account. */
+/** Only keys with this prefix are accounted for. */
 export const WORKLOAD_PREFIX = "drillbook/key/";
 
-/** Shares of the single writes. New keys dominate, because a key that was written once and lost is the plainest loss. */
+/** Most writes create keys, because a lost new key is the clearest loss. */
 const OVERWRITE_SHARE = 0.3;
 const DELETE_SHARE = 0.1;
 
-/** Shares of the requests: enough of each in the last second before a fault, while most writes stay single ones. */
+/** High enough that the last second before a fault has some of each. */
 const TRANSACTION_SHARE = 0.1;
 const GUARDED_SHARE = 0.05;
-/** Writes of one transaction: two or three, so that half of one can be told from a whole one. */
+/** At least two, so that a torn transaction is detectable. */
 const LEAST_WRITES = 2;
 const MOST_WRITES = 3;
 
-/** Of the reads of a client's keys by others, those of the key that was answered last: where an old state shows at once. */
+/** Stale reads show first on the newest key. */
 const NEWEST_SHARE = 0.5;
 
-/** A write that is about to be sent. */
 export interface PlannedWrite {
   readonly op: "put" | "delete";
   readonly key: string;
 }
 
-/** What is about to be sent at once: one write, or a transaction of several, or of one with a condition. */
 export interface PlannedRequest {
   readonly writes: readonly PlannedWrite[];
   readonly onlyIf: Transaction["onlyIf"];
 }
 
-/** The keys that one client owns. */
 export interface ClientKeys {
-  /** Chooses what to write next and takes its keys out of use until `settle`. */
+  /** Reserves the keys until `settle`. */
   planWrite(): PlannedRequest;
-  /** A key that this client may read, of those that it has written; null before its first write. */
   planRead(): string | null;
-  /** A key of this client for others to read, whatever is under way on it; null before its first answer. */
+  /** A key for other clients to read, even while it is being written. */
   planForeignRead(): string | null;
-  /**
-   * Gives the keys of a finished request free again, unless their fate is unknown: then they are never used again (law 6).
-   * @param found what the key of the condition held, when the condition did not hold.
-   */
+  /** Releases the keys, or retires them if the outcome is unknown (law 6). `found` comes from a failed compare. */
   settle(request: PlannedRequest, attempt: Pick<Attempt, "outcome" | "revision">, found: Attempt | null): void;
 }
 
-/**
- * The keys of one client: none at first.
- * @param lacks what must not be planned. Where clients cannot delete, a key that was drawn for it is put again.
- */
 export function clientKeys(client: string, random: Random, unsupported: UnsupportedFeatures = {}): ClientKeys {
-  /** Keys with no write under way and none of unknown fate. */
   const idle: string[] = [];
-  /** The revision of the last acknowledged change of a key, `0` for a delete: what a condition may expect. */
+  /** The last acknowledged revision of each key, for compares; `0` after a delete. */
   const revisions = new Map<string, string>();
   const settled: string[] = [];
   let created = 0;

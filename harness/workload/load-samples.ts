@@ -1,4 +1,4 @@
-/** Reads what k6 measures (`--out json`) and keeps what is judged or shown: requests, checks, and each metric with a threshold. */
+/** Parses k6's `--out json` and keeps requests, checks and metrics with thresholds. */
 import {
   ANSWERED_DURATION,
   checkMetric,
@@ -8,11 +8,9 @@ import {
   type LoadSample,
 } from "../ledger/index.ts";
 
-/** Samples of one run of k6. */
 export interface LoadSamples {
-  /** Reads one line of k6's output; one that is none of its samples is passed over. */
   read(line: string): void;
-  /** What has come together since the last call; of iterations that have not ended only with `all`. */
+  /** Returns new samples. `all` includes unfinished iterations. */
   take(all?: boolean): readonly Pick<LoadEntry, "metric" | "type" | "samples">[];
 }
 
@@ -30,14 +28,9 @@ type Line =
       };
     };
 
-/** A sample whose iteration has not ended yet. */
 type Pending = readonly [metric: string, type: LoadMetricType, atMs: number, value: number];
 
-/**
- * @param thresholds the metrics of the script's thresholds, with their tags.
- * @param startedAtMs now, on the run's clock; k6 is started.
- * @param unixMs now, on the wall clock, by which k6 goes.
- */
+/** `startedAtMs` and `unixMs` are the same instant on the run's clock and on the wall clock, which k6 uses. */
 export function loadSamples(
   thresholds: readonly string[],
   startedAtMs: number,
@@ -50,7 +43,7 @@ export function loadSamples(
   const iterationEndedAtMs = new Map<string, number>();
   let taken = new Map<string, { type: LoadMetricType; samples: LoadSample[] }>();
 
-  /** The samples of a user's iteration are kept back until it has ended: only then k6 tells when it began. */
+  /** k6 reveals an iteration's start only when it ends. */
   const settle = (user: string, beganAtMs: number): void => {
     for (const [metric, type, atMs, value] of pending.get(user) ?? []) {
       const known = taken.get(metric) ?? { type, samples: [] };
@@ -62,7 +55,7 @@ export function loadSamples(
 
   return {
     read: (text) => {
-      // Two of three lines are of metrics that nobody asks for; parsing them would take the drill's own loop.
+      // Two of three lines are irrelevant, and parsing them would load the event loop.
       const named = /^\{"metric":"([^"]*)"/.exec(text)?.[1];
       if (named !== undefined && !wanted.has(named)) return;
       const line = parsed(text);
@@ -120,7 +113,6 @@ function parsed(text: string): Line | null {
   }
 }
 
-/** To the microsecond. */
 function rounded(value: number): number {
   return Math.round(value * 1000) / 1000;
 }

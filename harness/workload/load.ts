@@ -1,4 +1,4 @@
-/** The user's own load: a k6 script that runs beside the drill and records what it measures. Starts and stops nothing of the cluster. */
+/** Runs the user's k6 script during the drill. */
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -9,9 +9,7 @@ import type { Cluster, SecureAccess } from "../system/index.ts";
 import { loadSamples } from "./load-samples.ts";
 import { stoppingOnce, type Stoppable } from "./clients.ts";
 
-/** A script that k6 can run. */
 export interface LoadScript {
-  /** Absolute path. */
   readonly path: string;
   readonly plan: Omit<LoadCheckPlan, "id">;
 }
@@ -25,16 +23,16 @@ export interface LoadOptions {
 }
 
 const RECORD_EVERY_MS = 1000;
-/** A script that fails at once, say since its setup needs a cluster that is down, is tried again no sooner. */
+/** Avoids a busy loop when the script's setup fails during the outage. */
 const AGAIN_AFTER_MS = 1000;
-/** k6 runs the script's teardown when it is told to end; then it is killed. */
+/** Time for the script's teardown before SIGKILL. */
 const END_WITHIN_MS = 5000;
 
-/** All tags, since thresholds may name any; `vu` tells whose iteration a sample is of. */
+/** Thresholds can use any tag. `vu` links a sample to its iteration. */
 const TAGS =
   "proto,subproto,status,method,url,name,group,check,error,error_code,tls_version,scenario,service,expected_response,ip,ocsp_status,vu";
 
-/** Starts k6, and starts it again whenever the script is over. What was in flight when it is stopped fails by that, and is not recorded. */
+/** Restarts k6 whenever the script ends. Requests cut off by the final stop are not recorded. */
 export function startLoad({ cluster, programs, recorder, run, script }: LoadOptions): Stoppable {
   const stopping = new AbortController();
   const signal = AbortSignal.any([stopping.signal, run.signal]);
@@ -51,7 +49,7 @@ export function startLoad({ cluster, programs, recorder, run, script }: LoadOpti
         if (own.length > 0) recorder.record({ kind: "load", atMs: run.clock.nowMs(), ...one, samples: own });
       }
     };
-    // The drill judges the thresholds: k6 would end the script at the first that the outage breaks.
+    // The drill judges thresholds itself, because k6 could abort during the outage.
     const args = ["run", "--quiet", "--no-usage-report", "--no-thresholds", "--no-color", "--log-format=raw"];
     const child = atNormalPriority(() =>
       spawnInOwnSession(
@@ -63,7 +61,7 @@ export function startLoad({ cluster, programs, recorder, run, script }: LoadOpti
     child.stdin.end();
     let said = "";
     createInterface(child.stdout).on("line", (line) => samples.read(line));
-    // Below the message there may be where in the script it comes from.
+    // Indented lines are stack traces.
     createInterface(child.stderr).on("line", (line) => (said = /^\S/.test(line) ? line : said));
     const beat = setInterval(record, RECORD_EVERY_MS);
     const ended = new Promise<number | null>((resolve) => {
@@ -98,7 +96,7 @@ export function startLoad({ cluster, programs, recorder, run, script }: LoadOpti
       await run.clock.sleep(AGAIN_AFTER_MS, signal).catch(() => undefined);
     }
   })();
-  // What goes wrong is told when it is stopped.
+  // stop() reports the error.
   running.catch(() => undefined);
   return stoppingOnce(async () => {
     stopping.abort();
@@ -106,19 +104,9 @@ export function startLoad({ cluster, programs, recorder, run, script }: LoadOpti
   });
 }
 
-// What a k6 script is told of the cluster.
-
 /**
- * The variables that a script finds in `__ENV`, besides those of the command itself:
- *
- * - `ENDPOINTS`: the URLs that serve clients, with commas between them: of each member, then of each spare machine, where nobody serves until
- *   the runbook puts a member there. For Kubernetes those of the API servers.
- * - `ENDPOINT`: the first of them.
- * - `CERT_FILE`, `KEY_FILE`, `CA_FILE`: the client's certificate and private key, and the certificate of the authority, as PEM files. k6 trusts
- *   that authority already. Absent where the cluster speaks without TLS.
- *
- * Writes the files into `folder`, which it makes.
- * @param accesses one for each endpoint; the first one's certificates are used for all.
+ * The script's `__ENV`: `ENDPOINTS` (members, then spares), `ENDPOINT` (the first) and, with TLS, `CERT_FILE`,
+ * `KEY_FILE` and `CA_FILE`, which are written to `folder`.
  */
 export async function loadEnvironment(
   folder: string,
@@ -130,9 +118,9 @@ export async function loadEnvironment(
   const environment: Record<string, string> = {
     ENDPOINT: first?.clientUrl ?? "",
     ENDPOINTS: accesses.map(({ clientUrl }) => clientUrl).join(","),
-    // The run's network has no way to a proxy of this computer.
+    // The run's network cannot reach the host's proxy.
     NO_PROXY: "*",
-    // Else k6 may fetch another build of itself for what a script imports.
+    // Otherwise k6 may download another build of itself.
     K6_AUTO_EXTENSION_RESOLUTION: "false",
   };
   for (const [name, content] of Object.entries(files)) {
@@ -141,6 +129,6 @@ export async function loadEnvironment(
     await writeFile(file, content, { mode: 0o600 });
     environment[name] = file;
   }
-  // Go programs take their authorities from there.
+  // Go reads trusted CAs from SSL_CERT_FILE.
   return environment["CA_FILE"] === undefined ? environment : { ...environment, SSL_CERT_FILE: environment["CA_FILE"] };
 }

@@ -1,10 +1,6 @@
 /**
- * Recording watchers: one for each member, on the workload's keys, opened before the fault and held open across it.
- *
- * A watcher behaves as etcd's own client does (client/v3/watch.go): after a lost connection it opens again at the same
- * member, from the revision after the last one that it saw, and it never skips ahead by itself. Where the member says
- * that those revisions are gone, it begins again from now, as one does who then lists anew. Every attempt is recorded.
- * Not its business: whether what it was told is right (integrity/checks/watches.ts).
+ * One watcher per member. Like etcd's client (client/v3/watch.go), it resumes after the last revision that it saw.
+ * After a compaction it restarts from now.
  */
 import { endpointOf, endpointsOf, startingMembers, stoppingOnce } from "./clients.ts";
 import type { RunContext } from "../core/index.ts";
@@ -12,13 +8,13 @@ import type { Recorder, WatchEvent } from "../ledger/index.ts";
 import type { Cluster, WatchEnd, Watches } from "../system/index.ts";
 import { WORKLOAD_PREFIX } from "./keys.ts";
 
-/** Between two attempts. etcd's client waits up to 100 ms; a little longer keeps a long outage from filling the ledger. */
+/** etcd's client waits up to 100 ms. A longer wait keeps an outage from filling the ledger. */
 const REOPEN_AFTER_MS = 250;
 
-/** A member that takes connections answers this in milliseconds; one that is stuck must not hold the watcher for good. */
+/** A stuck member must not block the watcher forever. */
 const OPEN_WITHIN_MS = 2000;
 
-/** Events that come closer together than this share an entry. */
+/** Events within this window share a ledger entry. */
 const BATCH_MS = 100;
 
 export interface WatchersOptions {
@@ -27,13 +23,11 @@ export interface WatchersOptions {
   readonly recorder: Recorder;
 }
 
-/** Running watchers. Disposing stops them. */
 export interface Watchers extends AsyncDisposable {
-  /** Ends the watches and records each watcher's own count. The second call does nothing. */
+  /** Records each watcher's own count. Idempotent. */
   stop(): Promise<void>;
 }
 
-/** Opens the watchers, at once. On a system without watches it records that there are none. */
 export function startWatchers(options: WatchersOptions): Watchers {
   const { cluster, run, recorder } = options;
   const { watches } = cluster;
@@ -47,7 +41,7 @@ export function startWatchers(options: WatchersOptions): Watchers {
     watches === null
       ? []
       : startingMembers(cluster).map(async ({ name }) => follow({ ...options, watches, node: name, signal }));
-  // A watcher can only fail by a defect or with the ledger; that is for stop() to tell and must not end the process before.
+  // stop() reports the error.
   for (const watcher of watchers) watcher.catch(() => undefined);
   const stop = async (): Promise<void> => {
     stopping.abort();
@@ -62,7 +56,6 @@ interface Following extends WatchersOptions {
   readonly signal: AbortSignal;
 }
 
-/** One watcher: opens, listens, opens again, until it is told to stop. */
 async function follow(following: Following): Promise<void> {
   const { cluster, node: own, recorder, run, signal } = following;
   const endpoint = endpointOf(endpointsOf(cluster, own));
@@ -77,7 +70,7 @@ async function follow(following: Following): Promise<void> {
     const attempt = { watcher, node, attempt: attempts, fromRevision };
     const { end, nextRevision, delivered } = await listen(following, attempt);
     events += delivered;
-    // One that was open goes on where it was; one that was turned away asks elsewhere, if it knows of anybody.
+    // Fail over only if the watch could not be opened.
     if (end.kind === "not-opened") endpoint.gaveNothing(node);
     fromRevision = end.kind === "cancelled" && end.compactRevision !== null ? null : nextRevision;
     await run.clock.sleep(REOPEN_AFTER_MS, signal).catch((error: unknown) => {
@@ -94,7 +87,6 @@ interface WatchAttempt {
   readonly fromRevision: string | null;
 }
 
-/** What one attempt came to; `nextRevision` is where the next one goes on. */
 interface Heard {
   readonly end: WatchEnd;
   readonly nextRevision: string | null;
@@ -127,8 +119,7 @@ async function listen({ watches, run, recorder, signal }: Following, attempt: Wa
     if (next.value.kind === "created") {
       const { revision } = next.value;
       recorder.record({ kind: "watch-open", atMs, sentAtMs, ...attempt, opened: true, revision, reason: null });
-      // Until the first event it goes on from the store's own revision, as etcd's client does: what was written between
-      // that and the member's yes may not have been delivered yet.
+      // Until the first event, resume from the store's revision, as etcd's client does.
       nextRevision ??= revision;
       continue;
     }
@@ -139,7 +130,7 @@ async function listen({ watches, run, recorder, signal }: Following, attempt: Wa
   }
 }
 
-/** The revision after the last event's. All changes of one revision come in one message (etcd, API guarantees). */
+/** etcd delivers all events of one revision in one message. */
 function revisionAfter(events: readonly WatchEvent[]): string | null {
   const last = events.at(-1);
   return last === undefined ? null : String(BigInt(last.revision) + 1n);
@@ -162,11 +153,9 @@ function recordEnd(
 
 interface Batch {
   add(events: readonly WatchEvent[], atMs: number): void;
-  /** Hands on what is left. */
   flush(): void;
 }
 
-/** Gathers events that come close together. Nothing waits on a clock: what is left is handed on by the end of the watch. */
 function batchOf(emit: (events: readonly WatchEvent[], atMs: number) => void): Batch {
   let gathered: WatchEvent[] = [];
   let firstAtMs = 0;

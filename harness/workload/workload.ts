@@ -1,9 +1,4 @@
-/**
- * The recording workload: clients that write and read on a fixed schedule, whatever the cluster does.
- *
- * An open model: the schedule is the clock's, not the server's, so a stalled server neither slows the writes down nor
- * hides its latency. Each client is pinned to one member (but see endpoints.ts). One operation is one attempt; nothing is retried.
- */
+/** An open-loop workload: a stalled server neither slows the schedule nor hides its latency. Nothing is retried. */
 import { DrillError, withTimeout, formatMs, type Random, type RunContext } from "../core/index.ts";
 import { wasServed, type OperationEntry, type Recorder, type StorePlan, type WorkloadPlan } from "../ledger/index.ts";
 import {
@@ -17,46 +12,36 @@ import {
 import { endpointOf, endpointsOf, startingMembers, stoppingOnce, type Endpoint } from "./clients.ts";
 import { clientKeys, type ClientKeys, type PlannedRequest } from "./keys.ts";
 
-/** Bytes of a value: that of a small object, and enough to make every value differ. */
+/** The size of a small object, with room to make every value unique. */
 const VALUE_BYTES = 128;
 
-/** More operations under way than this cannot come from the schedule and its deadline; ticks beyond are counted, not sent. */
+/** A safety limit. Ticks beyond it are counted but not sent. */
 const MAX_IN_FLIGHT = 20_000;
 
-/** What has a time-out ends milliseconds after it; on a loaded machine within seconds. So does closing a connection. */
+/** Grace beyond the timeout, for a loaded host. */
 const ENDS_WITHIN_MS = 5000;
 
 export interface WorkloadOptions {
   readonly cluster: Cluster;
   readonly plan: WorkloadPlan;
-  /** What the store does not support is not asked of it. */
   readonly store: StorePlan;
   readonly run: RunContext;
   readonly recorder: Recorder;
 }
 
-/** A running workload. Disposing it stops it. */
 export interface Workload extends AsyncDisposable {
-  /**
-   * Ends the schedule, waits until every operation is answered or given up, closes the connections and records its own
-   * count. The second call does nothing.
-   * @throws the first defect; DrillError `harness` when an operation does not end, or a connection cannot be closed:
-   * the count is then not recorded, and whoever waits would hang with it.
-   */
+  /** Drains operations and records their count. Idempotent. Throws if an operation or a connection hangs. */
   stop(): Promise<void>;
 }
 
 interface WorkloadClient {
   readonly name: string;
-  /** Its own member's. */
   readonly node: string;
   readonly endpoint: Endpoint;
-  /** By the node that is asked. */
   readonly stores: ReadonlyMap<string, StoreClient>;
   readonly keys: ClientKeys;
 }
 
-/** Starts the clients, spread evenly over the members, at once. */
 export function startWorkload(options: WorkloadOptions): Workload {
   const { plan, run, recorder } = options;
   const random = run.random.fork("workload");
@@ -65,7 +50,7 @@ export function startWorkload(options: WorkloadOptions): Workload {
   const inFlight = new Set<Promise<void>>();
   let sent = 0;
   let skippedTicks = 0;
-  /** The first operation that failed otherwise than an attempt may: a defect, or the ledger; kept for stop(). */
+  /** The first unexpected error, for stop() to throw. */
   let defect: { readonly error: unknown } | undefined;
 
   const record = (
@@ -102,7 +87,6 @@ export function startWorkload(options: WorkloadOptions): Workload {
     record(client, request, { id, op: "get", key }, attempt.value, attempt);
   };
 
-  /** Sends one write, or several as one transaction, and records what came of it. */
   const write = async (client: WorkloadClient, planned: PlannedRequest, scheduledAtMs: number): Promise<void> => {
     const writes = planned.writes.map(({ op, key }) => {
       const id = sent++;
@@ -114,7 +98,7 @@ export function startWorkload(options: WorkloadOptions): Workload {
     const { node, store } = asked(client);
     const { attempt, found } = await attemptOf(store, planned, writes);
     moveOn(client, node, attempt);
-    // One answer for all its parts, so one instant.
+    // All writes of a transaction share one reply time.
     const transaction = isTransaction(planned) ? first.id : null;
     const request = { node, atMs: run.clock.nowMs(), scheduledAtMs, sentAtMs, transaction };
     client.keys.settle(planned, attempt, found);
@@ -123,7 +107,6 @@ export function startWorkload(options: WorkloadOptions): Workload {
     record(client, request, { id: sent++, op: "get", key: planned.onlyIf.key }, found.value, found);
   };
 
-  /** What one tick of the schedule does: a write or a read by the client whose turn it is. */
   const tick = (client: WorkloadClient, kind: "write" | "read", scheduledAtMs: number): void => {
     if (inFlight.size >= MAX_IN_FLIGHT) {
       skippedTicks++;
@@ -150,7 +133,7 @@ export function startWorkload(options: WorkloadOptions): Workload {
     ),
     runSchedule(plan.readsPerSecond, (turn, atMs) => tick(clientAt(clients, turn), "read", atMs), run, stopping.signal),
   ];
-  // A schedule can only fail with the ledger; the failure is kept for stop() and must not end the process before.
+  // stop() reports the error.
   for (const schedule of schedules) schedule.catch(() => undefined);
 
   const stop = async (): Promise<void> => {
@@ -195,7 +178,6 @@ function openClients({ cluster, plan, store }: WorkloadOptions, random: Random):
   });
 }
 
-/** Where the client's next operation goes. */
 function asked({ endpoint, stores }: WorkloadClient): { readonly node: string; readonly store: StoreClient } {
   const node = endpoint.current();
   const store = stores.get(node);
@@ -207,7 +189,7 @@ function moveOn({ endpoint }: WorkloadClient, node: string, attempt: Attempt): v
   if (!wasServed(attempt)) endpoint.gaveNothing(node);
 }
 
-/** Calls `due` for each tick of a fixed rate until aborted; ticks that are late are made up for, none is dropped. */
+/** Catches up on late ticks instead of dropping them. */
 async function runSchedule(
   perSecond: number,
   due: (turn: number, scheduledAtMs: number) => void,
@@ -243,13 +225,9 @@ async function attemptOf(
   return { attempt: await (value === null ? store.delete(key) : store.put(key, value)), found: null };
 }
 
-/**
- * Reads of keys that another client writes, mostly through another member: only they can show a member that serves an old
- * state, since what a client reads through its own member that member has acknowledged itself.
- */
+/** Only reads of keys written through another member can reveal stale data. */
 const FOREIGN_READ_SHARE = 0.6;
 
-/** The key of a client's next read; null while there is nothing to read yet. */
 function keyToRead(client: WorkloadClient, clients: readonly WorkloadClient[], random: Random): string | null {
   const others = random.next() < FOREIGN_READ_SHARE ? clients.filter((one) => one.node !== client.node) : [];
   const other = others[random.integer(others.length)];
@@ -262,7 +240,7 @@ function clientAt(clients: readonly WorkloadClient[], turn: number): WorkloadCli
   return client;
 }
 
-/** A value that no other operation of any run writes, so that a value found later names the operation that wrote it. */
+/** Unique, so that a stored value identifies its write. */
 function valueOf(runId: string, operationId: number): string {
   return `${runId}/${operationId}/`.padEnd(VALUE_BYTES, ".");
 }

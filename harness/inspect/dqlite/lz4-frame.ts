@@ -12,23 +12,20 @@ const MAGIC = 0x184d2204;
 const FLAGS_AT_BYTE = 4;
 const STORED_AS_IT_IS = 0x80000000;
 
-/** What is inside, or why that cannot be had. */
 export type Unpacked =
   | { readonly kind: "content"; readonly content: Buffer; readonly isChecked: boolean }
   | { readonly kind: "broken"; readonly because: string }
   | { readonly kind: "too-large"; readonly bytes: bigint };
 
-/** Whether these bytes are such a frame. */
 export function isLz4Frame(bytes: Buffer): boolean {
   return bytes.length >= 4 && bytes.readUInt32LE(0) === MAGIC;
 }
 
-/** Unpacks a frame that says how long its content is, and holds it against its checksums. */
 export function unpackLz4Frame(bytes: Buffer): Unpacked {
   try {
     return unpack(bytes);
   } catch (error) {
-    // Reading behind the end of a Buffer throws this.
+    // Reading past the end of a Buffer throws this.
     if (error instanceof RangeError) return { kind: "broken", because: "it ends before its end mark" };
     throw error;
   }
@@ -67,7 +64,7 @@ function unpack(bytes: Buffer): Unpacked {
   return { kind: "content", content, isChecked: contentChecked };
 }
 
-/** Unpacks a block behind what is there already, which it may refer to. Gives where the content ends then, or -1. */
+/** Returns the new end of the content, or -1 for an invalid block. */
 function unpackBlock(block: Buffer, content: Buffer, filled: number): number {
   let [at, to] = [0, filled];
   const longer = (short: number): number => {
@@ -81,13 +78,13 @@ function unpackBlock(block: Buffer, content: Buffer, filled: number): number {
     if (at + literals > block.length || to + literals > content.length) return -1;
     to += block.copy(content, to, at, at + literals);
     at += literals;
-    // The last one has no match; liblz4, which dqlite uses, leaves no length of one either.
+    // The last sequence has no match, and liblz4 writes no match length for it.
     if (at === block.length) return (token & 15) === 0 ? to : -1;
     const from = to - block.readUInt16LE(at);
     at += 2;
     const length = longer(token & 15) + 4;
     if (from < 0 || from >= to || to + length > content.length) return -1;
-    // What is copied may be what was just written, so it goes byte by byte.
+    // Byte by byte, because source and target can overlap.
     for (let offset = 0; offset < length; offset++) content[to + offset] = content[from + offset] ?? 0;
     to += length;
   }
@@ -98,7 +95,7 @@ function broken(because: string): Unpacked {
   return { kind: "broken", because };
 }
 
-// xxHash-32 with seed 0, the checksum of LZ4 frames (the algorithm's public description: xxHash doc/xxhash_spec.md).
+// xxHash-32 with seed 0, the checksum of LZ4 frames (xxHash doc/xxhash_spec.md).
 
 const PRIME_1 = 0x9e3779b1;
 const PRIME_2 = 0x85ebca77;
@@ -106,7 +103,6 @@ const PRIME_3 = 0xc2b2ae3d;
 const PRIME_4 = 0x27d4eb2f;
 const PRIME_5 = 0x165667b1;
 
-/** The hash as an unsigned number. */
 export function xxhash32(bytes: Buffer): number {
   let at = 0;
   let hash = PRIME_5;

@@ -1,4 +1,4 @@
-/** What the names in a dqlite folder say (canonical/raft src/uv.h: the templates; uv_snapshot.c, uv_list.c, uv_segment.c: how they are read). */
+/** Parses file names in a dqlite folder (canonical/raft src/uv.h, uv_snapshot.c, uv_list.c, uv_segment.c). */
 import type { ViewedFile } from "../folder-view.ts";
 import type { Position } from "../report.ts";
 
@@ -10,13 +10,10 @@ export interface ClosedSegment {
 
 export interface OpenSegment {
   readonly file: ViewedFile;
-  /** Rises with each segment that the process opened. */
   readonly counter: bigint;
 }
 
-/** A snapshot's two files; one that is missing is null. */
 export interface SnapshotFiles {
-  /** Of the data; the other's is the same with `.meta`. */
   readonly name: string;
   readonly position: Position;
   readonly timestampMs: bigint;
@@ -24,7 +21,6 @@ export interface SnapshotFiles {
   readonly meta: ViewedFile | null;
 }
 
-/** The files of a dqlite folder by what they are. */
 export interface DqliteFiles {
   readonly metadata: readonly ViewedFile[];
   /** By first index. */
@@ -33,14 +29,11 @@ export interface DqliteFiles {
   readonly open: readonly OpenSegment[];
   /** Oldest first, as dqlite orders them: term, index, time. */
   readonly snapshots: readonly SnapshotFiles[];
-  /** Segments that dqlite found corrupt at a start and set aside (auto-recovery). */
+  /** Corrupt segments that dqlite's auto-recovery renamed. */
   readonly setAside: readonly ViewedFile[];
 }
 
-/**
- * The highest index that stands in a name, which is all that a listing shows of how far a store goes; null when no name has one. What lies in
- * open segments is in none.
- */
+/** The highest index that `ls` shows. Open segments have no index in their names. */
 export function highestNamedIndex(files: readonly ViewedFile[]): bigint | null {
   const sorted = dqliteFiles(files);
   const named = [
@@ -56,7 +49,6 @@ const OPEN = /^open-(\d{1,20})$/;
 const SNAPSHOT = /^snapshot-(\d{1,20})-(\d{1,20})-(\d{1,20})(\.meta)?$/;
 const SET_ASIDE = /^corrupt-\d+-/;
 
-/** Sorts the files of a folder. Those in folders below it, and all that dqlite does not know (certificates, sockets), are left out. */
 export function dqliteFiles(files: readonly ViewedFile[]): DqliteFiles {
   return {
     metadata: files.filter(({ name }) => METADATA.test(name)),

@@ -1,4 +1,4 @@
-/** A dqlite folder (MicroK8s: `/var/snap/microk8s/current/var/kubernetes/backend`) as a report. */
+/** Reads a dqlite folder (MicroK8s: `/var/snap/microk8s/current/var/kubernetes/backend`). */
 import { createHash } from "node:crypto";
 import { wholeFile, type FolderView, type ViewedFile } from "../folder-view.ts";
 import {
@@ -14,7 +14,7 @@ import { dqliteFiles } from "./names.ts";
 import { CHANGE_OF_MEMBERS, readSegments, type PlacedEntry } from "./segments.ts";
 import { readMembers, readSnapshot, type ReadSnapshot } from "./snapshot.ts";
 
-/** Reads the folder. What is wrong in it is a finding, never thrown. */
+/** Reports damage as findings instead of throwing. */
 export function readDqlite(view: FolderView): StoreReport {
   const files = dqliteFiles(view.files);
   const metadata = readMetadata(view, files.metadata);
@@ -52,7 +52,7 @@ export function readDqlite(view: FolderView): StoreReport {
       ...setAside(files.setAside.map(({ name }) => name)),
     ],
     unchecked: [...metadata.unchecked, ...snapshots.flatMap(({ unchecked }) => unchecked), ...uncheckedNames(usable)],
-    // Open segments are numbered by each member for itself: equal names mean nothing.
+    // Each member numbers its own open segments, so equal names mean nothing.
     digests: digestsOf(view, [
       ...files.closed.map(({ file }) => file),
       ...files.snapshots.flatMap(({ data }) => data ?? []),
@@ -60,13 +60,13 @@ export function readDqlite(view: FolderView): StoreReport {
   };
 }
 
-/** What the newest members' entry says, else the newest snapshot. */
+/** From the newest configuration entry, else from the newest snapshot. */
 function serversOf(entries: readonly PlacedEntry[], newest: ReadSnapshot | null): readonly StoredServer[] {
   const change = entries.findLast(({ kind }) => kind === CHANGE_OF_MEMBERS);
   return (change === undefined ? undefined : readMembers(change.data)) ?? newest?.servers ?? [];
 }
 
-/** go-dqlite's `info.yaml` says whose folder it is (go-dqlite internal/client store: Address, ID, Role). Without it nobody knows. */
+/** go-dqlite stores the member's address, id and role in `info.yaml`. */
 function identityOf(view: FolderView): Identity {
   const file = view.files.find(({ name }) => name === "info.yaml");
   const read = file === undefined ? undefined : wholeFile(view, file);
@@ -88,7 +88,7 @@ function gaps(base: Position, entries: readonly PlacedEntry[], beyond: Position 
     const before = entries[at - 1]?.index ?? (index > base.index ? base.index : index - 1n);
     if (before + 1n >= index) return [];
     const what = `entries ${before + 1n} to ${index - 1n} are missing before this file`;
-    // dqlite removes old segments from the oldest on, so that such a gap is nothing that it leaves; but the snapshot makes up for it.
+    // dqlite removes the oldest segments first, so it never leaves such a gap. The snapshot covers it, though.
     if (beyond === null || index <= base.index)
       return [{ kind: "cannot-tell", file, atByte: null, what: `${what}; the snapshot covers them` }];
     return [
@@ -102,7 +102,7 @@ function setAside(names: readonly string[]): readonly Finding[] {
   return names.map((file) => ({ kind: "cannot-tell", file, atByte: null, what }));
 }
 
-/** The name is in no range of bytes, but nothing checks it either; one entry says so for all. */
+/** No checksum covers the file names. */
 function uncheckedNames(usable: readonly ReadSnapshot[]): readonly Unchecked[] {
   const what = "term and index of a snapshot stand in its name alone";
   return usable.map(({ files: { name } }) => ({ file: `${name}.meta`, fromByte: 0, toByte: 0, what }));
@@ -118,8 +118,8 @@ function digestsOf(view: FolderView, files: FolderView["files"]): ReadonlyMap<st
 }
 
 /**
- * Giving a store other members by hand (`ReconfigureMembership`, raft_recover) appends a change of members with term 1, whatever the term of the
- * log (canonical/raft src/uv_segment.c, uvWriteClosedSegment; src/uv.c, uvRecover). The index of the last such entry, or null.
+ * A manual reconfiguration (raft_recover) appends a membership entry with term 1, whatever the log's term
+ * (canonical/raft src/uv_segment.c, uvWriteClosedSegment; src/uv.c, uvRecover).
  */
 function reconfiguredAt(entries: readonly PlacedEntry[]): bigint | null {
   return entries.findLast((entry, at) => isMark(entry, entries[at - 1]))?.index ?? null;
@@ -129,7 +129,7 @@ function isMark({ kind, term }: PlacedEntry, before: PlacedEntry | undefined): b
   return kind === CHANGE_OF_MEMBERS && term === 1n && before !== undefined && before.term > 1n;
 }
 
-/** Terms never fall along a log, and none is above the member's own. */
+/** Terms never decrease along a log and never exceed the member's current term. */
 function termFlaws(
   entries: readonly PlacedEntry[],
   currentTerm: bigint | null,
@@ -169,7 +169,7 @@ const SIZE_BYTES = 32;
 const TERM_AT_BYTE = 16;
 
 export interface ReadMetadata {
-  /** Null: neither file is there, or neither can be used. */
+  /** Null if neither file is usable. */
   readonly term: bigint | null;
   readonly findings: readonly Finding[];
   readonly unchecked: readonly Unchecked[];
@@ -181,7 +181,6 @@ interface Copy {
   readonly term: bigint;
 }
 
-/** Reads both copies. */
 function readMetadata(view: FolderView, files: readonly ViewedFile[]): ReadMetadata {
   const findings: Finding[] = [];
   const copies = files.flatMap((file): readonly Copy[] => {
@@ -203,12 +202,11 @@ function readMetadata(view: FolderView, files: readonly ViewedFile[]): ReadMetad
   return { term: (newer ?? older)?.term ?? null, findings, unchecked };
 }
 
-/** dqlite takes a short one for a write that a crash cut off, and removes it. */
+/** dqlite treats a short file as a torn write and removes it. */
 function kindOf({ sizeBytes }: ViewedFile): Finding["kind"] {
   return sizeBytes < SIZE_BYTES ? "cannot-tell" : "damage";
 }
 
-/** The copy, or what is wrong with it. */
 function copyOf(file: string, bytes: Buffer): Copy | string {
   if (bytes.length < SIZE_BYTES)
     return `has ${bytes.length} bytes of ${SIZE_BYTES}: a write that a crash cut off, or damage; dqlite removes it`;

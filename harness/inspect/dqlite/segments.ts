@@ -1,6 +1,6 @@
 /**
- * All segments of a dqlite folder as one log: the closed ones by the indexes in their names, then the open ones, whose entries go on where
- * those end. An open segment does not say its first index (canonical/raft#373), so that a last closed one which is missing cannot be seen.
+ * Joins closed and open segments into one log. An open segment does not store its first index (canonical/raft#373), so
+ * a missing last closed segment is undetectable.
  */
 import { crc32HighestBitFirst } from "../checksums.ts";
 import { firstNonZero, wholeFile, type FolderView } from "../folder-view.ts";
@@ -15,10 +15,9 @@ import {
 } from "../report.ts";
 import type { ClosedSegment, DqliteFiles, OpenSegment } from "./names.ts";
 
-/** Open segments are allocated with this size (UV__MAX_SEGMENT_SIZE); larger when one entry is. */
+/** UV__MAX_SEGMENT_SIZE. One large entry can exceed it. */
 const OPEN_SEGMENT_BYTES = 8 * 1024 * 1024;
 
-/** An entry with its place and file. */
 export interface PlacedEntry extends BatchEntry {
   readonly index: bigint;
   readonly file: string;
@@ -26,15 +25,11 @@ export interface PlacedEntry extends BatchEntry {
 
 export interface ReadSegments {
   readonly log: StoredLog;
-  /** The same entries, in order, with their data. */
   readonly entries: readonly PlacedEntry[];
   readonly findings: readonly Finding[];
 }
 
-/**
- * Reads all segments.
- * @param snapshot the newest that can be loaded: without closed segments the open ones go on behind it (canonical/raft src/uv.c)
- */
+/** Without closed segments, the open ones continue after `snapshot` (canonical/raft src/uv.c). */
 export function readSegments(view: FolderView, files: DqliteFiles, snapshot: Position | null): ReadSegments {
   const findings: Finding[] = [];
   const entries: PlacedEntry[] = [];
@@ -107,7 +102,7 @@ function flawsOfClosed(
   return flaw(`holds ${entries.length} entries; its name says ${expected}`);
 }
 
-/** What dqlite does at its start (canonical/raft src/uv_segment.c, uvRecoverFromCorruptSegment; seen so in dqlite.live.test.ts). */
+/** How dqlite reacts at startup (canonical/raft src/uv_segment.c, uvRecoverFromCorruptSegment). */
 function consequence(isLast: boolean): string {
   if (!isLast) return "dqlite does not start";
   return "dqlite does not start, or (auto-recovery, its default) sets this and every open segment aside, and starts without what is in them";
@@ -153,38 +148,30 @@ function finding(kind: Finding["kind"], file: string, atByte: number | null, wha
   return { kind, file, atByte, what };
 }
 
-// A dqlite segment: a format word of 8 bytes and then batches. A closed one ends with its last batch; an open one was allocated
-// with zeros (8 MiB) and is filled from its beginning (canonical/raft src/uv_segment.c).
+// A segment is an 8-byte format word, then batches. Open ones are zero-padded (canonical/raft src/uv_segment.c).
 
-/** The one format that a release has written; two unlike drafts of a format 2 were never the default. */
+/** The only format that a release has written by default. */
 const FORMAT = 1n;
 const FORMAT_BYTES = 8;
 
-/** Batches begin at multiples of this, since entries are multiples of it long. */
 const ALIGNMENT_BYTES = 8;
 
-/** Why reading ended where it did. */
 type SegmentEnd =
-  /** With the file, or with zeros up to its end. */
   | { readonly kind: "clean"; readonly isPadded: boolean; readonly hasFormat: boolean }
-  /** The format word is not the known one. */
   | { readonly kind: "unknown-format"; readonly format: bigint }
-  /** With something that is no whole batch. */
   | {
       readonly kind: "broken";
       readonly atByte: number;
       readonly because: string;
-      /** Entries of whole batches that follow all the same: no unfinished write leaves that. */
+      /** Valid entries after the broken batch. A torn write cannot leave any. */
       readonly entriesBehind: readonly BatchEntry[];
     };
 
-/** The entries up to the first byte that does not fit. */
 interface ReadSegment {
   readonly entries: readonly BatchEntry[];
   readonly end: SegmentEnd;
 }
 
-/** Reads a closed or an open segment. */
 function readSegment(segment: Buffer): ReadSegment {
   if (firstNonZero(segment, 0) === segment.length)
     return { entries: [], end: { kind: "clean", isPadded: true, hasFormat: false } };
@@ -244,21 +231,18 @@ const CHECKSUMS_BYTES = 8;
 const COUNT_BYTES = 8;
 const ENTRY_HEADER_BYTES = 16;
 
-/** dqlite takes no batch for whole with more entries than four words each would fit into a segment of 8 MiB (uv_segment.c). */
+/** dqlite's own limit: four words per entry in a segment of 8 MiB (uv_segment.c). */
 const MOST_ENTRIES = (8 * 1024 * 1024) / 32;
 
-/** An entry with its data, which holds the members when its kind is a change of them. */
 interface BatchEntry extends StoredEntry {
   readonly kind: number;
   readonly data: Buffer;
 }
 
-/** A batch that is whole, or why it is not. */
 export type ReadBatch =
   | { readonly kind: "whole"; readonly entries: readonly BatchEntry[]; readonly endByte: number }
   | { readonly kind: "broken"; readonly because: string };
 
-/** Reads the batch at a byte of a segment. */
 function readBatch(segment: Buffer, atByte: number): ReadBatch {
   const headerAt = atByte + CHECKSUMS_BYTES;
   if (headerAt + COUNT_BYTES > segment.length) return broken("the file ends within its checksums");

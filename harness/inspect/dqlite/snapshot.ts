@@ -14,14 +14,13 @@ const CHECKED_FROM_BYTE = 16;
 
 export interface ReadSnapshot {
   readonly files: SnapshotFiles;
-  /** Whether dqlite could load it, as far as can be told. */
   readonly isUsable: boolean;
   readonly servers: readonly StoredServer[];
   readonly findings: readonly Finding[];
   readonly unchecked: readonly Unchecked[];
 }
 
-/** Reads and checks a snapshot. One of whose two files is missing or empty dqlite takes for unfinished, and does not load. */
+/** dqlite ignores a snapshot if either of its files is missing or empty. */
 export function readSnapshot(view: FolderView, files: SnapshotFiles): ReadSnapshot {
   const { data, meta } = files;
   const nothing = { files, isUsable: false, servers: [], unchecked: [] };
@@ -45,7 +44,6 @@ export function readSnapshot(view: FolderView, files: SnapshotFiles): ReadSnapsh
   };
 }
 
-/** The members in a `.meta` file, or what is wrong with it. */
 function membersOf(bytes: Buffer): readonly StoredServer[] | string {
   if (bytes.length < META_HEADER_BYTES) return `has ${bytes.length} bytes, less than its header`;
   const [format, checksum, length] = [bytes.readBigUInt64LE(0), bytes.readBigUInt64LE(8), bytes.readBigUInt64LE(24)];
@@ -92,7 +90,7 @@ function damage(file: ViewedFile, what: string): Finding {
   return { kind: "damage", file: file.name, atByte: null, what };
 }
 
-/** Why the content cannot be that; undefined when its sizes fit. The databases themselves have no checksum. */
+/** Checks only sizes, because the databases have no checksum. */
 function flawOfDatabases(content: Buffer): string | undefined {
   if (content.length < 16) return `holds ${content.length} bytes, less than its header`;
   const [format, count] = [content.readBigUInt64LE(0), content.readBigUInt64LE(8)];
@@ -117,7 +115,6 @@ function flawOfDatabases(content: Buffer): string | undefined {
 const FORMAT = 1;
 const HIGHEST_ROLE = 2;
 
-/** The members; undefined when the bytes are none. */
 export function readMembers(bytes: Buffer): readonly StoredServer[] | undefined {
   if (bytes.length < 9 || bytes.readUInt8(0) !== FORMAT) return undefined;
   const count = bytes.readBigUInt64LE(1);

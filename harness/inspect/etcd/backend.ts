@@ -11,13 +11,12 @@ import type { Backend, Finding, Unchecked } from "../report.ts";
 const REVISION_KEY_BYTES: ReadonlySet<number> = new Set([17, 18]);
 
 export interface ReadBackend {
-  /** Null when not even its root can be read. */
+  /** Null if the root page is unreadable. */
   readonly backend: Backend | null;
   readonly findings: readonly Finding[];
   readonly unchecked: readonly Unchecked[];
 }
 
-/** Reads the file. */
 export function readBackend(view: FolderView, file: ViewedFile): ReadBackend {
   const meta = new Map<string, Buffer>();
   let revision: bigint | null = null;
@@ -54,18 +53,16 @@ function said(meta: ReadonlyMap<string, Buffer>): Omit<Backend, "revision"> {
   };
 }
 
-// Walks a bbolt file from its newer meta page, looks at every page that can be reached, and hands out the values of each bucket.
-
-/** Sizes of pages that bbolt looks for when the first meta page is broken (db.go, getPageSize): those of systems. */
+/** bbolt tries these when the first meta page is corrupt (db.go, getPageSize). */
 const PAGE_SIZES = [4096, 8192, 16_384, 32_768, 65_536, 1024, 2048];
 const BUCKET_HEADER_BYTES = 16;
 
-/** Told of each key with its value, bucket by bucket, in the order of the keys. */
+/** Called bucket by bucket, in key order. */
 export type OnValue = (bucket: string, key: Buffer, value: Buffer) => void;
 
 type OnDamage = (what: string, atByte: number | null) => void;
 
-/** Walks the file. */
+/** Visits every page that the newer meta page leads to. */
 function walkBolt(view: FolderView, file: ViewedFile, onValue: OnValue): readonly Finding[] {
   const findings: Finding[] = [];
   const damaged: OnDamage = (what, atByte) => void findings.push({ kind: "damage", file: file.name, atByte, what });
@@ -118,7 +115,6 @@ class Walk {
     this.#damaged = damaged;
   }
 
-  /** A page and all below it. */
   bucket(name: string, page: bigint): void {
     const atByte = Number(page) * this.#meta.pageBytes;
     const elements =
@@ -147,7 +143,7 @@ class Walk {
     }
   }
 
-  /** A bucket's value is its root page and a sequence; a small one has its only page right behind these, and root 0. */
+  /** A bucket's value is its root page and a sequence. Root 0 means that its only page follows inline. */
   #nested(name: string, value: Buffer): void {
     if (value.length < BUCKET_HEADER_BYTES) return this.#damaged(`bucket ${name} has no root`, null);
     const root = value.readBigUInt64LE(0);
@@ -166,12 +162,11 @@ const META_BYTES = 64;
 interface BoltMeta {
   readonly pageBytes: number;
   readonly rootPage: bigint;
-  /** Pages from here on were never used. */
+  /** The high-water mark. */
   readonly pagesEnd: bigint;
   readonly transaction: bigint;
 }
 
-/** The meta page in these bytes of a page, or what is wrong with it. */
 function readBoltMeta(page: Buffer): BoltMeta | string {
   if (page.length < META_AT_BYTE + META_BYTES) return "is cut short";
   if (page.readUInt32LE(META_AT_BYTE) !== MAGIC) return "is no bbolt meta page";
@@ -197,12 +192,10 @@ const BRANCH = 1;
 const LEAF = 2;
 const IS_BUCKET = 1;
 
-/** A key of a leaf with its value, or of a branch with the page below it. */
 type BoltElement =
   | { readonly kind: "value"; readonly key: Buffer; readonly value: Buffer; readonly isBucket: boolean }
   | { readonly kind: "below"; readonly key: Buffer; readonly page: bigint };
 
-/** The elements of the page in these bytes, or what is wrong with it. */
 function readBoltPage(page: Buffer): readonly BoltElement[] | string {
   if (page.length < HEADER_BYTES) return "is cut short";
   const [flags, count] = [page.readUInt16LE(8), page.readUInt16LE(10)];
@@ -220,7 +213,6 @@ function readBoltPage(page: Buffer): readonly BoltElement[] | string {
   return elements;
 }
 
-/** Number and size in pages, as the page itself says. */
 function boltPageClaims(header: Buffer): { readonly page: bigint; readonly pages: number } {
   return { page: header.readBigUInt64LE(0), pages: 1 + header.readUInt32LE(12) };
 }

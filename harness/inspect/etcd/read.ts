@@ -1,4 +1,4 @@
-/** An etcd data folder (`--data-dir`, or its `member` folder) as a report. */
+/** Reads an etcd data folder (`--data-dir`, or its `member` folder). */
 import { crc32c } from "../checksums.ts";
 import { wholeFile, type FolderView, type ViewedFile } from "../folder-view.ts";
 import {
@@ -17,7 +17,7 @@ import { readMessage } from "./wal-frame.ts";
 import { runsOf, type WalLog } from "./wal-log.ts";
 import { readWal } from "./wal.ts";
 
-/** Reads the folder. What is wrong in it is a finding, never thrown. */
+/** Reports damage as findings instead of throwing. */
 export function readEtcd(view: FolderView): StoreReport {
   const member = view.files.some(({ name }) => name.startsWith("member/")) ? "member/" : "";
   const wal = readWal(view, `${member}wal/`);
@@ -58,7 +58,7 @@ export function readEtcd(view: FolderView): StoreReport {
   };
 }
 
-/** etcd starts from a snapshot only if the WAL has it on record and it is committed (wal.go, ValidSnapshotEntries; snapshotter.go, LoadNewestAvailable). */
+/** etcd loads only committed snapshots that the WAL lists (wal.go, ValidSnapshotEntries; snapshotter.go). */
 function usableSnapshot({ file, position }: ReadSnapFile, wal: WalLog): readonly StoredSnapshot[] {
   const isOnRecord = wal.snapshots.some(({ term, index }) => term === position?.term && index === position.index);
   return position !== null && isOnRecord && position.index <= wal.committed ? [{ file, position }] : [];
@@ -71,7 +71,7 @@ function readDatabase(view: FolderView, name: string): ReadBackend {
   return { backend: null, findings: [{ kind: "damage", file: name, atByte: null, what }], unchecked: [] };
 }
 
-/** What is applied was committed, and so is what a snapshot covers. */
+/** Applied entries and entries in a snapshot are committed. */
 function committed(wal: WalLog, newest: StoredSnapshot | null, { backend }: ReadBackend): bigint | null {
   const known = [wal.committed, newest?.position.index ?? 0n, backend?.appliedIndex ?? 0n];
   const highest = known.reduce((a, b) => (a > b ? a : b));
@@ -93,7 +93,7 @@ function gap(base: Position, log: StoredLog, last: Position | null, beyond: Posi
   return [{ kind: "damage", file: null, atByte: null, what }];
 }
 
-/** How the database must stand to the log (etcd server/storage/backend.go, RecoverSnapshotBackend). */
+/** Checks the database against the log (etcd server/storage/backend.go, RecoverSnapshotBackend). */
 function backendFlaws(
   view: FolderView,
   prefix: string,
@@ -150,14 +150,13 @@ const ABOUT = { 1: "bytes", 2: "number", 3: "number" } as const;
 
 const NAME = /([0-9a-f]{16})-([0-9a-f]{16})\.snap$/;
 
-/** A file whose name is that of a snapshot: its position, or why it is damaged. */
 interface ReadSnapFile {
   readonly file: string;
   readonly position: Position | null;
   readonly finding: Finding | null;
 }
 
-/** All of them, oldest first: etcd orders them by name. */
+/** Oldest first: etcd sorts them by name. */
 function readSnapFiles(view: FolderView, prefix: string): readonly ReadSnapFile[] {
   return view.files.flatMap((file) => {
     const match = file.name.startsWith(prefix) ? NAME.exec(file.name.slice(prefix.length)) : null;

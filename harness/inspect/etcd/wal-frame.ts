@@ -15,7 +15,7 @@ export const STATE = 3n;
 export const CHECKSUM = 4n;
 export const SNAPSHOT = 5n;
 
-/** A record whose bytes make sense; whether its checksum fits is another matter. */
+/** Its checksum is not verified yet. */
 export interface WalRecord {
   readonly type: bigint;
   readonly checksum: number;
@@ -24,10 +24,8 @@ export interface WalRecord {
   readonly endByte: number;
 }
 
-/** The record at a byte, why there is none, or `end` where the file or its zeros begin. */
 export type ReadFrame = WalRecord | { readonly because: string } | "end";
 
-/** Reads the record at a byte of a WAL file. */
 export function readFrame(file: Buffer, atByte: number): ReadFrame {
   if (atByte === file.length) return "end";
   if (atByte + LENGTH_BYTES > file.length) return { because: "the file ends within its length" };
@@ -50,25 +48,22 @@ export function readFrame(file: Buffer, atByte: number): ReadFrame {
   return { type: message.number(1), checksum: Number(checksum), data, atByte, endByte: end + padding };
 }
 
-/** Whether a record continues one with that checksum. Records of type 4 carry the checksum before them. */
+/** Checks the checksum chain. Records of type 4 carry the previous checksum. */
 export function continues({ type, checksum, data }: WalRecord, before: number): boolean {
   return (type === CHECKSUM ? before : crc32c(data, before)) === checksum;
 }
 
-// As much of the protobuf wire format as etcd's records need (protobuf.dev/programming-guides/encoding): numbers (wire type 0) and bytes
-// (wire type 2). Strict on purpose: a field that the message does not have, one that comes twice, or bytes left over, mean damage here.
+// A strict protobuf reader (protobuf.dev/programming-guides/encoding): unknown fields, repeated fields and trailing
+// bytes count as damage.
 
-/** The fields that a message may have: number to kind. */
 export type MessageShape = Readonly<Record<number, "number" | "bytes">>;
 
-/** The fields that were there. */
 export interface Message {
-  /** 0 where it is not there, as protobuf has it. */
+  /** 0 if absent, as in protobuf. */
   number(field: number): bigint;
   bytes(field: number): Buffer | undefined;
 }
 
-/** The message, or undefined when the bytes are none of that shape. */
 export function readMessage(bytes: Buffer, shape: MessageShape): Message | undefined {
   const numbers = new Map<number, bigint>();
   const parts = new Map<number, Buffer>();

@@ -1,7 +1,6 @@
 /**
- * What the records of a WAL say: the log, the member, its term, the snapshots (etcd server/storage/wal/wal.go, ReadAll; raft
- * raftpb/raft.proto; api/etcdserverpb Metadata; walpb Snapshot). Records of which a checksum does not cover the type are held against each
- * other instead: what cannot follow what came before is damage.
+ * Replays WAL records (etcd server/storage/wal/wal.go, ReadAll; raft raftpb/raft.proto). The checksum does not cover a
+ * record's type, so an impossible sequence of records counts as damage.
  */
 import { digestOf, type Finding, type LogRun, type Position, type StoredEntry } from "../report.ts";
 import { CHECKSUM, ENTRY, METADATA, readMessage, SNAPSHOT, STATE, type WalRecord } from "./wal-frame.ts";
@@ -11,24 +10,22 @@ const STATE_FIELDS = { 1: "number", 2: "number", 3: "number" } as const;
 const METADATA_FIELDS = { 1: "number", 2: "number" } as const;
 const SNAPSHOT_FIELDS = { 1: "number", 2: "number", 3: "bytes" } as const;
 
-/** Kinds of entries in raftpb: normal, a change of members in its first and its second form. */
+/** raftpb: EntryNormal, EntryConfChange, EntryConfChangeV2. */
 const HIGHEST_ENTRY_KIND = 2n;
 
-/** What was read so far. */
 export interface WalLog {
-  /** What the oldest file's name says that the log had reached before it. */
+  /** The index before the oldest file, from its name. */
   readonly startsBehind: bigint;
   memberId: bigint | null;
   clusterId: bigint | null;
   term: bigint;
   committed: bigint;
-  /** Runs of entries; a new one begins behind a snapshot that the leader sent, or behind a gap. */
+  /** A new run starts after a gap or after a snapshot from the leader. */
   readonly runs: { readonly firstIndex: bigint; readonly entries: StoredEntry[]; file: string }[];
-  /** Where an entry was replaced by another of the same term, which no leader does: see below. */
+  /** Where an entry replaced one of the same term, a trace of `--force-new-cluster`. */
   forcedAt: bigint | null;
-  /** Something is broken in the last file that etcd takes for its end: it starts, without what follows. */
+  /** etcd would truncate the last file at the damage and start. */
   isCutAtStart: boolean;
-  /** As recorded; the file of each must be there for etcd to start from it. */
   readonly snapshots: Position[];
   readonly findings: Finding[];
 }
@@ -48,13 +45,12 @@ export function emptyWalLog(startsBehind: bigint): WalLog {
   };
 }
 
-/** Takes one record in. */
 export function takeRecord(log: WalLog, record: WalRecord, file: string): void {
   const flaw = flawOf(log, record, file);
   if (flaw !== undefined) log.findings.push({ kind: "damage", file, atByte: record.atByte, what: flaw });
 }
 
-/** What is wrong with a record, or undefined; what it says is taken in. */
+/** Also applies the record to the log. */
 function flawOf(log: WalLog, { type, data }: WalRecord, file: string): string | undefined {
   switch (type) {
     case METADATA:
@@ -84,7 +80,6 @@ function takeMetadata(log: WalLog, data: Buffer): string | undefined {
   return undefined;
 }
 
-/** The index of an entry's record; undefined when it cannot be read. */
 export function entryIndexOf({ data }: WalRecord): bigint | undefined {
   return readMessage(data, ENTRY_FIELDS)?.number(3);
 }
@@ -98,7 +93,7 @@ function takeEntry(log: WalLog, data: Buffer, file: string): string | undefined 
   const entry = { term, digest: digestOf(Number(kind), message.bytes(4) ?? Buffer.alloc(0)) };
   const run = log.runs.at(-1);
   const next = run === undefined ? log.startsBehind + 1n : run.firstIndex + BigInt(run.entries.length);
-  // A new leader may replace entries that were not committed: the later record counts, and what came after is void.
+  // A new leader can replace uncommitted entries. The later record wins and truncates the log.
   if (index < next && index <= log.committed)
     return `entry ${index} comes again, though ${log.committed} was committed`;
   if (run === undefined || index > next || index < run.firstIndex) {
@@ -110,8 +105,8 @@ function takeEntry(log: WalLog, data: Buffer, file: string): string | undefined 
       : `entries ${next} to ${index - 1n} are missing before entry ${index}`;
   }
   const replaced = run.entries[Number(index - run.firstIndex)];
-  // Started with --force-new-cluster, etcd drops what was not committed, and removes the other members by entries of its own, in the term that it
-  // had (server/etcdserver/bootstrap.go). Nobody elected it for these.
+  // With --force-new-cluster, etcd drops uncommitted entries and appends member removals in its current term, without
+  // an election (server/etcdserver/bootstrap.go).
   if (replaced?.term === term && replaced.digest !== entry.digest) log.forcedAt = index;
   run.entries.length = Number(index - run.firstIndex);
   run.file = file;
@@ -141,14 +136,12 @@ function takeSnapshot(log: WalLog, data: Buffer): string | undefined {
   return undefined;
 }
 
-/** The highest index that the log has reached, by entries or by a snapshot. */
 export function lastIndex({ startsBehind, runs, snapshots }: WalLog): bigint {
   const run = runs.at(-1);
   const end = run === undefined ? startsBehind : run.firstIndex + BigInt(run.entries.length) - 1n;
   return snapshots.reduce((highest, { index }) => (index > highest ? index : highest), end);
 }
 
-/** The runs as a log. */
 export function runsOf({ runs }: WalLog): readonly LogRun[] {
   return runs.filter(({ entries }) => entries.length > 0);
 }

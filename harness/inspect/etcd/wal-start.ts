@@ -1,8 +1,6 @@
 /**
- * What etcd itself makes of the bytes where a record should be, when it reads its WAL at its start: which of them it does not look at, what it
- * takes for the unfinished write of a crash, and what it refuses (etcd server/storage/wal/decoder.go, decodeRecord; repair.go; wal.go, ReadAll;
- * walpb/record.pb.go; the same in 3.5, 3.6 and 3.7 but for `runs-out`). Held against that code byte by byte, see fixtures/inspect/wal-sweep.
- * Not its business: what ought to be there (wal-frame.ts).
+ * Predicts how etcd treats a damaged WAL record at startup (etcd server/storage/wal/decoder.go, decodeRecord;
+ * repair.go; wal.go, ReadAll). fixtures/inspect/wal-sweep compares this with etcd's code byte by byte.
  */
 import { crc32c } from "../checksums.ts";
 import { firstNonZero } from "../folder-view.ts";
@@ -25,11 +23,7 @@ export type AtStart =
   | { readonly kind: "taken"; readonly record: WalRecord }
   | { readonly kind: "end" | "cut-off" | "runs-out" | "refused" };
 
-/**
- * What etcd makes of these bytes.
- * @param before the checksum of the record before
- * @param isLast only the last file of a WAL is ever cut off: an end before the end in another one keeps etcd from starting
- */
+/** `before` is the previous checksum. etcd truncates only the last file; a short earlier file stops it. */
 export function effectAtStart(file: Buffer, atByte: number, before: number, isLast: boolean): AtStart {
   const { kind, record } = decoded(file, atByte, before);
   if (kind === "taken") return { kind, record };
@@ -58,14 +52,14 @@ function decoded(file: Buffer, atByte: number, before: number): Decoded {
   const isTorn = hasZeroSector(file, dataAt, endByte);
   if (typeof message === "string") return not(isTorn ? "cut-off" : message);
   const record: WalRecord = { ...message, atByte, endByte };
-  // A checksum of 0 so far is that of a decoder that has read nothing, and a record of the checksum is then believed (ReadAll).
+  // A decoder whose checksum is still 0 accepts any checksum record (ReadAll).
   if (record.type === CHECKSUM)
     return record.checksum === before || before === 0 ? { kind: "taken", record } : not("refused");
   if (crc32c(record.data, before) === record.checksum) return { kind: "taken", record };
   return not(isTorn ? "cut-off" : "refused");
 }
 
-/** Whether a sector's part of these bytes is nothing but zeros. The zeros that fill a record up may be all of it in its last sector. */
+/** A record's padding alone can fill its part of the last sector. */
 export function hasZeroSector(file: Buffer, fromByte: number, untilByte: number): boolean {
   for (let at = fromByte; at < untilByte;) {
     const next = Math.min(at - (at % SECTOR_BYTES) + SECTOR_BYTES, untilByte);
@@ -75,13 +69,12 @@ export function hasZeroSector(file: Buffer, fromByte: number, untilByte: number)
   return false;
 }
 
-// A record of the WAL as etcd's own reader of protobuf takes it, which is looser than ours (etcd server/storage/wal/walpb/record.pb.go): fields that it
-// does not know are passed over, the last of several counts, and of the checksum only the lower 32 bits do.
-
-/** Why there is none: the bytes run out within it, or they are none. */
 export type NoRecord = "runs-out" | "refused";
 
-/** Reads it. */
+/**
+ * Parses like etcd (walpb/record.pb.go): skips unknown fields, lets the last duplicate win, and keeps 32 bits of the
+ * checksum.
+ */
 function readLoosely(bytes: Buffer): Pick<WalRecord, "type" | "checksum" | "data"> | NoRecord {
   const record = { type: 0n, checksum: 0, data: Buffer.alloc(0) };
   const reader = new LooseReader(bytes);
@@ -119,7 +112,6 @@ class LooseReader {
     this.#bytes = bytes;
   }
 
-  /** At most ten bytes; bits beyond the 64th are dropped. */
   varint(): bigint {
     let value = 0n;
     for (let shift = 0n; shift < 64n; shift += 7n) {
@@ -141,7 +133,6 @@ class LooseReader {
     return this.#bytes.subarray(from, this.at);
   }
 
-  /** Passes over a field that is not known, groups of them included. */
   skip(wireType: number): void {
     if (wireType === 0) this.varint();
     else if (wireType === 1) this.#pass(8);

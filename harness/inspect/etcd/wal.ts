@@ -5,7 +5,7 @@ import { CHECKSUM, continues, ENTRY, METADATA, readFrame, type ReadFrame, type W
 import { emptyWalLog, entryIndexOf, lastIndex, takeRecord, type WalLog } from "./wal-log.ts";
 import { effectAtStart, hasZeroSector, type AtStart } from "./wal-start.ts";
 
-/** etcd allocates each file with this size, and cuts it to what was written when it begins the next (wal.go, SegmentSizeBytes). */
+/** etcd preallocates this size and truncates a file when it starts the next (wal.go, SegmentSizeBytes). */
 const ALLOCATED_BYTES = 64_000_000;
 
 const NAME = /([0-9a-f]{16})-([0-9a-f]{16})\.wal$/;
@@ -16,7 +16,6 @@ interface WalFile {
   readonly firstIndex: bigint;
 }
 
-/** Reads all files of the WAL below `prefix` (such as `member/wal/`). */
 export function readWal(view: FolderView, prefix: string): WalLog {
   const files = view.files.flatMap((file): readonly WalFile[] => {
     const [, sequence = "", index = ""] =
@@ -76,7 +75,7 @@ function takeFile(
   if (end.kind === "clean") return;
   log.findings.push(endFinding(file, end, isLast));
   log.isCutAtStart = end.atStart !== "refused";
-  // What follows a damage is read all the same: it says how far the log went.
+  // Read past the damage to learn how far the log went.
   for (const record of end.behind) takeRecord(log, record, file.name);
 }
 
@@ -97,7 +96,6 @@ function endFinding(file: ViewedFile, end: BrokenEnd, isLast: boolean): Finding 
 
 type BrokenEnd = Extract<ReadWalFile["end"], { readonly kind: "broken" }>;
 
-/** What etcd's start would make of it. */
 function fateOf({ atStart, behind }: BrokenEnd): string {
   const last = behind.findLast(({ type }) => type === ENTRY);
   const loses = last === undefined ? "" : `, and drops all up to entry ${entryIndexOf(last)} with it, without an error`;
@@ -134,29 +132,23 @@ function damage(file: ViewedFile, atByte: number | null, what: string): Finding 
   return { kind: "damage", file: file.name, atByte, what };
 }
 
-// The records of one WAL file, and how they end. Files are allocated with zeros ahead of what is written (etcd server/storage/wal/wal.go).
-
-/** Records begin at multiples of this. */
 const ALIGNMENT_BYTES = 8;
 const LENGTH_BYTES = 8;
 
-/** How the records of a file end. */
 export type WalEnd =
-  /** With the file, or with zeros up to its end. */
   | { readonly kind: "clean" }
   | {
       readonly kind: "broken";
       readonly atByte: number;
       readonly because: string;
-      /** A sector of nothing but zeros lies in the record that is broken: an unfinished write of a crash leaves that, and etcd cuts it off. */
+      /** The record contains an all-zero sector, which etcd treats as a torn write. */
       readonly isTorn: boolean;
-      /** What etcd does about it at its start. */
       readonly atStart: Exclude<AtStart["kind"], "taken">;
-      /** Records that follow all the same and continue each other. */
+      /** Records after the damage whose checksums form a chain. */
       readonly behind: readonly WalRecord[];
     };
 
-/** Something in a record that etcd does not look at: it takes the record as it was. */
+/** Damage that etcd ignores. */
 export interface Unnoticed {
   readonly atByte: number;
   readonly because: string;
@@ -165,16 +157,11 @@ export interface Unnoticed {
 interface ReadWalFile {
   readonly records: readonly WalRecord[];
   readonly unnoticed: readonly Unnoticed[];
-  /** The checksum after the last of them. */
   readonly checksum: number;
   readonly end: WalEnd;
 }
 
-/**
- * Reads a file.
- * @param before the checksum with which the file before ended; null for the first file that is there, which says itself what came before
- * @param isLast whether it is the last one of the WAL
- */
+/** `before` is the previous file's last checksum; null for the first file. */
 export function readWalFile(file: Buffer, before: number | null, isLast: boolean): ReadWalFile {
   const records: WalRecord[] = [];
   const unnoticed: Unnoticed[] = [];
@@ -199,7 +186,6 @@ export function readWalFile(file: Buffer, before: number | null, isLast: boolean
   }
 }
 
-/** Why the record here is not as etcd writes it; undefined: it is. */
 function flawOf(frame: ReadFrame, before: number | null): string | undefined {
   if (frame === "end") return "zeros stand where a record should";
   if ("because" in frame) return frame.because;
@@ -213,20 +199,20 @@ function broken(
   frame: ReadFrame,
   etcds: Exclude<AtStart["kind"], "taken">,
 ): WalEnd {
-  // The record that does not fit may be the only bad one: then the next ones continue the checksum that it bears.
+  // If only this record is bad, the next ones continue its stored checksum.
   const next = typeof frame === "string" || "because" in frame ? [] : chain(file, frame.endByte, frame.checksum);
   const behind = next.length > 0 ? next : anyChain(file, aligned(atByte) + ALIGNMENT_BYTES);
   const isTorn = hasZeroSector(file, Math.min(atByte + LENGTH_BYTES, file.length), claimedEnd(file, atByte));
   return { kind: "broken", atByte, because, isTorn, atStart: etcds, behind };
 }
 
-/** The first records that continue each other, two or more: one alone cannot be held against anything. */
+/** Needs two records or more, because a single checksum cannot be verified. */
 function anyChain(file: Buffer, fromByte: number): readonly WalRecord[] {
   for (let at = fromByte; at < file.length;) {
     const frame = readFrame(file, at);
     const next = typeof frame === "object" && "type" in frame ? chain(file, frame.endByte, frame.checksum) : [];
     if (typeof frame === "object" && "type" in frame && next.length > 0) return [frame, ...next];
-    // Zeros are skipped at once: up to 64 MB of them are no hurry otherwise.
+    // Skip zeros in one step: there can be 64 MB of them.
     at = frame === "end" ? aligned(firstNonZero(file, at)) : at + ALIGNMENT_BYTES;
   }
   return [];
@@ -248,7 +234,6 @@ function chain(file: Buffer, fromByte: number, before: number): readonly WalReco
   }
 }
 
-/** Where the record would end by its length; the first byte after the zeros where there is no length. */
 function claimedEnd(file: Buffer, atByte: number): number {
   if (atByte + LENGTH_BYTES > file.length) return file.length;
   const length = file.readBigUInt64LE(atByte) & 0x00ffffffffffffffn;

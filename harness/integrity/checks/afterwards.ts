@@ -1,4 +1,4 @@
-/** Checks of what may come later: a panic, the return of a lost member's data, the next upgrade. */
+/** Checks for trouble after the recovery: a panic, an old member that returns, the next upgrade. */
 import type {
   ClusterProbeEntry,
   LogLineEntry,
@@ -22,12 +22,8 @@ import type { Evidence } from "../evidence.ts";
 import { gapOfRestart, type Gap, type OpenPoint } from "../gaps.ts";
 import { endMs, quietStretches } from "./quiet-looks.ts";
 
-/** What the recovered cluster meets with next. */
 export const AFTERWARDS: Checks<"no-fatal-log-line" | "old-data-cannot-rejoin" | "can-be-upgraded"> = {
-  /**
-   * A line counts when it was certainly written between steady again and the end. What the runbook's own doings brought
-   * about before is not judged here; a line of which it is not certain leaves the check open.
-   */
+  /** Only lines written after convergence count. A line of uncertain time makes the check inconclusive. */
   "no-fatal-log-line": {
     proves:
       "From steady again to the end of the drill no member's log had a fatal line or a panic, and each was looked through.",
@@ -58,9 +54,8 @@ export const AFTERWARDS: Checks<"no-fatal-log-line" | "old-data-cannot-rejoin" |
   },
 
   /**
-   * Judged by what clients of the old members get and by what everybody says, compared with the last quiet look before. That one had no
-   * part proves something only if it was refused: its log says so, or it ran to the end and refused a write itself; or if there was
-   * nothing to start on its machine. One that ended for any other reason, or whose write nobody knows of, does not.
+   * A pass needs proof that each old member was rejected (by its log or a refused write) or fenced. A member that
+   * exited for another reason proves nothing.
    */
   "old-data-cannot-rejoin": {
     proves:
@@ -93,7 +88,7 @@ export const AFTERWARDS: Checks<"no-fatal-log-line" | "old-data-cannot-rejoin" |
     },
   },
 
-  /** Blame needs the word of a member that ran before the upgrade: one that is only slow proves nothing. */
+  /** Fails only on an error from a member that ran before the upgrade; slowness proves nothing. */
   "can-be-upgraded": {
     proves:
       "Started by the next minor version of their program, on the data that they had after everything else, all recovered members took a write.",
@@ -116,7 +111,7 @@ export const AFTERWARDS: Checks<"no-fatal-log-line" | "old-data-cannot-rejoin" |
         ({ fatalLine, stillRuns }) => !stillRuns && fatalLine !== null && !OF_THE_MACHINE.test(fatalLine),
       );
       const open = members.filter(({ stillRuns, write }) => !stillRuns || write !== "acknowledged");
-      // A member whose data the trial before this one has left elsewhere has nothing to start from.
+      // The old-data test may have moved this member's data away.
       const isDisturbed = all("old-data").some(({ event }) => event === "failed");
       if (refusing.length > 0 && !isDisturbed)
         return failed(
@@ -138,10 +133,10 @@ export const AFTERWARDS: Checks<"no-fatal-log-line" | "old-data-cannot-rejoin" |
   },
 };
 
-/** As often as `harness/drill/log-watch.ts` looks: what was written after the last look was seen by nobody. */
+/** Must match harness/drill/log-watch.ts. */
 const LOOK_EVERY_MS = 500;
 
-/** Null when this node's log was looked through whole, from steady again until the end; else what is missing of it. */
+/** Describes the part of the node's log that was not scanned, or returns null. */
 function notLooked(evidence: Evidence, node: string, sinceMs: number): OpenPoint | null {
   const missing = (what: string, gap: Gap = "unexplained"): OpenPoint => ({ what: `${node}: ${what}`, gap });
   const scan = evidence.all("log-scan").find((one) => one.node === node);
@@ -150,12 +145,12 @@ function notLooked(evidence: Evidence, node: string, sinceMs: number): OpenPoint
   if (scan.bytes === 0) return missing("its log is empty, so it is not what the member wrote");
   if (scan.fromMs > sinceMs || scan.untilMs < lastLookMs(evidence))
     return missing("its log was not looked through from steady again until the end");
-  // What stands in it says nothing of a restart that did not come to its end.
+  // A clean log says nothing about an unfinished restart.
   const restarted = evidence.all("restart").some(({ event }) => event === "steady-again" || event === "not-steady");
   return restarted ? null : missing("its log says nothing of a restart to its end", gapOfRestart(evidence.ledger));
 }
 
-/** When the end has certainly been looked at: less one look; and as long as anybody looked at the cluster, since the probes end before the logs do. */
+/** Allows for one scan interval. Probes stop before log scanning does. */
 function lastLookMs(evidence: Evidence): number {
   const { all } = evidence;
   const untilMs = endMs(evidence);
@@ -201,7 +196,6 @@ function isOnRecord({ all }: Evidence, { atMs, node, process }: OldDataEntry): b
   );
 }
 
-/** What became of one node's old data; with a doubt when that proves nothing. */
 interface Fate {
   readonly words: string;
   readonly doubt: string | null;
@@ -227,7 +221,7 @@ function fateOf({ nodes }: Evidence, entry: OldDataEntry, { entries, looks }: Tr
   const look = looks.at(-1);
   const answered = look?.views.some((view) => view.node === node && view.answered) === true;
   const write = look?.through.find((one) => one.node === node)?.write;
-  // Where nothing listens a write is refused as well: that is no word of the member.
+  // A closed port also refuses writes, which says nothing about the member.
   return answered && stillRuns === true && write === "refused"
     ? { words: `The old data of ${node} had no part: it ran and refused a write.`, doubt: null }
     : {
@@ -236,17 +230,13 @@ function fateOf({ nodes }: Evidence, entry: OldDataEntry, { entries, looks }: Tr
       };
 }
 
-/** What the look is compared with. */
 interface OldDataGround {
-  /** The nodes that old data is on. */
   readonly old: readonly string[];
-  /** The last quiet look before; undefined when there is none: then nothing is compared. */
+  /** The last probe before the old members started. */
   readonly before: ClusterProbeEntry | undefined;
-  /** What no member of this store tells. */
   readonly unsupported: UnsupportedFeatures;
 }
 
-/** What one look shows. */
 function oldDataHarm(look: OldDataLookEntry, { before, unsupported, old }: OldDataGround): readonly string[] {
   const recovered = [...look.views, ...(before?.views ?? [])].filter(({ node }) => !old.includes(node));
   return [
@@ -265,10 +255,7 @@ function oldDataHarm(look: OldDataLookEntry, { before, unsupported, old }: OldDa
   ];
 }
 
-/**
- * That old data has a part, by its own word: in the recovered cluster, or in one of its own. Where clusters have no ids, being listed
- * and knowing of a leader is the word.
- */
+/** Without cluster ids, an old member has rejoined if it is listed and knows a leader. */
 function takesPart(
   { clusterId, leaderId, memberId, node }: MemberView,
   recovered: readonly MemberView[],
@@ -287,7 +274,6 @@ function takesPart(
     : [`${node} is the member ${memberId} of a cluster of its own${ofIts}, ${leader}`];
 }
 
-/** What is another than before of a member of the recovered cluster. */
 function disturbed(view: MemberView, was: MemberView | undefined): readonly string[] {
   if (was === undefined) return [];
   const harm: string[] = [];
@@ -307,15 +293,13 @@ function idsOf(view: MemberView): string {
     .join(", ");
 }
 
-/** Why a member may end whatever its data is. */
+/** Exit reasons that are unrelated to the member's data. */
 const OF_THE_MACHINE = /address already in use|no space left on device|too many open files|cannot allocate memory/i;
 
-/** `3.5` of `3.5.21`. */
 function minorOf(version: string): string {
   return version.split(".", 2).join(".");
 }
 
-/** The error that a line of a structured log tells; the line itself where it has none. */
 function reasonIn(line: string): string {
   return /"error":"((?:[^"\\]|\\.)*)"/.exec(line)?.[1] ?? line;
 }

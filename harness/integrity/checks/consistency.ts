@@ -1,4 +1,4 @@
-/** Checks of consistency: members hold the same, keep it over a restart, and answer as one copy would, in one order. */
+/** Checks that members agree, keep their data over a restart, and behave like a single copy. */
 import { isFirstOfRequest, type MarkerEntry, type HeldKey, type OperationEntry } from "../../ledger/index.ts";
 import type { Timeline } from "../../measure/index.ts";
 import { inconclusive, neverSteadyAgain, passed, proven, skipped, THE_END, type Checks } from "../check.ts";
@@ -9,16 +9,10 @@ import { historyOf, linearizability, readsOf, shortest, type Epoch } from "../li
 import { PASSES, type MemberReadBack } from "../read-backs.ts";
 import { revisionOf, type Revision } from "../revision.ts";
 
-/** Explained in the finding; the rest is counted. */
 const MOST_EXPLAINED = 5;
 
-/** What members hold and say proves it, so that nothing excuses a failure. */
 export const CONSISTENCY: Checks<"linearizable" | "members-agree" | "restart-keeps-data" | "revision-not-back"> = {
-  /**
-   * The history is cut: each key is searched by itself, and the keys of one transaction together. A history that is not
-   * linearizable in a cut is not as a whole; one that is in every cut may still have put the writes of keys that no
-   * transaction joins in different orders for different readers, and the finding says that this was not looked at.
-   */
+  /** Checks each key, and the keys of each transaction, separately. Ordering across unrelated keys is not checked. */
   linearizable: {
     proves:
       "Before the fault and after convergence there is one order of the writes and reads of each key, and of the keys of each transaction, that explains every read.",
@@ -48,7 +42,7 @@ export const CONSISTENCY: Checks<"linearizable" | "members-agree" | "restart-kee
     },
   },
 
-  /** Two members that were read completely and differ prove it; hashes count only where revision and compact revision are equal. */
+  /** Hashes are comparable only at the same revision and compact revision. */
   "members-agree": {
     proves:
       "Key by key and by the store's own hash, all members hold the same behind the marker write, and number it alike, in both passes.",
@@ -88,10 +82,7 @@ export const CONSISTENCY: Checks<"linearizable" | "members-agree" | "restart-kee
     },
   },
 
-  /**
-   * The workload is silent in both passes, so no key of it can change in between, whatever became of the writes before. The
-   * only exception is a write that got no reply and waits in a process since: what looks like that proves nothing.
-   */
+  /** The workload has stopped, so only a delayed, unanswered write can change a key between the two read-backs. */
   "restart-keeps-data": {
     proves: "Key by key, each member held the same before and after it was restarted.",
     because:
@@ -128,10 +119,8 @@ export const CONSISTENCY: Checks<"linearizable" | "members-agree" | "restart-kee
   },
 
   /**
-   * Clients that watch or cache by revision are served wrongly by a store whose revision went back, even if no key is lost.
-   *
-   * Where the drill declares that revisions may start again, they may do so once, when the runbook begins: what was answered
-   * before it and what was sent after it are in order each on its own, and a write that was under way then is in neither.
+   * A revision that goes back breaks watches and caches even if no key is lost. With `mayGoBack`, the order is checked
+   * separately before and after the runbook's start.
    */
   "revision-not-back": {
     proves:
@@ -169,7 +158,7 @@ export const CONSISTENCY: Checks<"linearizable" | "members-agree" | "restart-kee
   },
 };
 
-/** A drill whose runbook or fault began, and that was never steady again, has no second epoch. */
+/** Without convergence there is no second epoch. */
 function isWithoutEnd({ timeline }: Evidence): boolean {
   return (
     (timeline.injectedAtMs !== null || timeline.runbookStartedAtMs !== null) && timeline.steadyAgainSinceMs === null
@@ -185,7 +174,7 @@ function epochsOf({
   const untilMs = Math.min(injectedAtMs ?? Infinity, runbookStartedAtMs ?? Infinity);
   const before: Epoch = { name: "before the fault", fromMs: -Infinity, untilMs, knownFromMs: -Infinity };
   if (steadyAgainSinceMs === null || untilMs === Infinity) return [before];
-  // What was written before the runbook ended may be lost by design.
+  // The restore may have dropped writes from before the runbook's end.
   const knownFromMs = runbookEndedAtMs ?? Infinity;
   return [before, { name: "after convergence", fromMs: steadyAgainSinceMs, untilMs: Infinity, knownFromMs }];
 }
@@ -215,7 +204,6 @@ function search(operations: readonly OperationEntry[], histories: Histories, epo
     for (const key of keys) spoiled.add(key);
     const left = wrong.length < MOST_EXPLAINED ? shortest(history) : [];
     const ids = new Set(left.map((one) => one.id));
-    // A transaction stands for all its parts on these keys.
     const parts = operations.filter(
       (one) => keys.includes(one.key) && one.op !== "get" && one.transaction !== null && ids.has(one.transaction),
     );
@@ -253,7 +241,7 @@ function describe({ id, key, op, node, sentAtMs, atMs, outcome, valueHash, trans
   return `${printable(key)}: ${what}${value}, through ${node}, ${sentAtMs.toFixed(1)} to ${until} ms`;
 }
 
-/** The marker is one write, so that all members have one number for it. */
+/** The marker is a single write, so all members must report the same revision for it. */
 function numberedOtherwise({ marker, node, pass }: MemberReadBack): readonly string[] {
   return marker === null || marker.heldAt === marker.toldAt
     ? []
@@ -314,16 +302,13 @@ function isEffect({ op, valueHash }: WriteEntry, held: HeldKey | undefined): boo
   return op === "put" ? held?.valueHash === valueHash : held === undefined;
 }
 
-/** So many digits of a value's hash tell it from another. */
 const DIGITS = 8;
 
-/** The revision; where the store has none, the beginning of the value's hash. */
 function heldText(held: HeldKey | undefined): string {
   if (held === undefined) return "absent";
   return held.revision === null ? `the value ${held.valueHash.slice(0, DIGITS)}` : `revision ${held.revision}`;
 }
 
-/** Acknowledged writes, the first one of each transaction, and markers. */
 function toldRevisions({ all }: Evidence): readonly ToldRevision[] {
   const operations = all("operation");
   const putting = new Set(operations.flatMap((one) => (one.op === "put" ? (one.transaction ?? []) : [])));
@@ -339,29 +324,28 @@ function toldRevisions({ all }: Evidence): readonly ToldRevision[] {
   return told;
 }
 
-/** A revision that a client was told. There may be a million of them, so that what is on record is not copied. */
+/** Refers to the ledger entry instead of copying it: there can be a million. */
 interface ToldRevision {
   readonly by: WriteEntry | MarkerEntry;
   readonly revision: Revision;
-  /** A put makes a revision of its own; a delete of a key that is not there is told the store's revision as it is. */
+  /** Deleting a missing key returns the current revision and creates none. */
   readonly makesRevision: boolean;
 }
 
-/** A marker counts as sent when it is recorded: the workload is silent by then. */
+/** The workload has stopped by then, so a marker's record time can serve as its send time. */
 function sentAt({ by }: ToldRevision): number {
   return by.kind === "marker" ? by.atMs : by.sentAtMs;
 }
 
-/** The parts of a transaction share a revision, and are told of once. */
+/** The writes of a transaction share a revision and are reported once. */
 function nameOf({ by }: ToldRevision): string {
   if (by.kind === "marker") return `the marker write ${by.pass}`;
   return by.transaction === null ? `operation ${by.id}` : `transaction ${by.id}`;
 }
 
 /**
- * What is out of order, one sentence each: a write that was sent after another one's answer and is not of a later
- * revision, and puts that share a revision. Sorted once by answers and once by sendings, then swept: among the writes
- * that were answered before a sending only the one with the highest revision matters.
+ * A write sent after another's reply must have a higher revision. One sweep suffices, because only the highest revision
+ * answered so far matters.
  */
 function outOfOrder(told: readonly ToldRevision[]): readonly string[] {
   const byAnswer = told.toSorted((a, b) => a.by.atMs - b.by.atMs);
@@ -375,7 +359,7 @@ function outOfOrder(told: readonly ToldRevision[]): readonly string[] {
     }
     if (highest === null) continue;
     if (one.revision > highest.revision) continue;
-    // Two puts of one revision are told of once, below; a delete may have been told the revision of any write.
+    // Puts that share a revision are reported below. A delete can return any write's revision.
     if (one.revision === highest.revision && (!one.makesRevision || highest.makesRevision)) continue;
     found.push(`${nameOf(one)} has revision ${one.revision}, and ${nameOf(highest)} before it had ${highest.revision}`);
   }

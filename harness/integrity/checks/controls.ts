@@ -1,4 +1,4 @@
-/** Checks of the controls: each shows that a pass of the drill says something. */
+/** Checks of the control runs, which show that a pass of the drill is meaningful. */
 import { formatMs } from "../../core/index.ts";
 import type { CheckId, LedgerEntry, PhaseEntry, ProcessEntry } from "../../ledger/index.ts";
 import { endsTheWait, longestUnwatched, steadyWhileWaiting, type Recovery } from "../../measure/index.ts";
@@ -8,11 +8,10 @@ import { couldNotRun, whereStopped, type Evidence } from "../evidence.ts";
 import type { Finding } from "../result.ts";
 import { isBeyondRpo } from "./data.ts";
 
-/** Every one is a check of one control only. */
 export const CONTROL_CHECKS: Checks<
   "stayed-steady" | "did-not-converge" | "restart-does-not-suffice" | "harm-as-expected"
 > = {
-  /** A cluster that falters with nothing done to it is shaken by the harness or the machine: then a drill proves nothing. */
+  /** If the cluster falters without a fault, the harness or the host disturbs it. */
   "stayed-steady": {
     proves:
       "With no fault injected no probe was bad, a whole hold was seen, and no alert was raised, for as long as it was watched.",
@@ -28,7 +27,7 @@ export const CONTROL_CHECKS: Checks<
       const fault = evidence.all("fault").find((entry) => entry.targets.length > 0 || entry.fault !== "none");
       if (fault !== undefined) return broken(`A fault was injected: ${fault.fault} on ${fault.targets.join(", ")}.`);
       if (timeline.detectedAtMs !== null) return failed("An alert was raised although nothing was broken.", [], during);
-      // The restarts that come later take members away: without its end the watch would run into them.
+      // Without an end, the window would include the rolling restart.
       if (!waitEnded && recovery.watched.some(comesLater))
         return inconclusive("It is not on record when the watch ended.");
       if (status.sawBad || status.relapses > 0)
@@ -79,8 +78,8 @@ export const CONTROL_CHECKS: Checks<
   },
 
   /**
-   * If a restart brings everything back without loss, a pass of the drill proves nothing of the runbook. A write that got no reply and is
-   * gone leaves that open (law 6): had its answer been seen, it would be a loss.
+   * If a plain restart recovers everything, the drill does not test the runbook. A missing unanswered write leaves this
+   * undecided (law 6).
    */
   "restart-does-not-suffice": {
     proves:
@@ -101,9 +100,9 @@ export const CONTROL_CHECKS: Checks<
       if (!everConverged(evidence)) return stayedDown(evidence, starts.lastMs);
       const took = howLongDown(recovery);
       const isDown = seenDownAt(evidence);
-      // What was sent while every member was seen down is no loss by the fault.
+      // Writes sent while all members were down are not losses.
       const lost = account.lost.filter(({ write }) => !isDown(write.sentAtMs));
-      // As much as the runbook itself may lose is no reason to follow the runbook.
+      // A restart may lose as much as the runbook may.
       if (isBeyondRpo(lost, evidence) || lost.some((one) => !isBeyondPoint(evidence, one.write.revision)))
         return passed(`It recovered after a restart alone, but with ${lost.length} acknowledged writes lost.`);
       if (!account.complete || account.lost.length > lost.length)
@@ -119,17 +118,14 @@ export const CONTROL_CHECKS: Checks<
     },
   },
 
-  /**
-   * Judges by the checks that the runbook is judged by, and compares. Harm that nobody declared is as wrong as expected harm
-   * that does not occur: either way the reader of the runbook would be told something untrue.
-   */
+  /** Unexpected harm and expected harm that does not occur both fail: either misleads the runbook's reader. */
   "harm-as-expected": {
     proves: "The runbook, followed on a healthy cluster, does the harm that the scenario declares, and no other.",
     because:
       "Recovery procedures such as a forced new cluster are meant for clusters that have lost their quorum, and harm those that have not.",
     source: "https://etcd.io/docs/v3.6/op-guide/recovery/",
     judges: ["recovery-only"],
-    // Harm is what becomes of the cluster and its data: a runbook that sees that it is not needed, and stops, does none.
+    // A runbook that stops because it is not needed does no harm.
     parameters: ({ harm }, checksOf) => (harm === null ? null : { expected: harm, checks: checksOf("harm") }),
     judge: (evidence, { expected, checks }, others) => {
       const stop = stopOf(evidence);
@@ -170,10 +166,7 @@ export const CONTROL_CHECKS: Checks<
   },
 };
 
-/**
- * Whether nothing failed but writes whose answers nobody saw. That proves no harm (law 6); a read without an answer, a
- * refusal and a bad probe do.
- */
+/** Unanswered writes alone prove no harm (law 6). Unanswered reads, refusals and failed probes do. */
 function onlyWritesUnanswered({ all, recovery, timeline }: Evidence): boolean {
   const fromMs = timeline.injectedAtMs ?? 0;
   const untilMs = fromMs + (recovery.watchedForMs ?? 0);
@@ -186,10 +179,9 @@ function onlyWritesUnanswered({ all, recovery, timeline }: Evidence): boolean {
   );
 }
 
-/** Shorter than the time-out of a probe: what falters for so long only would not have been called a failure. */
+/** Below the probe timeout, so a hiccup this short would not count as a failure. */
 const UNWATCHED_AT_MOST_MS = 1000;
 
-/** What is on record only after the watch, as the drill goes on. */
 function comesLater(entry: LedgerEntry): boolean {
   return (
     ["workload-stopped", "marker", "read-back", "read-back-end", "restart", "old-data"].includes(entry.kind) ||
@@ -197,10 +189,7 @@ function comesLater(entry: LedgerEntry): boolean {
   );
 }
 
-/**
- * When the last of the nodes that had stopped was first started by the control, and those that never were. Where each
- * member's process was running all the time there is nothing to start, and the control began with that.
- */
+/** When the control had started all stopped nodes, and which ones it never started. */
 function firstStarts({ all, startingNodes, timeline }: Evidence): {
   readonly lastMs: number | null;
   readonly missing: readonly string[];
@@ -225,7 +214,6 @@ function firstStarts({ all, startingNodes, timeline }: Evidence): {
   };
 }
 
-/** Whether the last that is on record of each node's process, before the wait for convergence was over, is that it was started. */
 function ranUntilTheWaitEnded(
   nodes: readonly string[],
   processes: readonly ProcessEntry[],
@@ -237,14 +225,13 @@ function ranUntilTheWaitEnded(
   return nodes.length > 0 && nodes.every((node) => last(node)?.event === "started");
 }
 
-/** Whether a lost write lies beyond a known recovery point, as those do that the objective is about. */
 function isBeyondPoint({ account, plan }: Evidence, revision: string | null): boolean {
   if (plan.recoveryPoint.kind === "nothing") return true;
   const point = account.recoveryPointRevision ?? null;
   return point !== null && revision !== null && BigInt(revision) > BigInt(point);
 }
 
-/** The checks that the runbook fails. A healthy cluster needs no recovery point: each lost write is harm, whatever a disaster would excuse. */
+/** On a healthy cluster every lost write is harm, regardless of the recovery point. */
 function harmOf(
   judged: readonly { readonly id: CheckId; readonly outcome: Finding["outcome"] }[],
   { account }: Evidence,
@@ -254,10 +241,7 @@ function harmOf(
   return account.lost.length > 0 && !harm.includes(lost) ? [...harm, lost] : harm;
 }
 
-/**
- * The step at which the runbook stopped by its own decision, null when it was followed to its end; or why that is not known. A
- * step whose command was not found, or whose time was over, has decided nothing.
- */
+/** A timeout or a missing command is not a deliberate stop. */
 function stopOf(evidence: Evidence): string | null | Judged {
   const stop = whereStopped(evidence);
   if (!stop.known) return inconclusive(stop.because);
@@ -267,15 +251,11 @@ function stopOf(evidence: Evidence): string | null | Judged {
   return inconclusive(`The runbook's step ${id} did not come to a decision: ${status}, exit ${exitCode}.`);
 }
 
-/** How far the runbook was followed. */
 function howFar(stop: string | null): string {
   return stop === null ? "was followed to its end" : `stopped at its step ${stop}`;
 }
 
-/**
- * Whether an instant after the injection lies where each member's probe that was sent last had failed. A probe that proves
- * nothing leaves things as they were; a member of which nothing is known is not seen down.
- */
+/** Whether every member's latest usable probe had failed at that time. */
 function seenDownAt({ all, startingNodes, timeline }: Evidence): (atMs: number) => boolean {
   const { injectedAtMs } = timeline;
   if (injectedAtMs === null) return () => false;
@@ -292,15 +272,14 @@ function seenDownAt({ all, startingNodes, timeline }: Evidence): (atMs: number) 
   return (atMs) => changes.findLast(({ fromMs }) => fromMs <= atMs)?.isDown ?? false;
 }
 
-/** Whether steady state was there for a whole hold at any time of the wait, also if it was gone again at its end. */
+/** Also true if steady state was lost again. */
 function everConverged({ ledger, timeline }: Evidence): boolean {
   return timeline.steadyAgainSinceMs !== null || steadyWhileWaiting(ledger)?.heldOnce === true;
 }
 
 /**
- * Passed when probes still stood bad at the end of a wait that was long enough and that nobody looked away from; else it is
- * not known. Asked only where it did not converge.
- * @param sinceMs when the wait began that counts: what was done last to bring the cluster back, or the injection.
+ * Passes only if probes still failed after a long enough wait without gaps. `sinceMs` is the last recovery attempt, or
+ * the injection.
  */
 function stayedDown(evidence: Evidence, sinceMs: number): Judged {
   const { ledger, nodes, plan, recovery } = evidence;
@@ -315,7 +294,7 @@ function stayedDown(evidence: Evidence, sinceMs: number): Judged {
   if (waitedMs < control.waitMs)
     return inconclusive(`It was awaited for ${formatMs(waitedMs, "down")} only; ${needed}.`);
   const { longestMs } = longestUnwatched(ledger.entries, plan, { nodes, fromMs, untilMs });
-  // A cluster that is steady for a hold while nobody looks has converged unseen.
+  // The cluster could have converged during a gap in the probes.
   if (longestMs > plan.holdForMs / 2)
     return inconclusive(`Nobody looked for ${formatMs(longestMs)}, in which it could have converged.`);
   if (wrongAtEnd.standing.length === 0) return inconclusive("No probe stood bad at the end of the wait.");
@@ -325,7 +304,6 @@ function stayedDown(evidence: Evidence, sinceMs: number): Judged {
   });
 }
 
-/** From the injection until it was steady again, the bound rounded outward. */
 function howLongDown({ recoveryTimeMs: { low, high } }: Pick<Recovery, "recoveryTimeMs">): string {
   if (high !== null) return `steady again ${formatMs(high, "up")} after the injection`;
   return low === null ? "never down" : `not steady again for at least ${formatMs(low, "down")}`;

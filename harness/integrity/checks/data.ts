@@ -1,4 +1,4 @@
-/** Checks of the data: what was acknowledged is there, what was replaced or never written is not, and nothing was applied twice. */
+/** Checks for lost, resurrected and duplicated writes. */
 import { formatMs } from "../../core/index.ts";
 import type { Account, ReadFault } from "../account.ts";
 import { broken, inconclusive, passed, proven, THE_END, type Checks, type Judged } from "../check.ts";
@@ -8,10 +8,8 @@ import type { WriteEntry } from "../key-histories.ts";
 import { lostTimeMs, type LostWrite } from "../loss-ranges.ts";
 import type { MemberReadBack } from "../read-backs.ts";
 
-/** Where etcd says what it promises. */
 const GUARANTEES = "https://etcd.io/docs/v3.6/learning/api_guarantees/";
 
-/** What became of the writes. What members hold proves it, so that nothing excuses a failure. */
 export const DATA: Checks<
   | "read-back-complete"
   | "acknowledged-writes-kept"
@@ -20,7 +18,7 @@ export const DATA: Checks<
   | "transactions-whole"
   | "loss-within-objective"
 > = {
-  /** A read-back that contradicts itself is a defect of the harness; one that is incomplete proves nothing about what is absent. */
+  /** An inconsistent read-back is a harness bug. An incomplete one cannot prove that a key is missing. */
   "read-back-complete": {
     proves:
       "Every key of every member was read at the revision at which it holds the marker write, after convergence and again after the restart.",
@@ -43,10 +41,7 @@ export const DATA: Checks<
     },
   },
 
-  /**
-   * One completely read member that lacks a write proves the loss, whatever the others hold. A linearizable read that finds nothing
-   * where an acknowledged put should be proves it too, even if the write is there again when all is read back.
-   */
+  /** One fully read member proves a loss. So does a linearizable read that misses a put, even if it returns later. */
   "acknowledged-writes-kept": {
     proves:
       "Every write that was acknowledged up to the recovery point is there on every member, and every read found it.",
@@ -82,10 +77,8 @@ export const DATA: Checks<
   },
 
   /**
-   * An old value is no resurrection where the write that replaced it is lost after the recovery point: that is counted as
-   * loss. A member that holds several values of one key at once has an old one back beside the new one, and serves either. What the
-   * members held in between is seen by the workload's linearizable reads, which count in the same way. A refused write that is visible
-   * means that the table of outcomes is wrong, and with it every account: broken.
+   * An old value that a rollback explains counts as loss instead. A visible refused write means that the outcome table
+   * is wrong, so the run is broken.
    */
   "nothing-resurrected": {
     proves:
@@ -97,7 +90,7 @@ export const DATA: Checks<
     restsOnReplies: true,
     judge: ({ account }) => {
       const { heldTwice, resurrected, phantoms, visibleRefusals, totals } = account;
-      // A read that found nothing is a write not kept; one at another revision is a write applied again.
+      // Other checks report reads that found nothing or another revision.
       const read = account.readFaults.filter(({ kind }) => kind === "old" || kind === "foreign");
       const refused = account.readFaults.filter(({ kind }) => kind === "refused");
       if (resurrected.length + phantoms.length + heldTwice.length + read.length > 0) {
@@ -129,10 +122,7 @@ export const DATA: Checks<
     },
   },
 
-  /**
-   * A write that was applied again may have the right value, and still whoever goes by revisions or versions (a transaction,
-   * a lock, a watch) is served wrongly. What a drill lets be put anew is declared (`mayGoBack` of `revision-not-back`).
-   */
+  /** Even with the right value, a write applied twice breaks transactions, locks and watches. */
   "nothing-duplicated": {
     proves:
       "No acknowledged put is held, or was read, at another revision than its writer was told, and no key was put more often than puts were sent to it.",
@@ -160,7 +150,7 @@ export const DATA: Checks<
     },
   },
 
-  /** No recovery point excuses half a transaction: its writes have one revision, and a point lies before or after it. */
+  /** A transaction has one revision, so no recovery point can split it. */
   "transactions-whole": {
     proves:
       "Of every transaction over several keys each member holds all writes that were not superseded, at one revision, or none.",
@@ -184,9 +174,8 @@ export const DATA: Checks<
   },
 
   /**
-   * The objective covers acknowledged writes after the recovery point only; one lost before it misses every objective. A write of unknown
-   * outcome that is gone was acknowledged to nobody. It is no broken promise, so it misses no objective, and that it is gone leaves
-   * nothing open about the promise that was made: it keeps none from being met.
+   * The RPO covers acknowledged writes after the recovery point. An earlier loss always misses it; unanswered writes
+   * never do.
    */
   "loss-within-objective": {
     proves:
@@ -216,7 +205,6 @@ export const DATA: Checks<
   },
 };
 
-/** Whether a loss is more than the objective allows. */
 export function isBeyondRpo(lost: readonly LostWrite[], { plan, timeline }: Evidence): boolean {
   return lostTimeMs(lost, timeline.injectedAtMs) > (plan.objectives.rpoMs ?? Infinity);
 }

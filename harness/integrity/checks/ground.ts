@@ -1,4 +1,4 @@
-/** Checks of what all others stand on: there was something to break, it was broken, and the harness kept out of it. */
+/** Preconditions of every verdict: the cluster was healthy, the fault happened, and the harness did not interfere. */
 import { formatMs } from "../../core/index.ts";
 import {
   isFirstOfRequest,
@@ -13,10 +13,8 @@ import { justBeforeFault, proveFault } from "../blame.ts";
 import { pick, type Evidence } from "../evidence.ts";
 import { missingOperations } from "../key-histories.ts";
 
-/** A runbook of this project with the laws. */
 const LAWS = "docs/architecture.md#the-laws-that-keep-a-verdict-true";
 
-/** What is wrong here is a defect of the harness or its machine: `broken`. */
 export const GROUND: Checks<
   "steady-before-fault" | "workload-adequate" | "fault-confirmed" | "only-the-runbook-acted" | "nothing-left-behind"
 > = {
@@ -75,7 +73,7 @@ export const GROUND: Checks<
     },
   },
 
-  /** What an engine restarts by itself is the cluster's own doing. */
+  /** A restart by Docker's restart policy is part of the cluster's own behaviour. */
   "only-the-runbook-acted": {
     proves:
       "From the injection until convergence was decided, the harness started and stopped no process of the cluster, the fault none but while it was injected or ended, and nobody else any but while the runbook was followed; what an engine restarts by itself is told.",
@@ -128,11 +126,7 @@ export const GROUND: Checks<
   },
 };
 
-/**
- * An acknowledgement that comes later than this after the deadline is not one of a single attempt. What the loop stood
- * still comes on top, twice: the deadline is looked at late by one standstill, and an answer that has come by then is heard in that
- * turn of the loop, which may stand still as long (system/etcd/exchange.test.ts).
- */
+/** A later acknowledgement suggests a retry. Event-loop lag is added twice: it delays both the timer and the reply. */
 const LATE_BEYOND_LAG_MS = 100;
 
 function unsound({ account, ledger }: Evidence): Judged | null {
@@ -143,11 +137,7 @@ function unsound({ account, ledger }: Evidence): Judged | null {
     : null;
 }
 
-/**
- * It was tried again behind our back (law 5), or the client does not keep its deadline. Which of them is not known, and
- * neither takes away that a write was lost, so it does not make the harness broken. Nothing is said where nobody watched
- * the loop.
- */
+/** The client retried (law 5) or missed its deadline. Neither disproves a lost write, so the run is not broken. */
 function answeredTooLate({ all, plan }: Evidence): Judged | null {
   const { timeoutMs } = plan.workload;
   const lags = all("loop-lag");
@@ -174,7 +164,7 @@ function tooLittle({ account, all, plan, timeline }: Evidence): Judged {
   if (stopped.skippedTicks > 0) {
     return inconclusive(`${stopped.skippedTicks} ticks of the workload's schedule could not be sent.`);
   }
-  // The schedule counts requests: a transaction is one, however many keys it writes.
+  // The schedule counts a transaction as one request.
   const writes = all("operation").filter(
     (one) => one.op !== "get" && one.outcome === "acknowledged" && isFirstOfRequest(one),
   );
@@ -196,14 +186,13 @@ function tooLittle({ account, all, plan, timeline }: Evidence): Judged {
   return passed(`${numbers} were acknowledged, the last one ${formatMs(injectedAtMs - lastMs)} before it.`);
 }
 
-/** In the control that starts what stopped, nobody else is there to do it. */
+/** In the restart-only control, the harness has to start the members. */
 function mayAct(actor: Actor | null, control: ControlPlan): boolean {
   return actor === "runbook" || actor === "fault" || (actor === "control" && control.kind === "restart-only");
 }
 
-/** What the fault did while it was neither being injected nor being ended: healing in its name. */
+/** A fault that acts outside its injection and healing phases could be repairing the cluster. */
 function outOfTurn(watched: readonly LedgerEntry[]): readonly ProcessEntry[] {
-  // What is watched begins right after the injection was announced.
   let mayActNow = true;
   return watched.flatMap((entry) => {
     if (entry.kind === "fault") mayActNow = entry.event === "injecting" || entry.event === "lifting";
@@ -212,13 +201,10 @@ function outOfTurn(watched: readonly LedgerEntry[]): readonly ProcessEntry[] {
   });
 }
 
-/** Of what a step made an engine start, the harness may hear after the step has ended, and asks the engine about it. In all runs so far it heard while the runbook went on. */
+/** Docker can report a container's start after the step has ended. */
 const HEARD_WITHIN_MS = 5000;
 
-/**
- * What was done as a runbook does it, past all that is the harness's own, while no runbook was being followed: nobody knows by whom. That is no
- * proof against the harness, and none that the runbook alone has recovered the cluster.
- */
+/** The actor of these events is unknown, so they prove neither interference nor its absence. */
 function whileNoRunbookWasFollowed(acts: readonly ProcessEntry[], { timeline }: Evidence): readonly ProcessEntry[] {
   const fromMs = timeline.runbookStartedAtMs ?? Infinity;
   const untilMs = (timeline.runbookEndedAtMs ?? Infinity) + HEARD_WITHIN_MS;
@@ -229,12 +215,8 @@ function told({ atMs, event, node, process }: ProcessEntry): string {
   return `${node}: ${process} ${event} at ${atMs.toFixed(0)} ms`;
 }
 
-/**
- * One sentence for each node: its first answer of that kind. Only a look that began after the last process of the node had
- * ended, and was over before another was started, says anything; a node without a process on record says nothing.
- */
+/** Finds nodes that answered a probe while the ledger shows no running process there. */
 export function answeredWithoutProcess(entries: readonly LedgerEntry[]): readonly string[] {
-  /** The running processes of a node; since when there is none, where that is known. */
   const running = new Map<string, Set<number>>();
   const endedAtMs = new Map<string, number>();
   const found = new Map<string, string>();

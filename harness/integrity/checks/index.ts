@@ -1,4 +1,3 @@
-/** All checks, by the id that a plan names them by, and which of them judge a run. */
 import type { CheckId, CheckPlan, StoreFeature, UnsupportedFeatures } from "../../ledger/index.ts";
 import { broken, skipped, type Check, type Checks, type Course, type Judgeable, type Judged } from "../check.ts";
 import { weigh } from "../blame.ts";
@@ -16,7 +15,7 @@ import { SERVICE } from "./service.ts";
 import { TIME } from "./time.ts";
 import { WATCHES } from "./watches.ts";
 
-/** The checks. A new one is added to the file of its subject, and needs a planted bug (fixtures/mutants). */
+/** Add a new check to the file of its subject, and its planted bug to fixtures/mutants. */
 export const CHECKS: Checks = {
   ...GROUND,
   ...RUNBOOK,
@@ -32,7 +31,7 @@ export const CHECKS: Checks = {
   ...SECOND_CLUSTER,
 };
 
-/** The checks that judge a run, with their parameters. All that apply do: there is no way to leave one out. */
+/** A drill cannot opt out of a check that applies to it. */
 export function checksOf(course: Course): readonly CheckPlan[] {
   const planned = (what: Judgeable): readonly CheckPlan[] =>
     Object.entries<Check>(CHECKS).flatMap(([id, check]) => {
@@ -43,10 +42,7 @@ export function checksOf(course: Course): readonly CheckPlan[] {
   return planned(course.control);
 }
 
-/**
- * Applies one check of a plan, or says why it is not judged: what it needs the store does not support, which never makes it pass. A plan that was not read by `readLedger` may name one that does not
- * exist.
- */
+/** Skips checks that need an unsupported feature. An unvalidated plan can name an unknown check. */
 export function applyCheck(plan: CheckPlan, evidence: Evidence): Judged {
   if (!Object.hasOwn(CHECKS, plan.id)) return broken(`There is no check "${plan.id}" in this version.`);
   const check: Check = CHECKS[plan.id];
@@ -56,7 +52,6 @@ export function applyCheck(plan: CheckPlan, evidence: Evidence): Judged {
     : skipped(`Not judged, since the store does not support ${lacking.feature}: ${lacking.because}`);
 }
 
-/** The feature that this check needs, if that is lacking; null when it can be judged. */
 export function unsupportedFor(
   id: CheckId,
   unsupported: UnsupportedFeatures,

@@ -1,6 +1,6 @@
 /**
- * The looks at the cluster from two quiet stretches, in which nobody acts on it: after convergence, until the first member
- * is restarted; and after the last restart, until what comes after it. What is wrong then is what the runbook has left behind.
+ * Cluster probes from the two periods in which nothing acts on the cluster: after convergence and after the rolling
+ * restart. The runbook is responsible for any problem seen then.
  */
 import type { ClusterProbeEntry, MemberView, Phase, ReadBackPass } from "../../ledger/index.ts";
 import { steadyAfterRestart } from "../../measure/index.ts";
@@ -8,20 +8,13 @@ import { inconclusive, inconclusiveAt, type Judged } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { gapOfMember, gapOfRestart, tookNoWrite, type Gap, type OpenPoint } from "../gaps.ts";
 
-/** A stretch [fromMs, untilMs] of the run's clock, in which looks were sent and answered. */
 export interface QuietStretch {
-  /** For the reader, e.g. `after convergence`. */
   readonly when: string;
-  /** The pass of the read-back that lies in it. */
   readonly pass: ReadBackPass;
-  /** In order. Empty when nobody looked, or the stretch never began. */
   readonly looks: readonly ClusterProbeEntry[];
 }
 
-/**
- * Both stretches, in order. Each begins where steady state began to hold. Where it never did, it is the last look of that
- * wait and what follows: before it, members may have been on their way.
- */
+/** Each period starts with steady state or, if that never came, with the last probe of the wait. */
 export function quietStretches(evidence: Evidence): readonly QuietStretch[] {
   const { recovery, timeline, ledger } = evidence;
   const restarts = evidence.all("restart");
@@ -50,9 +43,8 @@ export function quietStretches(evidence: Evidence): readonly QuietStretch[] {
 }
 
 interface Wait {
-  /** When the wait for steady state began; null when it did not. */
   readonly fromMs: number | null;
-  /** When it was over; null when it was cut short. */
+  /** Null if the wait was interrupted. */
   readonly decidedMs: number | null;
   readonly steadySinceMs: number | null;
   readonly untilMs: number;
@@ -66,22 +58,18 @@ function looksOf({ all }: Evidence, wait: Wait): readonly ClusterProbeEntry[] {
   return sent.filter((one) => one.sentAtMs >= quietMs);
 }
 
-/** When a phase began; null when it is not on record. */
 export function phaseAtMs({ all }: Evidence, phase: Phase): number | null {
   return all("phase").find((entry) => entry.phase === phase)?.atMs ?? null;
 }
 
-/** When the cluster ceased to be what the runbook had left: the phase after the rolling restart, or the end of the record. */
+/** The start of the phase after the rolling restart, or the end of the ledger. */
 export function endMs(evidence: Evidence): number {
   return (
     phaseAtMs(evidence, "old-data") ?? phaseAtMs(evidence, "teardown") ?? evidence.ledger.entries.at(-1)?.atMs ?? 0
   );
 }
 
-/**
- * Null when in each of the two stretches every member told what is asked for in the last look; else inconclusive, with
- * whoever did not. To find nothing wrong proves nothing unless everybody was heard.
- */
+/** Returns inconclusive unless every member answered the last probe of both periods. */
 export function notHeard(evidence: Evidence, told: (view: MemberView) => boolean): Judged | null {
   if (evidence.timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
   if (evidence.nodes.length === 0) return inconclusive("No node is on record.");
@@ -102,7 +90,7 @@ export function notHeard(evidence: Evidence, told: (view: MemberView) => boolean
     : inconclusiveAt("Not every member was heard after the recovery and after the restart.", open);
 }
 
-/** Nobody looked: before the restart that is the harness's doing. */
+/** Before the restart, only the harness can cause missing probes. */
 function gapOfNoLook({ ledger }: Evidence, { pass }: QuietStretch): Gap {
   return pass === "after-restart" ? gapOfRestart(ledger) : "unexplained";
 }

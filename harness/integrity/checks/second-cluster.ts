@@ -1,4 +1,4 @@
-/** Check of the second cluster, which no fault touches: it went on as if nothing had happened. */
+/** Checks that the drill did not affect the second cluster. */
 import { formatMs } from "../../core/index.ts";
 import type {
   SecondClusterCheckPlan,
@@ -12,7 +12,6 @@ import { waitAfterFault, weigh } from "../blame.ts";
 import { broken, failed, inconclusive, passed, proven, THE_END, type Checks, type Judged } from "../check.ts";
 import { evidenceOf, type Evidence } from "../evidence.ts";
 
-/** What became of its writes. */
 const OF_ITS_DATA: readonly CheckPlan[] = [
   { id: "workload-adequate" },
   { id: "acknowledged-writes-kept" },
@@ -22,10 +21,7 @@ const OF_ITS_DATA: readonly CheckPlan[] = [
   { id: "revision-not-back", mayGoBack: false },
 ];
 
-/**
- * Judges its own record by the checks that every cluster is judged by, and by what only such a cluster can be held to: that nothing at all
- * changed. Lost or changed data and members are harm whoever did it.
- */
+/** Any change to its data or members is harm, whoever caused it. */
 export const SECOND_CLUSTER: Checks<"second-cluster-unharmed"> = {
   "second-cluster-unharmed": {
     proves:
@@ -76,7 +72,6 @@ interface Whole {
   readonly plan: SecondClusterCheckPlan;
 }
 
-/** One finding of all of them: harm if any found some, named by the first of its kinds. */
 function together(judged: readonly Judged[], { own, evidence, plan }: Whole): Judged {
   const { cluster } = plan;
   const gap = formatMs(longestOutage(own).highMs, "up");
@@ -100,7 +95,6 @@ function together(judged: readonly Judged[], { own, evidence, plan }: Whole): Ju
   );
 }
 
-/** How often the runbook started or stopped a process of the second cluster. */
 function actsOfRunbook({ all }: Evidence, plan: SecondClusterCheckPlan): number {
   return all("second-cluster").filter(
     ({ cluster, entry }) =>
@@ -108,17 +102,13 @@ function actsOfRunbook({ all }: Evidence, plan: SecondClusterCheckPlan): number 
   ).length;
 }
 
-/** What a member tells of who it is; each null when it does not tell. */
 interface Identity {
   readonly "cluster id": string | null;
   readonly "member id": string | null;
   readonly "member list": string | null;
 }
 
-/**
- * What members told since the injection that differs from what they told in the last look before it, one line for each kind of
- * difference on each node. A member that tells nothing accuses nobody.
- */
+/** Compares each member's identity with the last probe before the fault. Missing values are ignored. */
 function otherMembers({ all, timeline: { injectedAtMs } }: Evidence): readonly string[] {
   const looks = all("cluster-probe");
   const isBefore = (look: ClusterProbeEntry): boolean => injectedAtMs !== null && look.atMs < injectedAtMs;
@@ -151,15 +141,13 @@ function identityOf({ clusterId, memberId, members }: MemberView): Identity {
   };
 }
 
-/** An interval that holds it. */
 interface Outage {
-  /** For so long every member failed to acknowledge what was sent to it: proven. 0 when some member always may have served. */
+  /** All members provably failed for this long. */
   readonly lowMs: number;
-  /** The longest time between two acknowledged writes; beyond it somebody served. */
+  /** The longest time between two acknowledged writes. */
   readonly highMs: number;
 }
 
-/** From the injection until the last probe was heard of while it was watched. */
 function longestOutage({ recovery, timeline: { injectedAtMs }, nodes, startingNodes }: Evidence): Outage {
   const probes = recovery.watched.filter((one) => one.kind === "service-probe");
   const served = probes.filter(({ ok }) => ok === true).map(({ atMs }) => atMs);
@@ -182,7 +170,6 @@ function longestOutage({ recovery, timeline: { injectedAtMs }, nodes, startingNo
   return { lowMs, highMs };
 }
 
-/** From the sending of the first failed probe of a node to that of the last. */
 function failingFor(probes: readonly ServiceProbeEntry[], node: string): number {
   const sent = probes.filter((one) => one.node === node).map(({ sentAtMs }) => sentAtMs);
   return sent.length === 0 ? 0 : Math.max(...sent) - Math.min(...sent);

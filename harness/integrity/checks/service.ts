@@ -1,4 +1,4 @@
-/** Checks of what clients get from the cluster: it serves again, through every member, and no worse than promised. */
+/** Checks that the cluster serves clients again, through every member. */
 import { formatMs } from "../../core/index.ts";
 import type {
   LedgerEntry,
@@ -27,17 +27,15 @@ import { pick, type Evidence } from "../evidence.ts";
 import { gapOfMember, gapOfRestart, tookNoWrite, type Gap } from "../gaps.ts";
 import { endMs, phaseAtMs } from "./quiet-looks.ts";
 
-/** A hold with fewer looks of the slower grid in it is an instant and no state. */
+/** Fewer probes cannot show a stable state. */
 const LOOKS_IN_A_HOLD = 3;
 
-/** Longer than the time in which a member's log says again that a peer is in another cluster. */
+/** Longer than the interval at which a member repeats "cluster ID mismatch". */
 const STILL_SAID_MS = 10_000;
 
-/** Whether the cluster serves. */
 export const SERVICE: Checks<"converged" | "service-as-promised" | "load-within-thresholds" | "every-member-writes"> = {
   /**
-   * Failed only when probes saw the cluster unwell when the wait ended, or so shortly before that no hold fitted in: a bad
-   * probe of long ago, after which nobody looked closely enough, is no proof, nor is silence or a wait that was cut short.
+   * Fails only if probes failed at or near the end of the wait. Missing probes or an interrupted wait prove nothing.
    */
   converged: {
     proves: "After the runbook had last acted, steady state held without a break for the whole hold.",
@@ -72,7 +70,7 @@ export const SERVICE: Checks<"converged" | "service-as-promised" | "load-within-
     },
   },
 
-  /** Without it a runbook's table of how many members may go is a matter of belief. */
+  /** Verifies a runbook's claim about how many members can fail. */
   "service-as-promised": {
     proves:
       "With so many members gone as the table says, each member that was left took writes and answered reads, only reads of what it held, or none was left.",
@@ -108,7 +106,7 @@ export const SERVICE: Checks<"converged" | "service-as-promised" | "load-within-
     },
   },
 
-  /** What is judged is the time after the recovery. What was broken before the fault already is not the recovery's doing. */
+  /** A threshold that already failed before the fault does not count against the recovery. */
   "load-within-thresholds": {
     proves: "After the recovery the user's own load (k6) met every threshold of its script.",
     because:
@@ -137,10 +135,8 @@ export const SERVICE: Checks<"converged" | "service-as-promised" | "load-within-
   },
 
   /**
-   * Judged by the probes that were sent after convergence had been decided, so that it does not only repeat the hold: a member
-   * that is well until the wait is over and not after is caught here. How each stretch ends counts. Probes that failed
-   * there accuse only where they were sent over at least one probe time-out, with none between them of which nobody knows:
-   * a shorter silence may be an election.
+   * Catches a member that fails after convergence. Failures must last a probe timeout, since a shorter outage can be an
+   * election.
    */
   "every-member-writes": {
     proves:
@@ -161,7 +157,7 @@ export const SERVICE: Checks<"converged" | "service-as-promised" | "load-within-
         return failed(
           `${[...new Set(refusing.map(({ node }) => node))].join(", ")} took no more writes after the recovery.`,
           refusing.map(said),
-          // No process ends by itself for want of time.
+          // A slow host does not make a process exit.
           refusing.some(({ verdict }) => verdict === "ended") ? undefined : first,
         );
       const open = judged.filter(({ verdict }) => verdict === "unknown");
@@ -177,14 +173,12 @@ export const SERVICE: Checks<"converged" | "service-as-promised" | "load-within-
   },
 };
 
-/** A stretch [fromMs, untilMs] of the run's clock with these nodes gone. */
 interface Stretch {
   readonly lost: readonly string[];
   readonly fromMs: number;
   readonly untilMs: number;
 }
 
-/** What was seen of one kind of request through one node, and whether it was to be answered. */
 interface Look {
   readonly node: string;
   readonly what: string;
@@ -203,7 +197,7 @@ function stretchesOf({ all }: Evidence): readonly Stretch[] {
   });
 }
 
-/** Of the members that are left; where none is to be left, of all nodes: then nobody may answer. */
+/** Covers the surviving members or, if there are none, all nodes. */
 function looksAt(evidence: Evidence, stretch: Stretch, { service }: PromisedService): readonly Look[] {
   const nodes = evidence.nodes.filter((node) => service === "down" || !stretch.lost.includes(node));
   const reads = evidence.all("service-read");
@@ -221,9 +215,9 @@ function looksAt(evidence: Evidence, stretch: Stretch, { service }: PromisedServ
       const sent = seen.filter(
         (one) => one.node === node && one.sentAtMs >= stretch.fromMs && one.sentAtMs <= stretch.untilMs,
       );
-      // What was answered after the stretch was answered by whoever came back, or under the next loss.
+      // A later reply belongs to the next period.
       const answered = sent.filter((one) => one.ok === true && one.atMs <= stretch.untilMs).length;
-      // What is to be answered fails by its own fault only while nobody takes the member away; what is not is given up later.
+      // An expected reply must arrive before the member is removed; an expected failure can time out later.
       const failures = sent.filter((one) => one.ok === false && (!wanted || one.atMs <= stretch.untilMs)).length;
       return { node, what, wanted, answered, failed: failures };
     }),
@@ -232,14 +226,11 @@ function looksAt(evidence: Evidence, stretch: Stretch, { service }: PromisedServ
 
 type State = "held" | "broken" | "unknown";
 
-/** A threshold and what became of it. */
 interface Threshold {
   readonly before: State;
   readonly after: State;
   readonly threshold: string;
-  /** With the value after the recovery. */
   readonly short: string;
-  /** With the values of all phases. */
   readonly text: string;
 }
 
@@ -252,7 +243,7 @@ function thresholdsOf({ ledger, timeline }: Evidence, thresholds: readonly LoadT
       const value = valueIn(phase);
       if (read === null || measured[phase].metrics.size === 0) return "unknown";
       if (value !== null) return read.holds(value) ? "held" : "broken";
-      // Like k6: what never happened breaks nothing. But what did happen before the fault should happen again.
+      // As in k6, a metric without samples passes, unless it had samples before the fault.
       return phase === "after" && valueIn("before") !== null ? "unknown" : "held";
     };
     const shown = (phase: LoadPhaseName): string => numberText(valueIn(phase));
@@ -274,7 +265,6 @@ function why({ after, before, threshold }: Threshold): string {
     : `${threshold} is broken after the recovery, and has no measurement from before the fault`;
 }
 
-/** Why k6 measured nothing, in its own words. */
 function lastWords({ all }: Evidence): readonly string[] {
   return all("load-ended").flatMap(({ exitCode, said }) =>
     exitCode === 0 || said === "" ? [] : [`k6 ended with ${exitCode ?? "a signal"}: ${said}`],
@@ -285,7 +275,6 @@ function numberText(value: number | null): string {
   return value === null ? "nothing" : String(Number(value.toPrecision(4)));
 }
 
-/** What keeps it unknown: of a stretch that never began the restart, else that the node's few probes failed. */
 function gapOf({ ledger }: Evidence, { fromMs, node, pass, untilMs }: QuietSpan & { readonly node: string }): Gap {
   if (fromMs !== Infinity) return gapOfMember(ledger, pass, tookNoWrite(ledger, node, { fromMs, untilMs }));
   return pass === "after-restart" ? gapOfRestart(ledger) : "unexplained";
@@ -296,7 +285,6 @@ interface QuietSpan extends Span {
   readonly pass: ReadBackPass;
 }
 
-/** From the end of the wait to the first restart, and from the end of the restart to what comes next. */
 function quietSpans(evidence: Evidence): readonly QuietSpan[] {
   const decidedMs = evidence.recovery.waitEnded ? phaseAtMs(evidence, "read-back") : null;
   const restartMs = phaseAtMs(evidence, "rolling-restart");
@@ -317,7 +305,6 @@ interface Writes {
   readonly says: string;
 }
 
-/** What became of the writes through one member, and of its process. */
 function writesThrough({ all, plan }: Evidence, node: string, { fromMs, untilMs }: Span): Writes {
   const ended = all("process").find(
     (one) =>
@@ -325,7 +312,7 @@ function writesThrough({ all, plan }: Evidence, node: string, { fromMs, untilMs 
   );
   if (ended !== undefined)
     return { verdict: "ended", says: `${ended.process} ended by itself with ${howItEnded(ended)}` };
-  // A probe that was still under way when the stretch ended met what came next.
+  // Ignore probes that were still in flight when the period ended.
   const heard = all("service-probe")
     .filter((one) => one.node === node && one.sentAtMs >= fromMs && one.atMs < untilMs)
     .toSorted((a, b) => a.sentAtMs - b.sentAtMs);
@@ -333,14 +320,13 @@ function writesThrough({ all, plan }: Evidence, node: string, { fromMs, untilMs 
   const last = known.at(-1);
   if (last === undefined) return { verdict: "unknown", says: "no probe was answered, or nobody knows of any" };
   if (last.ok === true) return { verdict: "some", says: "" };
-  // Where nobody knows of a probe, it may have been acknowledged: what failed before it does not count.
+  // An undecided probe may have succeeded, so earlier failures do not count.
   const failing = known.slice(known.length - failingAtEnd(heard.slice(0, heard.lastIndexOf(last) + 1)));
   const spanMs = last.sentAtMs - (failing[0]?.sentAtMs ?? last.sentAtMs);
   const says = `none of the last ${failing.length} writes in ${formatMs(spanMs)} was acknowledged (${last.reason ?? "no reason is on record"})`;
   return { verdict: spanMs >= plan.serviceProbe.timeoutMs ? "none" : "unknown", says };
 }
 
-/** How many of the last probes failed one after the other. */
 function failingAtEnd(probes: readonly ServiceProbeEntry[]): number {
   return probes.length - 1 - probes.findLastIndex((one) => one.ok !== false);
 }
@@ -349,7 +335,7 @@ function howItEnded({ exitCode, signal }: ProcessEntry): string {
   return signal === null ? `exit code ${exitCode ?? "unknown"}` : `signal ${signal}`;
 }
 
-/** The members of which the logs said to the end that they are in another cluster than the others. */
+/** Members that still logged a cluster id mismatch at the end. */
 function strangers(watched: readonly LedgerEntry[]): readonly string[] {
   const sinceMs = (watched.at(-1)?.atMs ?? 0) - STILL_SAID_MS;
   const last = pick(watched, "unlike-peers").filter(({ atMs }) => atMs >= sinceMs);

@@ -1,23 +1,17 @@
-/** Checks of the recovery time: whether it can be trusted, and whether it is as promised. */
+/** Checks whether the recovery time is reliable and meets the RTO. */
 import { formatMs } from "../../core/index.ts";
 import { alertRule, longestUnwatched, loopLag, type Span } from "../../measure/index.ts";
 import { overload, WAIT_AT_MOST_MS } from "../blame.ts";
 import { failed, inconclusive, passed, type Checks, type Judged } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 
-/**
- * The drill's own loop follows the runbook and starts its steps: its standstills become part of the recovery time. On two
- * otherwise idle processors it stands still for 10 to 60 ms at most, beside a compiler for 120 ms.
- */
+/** Stalls of the drill's event loop add to the recovery time. Measured: 10 to 60 ms idle, 120 ms beside a compiler. */
 const DRILL_LAG_AT_MOST_MS = 250;
 
-/**
- * A relapse that is shorter than this may lie between two looks, from the last failure to the end of the hold. An
- * election, the shortest thing that takes a member's service away, takes five times as long.
- */
+/** A shorter relapse can go unseen. The shortest real outage, an election, takes five times as long. */
 const UNWATCHED_AT_MOST_MS = 200;
 
-/** A time that cannot be trusted neither meets nor misses its objective. */
+/** An unreliable time neither meets nor misses its objective. */
 export const TIME: Checks<"time-trustworthy" | "recovery-time-within-objective"> = {
   "time-trustworthy": {
     proves: `The members found a processor within ${WAIT_AT_MOST_MS} ms on average, the harness itself did not delay the recovery by more than ${DRILL_LAG_AT_MOST_MS} ms at a time, its probes looked away for no more than ${UNWATCHED_AT_MOST_MS} ms from the last failure to the end of the hold, and the runbook was begun on an alert that was true.`,
@@ -51,7 +45,6 @@ export const TIME: Checks<"time-trustworthy" | "recovery-time-within-objective">
   },
 };
 
-/** Whether the recovery time may be relied on; the objective's check asks too. */
 function judgeTime(evidence: Evidence): Judged {
   const { injectedAtMs } = evidence.timeline;
   if (injectedAtMs === null) return inconclusive("No fault was injected, so no time was measured.");
@@ -65,13 +58,11 @@ function judgeTime(evidence: Evidence): Judged {
   );
 }
 
-/** The members had to wait for processors: what took long was the machine. */
 function overloaded(evidence: Evidence, injectedAtMs: number): Judged | null {
   const why = overload(evidence, measured(evidence, injectedAtMs));
   return why === null ? null : inconclusive(`The time is not the recovery's own: ${why}.`);
 }
 
-/** The drill's own loop stood still, or nobody knows. */
 function asleep(evidence: Evidence, injectedAtMs: number): Judged | null {
   const { maxMs, uncoveredMs } = drillLag(evidence, injectedAtMs);
   if (maxMs === null) return inconclusive("The harness's event loop was not watched.");
@@ -85,7 +76,7 @@ function asleep(evidence: Evidence, injectedAtMs: number): Judged | null {
       );
 }
 
-/** Nobody looked for so long that a relapse may have been missed. A recovery that never ended claims no hold. */
+/** A gap in the probes could hide a relapse. */
 function lookedAway(evidence: Evidence, injectedAtMs: number): Judged | null {
   const unwatched = unwatchedOf(evidence, injectedAtMs);
   if (unwatched === null || unwatched.longestMs <= UNWATCHED_AT_MOST_MS) return null;
@@ -95,10 +86,7 @@ function lookedAway(evidence: Evidence, injectedAtMs: number): Judged | null {
   );
 }
 
-/**
- * Whether the alert is true is known only of members that somebody looked at: each must have refused a probe while the alert says that none was
- * acknowledged. One that was sent before the alert and came to nothing after it counts.
- */
+/** The alert is confirmed only if each member failed a probe that was sent before it. */
 function unseen({ all, startingNodes }: Evidence, detectedAtMs: number, unavailableForMs: number): Judged | null {
   const fromMs = detectedAtMs - unavailableForMs;
   const refused = all("service-probe").filter(
@@ -112,7 +100,6 @@ function unseen({ all, startingNodes }: Evidence, detectedAtMs: number, unavaila
       );
 }
 
-/** The runbook or the alert came too early. */
 function early(evidence: Evidence): Judged | null {
   const { detectedAtMs, runbookStartedAtMs } = evidence.timeline;
   const { detection } = evidence.plan;
@@ -134,7 +121,7 @@ function early(evidence: Evidence): Judged | null {
   );
 }
 
-/** The rule of the live alert, applied to the record until the alert: it must have fired by then. */
+/** Replays the alert rule, which must have fired by the recorded time. */
 function seenUnsteady({ places, plan, recovery, timeline }: Evidence, detectedAtMs: number): Judged | null {
   const rule = alertRule(plan, places, { notBeforeMs: timeline.injectedAtMs ?? 0 });
   for (const entry of recovery.watched) {
@@ -163,7 +150,7 @@ function drillLag(evidence: Evidence, injectedAtMs: number): ReturnType<typeof l
   return loopLag(evidence.all("loop-lag"), "drill", measured(evidence, injectedAtMs));
 }
 
-/** The span that the time is of. A recovery that never ended claims only "longer than low": what is measured ends there. */
+/** Without a recovery, the span ends at the lower bound. */
 function measured({ recovery }: Evidence, injectedAtMs: number): Span {
   const { high, low } = recovery.recoveryTimeMs;
   return { fromMs: injectedAtMs, untilMs: injectedAtMs + (high ?? low ?? 0) };
@@ -181,10 +168,7 @@ function unwatchedOf(evidence: Evidence, injectedAtMs: number): ReturnType<typeo
   });
 }
 
-/**
- * How long before the alert the last service probe was acknowledged; null when none was. An alert that fires sooner than
- * it says names a detection that no real alert would give. No slack: the drill waits by the same times that it records.
- */
+/** Needs no tolerance: the drill waits by the same timestamps that it records. */
 function servedBeforeAlertMs({ all }: Evidence, detectedAtMs: number): number | null {
   const servedAtMs = all("service-probe").reduce(
     (last, probe) => (probe.ok === true && probe.atMs <= detectedAtMs ? Math.max(last, probe.atMs) : last),
@@ -194,10 +178,8 @@ function servedBeforeAlertMs({ all }: Evidence, detectedAtMs: number): number | 
 }
 
 /**
- * A probe that was good after its own time-out was tried again behind our back (law 5), or its deadline is not kept: the
- * instant of its answer is then not that of a first success. A period more is allowed, and as much as the loop that probes stood
- * still meanwhile, twice: the time-out is looked at late by one standstill, and an answer that has come by then is heard in that turn of
- * the loop, which may stand still as long (system/etcd/exchange.test.ts).
+ * A probe that succeeds after its timeout was retried (law 5) or missed its deadline. The tolerance is one period plus
+ * twice the event-loop lag, which delays both the timer and the reply.
  */
 function answeredTooLate(evidence: Evidence, injectedAtMs: number): Judged | null {
   const { all, plan } = evidence;

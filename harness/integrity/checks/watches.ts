@@ -1,4 +1,3 @@
-/** Check of the watches: whoever watched across the disaster was told everything, or that it was not. */
 import { formatMs } from "../../core/index.ts";
 import { waitAfterFault } from "../blame.ts";
 import { broken, failed, inconclusive, inconclusiveAt, passed, skipped, THE_END, type Checks } from "../check.ts";
@@ -16,10 +15,7 @@ import {
   type WatchRecord,
 } from "../watch-faults.ts";
 
-/**
- * A broken connection, a cancelled watch and "these revisions are gone" are all words that a client understands. What no
- * client can see is a watch that is open and leaves something out.
- */
+/** Clients can handle a broken, cancelled or compacted watch. They cannot detect an open watch that skips events. */
 export const WATCHES: Checks<"watches-told"> = {
   "watches-told": {
     proves:
@@ -76,7 +72,7 @@ type JudgedWatcher = WatchFaults & { readonly record: WatchRecord };
 
 function openQuestions(evidence: Evidence, judged: readonly JudgedWatcher[]): readonly OpenPoint[] {
   const { ledger, nodes, startingNodes, timeline } = evidence;
-  // Without a fault, as in a control, there is no "before".
+  // A control run may have no fault.
   const openBeforeMs = timeline.injectedAtMs ?? Infinity;
   const overAtMs = timeline.runbookEndedAtMs ?? timeline.injectedAtMs ?? -Infinity;
   const questions: OpenPoint[] = [];
@@ -95,7 +91,7 @@ function openQuestions(evidence: Evidence, judged: readonly JudgedWatcher[]): re
     const last = sessions.at(-1);
     if (first === undefined || first.open.atMs > openBeforeMs) ask(`${watcher} was not open before the fault`);
     else if (stopped === null) ask(`${watcher} was not stopped in order, so that its record may go on`);
-    // Who watched at a machine that has no member any more was told so by its connection, and by nobody answering there.
+    // A watcher on a node without a member sees its connection fail.
     else if (!nodes.includes(record.node)) continue;
     else if (last !== undefined && last.end?.how !== "ended" && (last.end?.atMs ?? Infinity) < overAtMs)
       ask(`${watcher} could not watch again once the runbook was over`, servedNothing(record.node, stopped.atMs));
@@ -108,7 +104,7 @@ function openQuestions(evidence: Evidence, judged: readonly JudgedWatcher[]): re
   return questions;
 }
 
-/** Why the harness itself may not have listened for as long as `withinMs`; null when it did. */
+/** Why the harness may have missed events for `withinMs`, or null. */
 function notListening({ all }: Evidence, withinMs: number): string | null {
   const lags = all("loop-lag").map((entry) => entry.maxLagMs);
   if (lags.length === 0) return "the harness's event loop was not watched";
@@ -120,13 +116,11 @@ function leftBehind({ watcher }: WatchRecord, overtaken: readonly OwedWrite[]): 
   return `${watcher} waited for revisions to come while the store's went back: ${describeMissing(overtaken)}`;
 }
 
-/** `behind`: how many watchers the store's revisions left behind, as the drill declares. */
 function described(records: readonly WatchRecord[], behind: number): string {
   const events = records.flatMap((one) => one.sessions).reduce((sum, session) => sum + session.events.length, 0);
   return `${records.length} watchers were told ${events} changes in order, each once and ${behind === 0 ? "none left out" : `none left out but for ${behind} watcher(s) that revisions which start again leave behind, as the drill declares: clients that watch must begin anew`}.`;
 }
 
-/** What became of one watcher, in one sentence. */
 function toldOf({ watcher, sessions, attempts }: WatchRecord): string {
   const ends = sessions.map((one) => one.end);
   const lost = ends.filter((end) => end?.how === "lost").length;

@@ -1,4 +1,3 @@
-/** What nodes in containers cannot do here. */
 import { readFileSync } from "node:fs";
 import { release } from "node:os";
 import { gunzipSync } from "node:zlib";
@@ -6,14 +5,13 @@ import { PROGRAM } from "../../core/index.ts";
 import { isOnSystemPath } from "../process/system-path.ts";
 import type { AbsentCapability, Capability } from "../substrate.ts";
 
-/** What is here. Tests replace it. */
+/** Tests replace this. */
 export interface HasHere {
   readonly command: (command: string) => boolean;
-  /** The kernel's configuration; null: nobody tells it. */
+  /** The kernel configuration, or null if unavailable. */
   readonly kernel: string | null;
 }
 
-/** Each with its reason. */
 export function absentInContainers({ command: hasCommand, kernel }: HasHere = here()): readonly AbsentCapability[] {
   const missing = ["ip", "nsenter"].filter((command) => !hasCommand(command));
   return [
@@ -52,7 +50,7 @@ export function absentInContainers({ command: hasCommand, kernel }: HasHere = he
   ];
 }
 
-/** What is done with the commands of the node's image takes the kernel alone. */
+/** The image has the commands, so only kernel support matters. */
 function withoutKernel(capability: Capability, option: string, kernel: string | null): readonly AbsentCapability[] {
   if (kernel === null) return [{ capability, reason: `nobody tells here whether the kernel has ${option}` }];
   return isInKernel(option, kernel) ? [] : [{ capability, reason: `the kernel was built without ${option}` }];
@@ -62,9 +60,6 @@ function here(): HasHere {
   return { command: isOnSystemPath, kernel: kernelConfiguration() };
 }
 
-// What this computer's kernel was built with, as far as it tells (proc(5), /proc/config.gz) or as its package does.
-
-/** The text of the kernel's configuration, `CONFIG_X=y` a line; null: nobody tells it here. */
 function kernelConfiguration(): string | null {
   const places = [
     () => gunzipSync(readFileSync("/proc/config.gz")).toString(),
@@ -74,13 +69,12 @@ function kernelConfiguration(): string | null {
     try {
       return read();
     } catch {
-      // It is not there, or is not told.
+      // Try the next location.
     }
   }
   return null;
 }
 
-/** Whether an option is in it, built in or as a module. */
 export function isInKernel(option: string, configuration: string): boolean {
   return new RegExp(`^CONFIG_${option}=[ym]$`, "m").test(configuration);
 }

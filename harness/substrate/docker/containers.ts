@@ -1,7 +1,4 @@
-/**
- * Machines in containers: each has the image's /usr and the container's address, and is otherwise as in namespaces. Not its business: their disks, which are
- * folders of this computer.
- */
+/** The Docker substrate: each machine takes /usr from an image and its address from a container. */
 import { execFile } from "node:child_process";
 import { symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -20,19 +17,12 @@ import { tellEngine, type EngineAddress } from "./engine.ts";
 import { impairmentIn } from "./impairment.ts";
 import { makeRunNetwork, removeContainer, removeFromEngine, RUN_LABEL, type RunNetwork } from "./labelled.ts";
 
-// The substrate of containers: machines with the system of an image, on a network of a Docker engine.
-
 export interface DockerSubstrateOptions extends SubstrateOptions {
   readonly engine: EngineAddress;
-  /** The image of every node. */
   readonly image: string;
 }
 
-/**
- * Opens the substrate in `run.workDir`, which is made if it is not there. Disposing it removes all that the engine has of the
- * run (its label, law 10), and the work folder; `evidenceDir` stays.
- * @throws DrillError `harness` when the work folder holds something that is not this run's; `environment` when the engine does not do as it is told.
- */
+/** Disposing removes the run's containers, networks and work folder. `evidenceDir` stays. */
 export async function openDockerSubstrate({ engine, image, ...options }: DockerSubstrateOptions): Promise<Substrate> {
   const facts = { kind: "docker", engine, isolation: "containers", absentCapabilities: absentInContainers() } as const;
   const { runId } = options.run;
@@ -46,11 +36,9 @@ export interface ContainersOptions {
   readonly engine: EngineAddress;
   readonly runId: string;
   readonly network: RunNetwork;
-  /** The image of every machine. */
   readonly image: string;
 }
 
-/** Disposing removes all that the engine has of the run. */
 export function containers({ engine, image, network, runId }: ContainersOptions): Site {
   let machines = 0;
   return {
@@ -105,8 +93,8 @@ export function containers({ engine, image, network, runId }: ContainersOptions)
 }
 
 /**
- * An engine mounts only what its own mount namespace has, and a disk of a machine's own is mounted in the worker's: the kernel is asked for a copy of the
- * mount, which is put into the container (open_tree(2) and move_mount(2), of Linux 5.2; their numbers are the same on every architecture).
+ * Docker cannot see mounts in the worker's namespace, so this copies one into the container with open_tree(2) and
+ * move_mount(2) (Linux 5.2; the numbers are the same on all architectures).
  */
 const SHOW = String.raw`
 my ($folder, $holder) = @ARGV;
@@ -129,25 +117,18 @@ async function show(holder: number, folder: string): Promise<void> {
 interface MachineContainerOptions {
   readonly engine: EngineAddress;
   readonly image: string;
-  /** The container's name. */
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** The network that it is on, by name, and its address there. */
   readonly network: string;
   readonly address: string;
-  /** Folders of this computer that it sees at the same paths. */
+  /** Bind-mounted at the same paths. */
   readonly folders: readonly string[];
 }
 
-/**
- * Starts it; nothing runs in it but a process that does nothing. It is removed by its label alone
- * (labelled.ts): testcontainers' own reaper is a container of an image that is not asked for here.
- * @returns the id of its first process, as this computer sees it.
- * @throws DrillError `environment` when the engine starts none.
- */
+/** Returns the host pid of its init. Cleanup goes by label, since testcontainers' reaper needs another image. */
 async function startMachineContainer(options: MachineContainerOptions): Promise<number> {
   const { engine, image, labels, name, network } = options;
-  // The only way to tell testcontainers which engine. A worker is one run, and has one.
+  // The only way to choose the engine in testcontainers. A worker uses just one.
   if (engine.host !== null) process.env["DOCKER_HOST"] = engine.host;
   try {
     const started = await new MachineContainer(image, options)
@@ -168,7 +149,7 @@ async function startMachineContainer(options: MachineContainerOptions): Promise<
   }
 }
 
-/** With what testcontainers has no call for. */
+/** testcontainers has no API for these settings. */
 class MachineContainer extends GenericContainer {
   constructor(image: string, { address, folders, network }: MachineContainerOptions) {
     super(image);
@@ -178,9 +159,7 @@ class MachineContainer extends GenericContainer {
   }
 }
 
-// A Docker engine as a service of a machine.
-
-/** What is mounted later is seen in containers that ask for it, as `rshared` says. */
+/** Docker inside a machine. `rshared` propagates later mounts to containers. */
 const UNIT = `[Unit]
 Description=Docker Application Container Engine
 
@@ -197,21 +176,17 @@ LimitNOFILE=infinity
 WantedBy=multi-user.target
 `;
 
-/** Seen: 2 s. */
+/** Measured: 2 s. */
 const ANSWERS_WITHIN_MS = 60_000;
 const ASK_EVERY_MS = 100;
 
-/** Has it started at boot. */
 async function installEngine(disk: string): Promise<void> {
   const units = join(disk, "etc/systemd/system");
   await writeFile(join(units, "docker.service"), UNIT);
   await symlink("/etc/systemd/system/docker.service", join(units, "multi-user.target.wants/docker.service"));
 }
 
-/**
- * Waits for the engine: a machine is there when its services run.
- * @returns how it is reached from here, by the machine's files as the kernel shows them.
- */
+/** Waits for the machine's Docker engine and returns its address on the host. */
 async function engineOn(init: number, { client }: EngineAddress): Promise<EngineAddress> {
   const own = { client, host: `unix:///proc/${init}/root/run/docker.sock` };
   const untilMs = performance.now() + ANSWERS_WITHIN_MS;

@@ -1,34 +1,28 @@
-/** The Docker engine, told by its own command line. Not its business: finding one (tools/), what is made in it (containers.ts, run-network.ts). */
 import { execFile } from "node:child_process";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { DrillError, messageOf } from "../../core/index.ts";
 
-/** Which engine, and by which client it is told. Data, since it goes to the worker. */
+/** Plain data, because it is sent to the worker. */
 export interface EngineAddress {
-  /** The client's name, or absolute path. */
   readonly client: string;
-  /** As in `DOCKER_HOST`; null: the one that the client takes by itself. */
+  /** As in `DOCKER_HOST`; null for the client's default. */
   readonly host: string | null;
 }
 
-/** Making or removing a container takes a second; a loaded machine takes its time. */
+/** Most commands take a second; this allows for a loaded host. */
 const DO_WITHIN_MS = 60_000;
 
-/** The variables of the command line itself. */
 export function engineEnvironment({ host }: EngineAddress): Readonly<Record<string, string>> {
   return {
-    // Named, since HOME may be that of a machine (launch-in-container.ts).
+    // Explicit, because HOME may be a machine's.
     DOCKER_CONFIG: process.env["DOCKER_CONFIG"] ?? join(homedir(), ".docker"),
     ...(host === null ? {} : { DOCKER_HOST: host }),
   };
 }
 
-/**
- * Does what the arguments say, and gives what was printed.
- * @throws DrillError `environment` with the engine's own words.
- */
+/** Runs `docker` and returns its output. Throws with Docker's error message. */
 export async function tellEngine(engine: EngineAddress, args: readonly string[]): Promise<string> {
   try {
     const { stdout } = await promisify(execFile)(engine.client, [...args], {
@@ -43,7 +37,6 @@ export async function tellEngine(engine: EngineAddress, args: readonly string[])
   }
 }
 
-/** What the command line said, else why it could not be asked. */
 function wordsOf(error: unknown): string {
   if (error instanceof Error && "stderr" in error && String(error.stderr).trim() !== "")
     return String(error.stderr).trim();

@@ -1,16 +1,16 @@
-/** A network that is bad and not cut: packets that are lost by chance, and a slow line. Done with the commands of the node's image, in its network. */
+/** Packet loss and bandwidth limits, applied with the tools in the node's image. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { DrillError, messageOf } from "../../core/index.ts";
 import { COMMAND_PATH, type Impairer } from "../process/cuts.ts";
 import type { Impairment } from "../substrate.ts";
 
-/** What may leave at once (tc-tbf(8)): some full packets, so that the rate is what counts. */
+/** A few full packets, so that the rate is the limit (tc-tbf(8)). */
 const BURST = "16kb";
-/** How long a packet may wait for its turn before it is dropped, as in the queue of a router. */
+/** Packets that queue longer are dropped, as in a router. */
 const QUEUE = "400ms";
 
-/** @param init tells the first process of the container, as this computer sees it. */
+/** `init` returns the host pid of the container's first process. */
 export function impairmentIn(init: () => number): Impairer {
   const inNode = async ([program, ...args]: readonly [string, ...string[]]): Promise<void> => {
     const enter = [`--net=/proc/${init()}/ns/net`, `--mount=/proc/${init()}/ns/mnt`];
@@ -27,10 +27,7 @@ export function impairmentIn(init: () => number): Impairer {
   };
 }
 
-/**
- * Packets are lost where they arrive: one that is dropped where it is sent from is not lost to its sender, who is told and sends it again.
- * Exported for its test.
- */
+/** Drops on ingress: a sender notices an egress drop and resends. */
 export function commandOf(impairment: Impairment, what: "start" | "end"): readonly [string, ...string[]] {
   if (impairment.kind === "slow") {
     const queue = ["tbf", "rate", `${impairment.bitsPerSecond}bit`, "burst", BURST, "latency", QUEUE];

@@ -1,24 +1,20 @@
-/**
- * How packets of a node are kept back: by its own neighbour table and routes, told to `ip` in its network namespace, wherever that came from.
- */
+/** Network partitions, made with neighbour entries and routes in the node's network namespace. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { DrillError, messageOf } from "../../core/index.ts";
 import type { CutManner, Impairment, NodeNetwork } from "../substrate.ts";
 
-/** A hardware address that nobody has: what is sent to it reaches nobody, and nobody says so. */
+/** An unused MAC address: packets sent to it vanish silently. */
 const NOBODY = "02:00:00:00:00:00";
 
-/** Where the commands of the system may lie without being on an ordinary user's PATH. */
+/** An ordinary user's PATH often lacks sbin. */
 export const COMMAND_PATH: string = `${process.env["PATH"] ?? ""}:/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin`;
 
-/** A network that can be cut, and that has lost its cuts with its namespace. */
 export interface CuttableNetwork extends NodeNetwork {
-  /** Cuts and impairs again what is cut and impaired: the node is in a new namespace. */
+  /** Reapplies cuts and impairments after the node gets a new namespace. */
   cutAgain(): Promise<void>;
 }
 
-/** How a network is impaired, or is not any more, in a namespace where the other is so now. */
 export interface Impairer {
   start(impairment: Impairment): Promise<void>;
   end(impairment: Impairment): Promise<void>;
@@ -27,10 +23,7 @@ export interface Impairer {
 const CANNOT_IMPAIR: Impairer["start"] = async () =>
   Promise.reject(new DrillError("environment", "network", "packet-loss and bandwidth are absent here"));
 
-/**
- * @param enter tells what to put before a command so that it runs in the node's network namespace.
- * @param impairer left out: it cannot be impaired.
- */
+/** `enter` returns the command prefix that enters the node's network namespace. */
 export function cuttable(
   enter: () => readonly string[],
   harnessAddress: string,
@@ -64,10 +57,7 @@ export function cuttable(
   };
 }
 
-/**
- * Both stop packets on connections that are open, too. A route of the kind `blackhole` would not be silent: it fails a
- * connection at once, as an invalid argument (ip-route(8)).
- */
+/** Both also cut open connections. A `blackhole` route is not silent: it fails with EINVAL (ip-route(8)). */
 export function cutOff(address: string, manner: CutManner, device: string): string {
   return manner === "drop"
     ? `neigh replace ${address} lladdr ${NOBODY} nud permanent dev ${device}`
@@ -80,7 +70,6 @@ function healOf(cuts: ReadonlyMap<string, CutManner>, address: string): string {
   return manner === "drop" ? `neigh del ${address} dev eth0\n` : `route del unreachable ${address}/32\n`;
 }
 
-/** Runs commands of `ip`, one a line, in the namespace that `enter` leads to. */
 export async function ip(enter: readonly string[], commands: string): Promise<void> {
   const [program, ...args] = [...enter, "ip", "-batch", "-"];
   const running = promisify(execFile)(program, args, { env: { PATH: COMMAND_PATH } });

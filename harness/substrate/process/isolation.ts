@@ -1,6 +1,4 @@
-/**
- * How a drill's worker process is kept apart from this computer and from other runs. The front asks here how to start the worker.
- */
+/** Isolates a worker from the host and from other runs. */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { DrillError, messageOf, PROGRAM } from "../../core/index.ts";
@@ -11,15 +9,12 @@ import { STATE_FOLDER_VARIABLE, stateFolder } from "./state-folder.ts";
 import { isOnSystemPath, SYSTEM_PATH } from "./system-path.ts";
 
 export type WorkerIsolation =
-  /** Processes, mounts and network of its own. An ordinary user becomes root in a user namespace first. */
+  /** pid, mount and network namespaces. Non-root users also need a user namespace. */
   | { readonly kind: "namespaces"; readonly userNamespace: boolean }
-  /** Mounts alone, where it must reach what is outside. */
+  /** For workers that need the host's network. */
   | { readonly kind: "mounts" };
 
-/**
- * Process 1 of the namespace: raises the loopback interface, starts the worker, reaps what is orphaned and ends with
- * the worker's exit code. With it everything else in the namespace ends.
- */
+/** PID 1 of the namespace. It reaps orphans, and its exit kills everything else there. */
 const INIT = `ip link set lo up
 export ${STATE_FOLDER_VARIABLE}=$1
 shift
@@ -28,7 +23,7 @@ wait $!`;
 
 const TRY_WITHIN_MS = 5_000;
 
-/** What machines of namespaces take, with the packages of Debian that have it. */
+/** Required commands and their Debian packages. */
 const NEEDED: Readonly<Record<string, string>> = {
   ip: "iproute2",
   nsenter: "util-linux",
@@ -37,10 +32,7 @@ const NEEDED: Readonly<Record<string, string>> = {
   "ssh-keygen": "openssh-client",
 };
 
-/**
- * Finds out by trying, which takes about 30 ms, whether a worker can have namespaces and machines in them.
- * @throws DrillError `skipped` with the reason and the remedy when it cannot.
- */
+/** Tries to create namespaces (about 30 ms). Throws `skipped` with a remedy if that fails. */
 export async function findNamespaces(): Promise<WorkerIsolation> {
   const otherwise = `or \`${PROGRAM} run --substrate docker\``;
   if (process.platform !== "linux")
@@ -70,10 +62,8 @@ export async function findNamespaces(): Promise<WorkerIsolation> {
 }
 
 /**
- * The command that starts `command` (a worker) in this isolation. Start it detached (a session of its own, so that
- * Ctrl-C on the terminal reaches the front alone) and with the run's label in its environment. Standard output, standard
- * error, an IPC channel and the exit code go through (128 + N when signal N ended the worker); standard input is empty.
- * SIGKILL to it ends everything in the namespaces; other signals do not reach the worker: use the channel.
+ * Start this command detached, so that Ctrl-C reaches only the front, and with the run's label. Output, IPC and the
+ * exit code pass through. SIGKILL ends everything inside; other signals do not reach the worker.
  */
 export function isolationCommand(
   isolation: WorkerIsolation,
@@ -85,7 +75,6 @@ export function isolationCommand(
   return ["unshare", ...user, ...apart, "--", "sh", "-c", INIT, "drillbook-init", stateFolder(), ...command];
 }
 
-/** What machines of namespaces cannot do, and with the commands of this system. Tests replace `hasCommand`. */
 export function absentInNamespaces(
   hasCommand: (command: string) => boolean = isOnSystemPath,
 ): readonly AbsentCapability[] {
@@ -111,7 +100,7 @@ export function absentInNamespaces(
   ];
 }
 
-/** Why a script cannot do what it does in this isolation; null: it can. */
+/** Returns the error, or null on success. */
 function tryOut(isolation: WorkerIsolation, script: string): Promise<string | null> {
   const [program, ...args] = isolationCommand(isolation, ["sh", "-c", script]);
   const { promise, resolve } = Promise.withResolvers<string | null>();

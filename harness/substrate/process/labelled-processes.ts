@@ -1,28 +1,20 @@
-/**
- * The processes that carry a run's label in their environment, as /proc shows them, and ending them.
- * Nothing without the label is ever signalled (law 10). Where there is no /proc (macOS) it sees nothing;
- * there process groups are all that is stopped, and the substrate says so.
- */
+/** Finds a run's processes in /proc by their environment. Nothing without the label is signalled (law 10). */
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { RUN_LABEL_VARIABLE } from "../../core/index.ts";
 
-/** One incarnation of a process: a process id alone may be used again, together with its start time it is not. */
+/** Includes the start time, because pids are reused. */
 export interface ProcessIdentity {
   readonly pid: number;
   /** Field 22 of /proc/PID/stat: clock ticks since boot; "" where there is no /proc. */
   readonly startTime: string;
 }
 
-/** A process of a run. */
 export interface LabelledProcess extends ProcessIdentity {
   readonly command: string;
 }
 
-/**
- * Every living process with the label of `runId`. A process that is dead and not yet reaped is not living.
- * @param variables which it must have been started with besides.
- */
+/** Excludes zombies. `variables` must also be in the environment. */
 export function labelledProcesses(
   runId: string,
   variables: Readonly<Record<string, string>> = {},
@@ -38,23 +30,17 @@ export function labelledProcesses(
   return found;
 }
 
-/** The identity of a living process, or null. */
 export function identityOf(pid: number): ProcessIdentity | null {
   const startTime = startTimeOf(pid);
   if (startTime !== null) return { pid, startTime };
   return read(process.pid, "stat") === null && answers(pid) ? { pid, startTime: "" } : null;
 }
 
-/** Whether this very incarnation still lives. */
 export function isAlive(identity: ProcessIdentity): boolean {
   return identityOf(identity.pid)?.startTime === identity.startTime;
 }
 
-/**
- * Kills every process with the run's label but this one and its ancestors, again and again until none is left (one may
- * be starting another), for at most `withinMs`.
- * @returns those that are still there.
- */
+/** Repeats, since a process can fork meanwhile. Spares this process and its ancestors. Returns the survivors. */
 export async function killLabelled(runId: string, withinMs: number): Promise<readonly LabelledProcess[]> {
   const spared = new Set(ancestors());
   const untilMs = performance.now() + withinMs;
@@ -62,45 +48,38 @@ export async function killLabelled(runId: string, withinMs: number): Promise<rea
     const left = labelledProcesses(runId).filter(({ pid }) => !spared.has(pid));
     if (left.length === 0 || performance.now() > untilMs) return left;
     for (const { pid, startTime } of left) {
-      // Looked at once more, right before: the id may belong to somebody else by now.
+      // Check again, because the pid may have been reused.
       if (startTimeOf(pid) === startTime && carries(pid, { [RUN_LABEL_VARIABLE]: runId })) kill(pid);
     }
     await delay(5);
   }
 }
 
-/** A process as a person reads it: its id and the beginning of its command. */
 export function showProcess({ pid, command }: LabelledProcess): string {
   return `${pid} ${command.slice(0, 200)}`.trimEnd();
 }
 
-/** The ids of the processes that `pid` started and that live. */
 export function childrenOf(pid: number): readonly number[] {
   return processIds()
     .map(Number)
     .filter((candidate) => startTimeOf(candidate) !== null && statFields(candidate)?.[1] === String(pid));
 }
 
-/** The process group of a process, dead and not yet reaped ones too; null when there is none, and where there is no /proc. */
 export function groupOf(pid: number): number | null {
   const group = statFields(pid)?.[2];
   return group === undefined ? null : Number(group);
 }
 
-/** The states (`R`, `S`, `T`...) of all threads of all processes of a group, as /proc shows them; empty when it is gone. */
 export function statesOfGroup(pgid: number): readonly string[] {
   return processIds()
     .filter((pid) => statFields(Number(pid))?.[2] === String(pgid))
     .flatMap((pid) => threadIds(pid).flatMap((thread) => stateOf(`${pid}/task/${thread}`) ?? []));
 }
 
-/** A thread in the middle of a write stops when the write is done, which a busy disk delays. */
+/** A thread finishes its disk write before it stops. */
 const STOPS_WITHIN_MS = 2000;
 
-/**
- * Waits until all threads of all processes of a group stand still, for 2 s at most. SIGSTOP takes effect when one of a process's threads takes
- * it, and until then the others go on: on a busy machine a member was seen to answer after it was signalled.
- */
+/** SIGSTOP is asynchronous: on a busy host a member still answered after the signal. */
 export async function untilStopped(pgid: number): Promise<void> {
   const untilMs = performance.now() + STOPS_WITHIN_MS;
   // Stopped by a signal, by a tracer, or dead (proc_pid_stat(5)).
@@ -113,7 +92,6 @@ function carries(pid: number, variables: Readonly<Record<string, string>>): bool
   return Object.entries(variables).every(([name, value]) => environment.includes(`\0${name}=${value}\0`));
 }
 
-/** This process and those that started it, as far as this pid namespace shows. */
 function ancestors(): number[] {
   const line: number[] = [];
   for (let pid = process.pid; pid > 0 && !line.includes(pid); pid = Number(statFields(pid)?.[1] ?? 0)) line.push(pid);
@@ -172,6 +150,6 @@ function kill(pid: number): void {
   try {
     process.kill(pid, "SIGKILL");
   } catch {
-    // It has ended by itself.
+    // Already gone.
   }
 }

@@ -1,4 +1,4 @@
-/** The substrate without Docker: machines in the namespaces that the drill's worker was started in (isolation.ts). */
+/** The substrate without Docker: machines inside the worker's namespaces (isolation.ts). */
 import { bootMachine } from "../machine/boot.ts";
 import type { Site } from "../machine/machines.ts";
 import { openNetwork } from "../machine/network.ts";
@@ -6,13 +6,11 @@ import { substrateOn, type SubstrateOptions } from "../machine/substrate-on.ts";
 import type { Substrate } from "../substrate.ts";
 import { absentInNamespaces } from "./isolation.ts";
 
-/** What `openProcessSubstrate` (open.ts) says. */
 export async function processSubstrate(options: SubstrateOptions): Promise<Substrate> {
   const facts = { kind: "process", engine: null, isolation: "namespaces" } as const;
   return substrateOn({ ...facts, absentCapabilities: absentInNamespaces() }, options, namespaces);
 }
 
-/** Makes their network. */
 async function namespaces(): Promise<Site> {
   const network = await openNetwork();
   return {

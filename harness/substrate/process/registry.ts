@@ -1,7 +1,4 @@
-/**
- * The runs on record: who runs what, so that what a crashed run left can be found and ended (law 9), and nothing else is.
- * Used by the front; not its business: what a run does.
- */
+/** Registers runs, so that `clean` can find the leftovers of a crash (law 9). */
 import { existsSync, readlinkSync } from "node:fs";
 import { lstat, mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
@@ -16,36 +13,24 @@ import type { RunEntry } from "./run-entry.ts";
 import { isRunId, runFolder, runsFolder, workDirOf } from "./state-folder.ts";
 
 const ENTRY_FILE = "run.json";
-/** How long `cleanRun` keeps killing what is left of a run. */
 const KILL_WITHIN_MS = 5_000;
 
-/** What a run left that nobody looks after any more, or what was kept up on request. */
 export interface Leftover {
   readonly runId: string;
-  /**
-   * `kept`: its cluster was left up on request and still is. `damaged`, its record, and `elsewhere`, on another machine or in another
-   * container with the same home folder: it may still be going on.
-   */
+  /** `kept`: by `--keep`. `damaged` (unreadable entry) and `elsewhere` (another host) may still be running. */
   readonly state: "crashed" | "kept" | "damaged" | "elsewhere";
   /** `PID COMMAND` of each living process with the run's label. */
   readonly processes: readonly string[];
-  /** Its folder, with its record and its nodes' files. */
   readonly folder: string;
-  /** What the files in it take on the disk. */
   readonly bytes: number;
-  /** Its containers and networks in a Docker engine, or why they cannot be seen. */
+  /** Its Docker containers and networks, or why they cannot be listed. */
   readonly inEngine: readonly string[];
 }
 
-/**
- * Puts a run on record. The caller is the front; the worker may live in namespaces: `workerPid` is its (outermost) process as
- * seen from here.
- * @throws DrillError `harness` when the run is on record already.
- */
+/** Called by the front. `workerPid` is the worker's outermost process. */
 export async function registerRun(run: {
   readonly runId: string;
   readonly workerPid: number;
-  /** The Docker engine that its nodes are in; null: they are in namespaces. */
   readonly engine: EngineAddress | null;
 }): Promise<void> {
   const { engine, runId, workerPid } = run;
@@ -70,26 +55,23 @@ export async function registerRun(run: {
   });
 }
 
-/** Removes a run's folder. Nothing happens when there is none. */
 export async function unregisterRun(runId: string): Promise<void> {
   const folder = runFolder(runId);
   const removal = { recursive: true, force: true, maxRetries: 5, retryDelay: 20 };
-  // Its record last: where something cannot be removed, the next `clean` still finds the run and its engine.
+  // Remove the entry last, so that `clean` can retry after a failure.
   for (const name of existsSync(folder) ? await readdir(folder) : [])
     if (name !== ENTRY_FILE) await rm(join(folder, name), removal);
   await rm(folder, removal);
 }
 
-/** Notes that a run's worker stays, with its cluster, after the front has ended (`--keep`). */
 export async function markKept(runId: string): Promise<void> {
   await change(runId, (entry) => ({ ...entry, kept: true }));
 }
 
-/** The entry of a run, or null. */
 export async function readEntry(runId: string): Promise<RunEntry | null> {
   try {
     const text = await readFile(join(runFolder(runId), ENTRY_FILE), "utf8");
-    // Loaded when there is something to read: the schema library would take a part of every command's start.
+    // Loaded lazily: zod would slow down every command's startup.
     const entry = (await import("./run-entry.ts")).parseRunEntry(text);
     return entry?.runId === runId ? entry : null;
   } catch {
@@ -97,7 +79,6 @@ export async function readEntry(runId: string): Promise<RunEntry | null> {
   }
 }
 
-/** Every run on record without a living front, and what was kept on request. Looks only. */
 export async function leftovers(): Promise<readonly Leftover[]> {
   const found: Leftover[] = [];
   for (const runId of await runIds()) {
@@ -123,18 +104,12 @@ function stateOf(entry: RunEntry | null): Leftover["state"] | "going on" {
   return entry.kept && entry.worker !== null && isAlive(entry.worker) ? "kept" : "crashed";
 }
 
-/** A process id means something on one machine, and in one pid namespace of it. */
+/** A pid is valid only on one host and in one pid namespace. */
 function thisMachine(): string {
   return [hostname(), process.platform === "linux" ? readlinkSync("/proc/self/ns/pid") : ""].join(" ");
 }
 
-/**
- * Ends every process that carries the run's label, removes its containers, networks and work folder, and takes it off the
- * record. Its reports stay.
- * @returns what was ended and removed, a line each.
- * @throws DrillError `usage` when the run is not on record, or its front still runs; `environment` when something cannot be
- * ended or removed: then it stays on record.
- */
+/** Removes everything but the run's reports and returns one line per item. On failure the run stays registered. */
 export async function cleanRun(runId: string): Promise<readonly string[]> {
   const folder = runFolder(runId);
   if (!existsSync(folder)) throw new DrillError("usage", "clean", `there is no run ${runId} on record`);
@@ -166,10 +141,7 @@ export async function cleanRun(runId: string): Promise<readonly string[]> {
   return [...removed, `folder ${folder}`];
 }
 
-/**
- * The command that puts a person where the nodes of a kept run are: into its namespaces. Add a command, or nothing for
- * a shell. Empty when nothing has to be entered. Null when the run is gone.
- */
+/** The nsenter command for a kept run. Empty if none is needed; null if the run is gone. */
 export async function howToEnter(runId: string): Promise<readonly string[] | null> {
   const entry = await readEntry(runId);
   const worker = entry?.worker ?? null;
@@ -182,7 +154,6 @@ export async function howToEnter(runId: string): Promise<readonly string[] | nul
   return ["nsenter", "--target", String(init), ...user, "--pid", "--net", "--mount"];
 }
 
-/** What the engine has of a run; where it cannot be asked, that alone. Looks only. */
 async function seenInEngine(runId: string): Promise<readonly string[]> {
   const engine = await engineOf(runId);
   if (engine === null) return [];
@@ -194,10 +165,7 @@ async function seenInEngine(runId: string): Promise<readonly string[]> {
   }
 }
 
-/**
- * The engine of a run's nodes: for a run whose record is damaged the one that answers now, if any. The client is looked up
- * anew, since no program is run that a record names.
- */
+/** Looks up the client again: never run a program that a state file names. */
 async function engineOf(runId: string): Promise<EngineAddress | null> {
   const entry = await readEntry(runId);
   if (entry?.engine === null || !existsSync(runFolder(runId))) return null;
@@ -212,7 +180,6 @@ async function change(runId: string, to: (entry: RunEntry) => RunEntry): Promise
   if (entry !== null) await writeEntry(to(entry));
 }
 
-/** Whole or not at all. */
 async function writeEntry(entry: RunEntry): Promise<void> {
   const file = join(runFolder(entry.runId), ENTRY_FILE);
   const draft = `${file}.${process.pid}`;
@@ -238,9 +205,7 @@ async function runIds(): Promise<readonly string[]> {
   return existsSync(folder) ? (await readdir(folder)).filter(isRunId).toSorted() : [];
 }
 
-// What is left of a run, seen from outside its worker (law 9). Looks only.
-
-/** Audits one run. Call it after the run's worker has ended and before its record is removed. */
+/** Call after the worker has exited and before the run is unregistered (law 9). */
 export async function auditResidue(runId: string): Promise<Omit<ResidueEntry, "kind" | "atMs">> {
   return {
     audited: true,

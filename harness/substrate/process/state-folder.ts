@@ -1,32 +1,22 @@
-/** Where runs are on record, each with its work folder: `~/.local/state/drillbook`. Reports are elsewhere. */
+/** The run registry and work folders live in `~/.local/state/drillbook`. */
 import { join } from "node:path";
 import { DrillError, ownFolder } from "../../core/index.ts";
 
-/** Tells a worker where its front has the state folder: in a user namespace it cannot see whose a folder is. */
+/** The front passes the folder down, because a worker in a user namespace cannot check its owner. */
 export const STATE_FOLDER_VARIABLE = "DRILLBOOK_STATE_DIR";
 
-/**
- * The state folder of this user.
- * @throws DrillError `environment` when another user could write in it.
- */
 export function stateFolder(): string {
   return process.env[STATE_FOLDER_VARIABLE] ?? ownFolder("state");
 }
 
-/** The folder of all runs on record. */
 export function runsFolder(): string {
   return join(stateFolder(), "runs");
 }
 
-/** Whether it can be a run's id, and so a folder's name. */
 export function isRunId(name: string): boolean {
   return /^[A-Za-z0-9][A-Za-z0-9._-]{0,199}$/.test(name);
 }
 
-/**
- * What belongs to one run: its record and its work folder.
- * @throws DrillError `harness` when the id cannot be a folder's name.
- */
 export function runFolder(runId: string): string {
   if (!isRunId(runId)) {
     throw new DrillError(
@@ -38,7 +28,6 @@ export function runFolder(runId: string): string {
   return join(runsFolder(), runId);
 }
 
-/** The work folder of a run (`RunContext.workDir`). */
 export function workDirOf(runId: string): string {
   return join(runFolder(runId), "work");
 }

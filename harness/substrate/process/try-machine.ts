@@ -1,4 +1,4 @@
-/** Boots one machine and removes it: whether drills without Docker work here is known only then. This file is also the worker that does so. */
+/** Boots one machine for `doctor`. This file is also the worker that does it. */
 import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -10,11 +10,7 @@ import { findNamespaces, isolationCommand } from "./isolation.ts";
 
 const WITHIN_MS = 30_000;
 
-/**
- * Takes about a second.
- * @returns how long the machine took to boot, in milliseconds.
- * @throws DrillError `skipped` with the remedy when this user can have no machines; Error when one does not boot.
- */
+/** Returns the boot time in milliseconds. Throws `skipped` if this user cannot create machines. */
 export async function tryMachine(): Promise<number> {
   const file = fileURLToPath(import.meta.url);
   const [program, ...args] = isolationCommand(await findNamespaces(), [process.execPath, file, "boot"]);

@@ -1,4 +1,3 @@
-/** A running dqlite cluster, as the rest of the harness uses it. The substrate owns its processes; here are only clients. */
 import { join } from "node:path";
 import { DrillError, type RunContext } from "../../core/index.ts";
 import type { ListedMember, MemberView } from "../../ledger/index.ts";
@@ -14,20 +13,15 @@ import { openStoredThread } from "./stored-thread.ts";
 import { ASK_LEADER, ASK_MEMBERS, askNode, leaderIn, membersIn, type WireMember, type WireReply } from "./wire.ts";
 
 export interface DqliteClusterOptions {
-  /** What people call it. */
   readonly name: string;
   readonly nodes: readonly ClusterNode[];
   readonly workstation: Machine;
   readonly run: RunContext;
 }
 
-/**
- * A member that is told to stop hands over what it does for the others, for which it looks for a leader for a minute at most
- * (go-dqlite app/app.go, Handover).
- */
+/** A stopping member spends up to a minute looking for a leader (go-dqlite app/app.go, Handover). */
 const ORDERLY_STOP_WITHIN_MS = 75_000;
 
-/** The cluster of these nodes. Opens no connection yet; disposing it ends its thread. */
 export function dqliteCluster({ name, nodes, run, workstation }: DqliteClusterOptions): Cluster {
   const turns = writersTurns();
   const folders = openStoredThread();
@@ -72,18 +66,14 @@ export function dqliteCluster({ name, nodes, run, workstation }: DqliteClusterOp
   };
 }
 
-// What one member says of itself and of its cluster, from what it knows alone: it is asked by dqlite's own protocol, since the
-// `dqlite` shell asks the node that it is given for the leader only, and puts every question to that one.
-
 type Place = Pick<ClusterNode, "name" | "peerUrl">;
 
-/** Asks one member, on a connection of its own. Never throws. */
+/** Uses the wire protocol, because the `dqlite` shell forwards every query to the leader. Never throws. */
 export async function viewMember(node: Place, timeoutMs: number): Promise<MemberView> {
   const reply = await askNode(placeOf(node.peerUrl), [ASK_LEADER, ASK_MEMBERS], timeoutMs);
   return viewIn(reply, node);
 }
 
-/** The view that a reply is. */
 export function viewIn(reply: WireReply, node: Place): MemberView {
   const [leaderBody, membersBody] = reply.kind === "answers" ? reply.bodies : [];
   const leader = leaderBody === undefined ? null : leaderIn(leaderBody);
@@ -107,7 +97,7 @@ export function viewIn(reply: WireReply, node: Place): MemberView {
   };
 }
 
-/** dqlite lists neither names nor where clients are served. */
+/** dqlite lists neither names nor client URLs. */
 function listed({ address, id, role }: WireMember): ListedMember {
   return { memberId: id, name: "", peerUrls: [peerUrlOf(address)], clientUrls: [], isLearner: role !== "voter" };
 }
@@ -117,13 +107,9 @@ function reasonOf(reply: WireReply): string {
   return reply.kind === "unreadable" ? (reply.said ?? "unreadable-answer") : rowOfNoAnswer(reply).reason;
 }
 
-/**
- * By which line of its log `dqlite-demo` says that it cannot go on: a panic of the Go runtime, a signal or an assertion of the C
- * library in it, or the error with which its command ends (github.com/spf13/cobra prints it behind `Error: `).
- */
+/** Go panics, signals, C assertions, and cobra's exit message. */
 const FATAL = [/^(panic|fatal error): /, /^SIG(ABRT|SEGV|BUS|ILL|FPE): /, /: Assertion `.*' failed\.$/, /^Error: /];
 
-/** Whether a line of the log is fatal. A line that only quotes such words is not. */
 export function isFatalLogLine(line: string): boolean {
   return FATAL.some((pattern) => pattern.test(line));
 }

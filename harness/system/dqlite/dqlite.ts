@@ -1,8 +1,4 @@
-/**
- * dqlite as a system under recovery: what a scenario says of it, and what the harness knows of it. Its member is `dqlite-demo`, a
- * key-value server on go-dqlite's `app`, the same that MicroK8s's k8s-dqlite stands on (docs/fidelity.md).
- * Not its business: making one (provision.ts).
- */
+/** Members run `dqlite-demo`, built on the same go-dqlite `app` as MicroK8s's k8s-dqlite (docs/fidelity.md). */
 import { mkdir, symlink } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { DrillError, formatMs, type RunContext } from "../../core/index.ts";
@@ -15,19 +11,18 @@ import { dqliteCluster } from "./dqlite-cluster.ts";
 import { DQLITE_SERVICE, dqliteUnit, LAYOUT, peerUrlOf, type MemberAddress } from "./layout.ts";
 
 export interface DqliteOptions {
-  /** Members, at n1, n2, ...; of three each is a voter. */
+  /** Named n1, n2, ... */
   readonly members: number;
-  /** Machines beside them without a member, at the names that follow; furnished with a unit. Default: none. */
+  /** Extra machines with a unit file but no member. Default: 0. */
   readonly spares?: number;
-  /** The size of a disk of its own that each member's folder lies on; needs `own-disks`. Default: none, as large as this computer's. */
+  /** Gives each member a separate disk of this size; needs `own-disks`. */
   readonly diskBytes?: number;
-  /** What people call the cluster; default: `dqlite`. */
+  /** Default: `dqlite`. */
   readonly name?: string;
-  /** Commands that a runbook expects on every node beside dqlite's own, e.g. `microk8s`: name to the path of the program. Default: none. */
+  /** Extra commands on every node, such as `microk8s`: name to path. */
   readonly nodeCommands?: Readonly<Record<string, string>>;
 }
 
-/** What go-dqlite's demo server and dqlite itself have no notion of. */
 const LACKS: UnsupportedFeatures = {
   revisions: "dqlite replicates SQLite's pages and gives a write no number that its client is told",
   deletes: "dqlite-demo puts and gets keys, and has no call to delete one",
@@ -40,20 +35,18 @@ const LACKS: UnsupportedFeatures = {
   "state-hash": "no dqlite member hashes its data",
 };
 
-/** What differs from the defaults, and why. */
 const SETTINGS: Partial<SystemSettings> = {
-  // There is one writer at a time. A write takes 5 ms (median) to 35 ms (99 %), and 25 to 160 ms where the disk serves other drills, too: forty writes a
-  // second, these and the probes', were more than it took then.
+  // Writes are serial and take up to 160 ms on a shared disk. 40 a second, with probes, was too many.
   writesPerSecond: 15,
   readsPerSecond: 10,
-  // The same: three members, a probe of each.
+  // Probes are writes too.
   serviceProbePeriodMs: 300,
-  // Leaders are found by asking, with pauses that grow (go-dqlite internal/protocol/connector.go).
+  // Leader discovery backs off (go-dqlite internal/protocol/connector.go).
   convergeWithinMs: 60_000,
   restartWithinMs: 60_000,
 };
 
-/** A dqlite cluster without TLS (Debian's `dqlite-demo` offers none), with the defaults of go-dqlite's `app`. */
+/** Without TLS, which Debian's `dqlite-demo` lacks. */
 export function dqlite({ diskBytes, members, name = "dqlite", nodeCommands = {}, spares = 0 }: DqliteOptions): System {
   const nodeNames = Array.from({ length: members + spares }, (_, index) => `n${index + 1}`);
   const own: ClusterToBe = {
@@ -70,11 +63,11 @@ export function dqlite({ diskBytes, members, name = "dqlite", nodeCommands = {},
     commandLines: { programs: { dqlite: "posix-flags" } },
     needs: [],
     nodeNames,
-    // dqlite's own (src/server.c), which go-dqlite's `app` leaves as it is.
+    // dqlite's default (src/server.c).
     electionTimeoutMs: 3000,
     memberNames: own.memberNames,
     secondCluster: null,
-    // A member of another configuration is not refused by words: dqlite's messages are answered by term and log alone.
+    // dqlite logs no rejection of a former member.
     oldDataRefusals: [],
     unsupported: LACKS,
     settings: SETTINGS,
@@ -82,19 +75,12 @@ export function dqlite({ diskBytes, members, name = "dqlite", nodeCommands = {},
   };
 }
 
-// Makes a dqlite cluster: nodes, links, units, first start. The first member makes the cluster; when it serves, the others ask it to be let in.
-// Not its business: what is asked of a cluster afterwards (dqlite-cluster.ts).
-
-/** A cluster that is to be made. */
 interface ClusterToBe extends Pick<System, "nodeNames" | "memberNames"> {
   readonly name: string;
-  /** Name to path. */
   readonly nodeCommands: Readonly<Record<string, string>>;
-  /** Null: no disk of its own. */
   readonly diskBytes: number | null;
 }
 
-/** Makes the cluster and starts a member on each node that is to have one. */
 async function provisionDqlite(own: ClusterToBe, options: ProvisionOptions): Promise<Cluster> {
   const { programs, recorder, run, substrate } = options;
   const nodes = await makeNodes(own, options);
@@ -106,7 +92,7 @@ async function provisionDqlite(own: ClusterToBe, options: ProvisionOptions): Pro
   for (const node of nodes) await furnishNode(node, first === undefined || node === first ? [] : [first]);
   for (const node of members) {
     await node.machine.start(DQLITE_SERVICE, "harness");
-    // Each makes the table when it starts, and ends for good if another writes at that instant (`database is locked`).
+    // Each member creates the table at startup and exits if another is writing (`database is locked`).
     if (node === first) await untilServes(node, run);
   }
   return dqliteCluster({ name: own.name, nodes, workstation, run });
@@ -137,12 +123,11 @@ function clusterNode(machine: Node, { runId }: Pick<RunContext, "runId">, isMemb
   };
 }
 
-/** The ports of dqlite's own examples. */
+/** The ports from dqlite's examples. */
 function addressOf({ address }: Node): MemberAddress {
   return { api: `${address}:8001`, db: `${address}:9001` };
 }
 
-/** Puts a member's files on its machine: after it, its service starts a member. */
 async function furnishNode({ machine }: ClusterNode, joins: readonly ClusterNode[]): Promise<void> {
   const member = addressOf(machine);
   await machine.export({ CLIENT_URL: `http://${member.api}`, DB_ADDRESS: member.db });
@@ -155,17 +140,12 @@ async function furnishNode({ machine }: ClusterNode, joins: readonly ClusterNode
   await machine.writeFile(LAYOUT.unit, dqliteUnit(member, others));
 }
 
-// The wait for a member that listens for clients, which it does when it has found a leader and made its table.
-
 /** A first start takes a second on an idle machine. */
 const WITHIN_MS = 30_000;
 const LOOK_EVERY_MS = 20;
 const TIMEOUT_MS = 500;
 
-/**
- * Resolves when the member answers a client at all.
- * @throws DrillError `environment` when it does not in time.
- */
+/** A member listens only after it has found a leader and created its table. */
 export async function untilServes(
   { clientUrl, name }: Pick<ClusterNode, "clientUrl" | "name">,
   { clock, signal }: Pick<RunContext, "clock" | "signal">,
@@ -173,7 +153,7 @@ export async function untilServes(
   using http = openHttp(clientUrl, null);
   const untilMs = clock.nowMs() + WITHIN_MS;
   for (;;) {
-    // The key without a name: any answer will do.
+    // Any reply will do.
     const came = await http.exchange({ method: "GET", path: "/", body: null }, TIMEOUT_MS);
     if (came.kind === "whole") return;
     if (clock.nowMs() >= untilMs) {

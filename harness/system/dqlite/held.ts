@@ -1,7 +1,6 @@
 /**
- * What one member itself holds: the database's file and its WAL, as the member has them in memory, which it hands out without
- * asking anybody (a `dump`; dqlite src/gateway.c). That is what it has applied; whether its folder says the same shows when it is
- * read again after every member was restarted from its folder. Not its business: what should be there.
+ * Reads a member's in-memory database with `dump` (dqlite src/gateway.c). The read-back after the rolling restart
+ * verifies the copy on disk.
  */
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -15,30 +14,23 @@ import { hashValue } from "../value-hash.ts";
 import { DATABASE } from "./layout.ts";
 import { askDump, askNode, dumpIn, type DumpedFile } from "./wire.ts";
 
-/** Where a member is asked, and where its files may lie meanwhile. */
 export interface DumpPlace {
   readonly host: string;
   readonly port: number;
-  /** Absolute path of a folder of the run's own. */
+  /** For temporary files. */
   readonly folder: string;
 }
 
-/** All rows that a member holds, or why they could not be had: in words, and as the outcome of a read. */
 type Dumped =
   | { readonly kind: "rows"; readonly rows: readonly Row[] }
   | { readonly kind: "none"; readonly why: string; readonly outcome: "refused" | "unknown" };
 
-/** Keys in one part. */
 const PART_KEYS = 1000;
-/** A member that is behind gets what it lacks within milliseconds; one that never gets it is asked until the time is over. */
 const LOOK_EVERY_MS = 100;
-/** Who is asked with less time than this left may only say that it was too short, and what it said before would be forgotten. */
+/** A last attempt with less time could time out and hide the real reason. */
 const FAIR_MS = 1000;
 
-/**
- * Reads the member as soon as it holds the marker. One that does not within the time-out is not read: a key that is not there
- * yet is not a key that is lost.
- */
+/** Waits for the marker first, so that replication lag does not look like loss. */
 export async function* readHeld(
   place: DumpPlace,
   { marker, prefix, timeoutMs }: HeldOptions,
@@ -66,7 +58,6 @@ export async function* readHeld(
   }
 }
 
-/** What the member itself holds under one key, as a read. */
 export async function readLocal(place: DumpPlace, key: string, timeoutMs: number): Promise<Attempt> {
   const dumped = await dump(place, timeoutMs);
   if (dumped.kind === "rows") return acknowledged(null, dumped.rows.find((row) => row.key === key)?.value ?? null);
@@ -91,21 +82,18 @@ function heldKey({ key, value }: Row): HeldKey {
   return { key, valueHash: hashValue(value), revision: null, version: null };
 }
 
-/** A key with its value (`model` of go-dqlite cmd/dqlite-demo). */
+/** The `model` table of go-dqlite cmd/dqlite-demo. */
 interface Row {
   readonly key: string;
   readonly value: string;
 }
 
-/**
- * Opens the files with SQLite, in a folder that is made for it below `folder` and removed again.
- * @returns null when they are no database that has such rows.
- */
+/** Returns null if the files are not a valid database. */
 async function rowsOf(files: readonly DumpedFile[], folder: string): Promise<readonly Row[] | null> {
   await mkdir(folder, { recursive: true });
   const own = await mkdtemp(join(folder, "dump-"));
   try {
-    // The names are the member's: taken for what they should be, and never as paths.
+    // Never use file names from the member as paths.
     for (const name of [DATABASE, `${DATABASE}-wal`]) {
       const file = files.find((one) => one.name === name);
       if (file !== undefined) await writeFile(join(own, name), file.bytes);

@@ -1,32 +1,20 @@
-/**
- * Roles of a runbook that copies the store of one node over the others: which node it takes for the good one, and which is behind. Bound
- * from what the nodes' folders say, never from what was injected (law 8).
- * Not its business: reading folders (stored.ts).
- */
+/** Binds roles from the nodes' data folders, never from the injected fault (law 8). */
 import type { MemberView } from "../../ledger/index.ts";
 import type { RoleBinder, RoleBinding } from "../cluster.ts";
 
 /**
- * How people find the good node.
- *
- * - `names`: by the highest number in a file's name, as somebody does who lists the folders; where that is the same, by the time at which a
- *   file was written last, which stands beside it. What lies in open segments has no such number, and damage has no sign.
- * - `log`: by the last term and index in the files, among folders that are whole.
- * - `mistaken`: an operator takes the folder for the good one whose log ends first.
+ * How the operator picks the good node. `names`: highest number in a file name, then modification time; this misses
+ * open segments and damage. `log`: last term and index among undamaged folders. `mistaken`: the shortest log.
  */
 export type GoodBy = "names" | "log" | "mistaken";
 
-/** A node with what it is ranked by, the highest first. */
 interface Ranked {
   readonly view: MemberView;
   readonly rank: readonly bigint[];
   readonly says: string;
 }
 
-/**
- * `good`: the node whose store is copied. `behind`: of the others the one that is furthest behind, by the same look. `other`: the
- * third one. Where two rank the same, the first by name comes first. Nobody is good where no node has a store.
- */
+/** Binds `good` (the source of the copy), `behind` (the most stale) and `other`. Ties go by name. */
 export function goodAndBehind(by: GoodBy): RoleBinder {
   return (views) => {
     const ranked = views
@@ -66,7 +54,7 @@ function rankOf({ stored }: MemberView, by: GoodBy): Omit<Ranked, "view"> {
   if (by === "names") {
     const written = writtenAtUnixMs === null ? "never" : `at ${(writtenAtUnixMs / 1000).toFixed(6)} s (Unix time)`;
     return {
-      // To the microsecond: what a Date holds is too coarse for stores that stop within one.
+      // Microseconds, because stores can stop within the same millisecond.
       rank: [BigInt(namedIndex ?? 0), BigInt(Math.round((writtenAtUnixMs ?? 0) * 1000))],
       says: `has ${namedIndex ?? "no number"} in its names and was written ${written}`,
     };
@@ -87,11 +75,7 @@ function compare(a: readonly bigint[], b: readonly bigint[]): number {
   return a.length - b.length;
 }
 
-// Roles of a runbook that goes on from the one node of a dqlite cluster that is left, and from new machines in the places of the others. Bound
-// from what the nodes' folders say, never from what was injected (law 8).
-// Not its business: several nodes with a store, of which one is the better (good-data.ts).
-
-/** `good`: the only node with a store. `new-1`, `new-2`...: those without one, by name. Where several have one, nobody is good. */
+/** Binds `good` to the only node with a store, and `new-1`, `new-2`, ... to those without. */
 export const goodAndNew: RoleBinder = (views) => {
   const byName = views.toSorted((a, b) => (a.node < b.node ? -1 : 1));
   const withStore = byName.filter(({ stored }) => stored !== null).map(({ node }) => node);
@@ -106,15 +90,11 @@ export const goodAndNew: RoleBinder = (views) => {
   ];
 };
 
-// Roles of a runbook about a member that runs, answers, and takes nothing in any more: neither what it says nor who lists it tells. Bound from
-// what the nodes' folders say, never from what was injected (law 8).
-// Not its business: ordering the logs (good-data.ts).
-
 const ROLES: Readonly<Record<string, string>> = { behind: "failed", good: "healthy" };
 
 /**
- * `failed`: the member whose log ends first. `healthy`: the one whose log ends last. Members that are well differ by a write or two, so that some
- * member is always the last: a runbook that goes by this looks at that machine itself before it acts.
+ * Binds `failed` to the shortest log and `healthy` to the longest. Even healthy members differ slightly, so the runbook
+ * must check the machine before it acts.
  */
 export const laggingAndHealthy: RoleBinder = (views) =>
   goodAndBehind("log")(views).flatMap(({ because, node, role }) => {

@@ -1,4 +1,3 @@
-/** The thread that looks into folders, one after another, and says what each holds. */
 import { parentPort } from "node:worker_threads";
 import { storedIn } from "./stored.ts";
 

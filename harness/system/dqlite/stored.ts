@@ -1,10 +1,9 @@
-/** What lies in a member's folder, read without its process: so it may be had of a member that does not answer. */
+/** Reads a member's data folder directly, which also works while the member is down. */
 import { DrillError } from "../../core/index.ts";
 import { highestNamedIndex, inspectStore, storesIn } from "../../inspect/index.ts";
 import type { StoredLog } from "../../ledger/index.ts";
 import { openStoreFolder } from "../open-store-folder.ts";
 
-/** The end of the log in the folder and what is damaged in it; null when there is no such store. */
 export function storedIn(folder: string): StoredLog | null {
   try {
     using view = openStoreFolder(folder, folder);
@@ -21,7 +20,7 @@ export function storedIn(folder: string): StoredLog | null {
       ),
     };
   } catch (error) {
-    // A machine without the folder, or a file that was just removed: nobody could look.
+    // The folder is missing, or a file was just removed.
     if (error instanceof DrillError) return null;
     throw error;
   }

@@ -1,9 +1,4 @@
-/**
- * dqlite's own protocol, as far as one node is asked for what it knows itself
- * (https://canonical.com/dqlite/docs/reference/wire-protocol). The node answers these requests from its own state, whether it
- * leads or not, and also when there is no leader.
- * Not its business: what the answers mean (view.ts, held.ts).
- */
+/** The dqlite requests that a node answers from its own state, even without a leader. */
 import { connect } from "node:net";
 import { codeOf, type NoAnswer } from "../http-exchange.ts";
 
@@ -13,25 +8,22 @@ import { codeOf, type NoAnswer } from "../http-exchange.ts";
  */
 const WORD_BYTES = 8;
 
-/** Bytes in so many words. */
 function wordsOf(count: number): number {
   return count * WORD_BYTES;
 }
 
-/** A body of one word. */
 export function bodyOfWord(value: bigint): Buffer {
   const word = Buffer.alloc(WORD_BYTES);
   word.writeBigUInt64LE(value);
   return word;
 }
 
-/** A body of one text. */
 export function bodyOfText(text: string): Buffer {
   const bytes = Buffer.from(`${text}\0`, "utf8");
   return Buffer.concat([bytes, Buffer.alloc(paddingOf(bytes.length))]);
 }
 
-/** Reads a body field by field. @throws RangeError where it ends too early. */
+/** Throws RangeError on a truncated body. */
 class BodyReader {
   readonly #body: Buffer;
   #at = 0;
@@ -66,39 +58,30 @@ function paddingOf(lengthBytes: number): number {
   return (WORD_BYTES - (lengthBytes % WORD_BYTES)) % WORD_BYTES;
 }
 
-/** A request: its type and its body, whole words. */
 interface WireRequest {
   readonly type: number;
   readonly body: Buffer;
 }
 
-/** The node that this node takes for the leader. */
 export const ASK_LEADER: WireRequest = { type: 0, body: bodyOfWord(0n) };
-/** The members with their roles, of the newest configuration in this node's log. */
 export const ASK_MEMBERS: WireRequest = { type: 16, body: bodyOfWord(1n) };
 
-/** The database's file and its WAL, as this node holds them in memory: what it has applied. */
 export function askDump(database: string): WireRequest {
   return { type: 15, body: bodyOfText(database) };
 }
 
-/** What came back: a body for each request, or why not. Data, never an exception (law 5). */
 export type WireReply =
   | { readonly kind: "answers"; readonly bodies: readonly Buffer[] }
-  /** It answered, but not what such a node does; `said` is its own error, where it told one. */
+  /** `said` is the node's error message, if any. */
   | { readonly kind: "unreadable"; readonly said: string | null }
   | Exclude<NoAnswer, { readonly kind: "closed" }>;
 
 const PROTOCOL_VERSION = 1n;
 const HEADER_BYTES = 8;
 
-/** Of a response that says what went wrong. */
 const FAILURE = 0;
 
-/**
- * Sends the requests on one new connection, one after another, and waits at most `timeoutMs` for all of it. Never throws, never
- * retries.
- */
+/** Uses one new connection and one deadline for all requests. Never throws or retries. */
 export async function askNode(
   { host, port }: { readonly host: string; readonly port: number },
   requests: readonly WireRequest[],
@@ -107,7 +90,7 @@ export async function askNode(
   const done = Promise.withResolvers<WireReply>();
   const socket = connect({ host, port });
   let stage: "connecting" | "sent" = "connecting";
-  // Put together only when a whole answer is there: a dump has tens of megabytes, in a thousand chunks.
+  // Concatenate only complete replies: a dump arrives in a thousand chunks.
   const chunks: Buffer[] = [];
   let [receivedBytes, neededBytes] = [0, HEADER_BYTES];
   const bodies: Buffer[] = [];
@@ -157,17 +140,12 @@ export async function askNode(
   }
 }
 
-// What the answers of one node say. Each is null when its bytes are not such an answer.
-
-/** A member as a node lists it. */
 export interface WireMember {
   readonly id: string;
-  /** The address that it replicates at. */
   readonly address: string;
   readonly role: "voter" | "stand-by" | "spare";
 }
 
-/** A file of a dump. */
 export interface DumpedFile {
   readonly name: string;
   readonly bytes: Buffer;
@@ -176,7 +154,7 @@ export interface DumpedFile {
 /** `DQLITE_VOTER`, `DQLITE_STANDBY`, `DQLITE_SPARE` (dqlite src/protocol.h). */
 const ROLES = ["voter", "stand-by", "spare"] as const;
 
-/** The leader's id, which is null when the node knows of none (id 0, without an address). */
+/** Id 0 without an address means no leader. Like the parsers below, returns null for an invalid body. */
 export function leaderIn(body: Buffer): { readonly id: string | null } | null {
   return read(() => {
     const fields = new BodyReader(body);
@@ -185,7 +163,6 @@ export function leaderIn(body: Buffer): { readonly id: string | null } | null {
   });
 }
 
-/** The members in the node's newest configuration. */
 export function membersIn(body: Buffer): readonly WireMember[] | null {
   return read(() => {
     const fields = new BodyReader(body);
@@ -199,7 +176,6 @@ export function membersIn(body: Buffer): readonly WireMember[] | null {
   });
 }
 
-/** The files of a database. */
 export function dumpIn(body: Buffer): readonly DumpedFile[] | null {
   return read(() => {
     const fields = new BodyReader(body);

@@ -1,25 +1,17 @@
-/**
- * Reads etcd's answers. Whatever has its default value (0, "", false, []) is left out of them; 64-bit numbers are decimal
- * strings, because they exceed 2^53.
- * Not its business: asking.
- */
+/** Parses etcd responses; null means malformed. Protobuf omits default values, and 64-bit numbers are strings. */
 import type { ListedMember } from "../../ledger/index.ts";
 import type { Message, Reply } from "./channel.ts";
 
-/** The body of a successful answer; null for any other reply. */
 export function successOf(reply: Reply): Message | null {
   return reply.kind === "answer" ? reply.body : null;
 }
 
-/** Which member answered, and how far it is. */
 export interface AnswerHeader {
   readonly clusterId: string;
   readonly memberId: string;
-  /** Absent from answers that are not about keys. */
   readonly revision: string | null;
 }
 
-/** The header of an answer; null if it has none that names a cluster and a member. */
 export function headerOf(body: Message): AnswerHeader | null {
   const header = objectAt(body, "header");
   const clusterId = header === null ? null : decimalAt(header, "cluster_id");
@@ -28,14 +20,12 @@ export function headerOf(body: Message): AnswerHeader | null {
   return { clusterId, memberId, revision: decimalAt(header, "revision") };
 }
 
-/** What `Maintenance/Status` says. */
 export interface StatusAnswer extends AnswerHeader {
-  /** Null when the member knows of no leader. */
   readonly leaderId: string | null;
   readonly term: string | null;
   readonly appliedIndex: string | null;
   readonly alarms: readonly string[];
-  /** Told from 3.6 on (`--quota-backend-bytes`, or the default of the version); before, by metrics.ts. */
+  /** Reported since 3.6. */
   readonly quotaBytes: string | null;
 }
 
@@ -45,7 +35,6 @@ export function statusOf(body: Message): StatusAnswer | null {
   const leader = decimalAt(body, "leader");
   return {
     ...header,
-    // Without a leader it is 0, which is left out.
     leaderId: leader === "0" ? null : leader,
     term: decimalAt(body, "raftTerm"),
     appliedIndex: decimalAt(body, "raftAppliedIndex"),
@@ -54,7 +43,6 @@ export function statusOf(body: Message): StatusAnswer | null {
   };
 }
 
-/** The members in an answer of `Cluster/MemberList`; null if there is none, or one that cannot be read. */
 export function membersOf(body: Message): readonly ListedMember[] | null {
   const listed = objectsAt(body, "members");
   if (listed === null || listed.length === 0) return null;
@@ -62,7 +50,6 @@ export function membersOf(body: Message): readonly ListedMember[] | null {
   return members.every((member) => member !== null) ? members : null;
 }
 
-/** One key of an answer of `KV/Range`. */
 export interface RangeItem {
   readonly key: Buffer;
   readonly value: Buffer;
@@ -77,27 +64,22 @@ export function rangeOf(body: Message): { readonly items: readonly RangeItem[]; 
   return { items, more: body["more"] === true };
 }
 
-/**
- * What `KV/Txn` says. `applied` is true when its writes were applied, all of them. Otherwise its condition did not hold,
- * nothing was changed, and `found` is what the one read of its else branch found.
- */
+/** If the compare failed, `found` is the result of the else branch's read. */
 export type TransactionAnswer =
   | { readonly applied: true; readonly revision: string }
   | { readonly applied: false; readonly found: readonly RangeItem[] };
 
-/** Null when it says neither for certain. */
 export function transactionOf(body: Message): TransactionAnswer | null {
   const revision = headerOf(body)?.revision ?? null;
   if (revision === null) return null;
   if (body["succeeded"] === true) return { applied: true, revision };
-  // Left out when false. Only the answer of the else branch shows that this is what was meant.
+  // Protobuf omits `false`, so require the else branch's response as proof.
   const [answer, ...others] = objectsAt(body, "responses") ?? [];
   const read = answer === undefined || others.length > 0 ? null : objectAt(answer, "response_range");
   const found = read === null || "succeeded" in body ? null : itemsOf(read);
   return found === null ? null : { applied: false, found };
 }
 
-/** What `Maintenance/HashKV` says of the data up to `revision`. */
 export function hashOf(
   body: Message,
   revision: string,
@@ -105,7 +87,7 @@ export function hashOf(
   const hash = body["hash"] ?? 0;
   if (headerOf(body) === null || typeof hash !== "number") return null;
   return {
-    // Named by etcd from 3.6 on; older ones hash at the revision that was asked for.
+    // Reported since 3.6; older versions hash at the requested revision.
     revision: decimalAt(body, "hash_revision") ?? revision,
     compactRevision: decimalAt(body, "compact_revision") ?? "0",
     hash: String(hash),
@@ -126,7 +108,7 @@ function memberOf(listed: Message): ListedMember | null {
 }
 
 function itemsOf(body: Message): readonly RangeItem[] | null {
-  // Left out when nothing was found; anything else that is not a list must not pass for "nothing was found".
+  // A malformed list must not look like an empty result.
   const found = body["kvs"] === undefined ? [] : objectsAt(body, "kvs");
   const items = found?.map(itemOf);
   return items?.every((item) => item !== null) === true ? items : null;

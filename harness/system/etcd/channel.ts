@@ -1,11 +1,6 @@
 /**
- * A channel to one member: etcd's own calls (gRPC over HTTP/2), one call one attempt, all on one connection that no other channel
- * shares (http2/connections.ts).
- * Not its business: what a reply means for a write (outcome.ts).
- *
- * etcd serves gRPC and plain HTTP on one TLS port and tells them apart by content type (server/embed/serve.go,
- * grpcHandlerFunc); it allows any number of streams. Its JSON gateway calls the same gRPC server once more over TLS, which costs
- * the member as much again (docs/decisions/etcd-client.md).
+ * gRPC to one member, without retries (docs/decisions/etcd-client.md). etcd serves gRPC and HTTP on the same port
+ * (server/embed/serve.go, grpcHandlerFunc).
  */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http2";
 import type { Type } from "protobufjs";
@@ -14,20 +9,17 @@ import { openConnections, type WholeAnswer } from "../http2/connections.ts";
 import type { LinkOptions } from "../http2/link.ts";
 import type { Rpc } from "./rpc.ts";
 
-/** Connections to one member. Disposing closes them; calls under way end as `closed`. */
+/** Connects on first use. Disposing ends calls in flight as `closed`. */
 export interface Channel extends Disposable {
-  /** Calls once; waits at most `timeoutMs` for the whole answer. Never throws because of the member, never retries. */
   call(rpc: Rpc, request: Message, timeoutMs: number): Promise<Reply>;
-  /** Gets the text at `path` of the member's HTTP server, once; null for anything but a whole answer with the status 200 in time. */
+  /** HTTP GET. Returns null unless the status is 200. */
   page(path: string, timeoutMs: number): Promise<string | null>;
 }
 
-/** The headers of a call. */
 export function grpcHeaders(path: string): OutgoingHttpHeaders {
   return { ":method": "POST", ":path": path, "content-type": "application/grpc", te: "trailers" };
 }
 
-/** Opens nothing yet: the first call makes a connection. */
 export function openChannel(options: LinkOptions): Channel {
   const connections = openConnections(options);
   return {
@@ -44,14 +36,10 @@ export function openChannel(options: LinkOptions): Channel {
   };
 }
 
-// What gRPC puts around messages and answers
-// (https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md).
-
-/** Before each message: whether it is compressed, and its length. */
+/** Compression flag and length (https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md). */
 const HEAD_BYTES = 5;
 const OK = "0";
 
-/** A message as it is sent. */
 export function grpcMessage(message: Uint8Array): Buffer {
   const bytes = Buffer.allocUnsafe(HEAD_BYTES + message.length);
   bytes[0] = 0;
@@ -60,7 +48,6 @@ export function grpcMessage(message: Uint8Array): Buffer {
   return bytes;
 }
 
-/** What a whole answer to a call says. Of one request there is one message. */
 function readReply({ body, headers, status }: WholeAnswer, response: Type): Reply {
   const error = errorIn(headers);
   if (error !== null) return { kind: "error", ...error };
@@ -69,14 +56,13 @@ function readReply({ body, headers, status }: WholeAnswer, response: Type): Repl
   return message === null ? { kind: "unreadable", status } : { kind: "answer", body: message };
 }
 
-/** The error that an answer ends with; null when it ends with none, or says nothing of it. */
 export function errorIn(headers: IncomingHttpHeaders): { readonly code: number; readonly message: string } | null {
   const { "grpc-message": message, "grpc-status": code } = headers;
   if (typeof code !== "string" || code === OK || !/^\d+$/.test(code)) return null;
   return { code: Number(code), message: typeof message === "string" ? unescaped(message) : "" };
 }
 
-/** Takes the parts of a stream of messages as they come, and gives each message when it is whole; null for one that cannot be read. */
+/** Reassembles messages from chunks; null stands for a malformed one. */
 export function messageReader(response: Type): (part: Buffer) => readonly (Message | null)[] {
   let rest: Buffer = Buffer.alloc(0);
   return (part) => {
@@ -94,7 +80,7 @@ export function messageReader(response: Type): (part: Buffer) => readonly (Messa
   };
 }
 
-/** Texts of errors have escapes for all but ASCII; one that is wrong is left as it is. */
+/** grpc-message is percent-encoded. */
 function unescaped(text: string): string {
   try {
     return decodeURIComponent(text);
@@ -103,37 +89,29 @@ function unescaped(text: string): string {
   }
 }
 
-// Messages of etcd as plain objects, written and read by protobufjs.
-
 /**
  * A message: its fields by name. What has its default value (0, "", false, none) may be left out. 64-bit numbers are decimal
  * strings, because they exceed 2^53; enumerated values are their names; bytes are bytes.
  */
 export type Message = Readonly<Record<string, unknown>>;
 
-/** The message's bytes. Text where bytes belong would be taken for base64: it must be made bytes before. */
+/** Pass Buffers for bytes fields: protobufjs reads strings as base64. */
 export function encode(type: Type, message: Message): Uint8Array {
   return type.encode(type.fromObject(message)).finish();
 }
 
-/** Reads a message. Null when the bytes are none of this kind. */
 export function decode(type: Type, bytes: Uint8Array): Message | null {
   try {
     return type.toObject(type.decode(bytes), { longs: String, enums: String });
   } catch {
-    // Cut, or something else altogether.
     return null;
   }
 }
 
-// What comes of one call to a member. Not its business: what that means for a write (outcome.ts).
-
-/** What came of one call. Data, never an exception: "not reachable" is something seen (law 5). */
+/** Network failures are values, not exceptions (law 5). */
 export type Reply =
-  /** A whole answer. */
   | { readonly kind: "answer"; readonly body: Message }
-  /** The member says no, by a code of gRPC. */
   | { readonly kind: "error"; readonly code: number; readonly message: string }
-  /** A whole answer that is not one of etcd's; `status` is HTTP's. */
+  /** `status` is the HTTP status. */
   | { readonly kind: "unreadable"; readonly status: number }
   | NoAnswer;

@@ -1,4 +1,4 @@
-/** The client of one member: puts, deletes, linearizable reads and transactions, each one attempt (laws 5 and 6). */
+/** Client for one etcd member. It never retries (laws 5 and 6). */
 import { COMPARE_FAILED } from "../../ledger/index.ts";
 import type { Attempt, StoreClient, Transaction, TransactionAttempt } from "../cluster.ts";
 import { acknowledged, notAcknowledged } from "../outcomes.ts";
@@ -7,15 +7,11 @@ import type { Channel, Message, Reply } from "./channel.ts";
 import { rowOf } from "./outcome.ts";
 import { RPC } from "./rpc.ts";
 
-/**
- * A client on a channel of its own; disposing closes it.
- * @param timeoutMs deadline of each attempt, from sending to the whole answer.
- */
 export function etcdClient(channel: Channel, timeoutMs: number): StoreClient {
   return {
     put: async (key, value) =>
       writeAttempt(await channel.call(RPC.put, { key: bytes(key), value: bytes(value) }, timeoutMs)),
-    // Of an absent key etcd acknowledges it too, with the store's revision as it is: nothing was changed.
+    // etcd also acknowledges deleting a missing key, with the current revision.
     delete: async (key) => writeAttempt(await channel.call(RPC.deleteRange, { key: bytes(key) }, timeoutMs)),
     get: async (key) => readAttempt(await channel.call(RPC.range, { key: bytes(key) }, timeoutMs)),
     getLocal: async (key) =>
@@ -58,7 +54,6 @@ function transactionRequest({ writes, onlyIf }: Transaction): Message {
   return { compare: [compare], success, failure: [{ request_range: { key } }] };
 }
 
-/** Acknowledged only by an answer that says that its writes were applied; refused only by one that shows its else branch. */
 function transactionAttempt(reply: Reply): TransactionAttempt {
   const body = successOf(reply);
   const answer = body === null ? null : transactionOf(body);

@@ -1,4 +1,3 @@
-/** A running etcd cluster, as the rest of the harness uses it. The substrate owns its processes; here are only clients. */
 import { createSecureContext } from "node:tls";
 import { DrillError, type RunContext } from "../../core/index.ts";
 import type { Machine } from "../../substrate/index.ts";
@@ -14,30 +13,27 @@ import { viewMember } from "./view.ts";
 import { openWatch } from "./watch.ts";
 
 export interface EtcdClusterOptions {
-  /** What people call it. */
   readonly name: string;
   readonly nodes: readonly ClusterNode[];
   readonly workstation: Machine;
-  /** Certificate of the authority, PEM. */
+  /** CA certificate, PEM. */
   readonly authority: string;
   readonly client: KeyPair;
   readonly run: RunContext;
-  /** Where the harness reaches a member whose own address only the cluster's network has. Default: that address. */
+  /** Overrides a client URL that the harness cannot reach. */
   readonly dial?: (node: ClusterNode) => string;
-  /** Whether every node has the next minor version, as `etcd-next`. Default: no. */
+  /** Every node has the next minor version, as `etcd-next`. */
   readonly hasNext?: boolean;
 }
 
-/** The program of the next minor version. */
 export const NEXT_ETCD = "etcd-next";
 
-/** Settings that 3.6 and 3.7 have no more (https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/): nothing of a recovery. */
+/** Removed in 3.6 or 3.7 (https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/), and unrelated to recovery. */
 const GONE_SETTINGS = /^(?:experimental-|enable-v2|proxy).*\n/gm;
 
-/** After SIGTERM a member hands over its leadership and closes its files; etcd itself waits for nothing longer than 7 s in that. */
+/** etcd's own longest wait during shutdown is 7 s. */
 const ORDERLY_STOP_WITHIN_MS = 30_000;
 
-/** The cluster of these nodes. Opens no connection yet. */
 export function etcdCluster(options: EtcdClusterOptions): Cluster {
   const { dial = ({ clientUrl }) => clientUrl, hasNext = false, nodes, run, workstation } = options;
   const credentials = createSecureContext({
@@ -64,7 +60,7 @@ export function etcdCluster(options: EtcdClusterOptions): Cluster {
       },
     };
   };
-  /** Views have connections of their own, so that a stalled client never stands before them. */
+  /** Separate connections, so that a stalled client cannot delay cluster probes. */
   const views = new Map(nodes.map((node) => [node.name, channelTo(node.name)]));
 
   return {
@@ -108,28 +104,24 @@ async function startNext({ machine }: ClusterNode): Promise<boolean> {
   return true;
 }
 
-// By which lines of its log etcd says that it cannot go on, or that it is in another cluster than its peers. It logs one JSON object a line with its `level`
-// (https://etcd.io/docs/v3.6/dev-internal/logging/); a panic of the Go runtime is plain text at the beginning of a line.
-
-/** Zap's levels at which the process ends. */
+/** zap levels that end the process. */
 const LEVELS: ReadonlySet<unknown> = new Set(["fatal", "panic", "dpanic"]);
 
-/** Whether a line of etcd's log is fatal or a panic. A line that only quotes such a word is not. */
+/** etcd logs JSON lines (https://etcd.io/docs/v3.6/dev-internal/logging/); Go panics are plain text. */
 export function isFatalLogLine(line: string): boolean {
   if (/^(panic|fatal error): /.test(line)) return true;
-  // Most lines are told apart without parsing them.
+  // Avoid parsing most lines.
   if (!line.startsWith("{") || !/"level":\s*"(fatal|panic|dpanic)"/.test(line)) return false;
   try {
     const parsed: unknown = JSON.parse(line);
     return typeof parsed === "object" && parsed !== null && "level" in parsed && LEVELS.has(parsed.level);
   } catch {
-    // A line that the process did not finish writing, because it was ending: its level stands at its beginning.
+    // A dying process can leave a truncated line.
     return /^\{"level":\s*"(fatal|panic|dpanic)"/.test(line);
   }
 }
 
-/** The member's own cluster id where the line says that a peer is in another cluster (rafthttp, `errClusterIDMismatch`); else null. */
+/** Returns the local cluster id from a mismatch line (rafthttp, `errClusterIDMismatch`), else null. */
 export function clusterUnlikePeers(line: string): string | null {
-  // Most lines are told apart without parsing them.
   return line.includes("cluster ID mismatch") ? (/"local-member-cluster-id":"([^"]+)"/.exec(line)?.[1] ?? null) : null;
 }

@@ -1,7 +1,4 @@
-/**
- * What one member itself holds at a revision: serializable ranges, which the member answers from its own data without
- * asking the others. Not its business: what should be there.
- */
+/** Reads one member's local data with serializable ranges. */
 import { MARKER_NOT_HELD, type HeldKey } from "../../ledger/index.ts";
 import type { Marker, HeldEnd, HeldOptions } from "../cluster.ts";
 import { hashValue } from "../value-hash.ts";
@@ -11,13 +8,12 @@ import { rowOf } from "./outcome.ts";
 import { RPC } from "./rpc.ts";
 import { askHash } from "./view.ts";
 
-/** Keys in one answer. Small enough for one answer to stay below a second on a slow machine, large enough to be few. */
+/** Keeps each response below a second on a slow host. */
 const PAGE_KEYS = 1000;
 
 /**
- * Reads page by page, at the revision at which this member holds the marker: a member that numbers writes otherwise than the one that
- * acknowledged the marker must be read at its own. The first page that is not answered ends it as incomplete, because a key that was
- * not read is not a key that is not there.
+ * Reads at this member's own revision of the marker, since diverged members number writes differently. Any failed page
+ * makes the read incomplete.
  */
 export async function* readHeld(
   channel: Pick<Channel, "call">,
@@ -54,7 +50,6 @@ export async function* readHeld(
   return { complete: true, revision, markerValueHash, reason: null, stateHash };
 }
 
-/** What the member itself holds under the marker's key. */
 type FoundMarker =
   | { readonly revision: string; readonly markerValueHash: string }
   | { readonly revision: null; readonly markerValueHash: string | null; readonly reason: string };
@@ -87,12 +82,11 @@ function heldKey(item: RangeItem): HeldKey {
   };
 }
 
-/** What the member said, where it said something: e.g. that the revision is still to come for it. */
 function whyNot(reply: Parameters<typeof rowOf>[0]): string {
   return reply.kind === "error" ? reply.message : rowOf(reply).reason;
 }
 
-/** The first key after all keys with this prefix: the prefix with its last byte that can grow by one grown, as etcd ranges want it. */
+/** The `range_end` for a prefix. */
 export function afterPrefix(prefix: Buffer): Buffer {
   const grown = Buffer.from(prefix);
   for (let index = grown.length - 1; index >= 0; index--) {

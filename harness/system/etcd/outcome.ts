@@ -1,10 +1,4 @@
-/**
- * Which reply means which outcome of a write (law 6): one table, first match wins.
- *
- * `refused` is an allow-list: only what is certain never to be applied. Everything else is `unknown`, and an error that
- * nobody thought of ends in the last row. To call an applied write refused would be a lie; to call a refused one unknown
- * only costs a key.
- */
+/** Classifies failed etcd writes (law 6). The first match wins. */
 import {
   fitsNoAnswer,
   firstRow,
@@ -16,16 +10,14 @@ import {
 } from "../outcomes.ts";
 import type { Reply } from "./channel.ts";
 
-/** A row of the table. */
 export type OutcomeRow = Row<ReplyPattern>;
 
-/** What a row applies to. An absent field matches anything. */
 export type ReplyPattern =
   | NoAnswerPattern
   | { readonly kind: "unreadable" | "anything" }
   | { readonly kind: "grpc"; readonly codes: readonly number[]; readonly message?: string };
 
-/** The table. gRPC codes and messages: etcd, api/v3rpc/rpctypes/error.go. */
+/** gRPC codes and messages: etcd, api/v3rpc/rpctypes/error.go. */
 export const OUTCOME_TABLE: readonly OutcomeRow[] = [
   ...NO_ANSWER_ROWS,
   unknown("unreadable-answer", { kind: "unreadable" }),
@@ -33,22 +25,21 @@ export const OUTCOME_TABLE: readonly OutcomeRow[] = [
   // etcd knows this error with code 8, but hands out its client-side twin, which leaves the server as code 2
   // (server/etcdserver/api/v3rpc/util.go, toGRPCErrorMap; 3.6.14).
   refused("too-many-requests", { kind: "grpc", codes: [2, 8], message: "etcdserver: too many requests" }),
-  // Is raised before the proposal and while applying it, and the answer does not say which.
+  // Raised both before the proposal and while applying it.
   unknown("no-space", { kind: "grpc", codes: [8], message: "etcdserver: mvcc: database space exceeded" }),
   // The request itself cannot be applied by any member.
   refused("invalid-argument", { kind: "grpc", codes: [3] }),
-  // The member does not know who asks and did not propose it.
+  // Rejected before the proposal.
   refused("unauthenticated", { kind: "grpc", codes: [16] }),
-  // Checked again while applying, so that no member applies it.
+  // Every member checks this again while applying.
   refused("permission-denied", { kind: "grpc", codes: [7] }),
-  // The member stopped waiting for a proposal that it had sent on.
+  // The proposal was already forwarded.
   unknown("server-deadline", { kind: "grpc", codes: [4] }),
   // No leader, leader changed, time-out: the proposal may be in some member's log.
   unknown("unavailable", { kind: "grpc", codes: [14] }),
   unknown("other-error", { kind: "anything" }),
 ];
 
-/** The row that applies to a reply that is not an acknowledgement. */
 export function rowOf(reply: Reply): OutcomeRow {
   return firstRow(OUTCOME_TABLE, (pattern) => fits(pattern, reply));
 }
@@ -65,7 +56,7 @@ function fits(pattern: ReplyPattern, reply: Reply): boolean {
         fitsNoAnswer(pattern, reply)
       );
     case "unreadable":
-      // An answer without what must be in it is no acknowledgement either; client.ts sends it here.
+      // client.ts also passes responses that lack a required field.
       return reply.kind === "unreadable" || reply.kind === "answer";
     case "grpc":
       return (

@@ -1,10 +1,6 @@
-/**
- * etcd's calls and their messages, as far as they are used here: names, numbers and types of fields as in
- * api/etcdserverpb/rpc.proto and api/mvccpb/kv.proto (3.5 to 3.7 agree on all of them). Fields that are not named are passed over.
- */
+/** The subset of api/etcdserverpb/rpc.proto and api/mvccpb/kv.proto that is used here; the same in 3.5 to 3.7. */
 import { parse, type Type } from "protobufjs";
 
-/** One call. */
 export interface Rpc {
   readonly path: string;
   readonly request: Type;
@@ -87,6 +83,5 @@ export const RPC: Readonly<Record<RpcName, Rpc>> = {
   status: rpc("Maintenance/Status", "Empty", "StatusResponse"),
   hashKv: rpc("Maintenance/HashKV", "HashKVRequest", "HashKVResponse"),
   memberList: rpc("Cluster/MemberList", "MemberListRequest", "MemberListResponse"),
-  /** A stream of answers that does not end by itself. */
   watch: rpc("Watch/Watch", "WatchRequest", "WatchResponse"),
 };

@@ -1,10 +1,6 @@
 /**
- * One watch through one member: a call whose answer does not end, on a connection of its own.
- *
- * It requires a leader (the metadata `hasleader`), as etcdctl and a Kubernetes API server do: a member that has had none for some election
- * time-outs ends it and says so (etcd, server/etcdserver/api/v3rpc/interceptor.go, monitorLeader). One that does not
- * require it hangs in silence at a member that is cut off, and makes that member's orderly stop seven seconds longer.
- * Not its business: opening again (workload/watchers.ts).
+ * Watches require a leader (`hasleader`), like those of etcdctl and kube-apiserver. Otherwise they hang on a
+ * partitioned member and delay its shutdown by 7 s (server/etcdserver/api/v3rpc/interceptor.go, monitorLeader).
  */
 import type { WatchEvent } from "../../ledger/index.ts";
 import { openLink, type LinkOptions } from "../http2/link.ts";
@@ -14,10 +10,9 @@ import { encode, errorIn, grpcHeaders, grpcMessage, messageReader, type Message 
 import { afterPrefix } from "./held.ts";
 import { RPC } from "./rpc.ts";
 
-/** What comes on the stream: its messages, and at last why there are no more. A message that cannot be read is null. */
+/** A null message is malformed. */
 type Heard = { readonly message: Message | null } | { readonly over: string };
 
-/** Opens the watch and tells what comes; see `Watches.open`. */
 export async function* openWatch(
   options: LinkOptions,
   { prefix, fromRevision, openWithinMs, signal }: WatchOptions,
@@ -43,7 +38,7 @@ export async function* openWatch(
     return { kind: opened ? "lost" : "not-opened", reason };
   };
   using link = openLink(options, () => undefined);
-  // Not whole: the member ends a watch whose client has nothing more to say.
+  // Keep the request open: etcd ends a watch when the client half-closes.
   link.begin(
     { headers, body, whole: false },
     {
@@ -78,22 +73,15 @@ export async function* openWatch(
   }
 }
 
-// Reads the messages of a watch. Not its business: the connection.
-
-/** One message of the stream. */
 export interface WatchAnswer {
   readonly created: boolean;
   readonly cancelled: boolean;
-  /** Of a cancelled watch; empty otherwise. */
   readonly cancelReason: string;
-  /** Told when the revisions that were asked for are gone; else null. */
   readonly compactRevision: string | null;
-  /** The store's revision in the header; null when left out. */
   readonly revision: string | null;
   readonly events: readonly WatchEvent[];
 }
 
-/** Null for a message that cannot be read: nobody knows then what it held. */
 export function readWatchMessage(message: Message): WatchAnswer | null {
   const header = objectAt(message, "header");
   const events = (objectsAt(message, "events") ?? []).map(eventOf);
@@ -117,7 +105,7 @@ function eventOf(event: Message): WatchEvent | null {
   const about = objectAt(event, "kv");
   const key = about?.["key"];
   const revision = about === null ? null : decimalAt(about, "mod_revision");
-  // Left out for a put, which is the default.
+  // Protobuf omits the default, PUT.
   const type = event["type"] ?? "PUT";
   if (!Buffer.isBuffer(key) || revision === null || (type !== "PUT" && type !== "DELETE")) return null;
   return { op: type === "PUT" ? "put" : "delete", key: key.toString("utf8"), revision };

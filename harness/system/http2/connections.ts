@@ -1,28 +1,21 @@
-/**
- * Connections of HTTP/2 to one server: all requests on one, which nobody else shares. A request that is given up ends its stream
- * alone: fifty may hang at once in an outage and cost no handshake.
- */
+/** Multiplexes requests on one HTTP/2 connection, so that calls that hang in an outage cost no handshakes. */
 import type { IncomingHttpHeaders } from "node:http2";
 import type { NoAnswer } from "../http-exchange.ts";
 import { openLink, type Link, type LinkOptions, type LinkRequest } from "./link.ts";
 
-/** Disposing closes them; exchanges under way end as `closed`. */
+/** Connects on first use and never retries. Disposing ends requests in flight as `closed`. */
 export interface Connections extends Disposable {
-  /** Sends once, and waits at most `timeoutMs` for the whole answer. Never throws because of the server, never retries. */
   exchange(request: Omit<LinkRequest, "whole">, timeoutMs: number): Promise<Exchange>;
 }
 
-/** A link and what is known of its life. */
 interface Used {
   readonly link: Link;
-  /** When it last gave a sign of life, on this thread's clock; at first, when it was opened. */
   heardAtMs: number;
   callsUnderWay: number;
-  /** No new call goes this way; it closes with its last one. */
+  /** Takes no new calls, and closes after the last one. */
   retired: boolean;
 }
 
-/** Opens nothing yet: the first exchange makes a connection. */
 export function openConnections(options: LinkOptions): Connections {
   const links = new Set<Used>();
   let current: Used | null = null;
@@ -35,10 +28,7 @@ export function openConnections(options: LinkOptions): Connections {
     links.add(used);
     return (current = used);
   };
-  /**
-   * A connection that stays silent while a call waits for its whole time-out may be dead without anybody having said so
-   * (packets dropped): the next calls take a new one, so that a server that is back is not missed for longer than that.
-   */
+  /** A connection that is silent for a whole timeout may be dead. Replace it, so that a recovery is seen promptly. */
   const retire = (used: Used): void => {
     used.retired = true;
     if (used.callsUnderWay === 0) used.link[Symbol.dispose]();
@@ -62,22 +52,16 @@ export function openConnections(options: LinkOptions): Connections {
   };
 }
 
-// One request on a connection, and its answer if it comes whole and in time.
-
-/** An answer as it came, or why none did. */
 export type Exchange = WholeAnswer | NoAnswer;
 
-/** Everything that the member said to one request. */
 export interface WholeAnswer {
   readonly kind: "whole";
-  /** HTTP's. */
   readonly status: number;
-  /** Those before the body, and those after it. */
+  /** Includes trailers. */
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
 }
 
-/** Sends once, and waits at most `timeoutMs` for the whole answer. */
 export async function oneExchange(link: Link, request: LinkRequest, timeoutMs: number): Promise<Exchange> {
   const { promise, resolve } = Promise.withResolvers<Exchange>();
   let headers: IncomingHttpHeaders = {};
@@ -92,7 +76,7 @@ export async function oneExchange(link: Link, request: LinkRequest, timeoutMs: n
     },
     failed: (failure) => resolve({ kind: "failure", ...failure }),
   });
-  // One more round of the loop: an answer that lies in the socket while this loop was late is an answer.
+  // Poll once more, in case the reply arrived while the event loop was stalled.
   const deadline = setTimeout(() => {
     setImmediate(() => {
       resolve({ kind: "deadline" });

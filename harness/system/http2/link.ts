@@ -1,9 +1,6 @@
 /**
- * One connection of HTTP/2 to a member, from the first packet to its end, and how far it has come: by that a call that failed was
- * certainly not sent, or may have been (no-answer.ts).
- *
- * TLS and HTTP/2 are begun when TCP is there, not before: in an outage most connections are refused, and to make what they need
- * costs five times as much as to be refused.
+ * One HTTP/2 connection that tracks whether a failed request can have been sent. TLS starts only after TCP connects: in
+ * an outage most connections are refused, and TLS setup costs five times as much.
  */
 import {
   connect as connectHttp2,
@@ -17,57 +14,48 @@ import { connect as connectTcp, type Socket } from "node:net";
 import { connect as connectTls, type SecureContext, type TLSSocket } from "node:tls";
 import { codeOf, type CallStage, type NoAnswer } from "../http-exchange.ts";
 
-/** Why a stream is over whose answer is not whole. No byte of a request leaves before the TLS handshake is done: no early data is sent. */
 export type LinkFailure = Pick<Extract<NoAnswer, { readonly kind: "failure" }>, "stage" | "code">;
 
-/** What is sent on one stream. */
 export interface LinkRequest {
   readonly headers: OutgoingHttpHeaders;
   readonly body: Uint8Array;
-  /** Whether that is all that this side says. */
+  /** Ends the request stream after the body. */
   readonly whole: boolean;
 }
 
-/** What is told of one stream; after `ended` or `failed` nothing more. */
+/** No call follows `ended` or `failed`. */
 export interface LinkListener {
-  /** Once before the data, and once more after it for what HTTP calls trailers. */
+  /** Called again for trailers. */
   headers(told: IncomingHttpHeaders): void;
   data(part: Buffer): void;
-  /** The other side has said all. */
   ended(): void;
-  /** The stream is over, and what was told is not all. */
   failed(failure: LinkFailure): void;
 }
 
 export interface LinkOptions {
   readonly clientUrl: string;
-  /** The run's authority and client certificate, made once because making it costs more than a call. */
+  /** Shared, because creating it costs more than a call. */
   readonly credentials: SecureContext;
 }
 
-/** A connection, made or being made. Disposing ends it at once; what is under way fails. */
 export interface Link extends Disposable {
-  /** Whether a new request may go this way. */
   accepts(): boolean;
-  /** Sends a request as soon as the connection is secure; returns what gives it up, after which its answer does not count. */
+  /** Sends after the handshake. Returns a function that cancels the request. */
   begin(request: LinkRequest, listener: LinkListener): () => void;
 }
 
-/** The other side did not agree to HTTP/2. */
 const NOT_HTTP2 = "ERR_ALPN";
-/** The connection or the stream ended without an error. */
 const CLOSED = "ERR_STREAM_PREMATURE_CLOSE";
 
-/** Begins to connect. `gone` is called when the connection is no more, or never came to be. */
+/** Calls `gone` when the connection closes or fails. */
 export function openLink({ clientUrl, credentials }: LinkOptions, gone: () => void): Link {
   const { hostname, port } = new URL(clientUrl);
   let stage: CallStage = "connecting";
   let session: ClientHttp2Session | null = null;
   let secure: TLSSocket | null = null;
-  /** Why the connection failed, in the words of its socket; its streams only say that they were cancelled. */
+  /** The socket's error; streams only report that they were cancelled. */
   let brokenBy: string | null = null;
   let over = false;
-  /** What waits for the handshake, and how to send it. */
   const waiting = new Map<LinkListener, (session: ClientHttp2Session) => void>();
 
   const failure = (code: string | null): LinkFailure => ({ stage, code: brokenBy ?? code ?? CLOSED });
@@ -91,9 +79,9 @@ export function openLink({ clientUrl, credentials }: LinkOptions, gone: () => vo
     }
     stage = "sent";
     const opened = connectHttp2(clientUrl, { createConnection: () => socket });
-    // Many calls may wait for it to be ready, each with a listener of its own.
+    // Each waiting call adds a listener.
     opened.setMaxListeners(0);
-    // Each call under way is told by its own stream.
+    // Each stream reports its own error.
     opened.on("error", () => undefined);
     session = opened;
     for (const send of waiting.values()) send(opened);
@@ -126,8 +114,7 @@ export function openLink({ clientUrl, credentials }: LinkOptions, gone: () => vo
       return () => giveUp();
     },
     [Symbol.dispose]: () => {
-      // All: each says goodbye on the one below it, which waits with that for its connection. A member that takes none (its
-      // queue is full, packets are dropped) would keep this thread alive for minutes.
+      // Destroy every layer: a graceful close to an unreachable member would keep this thread alive for minutes.
       session?.destroy();
       secure?.destroy();
       tcp.destroy();
@@ -139,7 +126,6 @@ interface StreamListener extends Omit<LinkListener, "failed"> {
   failed(code: string | null): void;
 }
 
-/** One stream; returns what resets it. */
 function beginStream(session: ClientHttp2Session, request: LinkRequest, listener: StreamListener): () => void {
   let stream: ClientHttp2Stream;
   try {
@@ -160,7 +146,7 @@ function beginStream(session: ClientHttp2Session, request: LinkRequest, listener
   stream.on("error", (error) => (code = codeOf(error)));
   stream.on("end", () => {
     ended = true;
-    // One that has more to say is not closed by the other side's end: to close it is ours.
+    // The server's end does not close a stream whose request is still open.
     if (!request.whole) stream.close();
   });
   stream.on("close", () => {

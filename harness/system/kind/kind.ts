@@ -10,42 +10,32 @@ import { engineEnvironment, makeRunNetwork, RUN_LABEL, tellEngine, type EngineAd
 /** The default of kind 0.30 (its release notes). `npm run docker-engine -- kind-node` makes one of this name where no registry answers. */
 export const KIND_NODE_IMAGE = "kindest/node:v1.34.0";
 
-/** Took 53 s on two processors; twice that beside other work. */
+/** Measured: 53 s on two cores, twice that under load. */
 const CREATE_WITHIN_MS = 300_000;
 const KUBECTL_WITHIN_MS = 180_000;
 
 export interface KindOptions {
   readonly run: RunContext;
   readonly engine: EngineAddress;
-  /** Paths of `kind` and `kubectl`. */
   readonly programs: Readonly<Record<string, string>>;
 }
 
-/** A running cluster. Its container and network bear the run's label and are removed with the run. */
+/** Its container and network have the run's label and are removed with the run. */
 export interface KindCluster {
-  /** Path of the administrator's kubeconfig. */
   readonly kubeconfig: string;
-  /** The node's IP address; this computer reaches NodePorts there. */
+  /** The host reaches NodePorts here. */
   readonly address: string;
-  /** The container's id, which is part of the control group of everything that runs on the node. */
+  /** Part of the cgroup path of every process on the node. */
   readonly containerId: string;
-  /** The node's file system as this computer sees it. */
+  /** The node's file system, as seen from the host. */
   readonly rootDir: string;
-  /**
-   * Runs `kubectl` with this standard input.
-   * @throws DrillError `environment` with its last words.
-   */
   kubectl(args: readonly string[], input?: string): Promise<string>;
 }
 
-/**
- * Creates a cluster with one control plane and waits until it is ready.
- * @throws DrillError `environment` with kind's own words.
- */
 export async function createKindCluster({ engine, programs, run }: KindOptions): Promise<KindCluster> {
   const folder = join(run.workDir, "kind");
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  // Short, since the node's name is a host name: 63 characters at most.
+  // Host names have at most 63 characters.
   const name = `drill-${createHash("sha256").update(run.runId).digest("hex").slice(0, 8)}`;
   const network = await makeRunNetwork(engine, run.runId, { name: `drillbook-${run.runId}-kind`, isInternal: false });
   const address = network.address(1);

@@ -1,7 +1,4 @@
-/**
- * A member in a pod, with the face of a node: its data lie on a volume, and the kubelet starts it again when it ends. What only a machine
- * has (shells, a network of its own, a new machine) it does not have.
- */
+/** Presents a pod as a node. It has no shell or network control and cannot be replaced. */
 import { spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readdirSync, readFileSync, statSync, writeSync } from "node:fs";
 import { access, readFile, rm, writeFile } from "node:fs/promises";
@@ -14,7 +11,7 @@ import type { KindCluster } from "./kind.ts";
 export interface PodNodeOptions {
   readonly name: string;
   readonly cluster: Pick<KindCluster, "address" | "rootDir">;
-  /** NAMESPACE_CLAIM, as kind's storage class names the folders of volumes. */
+  /** NAMESPACE_CLAIM, as kind names volume folders. */
   readonly volume: string;
   readonly processes: PodProcesses;
 }
@@ -22,7 +19,7 @@ export interface PodNodeOptions {
 /** Where kind's default storage class keeps volumes (local-path-provisioner). */
 const VOLUMES = "var/local-path-provisioner";
 
-/** The node. Its disk is the volume that the pod has now, at another path once its claim was made anew. */
+/** The disk's path changes when the claim is recreated. */
 export function podNode({ cluster, name, processes, volume }: PodNodeOptions): Node {
   const volumes = join(cluster.rootDir, VOLUMES);
   const volumeNow = (): string => {
@@ -52,7 +49,7 @@ export function podNode({ cluster, name, processes, volume }: PodNodeOptions): N
         () => false,
       ),
     remove: async (path) => rm(inside(path), { recursive: true, force: true }),
-    // The kubelet does.
+    // The kubelet starts it.
     start: async () => Promise.resolve(),
     signal: async (_process, signal, actor) => Promise.resolve(processes.signal(name, signal, actor)),
     isRunning: () => processes.pidOf(name) !== null,
@@ -69,29 +66,23 @@ export function podNode({ cluster, name, processes, volume }: PodNodeOptions): N
   };
 }
 
-// The processes of containers in pods, found among this computer's: the kernel shows them here, too. Nothing is asked of the cluster, so
-// that they are seen while it is down. Not its business: which pods there are.
-
 export interface PodProcessesOptions {
   readonly cluster: Pick<KindCluster, "containerId" | "rootDir">;
   readonly namespace: string;
-  /** Their names. Each has one container that is watched, with one process of the same name. */
+  /** In each pod, one container with a process of the same name is watched. */
   readonly pods: readonly string[];
   readonly process: string;
   readonly run: RunContext;
   readonly recorder: Recorder;
 }
 
-/** What runs in the pods. Disposing stops the watching and touches no process. */
+/** Found in the host's /proc, which also works while the cluster is down. */
 export interface PodProcesses extends Disposable {
   pidOf(pod: string): number | null;
-  /** Resolves when the pod's process does not run. */
   exited(pod: string): Promise<void>;
-  /** Nothing happens when it does not run. */
   signal(pod: string, signal: NodeJS.Signals, actor: Actor): void;
-  /** To be called before somebody deletes the pod: the kubelet then ends the process (SIGTERM), and a new pod takes its place. */
+  /** Call before deleting the pod, to record who caused the exit. */
   isDeletedBy(pod: string, actor: Actor): void;
-  /** What the container has written over all its starts. */
   logFileOf(pod: string): string;
 }
 
@@ -101,12 +92,11 @@ interface Running {
   lastSignalledBy: Actor | null;
 }
 
-/** Shorter than the kubelet needs to start a container again. */
+/** Shorter than a container restart. */
 const LOOK_EVERY_MS = 100;
-/** A container's first program is a shell for some milliseconds; who is another program after this long stays one. */
+/** A container starts as a shell and execs its program within milliseconds. */
 const BECOMES_WITHIN_MS = 3000;
 
-/** Begins to watch. */
 export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
   const { cluster, namespace, pods, process: name, recorder, run } = options;
   const running = new Map<string, Running>();
@@ -136,11 +126,11 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
     const command = read(pid, "cmdline").split("\0").slice(0, -1);
     const variables = read(pid, "environ").split("\0").slice(0, -1);
     const pod = pods.find((one) => variables.includes(`HOSTNAME=${one}`));
-    // Each new pod has another, so it is recorded as the manifest has it.
+    // This differs for each pod, so record the manifest's form.
     const address = variables.find((one) => one.startsWith("POD_IP="))?.slice("POD_IP=".length) ?? "";
     if (pod === undefined || running.has(pod)) return;
     const uid = /pod([\da-f][\da-f_-]{35})/.exec(read(pid, "cgroup"))?.[1]?.replaceAll("_", "-") ?? "";
-    // The kubelet starts a container of the same pod again by itself; a new pod is there because somebody took the old one away.
+    // The kubelet restarts containers by itself. A new pod means that the old one was deleted.
     const isRestart = lastPod.get(pod) === uid;
     const actor = lastPod.has(pod) ? (isRestart ? null : (deletedBy.get(pod) ?? "runbook")) : "harness";
     if (!isRestart) deletedBy.delete(pod);
@@ -159,7 +149,7 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
     const [file] = readdirSync(folder).toSorted((a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10));
     const log = openSync(logFileOf(pod), "a", 0o600);
     writeSync(log, `=== started at ${run.clock.nowMs().toFixed(3)} ms\n`);
-    // containerd puts the time, the stream and whether the line is whole before each line.
+    // containerd prefixes each line with the time, the stream and a partial-line flag.
     const plain = String.raw`sed --unbuffered --regexp-extended 's/^\S+ std(out|err) [FP] //'`;
     const follow = `tail --bytes=+1 --follow=descriptor --pid=${pid} --sleep-interval=0.2 "$0" | ${plain}`;
     spawn("sh", ["-c", follow, join(folder, file ?? "0.log")], { stdio: ["ignore", log, "ignore"] }).unref();

@@ -1,8 +1,4 @@
-/**
- * The API of Kubernetes through one of its servers, by the project's own client, and one call is one attempt: what that client sends goes
- * over connections of the harness's (http2/connections.ts), which say how far a call that failed had come and close one stream of a call
- * that is given up. Not its business: what is asked (client.ts), and what an answer means for a write (outcome.ts).
- */
+/** Runs the official Kubernetes client over the harness's connections, which know whether a failed call was sent. */
 import {
   CoreV1Api,
   createConfiguration,
@@ -16,21 +12,18 @@ import type { NoAnswer } from "../http-exchange.ts";
 import { openConnections, type Exchange, type WholeAnswer } from "../http2/connections.ts";
 import type { LinkOptions, LinkRequest } from "../http2/link.ts";
 
-/** Connections to one server. Disposing closes them; calls under way end as `closed`. */
+/** Connects on first use and never retries. Disposing ends calls in flight as `closed`. */
 export interface Api extends Disposable {
-  /** Calls once; waits at most `timeoutMs` for the whole answer. Never throws because of the server, never retries. */
   call<T>(ask: (core: CoreV1Api) => Promise<T>, options: CallOptions): Promise<Reply<T>>;
 }
 
 export interface CallOptions {
   readonly timeoutMs: number;
-  /** What the client does not say of its own; default: nothing. */
   readonly contentType?: string;
-  /** Parameters that the API takes and its description does not have; default: none. */
+  /** Parameters that the OpenAPI description lacks. */
   readonly query?: Readonly<Record<string, string>>;
 }
 
-/** Opens nothing yet: the first call makes a connection. */
 export function openApi(options: LinkOptions): Api {
   const connections = openConnections(options);
   const baseServer = new ServerConfiguration(options.clientUrl, {});
@@ -49,7 +42,7 @@ export function openApi(options: LinkOptions): Api {
         const body = await ask(new CoreV1Api(configuration));
         return { kind: "answer", body };
       } catch (error) {
-        // Whatever the client makes of an answer, the answer itself is at hand; before there is one only we can have failed.
+        // An error before any exchange is a harness bug.
         const { came } = sent;
         if (came === null) throw error;
         return came.kind === "whole" ? readRefusal(came) : came;
@@ -82,24 +75,18 @@ function response({ body, headers, status }: WholeAnswer): ResponseContext {
   );
 }
 
-// What comes of one call to the API. Not its business: what that means for a write (outcome.ts).
-
-/** What came of one call. Data, never an exception: "not reachable" is something seen (law 5). */
+/** Network failures are values, not exceptions (law 5). */
 export type Reply<T> =
-  /** A whole answer with what was asked for. */
   | { readonly kind: "answer"; readonly body: T }
   | Refusal
-  /** A whole answer that is neither; `status` is HTTP's. */
   | { readonly kind: "unreadable"; readonly status: number }
   | NoAnswer;
 
-/** The server says no, in an object of its own (https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/status). */
+/** https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/status */
 export interface Refusal {
   readonly kind: "refusal";
-  /** HTTP's. */
   readonly code: number;
   readonly message: string;
-  /** The object that it is about, when it names one: its resource, e.g. `podtemplates`, and its name. */
   readonly about: { readonly resource: string; readonly name: string } | null;
 }
 
@@ -109,13 +96,11 @@ const STATUS = z.object({
   details: z.object({ kind: z.string().optional(), name: z.string().optional() }).optional(),
 });
 
-/** Reads a whole answer that is not what was asked for. */
 export function readRefusal({ body, status }: Pick<WholeAnswer, "body" | "status">): Refusal | Reply<never> {
   const said = status < 400 ? null : refusalIn(status, parsed(body.toString("utf8")));
   return said ?? { kind: "unreadable", status };
 }
 
-/** The refusal that an object is; null when it is none. */
 export function refusalIn(code: number, object: unknown): Refusal | null {
   const { data } = STATUS.safeParse(object);
   if (data === undefined) return null;
@@ -124,7 +109,6 @@ export function refusalIn(code: number, object: unknown): Refusal | null {
   return { kind: "refusal", code, message: data.message ?? "", about };
 }
 
-/** The value of a JSON text; undefined when it is none. */
 export function parsed(text: string): unknown {
   try {
     return JSON.parse(text) as unknown;

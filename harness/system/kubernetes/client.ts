@@ -1,4 +1,4 @@
-/** The client of one API server: objects that are applied, deleted and read, each in one call and one attempt (laws 5 and 6). */
+/** Client for one API server. It never retries (laws 5 and 6). */
 import { PatchStrategy, type V1PodTemplate } from "@kubernetes/client-node";
 import type { Attempt, StoreClient } from "../cluster.ts";
 import { acknowledged, notAcknowledged } from "../outcomes.ts";
@@ -6,17 +6,11 @@ import type { Api, Reply } from "./api.ts";
 import { NAMESPACE, objectNameOf, objectOf, RESOURCE, storedIn } from "./object.ts";
 import { rowOf } from "./outcome.ts";
 
-/** By which the API knows whose fields are whose. */
 const FIELD_MANAGER = "drillbook";
 
-/**
- * A client on connections of its own; disposing closes them.
- * @param timeoutMs deadline of each attempt, from sending to the whole answer.
- */
 export function objectClient(api: Api, timeoutMs: number): StoreClient {
   return {
-    // Server-side apply: the only call that makes an object or changes it, whichever it takes. One that changes nothing has no new
-    // revision, so that no value may be written twice in a row.
+    // Server-side apply is the only upsert. Repeating a value would create no revision.
     put: async (key, value) => {
       const body = objectOf(key, value);
       const target = { name: objectNameOf(key), namespace: NAMESPACE, fieldManager: FIELD_MANAGER, force: true };
@@ -31,7 +25,7 @@ export function objectClient(api: Api, timeoutMs: number): StoreClient {
       const target = { name: objectNameOf(key), namespace: NAMESPACE };
       return writeAttempt(await api.call(async (core) => core.deleteNamespacedPodTemplate(target), { timeoutMs }));
     },
-    // Without a resourceVersion the server asks etcd, and etcd its majority.
+    // Without a resourceVersion, this is a quorum read from etcd.
     get: async (key) => read(api, key, { timeoutMs }),
     getLocal: async (key) => readCached(api, key, timeoutMs),
     transact: async () => {
@@ -41,7 +35,6 @@ export function objectClient(api: Api, timeoutMs: number): StoreClient {
   };
 }
 
-/** What the server itself has in its cache of objects, without asking etcd. */
 export async function readCached(api: Api, key: string, timeoutMs: number): Promise<Attempt> {
   return read(api, key, { timeoutMs, query: { resourceVersion: "0" } });
 }
@@ -58,7 +51,6 @@ export function writeAttempt(reply: Reply<V1PodTemplate>): Attempt {
   return acknowledged(stored.revision);
 }
 
-/** An object, or the server's word that there is none of this name. */
 export function readAttempt(reply: Reply<V1PodTemplate>, name: string): Attempt {
   const isAbsent =
     reply.kind === "refusal" && reply.code === 404 && reply.about?.resource === RESOURCE && reply.about.name === name;

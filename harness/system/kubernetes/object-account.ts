@@ -1,4 +1,4 @@
-/** What an account of objects of the Kubernetes API changes in a drill. */
+/** Settings for drills that write Kubernetes objects instead of etcd keys. */
 import type { UnsupportedFeatures } from "../../ledger/index.ts";
 import type { SystemSettings } from "../cluster.ts";
 
@@ -6,7 +6,7 @@ export const OBJECTS_LACK: UnsupportedFeatures = {
   transactions: "the API of Kubernetes writes one object in one call",
 };
 
-/** A write through the API costs several times as much as one of etcd, and each probe is one. */
+/** An API write costs several times as much as an etcd write, and probes are writes too. */
 export const OBJECT_SETTINGS: Partial<SystemSettings> = {
   writesPerSecond: 20,
   readsPerSecond: 10,

@@ -1,7 +1,4 @@
-/**
- * A cluster of Kubernetes whose account is made of objects: what clients write, read and watch goes through the API server of
- * each host; what members say of themselves, and how they are restarted, stays etcd's.
- */
+/** Sends the workload through each host's API server. Member status and restarts still use etcd. */
 import { createSecureContext } from "node:tls";
 import type { Clock, RunContext } from "../../core/index.ts";
 import { MARKER_NOT_HELD, type HeldKey, type StateHash } from "../../ledger/index.ts";
@@ -15,21 +12,17 @@ import { rowOf } from "./outcome.ts";
 import { openObjectWatch } from "./watch.ts";
 
 export interface ObjectClusterOptions {
-  /** The cluster of its etcd; disposed with this one. */
+  /** The etcd cluster; disposed with this one. */
   readonly store: Cluster;
-  /** Where the API server of a node is. */
   readonly apiUrlOf: (node: ClusterNode) => string;
-  /** Certificate of the authority, PEM. */
+  /** CA certificate, PEM. */
   readonly authority: string;
-  /** Of somebody to whom Kubernetes allows everything. */
   readonly admin: KeyPair;
   readonly run: RunContext;
 }
 
-/** How long a member of etcd may take for its hash. */
 const HASH_WITHIN_MS = 10_000;
 
-/** The cluster. Opens no connection yet. */
 export function objectCluster({ admin, apiUrlOf, authority, run, store }: ObjectClusterOptions): Cluster {
   const credentials = createSecureContext({ ca: authority, cert: admin.certificate, key: admin.key });
   const urls = new Map(store.nodes.map((node) => [node.name, apiUrlOf(node)]));
@@ -53,7 +46,7 @@ export function objectCluster({ admin, apiUrlOf, authority, run, store }: Object
   return {
     ...store,
     openClient: (node, { timeoutMs }) => objectClient(apiOf(node), timeoutMs),
-    // An API server asks whichever member of etcd it is connected to.
+    // An API server can be connected to any etcd member.
     openMemberClient: store.openClient,
     probeAccess: (node) => ({
       kind: "kubernetes",
@@ -81,26 +74,18 @@ export function objectCluster({ admin, apiUrlOf, authority, run, store }: Object
   };
 }
 
-// What one API server itself holds: its cache of all objects, which it keeps by watching etcd and serves without asking
-// (`resourceVersion=0`). Not its business: what the members of etcd hold (etcd/held.ts), and what should be there.
-
 export interface HeldBy {
   readonly api: Api;
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  /** The hash of what the member of etcd beside this server holds at a revision; null when it was not told. */
+  /** The hash of the etcd member on the same host. */
   readonly hashAt: (revision: string) => Promise<StateHash | null>;
 }
 
-/** Keys in one part. */
 const PART_KEYS = 1000;
-/** The cache is behind etcd by milliseconds; a server that never comes to the marker is asked until the time is over. */
 const LOOK_EVERY_MS = 100;
 
-/**
- * Lists the server's objects as soon as it holds the marker. One that does not within the time-out is not read: an object that is not
- * there yet is not one that is lost. What it holds under the marker's key is told whatever its number there.
- */
+/** Lists the server's watch cache. Waits for the marker first, so that lag does not look like loss. */
 async function* readHeldObjects(
   held: HeldBy,
   { marker, prefix, timeoutMs }: HeldOptions,
@@ -109,7 +94,7 @@ async function* readHeldObjects(
   if (marker === null) return { ...none, markerValueHash: null, reason: "there is no marker to read behind" };
   const seen = await awaitMarker(held, marker, timeoutMs);
   if (seen !== null) return { ...none, ...seen };
-  // All at once: a server that is asked for a part of what it has cached gives all of it (apiserver, pkg/storage/cacher).
+  // No paging: the cache ignores limits (apiserver, pkg/storage/cacher).
   const reply = await held.api.call(
     async (core) => core.listNamespacedPodTemplate({ namespace: NAMESPACE, resourceVersion: "0" }),
     {
@@ -129,7 +114,7 @@ async function* readHeldObjects(
   return { complete: true, revision, markerValueHash, reason: null, stateHash };
 }
 
-/** Null when the server holds the marker; else why not. */
+/** Returns null on success. */
 async function awaitMarker(
   { api, clock, signal }: HeldBy,
   { key, value }: Marker,
@@ -147,7 +132,7 @@ async function awaitMarker(
   }
 }
 
-/** An object that was not made as these are is told with a value that nobody wrote, so that it is not overlooked. */
+/** A foreign object gets an empty value, so that the judge reports it. */
 function heldKey(object: Parameters<typeof storedIn>[0]): readonly HeldKey[] {
   const stored = storedIn(object);
   const name = object.metadata?.name;

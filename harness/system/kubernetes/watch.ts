@@ -1,9 +1,6 @@
 /**
- * One watch of the objects through one API server: a call whose answer does not end, on a connection of its own.
- *
- * Not by the client's own `Watch`: it passes over what it cannot read, ends a watch that is silent for 30 s, and does not let itself be
- * ended before it is open, while what a watcher here leaves out is held against the page.
- * Not its business: opening again (workload/watchers.ts).
+ * Avoids the official client's `Watch`, which skips unreadable lines, ends after 30 s of silence and cannot be
+ * cancelled while opening. Missed events would count against the runbook.
  */
 import { z } from "zod";
 import type { WatchEvent } from "../../ledger/index.ts";
@@ -13,13 +10,10 @@ import { parsed, refusalIn, type Api } from "./api.ts";
 import { keyOf, NAMESPACE, RESOURCE } from "./object.ts";
 import { rowOf } from "./outcome.ts";
 
-/** What comes on the stream: that it is open, its lines, and at last why there are no more. */
 type Heard = "open" | { readonly line: string } | { readonly over: string };
 
-/** From where a watch is to be, and the server's revision where it was asked for that. */
 type Start = { readonly from: string; readonly told: string | null } | { readonly reason: string };
 
-/** Opens the watch and tells what comes; see `Watches.open`. */
 export async function* openObjectWatch(
   link: LinkOptions,
   api: Api,
@@ -38,7 +32,7 @@ export async function* openObjectWatch(
   const stop = (): void => over("client-closed");
   signal.addEventListener("abort", stop, { once: true });
   if (signal.aborted) stop();
-  // A watch is told what comes after the revision that it names.
+  // resourceVersion is exclusive.
   const after = BigInt(start.from) - 1n;
   const path = `/api/v1/namespaces/${NAMESPACE}/${RESOURCE}?watch=true&resourceVersion=${after}`;
   using connection = openLink(link, () => undefined);
@@ -65,7 +59,7 @@ export async function* openObjectWatch(
     for (;;) {
       const next = await heard.take();
       if (next === "open") {
-        // Once before the data; trailers come with no status.
+        // Trailers also trigger this.
         if (!opened) yield { kind: "created", revision: start.told };
         opened = true;
         clearTimeout(deadline);
@@ -83,7 +77,7 @@ export async function* openObjectWatch(
   }
 }
 
-/** From now on: a list tells the revision of the store, as for every client that lists and then watches. */
+/** List, then watch, as other clients do. */
 async function now(api: Api, timeoutMs: number): Promise<Start> {
   const reply = await api.call(async (core) => core.listNamespacedPodTemplate({ namespace: NAMESPACE, limit: 1 }), {
     timeoutMs,
@@ -93,9 +87,8 @@ async function now(api: Api, timeoutMs: number): Promise<Start> {
   return { from: String(BigInt(told) + 1n), told };
 }
 
-// What a watch of the API tells, line by line (https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes). Pure.
+// https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
 
-/** What one line tells. */
 export type WatchLine = { readonly event: WatchEvent } | { readonly end: WatchEnd };
 
 const OBJECT = z.object({
@@ -107,10 +100,8 @@ const LINE = z.union([
   z.object({ type: z.literal("ERROR"), object: z.looseObject({ code: z.number() }) }),
 ]);
 
-/** The revisions from which on a watch is wanted are not kept any more. */
 const GONE = 410;
 
-/** Cuts a stream into lines; what is not ended yet waits for its rest. */
 export function lineReader(): (part: Buffer) => readonly string[] {
   let rest: Buffer = Buffer.alloc(0);
   return (part) => {
@@ -125,10 +116,7 @@ export function lineReader(): (part: Buffer) => readonly string[] {
   };
 }
 
-/**
- * Null when it cannot be read: then it is not known what was told.
- * @param fromRevision what the watch has asked for
- */
+/** Returns null for a malformed line. */
 export function readWatchLine(line: string, fromRevision: string): WatchLine | null {
   const { data } = LINE.safeParse(parsed(line));
   if (data === undefined) return null;
@@ -144,10 +132,7 @@ export function readWatchLine(line: string, fromRevision: string): WatchLine | n
   return { event: { op: data.type === "DELETED" ? "delete" : "put", key: keyOf(name), revision } };
 }
 
-/**
- * The oldest revision that is kept, which stands in the message: `too old resource version: 5 (12)` says that changes after 12 are
- * (apiserver, pkg/storage/cacher/watch_cache.go). Where it does not, the one that was asked for, of which all is known that a watcher needs: it is gone.
- */
+/** Parses `too old resource version: 5 (12)` (apiserver, pkg/storage/cacher/watch_cache.go). */
 function oldestIn(message: string, asked: string): string {
   const after = /\((\d+)\)$/.exec(message)?.[1];
   return after === undefined ? asked : String(BigInt(after) + 1n);

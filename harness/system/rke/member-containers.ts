@@ -1,7 +1,4 @@
-/**
- * The containers of etcd on one virtual machine, as its engine tells of them: who started one, that it ended, what it wrote. Whoever runs
- * them, the record has it; nothing here restarts one (law 2). What the engine restarts by itself is on record as nobody's.
- */
+/** Records etcd's containers on one machine from Docker events. It never restarts one on its own (law 2). */
 import { spawn, type ChildProcess } from "node:child_process";
 import { appendFileSync, closeSync, mkdirSync, openSync } from "node:fs";
 import { join } from "node:path";
@@ -18,29 +15,26 @@ export interface MemberContainersOptions {
   readonly recorder: Recorder;
 }
 
-/** What runs on one machine. Disposing it stops the watching, and touches no container. */
+/** Disposing leaves the containers running. */
 export interface MemberContainers extends AsyncDisposable {
-  /** Makes a container that is there go, and records it when the engine tells of it. */
   start(name: string, actor: Actor): Promise<void>;
-  /** Makes a container and starts it, with the arguments of `docker`. */
+  /** Creates and starts a container with these `docker` arguments. */
   make(name: string, args: readonly string[], actor: Actor): Promise<void>;
-  /** Nothing happens when it does not run. */
   signal(name: string, signal: NodeJS.Signals, actor: Actor): Promise<void>;
   isRunning(name: string): boolean;
   exited(name: string): Promise<void>;
   logFileOf(name: string): string;
-  /** The machine is gone, and with it all that ran on it. */
+  /** Call when the machine was destroyed. */
   gone(actor: Actor): void;
 }
 
-/** What the engine tells (docs.docker.com/reference/cli/docker/system/events). */
+/** https://docs.docker.com/reference/cli/docker/system/events */
 interface EngineEvent {
   readonly Action: string;
   readonly Actor: { readonly ID: string; readonly Attributes: Readonly<Record<string, string>> };
   readonly timeNano: number;
 }
 
-/** What a container is asked after its start. */
 const INSPECTED =
   "[{{.RestartCount}}, {{.State.Restarting}}, {{.State.Pid}}, {{json .Path}}, {{json .Args}}, {{json .Config.Env}}]";
 type Words = readonly string[] | null;
@@ -48,18 +42,18 @@ type Inspected = readonly [number, boolean, number, path: string | null, args: W
 const GONE = "[0, false, 0, null, null, null]";
 
 interface Running {
-  /** The value of RKE's label: one that was renamed, or was made under another name for a while, is the same service. */
+  /** From RKE's label, which survives a rename. */
   readonly name: string;
   readonly pid: number;
   readonly ended: PromiseWithResolvers<void>;
   lastSignalledBy: Actor | null;
 }
 
-/** Begins to watch; what was started before is not seen. */
+/** Misses containers that started earlier. */
 export function watchMemberContainers(options: MemberContainersOptions): MemberContainers {
   const { engine, node, recorder, run } = options;
   const running = new Map<string, Running>();
-  /** Who is starting a container, by its name; everybody else who does so is the runbook, but for the engine itself. */
+  /** Actors by container name. Other starts come from the runbook or the restart policy. */
   const starting = new Map<string, Actor>();
   const restarts = ownRestarts();
   const logDir = join(run.evidenceDir, "nodes", node);
@@ -129,7 +123,7 @@ export function watchMemberContainers(options: MemberContainersOptions): MemberC
 
   const watching = ["events", "--filter", "type=container", "--filter", `label=${NAME_LABEL}=${ETCD_SERVICE}`];
   const events = follow([...watching, "--format", "{{json .}}"], "pipe");
-  /** One after another, in the engine's order. */
+  /** Keeps events in order. */
   let taken = Promise.resolve();
   if (events.stdout !== null)
     createInterface({ input: events.stdout }).on("line", (line) => {
@@ -171,33 +165,29 @@ export function watchMemberContainers(options: MemberContainersOptions): MemberC
   };
 }
 
-/** As `docker logs` takes an instant; what is lost of a number of nanoseconds in JavaScript is less than a microsecond. */
+/** The format of `docker logs`. Rounding loses less than a microsecond. */
 function secondsOf(nano: number): string {
   const digits = BigInt(nano).toString().padStart(10, "0");
   return `${digits.slice(0, -9)}.${digits.slice(-9)}`;
 }
 
-// Which starts of a container are the engine's own, by its restart policy (`--restart=always`), and which are somebody's. The engine's events
-// do not say; its count of restarts does: it grows by one with each exit that the policy answers, before the exit is told, and whoever
-// starts the container sets it to 0 (Docker 26: moby, daemon/monitor.go, and container/container.go, `ResetRestartManager`).
+// Docker events do not mark policy restarts, but RestartCount does: it grows before each such exit is reported, and a
+// manual start resets it (Docker 26: daemon/monitor.go; container/container.go, `ResetRestartManager`).
 
-/** What the engine says of a container when it is asked after a start. */
 export interface Counted {
   /** `.RestartCount`. */
   readonly restarts: number;
-  /** `.State.Restarting`: what was started has ended by now, and the count has the restart in it that is to come. */
+  /** `.State.Restarting`: the count already includes the next restart. */
   readonly isRestarting: boolean;
 }
 
-/** Told of every start of every container, in order. */
+/** Must see every start, in order. */
 export interface OwnRestarts {
-  /** Whether this start of the container with this id is the engine's own. */
   isOwn(id: string, counted: Counted): boolean;
 }
 
-/** Knows of no container yet: the first start of each is somebody's, for nothing is started again that never ran. */
 export function ownRestarts(): OwnRestarts {
-  /** The count at the last start. One that was asked for late may have been higher already. */
+  /** A late inspection can already show a higher count. */
   const atLastStart = new Map<string, number>();
   return {
     isOwn: (id, { isRestarting, restarts }) => {

@@ -1,7 +1,3 @@
-/**
- * Makes an RKE cluster: virtual machines with their engines, certificates, images and the containers of each host, as RKE starts them.
- * Not its business: what is asked of the cluster afterwards (etcd-cluster.ts asks its members).
- */
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { DrillError, type RunContext } from "../../core/index.ts";
@@ -25,13 +21,11 @@ import { watchMemberContainers, type MemberContainers } from "./member-container
 import type { Pki } from "./pki.ts";
 import type { RkeOptions } from "./rke.ts";
 
-/** The folder of certificates on a host. */
 const SSL = "/etc/kubernetes/ssl";
 
-/** A cluster that is to be made. */
 export type ClusterToBe = Pick<System, "nodeNames" | "memberNames"> & Required<Omit<RkeOptions, "members" | "spares">>;
 
-/** Makes the cluster and starts its containers; a spare is a machine with its engine, the images and RKE's files. */
+/** A spare gets Docker, the images and RKE's files. */
 export async function provisionRke(own: ClusterToBe, options: ProvisionOptions): Promise<Cluster> {
   const { programs, recorder, run, substrate } = options;
   const { prefix } = own;
@@ -58,7 +52,7 @@ export async function provisionRke(own: ClusterToBe, options: ProvisionOptions):
   await workstation.writeFile("root/.kube/config", ADMIN_KUBECONFIG, 0o600);
   await workstation.export({ ...etcdctlEnvironment(members.map(({ clientUrl }) => clientUrl)), PREFIX: prefix });
   const etcdHosts = members.map(({ machine }) => machine);
-  // What lies on a spare is of another cluster with the same settings: a runbook that takes it over must say whom a member knows and an API server asks.
+  // A spare's files come from another cluster, so a runbook must correct the addresses in them.
   const others = machines.filter((machine) => !etcdHosts.some(({ name }) => name === machine.name));
   const servicesOfHost = (host: Node): readonly Service[] =>
     servicesOf({ host, etcdHosts: own.memberNames.includes(host.name) ? etcdHosts : others, images, prefix });
@@ -85,10 +79,7 @@ export async function provisionRke(own: ClusterToBe, options: ProvisionOptions):
   };
 }
 
-/**
- * The same, for one machine at a time. With three at once the engines took two processors and the disk whole, and the harness's loop stood still
- * for up to 0.6 s while the new machines came up; seen on 23 November 2026.
- */
+/** Preparing three machines at once stalled the harness for up to 0.6 s. */
 function oneAfterAnother(furnish: (machine: Node) => Promise<void>): (machine: Node) => Promise<void> {
   let last = Promise.resolve();
   return async (machine) => {
@@ -98,9 +89,8 @@ function oneAfterAnother(furnish: (machine: Node) => Promise<void>): (machine: N
   };
 }
 
-/** The same cluster, whose clients write to the API of each host. */
 async function withObjects(store: Cluster, { admin, authority }: Pki, run: RunContext): Promise<Cluster> {
-  // The client of Kubernetes is a thousand files, which no other drill needs.
+  // Loaded on demand: the Kubernetes client has a thousand files.
   const { objectCluster } = await import("../kubernetes/object-cluster.ts");
   const apiUrlOf = ({ machine }: ClusterNode): string => `https://${machine.address}:6443`;
   return objectCluster({ store, apiUrlOf, authority, admin, run });
@@ -127,7 +117,6 @@ interface LayOutOptions extends Pick<RkeOptions, "prefix"> {
   readonly services: readonly Service[];
 }
 
-/** Puts the certificates where RKE has them, and beside them what RKE would run on this host. */
 async function layOut({ machine, pki, prefix = "", services }: LayOutOptions): Promise<void> {
   const { address, name } = machine;
   await machine.export({
@@ -149,7 +138,7 @@ async function layOut({ machine, pki, prefix = "", services }: LayOutOptions): P
   await mkdir(join(machine.disk, `${prefix}${ETCD_DATA_DIR}`), { recursive: true });
 }
 
-/** Of an administrator who says each time which host is meant (`--server`). */
+/** Needs `--server` on each call. */
 const ADMIN_KUBECONFIG = `apiVersion: v1
 kind: Config
 clusters:
@@ -173,17 +162,15 @@ interface VmNodeOptions {
   readonly machine: Node;
   readonly run: RunContext;
   readonly recorder: Recorder;
-  /** Makes a new machine what one is that was just ordered: the images that are to be had anywhere. */
+  /** A new machine has only the public images. */
   readonly furnish: (machine: Node) => Promise<void>;
 }
 
-/** A node that must be disposed before its substrate is. */
+/** Dispose it before its substrate. */
 interface VmNode extends Node, AsyncDisposable {
-  /** Makes a container in the machine's engine and starts it, as somebody. */
   runService(service: Service, actor: Actor): Promise<void>;
 }
 
-/** The node of this machine; watches its engine from now on. */
 function vmNode({ furnish, machine, recorder, run }: VmNodeOptions): VmNode {
   const watch = (): MemberContainers =>
     watchMemberContainers({ node: machine.name, engine: engineOf(machine), run, recorder });
@@ -210,7 +197,6 @@ function vmNode({ furnish, machine, recorder, run }: VmNodeOptions): VmNode {
   };
 }
 
-/** The engine of a machine that was made with one. */
 function engineOf(machine: Pick<Node, "engine" | "name">): EngineAddress {
   const engine = machine.engine();
   if (engine === null) throw new DrillError("harness", "provision", `${machine.name} has no engine of its own`);

@@ -1,7 +1,4 @@
-/**
- * RKE as a system under recovery: Kubernetes whose parts are containers of each machine's own Docker engine. What a scenario says of it, and
- * what the harness knows of it. Not its business: making one (provision.ts).
- */
+/** RKE: Kubernetes components as containers in each machine's own Docker engine. */
 import { etcd } from "../etcd/etcd.ts";
 import { OBJECT_SETTINGS, OBJECTS_LACK } from "../kubernetes/object-account.ts";
 import type { System } from "../cluster.ts";
@@ -11,25 +8,18 @@ import { provisionRke, type ClusterToBe } from "./provision.ts";
 export interface RkeOptions {
   /** Hosts with etcd and a control plane, at n1, n2, ... */
   readonly members: number;
-  /** Virtual machines beside them on which nothing of the cluster runs, at the names that follow; default: none. */
+  /** Extra machines without cluster components. Default: 0. */
   readonly spares?: number;
-  /**
-   * What the account is made of: keys that clients write to etcd, or objects that they write to the API, which is served by each host's
-   * own server and none of whose caches and controllers etcd knows.
-   */
+  /** Whether the workload writes keys to etcd or objects to the API servers. */
   readonly account: "keys" | "objects";
-  /** Commands that a runbook expects on every machine, e.g. `runlike`: name to the path of the program. Default: none. */
+  /** Extra commands on every machine, such as `runlike`: name to path. */
   readonly nodeCommands?: Readonly<Record<string, string>>;
-  /**
-   * What stands before the paths of RKE's folders on every machine; a runbook has it as `$PREFIX`. Default: empty, as on systems that RKE
-   * does not treat apart; `/opt/rke` on RancherOS and CoreOS (RKE, `prefix_path`).
-   */
+  /** RKE's `prefix_path`, `$PREFIX` in runbooks: `/opt/rke` on RancherOS and CoreOS. Default: empty. */
   readonly prefix?: "" | "/opt/rke";
-  /** By what name the image of etcd goes. Default: that of today. */
+  /** Default: the current image name. */
   readonly etcdImage?: EtcdRepository;
 }
 
-/** A cluster of RKE with TLS as RKE has it. Its store is etcd, and what the harness knows of etcd holds. */
 export function rke({
   account,
   etcdImage = "rancher/mirrored-coreos-etcd",
@@ -49,11 +39,11 @@ export function rke({
     unsupported: account === "objects" ? OBJECTS_LACK : {},
     electionTimeoutMs: ELECTION_TIMEOUT_MS,
     settings: {
-      // Virtual machines, and three control planes that start on two processors.
+      // Three control planes start slowly on two cores.
       steadyWithinMs: 180_000,
       convergeWithinMs: 120_000,
       restartWithinMs: 60_000,
-      // Three control planes leave less: what is not written by them is read by them, from all members.
+      // The control planes already load etcd.
       writesPerSecond: 50,
       readsPerSecond: 20,
       serviceProbePeriodMs: 100,

@@ -1,35 +1,28 @@
-/**
- * The containers of a host of an RKE cluster: their names, images, mounts and flags, as RKE makes them (rancher/rke, cluster/plan.go), but
- * for flags that Kubernetes of this version has no more. Data only; nothing is started here.
- */
+/** A host's containers as RKE creates them (rancher/rke, cluster/plan.go), minus flags that Kubernetes removed. */
 import { DrillError } from "../../core/index.ts";
 import type { Node } from "../../substrate/index.ts";
 import { certificatePath, etcdCertificate, keyPath, kubeconfigPath, type PkiHost } from "./pki.ts";
 
-/** One container. */
 export interface Service {
-  /** E.g. `kube-apiserver`; also the value of RKE's label. */
   readonly name: string;
   readonly image: string;
-  /** What `docker run` is told, but for name, label and image. */
+  /** `docker run` options other than name, label and image. */
   readonly options: readonly string[];
   readonly command: readonly string[];
 }
 
-/** The images' names. */
 interface ServiceImages {
   readonly etcd: string;
   readonly hyperkube: string;
   readonly tools: string;
 }
 
-/** By which RKE finds its containers. */
+/** RKE finds its containers by this label. */
 export const NAME_LABEL = "io.rancher.rke.container.name";
 
-/** The container of an etcd member. */
 export const ETCD_SERVICE = "etcd";
 
-/** RKE's own; etcd's default is 1 s. */
+/** RKE's default; etcd's is 1 s. */
 export const ELECTION_TIMEOUT_MS = 5000;
 
 /** On the host, below the prefix; in the container it is RANCHER_DATA_DIR. */
@@ -39,20 +32,15 @@ const RANCHER_DATA_DIR = "/var/lib/rancher/etcd";
 const SERVICE_ADDRESSES = "10.43.0.0/16";
 const POD_ADDRESSES = "10.42.0.0/16";
 
-/** What the containers of a host are told of the cluster. */
 export interface ServiceOptions {
   readonly host: PkiHost;
-  /** The hosts with a member of etcd. */
   readonly etcdHosts: readonly PkiHost[];
   readonly images: ServiceImages;
-  /**
-   * What stands before the paths of RKE's folders on the host: empty, or `/opt/rke` where the system's own folders cannot be written, as with
-   * RancherOS (RKE, `prefix_path`). In the containers the paths are the same everywhere.
-   */
+  /** RKE's `prefix_path`. It affects only host paths. */
   readonly prefix: string;
 }
 
-/** In the order in which they must be started, each after those that it takes something from. */
+/** In start order. */
 export function servicesOf(options: ServiceOptions): readonly Service[] {
   const { images, prefix } = options;
   const fromTools = ["--volumes-from=service-sidekick"];
@@ -112,12 +100,11 @@ export function servicesOf(options: ServiceOptions): readonly Service[] {
   ];
 }
 
-/** The arguments of `docker` that make and start it. */
 export function dockerRun({ command, image, name, options }: Service): readonly string[] {
   return ["run", "--detach", `--name=${name}`, ...options, `--label=${NAME_LABEL}=${name}`, image, ...command];
 }
 
-/** The flag by which the process of a host's member differs from those of all others. */
+/** Identifies this member's process. */
 export function memberFlag({ address }: Pick<PkiHost, "address">): string {
   return `--initial-advertise-peer-urls=https://${address}:2380`;
 }
@@ -158,7 +145,7 @@ function etcdService({ etcdHosts, host, images, prefix }: ServiceOptions): Servi
         "key-file": key,
         "listen-client-urls": "https://0.0.0.0:2379",
         "listen-peer-urls": "https://0.0.0.0:2380",
-        // RKE puts `etcd-` before it; here a member is called as its node is, as on every substrate (docs/fidelity.md).
+        // RKE adds the prefix `etcd-`. Here members are named after their nodes (docs/fidelity.md).
         name: host.name,
         "peer-cert-file": certificate,
         "peer-client-cert-auth": "true",
@@ -211,13 +198,9 @@ function flagsOf(flags: Readonly<Record<string, string>>): readonly string[] {
   return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
 }
 
-// The images of a host's containers, where there is no registry to have them from: each is made on the machine itself, of the programs that
-// it has, without a base. So a new machine has them at once, as one that pulls has them after a while.
-
-/** RKE's image of etcd, by the name that it has today, and by the one that it had before (rancher/kontainer-driver-metadata). */
+/** The current and former names of RKE's etcd image (rancher/kontainer-driver-metadata). */
 export type EtcdRepository = "rancher/mirrored-coreos-etcd" | "rancher/coreos-etcd";
 
-/** Named as RKE's are (rancher/kontainer-driver-metadata); the tag says that they are ours. */
 export function imagesNamed(etcd: EtcdRepository): ServiceImages {
   return {
     etcd: `${etcd}:drillbook`,
@@ -226,7 +209,6 @@ export function imagesNamed(etcd: EtcdRepository): ServiceImages {
   };
 }
 
-/** Programs of the hyperkube image that are real. */
 export const KUBERNETES_PROGRAMS: readonly string[] = [
   "kube-apiserver",
   "kube-controller-manager",
@@ -234,10 +216,10 @@ export const KUBERNETES_PROGRAMS: readonly string[] = [
   "kubectl",
 ];
 
-/** What stands in for the others: it runs, does nothing, and stops when it is told to (docs/fidelity.md). */
+/** These run as idle stubs (docs/fidelity.md). */
 const STAND_INS = ["kubelet", "kube-proxy"];
 
-/** Making them took 3 s on two idle processors. */
+/** Measured: 3 s on two idle cores. */
 const MAKE_WITHIN_MS = 120_000;
 
 const makeBlock = (images: ServiceImages): string => `set -e
@@ -265,18 +247,11 @@ make hyperkube ${images.hyperkube}
 make tools ${images.tools} --change "VOLUME /opt/rke-tools"
 rm -r "$stage"`;
 
-/**
- * Makes them on a machine.
- * @throws DrillError `environment` with the last words of what failed.
- */
+/** Builds the images from the machine's own programs, so that no registry is needed. */
 export async function makeImages(machine: Node, images: ServiceImages, signal: AbortSignal): Promise<void> {
   await runOn(machine, makeBlock(images), { signal, what: "make the images" });
 }
 
-/**
- * Runs a block of ours on a machine, before the drill begins or as a part of ordering a machine.
- * @throws DrillError `environment` when it fails.
- */
 export async function runOn(
   machine: Node,
   block: string,
