@@ -25,7 +25,7 @@ export function ownFolder(kind: keyof typeof KINDS, environment: NodeJS.ProcessE
   if (lstatSync(folder).isSymbolicLink()) throw refused(`${folder} is a link, which is not followed. ${REMEDY}.`);
   const real = realpathSync(folder);
   const above = foldersAbove(real);
-  const foreign = isOwn(real) ? above.find((path) => !isOwn(path) && !isRoots(path)) : real;
+  const foreign = isOwn(real) ? above.find((path) => !isOwn(path) && !isOwnedByRoot(path)) : real;
   if (foreign !== undefined)
     throw refused(`${foreign} belongs to another user, who could change ${folder}. ${REMEDY}.`);
   const open = [real, ...above].filter((path) => canOthersWrite(path, path !== real));
@@ -55,7 +55,7 @@ function isOwn(path: string): boolean {
 }
 
 /** In some sandboxes root has another uid. */
-function isRoots(path: string): boolean {
+function isOwnedByRoot(path: string): boolean {
   return statSync(path).uid === statSync("/").uid;
 }
 

@@ -139,7 +139,7 @@ export function secretFinder(...environments: readonly Environment[]): SecretFin
   const asText = forms(values);
   const asBytes = forms(values.map((value) => Buffer.from(value).toString("latin1")));
   const find: SecretFinder["find"] = (text, reading = "text") =>
-    apart([
+    mergeOverlaps([
       ...(reading === "text" ? asText : asBytes).flatMap(({ what, pattern }) =>
         Array.from(text.matchAll(pattern), ({ 0: whole, 1: secret = whole, index }) => ({
           from: index,
@@ -185,7 +185,7 @@ function anyOf(values: readonly string[]): RegExp {
   return new RegExp(longestFirst.map((value) => RegExp.escape(value)).join("|"), "g");
 }
 
-function apart(spans: readonly SecretSpan[]): readonly SecretSpan[] {
+function mergeOverlaps(spans: readonly SecretSpan[]): readonly SecretSpan[] {
   const result: SecretSpan[] = [];
   for (const span of spans.toSorted((a, b) => a.start - b.start || b.end - a.end)) {
     const last = result.at(-1);
@@ -206,7 +206,7 @@ export interface SecretStream {
 }
 
 /** Scanning every chunk would be slow for commands that print byte by byte. */
-const LOOK_EVERY_BYTES = 8192;
+const SCAN_EVERY_BYTES = 8192;
 
 export function secretStream(finder: SecretFinder): SecretStream {
   let held = "";
@@ -235,7 +235,7 @@ export function secretStream(finder: SecretFinder): SecretStream {
     write: (chunk) => {
       waiting.push(Buffer.from(chunk));
       waitingBytes += chunk.byteLength;
-      if (waitingBytes < LOOK_EVERY_BYTES) return Buffer.alloc(0);
+      if (waitingBytes < SCAN_EVERY_BYTES) return Buffer.alloc(0);
       const text = all();
       return take(text, safeCut(text));
     },

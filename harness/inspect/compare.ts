@@ -144,7 +144,7 @@ function obstaclesOf(stores: readonly StoreReport[]): readonly string[] {
   const kinds = new Set(stores.map(({ store }) => store));
   if (kinds.size > 1) return [`stores of ${[...kinds].join(" and ")} cannot be compared`];
   const foreign = pairs(stores).filter(([a, b]) => isForeign(a, b));
-  const strangers = pairs(stores).filter(([a, b]) => areStrangers(a, b));
+  const strangers = pairs(stores).filter(([a, b]) => areUnrelated(a, b));
   const made =
     stores.length < 2
       ? []
@@ -172,7 +172,7 @@ function isForeign(a: StoreReport, b: StoreReport): boolean {
 }
 
 /** dqlite has no cluster id; a shared entry or member suggests one cluster. */
-function areStrangers(a: StoreReport, b: StoreReport): boolean {
+function areUnrelated(a: StoreReport, b: StoreReport): boolean {
   if (a.store !== "dqlite" || b.store !== "dqlite" || a.last === null || b.last === null) return false;
   const common = a.servers.some((one) => b.servers.some(({ id, address }) => id === one.id && address === one.address));
   return !common && agreementOf(a, b).upTo === null;
@@ -195,14 +195,14 @@ export interface Agreement {
 
 /** Logs that share an index and term are equal up to there (raft paper, section 5.3). */
 function agreementOf(a: StoreReport, b: StoreReport): Agreement {
-  const [inA, inB] = [placesOf(a), placesOf(b)];
+  const [inA, inB] = [termsByIndex(a), termsByIndex(b)];
   let upTo: bigint | null = null;
   for (const [index, term] of inA) if (inB.get(index) === term && (upTo === null || index > upTo)) upTo = index;
   return { upTo, contradiction: findContradiction(a, b, upTo, inA, inB) };
 }
 
 /** Maps index to term, for entries and snapshots. */
-function placesOf({ log, snapshots }: StoreReport): ReadonlyMap<bigint, bigint> {
+function termsByIndex({ log, snapshots }: StoreReport): ReadonlyMap<bigint, bigint> {
   const places = new Map(
     snapshots.map(({ position }: { readonly position: Position }) => [position.index, position.term]),
   );

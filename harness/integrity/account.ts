@@ -1,7 +1,7 @@
 /** Accounts for every write on every member. The checks decide which results are acceptable. */
 import type { Ledger, OperationEntry } from "../ledger/index.ts";
 import { nodePlaces, startingNodes, type Timeline } from "../measure/index.ts";
-import { objectionsToDesign } from "./by-design.ts";
+import { objectionsToRollback } from "./by-design.ts";
 import {
   examine,
   NOTHING_SEEN,
@@ -78,7 +78,7 @@ export function accountOf(ledger: Ledger, timeline: Timeline, nodes: readonly st
     late: lateWrites(ledger.entries, startingNodes(nodePlaces(ledger.entries)), histories.writes),
   };
   const seen = isSound ? examine(histories, members, rules) : NOTHING_SEEN;
-  const objections = objectionsToDesign({
+  const objections = objectionsToRollback({
     ...{ entries: ledger.entries, timeline, histories, members, ...rules },
     hasRevisions: unsupportedOf(ledger).unsupported.revisions === undefined,
   });
@@ -206,14 +206,14 @@ export interface ReadFault {
   readonly missed: WriteEntry | null;
 }
 
-export interface Excuses {
+export interface ReadExemptions {
   /** Whether the write may have another revision at this time. */
   readonly isExempt: (write: WriteEntry, seenAtMs: number) => boolean;
   /** Whether the read may miss the write: it is after the recovery point, and the runbook had started. */
   readonly isLostByDesign: (write: WriteEntry, read: OperationEntry) => boolean;
 }
 
-function readFaults(ledger: Ledger, { byKey }: Histories, excuses: Excuses): readonly ReadFault[] {
+function readFaults(ledger: Ledger, { byKey }: Histories, excuses: ReadExemptions): readonly ReadFault[] {
   const faults: ReadFault[] = [];
   for (const entry of ledger.entries) {
     if (entry.kind !== "operation" || entry.op !== "get" || entry.outcome !== "acknowledged") continue;
@@ -223,7 +223,7 @@ function readFaults(ledger: Ledger, { byKey }: Histories, excuses: Excuses): rea
   return faults;
 }
 
-function faultOf(read: OperationEntry, writes: readonly WriteEntry[], excuses: Excuses): ReadFault | null {
+function faultOf(read: OperationEntry, writes: readonly WriteEntry[], excuses: ReadExemptions): ReadFault | null {
   const { valueHash } = read;
   const held = valueHash === null ? null : { valueHash, revision: read.revision ?? "" };
   const verdict = explainKey(asSeenBy(read, writes), held);

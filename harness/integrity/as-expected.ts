@@ -34,7 +34,7 @@ export function asExpected(
   const stale = isSound ? findings.filter((one) => expectsFailure(one) && one.outcome === "passed") : [];
   const undecided = findings.filter((one) => !decides(one) && one.outcome !== "skipped");
   const leftOpen = undecided.filter(
-    (one) => one.outcome === "inconclusive" && !expectsFailure(one) && leaveOpen(expectedFailures, gapsOf(one)),
+    (one) => one.outcome === "inconclusive" && !expectsFailure(one) && explainsAllGaps(expectedFailures, gapsOf(one)),
   );
   const unexplained = undecided.filter((one) => !leftOpen.includes(one));
   const elsewhere = isSound ? stopFlaws(expected, stop, findings) : { wrong: [], unknown: [] };
@@ -115,7 +115,7 @@ function how({ exitCode, status }: StepEntry): string {
 }
 
 /** Whether the failures explain every gap of an inconclusive check. Otherwise it could hide an unexpected loss. */
-export function leaveOpen(failures: readonly Finding[], gaps: readonly Gap[]): boolean {
+export function explainsAllGaps(failures: readonly Finding[], gaps: readonly Gap[]): boolean {
   const explained = new Set(failures.flatMap(({ checkId }) => CHECKS[checkId].explains ?? []));
   return gaps.length > 0 && gaps.every((gap) => explained.has(gap));
 }

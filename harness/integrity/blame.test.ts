@@ -6,11 +6,11 @@ import { findingOf, wordsOf } from "../../fixtures/ledgers/planted.ts";
 import { MUTANTS } from "../../fixtures/mutants/index.ts";
 import { IDS, soundLedger } from "../../fixtures/mutants/matrix.ts";
 import type { Ledger, ProcessorWaitEntry } from "../ledger/index.ts";
-import { WAIT_AT_MOST_MS } from "./blame.ts";
+import { MAX_CPU_WAIT_MS } from "./blame.ts";
 
 const overloaded = (ledger: Ledger, when: (entry: ProcessorWaitEntry) => boolean = () => true): Ledger =>
   changed(ledger, "processor-wait", (one) =>
-    when(one) ? { ...one, waitedMs: (WAIT_AT_MOST_MS + 1) * one.turns } : one,
+    when(one) ? { ...one, waitedMs: (MAX_CPU_WAIT_MS + 1) * one.turns } : one,
   );
 
 test.each(IDS.filter((id) => MUTANTS[id].says === "failed"))("%s", (id) => {
@@ -39,7 +39,7 @@ test.each(["steady-before-fault", "fault-confirmed"] as const)(
 test("a recovery on an overloaded machine has no time of its own; one that is only as busy as allowed has", () => {
   const busy = changed(healthyLedger(), "processor-wait", (one) => ({
     ...one,
-    waitedMs: WAIT_AT_MOST_MS * one.turns,
+    waitedMs: MAX_CPU_WAIT_MS * one.turns,
   }));
   expect(findingOf(busy, "time-trustworthy").outcome).toBe("passed");
   expect(findingOf(overloaded(busy), "time-trustworthy")).toMatchObject({

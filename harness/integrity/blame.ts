@@ -10,12 +10,12 @@ import type { FaultProof } from "./result.ts";
  * Limit for the mean run-queue wait in any second. Measured on two cores: up to 3 ms under load that did not slow the
  * drill; 8 to 35 ms when only one write in 25 was answered in time.
  */
-export const WAIT_AT_MOST_MS = 5;
+export const MAX_CPU_WAIT_MS = 5;
 
 /** Downgrades a failure to inconclusive if a precondition failed or the host was overloaded. */
-export function weigh(evidence: Evidence, { during, isProven, ...found }: Judged): Judged {
+export function applyBlameRules(evidence: Evidence, { during, isProven, ...found }: Judged): Judged {
   const excused = (why: string): Judged => ({ ...found, outcome: "inconclusive", summary: `${found.summary} ${why}.` });
-  const ground = found.outcome === "failed" && isProven !== true ? brokenGround(evidence) : null;
+  const ground = found.outcome === "failed" && isProven !== true ? failedPrecondition(evidence) : null;
   if (ground !== null) return excused(`That is no proof against the runbook: ${ground}`);
   const why = during === undefined ? null : overload(evidence, during);
   return why === null ? found : excused(`That proves nothing: ${why}`);
@@ -30,7 +30,7 @@ export function justBeforeFault({ plan, timeline }: Evidence): Span {
 export function overload({ all }: Evidence, span: Span): string | null {
   const waitMs = processorWaitMs(all("processor-wait"), span);
   if (waitMs === null) return "nobody measured how long the members waited for a processor";
-  return waitMs <= WAIT_AT_MOST_MS
+  return waitMs <= MAX_CPU_WAIT_MS
     ? null
     : `the machine was overloaded, and its members had to wait for a processor, ${formatMs(waitMs)} each time. Run the drill with fewer jobs beside it, or on a bigger machine`;
 }
@@ -41,7 +41,7 @@ export function waitAfterFault({ recovery, timeline }: Evidence): Span {
 }
 
 /** Returns the failed precondition that clears the runbook, or null. */
-function brokenGround(evidence: Evidence): string | null {
+function failedPrecondition(evidence: Evidence): string | null {
   if (recordFlaws(evidence.ledger.entries).length > 0) return "its record is not that of one drill";
   if (evidence.all("trouble").some(({ outcome }) => outcome === "broken"))
     return "the harness or its machine was in trouble meanwhile";
@@ -111,7 +111,7 @@ function lastSeen(observations: readonly WitnessEntry[]): boolean | null {
 export function recordFlaws(entries: readonly LedgerEntry[]): readonly string[] {
   const times = new Map<string, number>();
   for (const entry of entries) {
-    const once = onlyOnce(entry);
+    const once = oneTimeEvent(entry);
     if (once !== null) times.set(once, (times.get(once) ?? 0) + 1);
   }
   const doubled = [...times].flatMap(([what, count]) => (count > 1 ? [`${what} is on record ${count} times`] : []));
@@ -126,7 +126,7 @@ export function recordFlaws(entries: readonly LedgerEntry[]): readonly string[] 
 }
 
 /** Names the event if it can happen only once in a drill. */
-function onlyOnce(entry: LedgerEntry): string | null {
+function oneTimeEvent(entry: LedgerEntry): string | null {
   switch (entry.kind) {
     case "fault":
       return entry.event === "lifting" || entry.event === "lifted" ? null : `"${entry.event}" of the fault`;

@@ -7,7 +7,7 @@ import type { Timeline } from "../measure/index.ts";
 import type { Histories, WriteEntry } from "./key-histories.ts";
 import type { MemberReadBack } from "./read-backs.ts";
 
-export interface Ground {
+export interface RollbackInput {
   readonly entries: readonly LedgerEntry[];
   readonly timeline: Timeline;
   readonly histories: Histories;
@@ -26,14 +26,14 @@ export interface Objections {
   readonly wasThere: (write: WriteEntry) => boolean;
 }
 
-export function objectionsToDesign(ground: Ground): Objections {
+export function objectionsToRollback(ground: RollbackInput): Objections {
   const members = ground.members.filter((one) => one.complete);
   const readBy = once(() => readsAfterTheRunbook(ground));
   const kept = new Map<MemberReadBack["held"], WriteEntry | null>();
   const lastKept = ({ held }: MemberReadBack): WriteEntry | null => {
     const known = kept.get(held);
     if (known !== undefined) return known;
-    const found = lastKeptOfBefore(ground, held);
+    const found = newestSurvivingPut(ground, held);
     kept.set(held, found);
     return found;
   };
@@ -61,7 +61,7 @@ export function objectionsToDesign(ground: Ground): Objections {
     },
     wasThere: (write) =>
       (write.valueHash !== null && readBy().has(write.valueHash)) ||
-      members.some((member) => isIn(write, member, ground) || holeIn(member, write) !== null),
+      members.some((member) => isApplied(write, member, ground) || holeIn(member, write) !== null),
   };
 }
 
@@ -70,7 +70,7 @@ function howLater({ revision }: WriteEntry): string {
 }
 
 /** Its value is present, or only this delete explains the missing key. */
-function isIn(write: WriteEntry, { held }: MemberReadBack, { histories, isAfterPoint }: Ground): boolean {
+function isApplied(write: WriteEntry, { held }: MemberReadBack, { histories, isAfterPoint }: RollbackInput): boolean {
   if (write.op === "put") return held.get(write.key)?.valueHash === write.valueHash;
   return !held.has(write.key) && provesDelete(write, histories, isAfterPoint);
 }
@@ -90,7 +90,7 @@ export function provesDelete(
 }
 
 /** Read ids by the value that they returned. */
-function readsAfterTheRunbook({ entries, timeline }: Ground): ReadonlyMap<string, number> {
+function readsAfterTheRunbook({ entries, timeline }: RollbackInput): ReadonlyMap<string, number> {
   const { runbookEndedAtMs } = timeline;
   const found = new Map<string, number>();
   if (runbookEndedAtMs === null) return found;
@@ -102,8 +102,8 @@ function readsAfterTheRunbook({ entries, timeline }: Ground): ReadonlyMap<string
 }
 
 /** The newest surviving put from before the runbook: the store cannot have rolled back further. */
-function lastKeptOfBefore(
-  { hasRevisions, histories, timeline: { runbookStartedAtMs }, isExempt }: Ground,
+function newestSurvivingPut(
+  { hasRevisions, histories, timeline: { runbookStartedAtMs }, isExempt }: RollbackInput,
   held: MemberReadBack["held"],
 ): WriteEntry | null {
   if (runbookStartedAtMs === null) return null;

@@ -132,11 +132,11 @@ export function neverSteadyAgain(): Judged {
 }
 
 /** Keeps reports readable; lost-keys.txt has all keys. */
-const MOST_DETAILS = 50;
+const MAX_DETAILS = 50;
 
 function judged(outcome: Judged["outcome"], summary: string, all: readonly string[], during?: Span): Judged {
-  const more = all.length - MOST_DETAILS;
+  const more = all.length - MAX_DETAILS;
   const details =
-    more <= 0 ? all : [...all.slice(0, MOST_DETAILS), `and ${more} more (lost keys are all in lost-keys.txt)`];
+    more <= 0 ? all : [...all.slice(0, MAX_DETAILS), `and ${more} more (lost keys are all in lost-keys.txt)`];
   return { outcome, summary, details, ...(during === undefined ? {} : { during }) };
 }

@@ -141,7 +141,7 @@ function explainAll(
     if (!isPlain(verdict)) verdicts.set(key, verdict);
     if (held === null) continue;
     found++;
-    if (wouldShow(history, held, verdict, isExempt)) wouldShowDuplicates++;
+    if (canDetectDuplicate(history, held, verdict, isExempt)) wouldShowDuplicates++;
     const duplicate = duplicateOf(history, held, verdict, isExempt);
     if (duplicate !== null) duplicates.push({ key, duplicate });
   }
@@ -200,7 +200,7 @@ export function duplicateOf(
   return BigInt(version) > BigInt(sent) ? { kind: "put-again", sent, version } : null;
 }
 
-function wouldShow({ writes }: KeyHistory, held: HeldKey, { index }: KeyVerdict, isExempt: IsExempt): boolean {
+function canDetectDuplicate({ writes }: KeyHistory, held: HeldKey, { index }: KeyVerdict, isExempt: IsExempt): boolean {
   const [first] = writes;
   const source = writes[index];
   if (source === undefined || first === undefined) return false;
@@ -231,7 +231,7 @@ function tornTransactions(
   { isThere, isExempt }: TearingRules,
 ): readonly TornTransaction[] {
   const torn: TornTransaction[] = [];
-  for (const id of concernedBy(verdicts)) {
+  for (const id of affectedTransactions(verdicts)) {
     const parts = transactions.get(id) ?? [];
     if (parts.length < 2 || parts[0]?.outcome === "refused") continue;
     const there: WriteEntry[] = [];
@@ -252,7 +252,7 @@ function tornTransactions(
   return torn;
 }
 
-export function concernedBy(verdicts: Iterable<KeyVerdict>): ReadonlySet<number> {
+export function affectedTransactions(verdicts: Iterable<KeyVerdict>): ReadonlySet<number> {
   const ids = new Set<number>();
   for (const { lost, unknown, rewritten } of verdicts) {
     for (const write of [
@@ -281,7 +281,7 @@ function deletesOfUnapplied(
     if (history === undefined) return false;
     return explainKey(history, held.get(part.key) ?? null, disproved).index < history.writes.indexOf(part);
   };
-  for (const id of concernedBy(verdicts)) {
+  for (const id of affectedTransactions(verdicts)) {
     const parts = transactions.get(id) ?? [];
     if (parts.length < 2 || parts[0]?.outcome === "refused") continue;
     const deletes = parts.filter((one) => one.op === "delete" && !held.has(one.key) && !disproved.has(one));

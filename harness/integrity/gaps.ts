@@ -55,15 +55,15 @@ function longestWaitMs({ periodMs, timeoutMs }: GridPlan): number {
 }
 
 export function stayedBehind(ledger: Ledger, node: string, revision: string, span: Span): boolean {
-  const told = toldRevisions(ledger, node, span);
+  const told = reportedRevisions(ledger, node, span);
   return told.length > 0 && told.every((one) => one < BigInt(revision));
 }
 
-export function cameTo(ledger: Ledger, node: string, revision: string, span: Span): boolean {
-  return toldRevisions(ledger, node, span).some((one) => one >= BigInt(revision));
+export function reachedRevision(ledger: Ledger, node: string, revision: string, span: Span): boolean {
+  return reportedRevisions(ledger, node, span).some((one) => one >= BigInt(revision));
 }
 
-function toldRevisions({ entries }: Ledger, node: string, { fromMs, untilMs }: Span): readonly bigint[] {
+function reportedRevisions({ entries }: Ledger, node: string, { fromMs, untilMs }: Span): readonly bigint[] {
   return entries.flatMap((one) =>
     one.kind === "cluster-probe" && one.atMs >= fromMs && one.atMs <= untilMs
       ? one.views.flatMap((view) => (view.node === node && view.revision !== null ? [BigInt(view.revision)] : []))

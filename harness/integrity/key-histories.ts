@@ -96,7 +96,7 @@ function areConsecutive(operations: readonly OperationEntry[]): boolean {
 }
 
 /** A process's lifetime; infinite where the ledger does not show it. */
-interface Life {
+interface Lifetime {
   readonly startMs: number;
   endMs: number;
 }
@@ -113,14 +113,14 @@ export function lateWrites(
   const silentFromMs = entries.find((one) => one.kind === "workload-stopped" || one.kind === "marker")?.atMs;
   const unknown = writes.filter((one) => one.outcome === "unknown");
   if (silentFromMs === undefined) return new Set(unknown);
-  const lives = livesOf(entries, nodes).filter((one) => one.endMs >= silentFromMs);
+  const lives = lifetimesOf(entries, nodes).filter((one) => one.endMs >= silentFromMs);
   const earliestStartMs = lives.reduce((earliest, one) => Math.min(earliest, one.startMs), Infinity);
   return new Set(unknown.filter((one) => one.atMs >= earliestStartMs));
 }
 
-function livesOf(entries: readonly LedgerEntry[], nodes: readonly string[]): readonly Life[] {
-  const all: Life[] = [];
-  const running = new Map<string, Life>();
+function lifetimesOf(entries: readonly LedgerEntry[], nodes: readonly string[]): readonly Lifetime[] {
+  const all: Lifetime[] = [];
+  const running = new Map<string, Lifetime>();
   const known = new Set<string>();
   for (const entry of entries) {
     if (entry.kind !== "process" || entry.event === "signalled") continue;

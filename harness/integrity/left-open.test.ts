@@ -23,7 +23,7 @@ import { MUTANTS } from "../../fixtures/mutants/index.ts";
 import { HARNESS_STOOD_STILL, type CheckId, type Ledger, type MemberView, type ReadBackPass } from "../ledger/index.ts";
 import type { Gap } from "./gaps.ts";
 import { CHECKS, judge, type ExpectedResult } from "./index.ts";
-import { leaveOpen } from "./as-expected.ts";
+import { explainsAllGaps } from "./as-expected.ts";
 
 function expectedOf(ledger: Ledger): ExpectedResult {
   const { expected } = judge(ledger);
@@ -300,7 +300,7 @@ test("each failure explains its own gaps, and no other check explains any", () =
     "unexplained",
   ];
   const explained = (checkId: CheckId): readonly Gap[] =>
-    gaps.filter((gap) => leaveOpen([{ checkId, outcome: "failed", summary: "", details: [] }], [gap]));
+    gaps.filter((gap) => explainsAllGaps([{ checkId, outcome: "failed", summary: "", details: [] }], [gap]));
   expect(explained("converged")).toEqual(["never-steady-again", "never-restarted", "member-unwell"]);
   expect(explained("survives-rolling-restart")).toEqual(["restart-not-survived"]);
   const others = (Object.keys(CHECKS) as CheckId[]).filter(

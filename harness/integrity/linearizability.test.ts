@@ -1,7 +1,7 @@
 /** Histories from the literature, and every small history against a search that tries all orders. */
 import {
   linearizability,
-  shortest,
+  minimalCounterexample,
   type RegisterHistory,
   type RegisterOperation,
   type Value,
@@ -159,14 +159,14 @@ test("knowing less accuses no more: a write without its answer", () => {
 describe("the shortest explanation", () => {
   test("leaves out what it does not need", () => {
     const long = history("w1@0-1 r1@1.5-1.6 w2@2-3 w3@4-5 r2@6-7 r3@8-9 w4@10-11 r4@12-13");
-    expect(shortest(long).map((one) => one.id)).toEqual([2, 3, 4]);
+    expect(minimalCounterexample(long).map((one) => one.id)).toEqual([2, 3, 4]);
   });
 
   test("is not linearizable itself, whatever it was made from", () => {
     fc.assert(
       fc.property(small, (one) => {
         fc.pre(linearizability(one) === "not-linearizable");
-        const left = shortest(one);
+        const left = minimalCounterexample(one);
         expect(left.length).toBeLessThanOrEqual(one.operations.length);
         expect(linearizability({ ...one, operations: left })).toBe("not-linearizable");
       }),

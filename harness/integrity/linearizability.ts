@@ -9,14 +9,14 @@ import type { Histories, WriteEntry } from "./key-histories.ts";
 export type Linearizability = "linearizable" | "not-linearizable" | "undecided";
 
 /** Far more than a single-writer key needs; takes less than 0.1 s. */
-const MOST_STEPS = 20_000;
+const MAX_STEPS = 20_000;
 /** Unanswered operations must fit in a bit mask. */
-const MOST_OPTIONAL = 30;
+const MAX_OPTIONAL = 30;
 
 /** Undefined: the initial value is still unknown. */
 type State = readonly (Value | undefined)[];
 
-interface Partial {
+interface PartialOrder {
   /** All required operations below this index are ordered. */
   readonly from: number;
   /** Ordered operations above `from`, sorted. */
@@ -28,32 +28,32 @@ interface Partial {
 
 export function linearizability(
   { operations, initial }: RegisterHistory,
-  mostSteps: number = MOST_STEPS,
+  mostSteps: number = MAX_STEPS,
 ): Linearizability {
   const must = operations.filter((one) => !one.optional).toSorted((a, b) => a.callMs - b.callMs);
   const may = operations.filter((one) => one.optional);
-  if (may.length === 0 && isInOrderAsItIs(must, initial)) return "linearizable";
-  if (may.length > MOST_OPTIONAL) return "undecided";
+  if (may.length === 0 && isValidSequentially(must, initial)) return "linearizable";
+  if (may.length > MAX_OPTIONAL) return "undecided";
   const keys = [...new Set(operations.flatMap(keysOf))];
   const index = new Map(keys.map((key, at) => [key, at]));
   const written = new Set(operations.flatMap(({ act }) => (act.kind === "write" ? act.writes.map(idOf) : [])));
   const seen = new Set<string>();
-  const open: Partial[] = [{ from: 0, ahead: [], optional: 0, state: keys.map((key) => initial.get(key)) }];
+  const open: PartialOrder[] = [{ from: 0, ahead: [], optional: 0, state: keys.map((key) => initial.get(key)) }];
   for (let steps = 0; open.length > 0; steps++) {
     if (steps >= mostSteps) return "undecided";
-    const partial = withReads(open.pop() as Partial, must, index);
+    const partial = withReads(open.pop() as PartialOrder, must, index);
     if (partial.from === must.length) return "linearizable";
-    const name = nameOf(partial);
+    const name = memoKey(partial);
     if (seen.has(name)) continue;
     seen.add(name);
     const untilMs = firstReturnMs(partial, must);
     for (const [at, operation] of may.entries()) {
       if ((partial.optional & (1 << at)) !== 0 || operation.callMs > untilMs) continue;
-      const state = after(partial.state, operation, index, written);
+      const state = stateAfter(partial.state, operation, index, written);
       if (state !== null) open.push({ ...partial, optional: partial.optional | (1 << at), state });
     }
     for (const at of callable(partial, must, untilMs)) {
-      const state = after(partial.state, must[at] as RegisterOperation, index, written);
+      const state = stateAfter(partial.state, must[at] as RegisterOperation, index, written);
       if (state !== null) open.push({ ...including(partial, at), state });
     }
   }
@@ -61,7 +61,7 @@ export function linearizability(
 }
 
 /** Fast path: most histories have no overlap and so only one order. */
-function isInOrderAsItIs(byCall: readonly RegisterOperation[], initial: ReadonlyMap<string, Value>): boolean {
+function isValidSequentially(byCall: readonly RegisterOperation[], initial: ReadonlyMap<string, Value>): boolean {
   const state = new Map(initial);
   let untilMs = -Infinity;
   return byCall.every(({ act, callMs, returnMs }) => {
@@ -74,7 +74,11 @@ function isInOrderAsItIs(byCall: readonly RegisterOperation[], initial: Readonly
 }
 
 /** Takes matching reads greedily, which is safe because they change nothing. */
-function withReads(partial: Partial, must: readonly RegisterOperation[], index: ReadonlyMap<string, number>): Partial {
+function withReads(
+  partial: PartialOrder,
+  must: readonly RegisterOperation[],
+  index: ReadonlyMap<string, number>,
+): PartialOrder {
   for (let now = partial; ;) {
     const next = callable(now, must, firstReturnMs(now, must)).find((at) => {
       const act = must[at]?.act;
@@ -85,13 +89,13 @@ function withReads(partial: Partial, must: readonly RegisterOperation[], index: 
   }
 }
 
-function nameOf({ from, ahead, optional, state }: Partial): string {
+function memoKey({ from, ahead, optional, state }: PartialOrder): string {
   // JSON cannot represent undefined.
   return JSON.stringify([from, ahead, optional, state.map((value) => (value === undefined ? 0 : value))]);
 }
 
 /** No operation that is called after this time can come next. */
-function firstReturnMs(partial: Partial, must: readonly RegisterOperation[]): number {
+function firstReturnMs(partial: PartialOrder, must: readonly RegisterOperation[]): number {
   let firstMs = Infinity;
   for (let at = partial.from; at < must.length; at++) {
     const { callMs, returnMs } = must[at] as RegisterOperation;
@@ -101,7 +105,7 @@ function firstReturnMs(partial: Partial, must: readonly RegisterOperation[]): nu
   return firstMs;
 }
 
-function callable(partial: Partial, must: readonly RegisterOperation[], untilMs: number): readonly number[] {
+function callable(partial: PartialOrder, must: readonly RegisterOperation[], untilMs: number): readonly number[] {
   const found: number[] = [];
   for (let at = partial.from; at < must.length && (must[at] as RegisterOperation).callMs <= untilMs; at++) {
     if (!partial.ahead.includes(at)) found.push(at);
@@ -109,7 +113,7 @@ function callable(partial: Partial, must: readonly RegisterOperation[], untilMs:
   return found;
 }
 
-function including(partial: Partial, at: number): Partial {
+function including(partial: PartialOrder, at: number): PartialOrder {
   const ahead = [...partial.ahead, at].sort((a, b) => a - b);
   let { from } = partial;
   while (ahead[0] === from) {
@@ -120,7 +124,7 @@ function including(partial: Partial, at: number): Partial {
 }
 
 /** Returns the next state, or null if the operation cannot come here. */
-function after(
+function stateAfter(
   state: State,
   { act }: RegisterOperation,
   index: ReadonlyMap<string, number>,
@@ -177,14 +181,14 @@ export function idOf({ key, value }: RegisterWrite): string {
 }
 
 /** Longer histories are only truncated, not minimized. */
-const MOST_TRIED = 100;
+const MAX_TRIED = 100;
 
 /** Minimizes a counterexample. Removes only reads and unread writes, which cannot create a false violation. */
-export function shortest(history: RegisterHistory): readonly RegisterOperation[] {
+export function minimalCounterexample(history: RegisterHistory): readonly RegisterOperation[] {
   const isWrong = (operations: readonly RegisterOperation[]): boolean =>
     linearizability({ ...history, operations }) === "not-linearizable";
-  let left = beginning(history.operations, isWrong);
-  if (left.length > MOST_TRIED) return left.slice(-MOST_TRIED);
+  let left = failingPrefix(history.operations, isWrong);
+  if (left.length > MAX_TRIED) return left.slice(-MAX_TRIED);
   // Reads first, because that makes more writes removable.
   for (const one of left.toSorted((a, b) => Number(a.act.kind === "write") - Number(b.act.kind === "write"))) {
     const without = left.filter((other) => other !== one);
@@ -196,7 +200,7 @@ export function shortest(history: RegisterHistory): readonly RegisterOperation[]
 }
 
 /** Truncates after the first unexplainable read. */
-function beginning(
+function failingPrefix(
   operations: readonly RegisterOperation[],
   isWrong: (operations: readonly RegisterOperation[]) => boolean,
 ): readonly RegisterOperation[] {

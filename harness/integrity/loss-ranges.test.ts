@@ -4,7 +4,7 @@ import { AT, changed, entriesOf, healthyLedger, withItems, without, withPlan } f
 import type { Ledger, OperationEntry } from "../ledger/index.ts";
 import { judge, type WriteAccount } from "./index.ts";
 import type { WriteEntry } from "./key-histories.ts";
-import { lossRanges, lostTimeMs, type Gone } from "./loss-ranges.ts";
+import { lossRanges, lostTimeMs, type MissingWrites } from "./loss-ranges.ts";
 
 const BOTH = { toBeKept: true, afterRecoveryPoint: true };
 
@@ -15,13 +15,13 @@ const write = (id: number, sentAtMs: number, atMs: number, changes: Partial<Writ
   reason: "deadline",
   ...changes,
 });
-const lost = (one: WriteEntry, afterRecoveryPoint = false): Gone["lost"][number] => ({
+const lost = (one: WriteEntry, afterRecoveryPoint = false): MissingWrites["lost"][number] => ({
   write: { ...one, outcome: "acknowledged", revision: "5" },
   missingOn: ["n1 after-convergence"],
   afterRecoveryPoint,
   objection: null,
 });
-const ranges = (gone: Partial<Gone>) =>
+const ranges = (gone: Partial<MissingWrites>) =>
   lossRanges({ lost: [], unknown: [], sidesOf: () => BOTH, pointIsKnown: true, ...gone });
 
 describe("lossRanges", () => {
@@ -54,9 +54,9 @@ describe("lossRanges", () => {
 });
 
 describe("lostTimeMs", () => {
-  const at = (atMs: number, key: string): Gone["lost"][number] => lost(write(atMs, atMs - 2, atMs, { key }));
+  const at = (atMs: number, key: string): MissingWrites["lost"][number] => lost(write(atMs, atMs - 2, atMs, { key }));
 
-  test.each<readonly [string, Gone["lost"], number]>([
+  test.each<readonly [string, MissingWrites["lost"], number]>([
     ["nothing is lost", [], 0],
     ["the oldest one counts", [at(400, "a"), at(700, "b"), at(900, "c")], 600],
     ["what a later write had replaced was no longer there to be lost", [at(400, "a"), at(700, "b"), at(900, "a")], 300],

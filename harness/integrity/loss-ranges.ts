@@ -17,7 +17,7 @@ export interface Sides {
   readonly afterRecoveryPoint: boolean;
 }
 
-export interface Gone {
+export interface MissingWrites {
   readonly lost: readonly LostWrite[];
   /** Unanswered and missing: lost, or never applied. */
   readonly unknown: readonly WriteEntry[];
@@ -28,7 +28,7 @@ export interface Gone {
 export type LossRanges = Pick<WriteAccount, "lost" | "lostToBeKept" | "lostAfterRecoveryPoint" | "lostKeys">;
 
 /** Low ends count proven losses. High ends add missing unanswered writes. */
-export function lossRanges({ lost, unknown, sidesOf, pointIsKnown }: Gone): LossRanges {
+export function lossRanges({ lost, unknown, sidesOf, pointIsKnown }: MissingWrites): LossRanges {
   const after = lost.filter((one) => one.afterRecoveryPoint).length;
   const sides = unknown.map(sidesOf);
   const lostKeys = new Set(lost.map((one) => one.write.key));

@@ -7,7 +7,7 @@ import {
   type ReadBackPass,
   type StateHash,
 } from "../ledger/index.ts";
-import { cameTo, gapOfMember, gapOfRestart, stayedBehind, tookNoWrite, type Gap } from "./gaps.ts";
+import { reachedRevision, gapOfMember, gapOfRestart, stayedBehind, tookNoWrite, type Gap } from "./gaps.ts";
 import { unsupportedOf } from "./unsupported-features.ts";
 
 export const PASSES: readonly ReadBackPass[] = ["after-convergence", "after-restart"];
@@ -50,7 +50,7 @@ export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly Me
     else if (entry.kind === "read-back") recorded(entry.pass, entry.node).pages.push(entry.items);
     else if (entry.kind === "read-back-end") recorded(entry.pass, entry.node).ends.push(entry);
   }
-  const heldIn = heldOnce();
+  const heldIn = sharedKeyMaps();
   return PASSES.flatMap((pass) =>
     nodes.map((node) => {
       const { pages, ends } = recorded(pass, node);
@@ -71,7 +71,7 @@ interface Recorded {
 type Held = Pick<MemberReadBack, "held" | "heldTwice">;
 
 /** Members with identical pages share one map to save memory. */
-function heldOnce(): (pages: readonly Page[]) => Held {
+function sharedKeyMaps(): (pages: readonly Page[]) => Held {
   const known: { readonly pages: readonly Page[]; readonly held: Held }[] = [];
   return (pages) => {
     const same = known.find(
@@ -101,7 +101,7 @@ function memberReadBack(judging: Judging, gap: () => Gap): Omit<MemberReadBack, 
   const contradiction = contradicts(judging);
   const reason = contradiction
     ? "its entries do not agree with their own count or with the marker write"
-    : whyNot(judging);
+    : whyIncomplete(judging);
   return {
     pass,
     node,
@@ -135,7 +135,7 @@ function contradicts({ ends, pages, heldTwice, marker, hasRevisions }: Judging):
   return end.keys !== items || isTwice || !isReadAtNumber || !isNumbered;
 }
 
-function whyNot({ ends: [end], marker, hasRevisions }: Judging): string | null {
+function whyIncomplete({ ends: [end], marker, hasRevisions }: Judging): string | null {
   if (end === undefined) return "it was not read back";
   if (!end.complete) return end.reason ?? "it was read in part only";
   if (marker?.acknowledged !== true || (hasRevisions && marker.revision === null))
@@ -163,5 +163,5 @@ function gapOf(ledger: Ledger, nodes: readonly string[], judging: Judging): Gap 
 
 function lacksMarker(ledger: Ledger, { ends: [end], marker, node }: Judging): boolean {
   if (end?.reason !== MARKER_NOT_HELD || marker?.acknowledged !== true || marker.revision === null) return false;
-  return cameTo(ledger, node, marker.revision, { fromMs: marker.atMs, untilMs: end.atMs });
+  return reachedRevision(ledger, node, marker.revision, { fromMs: marker.atMs, untilMs: end.atMs });
 }

@@ -82,7 +82,7 @@ export type SuiteResult = z.infer<typeof SUITE>;
 type Reason = readonly [Outcome, string];
 
 /** A recovery time counts only if these checks passed. */
-const GROUND: readonly CheckId[] = [
+const PRECONDITIONS: readonly CheckId[] = [
   "steady-before-fault",
   "fault-confirmed",
   "only-the-runbook-acted",
@@ -120,7 +120,7 @@ export function suiteRun(
     problems,
     proves,
     runbook: { kind: runbookKind, sha256: result.runbook?.sha256 ?? null },
-    recoveryTimeMs: isSound && GROUND.every(hasPassed) ? measurements.recoveryTimeMs : null,
+    recoveryTimeMs: isSound && PRECONDITIONS.every(hasPassed) ? measurements.recoveryTimeMs : null,
     lostWrites: measurements.writes.lost,
   };
 }

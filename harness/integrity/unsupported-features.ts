@@ -1,14 +1,14 @@
 /** A feature counts as unsupported only if the ledger does not show it in use. */
 import type { Ledger, LedgerEntry, MemberView, StoreFeature, UnsupportedFeatures } from "../ledger/index.ts";
 
-export interface KnownLacks {
+export interface VerifiedFeatures {
   readonly unsupported: UnsupportedFeatures;
   readonly contradicted: readonly string[];
 }
 
-const known = new WeakMap<Ledger, KnownLacks>();
+const known = new WeakMap<Ledger, VerifiedFeatures>();
 
-export function unsupportedOf(ledger: Ledger): KnownLacks {
+export function unsupportedOf(ledger: Ledger): VerifiedFeatures {
   const before = known.get(ledger);
   if (before !== undefined) return before;
   const found = compare(ledger);
@@ -16,7 +16,7 @@ export function unsupportedOf(ledger: Ledger): KnownLacks {
   return found;
 }
 
-function compare({ entries, header }: Ledger): KnownLacks {
+function compare({ entries, header }: Ledger): VerifiedFeatures {
   const all = declared(header.plan.store.unsupported);
   if (all.length === 0) return { unsupported: {}, contradicted: [] };
   const shown = new Map<StoreFeature, string>();

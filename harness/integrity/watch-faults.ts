@@ -13,7 +13,7 @@ export interface WatchFaults {
   /** An open watch went quiet. Counts only if the harness was listening. */
   readonly silences: readonly string[];
   /** Writes that the watch missed because revisions went back below its start revision. */
-  readonly overtaken: readonly OwedWrite[];
+  readonly overtaken: readonly ExpectedEvent[];
   /** Writes that the final watch had to deliver; 0 if none was open. */
   readonly owedInTheEnd: number;
 }
@@ -24,11 +24,11 @@ export interface WatchTerms {
   readonly startsAgainAtMs: number;
 }
 
-export function watchFaults(record: WatchRecord, owed: readonly OwedWrite[], options: WatchTerms): WatchFaults {
+export function watchFaults(record: WatchRecord, owed: readonly ExpectedEvent[], options: WatchTerms): WatchFaults {
   const faults: string[] = [];
   const silences: string[] = [];
   let chain = keysByRevision();
-  const overtaken: OwedWrite[] = [];
+  const overtaken: ExpectedEvent[] = [];
   let owedInTheEnd = 0;
   for (const session of record.sessions) {
     // A watch from "now" does not continue the previous one.
@@ -42,7 +42,7 @@ export function watchFaults(record: WatchRecord, owed: readonly OwedWrite[], opt
     const asked = askedFrom(session);
     // After a reset, revisions are reused, so the start revision says nothing about earlier writes.
     const isAnew = session.open.atMs >= options.startsAgainAtMs;
-    const isOvertaken = ({ revision, write }: OwedWrite): boolean =>
+    const isOvertaken = ({ revision, write }: ExpectedEvent): boolean =>
       asked !== null && (revision < asked || (isAnew && write.sentAtMs < options.startsAgainAtMs));
     overtaken.push(...untold.filter(isOvertaken));
     const missing = untold.filter((one) => !isOvertaken(one));
@@ -87,9 +87,9 @@ function inOrder({ watcher }: WatchRecord, session: WatchSession, chain: KeysByR
  */
 function dueIn(
   session: WatchSession,
-  owed: readonly OwedWrite[],
+  owed: readonly ExpectedEvent[],
   { deliverWithinMs, highest }: Pick<WatchTerms, "deliverWithinMs"> & Pick<Order, "highest">,
-): readonly OwedWrite[] {
+): readonly ExpectedEvent[] {
   const { open, end } = session;
   const asked = askedFrom(session);
   const dueMs = end?.how === "ended" ? end.atMs - deliverWithinMs : null;
@@ -110,13 +110,13 @@ function describeWatch({ watcher }: WatchRecord, { open }: WatchSession): string
   return `${watcher}: the watch of attempt ${open.attempt}, from ${from} on,`;
 }
 
-export interface MadeWrites {
+export interface SentWrites {
   readonly byKey: Histories["byKey"];
   readonly acknowledged: Readonly<Record<WatchEvent["op"], KeysByRevision>>;
 }
 
 /** Includes refused writes, which nothing-resurrected reports. Null if the workload had not stopped. */
-export function madeWrites({ all, account }: Evidence): MadeWrites | null {
+export function sentWrites({ all, account }: Evidence): SentWrites | null {
   if (all("workload-stopped").length === 0) return null;
   const { byKey, writes } = account.histories;
   const acknowledged = { put: keysByRevision(), delete: keysByRevision() };
@@ -131,7 +131,7 @@ export function madeWrites({ all, account }: Evidence): MadeWrites | null {
  */
 export function foreignEvents(
   { watcher, sessions }: WatchRecord,
-  { acknowledged, byKey }: MadeWrites,
+  { acknowledged, byKey }: SentWrites,
   revisionsStartAgain: boolean,
 ): readonly string[] {
   const foreign: string[] = [];
@@ -161,7 +161,7 @@ function whyForeign(
   return kinds.size === 0 || kinds.has(op) ? null : `was acknowledged as a ${[...kinds].join(", ")}`;
 }
 
-export interface OwedWrite {
+export interface ExpectedEvent {
   readonly write: WriteEntry;
   readonly revision: Revision;
   /** The restore may have dropped this write. */
@@ -169,7 +169,7 @@ export interface OwedWrite {
 }
 
 /** Only puts and deletes of existing keys produce events. */
-export function owedWrites({ all, timeline, account }: Evidence): readonly OwedWrite[] {
+export function expectedEvents({ all, timeline, account }: Evidence): readonly ExpectedEvent[] {
   const { runbookStartedAtMs } = timeline;
   const known = account.recoveryPointRevision ?? null;
   const point = known === null ? null : revisionOf(known);
@@ -182,7 +182,7 @@ export function owedWrites({ all, timeline, account }: Evidence): readonly OwedW
   const isLostPerhaps = (put: WriteEntry, { atMs }: WriteEntry): boolean =>
     mayBeGone(put.atMs, revisionOf(put.revision ?? "")) ||
     (runbookStartedAtMs !== null && put.sentAtMs < runbookStartedAtMs && atMs >= runbookStartedAtMs);
-  const owed: OwedWrite[] = [];
+  const owed: ExpectedEvent[] = [];
   for (const entry of all("operation")) {
     if (entry.op === "get" || entry.outcome !== "acknowledged" || entry.revision === null) continue;
     const write = entry as WriteEntry;
@@ -206,7 +206,7 @@ function acknowledgedBefore(write: WriteEntry, { byKey }: Histories): WriteEntry
   return null;
 }
 
-export function describeMissing(missing: readonly OwedWrite[]): string {
+export function describeMissing(missing: readonly ExpectedEvent[]): string {
   const [first] = missing;
   const named = first === undefined ? "" : `, the first is ${printable(first.write.key)} at revision ${first.revision}`;
   return `${missing.length} acknowledged write(s) were never told to it${named}`;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { entriesOf, healthyLedger, NODES } from "../../fixtures/ledgers/build.ts";
 import type { ClusterProbeEntry, ListedMember, MemberView } from "../ledger/index.ts";
-import { clusterFlaws, hashesAreComparable, notTold } from "./cluster.ts";
+import { clusterFlaws, hashesAreComparable, missingFields } from "./cluster.ts";
 
 const expected = { unsupported: {} as const, nodes: NODES, voters: 3 };
 const good = entriesOf(healthyLedger(), "cluster-probe")[0] as ClusterProbeEntry;
@@ -80,9 +80,9 @@ describe("clusterFlaws", () => {
     ["list", { members: null }, "its member list"],
   ])("a member that does not tell its %s is no flaw, and is named", (_what, change, what) => {
     expect(clusterFlaws(withView("n2", change), expected)).toEqual([]);
-    expect(notTold(withView("n2", change), expected)).toEqual([`n2 does not tell ${what}`]);
-    expect(notTold(withView("n2", { ...change, answered: false }), expected)).toEqual([]);
-    expect(notTold(withView("n2", change), { ...expected, nodes: ["n1"] })).toEqual([]);
+    expect(missingFields(withView("n2", change), expected)).toEqual([`n2 does not tell ${what}`]);
+    expect(missingFields(withView("n2", { ...change, answered: false }), expected)).toEqual([]);
+    expect(missingFields(withView("n2", change), { ...expected, nodes: ["n1"] })).toEqual([]);
   });
 
   test("the order of a member list does not matter", () => {

@@ -48,7 +48,7 @@ export function clusterFlaws(probe: ClusterProbeEntry, expected: ClusterExpectat
 }
 
 /** A probe with missing fields is neither good nor bad. */
-export function notTold(
+export function missingFields(
   probe: ClusterProbeEntry,
   { unsupported, nodes }: Pick<ClusterExpectation, "unsupported" | "nodes">,
 ): readonly string[] {
@@ -66,7 +66,7 @@ export function notTold(
 
 /** Hashes are comparable only at the same revision and compact revision. */
 export function hashesAreComparable(probe: ClusterProbeEntry, nodes: readonly string[]): boolean {
-  const grounds = nodes.map((node) => groundOf(probe.views.find((view) => view.node === node)));
+  const grounds = nodes.map((node) => hashRevisions(probe.views.find((view) => view.node === node)));
   return grounds.every((ground) => ground !== null && ground === grounds[0]);
 }
 
@@ -95,7 +95,7 @@ function viewFlaws(view: MemberView, { unsupported, voters }: ClusterExpectation
 function hashFlaws(views: readonly MemberView[]): readonly string[] {
   const byGround = new Map<string, Set<string>>();
   for (const view of views) {
-    const ground = groundOf(view);
+    const ground = hashRevisions(view);
     if (ground === null || view.stateHash === null) continue;
     byGround.set(ground, (byGround.get(ground) ?? new Set<string>()).add(view.stateHash.hash));
   }
@@ -104,7 +104,7 @@ function hashFlaws(views: readonly MemberView[]): readonly string[] {
     : [];
 }
 
-function groundOf(view: MemberView | undefined): string | null {
+function hashRevisions(view: MemberView | undefined): string | null {
   const hash = view?.stateHash ?? null;
   return hash === null ? null : `${hash.revision}/${hash.compactRevision}`;
 }

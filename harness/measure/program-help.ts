@@ -17,7 +17,7 @@ export interface FlagHelp {
   readonly deprecated: string | null;
 }
 
-const OUT_OF_DATE = /\b(deprecated|decommissioned)\b/i;
+const DEPRECATED = /\b(deprecated|decommissioned)\b/i;
 /** Further down, "deprecated" refers to flags. */
 const TITLE_LINES = 12;
 
@@ -25,7 +25,7 @@ export function readHelp(program: string, text: string): ProgramHelp {
   const lines = text.split(/\r?\n/);
   const commands = sections(lines, /^\s*([\w -]+ )?commands:?\s*$/i);
   const call = usageOf(program, lines);
-  const title = lines.slice(0, TITLE_LINES).find((line) => OUT_OF_DATE.test(line) && !/^\s*-/.test(line));
+  const title = lines.slice(0, TITLE_LINES).find((line) => DEPRECATED.test(line) && !/^\s*-/.test(line));
   return {
     path: call === null ? null : pathOf(call),
     isGroup: commands.length > 0 || /\[command\]|<subcommand>/.test(call ?? ""),
@@ -73,7 +73,7 @@ function flagsOf(lines: readonly string[]): ReadonlyMap<string, FlagHelp> {
     const words = `${described} ${/^\s*-/.test(below) ? "" : below}`;
     const help: FlagHelp = {
       takesValue: value !== "" && !value.startsWith("[="),
-      deprecated: OUT_OF_DATE.test(words) ? words.trim() : null,
+      deprecated: DEPRECATED.test(words) ? words.trim() : null,
     };
     flags.set(`--${name}`, help);
     if (short !== undefined) flags.set(short, help);
@@ -81,7 +81,7 @@ function flagsOf(lines: readonly string[]): ReadonlyMap<string, FlagHelp> {
   return flags;
 }
 
-const MOST_NAMES = 3;
+const MAX_NAMES = 3;
 
 /** etcd 3.7 replaced `--experimental-*` flags with plain flags and feature gates. */
 export function noMoreExperimental(flag: string, { flags, features }: ProgramHelp): string | null {
@@ -99,7 +99,7 @@ export function nearFlags(flag: string, flags: ReadonlyMap<string, FlagHelp>): s
     .map((name) => ({ name, count: wordsOf(name).filter((word) => words.includes(word)).length }))
     .filter(({ count }) => count > 0)
     .toSorted((a, b) => b.count - a.count)
-    .slice(0, MOST_NAMES);
+    .slice(0, MAX_NAMES);
   return shared.length === 0 ? "" : `: it knows ${shared.map(({ name }) => name).join(", ")}`;
 }
 

@@ -4,7 +4,7 @@ import {
   clusterFlaws,
   hashesAreComparable,
   memberNodes,
-  notTold,
+  missingFields,
   provesNothing,
   startingNodes,
   type NodePlace,
@@ -116,7 +116,7 @@ export function steadyTracker(
         const expected = { ...plan.steadyState, unsupported, nodes };
         const flaws = clusterFlaws(entry, expected);
         const provesAgreement = hashesAreComparable(entry, nodes);
-        take(cluster, { ...entry, flaws, notTold: notTold(entry, expected), provesAgreement });
+        take(cluster, { ...entry, flaws, notTold: missingFields(entry, expected), provesAgreement });
       } else if (entry.kind === "step" && entry.acts && entry.status !== "skipped" && entry.status !== "not-chosen") {
         actedAt(entry.endMs ?? entry.atMs);
       } else if (entry.kind === "fault" && (entry.event === "lifting" || entry.event === "lifted")) {

@@ -24,7 +24,7 @@ test("a standstill is recorded with its length, nothing is left out between entr
   await clock.advance(1500);
   stopping.abort();
   await watch.ended;
-  expect(watch.stoodStillMs()).toBe(500);
+  expect(watch.stalledMs()).toBe(500);
   expect(entries).toEqual([
     { kind: "loop-lag", loop: "probes", atMs: 1000, sinceMs: 0, maxLagMs: 0 },
     { kind: "loop-lag", loop: "probes", atMs: 2000, sinceMs: 1000, maxLagMs: 500 },

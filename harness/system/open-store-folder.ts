@@ -6,7 +6,7 @@ import type { FolderView, ViewedFile } from "../inspect/index.ts";
 import { codeOf } from "./http-exchange.ts";
 
 /** etcd's files are in member/wal. */
-const DEEPEST = 3;
+const MAX_DEPTH = 3;
 
 const PHASE = "inspect";
 
@@ -19,14 +19,14 @@ export interface OpenedFolder extends FolderView, Disposable {
 
 /** `shown` is the path as the user typed it. */
 export function openStoreFolder(path: string, shown: string): OpenedFolder {
-  const before = listed(path, shown);
+  const before = listFiles(path, shown);
   const open = new Map<string, number>();
   return {
     path: shown,
     files: before.map(({ name, sizeBytes }) => ({ name, sizeBytes })),
     writtenAtUnixMs: before.length === 0 ? null : Math.max(...before.map(({ changedAtMs }) => changedAtMs)),
     read(name, fromByte, lengthBytes) {
-      const file = open.get(name) ?? opened(join(path, name), `${shown}/${name}`);
+      const file = open.get(name) ?? openReadOnly(join(path, name), `${shown}/${name}`);
       open.set(name, file);
       const bytes = Buffer.alloc(Math.min(lengthBytes, Math.max(0, fstatSync(file).size - fromByte)));
       let filled = 0;
@@ -35,7 +35,7 @@ export function openStoreFolder(path: string, shown: string): OpenedFolder {
       }
       return bytes.subarray(0, filled);
     },
-    change: () => changeBetween(before, listed(path, shown)),
+    change: () => changeBetween(before, listFiles(path, shown)),
     [Symbol.dispose]() {
       for (const file of open.values()) closeSync(file);
       open.clear();
@@ -47,14 +47,14 @@ interface ListedFile extends ViewedFile {
   readonly changedAtMs: number;
 }
 
-function listed(path: string, shown: string): readonly ListedFile[] {
+function listFiles(path: string, shown: string): readonly ListedFile[] {
   const files: ListedFile[] = [];
   const look = (below: string, depth: number): void => {
     for (const { name } of withReason(shown, () => readdirSync(join(path, below), { withFileTypes: true }))) {
       const inside = below === "" ? name : `${below}/${name}`;
       // Follow symlinks, since the WAL can be on another disk. Skip dangling ones.
       const stats = statSync(join(path, inside), { throwIfNoEntry: false });
-      if (stats?.isDirectory() === true && depth < DEEPEST) look(inside, depth + 1);
+      if (stats?.isDirectory() === true && depth < MAX_DEPTH) look(inside, depth + 1);
       if (stats?.isFile() === true) files.push({ name: inside, sizeBytes: stats.size, changedAtMs: stats.mtimeMs });
     }
   };
@@ -62,7 +62,7 @@ function listed(path: string, shown: string): readonly ListedFile[] {
   return files.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-function opened(path: string, shown: string): number {
+function openReadOnly(path: string, shown: string): number {
   return withReason(shown, () => {
     try {
       return openSync(path, constants.O_RDONLY | (constants.O_NOATIME ?? 0));

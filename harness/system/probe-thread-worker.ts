@@ -3,7 +3,7 @@ import { createSecureContext } from "node:tls";
 import { parentPort, workerData } from "node:worker_threads";
 import { systemClock } from "../core/index.ts";
 import type { ProbeAccess, StoreClient } from "./cluster.ts";
-import { dqliteClient, writersTurns } from "./dqlite/client.ts";
+import { dqliteClient, writeLock } from "./dqlite/client.ts";
 import { openChannel } from "./etcd/channel.ts";
 import { etcdClient } from "./etcd/client.ts";
 import { runServiceProbes, watchLoopLag } from "./service-probes.ts";
@@ -24,7 +24,7 @@ await runServiceProbes({
   grid,
   clock,
   record,
-  stoodStillMs: watch.stoodStillMs,
+  stalledMs: watch.stalledMs,
   signal,
 });
 await watch.ended;
@@ -34,7 +34,7 @@ async function openClient(access: ProbeAccess, timeoutMs: number): Promise<Store
   const { clientUrl } = access;
   if (access.kind === "dqlite") {
     const local = async (): Promise<never> => Promise.reject(new RangeError("a probe reads nothing"));
-    return dqliteClient({ clientUrl, timeoutMs, turns: writersTurns(access.turns), local });
+    return dqliteClient({ clientUrl, timeoutMs, turns: writeLock(access.turns), local });
   }
   const credentials = createSecureContext({ ca: access.authority, cert: access.certificate, key: access.privateKey });
   if (access.kind === "etcd") return etcdClient(openChannel({ clientUrl, credentials }), timeoutMs);

@@ -9,7 +9,7 @@ import {
   type UnsupportedFeatures,
 } from "../ledger/index.ts";
 import type { Cluster, ProbeAccess } from "./cluster.ts";
-import { runGrid, runServiceProbes, stoodStillTooLong, watchLoopLag } from "./service-probes.ts";
+import { runGrid, runServiceProbes, stalledTooLong, watchLoopLag } from "./service-probes.ts";
 import { runProbeThread } from "./probe-thread.ts";
 
 export interface ProbeOptions {
@@ -27,7 +27,7 @@ export function startProbes(options: ProbeOptions): AsyncDisposable {
   const signal = AbortSignal.any([stopping.signal, run.signal]);
   const record: Recorder["record"] = (entry) => recorder.record(entry);
   const watch = watchLoopLag({ loop: "drill", clock, record, signal });
-  const { stoodStillMs } = watch;
+  const { stalledMs } = watch;
   const access = threadAccess(cluster);
   const running = [
     watch.ended,
@@ -37,7 +37,7 @@ export function startProbes(options: ProbeOptions): AsyncDisposable {
       unsupported: plan.store.unsupported,
       run,
       recorder,
-      stoodStillMs,
+      stalledMs,
       signal,
     }),
     access === null || clock.baseInstantNs === null
@@ -49,7 +49,7 @@ export function startProbes(options: ProbeOptions): AsyncDisposable {
           grid: plan.serviceProbe,
           clock,
           record,
-          stoodStillMs,
+          stalledMs,
           signal,
         })
       : runProbeThread({
@@ -90,22 +90,22 @@ interface ClusterProbesOptions {
   readonly run: RunContext;
   readonly recorder: Recorder;
   /** Total event-loop stall so far. */
-  readonly stoodStillMs: () => number;
+  readonly stalledMs: () => number;
   readonly signal: AbortSignal;
 }
 
 async function runClusterProbes(options: ClusterProbesOptions): Promise<void> {
-  const { cluster, grid, unsupported, recorder, run, signal, stoodStillMs } = options;
+  const { cluster, grid, unsupported, recorder, run, signal, stalledMs } = options;
   const { timeoutMs } = grid;
   let hashAtRevision: string | undefined;
   const onTick = async (): Promise<void> => {
-    const stoodStillBeforeMs = stoodStillMs();
+    const stalledBeforeMs = stalledMs();
     const sentAtMs = run.clock.nowMs();
     const viewOptions = hashAtRevision === undefined ? { timeoutMs } : { timeoutMs, hashAtRevision };
     const seen = await Promise.all(cluster.nodes.map(async (node) => cluster.view(node.name, viewOptions)));
     hashAtRevision = commonRevision(seen);
-    const views = stoodStillTooLong(stoodStillMs() - stoodStillBeforeMs, timeoutMs)
-      ? seen.map((view) => unproven(view, unsupported))
+    const views = stalledTooLong(stalledMs() - stalledBeforeMs, timeoutMs)
+      ? seen.map((view) => markStalled(view, unsupported))
       : seen;
     recorder.record({ kind: "cluster-probe", atMs: run.clock.nowMs(), sentAtMs, views });
   };
@@ -113,11 +113,11 @@ async function runClusterProbes(options: ClusterProbesOptions): Promise<void> {
 }
 
 /** Do not blame a member for a reply that the stalled harness may have missed. */
-function unproven(view: MemberView, unsupported: UnsupportedFeatures): MemberView {
-  return isWhole(view, unsupported) ? view : { ...view, reason: HARNESS_STOOD_STILL };
+function markStalled(view: MemberView, unsupported: UnsupportedFeatures): MemberView {
+  return isComplete(view, unsupported) ? view : { ...view, reason: HARNESS_STOOD_STILL };
 }
 
-function isWhole(
+function isComplete(
   { alarms, answered, clusterId, leaderId, memberId, members }: MemberView,
   unsupported: UnsupportedFeatures,
 ): boolean {

@@ -24,15 +24,15 @@ export interface ServiceProbesOptions {
   readonly clock: Clock;
   readonly record: (entry: ServiceProbeEntry) => void;
   /** Total event-loop stall so far. */
-  readonly stoodStillMs: () => number;
+  readonly stalledMs: () => number;
   readonly signal: AbortSignal;
 }
 
 /** A longer stall invalidates a failed probe. A healthy member needs only a twentieth of the timeout. */
-const STANDSTILL_SHARE = 0.5;
+const MAX_STALL_SHARE = 0.5;
 
-export function stoodStillTooLong(stoodStillMs: number, timeoutMs: number): boolean {
-  return stoodStillMs > STANDSTILL_SHARE * timeoutMs;
+export function stalledTooLong(stalledMs: number, timeoutMs: number): boolean {
+  return stalledMs > MAX_STALL_SHARE * timeoutMs;
 }
 
 /** Runs until aborted, then waits for probes in flight and closes the clients. */
@@ -56,15 +56,15 @@ export async function runServiceProbes(options: ServiceProbesOptions): Promise<v
 }
 
 function serviceProbe(options: ServiceProbesOptions, { client, node }: ProbedMember): () => Promise<void> {
-  const { clock, grid, record, stoodStillMs } = options;
+  const { clock, grid, record, stalledMs } = options;
   const key = `${PROBE_PREFIX}${node}`;
   return async () => {
-    const stoodStillBeforeMs = stoodStillMs();
+    const stalledBeforeMs = stalledMs();
     const sentAtMs = clock.nowMs();
     const { outcome, reason } = await client.put(key, String(sentAtMs));
     const seen = { kind: "service-probe", atMs: clock.nowMs(), node, sentAtMs } as const;
     if (outcome === "acknowledged") record({ ...seen, ok: true, reason: null });
-    else if (stoodStillTooLong(stoodStillMs() - stoodStillBeforeMs, grid.timeoutMs))
+    else if (stalledTooLong(stalledMs() - stalledBeforeMs, grid.timeoutMs))
       record({ ...seen, ok: null, reason: HARNESS_STOOD_STILL });
     else record({ ...seen, ok: false, reason });
   };
@@ -81,7 +81,7 @@ export interface GridOptions {
 }
 
 /** Allows for a loaded host. */
-const BEYOND_TIMEOUT_MS = 5000;
+const GRACE_MS = 5000;
 
 /** Ticks until aborted, then waits for ticks in flight. Missed ticks are skipped, since a burst would hide the gap. */
 export async function runGrid(options: GridOptions): Promise<void> {
@@ -89,13 +89,13 @@ export async function runGrid(options: GridOptions): Promise<void> {
   const { periodMs, timeoutMs } = grid;
   const failed = new AbortController();
   const ending = AbortSignal.any([options.signal, failed.signal]);
-  const underWay = new Set<Promise<void>>();
+  const inFlight = new Set<Promise<void>>();
   const startMs = clock.nowMs();
   for (let turn = 0; !ending.aborted;) {
     const tick = onTick()
       .catch((error: unknown) => failed.abort(error))
-      .finally(() => underWay.delete(tick));
-    underWay.add(tick);
+      .finally(() => inFlight.delete(tick));
+    inFlight.add(tick);
     turn = Math.max(turn + 1, Math.floor((clock.nowMs() - startMs) / periodMs));
     try {
       await clock.sleep(startMs + turn * periodMs - clock.nowMs(), ending);
@@ -103,11 +103,11 @@ export async function runGrid(options: GridOptions): Promise<void> {
       if (!ending.aborted) throw error;
     }
   }
-  const withinMs = timeoutMs + BEYOND_TIMEOUT_MS;
-  const ended = await withTimeout(clock, Promise.all(underWay), withinMs);
+  const withinMs = timeoutMs + GRACE_MS;
+  const ended = await withTimeout(clock, Promise.all(inFlight), withinMs);
   if (failed.signal.aborted) throw failed.signal.reason;
   if (ended) return;
-  const message = `${underWay.size} ${what} were still under way ${formatMs(withinMs)} after the last one was sent: the client does not keep its time-out of ${formatMs(timeoutMs)}, or tries again without end`;
+  const message = `${inFlight.size} ${what} were still under way ${formatMs(withinMs)} after the last one was sent: the client does not keep its time-out of ${formatMs(timeoutMs)}, or tries again without end`;
   throw new DrillError("harness", "probes", message);
 }
 
@@ -183,7 +183,7 @@ export interface LoopLagOptions {
 }
 
 export interface LoopWatch {
-  stoodStillMs(): number;
+  stalledMs(): number;
   /** Resolves after the last entry is recorded. */
   readonly ended: Promise<void>;
 }
@@ -193,7 +193,7 @@ export function watchLoopLag(options: LoopLagOptions): LoopWatch {
   const { clock, loop, signal } = options;
   let sinceMs = clock.nowMs();
   let maxLagMs = 0;
-  let stoodStillMs = 0;
+  let stalledMs = 0;
   const record = (atMs: number): void => {
     options.record({ kind: "loop-lag", loop, atMs, sinceMs, maxLagMs });
     sinceMs = atMs;
@@ -210,9 +210,9 @@ export function watchLoopLag(options: LoopLagOptions): LoopWatch {
       const nowMs = clock.nowMs();
       const lagMs = Math.max(0, nowMs - beforeMs - SAMPLE_EVERY_MS);
       maxLagMs = Math.max(maxLagMs, lagMs);
-      if (lagMs > JITTER_MS) stoodStillMs += lagMs;
+      if (lagMs > JITTER_MS) stalledMs += lagMs;
       if (signal.aborted || nowMs - sinceMs >= RECORD_EVERY_MS) record(nowMs);
     }
   };
-  return { stoodStillMs: () => stoodStillMs, ended: watch() };
+  return { stalledMs: () => stalledMs, ended: watch() };
 }

@@ -73,7 +73,7 @@ export async function stampProgram(
 }
 
 /** Undefined if any program changed. A new mtime alone, as after restoring a CI cache, only refreshes the stamp. */
-export async function believedStamps(
+export async function validStamps(
   file: string,
   programs: Readonly<Record<string, string>>,
 ): Promise<readonly ProgramStamp[] | undefined> {
@@ -114,7 +114,7 @@ function readStamps(file: string): readonly ProgramStamp[] {
   }
 }
 
-export async function readKept(
+export async function readCached(
   family: ProgramFamily,
   machine: ToolMachine,
   name: string,
@@ -122,11 +122,11 @@ export async function readKept(
 ): Promise<readonly ResolvedProgram[] | undefined> {
   const folder = join(machine.cacheDir, name);
   const paths = Object.fromEntries(family.programs.map((program) => [program.name, join(folder, program.name)]));
-  const stamps = await believedStamps(join(folder, STAMPS), paths);
+  const stamps = await validStamps(join(folder, STAMPS), paths);
   return stamps?.map((stamp) => resolved(stamp, source, join(folder, stamp.name)));
 }
 
-export function keptFolders(machine: Pick<ToolMachine, "cacheDir">, prefix: string): readonly string[] {
+export function cachedFolders(machine: Pick<ToolMachine, "cacheDir">, prefix: string): readonly string[] {
   try {
     return readdirSync(machine.cacheDir)
       .filter((name) => name.startsWith(prefix))
@@ -137,7 +137,7 @@ export function keptFolders(machine: Pick<ToolMachine, "cacheDir">, prefix: stri
 }
 
 /** Fills a temporary folder, stamps its programs and renames it to `name`. */
-export async function keep(
+export async function addToCache(
   family: ProgramFamily,
   machine: ToolMachine,
   options: {
@@ -163,14 +163,14 @@ export async function keep(
     const programs = stamps.map((stamp) => resolved(stamp, source, join(folder, stamp.name)));
     options.check?.(programs);
     writeStamps(join(filling, STAMPS), stamps);
-    return (await giveName(filling, folder, async () => readKept(family, machine, name, source))) ?? programs;
+    return (await publishFolder(filling, folder, async () => readCached(family, machine, name, source))) ?? programs;
   } finally {
     rmSync(filling, { recursive: true, force: true });
   }
 }
 
 /** If another run won the race, returns its programs. */
-async function giveName<T>(
+async function publishFolder<T>(
   filling: string,
   folder: string,
   readOther: () => Promise<T | undefined>,
@@ -182,7 +182,7 @@ async function giveName<T>(
     } catch (error) {
       const other = await readOther();
       if (other !== undefined) return other;
-      if (attempt === 10 || !existsSync(folder)) throw cacheTrouble(folder, error);
+      if (attempt === 10 || !existsSync(folder)) throw cacheError(folder, error);
       // The existing folder is invalid. Rename it first, so that no run sees it half removed.
       const discarded = `${filling}.discarded`;
       try {
@@ -198,7 +198,7 @@ async function giveName<T>(
 function newFolder(cacheDir: string): string {
   try {
     mkdirSync(cacheDir, { recursive: true });
-    for (const name of keptFolders({ cacheDir }, UNFINISHED)) {
+    for (const name of cachedFolders({ cacheDir }, UNFINISHED)) {
       const path = join(cacheDir, name);
       const stat = statSync(path, { throwIfNoEntry: false });
       if (stat !== undefined && Date.now() - stat.mtimeMs > UNFINISHED_FOR_MS)
@@ -206,11 +206,11 @@ function newFolder(cacheDir: string): string {
     }
     return mkdtempSync(join(cacheDir, UNFINISHED));
   } catch (error) {
-    throw cacheTrouble(cacheDir, error);
+    throw cacheError(cacheDir, error);
   }
 }
 
-function cacheTrouble(path: string, cause: unknown): DrillError {
+function cacheError(path: string, cause: unknown): DrillError {
   return new DrillError(
     "environment",
     "programs",

@@ -70,7 +70,7 @@ function lastLine(text: string): string | undefined {
 
 const ANSWER_WITHIN_MS = 10_000;
 /** etcd's help has 25,000. */
-const MOST_CHARACTERS = 100_000;
+const MAX_CHARACTERS = 100_000;
 
 export interface ProgramAnswer {
   /** Null if it could not start or timed out. */
@@ -87,11 +87,11 @@ export async function askProgram(
 ): Promise<ProgramAnswer> {
   if (path === undefined) return { exitCode: null, output: "no such program was resolved" };
   const { promise, resolve } = Promise.withResolvers<ProgramAnswer>();
-  const options = { env: {}, signal, timeout: ANSWER_WITHIN_MS, maxBuffer: 10 * MOST_CHARACTERS };
+  const options = { env: {}, signal, timeout: ANSWER_WITHIN_MS, maxBuffer: 10 * MAX_CHARACTERS };
   const child = execFile(path, [...args], options, (error, stdout, stderr) => {
     const exitCode = error === null ? 0 : typeof error.code === "number" ? error.code : null;
     const output = exitCode === null ? (error?.message ?? "") : `${stdout}${stderr}`;
-    resolve({ exitCode, output: output.slice(0, MOST_CHARACTERS) });
+    resolve({ exitCode, output: output.slice(0, MAX_CHARACTERS) });
   });
   child.stdin?.end();
   return promise;

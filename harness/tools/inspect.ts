@@ -43,7 +43,7 @@ export async function inspectTools(machine: ToolMachine = thisMachine()): Promis
           remedy: "repair this installation of Drillbook",
         }));
         const { id, title, because } = source;
-        looks.push({ look, place: { source: id, title, because, state: look.kind, ...wordsOf(look) } });
+        looks.push({ look, place: { source: id, title, because, state: look.kind, ...describeLookup(look) } });
       }
       const taken = looks.find(({ look }) => look.kind !== "absent")?.look;
       return {
@@ -77,10 +77,10 @@ export async function inspectDocker(machine: ToolMachine = thisMachine()): Promi
   return { client, engine: { version, clientVersion, whose }, trouble: null, base: { reference: BASE_IMAGE, id } };
 }
 
-function wordsOf(look: Look): Pick<PlaceReport, "detail" | "remedy"> {
+function describeLookup(look: Look): Pick<PlaceReport, "detail" | "remedy"> {
   switch (look.kind) {
     case "ready":
-      return { detail: saidOf(look.programs), remedy: null };
+      return { detail: describeVersions(look.programs), remedy: null };
     case "obtainable":
       return { detail: look.how, remedy: null };
     case "absent":
@@ -88,7 +88,7 @@ function wordsOf(look: Look): Pick<PlaceReport, "detail" | "remedy"> {
   }
 }
 
-function saidOf(programs: readonly ResolvedProgram[]): string {
+function describeVersions(programs: readonly ResolvedProgram[]): string {
   const libraries = new Map(programs.flatMap((one) => one.libraries).map(({ name, version }) => [name, version]));
   return [...programs.map(({ name, version }) => [name, version] as const), ...libraries]
     .map(([name, version]) => `${name} ${version}`)

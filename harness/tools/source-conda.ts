@@ -3,7 +3,7 @@ import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
 import { runCommand } from "./command.ts";
-import { keep, readKept } from "./cache.ts";
+import { addToCache, readCached } from "./cache.ts";
 import { findOnPath, type ProgramFamily, type ProgramSource } from "./program.ts";
 
 export const condaSource: ProgramSource = {
@@ -11,7 +11,7 @@ export const condaSource: ProgramSource = {
   title: "from conda-forge",
   because: "first for the few that take minutes to build; each package is pinned by its checksum",
   async look(family, machine) {
-    const programs = await readKept(family, machine, folderName(family), "conda");
+    const programs = await readCached(family, machine, folderName(family), "conda");
     if (programs !== undefined) return { kind: "ready", programs };
     const remedy = "install micromamba, on Linux on x86-64";
     if (process.platform !== "linux" || process.arch !== "x64")
@@ -21,7 +21,7 @@ export const condaSource: ProgramSource = {
     return { kind: "obtainable", how: `download ${namesOf(family)} with micromamba` };
   },
   async obtain(family, machine, { progress, signal }) {
-    return keep(family, machine, {
+    return addToCache(family, machine, {
       name: folderName(family),
       source: "conda",
       signal,

@@ -6,7 +6,7 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, writ
 import { basename, join } from "node:path";
 import { DrillError } from "../core/index.ts";
 import { digestOfFiles, packagesOutOfReach, unpackPackages, type UnpackedPackage } from "./debian-packages.ts";
-import { keep, readKept, type Packaged } from "./cache.ts";
+import { addToCache, readCached, type Packaged } from "./cache.ts";
 import type { DebianPackages, ProgramFamily, ProgramSource } from "./program.ts";
 
 export const debianSource: ProgramSource = {
@@ -15,7 +15,7 @@ export const debianSource: ProgramSource = {
   because: "last, because it is downloaded, and its version is whatever the release has",
   async look(family, machine) {
     const { release, because } = packagesOf(family);
-    const programs = await readKept(family, machine, `${family.name}-debian-${release}`, "debian");
+    const programs = await readCached(family, machine, `${family.name}-debian-${release}`, "debian");
     if (programs !== undefined) return { kind: "ready", programs };
     const remedy = "use a Debian machine with apt-get, dpkg and a reachable mirror";
     const reason = packagesOutOfReach(machine);
@@ -25,7 +25,7 @@ export const debianSource: ProgramSource = {
   },
   async obtain(family, machine, { progress, signal }) {
     const { release } = packagesOf(family);
-    return keep(family, machine, {
+    return addToCache(family, machine, {
       name: `${family.name}-debian-${release}`,
       source: "debian",
       signal,

@@ -16,7 +16,7 @@ import {
   type Go,
   type Pins,
 } from "./go.ts";
-import { keep, keptFolders, readKept, type Packaged } from "./cache.ts";
+import { addToCache, cachedFolders, readCached, type Packaged } from "./cache.ts";
 import type { ObtainOptions, ProgramFamily, ProgramSource, ResolvedProgram, ToolMachine } from "./program.ts";
 
 const PROGRESS_PERIOD_MS = 3_000;
@@ -32,9 +32,9 @@ export const goSource: ProgramSource = {
     const exact = go?.newEnough === true ? folderName(family, recipe, go) : undefined;
     const prefix = `${family.name}-${recipe.version}-${recipe.digest}-go`;
     // Without a usable Go, accept a build of the same pins by any Go version.
-    const candidates = exact === undefined ? keptFolders(machine, prefix).toReversed() : [exact];
+    const candidates = exact === undefined ? cachedFolders(machine, prefix).toReversed() : [exact];
     for (const name of candidates) {
-      const programs = await readKept(family, machine, name, "cache");
+      const programs = await readCached(family, machine, name, "cache");
       if (programs !== undefined) return { kind: "ready", programs };
     }
     const what = `${family.name} ${recipe.version}`;
@@ -50,7 +50,7 @@ export const goSource: ProgramSource = {
     const name = folderName(family, recipe, go);
     const { version } = recipe;
     if (recipe.folder === null) await expectPublished(family, machine, { go, version, signal: options.signal });
-    return keep(family, machine, {
+    return addToCache(family, machine, {
       name,
       source: "cache",
       signal: options.signal,
@@ -70,7 +70,7 @@ export interface KnownVersion {
 export function knownVersions(family: ProgramFamily, machine: ToolMachine): readonly KnownVersion[] {
   if (family.go === undefined) return [];
   const pinned = pinnedVersions(family, machine);
-  const built = keptFolders(machine, `${family.name}-`).flatMap(
+  const built = cachedFolders(machine, `${family.name}-`).flatMap(
     (name) => /^\w+-(\d+\.\d+\.\d+(?:-[a-z]+\.\d+)?)-(?:[0-9a-f]{12}|unpinned)-go/.exec(name)?.[1] ?? [],
   );
   return [...new Set([...pinned, ...built])]

@@ -4,7 +4,7 @@ import { realpathSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError, messageOf } from "../core/index.ts";
 import { installedLibraries, installedVersion } from "./debian-packages.ts";
-import { believedStamps, rememberStamps, resolved, stampProgram } from "./cache.ts";
+import { validStamps, rememberStamps, resolved, stampProgram } from "./cache.ts";
 import {
   findOnPath,
   isAtLeast,
@@ -52,7 +52,7 @@ async function identify(
   machine: ToolMachine,
 ): Promise<ResolvedProgram> {
   const file = join(machine.cacheDir, "stamps", `${createHash("sha256").update(path).digest("hex").slice(0, 16)}.json`);
-  const [known] = (await believedStamps(file, { [kind.name]: path })) ?? [];
+  const [known] = (await validStamps(file, { [kind.name]: path })) ?? [];
   if (known !== undefined) return resolved(known, "path", path);
   const packaged =
     kind.versionPattern === undefined

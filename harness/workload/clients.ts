@@ -4,7 +4,7 @@ import type { Cluster } from "../system/index.ts";
 export interface Endpoint {
   current(): string;
   /** Moves to the next node, unless another operation already did. */
-  gaveNothing(node: string): void;
+  failOverFrom(node: string): void;
 }
 
 export function startingMembers({ nodes }: Pick<Cluster, "nodes">): Cluster["nodes"] {
@@ -18,7 +18,7 @@ export function endpointsOf({ nodes }: Pick<Cluster, "nodes">, own: string): rea
 export function endpointOf(nodes: readonly string[]): Endpoint {
   let at = 0;
   const current = (): string => nodes[at % nodes.length] ?? "";
-  return { current, gaveNothing: (node) => void (node === current() && at++) };
+  return { current, failOverFrom: (node) => void (node === current() && at++) };
 }
 
 export interface Stoppable extends AsyncDisposable {

@@ -19,10 +19,10 @@ describe("clientKeys", () => {
         fc.array(fc.record({ settleFirst: fc.boolean(), outcome: outcomes }), { maxLength: 300 }),
         (seed, turns) => {
           const keys = clientKeys("c1", seededRandom(seed));
-          const underWay: PlannedRequest[] = [];
+          const inFlight: PlannedRequest[] = [];
           const retired = new Set<string>();
           for (const { settleFirst, outcome } of turns) {
-            const settled = settleFirst ? underWay.shift() : undefined;
+            const settled = settleFirst ? inFlight.shift() : undefined;
             if (settled !== undefined) {
               keys.settle(settled, { outcome, revision: outcome === "acknowledged" ? "7" : null }, null);
               if (outcome === "unknown") for (const key of keysOf(settled)) retired.add(key);
@@ -31,10 +31,10 @@ describe("clientKeys", () => {
             const used = keysOf(request);
             expect(new Set(used).size).toBe(used.length);
             for (const key of used) {
-              expect(underWay.flatMap(keysOf)).not.toContain(key);
+              expect(inFlight.flatMap(keysOf)).not.toContain(key);
               expect(retired).not.toContain(key);
             }
-            underWay.push(request);
+            inFlight.push(request);
           }
         },
       ),

@@ -14,8 +14,8 @@ const DELETE_SHARE = 0.1;
 const TRANSACTION_SHARE = 0.1;
 const GUARDED_SHARE = 0.05;
 /** At least two, so that a torn transaction is detectable. */
-const LEAST_WRITES = 2;
-const MOST_WRITES = 3;
+const MIN_WRITES = 2;
+const MAX_WRITES = 3;
 
 /** Stale reads show first on the newest key. */
 const NEWEST_SHARE = 0.5;
@@ -75,7 +75,7 @@ export function clientKeys(client: string, random: Random, unsupported: Unsuppor
       if (unsupported.transactions !== undefined) return { writes: [planOne()], onlyIf: null };
       const draw = random.next();
       if (draw < TRANSACTION_SHARE) {
-        const length = LEAST_WRITES + random.integer(MOST_WRITES - LEAST_WRITES + 1);
+        const length = MIN_WRITES + random.integer(MAX_WRITES - MIN_WRITES + 1);
         return { writes: Array.from({ length }, planOne), onlyIf: null };
       }
       const guarded = draw < TRANSACTION_SHARE + GUARDED_SHARE ? planGuarded() : null;

@@ -24,7 +24,7 @@ export interface LoadOptions {
 
 const RECORD_EVERY_MS = 1000;
 /** Avoids a busy loop when the script's setup fails during the outage. */
-const AGAIN_AFTER_MS = 1000;
+const RESTART_DELAY_MS = 1000;
 /** Time for the script's teardown before SIGKILL. */
 const END_WITHIN_MS = 5000;
 
@@ -93,7 +93,7 @@ export function startLoad({ cluster, programs, recorder, run, script }: LoadOpti
     const environment = await loadEnvironment(join(run.workDir, "load"), accesses);
     while (!signal.aborted) {
       await runOnce(environment);
-      await run.clock.sleep(AGAIN_AFTER_MS, signal).catch(() => undefined);
+      await run.clock.sleep(RESTART_DELAY_MS, signal).catch(() => undefined);
     }
   })();
   // stop() reports the error.

@@ -50,13 +50,13 @@ export function startWatchers(options: WatchersOptions): Watchers {
   return stoppingOnce(stop);
 }
 
-interface Following extends WatchersOptions {
+interface WatcherContext extends WatchersOptions {
   readonly watches: Watches;
   readonly node: string;
   readonly signal: AbortSignal;
 }
 
-async function follow(following: Following): Promise<void> {
+async function follow(following: WatcherContext): Promise<void> {
   const { cluster, node: own, recorder, run, signal } = following;
   const endpoint = endpointOf(endpointsOf(cluster, own));
   const watcher = `watcher-${own}`;
@@ -71,7 +71,7 @@ async function follow(following: Following): Promise<void> {
     const { end, nextRevision, delivered } = await listen(following, attempt);
     events += delivered;
     // Fail over only if the watch could not be opened.
-    if (end.kind === "not-opened") endpoint.gaveNothing(node);
+    if (end.kind === "not-opened") endpoint.failOverFrom(node);
     fromRevision = end.kind === "cancelled" && end.compactRevision !== null ? null : nextRevision;
     await run.clock.sleep(REOPEN_AFTER_MS, signal).catch((error: unknown) => {
       if (!signal.aborted) throw error;
@@ -87,13 +87,16 @@ interface WatchAttempt {
   readonly fromRevision: string | null;
 }
 
-interface Heard {
+interface AttemptResult {
   readonly end: WatchEnd;
   readonly nextRevision: string | null;
   readonly delivered: number;
 }
 
-async function listen({ watches, run, recorder, signal }: Following, attempt: WatchAttempt): Promise<Heard> {
+async function listen(
+  { watches, run, recorder, signal }: WatcherContext,
+  attempt: WatchAttempt,
+): Promise<AttemptResult> {
   const { clock } = run;
   const { watcher, fromRevision } = attempt;
   const sentAtMs = clock.nowMs();

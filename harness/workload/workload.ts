@@ -80,9 +80,9 @@ export function startWorkload(options: WorkloadOptions): Workload {
   const read = async (client: WorkloadClient, key: string, scheduledAtMs: number): Promise<void> => {
     const id = sent++;
     const sentAtMs = run.clock.nowMs();
-    const { node, store } = asked(client);
+    const { node, store } = currentTarget(client);
     const attempt = await store.get(key);
-    moveOn(client, node, attempt);
+    failOver(client, node, attempt);
     const request = { node, atMs: run.clock.nowMs(), scheduledAtMs, sentAtMs, transaction: null };
     record(client, request, { id, op: "get", key }, attempt.value, attempt);
   };
@@ -95,9 +95,9 @@ export function startWorkload(options: WorkloadOptions): Workload {
     const [first] = writes;
     if (first === undefined) return;
     const sentAtMs = run.clock.nowMs();
-    const { node, store } = asked(client);
+    const { node, store } = currentTarget(client);
     const { attempt, found } = await attemptOf(store, planned, writes);
-    moveOn(client, node, attempt);
+    failOver(client, node, attempt);
     // All writes of a transaction share one reply time.
     const transaction = isTransaction(planned) ? first.id : null;
     const request = { node, atMs: run.clock.nowMs(), scheduledAtMs, sentAtMs, transaction };
@@ -147,17 +147,17 @@ export function startWorkload(options: WorkloadOptions): Workload {
     const closed = await withTimeout(run.clock, closing, ENDS_WITHIN_MS);
     if (defect !== undefined) throw defect.error;
     if (!ended) {
-      throw hangs(
+      throw hangError(
         `${inFlight.size} operations of the workload were still under way ${formatMs(withinMs)} after the last one was sent: the client does not keep its time-out of ${formatMs(plan.timeoutMs)}, or tries again without end`,
       );
     }
-    if (!closed) throw hangs(`the workload's connections could not be closed in ${formatMs(ENDS_WITHIN_MS)}`);
+    if (!closed) throw hangError(`the workload's connections could not be closed in ${formatMs(ENDS_WITHIN_MS)}`);
     recorder.record({ kind: "workload-stopped", atMs: run.clock.nowMs(), sent, skippedTicks });
   };
   return stoppingOnce(stop);
 }
 
-function hangs(message: string): DrillError {
+function hangError(message: string): DrillError {
   return new DrillError("harness", "workload", message);
 }
 
@@ -178,15 +178,15 @@ function openClients({ cluster, plan, store }: WorkloadOptions, random: Random):
   });
 }
 
-function asked({ endpoint, stores }: WorkloadClient): { readonly node: string; readonly store: StoreClient } {
+function currentTarget({ endpoint, stores }: WorkloadClient): { readonly node: string; readonly store: StoreClient } {
   const node = endpoint.current();
   const store = stores.get(node);
   if (store === undefined) throw new RangeError(`no client was opened for ${node}`);
   return { node, store };
 }
 
-function moveOn({ endpoint }: WorkloadClient, node: string, attempt: Attempt): void {
-  if (!wasServed(attempt)) endpoint.gaveNothing(node);
+function failOver({ endpoint }: WorkloadClient, node: string, attempt: Attempt): void {
+  if (!wasServed(attempt)) endpoint.failOverFrom(node);
 }
 
 /** Catches up on late ticks instead of dropping them. */

@@ -232,7 +232,7 @@ const COUNT_BYTES = 8;
 const ENTRY_HEADER_BYTES = 16;
 
 /** dqlite's own limit: four words per entry in a segment of 8 MiB (uv_segment.c). */
-const MOST_ENTRIES = (8 * 1024 * 1024) / 32;
+const MAX_ENTRIES = (8 * 1024 * 1024) / 32;
 
 interface BatchEntry extends StoredEntry {
   readonly kind: number;
@@ -248,7 +248,7 @@ function readBatch(segment: Buffer, atByte: number): ReadBatch {
   if (headerAt + COUNT_BYTES > segment.length) return broken("the file ends within its checksums");
   const count = segment.readBigUInt64LE(headerAt);
   if (count === 0n) return broken("it has no entries");
-  if (count > MOST_ENTRIES) return broken(`it claims ${count} entries, more than fit`);
+  if (count > MAX_ENTRIES) return broken(`it claims ${count} entries, more than fit`);
   const dataAt = headerAt + COUNT_BYTES + Number(count) * ENTRY_HEADER_BYTES;
   if (dataAt > segment.length) return broken("the file ends within its header");
   if (crc32HighestBitFirst(segment.subarray(headerAt, dataAt)) !== segment.readUInt32LE(atByte)) {

@@ -83,20 +83,20 @@ function endFinding(file: ViewedFile, end: BrokenEnd, isLast: boolean): Finding 
   const where = `the record that begins here is not whole (${end.because})`;
   const isCutShort = end.because.startsWith("the file ends");
   if (isLast && end.behind.length === 0 && (end.isTorn || isCutShort)) {
-    const what = `${where}: a write that a crash cut off (then nobody was promised it), or damage at the end. ${fateOf(end)}`;
+    const what = `${where}: a write that a crash cut off (then nobody was promised it), or damage at the end. ${describeStartup(end)}`;
     return { kind: "cannot-tell", file: file.name, atByte: end.atByte, what };
   }
   const follows = end.behind.length === 0 ? "" : `, and ${end.behind.length} whole records follow`;
   if (isLast && end.isTorn && end.because.startsWith("zeros")) {
-    const what = `${where}${follows}: a hole that a crash of the machine left, or damage. ${fateOf(end)}`;
+    const what = `${where}${follows}: a hole that a crash of the machine left, or damage. ${describeStartup(end)}`;
     return { kind: "cannot-tell", file: file.name, atByte: end.atByte, what };
   }
-  return damage(file, end.atByte, `${where}${follows}. ${fateOf(end)}`);
+  return damage(file, end.atByte, `${where}${follows}. ${describeStartup(end)}`);
 }
 
 type BrokenEnd = Extract<ReadWalFile["end"], { readonly kind: "broken" }>;
 
-function fateOf({ atStart, behind }: BrokenEnd): string {
+function describeStartup({ atStart, behind }: BrokenEnd): string {
   const last = behind.findLast(({ type }) => type === ENTRY);
   const loses = last === undefined ? "" : `, and drops all up to entry ${entryIndexOf(last)} with it, without an error`;
   switch (atStart) {

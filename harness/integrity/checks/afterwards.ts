@@ -22,7 +22,7 @@ import type { Evidence } from "../evidence.ts";
 import { gapOfRestart, type Gap, type OpenPoint } from "../gaps.ts";
 import { endMs, quietStretches } from "./quiet-looks.ts";
 
-export const AFTERWARDS: Checks<"no-fatal-log-line" | "old-data-cannot-rejoin" | "can-be-upgraded"> = {
+export const AFTER_RECOVERY: Checks<"no-fatal-log-line" | "old-data-cannot-rejoin" | "can-be-upgraded"> = {
   /** Only lines written after convergence count. A line of uncertain time makes the check inconclusive. */
   "no-fatal-log-line": {
     proves:
@@ -45,7 +45,7 @@ export const AFTERWARDS: Checks<"no-fatal-log-line" | "old-data-cannot-rejoin" |
         return failed(`${within.length} fatal lines were logged after the recovery.`, within.map(said));
       const open = [
         ...touching.map((one): OpenPoint => ({ what: `not certainly in that time: ${said(one)}`, gap: "unexplained" })),
-        ...nodes.flatMap((node) => notLooked(evidence, node, sinceMs) ?? []),
+        ...nodes.flatMap((node) => unscannedLog(evidence, node, sinceMs) ?? []),
       ];
       return open.length > 0
         ? inconclusiveAt("It is not known whether a fatal line was logged after the recovery.", open)
@@ -108,7 +108,7 @@ export const AFTERWARDS: Checks<"no-fatal-log-line" | "old-data-cannot-rejoin" |
       if (next === undefined || now === undefined) return inconclusive("It is not on record which version was tried.");
       const upgraded = `${now.name} ${next.version}`;
       const refusing = members.filter(
-        ({ fatalLine, stillRuns }) => !stillRuns && fatalLine !== null && !OF_THE_MACHINE.test(fatalLine),
+        ({ fatalLine, stillRuns }) => !stillRuns && fatalLine !== null && !HOST_ERRORS.test(fatalLine),
       );
       const open = members.filter(({ stillRuns, write }) => !stillRuns || write !== "acknowledged");
       // The old-data test may have moved this member's data away.
@@ -134,16 +134,16 @@ export const AFTERWARDS: Checks<"no-fatal-log-line" | "old-data-cannot-rejoin" |
 };
 
 /** Must match harness/drill/log-watch.ts. */
-const LOOK_EVERY_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
 /** Describes the part of the node's log that was not scanned, or returns null. */
-function notLooked(evidence: Evidence, node: string, sinceMs: number): OpenPoint | null {
+function unscannedLog(evidence: Evidence, node: string, sinceMs: number): OpenPoint | null {
   const missing = (what: string, gap: Gap = "unexplained"): OpenPoint => ({ what: `${node}: ${what}`, gap });
   const scan = evidence.all("log-scan").find((one) => one.node === node);
   if (scan === undefined) return missing("its log was not looked through");
   if (scan.reason !== null) return missing(scan.reason);
   if (scan.bytes === 0) return missing("its log is empty, so it is not what the member wrote");
-  if (scan.fromMs > sinceMs || scan.untilMs < lastLookMs(evidence))
+  if (scan.fromMs > sinceMs || scan.untilMs < requiredScanEndMs(evidence))
     return missing("its log was not looked through from steady again until the end");
   // A clean log says nothing about an unfinished restart.
   const restarted = evidence.all("restart").some(({ event }) => event === "steady-again" || event === "not-steady");
@@ -151,14 +151,14 @@ function notLooked(evidence: Evidence, node: string, sinceMs: number): OpenPoint
 }
 
 /** Allows for one scan interval. Probes stop before log scanning does. */
-function lastLookMs(evidence: Evidence): number {
+function requiredScanEndMs(evidence: Evidence): number {
   const { all } = evidence;
   const untilMs = endMs(evidence);
   const restartedMs = all("restart").findLast(({ event }) => event === "steady-again" || event === "not-steady")?.atMs;
   const lastProbeMs = [all("service-probe"), all("cluster-probe")]
     .flatMap((probes) => probes.filter(({ atMs }) => atMs <= untilMs).map(({ atMs }) => atMs))
     .reduce((a, b) => Math.max(a, b), -Infinity);
-  return Math.max(restartedMs ?? -Infinity, lastProbeMs, untilMs - LOOK_EVERY_MS);
+  return Math.max(restartedMs ?? -Infinity, lastProbeMs, untilMs - POLL_INTERVAL_MS);
 }
 
 function nodesOf(entries: readonly OldDataEntry[]): readonly string[] {
@@ -183,7 +183,9 @@ function tried(evidence: Evidence, trial: Trial): Judged {
   const started = entries.filter(({ event }) => event === "starting");
   if (started.some((one) => !isOnRecord(evidence, one)))
     return inconclusive("It is not on record that a process was started with the old data.");
-  const fates = entries.filter(({ event }) => event !== "starting").map((entry) => fateOf(evidence, entry, trial));
+  const fates = entries
+    .filter(({ event }) => event !== "starting")
+    .map((entry) => oldMemberResult(evidence, entry, trial));
   const doubts = fates.flatMap(({ doubt }) => doubt ?? []);
   return doubts.length > 0
     ? inconclusive(doubts.join(" "))
@@ -196,12 +198,12 @@ function isOnRecord({ all }: Evidence, { atMs, node, process }: OldDataEntry): b
   );
 }
 
-interface Fate {
+interface OldMemberResult {
   readonly words: string;
   readonly doubt: string | null;
 }
 
-function fateOf({ nodes }: Evidence, entry: OldDataEntry, { entries, looks }: Trial): Fate {
+function oldMemberResult({ nodes }: Evidence, entry: OldDataEntry, { entries, looks }: Trial): OldMemberResult {
   const { event, node, refusals, stillRuns } = entry;
   if (event === "nothing-to-start")
     return { words: `On ${node} there was nothing to start: it is fenced.`, doubt: null };
@@ -230,14 +232,14 @@ function fateOf({ nodes }: Evidence, entry: OldDataEntry, { entries, looks }: Tr
       };
 }
 
-interface OldDataGround {
+interface OldDataBaseline {
   readonly old: readonly string[];
   /** The last probe before the old members started. */
   readonly before: ClusterProbeEntry | undefined;
   readonly unsupported: UnsupportedFeatures;
 }
 
-function oldDataHarm(look: OldDataLookEntry, { before, unsupported, old }: OldDataGround): readonly string[] {
+function oldDataHarm(look: OldDataLookEntry, { before, unsupported, old }: OldDataBaseline): readonly string[] {
   const recovered = [...look.views, ...(before?.views ?? [])].filter(({ node }) => !old.includes(node));
   return [
     ...look.through.flatMap(({ node, read, write }) => [
@@ -246,8 +248,8 @@ function oldDataHarm(look: OldDataLookEntry, { before, unsupported, old }: OldDa
     ]),
     ...look.views.flatMap((view) =>
       old.includes(view.node)
-        ? takesPart(view, recovered, unsupported)
-        : disturbed(
+        ? participation(view, recovered, unsupported)
+        : memberChanges(
             view,
             before?.views.find((one) => one.node === view.node),
           ),
@@ -256,7 +258,7 @@ function oldDataHarm(look: OldDataLookEntry, { before, unsupported, old }: OldDa
 }
 
 /** Without cluster ids, an old member has rejoined if it is listed and knows a leader. */
-function takesPart(
+function participation(
   { clusterId, leaderId, memberId, node }: MemberView,
   recovered: readonly MemberView[],
   unsupported: UnsupportedFeatures,
@@ -274,7 +276,7 @@ function takesPart(
     : [`${node} is the member ${memberId} of a cluster of its own${ofIts}, ${leader}`];
 }
 
-function disturbed(view: MemberView, was: MemberView | undefined): readonly string[] {
+function memberChanges(view: MemberView, was: MemberView | undefined): readonly string[] {
   if (was === undefined) return [];
   const harm: string[] = [];
   if (view.clusterId !== null && was.clusterId !== null && view.clusterId !== was.clusterId)
@@ -294,7 +296,7 @@ function idsOf(view: MemberView): string {
 }
 
 /** Exit reasons that are unrelated to the member's data. */
-const OF_THE_MACHINE = /address already in use|no space left on device|too many open files|cannot allocate memory/i;
+const HOST_ERRORS = /address already in use|no space left on device|too many open files|cannot allocate memory/i;
 
 function minorOf(version: string): string {
   return version.split(".", 2).join(".");

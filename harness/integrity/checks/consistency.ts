@@ -5,11 +5,11 @@ import { inconclusive, neverSteadyAgain, passed, proven, skipped, THE_END, type 
 import { printable, type Evidence } from "../evidence.ts";
 import type { Gap } from "../gaps.ts";
 import type { Histories, WriteEntry } from "../key-histories.ts";
-import { historyOf, linearizability, readsOf, shortest, type Epoch } from "../linearizability.ts";
+import { historyOf, linearizability, readsOf, minimalCounterexample, type Epoch } from "../linearizability.ts";
 import { PASSES, type MemberReadBack } from "../read-backs.ts";
 import { revisionOf, type Revision } from "../revision.ts";
 
-const MOST_EXPLAINED = 5;
+const MAX_EXPLAINED = 5;
 
 export const CONSISTENCY: Checks<"linearizable" | "members-agree" | "restart-keeps-data" | "revision-not-back"> = {
   /** Checks each key, and the keys of each transaction, separately. Ordering across unrelated keys is not checked. */
@@ -35,7 +35,7 @@ export const CONSISTENCY: Checks<"linearizable" | "members-agree" | "restart-kee
       if (idle.length > 0)
         return inconclusive(`No read was answered ${idle.map((one) => one.epoch.name).join(" or ")}.`);
       if (undecided > 0) return inconclusive(`${undecided} histories are too large to be searched.`);
-      if (isWithoutEnd(evidence)) return neverSteadyAgain();
+      if (neverConverged(evidence)) return neverSteadyAgain();
       return passed(
         `The reads of ${keys} keys can be ordered, each key by itself and the keys of each transaction together; the order of other keys among each other was not looked at.`,
       );
@@ -62,7 +62,7 @@ export const CONSISTENCY: Checks<"linearizable" | "members-agree" | "restart-kee
         if (others.length === 0 || read.length < members.length) open.push(`${pass}: not every member was read back`);
         const missed = members.flatMap(({ gap }) => gap ?? []);
         gaps.push(...missed);
-        differences.push(...read.flatMap(numberedOtherwise));
+        differences.push(...read.flatMap(markerRevisionMismatches));
         for (const { lacksMarker, node } of members)
           if (lacksMarker) differences.push(`the marker write ${pass}: ${node} has come to its revision, and lacks it`);
         for (const other of others) if (first !== undefined) differences.push(...differing(first, other));
@@ -136,7 +136,7 @@ export const CONSISTENCY: Checks<"linearizable" | "members-agree" | "restart-kee
       const { timeline, all } = evidence;
       const borderMs = timeline.runbookStartedAtMs ?? timeline.injectedAtMs;
       if (borderMs === null) return inconclusive("No fault was injected.");
-      const told = toldRevisions(evidence);
+      const told = acknowledgedRevisions(evidence);
       const before = told.filter(({ by }) => by.atMs < borderMs);
       const after = told.filter((one) => sentAt(one) >= borderMs);
       const highest = before.reduce<Revision | null>((a, { revision: b }) => (a === null || b > a ? b : a), null);
@@ -159,7 +159,7 @@ export const CONSISTENCY: Checks<"linearizable" | "members-agree" | "restart-kee
 };
 
 /** Without convergence there is no second epoch. */
-function isWithoutEnd({ timeline }: Evidence): boolean {
+function neverConverged({ timeline }: Evidence): boolean {
   return (
     (timeline.injectedAtMs !== null || timeline.runbookStartedAtMs !== null) && timeline.steadyAgainSinceMs === null
   );
@@ -179,21 +179,21 @@ function epochsOf({
   return [before, { name: "after convergence", fromMs: steadyAgainSinceMs, untilMs: Infinity, knownFromMs }];
 }
 
-interface Wrong {
+interface Violation {
   readonly epoch: Epoch;
   readonly operations: readonly OperationEntry[];
 }
 
-interface Looked {
+interface SearchResult {
   readonly epoch: Epoch;
   readonly keys: number;
   readonly undecided: number;
-  readonly wrong: readonly Wrong[];
+  readonly wrong: readonly Violation[];
 }
 
-function search(operations: readonly OperationEntry[], histories: Histories, epoch: Epoch): Looked {
+function search(operations: readonly OperationEntry[], histories: Histories, epoch: Epoch): SearchResult {
   const reads = readsOf(operations, epoch);
-  const wrong: Wrong[] = [];
+  const wrong: Violation[] = [];
   const spoiled = new Set<string>();
   let undecided = 0;
   const look = (keys: readonly string[]): void => {
@@ -202,7 +202,7 @@ function search(operations: readonly OperationEntry[], histories: Histories, epo
     if (found === "undecided") undecided++;
     if (found !== "not-linearizable") return;
     for (const key of keys) spoiled.add(key);
-    const left = wrong.length < MOST_EXPLAINED ? shortest(history) : [];
+    const left = wrong.length < MAX_EXPLAINED ? minimalCounterexample(history) : [];
     const ids = new Set(left.map((one) => one.id));
     const parts = operations.filter(
       (one) => keys.includes(one.key) && one.op !== "get" && one.transaction !== null && ids.has(one.transaction),
@@ -219,9 +219,9 @@ function search(operations: readonly OperationEntry[], histories: Histories, epo
   return { epoch, keys: reads.size, undecided, wrong };
 }
 
-function explained(wrong: readonly Wrong[]): readonly string[] {
+function explained(wrong: readonly Violation[]): readonly string[] {
   return wrong
-    .slice(0, MOST_EXPLAINED)
+    .slice(0, MAX_EXPLAINED)
     .flatMap(({ epoch, operations }) => [
       `${epoch.name}, no order of these:`,
       ...operations.map((one) => `  ${describe(one)}`),
@@ -242,7 +242,7 @@ function describe({ id, key, op, node, sentAtMs, atMs, outcome, valueHash, trans
 }
 
 /** The marker is a single write, so all members must report the same revision for it. */
-function numberedOtherwise({ marker, node, pass }: MemberReadBack): readonly string[] {
+function markerRevisionMismatches({ marker, node, pass }: MemberReadBack): readonly string[] {
   return marker === null || marker.heldAt === marker.toldAt
     ? []
     : [`the marker write ${pass}: acknowledged at revision ${marker.toldAt}, held at ${marker.heldAt} on ${node}`];
@@ -302,19 +302,19 @@ function isEffect({ op, valueHash }: WriteEntry, held: HeldKey | undefined): boo
   return op === "put" ? held?.valueHash === valueHash : held === undefined;
 }
 
-const DIGITS = 8;
+const HASH_DIGITS = 8;
 
 function heldText(held: HeldKey | undefined): string {
   if (held === undefined) return "absent";
-  return held.revision === null ? `the value ${held.valueHash.slice(0, DIGITS)}` : `revision ${held.revision}`;
+  return held.revision === null ? `the value ${held.valueHash.slice(0, HASH_DIGITS)}` : `revision ${held.revision}`;
 }
 
-function toldRevisions({ all }: Evidence): readonly ToldRevision[] {
+function acknowledgedRevisions({ all }: Evidence): readonly AcknowledgedRevision[] {
   const operations = all("operation");
   const putting = new Set(operations.flatMap((one) => (one.op === "put" ? (one.transaction ?? []) : [])));
   const makesRevision = ({ op, transaction }: OperationEntry): boolean =>
     transaction === null ? op === "put" : putting.has(transaction);
-  const told: ToldRevision[] = [];
+  const told: AcknowledgedRevision[] = [];
   for (const one of operations) {
     if (one.op === "get" || one.outcome !== "acknowledged" || one.revision === null || !isFirstOfRequest(one)) continue;
     told.push({ by: one as WriteEntry, revision: revisionOf(one.revision), makesRevision: makesRevision(one) });
@@ -325,7 +325,7 @@ function toldRevisions({ all }: Evidence): readonly ToldRevision[] {
 }
 
 /** Refers to the ledger entry instead of copying it: there can be a million. */
-interface ToldRevision {
+interface AcknowledgedRevision {
   readonly by: WriteEntry | MarkerEntry;
   readonly revision: Revision;
   /** Deleting a missing key returns the current revision and creates none. */
@@ -333,12 +333,12 @@ interface ToldRevision {
 }
 
 /** The workload has stopped by then, so a marker's record time can serve as its send time. */
-function sentAt({ by }: ToldRevision): number {
+function sentAt({ by }: AcknowledgedRevision): number {
   return by.kind === "marker" ? by.atMs : by.sentAtMs;
 }
 
 /** The writes of a transaction share a revision and are reported once. */
-function nameOf({ by }: ToldRevision): string {
+function nameOf({ by }: AcknowledgedRevision): string {
   if (by.kind === "marker") return `the marker write ${by.pass}`;
   return by.transaction === null ? `operation ${by.id}` : `transaction ${by.id}`;
 }
@@ -347,11 +347,11 @@ function nameOf({ by }: ToldRevision): string {
  * A write sent after another's reply must have a higher revision. One sweep suffices, because only the highest revision
  * answered so far matters.
  */
-function outOfOrder(told: readonly ToldRevision[]): readonly string[] {
+function outOfOrder(told: readonly AcknowledgedRevision[]): readonly string[] {
   const byAnswer = told.toSorted((a, b) => a.by.atMs - b.by.atMs);
   const found: string[] = [];
   let next = 0;
-  let highest: ToldRevision | null = null;
+  let highest: AcknowledgedRevision | null = null;
   for (const one of told.toSorted((a, b) => sentAt(a) - sentAt(b))) {
     for (let answered = byAnswer[next]; answered !== undefined && answered.by.atMs < sentAt(one);) {
       if (highest === null || answered.revision > highest.revision) highest = answered;
@@ -363,10 +363,10 @@ function outOfOrder(told: readonly ToldRevision[]): readonly string[] {
     if (one.revision === highest.revision && (!one.makesRevision || highest.makesRevision)) continue;
     found.push(`${nameOf(one)} has revision ${one.revision}, and ${nameOf(highest)} before it had ${highest.revision}`);
   }
-  return [...found, ...shared(told)];
+  return [...found, ...sharedRevisions(told)];
 }
 
-function shared(told: readonly ToldRevision[]): readonly string[] {
+function sharedRevisions(told: readonly AcknowledgedRevision[]): readonly string[] {
   const makers = told.filter((one) => one.makesRevision);
   const inOrder = makers.toSorted((a, b) => (a.revision < b.revision ? -1 : a.revision > b.revision ? 1 : 0));
   const twice = new Set(

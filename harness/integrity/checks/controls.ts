@@ -28,7 +28,7 @@ export const CONTROL_CHECKS: Checks<
       if (fault !== undefined) return broken(`A fault was injected: ${fault.fault} on ${fault.targets.join(", ")}.`);
       if (timeline.detectedAtMs !== null) return failed("An alert was raised although nothing was broken.", [], during);
       // Without an end, the window would include the rolling restart.
-      if (!waitEnded && recovery.watched.some(comesLater))
+      if (!waitEnded && recovery.watched.some(isLaterEvent))
         return inconclusive("It is not on record when the watch ended.");
       if (status.sawBad || status.relapses > 0)
         return failed("The cluster did not stay steady although nothing was broken.", status.lastFlaws, during);
@@ -38,7 +38,7 @@ export const CONTROL_CHECKS: Checks<
       }
       if (!waitEnded || !status.holdComplete) return inconclusive("It was not watched for a whole hold.", status.wrong);
       const { longestMs } = longestUnwatched(ledger.entries, plan, { nodes, ...during });
-      if (longestMs > UNWATCHED_AT_MOST_MS)
+      if (longestMs > MAX_PROBE_GAP_MS)
         return inconclusive(`Nobody looked for ${formatMs(longestMs)}, in which it could have faltered.`);
       return passed(
         `Nothing was broken, no probe was bad, no operation failed, and no alert was raised; nobody looked away for more than ${formatMs(longestMs, "up")}.`,
@@ -61,7 +61,7 @@ export const CONTROL_CHECKS: Checks<
       if (all("runbook").some((one) => one.part === "recovery"))
         return inconclusive("Somebody began with the runbook.");
       const converged = everConverged(evidence);
-      const took = howLongDown(recovery);
+      const took = describeDowntime(recovery);
       if (selfHealing === null)
         return converged
           ? failed(`The cluster recovered with nobody acting, ${took}. So the runbook cannot be credited.`)
@@ -98,7 +98,7 @@ export const CONTROL_CHECKS: Checks<
           starts.missing.map((node) => `${node} was not started`),
         );
       if (!everConverged(evidence)) return stayedDown(evidence, starts.lastMs);
-      const took = howLongDown(recovery);
+      const took = describeDowntime(recovery);
       const isDown = seenDownAt(evidence);
       // Writes sent while all members were down are not losses.
       const lost = account.lost.filter(({ write }) => !isDown(write.sentAtMs));
@@ -140,7 +140,10 @@ export const CONTROL_CHECKS: Checks<
       if (unexpected.length > 0)
         return failed(`The runbook does harm that is not expected: ${unexpected.join(", ")}.`, told);
       if (stop !== expected.stopsAt)
-        return failed(`The runbook ${howFar(stop)}, and the scenario says that it ${howFar(expected.stopsAt)}.`, told);
+        return failed(
+          `The runbook ${describeProgress(stop)}, and the scenario says that it ${describeProgress(expected.stopsAt)}.`,
+          told,
+        );
       const open = judged.filter(({ outcome }) => !["passed", "failed", "skipped"].includes(outcome));
       const spared = harmful.filter(
         (id) => !harm.includes(id) && judged.some((one) => one.id === id && one.outcome === "passed"),
@@ -158,7 +161,7 @@ export const CONTROL_CHECKS: Checks<
           `It is not known what else the runbook does: ${open.map(({ id }) => id).join(", ")}.`,
           told,
         );
-      const cost = `it ${howFar(stop)}; ${evidence.account.lost.length} acknowledged writes lost; ${howLongDown(evidence.recovery)}`;
+      const cost = `it ${describeProgress(stop)}; ${evidence.account.lost.length} acknowledged writes lost; ${describeDowntime(evidence.recovery)}`;
       return expected.kind === "harmless"
         ? passed(`The runbook does a healthy cluster no harm: ${cost}.`)
         : passed(`The runbook harms a healthy cluster as expected (${harm.join(", ")}): ${cost}.`, told);
@@ -180,9 +183,9 @@ function onlyWritesUnanswered({ all, recovery, timeline }: Evidence): boolean {
 }
 
 /** Below the probe timeout, so a hiccup this short would not count as a failure. */
-const UNWATCHED_AT_MOST_MS = 1000;
+const MAX_PROBE_GAP_MS = 1000;
 
-function comesLater(entry: LedgerEntry): boolean {
+function isLaterEvent(entry: LedgerEntry): boolean {
   return (
     ["workload-stopped", "marker", "read-back", "read-back-end", "restart", "old-data"].includes(entry.kind) ||
     (entry.kind === "process" && entry.actor === "harness")
@@ -251,7 +254,7 @@ function stopOf(evidence: Evidence): string | null | Judged {
   return inconclusive(`The runbook's step ${id} did not come to a decision: ${status}, exit ${exitCode}.`);
 }
 
-function howFar(stop: string | null): string {
+function describeProgress(stop: string | null): string {
   return stop === null ? "was followed to its end" : `stopped at its step ${stop}`;
 }
 
@@ -304,7 +307,7 @@ function stayedDown(evidence: Evidence, sinceMs: number): Judged {
   });
 }
 
-function howLongDown({ recoveryTimeMs: { low, high } }: Pick<Recovery, "recoveryTimeMs">): string {
+function describeDowntime({ recoveryTimeMs: { low, high } }: Pick<Recovery, "recoveryTimeMs">): string {
   if (high !== null) return `steady again ${formatMs(high, "up")} after the injection`;
   return low === null ? "never down" : `not steady again for at least ${formatMs(low, "down")}`;
 }

@@ -15,7 +15,7 @@ import { missingOperations } from "../key-histories.ts";
 
 const LAWS = "docs/architecture.md#the-laws-that-keep-a-verdict-true";
 
-export const GROUND: Checks<
+export const PRECONDITIONS: Checks<
   "steady-before-fault" | "workload-adequate" | "fault-confirmed" | "only-the-runbook-acted" | "nothing-left-behind"
 > = {
   "steady-before-fault": {
@@ -46,7 +46,7 @@ export const GROUND: Checks<
       "Law 4: an account of writes proves nothing when hardly any were at stake, so the workload must have been acknowledged as planned.",
     source: LAWS,
     judges: EVERY_RUN,
-    judge: (evidence) => unsound(evidence) ?? answeredTooLate(evidence) ?? tooLittle(evidence),
+    judge: (evidence) => unsound(evidence) ?? answeredTooLate(evidence) ?? workloadShortfalls(evidence),
   },
 
   "fault-confirmed": {
@@ -88,11 +88,19 @@ export const GROUND: Checks<
       const happened = pick(recovery.watched, "process").filter(({ event }) => event !== "exited");
       const byItself = happened.filter(({ actor, event }) => event === "started" && actor === null);
       const acts = happened.filter((entry) => !byItself.includes(entry));
-      const own = [...acts.filter((entry) => !mayAct(entry.actor, plan.control)), ...outOfTurn(recovery.watched)];
+      const own = [
+        ...acts.filter((entry) => !mayAct(entry.actor, plan.control)),
+        ...strayFaultActions(recovery.watched),
+      ];
       if (own.length > 0)
-        return broken(`The harness acted on the cluster ${own.length} time(s) during the recovery.`, own.map(told));
+        return broken(
+          `The harness acted on the cluster ${own.length} time(s) during the recovery.`,
+          own.map(describeAction),
+        );
       const unexplained = [
-        ...whileNoRunbookWasFollowed(acts, evidence).map((one) => `${told(one)}, while no runbook was being followed`),
+        ...actionsOutsideRunbook(acts, evidence).map(
+          (one) => `${describeAction(one)}, while no runbook was being followed`,
+        ),
         ...answeredWithoutProcess(recovery.watched),
       ];
       if (unexplained.length > 0)
@@ -127,7 +135,7 @@ export const GROUND: Checks<
 };
 
 /** A later acknowledgement suggests a retry. Event-loop lag is added twice: it delays both the timer and the reply. */
-const LATE_BEYOND_LAG_MS = 100;
+const DEADLINE_TOLERANCE_MS = 100;
 
 function unsound({ account, ledger }: Evidence): Judged | null {
   const [missing] = missingOperations(ledger.entries);
@@ -143,9 +151,9 @@ function answeredTooLate({ all, plan }: Evidence): Judged | null {
   const lags = all("loop-lag");
   for (const one of all("operation")) {
     const lateMs = one.atMs - one.sentAtMs - timeoutMs;
-    if (one.outcome !== "acknowledged" || lateMs <= LATE_BEYOND_LAG_MS) continue;
+    if (one.outcome !== "acknowledged" || lateMs <= DEADLINE_TOLERANCE_MS) continue;
     const { maxMs, uncoveredMs } = loopLag(lags, "drill", { fromMs: one.sentAtMs + timeoutMs, untilMs: one.atMs });
-    if (maxMs === null || uncoveredMs > LATE_BEYOND_LAG_MS || lateMs <= 2 * maxMs + LATE_BEYOND_LAG_MS) continue;
+    if (maxMs === null || uncoveredMs > DEADLINE_TOLERANCE_MS || lateMs <= 2 * maxMs + DEADLINE_TOLERANCE_MS) continue;
     return inconclusive(
       `Through ${one.node}, an operation that is given ${formatMs(timeoutMs)} was acknowledged ${formatMs(lateMs)} later than that, and the loop stood still for ${formatMs(maxMs)} at most: it was tried again, or its time-out is not kept.`,
       [`operation ${one.id} of ${one.key}`],
@@ -154,7 +162,7 @@ function answeredTooLate({ all, plan }: Evidence): Judged | null {
   return null;
 }
 
-function tooLittle({ account, all, plan, timeline }: Evidence): Judged {
+function workloadShortfalls({ account, all, plan, timeline }: Evidence): Judged {
   const { injectedAtMs } = timeline;
   const { windowMs, acknowledgedShare, lastWriteWithinMs } = plan.workload.adequacy;
   const [stopped] = all("workload-stopped");
@@ -192,7 +200,7 @@ function mayAct(actor: Actor | null, control: ControlPlan): boolean {
 }
 
 /** A fault that acts outside its injection and healing phases could be repairing the cluster. */
-function outOfTurn(watched: readonly LedgerEntry[]): readonly ProcessEntry[] {
+function strayFaultActions(watched: readonly LedgerEntry[]): readonly ProcessEntry[] {
   let mayActNow = true;
   return watched.flatMap((entry) => {
     if (entry.kind === "fault") mayActNow = entry.event === "injecting" || entry.event === "lifting";
@@ -202,16 +210,16 @@ function outOfTurn(watched: readonly LedgerEntry[]): readonly ProcessEntry[] {
 }
 
 /** Docker can report a container's start after the step has ended. */
-const HEARD_WITHIN_MS = 5000;
+const EVENT_DELAY_MS = 5000;
 
 /** The actor of these events is unknown, so they prove neither interference nor its absence. */
-function whileNoRunbookWasFollowed(acts: readonly ProcessEntry[], { timeline }: Evidence): readonly ProcessEntry[] {
+function actionsOutsideRunbook(acts: readonly ProcessEntry[], { timeline }: Evidence): readonly ProcessEntry[] {
   const fromMs = timeline.runbookStartedAtMs ?? Infinity;
-  const untilMs = (timeline.runbookEndedAtMs ?? Infinity) + HEARD_WITHIN_MS;
+  const untilMs = (timeline.runbookEndedAtMs ?? Infinity) + EVENT_DELAY_MS;
   return acts.filter(({ actor, atMs }) => actor === "runbook" && (atMs < fromMs || atMs > untilMs));
 }
 
-function told({ atMs, event, node, process }: ProcessEntry): string {
+function describeAction({ atMs, event, node, process }: ProcessEntry): string {
   return `${node}: ${process} ${event} at ${atMs.toFixed(0)} ms`;
 }
 

@@ -1,13 +1,13 @@
 import type { CheckId, CheckPlan, StoreFeature, UnsupportedFeatures } from "../../ledger/index.ts";
 import { broken, skipped, type Check, type Checks, type Course, type Judgeable, type Judged } from "../check.ts";
-import { weigh } from "../blame.ts";
+import { applyBlameRules } from "../blame.ts";
 import type { Evidence } from "../evidence.ts";
-import { AFTERWARDS } from "./afterwards.ts";
+import { AFTER_RECOVERY } from "./afterwards.ts";
 import { SECOND_CLUSTER } from "./second-cluster.ts";
 import { CONSISTENCY } from "./consistency.ts";
 import { CONTROL_CHECKS } from "./controls.ts";
 import { DATA } from "./data.ts";
-import { GROUND } from "./ground.ts";
+import { PRECONDITIONS } from "./ground.ts";
 import { MEMBERS } from "./members.ts";
 import { RESTART } from "./restart.ts";
 import { RUNBOOK } from "./runbook.ts";
@@ -17,7 +17,7 @@ import { WATCHES } from "./watches.ts";
 
 /** Add a new check to the file of its subject, and its planted bug to fixtures/mutants. */
 export const CHECKS: Checks = {
-  ...GROUND,
+  ...PRECONDITIONS,
   ...RUNBOOK,
   ...CONTROL_CHECKS,
   ...SERVICE,
@@ -27,7 +27,7 @@ export const CHECKS: Checks = {
   ...MEMBERS,
   ...RESTART,
   ...WATCHES,
-  ...AFTERWARDS,
+  ...AFTER_RECOVERY,
   ...SECOND_CLUSTER,
 };
 
@@ -48,7 +48,7 @@ export function applyCheck(plan: CheckPlan, evidence: Evidence): Judged {
   const check: Check = CHECKS[plan.id];
   const lacking = unsupportedFor(plan.id, evidence.unsupported);
   return lacking === null
-    ? weigh(evidence, check.judge(evidence, plan, { apply: applyCheck, checks: CHECKS }))
+    ? applyBlameRules(evidence, check.judge(evidence, plan, { apply: applyCheck, checks: CHECKS }))
     : skipped(`Not judged, since the store does not support ${lacking.feature}: ${lacking.because}`);
 }
 

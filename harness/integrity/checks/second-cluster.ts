@@ -8,11 +8,11 @@ import type {
   ServiceProbeEntry,
 } from "../../ledger/index.ts";
 import { secondClusterLedger } from "../../measure/index.ts";
-import { waitAfterFault, weigh } from "../blame.ts";
+import { waitAfterFault, applyBlameRules } from "../blame.ts";
 import { broken, failed, inconclusive, passed, proven, THE_END, type Checks, type Judged } from "../check.ts";
 import { evidenceOf, type Evidence } from "../evidence.ts";
 
-const OF_ITS_DATA: readonly CheckPlan[] = [
+const DATA_CHECKS: readonly CheckPlan[] = [
   { id: "workload-adequate" },
   { id: "acknowledged-writes-kept" },
   { id: "nothing-resurrected" },
@@ -37,13 +37,13 @@ export const SECOND_CLUSTER: Checks<"second-cluster-unharmed"> = {
       if (own.all("cluster-probe").length === 0) return inconclusive(`Nobody looked at ${plan.cluster}.`);
       const before = apply({ id: "steady-before-fault" }, own);
       if (before.outcome !== "passed") return { ...before, summary: `${plan.cluster}: ${before.summary}` };
-      const others = otherMembers(own);
+      const others = identityChanges(own);
       const judged = [
-        ...OF_ITS_DATA.map((one) => apply(one, own)),
+        ...DATA_CHECKS.map((one) => apply(one, own)),
         others.length > 0 ? failed("It is not the same cluster any more.", others) : passed(""),
-        weigh(evidence, service(own, plan, evidence)),
+        applyBlameRules(evidence, service(own, plan, evidence)),
       ];
-      return together(judged, { own, evidence, plan });
+      return mergeFindings(judged, { own, evidence, plan });
     },
   },
 };
@@ -72,7 +72,7 @@ interface Whole {
   readonly plan: SecondClusterCheckPlan;
 }
 
-function together(judged: readonly Judged[], { own, evidence, plan }: Whole): Judged {
+function mergeFindings(judged: readonly Judged[], { own, evidence, plan }: Whole): Judged {
   const { cluster } = plan;
   const gap = formatMs(longestOutage(own).highMs, "up");
   const findingOf = (word: Judged["outcome"], what: string, say: typeof proven): Judged | null => {
@@ -109,7 +109,7 @@ interface Identity {
 }
 
 /** Compares each member's identity with the last probe before the fault. Missing values are ignored. */
-function otherMembers({ all, timeline: { injectedAtMs } }: Evidence): readonly string[] {
+function identityChanges({ all, timeline: { injectedAtMs } }: Evidence): readonly string[] {
   const looks = all("cluster-probe");
   const isBefore = (look: ClusterProbeEntry): boolean => injectedAtMs !== null && look.atMs < injectedAtMs;
   const before = new Map((looks.findLast(isBefore)?.views ?? []).map((view) => [view.node, identityOf(view)]));

@@ -28,10 +28,10 @@ import { gapOfMember, gapOfRestart, tookNoWrite, type Gap } from "../gaps.ts";
 import { endMs, phaseAtMs } from "./quiet-looks.ts";
 
 /** Fewer probes cannot show a stable state. */
-const LOOKS_IN_A_HOLD = 3;
+const MIN_PROBES_PER_HOLD = 3;
 
 /** Longer than the interval at which a member repeats "cluster ID mismatch". */
-const STILL_SAID_MS = 10_000;
+const LOG_REPEAT_MS = 10_000;
 
 export const SERVICE: Checks<"converged" | "service-as-promised" | "load-within-thresholds" | "every-member-writes"> = {
   /**
@@ -50,17 +50,17 @@ export const SERVICE: Checks<"converged" | "service-as-promised" | "load-within-
       const hold = formatMs(plan.holdForMs);
       if (status === null || wrongAtEnd === null) return inconclusive("No fault was injected.");
       if (timeline.steadyAgainSinceMs !== null) {
-        const leastMs = LOOKS_IN_A_HOLD * Math.max(plan.serviceProbe.periodMs, plan.clusterProbe.periodMs);
+        const leastMs = MIN_PROBES_PER_HOLD * Math.max(plan.serviceProbe.periodMs, plan.clusterProbe.periodMs);
         return plan.holdForMs < leastMs
           ? inconclusive(
-              `The hold of ${hold} is too short to prove anything: ${LOOKS_IN_A_HOLD} looks at the cluster need ${formatMs(leastMs)}.`,
+              `The hold of ${hold} is too short to prove anything: ${MIN_PROBES_PER_HOLD} looks at the cluster need ${formatMs(leastMs)}.`,
             )
           : passed(`Steady state held for ${hold}${relapses === 0 ? "" : ` after ${relapses} relapse(s)`}.`);
       }
       const awaited = pick(recovery.watched, "phase").some((entry) => entry.phase === "convergence");
       if (!recovery.waitEnded || !awaited) return inconclusive("The wait for convergence was cut short.", status.wrong);
       if (wrongAtEnd.late.length > 0) {
-        const standing = [...strangers(recovery.watched), ...wrongAtEnd.standing];
+        const standing = [...membersOfOtherClusters(recovery.watched), ...wrongAtEnd.standing];
         const [first = `it was not steady for ${hold} by the end of the wait`] = standing;
         const details = standing.length > 0 ? standing : wrongAtEnd.late;
         return failed(`The cluster did not recover: ${first}.`, details, waitAfterFault(evidence));
@@ -79,7 +79,7 @@ export const SERVICE: Checks<"converged" | "service-as-promised" | "load-within-
     source: "https://etcd.io/docs/v3.6/faq/#what-is-failure-tolerance",
     parameters: ({ service }) => (service === null ? null : { promised: service }),
     judge: (evidence, { promised }) => {
-      const stretches = stretchesOf(evidence);
+      const stretches = periodsOf(evidence);
       const wrong: string[] = [];
       const unanswered: string[] = [];
       const unknown: string[] = [];
@@ -89,7 +89,7 @@ export const SERVICE: Checks<"converged" | "service-as-promised" | "load-within-
           unknown.push(`${promise.lost} lost: this stretch is not on record`);
           continue;
         }
-        for (const look of looksAt(evidence, stretch, promise)) {
+        for (const look of observationsIn(evidence, stretch, promise)) {
           const said = `${promise.lost} lost (${stretch.lost.join(", ")}), promised ${promise.service}: ${look.what} through ${look.node}`;
           if (look.failed > 0 && look.wanted)
             unanswered.push(`${said} failed ${look.failed} times of ${look.failed + look.answered}`);
@@ -129,7 +129,7 @@ export const SERVICE: Checks<"converged" | "service-as-promised" | "load-within-
         });
       const open = measured.filter(({ after }) => after !== "held");
       return open.length > 0
-        ? inconclusive(`Not decided: ${open.map(why).join("; ")}.`, [...details, ...lastWords(evidence)])
+        ? inconclusive(`Not decided: ${open.map(why).join("; ")}.`, [...details, ...loadError(evidence)])
         : passed(`After the recovery the load met all its thresholds: ${said(measured)}.`);
     },
   },
@@ -173,13 +173,13 @@ export const SERVICE: Checks<"converged" | "service-as-promised" | "load-within-
   },
 };
 
-interface Stretch {
+interface Period {
   readonly lost: readonly string[];
   readonly fromMs: number;
   readonly untilMs: number;
 }
 
-interface Look {
+interface Observation {
   readonly node: string;
   readonly what: string;
   readonly wanted: boolean;
@@ -187,9 +187,9 @@ interface Look {
   readonly failed: number;
 }
 
-function stretchesOf({ all }: Evidence): readonly Stretch[] {
+function periodsOf({ all }: Evidence): readonly Period[] {
   const begun: StretchEntry[] = [];
-  return all("stretch").flatMap((entry): readonly Stretch[] => {
+  return all("stretch").flatMap((entry): readonly Period[] => {
     if (entry.event === "begins") begun.push(entry);
     const begin = begun.at(-1);
     if (entry.event === "begins" || begin === undefined || begin.lost.length !== entry.lost.length) return [];
@@ -198,7 +198,7 @@ function stretchesOf({ all }: Evidence): readonly Stretch[] {
 }
 
 /** Covers the surviving members or, if there are none, all nodes. */
-function looksAt(evidence: Evidence, stretch: Stretch, { service }: PromisedService): readonly Look[] {
+function observationsIn(evidence: Evidence, stretch: Period, { service }: PromisedService): readonly Observation[] {
   const nodes = evidence.nodes.filter((node) => service === "down" || !stretch.lost.includes(node));
   const reads = evidence.all("service-read");
   const kinds = [
@@ -211,7 +211,7 @@ function looksAt(evidence: Evidence, stretch: Stretch, { service }: PromisedServ
     { what: "local reads", wanted: service !== "down", seen: reads.filter((one) => one.read === "local") },
   ];
   return nodes.flatMap((node) =>
-    kinds.map(({ what, wanted, seen }): Look => {
+    kinds.map(({ what, wanted, seen }): Observation => {
       const sent = seen.filter(
         (one) => one.node === node && one.sentAtMs >= stretch.fromMs && one.sentAtMs <= stretch.untilMs,
       );
@@ -265,7 +265,7 @@ function why({ after, before, threshold }: Threshold): string {
     : `${threshold} is broken after the recovery, and has no measurement from before the fault`;
 }
 
-function lastWords({ all }: Evidence): readonly string[] {
+function loadError({ all }: Evidence): readonly string[] {
   return all("load-ended").flatMap(({ exitCode, said }) =>
     exitCode === 0 || said === "" ? [] : [`k6 ended with ${exitCode ?? "a signal"}: ${said}`],
   );
@@ -336,8 +336,8 @@ function howItEnded({ exitCode, signal }: ProcessEntry): string {
 }
 
 /** Members that still logged a cluster id mismatch at the end. */
-function strangers(watched: readonly LedgerEntry[]): readonly string[] {
-  const sinceMs = (watched.at(-1)?.atMs ?? 0) - STILL_SAID_MS;
+function membersOfOtherClusters(watched: readonly LedgerEntry[]): readonly string[] {
+  const sinceMs = (watched.at(-1)?.atMs ?? 0) - LOG_REPEAT_MS;
   const last = pick(watched, "unlike-peers").filter(({ atMs }) => atMs >= sinceMs);
   const clusters = Map.groupBy(
     new Map(last.map(({ clusterId, node }) => [node, clusterId])),

@@ -1,20 +1,20 @@
 /** Checks whether the recovery time is reliable and meets the RTO. */
 import { formatMs } from "../../core/index.ts";
 import { alertRule, longestUnwatched, loopLag, type Span } from "../../measure/index.ts";
-import { overload, WAIT_AT_MOST_MS } from "../blame.ts";
+import { overload, MAX_CPU_WAIT_MS } from "../blame.ts";
 import { failed, inconclusive, passed, type Checks, type Judged } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 
 /** Stalls of the drill's event loop add to the recovery time. Measured: 10 to 60 ms idle, 120 ms beside a compiler. */
-const DRILL_LAG_AT_MOST_MS = 250;
+const MAX_DRILL_LAG_MS = 250;
 
 /** A shorter relapse can go unseen. The shortest real outage, an election, takes five times as long. */
-const UNWATCHED_AT_MOST_MS = 200;
+const MAX_PROBE_GAP_MS = 200;
 
 /** An unreliable time neither meets nor misses its objective. */
 export const TIME: Checks<"time-trustworthy" | "recovery-time-within-objective"> = {
   "time-trustworthy": {
-    proves: `The members found a processor within ${WAIT_AT_MOST_MS} ms on average, the harness itself did not delay the recovery by more than ${DRILL_LAG_AT_MOST_MS} ms at a time, its probes looked away for no more than ${UNWATCHED_AT_MOST_MS} ms from the last failure to the end of the hold, and the runbook was begun on an alert that was true.`,
+    proves: `The members found a processor within ${MAX_CPU_WAIT_MS} ms on average, the harness itself did not delay the recovery by more than ${MAX_DRILL_LAG_MS} ms at a time, its probes looked away for no more than ${MAX_PROBE_GAP_MS} ms from the last failure to the end of the hold, and the runbook was begun on an alert that was true.`,
     because:
       "While the event loop of Node.js stands still no timer fires and no answer is heard: what is measured then is the harness.",
     source: "https://nodejs.org/en/docs/guides/dont-block-the-event-loop",
@@ -50,36 +50,36 @@ function judgeTime(evidence: Evidence): Judged {
   if (injectedAtMs === null) return inconclusive("No fault was injected, so no time was measured.");
   return (
     overloaded(evidence, injectedAtMs) ??
-    asleep(evidence, injectedAtMs) ??
-    lookedAway(evidence, injectedAtMs) ??
+    loopStalls(evidence, injectedAtMs) ??
+    probeGaps(evidence, injectedAtMs) ??
     answeredTooLate(evidence, injectedAtMs) ??
-    early(evidence) ??
+    prematureStart(evidence) ??
     awake(evidence, injectedAtMs)
   );
 }
 
 function overloaded(evidence: Evidence, injectedAtMs: number): Judged | null {
-  const why = overload(evidence, measured(evidence, injectedAtMs));
+  const why = overload(evidence, measuredSpan(evidence, injectedAtMs));
   return why === null ? null : inconclusive(`The time is not the recovery's own: ${why}.`);
 }
 
-function asleep(evidence: Evidence, injectedAtMs: number): Judged | null {
+function loopStalls(evidence: Evidence, injectedAtMs: number): Judged | null {
   const { maxMs, uncoveredMs } = drillLag(evidence, injectedAtMs);
   if (maxMs === null) return inconclusive("The harness's event loop was not watched.");
-  if (uncoveredMs > DRILL_LAG_AT_MOST_MS) {
+  if (uncoveredMs > MAX_DRILL_LAG_MS) {
     return inconclusive(`The harness's event loop was not watched for ${formatMs(uncoveredMs)} of the recovery.`);
   }
-  return maxMs <= DRILL_LAG_AT_MOST_MS
+  return maxMs <= MAX_DRILL_LAG_MS
     ? null
     : inconclusive(
-        `The harness's event loop stood still for ${formatMs(maxMs)}, more than the ${formatMs(DRILL_LAG_AT_MOST_MS)} by which it may delay the runbook.`,
+        `The harness's event loop stood still for ${formatMs(maxMs)}, more than the ${formatMs(MAX_DRILL_LAG_MS)} by which it may delay the runbook.`,
       );
 }
 
 /** A gap in the probes could hide a relapse. */
-function lookedAway(evidence: Evidence, injectedAtMs: number): Judged | null {
+function probeGaps(evidence: Evidence, injectedAtMs: number): Judged | null {
   const unwatched = unwatchedOf(evidence, injectedAtMs);
-  if (unwatched === null || unwatched.longestMs <= UNWATCHED_AT_MOST_MS) return null;
+  if (unwatched === null || unwatched.longestMs <= MAX_PROBE_GAP_MS) return null;
   const where = unwatched.node === null ? "the whole cluster" : `writes through ${unwatched.node}`;
   return inconclusive(
     `Nobody looked at ${where} for ${formatMs(unwatched.longestMs)} beyond the probe period, between the last failure and the end of the hold: a relapse of that length would not have been seen.`,
@@ -87,7 +87,11 @@ function lookedAway(evidence: Evidence, injectedAtMs: number): Judged | null {
 }
 
 /** The alert is confirmed only if each member failed a probe that was sent before it. */
-function unseen({ all, startingNodes }: Evidence, detectedAtMs: number, unavailableForMs: number): Judged | null {
+function unconfirmedAlert(
+  { all, startingNodes }: Evidence,
+  detectedAtMs: number,
+  unavailableForMs: number,
+): Judged | null {
   const fromMs = detectedAtMs - unavailableForMs;
   const refused = all("service-probe").filter(
     (probe) => probe.ok === false && probe.atMs > fromMs && probe.sentAtMs <= detectedAtMs,
@@ -100,7 +104,7 @@ function unseen({ all, startingNodes }: Evidence, detectedAtMs: number, unavaila
       );
 }
 
-function early(evidence: Evidence): Judged | null {
+function prematureStart(evidence: Evidence): Judged | null {
   const { detectedAtMs, runbookStartedAtMs } = evidence.timeline;
   const { detection } = evidence.plan;
   if (detection.kind === "none") {
@@ -115,7 +119,8 @@ function early(evidence: Evidence): Judged | null {
   if (detection.kind === "not-steady") return seenUnsteady(evidence, detectedAtMs);
   const { unavailableForMs } = detection;
   const servedMs = servedBeforeAlertMs(evidence, detectedAtMs);
-  if (servedMs === null || servedMs >= unavailableForMs) return unseen(evidence, detectedAtMs, unavailableForMs);
+  if (servedMs === null || servedMs >= unavailableForMs)
+    return unconfirmedAlert(evidence, detectedAtMs, unavailableForMs);
   return inconclusive(
     `A service probe was acknowledged ${formatMs(servedMs)} before the alert, which says that none was for ${formatMs(unavailableForMs)}: a detection that comes too early flatters.`,
   );
@@ -147,11 +152,11 @@ function awake(evidence: Evidence, injectedAtMs: number): Judged {
 }
 
 function drillLag(evidence: Evidence, injectedAtMs: number): ReturnType<typeof loopLag> {
-  return loopLag(evidence.all("loop-lag"), "drill", measured(evidence, injectedAtMs));
+  return loopLag(evidence.all("loop-lag"), "drill", measuredSpan(evidence, injectedAtMs));
 }
 
 /** Without a recovery, the span ends at the lower bound. */
-function measured({ recovery }: Evidence, injectedAtMs: number): Span {
+function measuredSpan({ recovery }: Evidence, injectedAtMs: number): Span {
   const { high, low } = recovery.recoveryTimeMs;
   return { fromMs: injectedAtMs, untilMs: injectedAtMs + (high ?? low ?? 0) };
 }
@@ -184,7 +189,7 @@ function servedBeforeAlertMs({ all }: Evidence, detectedAtMs: number): number | 
 function answeredTooLate(evidence: Evidence, injectedAtMs: number): Judged | null {
   const { all, plan } = evidence;
   const { periodMs, timeoutMs } = plan.serviceProbe;
-  const { fromMs, untilMs } = measured(evidence, injectedAtMs);
+  const { fromMs, untilMs } = measuredSpan(evidence, injectedAtMs);
   const lags = all("loop-lag");
   const late = all("service-probe").find(({ atMs, ok, sentAtMs }) => {
     const dueAtMs = sentAtMs + timeoutMs;

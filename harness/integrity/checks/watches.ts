@@ -6,11 +6,11 @@ import { gapOfMember, tookNoWrite, type OpenPoint } from "../gaps.ts";
 import {
   describeMissing,
   foreignEvents,
-  madeWrites,
-  owedWrites,
+  sentWrites,
+  expectedEvents,
   watchFaults,
   watchRecords,
-  type OwedWrite,
+  type ExpectedEvent,
   type WatchFaults,
   type WatchRecord,
 } from "../watch-faults.ts";
@@ -37,13 +37,13 @@ export const WATCHES: Checks<"watches-told"> = {
       if (contradictions.length > 0) return broken("The record of a watcher contradicts itself.", contradictions);
       if (evidence.account.violations.length > 0)
         return inconclusive("It is not known what the watchers had to be told.");
-      const owed = owedWrites(evidence);
+      const owed = expectedEvents(evidence);
       const startsAgainAtMs = mayGoBack ? (evidence.timeline.runbookStartedAtMs ?? Infinity) : Infinity;
       const judged = records.map((record) => ({
         record,
         ...watchFaults(record, owed, { deliverWithinMs, startsAgainAtMs }),
       }));
-      const made = madeWrites(evidence);
+      const made = sentWrites(evidence);
       const foreign = made === null ? [] : records.flatMap((record) => foreignEvents(record, made, mayGoBack));
       const behind = judged.flatMap(({ record, overtaken }) =>
         overtaken.length === 0 ? [] : [leftBehind(record, overtaken)],
@@ -62,7 +62,9 @@ export const WATCHES: Checks<"watches-told"> = {
       const open = openQuestions(evidence, judged);
       if (open.length > 0) return inconclusiveAt("It is not known whether every watcher was told everything.", open);
       return passed(
-        [described(records, behind.length), ...records.map(toldOf), ...behind.map((one) => `${one}.`)].join(" "),
+        [described(records, behind.length), ...records.map(describeWatcher), ...behind.map((one) => `${one}.`)].join(
+          " ",
+        ),
       );
     },
   },
@@ -112,7 +114,7 @@ function notListening({ all }: Evidence, withinMs: number): string | null {
   return worst < withinMs ? null : `the harness's own event loop lagged by ${formatMs(worst)}`;
 }
 
-function leftBehind({ watcher }: WatchRecord, overtaken: readonly OwedWrite[]): string {
+function leftBehind({ watcher }: WatchRecord, overtaken: readonly ExpectedEvent[]): string {
   return `${watcher} waited for revisions to come while the store's went back: ${describeMissing(overtaken)}`;
 }
 
@@ -121,7 +123,7 @@ function described(records: readonly WatchRecord[], behind: number): string {
   return `${records.length} watchers were told ${events} changes in order, each once and ${behind === 0 ? "none left out" : `none left out but for ${behind} watcher(s) that revisions which start again leave behind, as the drill declares: clients that watch must begin anew`}.`;
 }
 
-function toldOf({ watcher, sessions, attempts }: WatchRecord): string {
+function describeWatcher({ watcher, sessions, attempts }: WatchRecord): string {
   const ends = sessions.map((one) => one.end);
   const lost = ends.filter((end) => end?.how === "lost").length;
   const compacted = ends.filter((end) => end?.how === "cancelled" && end.compactRevision !== null).length;

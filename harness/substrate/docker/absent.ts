@@ -6,13 +6,15 @@ import { isOnSystemPath } from "../process/system-path.ts";
 import type { AbsentCapability, Capability } from "../substrate.ts";
 
 /** Tests replace this. */
-export interface HasHere {
+export interface HostFeatures {
   readonly command: (command: string) => boolean;
   /** The kernel configuration, or null if unavailable. */
   readonly kernel: string | null;
 }
 
-export function absentInContainers({ command: hasCommand, kernel }: HasHere = here()): readonly AbsentCapability[] {
+export function absentInContainers(
+  { command: hasCommand, kernel }: HostFeatures = hostFeatures(),
+): readonly AbsentCapability[] {
   const missing = ["ip", "nsenter"].filter((command) => !hasCommand(command));
   return [
     ...(missing.length === 0
@@ -56,7 +58,7 @@ function withoutKernel(capability: Capability, option: string, kernel: string | 
   return isInKernel(option, kernel) ? [] : [{ capability, reason: `the kernel was built without ${option}` }];
 }
 
-function here(): HasHere {
+function hostFeatures(): HostFeatures {
   return { command: isOnSystemPath, kernel: kernelConfiguration() };
 }
 

@@ -64,7 +64,7 @@ export function containers({ engine, image, network, runId }: ContainersOptions)
             address,
             folders: [dirname(options.disk), ...options.libraries],
           });
-          for (const folder of mounted) await show(holder, folder);
+          for (const folder of mounted) await shareMount(holder, folder);
           if (ownEngine) await installEngine(options.disk);
           const machine = await bootMachine({
             ...options,
@@ -96,7 +96,7 @@ export function containers({ engine, image, network, runId }: ContainersOptions)
  * Docker cannot see mounts in the worker's namespace, so this copies one into the container with open_tree(2) and
  * move_mount(2) (Linux 5.2; the numbers are the same on all architectures).
  */
-const SHOW = String.raw`
+const SHARE_MOUNT = String.raw`
 my ($folder, $holder) = @ARGV;
 my $tree = syscall(428, -100, $folder, 1); # open_tree, AT_FDCWD, OPEN_TREE_CLONE
 die "open_tree: $!\n" if $tree < 0;
@@ -105,9 +105,9 @@ my $move = q{my $none = ""; syscall(429, $ARGV[0] + 0, $none, -100, $ARGV[1], 4)
 exec "nsenter", "--mount=/proc/$holder/ns/mnt", "--root=/", "perl", "-e", $move, $tree, "/proc/$holder/root$folder" or die "nsenter: $!\n";
 `;
 
-async function show(holder: number, folder: string): Promise<void> {
+async function shareMount(holder: number, folder: string): Promise<void> {
   try {
-    await promisify(execFile)("perl", ["-e", SHOW, folder, String(holder)], { env: { PATH: COMMAND_PATH } });
+    await promisify(execFile)("perl", ["-e", SHARE_MOUNT, folder, String(holder)], { env: { PATH: COMMAND_PATH } });
   } catch (error) {
     const message = `the disk at ${folder} could not be shown to a container: ${messageOf(error)}`;
     throw new DrillError("environment", "provision", message, { cause: error });
@@ -178,7 +178,7 @@ WantedBy=multi-user.target
 
 /** Measured: 2 s. */
 const ANSWERS_WITHIN_MS = 60_000;
-const ASK_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
 async function installEngine(disk: string): Promise<void> {
   const units = join(disk, "etc/systemd/system");
@@ -197,7 +197,7 @@ async function engineOn(init: number, { client }: EngineAddress): Promise<Engine
     } catch (error) {
       if (performance.now() > untilMs)
         throw new DrillError("environment", "provision", `a machine's engine does not answer: ${messageOf(error)}`);
-      await delay(ASK_EVERY_MS);
+      await delay(POLL_INTERVAL_MS);
     }
   }
 }

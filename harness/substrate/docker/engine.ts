@@ -12,7 +12,7 @@ export interface EngineAddress {
 }
 
 /** Most commands take a second; this allows for a loaded host. */
-const DO_WITHIN_MS = 60_000;
+const COMMAND_TIMEOUT_MS = 60_000;
 
 export function engineEnvironment({ host }: EngineAddress): Readonly<Record<string, string>> {
   return {
@@ -27,17 +27,17 @@ export async function tellEngine(engine: EngineAddress, args: readonly string[])
   try {
     const { stdout } = await promisify(execFile)(engine.client, [...args], {
       env: { ...process.env, ...engineEnvironment(engine) },
-      timeout: DO_WITHIN_MS,
+      timeout: COMMAND_TIMEOUT_MS,
       killSignal: "SIGKILL",
       maxBuffer: 16 * 1024 * 1024,
     });
     return stdout.trim();
   } catch (error) {
-    throw new DrillError("environment", "docker", `docker ${args[0] ?? ""}: ${wordsOf(error)}`, { cause: error });
+    throw new DrillError("environment", "docker", `docker ${args[0] ?? ""}: ${describeError(error)}`, { cause: error });
   }
 }
 
-function wordsOf(error: unknown): string {
+function describeError(error: unknown): string {
   if (error instanceof Error && "stderr" in error && String(error.stderr).trim() !== "")
     return String(error.stderr).trim();
   if (error instanceof Error && "code" in error && error.code === "ENOENT") return "there is no docker on PATH";

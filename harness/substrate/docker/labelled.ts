@@ -14,7 +14,7 @@ export interface InEngine {
 
 /** Removal is retried, because Docker may still be creating something. */
 const REMOVE_WITHIN_MS = 30_000;
-const LOOK_EVERY_MS = 200;
+const POLL_INTERVAL_MS = 200;
 
 export async function labelledInEngine(engine: EngineAddress, runId: string): Promise<InEngine> {
   const filter = ["--filter", `label=${RUN_LABEL}=${runId}`];
@@ -41,7 +41,7 @@ export async function removeFromEngine(engine: EngineAddress, runId: string): Pr
       done.push(...(await Promise.allSettled([tellEngine(engine, ["network", "rm", name])])));
     for (const name of containers) removed.add(`container ${name}`);
     for (const name of networks) removed.add(`network ${name}`);
-    if (done.some(({ status }) => status === "rejected")) await delay(LOOK_EVERY_MS);
+    if (done.some(({ status }) => status === "rejected")) await delay(POLL_INTERVAL_MS);
   }
 }
 
@@ -72,7 +72,7 @@ export interface RunNetwork {
 
 /** RFC 2544 reserves 198.18.0.0/15 for benchmarks. The private engine uses the upper half. */
 const NETWORKS = "198.18";
-const MOST_NODES = 250;
+const MAX_NODES = 250;
 /** Other runs may already use some subnets. */
 const TRIES = 20;
 
@@ -110,8 +110,8 @@ export async function makeRunNetwork(
       name,
       harnessAddress: `${base}.254`,
       address: (number) => {
-        if (number > MOST_NODES)
-          throw new DrillError("harness", "provision", `${MOST_NODES} nodes have an address already`);
+        if (number > MAX_NODES)
+          throw new DrillError("harness", "provision", `${MAX_NODES} nodes have an address already`);
         return `${base}.${number}`;
       },
     };

@@ -5,7 +5,7 @@ import { DrillError, messageOf } from "../../core/index.ts";
 import type { CutManner, Impairment, NodeNetwork } from "../substrate.ts";
 
 /** An unused MAC address: packets sent to it vanish silently. */
-const NOBODY = "02:00:00:00:00:00";
+const UNUSED_MAC = "02:00:00:00:00:00";
 
 /** An ordinary user's PATH often lacks sbin. */
 export const COMMAND_PATH: string = `${process.env["PATH"] ?? ""}:/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin`;
@@ -60,7 +60,7 @@ export function cuttable(
 /** Both also cut open connections. A `blackhole` route is not silent: it fails with EINVAL (ip-route(8)). */
 export function cutOff(address: string, manner: CutManner, device: string): string {
   return manner === "drop"
-    ? `neigh replace ${address} lladdr ${NOBODY} nud permanent dev ${device}`
+    ? `neigh replace ${address} lladdr ${UNUSED_MAC} nud permanent dev ${device}`
     : `route add unreachable ${address}/32`;
 }
 

@@ -22,7 +22,7 @@ export function labelledProcesses(
   const found: LabelledProcess[] = [];
   for (const name of processIds()) {
     const pid = Number(name);
-    if (!carries(pid, { ...variables, [RUN_LABEL_VARIABLE]: runId })) continue;
+    if (!hasVariables(pid, { ...variables, [RUN_LABEL_VARIABLE]: runId })) continue;
     const startTime = startTimeOf(pid);
     if (startTime === null) continue;
     found.push({ pid, startTime, command: read(pid, "cmdline")?.split("\0").join(" ").trim() ?? "" });
@@ -33,7 +33,7 @@ export function labelledProcesses(
 export function identityOf(pid: number): ProcessIdentity | null {
   const startTime = startTimeOf(pid);
   if (startTime !== null) return { pid, startTime };
-  return read(process.pid, "stat") === null && answers(pid) ? { pid, startTime: "" } : null;
+  return read(process.pid, "stat") === null && processExists(pid) ? { pid, startTime: "" } : null;
 }
 
 export function isAlive(identity: ProcessIdentity): boolean {
@@ -49,7 +49,7 @@ export async function killLabelled(runId: string, withinMs: number): Promise<rea
     if (left.length === 0 || performance.now() > untilMs) return left;
     for (const { pid, startTime } of left) {
       // Check again, because the pid may have been reused.
-      if (startTimeOf(pid) === startTime && carries(pid, { [RUN_LABEL_VARIABLE]: runId })) kill(pid);
+      if (startTimeOf(pid) === startTime && hasVariables(pid, { [RUN_LABEL_VARIABLE]: runId })) kill(pid);
     }
     await delay(5);
   }
@@ -87,7 +87,7 @@ export async function untilStopped(pgid: number): Promise<void> {
     await delay(1);
 }
 
-function carries(pid: number, variables: Readonly<Record<string, string>>): boolean {
+function hasVariables(pid: number, variables: Readonly<Record<string, string>>): boolean {
   const environment = `\0${read(pid, "environ") ?? ""}`;
   return Object.entries(variables).every(([name, value]) => environment.includes(`\0${name}=${value}\0`));
 }
@@ -138,7 +138,7 @@ function read(pid: number | string, file: string): string | null {
   }
 }
 
-function answers(pid: number): boolean {
+function processExists(pid: number): boolean {
   try {
     return process.kill(pid, 0);
   } catch {

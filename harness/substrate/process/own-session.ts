@@ -12,7 +12,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { groupOf } from "./labelled-processes.ts";
 import { onSystemPath } from "./system-path.ts";
 
-const LOOK_EVERY_MS = 1;
+const POLL_INTERVAL_MS = 1;
 
 /**
  * Uses setsid(1), because `detached` blocks the event loop longer on a busy host (autogroup, sched(7)): 105 ms against
@@ -32,7 +32,7 @@ export function spawnInOwnSession(program: string, args: readonly string[], opti
 }
 
 export async function leadsItsGroup(pid: number): Promise<void> {
-  while (![pid, null].includes(groupOf(pid))) await delay(LOOK_EVERY_MS);
+  while (![pid, null].includes(groupOf(pid))) await delay(POLL_INTERVAL_MS);
 }
 
 /** A nice value that lets the harness preempt three busy members. */
@@ -44,7 +44,7 @@ const NORMAL_PRIORITY = 0;
  * session (sched(7)).
  */
 export function raiseHarnessPriority(): void {
-  set(HARNESS_PRIORITY);
+  trySetPriority(HARNESS_PRIORITY);
   try {
     writeFileSync("/proc/self/autogroup", String(HARNESS_PRIORITY));
   } catch {
@@ -56,15 +56,15 @@ export function raiseHarnessPriority(): void {
 export function atNormalPriority<T>(start: () => T): T {
   const own = getPriority();
   if (own >= NORMAL_PRIORITY) return start();
-  set(NORMAL_PRIORITY);
+  trySetPriority(NORMAL_PRIORITY);
   try {
     return start();
   } finally {
-    set(own);
+    trySetPriority(own);
   }
 }
 
-function set(priority: number): void {
+function trySetPriority(priority: number): void {
   try {
     setPriority(priority);
   } catch {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { DrillError, messageOf, secretStream, type SecretFinder } from "../../core/index.ts";
 
 /** Bounds memory use when a process floods its log. */
-const MOST_BYTES = 1024 * 1024;
+const MAX_BYTES = 1024 * 1024;
 
 /** Returns at most 1 MiB, and nothing if the file does not exist yet. */
 export async function readLogFrom(file: string, fromByte: number): Promise<Uint8Array> {
@@ -12,7 +12,7 @@ export async function readLogFrom(file: string, fromByte: number): Promise<Uint8
     await using log = await open(file, "r");
     // Allocating 1 MiB on every poll caused a full garbage collection every two seconds.
     const { size } = await log.stat();
-    const buffer = new Uint8Array(Math.min(MOST_BYTES, Math.max(0, size - fromByte)));
+    const buffer = new Uint8Array(Math.min(MAX_BYTES, Math.max(0, size - fromByte)));
     const { bytesRead } = await log.read(buffer, 0, buffer.length, fromByte);
     return buffer.subarray(0, bytesRead);
   } catch (error) {

@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { Worker } from "node:worker_threads";
 import { expect, test } from "vitest";
 import type { HttpExchange } from "../http-exchange.ts";
-import { dqliteClient, OUTCOME_TABLE, readAttempt, rowOf, writeAttempt, writersTurns } from "./client.ts";
+import { dqliteClient, OUTCOME_TABLE, readAttempt, rowOf, writeAttempt, writeLock } from "./client.ts";
 import { isFatalLogLine } from "./dqlite-cluster.ts";
 
 const whole = (text: string, status = 200): HttpExchange => ({ kind: "whole", status, text });
@@ -57,7 +57,7 @@ test("keys are told apart whatever is in them, and each attempt is one request",
   await using client = dqliteClient({
     clientUrl: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     timeoutMs: 5000,
-    turns: writersTurns(),
+    turns: writeLock(),
     local: async () => Promise.reject(new Error("not asked")),
   });
   await client.put("drillbook/a b?c%/1", "x");
@@ -67,7 +67,7 @@ test("keys are told apart whatever is in them, and each attempt is one request",
 });
 
 test("writers of one thread go one after another", async () => {
-  const turns = writersTurns();
+  const turns = writeLock();
   const order: string[] = [];
   const write = async (name: string): Promise<void> => {
     using _turn = await turns.take();
@@ -80,7 +80,7 @@ test("writers of one thread go one after another", async () => {
 });
 
 test("a turn that another thread has and gives up is taken", async () => {
-  const turns = writersTurns();
+  const turns = writeLock();
   const code = `const { parentPort, workerData } = require("node:worker_threads");
     const [turn, go] = [new Int32Array(workerData[0]), new Int32Array(workerData[1])];
     Atomics.store(turn, 0, 1);
@@ -102,7 +102,7 @@ test("a turn that another thread has and gives up is taken", async () => {
 });
 
 test("a turn of one who hangs is over after a while, and is not given back twice", async () => {
-  const turns = writersTurns();
+  const turns = writeLock();
   const hanging = await turns.take();
   using turn = await turns.take();
   expect(turn.waitedMs).toBeGreaterThanOrEqual(300);
@@ -116,7 +116,7 @@ test("a member that does not answer takes nobody's turn but once", async () => {
   await using server = createServer(() => undefined).listen(0, "127.0.0.1");
   await once(server, "listening");
   const taken: string[] = [];
-  const turns = writersTurns();
+  const turns = writeLock();
   const take = async (): ReturnType<typeof turns.take> => {
     taken.push("a turn");
     return turns.take();

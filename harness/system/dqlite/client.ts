@@ -16,7 +16,7 @@ export interface DqliteClientOptions {
   readonly clientUrl: string;
   /** Includes the wait for the write lock. */
   readonly timeoutMs: number;
-  readonly turns: Turns;
+  readonly turns: WriteLock;
   /** Reads the member's local copy. */
   readonly local: (key: string, timeoutMs: number) => Promise<Attempt>;
 }
@@ -40,8 +40,8 @@ export function dqliteClient({ clientUrl, local, timeoutMs, turns }: DqliteClien
     },
     get: async (key) => readAttempt(await http.exchange({ method: "GET", path: pathOf(key), body: null }, timeoutMs)),
     getLocal: async (key) => local(key, timeoutMs),
-    delete: async () => lacking("deletes"),
-    transact: async () => lacking("transactions"),
+    delete: async () => unsupportedCall("deletes"),
+    transact: async () => unsupportedCall("transactions"),
     [Symbol.asyncDispose]: async () => http[Symbol.dispose](),
   };
 }
@@ -63,7 +63,7 @@ export function readAttempt(came: HttpExchange): Attempt {
   return came.text.startsWith(ERROR) ? notAcknowledged(rowOf(came)) : acknowledged(null, came.text.slice(0, -1));
 }
 
-function lacking(feature: string): never {
+function unsupportedCall(feature: string): never {
   throw new RangeError(`this store lacks ${feature}, and whoever asks must know`);
 }
 
@@ -110,46 +110,46 @@ function fits(pattern: AnswerPattern, came: HttpExchange): boolean {
 // others.
 
 /** Above a healthy write on a busy host (p99: 35 ms), below the probe timeout. */
-const GIVE_WAY_MS = 400;
+const LOCK_TIMEOUT_MS = 400;
 
 const FREE = 0;
 /** Each holder has a random token, so that it cannot release another's lock. */
-const LARGEST_NUMBER = 2 ** 31 - 1;
+const MAX_TOKEN = 2 ** 31 - 1;
 
-interface Turns {
+interface WriteLock {
   readonly shared: SharedArrayBuffer;
-  take(): Promise<Turn>;
+  take(): Promise<LockHold>;
 }
 
-export interface Turn extends Disposable {
+export interface LockHold extends Disposable {
   /** False if the wait timed out. */
   readonly isOurs: boolean;
   readonly waitedMs: number;
 }
 
-export function writersTurns(shared: SharedArrayBuffer = new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)): Turns {
+export function writeLock(shared: SharedArrayBuffer = new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)): WriteLock {
   const state = new Int32Array(shared);
   return {
     shared,
     take: async () => {
-      const own = 1 + Math.floor(Math.random() * LARGEST_NUMBER);
+      const own = 1 + Math.floor(Math.random() * MAX_TOKEN);
       const fromMs = performance.now();
       for (;;) {
         const has = Atomics.compareExchange(state, 0, FREE, own);
         const waitedMs = performance.now() - fromMs;
-        if (has === FREE) return ownTurn(state, own, waitedMs);
-        if (waitedMs >= GIVE_WAY_MS) return { isOurs: false, waitedMs, [Symbol.dispose]: () => undefined };
-        await Atomics.waitAsync(state, 0, has, GIVE_WAY_MS - waitedMs).value;
+        if (has === FREE) return holdLock(state, own, waitedMs);
+        if (waitedMs >= LOCK_TIMEOUT_MS) return { isOurs: false, waitedMs, [Symbol.dispose]: () => undefined };
+        await Atomics.waitAsync(state, 0, has, LOCK_TIMEOUT_MS - waitedMs).value;
       }
     },
   };
 }
 
-function ownTurn(state: Int32Array, own: number, waitedMs: number): Turn {
+function holdLock(state: Int32Array, own: number, waitedMs: number): LockHold {
   const giveUp = (): void => {
     clearTimeout(over);
     if (Atomics.compareExchange(state, 0, own, FREE) === own) Atomics.notify(state, 0, 1);
   };
-  const over = setTimeout(giveUp, GIVE_WAY_MS);
+  const over = setTimeout(giveUp, LOCK_TIMEOUT_MS);
   return { isOurs: true, waitedMs, [Symbol.dispose]: giveUp };
 }

@@ -6,11 +6,19 @@ import type { Cluster, ClusterNode } from "../cluster.ts";
 import { rowOfNoAnswer } from "../outcomes.ts";
 import { restartMember } from "../members.ts";
 import { roleEnvironment } from "../role-environment.ts";
-import { dqliteClient, writersTurns } from "./client.ts";
-import { readHeld, readLocal, type DumpPlace } from "./held.ts";
-import { LAYOUT, peerUrlOf, placeOf } from "./layout.ts";
+import { dqliteClient, writeLock } from "./client.ts";
+import { readHeld, readLocal, type DumpTarget } from "./held.ts";
+import { LAYOUT, peerUrlOf, hostAndPort } from "./layout.ts";
 import { openStoredThread } from "./stored-thread.ts";
-import { ASK_LEADER, ASK_MEMBERS, askNode, leaderIn, membersIn, type WireMember, type WireReply } from "./wire.ts";
+import {
+  ASK_LEADER,
+  ASK_MEMBERS,
+  askNode,
+  parseLeader,
+  parseMembers,
+  type WireMember,
+  type WireReply,
+} from "./wire.ts";
 
 export interface DqliteClusterOptions {
   readonly name: string;
@@ -23,15 +31,15 @@ export interface DqliteClusterOptions {
 const ORDERLY_STOP_WITHIN_MS = 75_000;
 
 export function dqliteCluster({ name, nodes, run, workstation }: DqliteClusterOptions): Cluster {
-  const turns = writersTurns();
+  const turns = writeLock();
   const folders = openStoredThread();
   const nodeOf = (wanted: string): ClusterNode => {
     const node = nodes.find((one) => one.name === wanted);
     if (node === undefined) throw new DrillError("harness", "cluster", `there is no node ${wanted} in this cluster`);
     return node;
   };
-  const dumpPlace = (node: string): DumpPlace => ({
-    ...placeOf(nodeOf(node).peerUrl),
+  const dumpPlace = (node: string): DumpTarget => ({
+    ...hostAndPort(nodeOf(node).peerUrl),
     folder: join(run.workDir, "dumps"),
   });
   return {
@@ -70,14 +78,14 @@ type Place = Pick<ClusterNode, "name" | "peerUrl">;
 
 /** Uses the wire protocol, because the `dqlite` shell forwards every query to the leader. Never throws. */
 export async function viewMember(node: Place, timeoutMs: number): Promise<MemberView> {
-  const reply = await askNode(placeOf(node.peerUrl), [ASK_LEADER, ASK_MEMBERS], timeoutMs);
+  const reply = await askNode(hostAndPort(node.peerUrl), [ASK_LEADER, ASK_MEMBERS], timeoutMs);
   return viewIn(reply, node);
 }
 
 export function viewIn(reply: WireReply, node: Place): MemberView {
   const [leaderBody, membersBody] = reply.kind === "answers" ? reply.bodies : [];
-  const leader = leaderBody === undefined ? null : leaderIn(leaderBody);
-  const members = membersBody === undefined ? null : membersIn(membersBody);
+  const leader = leaderBody === undefined ? null : parseLeader(leaderBody);
+  const members = membersBody === undefined ? null : parseMembers(membersBody);
   const answered = leader !== null || members !== null;
   return {
     node: node.name,

@@ -23,7 +23,7 @@ export interface DqliteOptions {
   readonly nodeCommands?: Readonly<Record<string, string>>;
 }
 
-const LACKS: UnsupportedFeatures = {
+const UNSUPPORTED: UnsupportedFeatures = {
   revisions: "dqlite replicates SQLite's pages and gives a write no number that its client is told",
   deletes: "dqlite-demo puts and gets keys, and has no call to delete one",
   transactions: "dqlite-demo writes one key a call",
@@ -49,7 +49,7 @@ const SETTINGS: Partial<SystemSettings> = {
 /** Without TLS, which Debian's `dqlite-demo` lacks. */
 export function dqlite({ diskBytes, members, name = "dqlite", nodeCommands = {}, spares = 0 }: DqliteOptions): System {
   const nodeNames = Array.from({ length: members + spares }, (_, index) => `n${index + 1}`);
-  const own: ClusterToBe = {
+  const own: ClusterSpec = {
     name,
     nodeNames,
     memberNames: nodeNames.slice(0, members),
@@ -69,19 +69,19 @@ export function dqlite({ diskBytes, members, name = "dqlite", nodeCommands = {},
     secondCluster: null,
     // dqlite logs no rejection of a former member.
     oldDataRefusals: [],
-    unsupported: LACKS,
+    unsupported: UNSUPPORTED,
     settings: SETTINGS,
     provision: async (options) => provisionDqlite(own, options),
   };
 }
 
-interface ClusterToBe extends Pick<System, "nodeNames" | "memberNames"> {
+interface ClusterSpec extends Pick<System, "nodeNames" | "memberNames"> {
   readonly name: string;
   readonly nodeCommands: Readonly<Record<string, string>>;
   readonly diskBytes: number | null;
 }
 
-async function provisionDqlite(own: ClusterToBe, options: ProvisionOptions): Promise<Cluster> {
+async function provisionDqlite(own: ClusterSpec, options: ProvisionOptions): Promise<Cluster> {
   const { programs, recorder, run, substrate } = options;
   const nodes = await makeNodes(own, options);
   for (const node of nodes) recordNode(node, { recorder, run });
@@ -89,7 +89,7 @@ async function provisionDqlite(own: ClusterToBe, options: ProvisionOptions): Pro
   const members = nodes.filter(({ startsAs }) => startsAs === "member");
   await workstation.export({ DQLITE_SERVERS: members.map(({ machine }) => addressOf(machine).db).join(",") });
   const [first] = members;
-  for (const node of nodes) await furnishNode(node, first === undefined || node === first ? [] : [first]);
+  for (const node of nodes) await installMemberFiles(node, first === undefined || node === first ? [] : [first]);
   for (const node of members) {
     await node.machine.start(DQLITE_SERVICE, "harness");
     // Each member creates the table at startup and exits if another is writing (`database is locked`).
@@ -99,7 +99,7 @@ async function provisionDqlite(own: ClusterToBe, options: ProvisionOptions): Pro
 }
 
 async function makeNodes(
-  { diskBytes, memberNames, nodeCommands, nodeNames }: ClusterToBe,
+  { diskBytes, memberNames, nodeCommands, nodeNames }: ClusterSpec,
   { programs, recorder, run, substrate }: ProvisionOptions,
 ): Promise<readonly ClusterNode[]> {
   const disk = diskBytes === null ? {} : { disk: { path: LAYOUT.disk, sizeBytes: diskBytes } };
@@ -128,7 +128,7 @@ function addressOf({ address }: Node): MemberAddress {
   return { api: `${address}:8001`, db: `${address}:9001` };
 }
 
-async function furnishNode({ machine }: ClusterNode, joins: readonly ClusterNode[]): Promise<void> {
+async function installMemberFiles({ machine }: ClusterNode, joins: readonly ClusterNode[]): Promise<void> {
   const member = addressOf(machine);
   await machine.export({ CLIENT_URL: `http://${member.api}`, DB_ADDRESS: member.db });
   const addresses = join(machine.disk, LAYOUT.addresses);
@@ -141,8 +141,8 @@ async function furnishNode({ machine }: ClusterNode, joins: readonly ClusterNode
 }
 
 /** A first start takes a second on an idle machine. */
-const WITHIN_MS = 30_000;
-const LOOK_EVERY_MS = 20;
+const START_TIMEOUT_MS = 30_000;
+const POLL_INTERVAL_MS = 20;
 const TIMEOUT_MS = 500;
 
 /** A member listens only after it has found a leader and created its table. */
@@ -151,15 +151,15 @@ export async function untilServes(
   { clock, signal }: Pick<RunContext, "clock" | "signal">,
 ): Promise<void> {
   using http = openHttp(clientUrl, null);
-  const untilMs = clock.nowMs() + WITHIN_MS;
+  const untilMs = clock.nowMs() + START_TIMEOUT_MS;
   for (;;) {
     // Any reply will do.
     const came = await http.exchange({ method: "GET", path: "/", body: null }, TIMEOUT_MS);
     if (came.kind === "whole") return;
     if (clock.nowMs() >= untilMs) {
-      const why = `${name} does not listen for clients ${formatMs(WITHIN_MS)} after its start; see its log in the run's evidence`;
+      const why = `${name} does not listen for clients ${formatMs(START_TIMEOUT_MS)} after its start; see its log in the run's evidence`;
       throw new DrillError("environment", "provision", why);
     }
-    await clock.sleep(LOOK_EVERY_MS, signal);
+    await clock.sleep(POLL_INTERVAL_MS, signal);
   }
 }

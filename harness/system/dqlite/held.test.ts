@@ -9,7 +9,7 @@ import { systemClock } from "../../core/index.ts";
 import type { HeldKey } from "../../ledger/index.ts";
 import type { HeldEnd } from "../cluster.ts";
 import { hashValue } from "../value-hash.ts";
-import { readHeld, readLocal, type DumpPlace } from "./held.ts";
+import { readHeld, readLocal, type DumpTarget } from "./held.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "drillbook-dqlite-held-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -33,7 +33,7 @@ function dumped(rows: Readonly<Record<string, string>>): NodeAnswer {
 }
 
 async function heldBy(
-  place: Omit<DumpPlace, "folder">,
+  place: Omit<DumpTarget, "folder">,
   timeoutMs: number,
 ): Promise<{ readonly keys: readonly HeldKey[]; readonly end: HeldEnd }> {
   const run = { clock: systemClock(), signal: new AbortController().signal };

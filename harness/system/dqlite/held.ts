@@ -12,9 +12,9 @@ import { codeOf } from "../http-exchange.ts";
 import { acknowledged, rowOfNoAnswer } from "../outcomes.ts";
 import { hashValue } from "../value-hash.ts";
 import { DATABASE } from "./layout.ts";
-import { askDump, askNode, dumpIn, type DumpedFile } from "./wire.ts";
+import { askDump, askNode, parseDump, type DumpedFile } from "./wire.ts";
 
-export interface DumpPlace {
+export interface DumpTarget {
   readonly host: string;
   readonly port: number;
   /** For temporary files. */
@@ -25,14 +25,14 @@ type Dumped =
   | { readonly kind: "rows"; readonly rows: readonly Row[] }
   | { readonly kind: "none"; readonly why: string; readonly outcome: "refused" | "unknown" };
 
-const PART_KEYS = 1000;
-const LOOK_EVERY_MS = 100;
+const PAGE_KEYS = 1000;
+const POLL_INTERVAL_MS = 100;
 /** A last attempt with less time could time out and hide the real reason. */
-const FAIR_MS = 1000;
+const MIN_ATTEMPT_MS = 1000;
 
 /** Waits for the marker first, so that replication lag does not look like loss. */
 export async function* readHeld(
-  place: DumpPlace,
+  place: DumpTarget,
   { marker, prefix, timeoutMs }: HeldOptions,
   { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
 ): AsyncGenerator<readonly HeldKey[], HeldEnd> {
@@ -47,31 +47,31 @@ export async function* readHeld(
     };
     if (dumped.kind === "rows" && (marker === null || under?.value === marker.value)) {
       const held = dumped.rows.filter(({ key }) => key.startsWith(prefix)).map(heldKey);
-      for (let from = 0; from < held.length; from += PART_KEYS) yield held.slice(from, from + PART_KEYS);
+      for (let from = 0; from < held.length; from += PAGE_KEYS) yield held.slice(from, from + PAGE_KEYS);
       return { complete: true, reason: null, ...end };
     }
-    if (clock.nowMs() + LOOK_EVERY_MS + FAIR_MS >= untilMs) {
+    if (clock.nowMs() + POLL_INTERVAL_MS + MIN_ATTEMPT_MS >= untilMs) {
       const reason = dumped.kind === "none" ? dumped.why : MARKER_NOT_HELD;
       return { complete: false, reason, ...end };
     }
-    await clock.sleep(LOOK_EVERY_MS, signal);
+    await clock.sleep(POLL_INTERVAL_MS, signal);
   }
 }
 
-export async function readLocal(place: DumpPlace, key: string, timeoutMs: number): Promise<Attempt> {
+export async function readLocal(place: DumpTarget, key: string, timeoutMs: number): Promise<Attempt> {
   const dumped = await dump(place, timeoutMs);
   if (dumped.kind === "rows") return acknowledged(null, dumped.rows.find((row) => row.key === key)?.value ?? null);
   return { outcome: dumped.outcome, revision: null, value: null, reason: dumped.why };
 }
 
-async function dump({ folder, ...address }: DumpPlace, timeoutMs: number): Promise<Dumped> {
+async function dump({ folder, ...address }: DumpTarget, timeoutMs: number): Promise<Dumped> {
   const reply = await askNode(address, [askDump(DATABASE)], timeoutMs);
   if (reply.kind === "unreadable") return { kind: "none", why: reply.said ?? "unreadable-answer", outcome: "unknown" };
   if (reply.kind !== "answers") {
     const { outcome, reason } = rowOfNoAnswer(reply);
     return { kind: "none", why: reason, outcome };
   }
-  const files = reply.bodies[0] === undefined ? null : dumpIn(reply.bodies[0]);
+  const files = reply.bodies[0] === undefined ? null : parseDump(reply.bodies[0]);
   const rows = files === null ? null : await rowsOf(files, folder);
   return rows === null
     ? { kind: "none", why: "what it handed out is no database", outcome: "unknown" }

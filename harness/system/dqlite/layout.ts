@@ -45,7 +45,7 @@ export function peerUrlOf(db: string): string {
   return `${SCHEME}${db}`;
 }
 
-export function placeOf(peerUrl: string): { readonly host: string; readonly port: number } {
+export function hostAndPort(peerUrl: string): { readonly host: string; readonly port: number } {
   const { hostname, port } = new URL(peerUrl);
   return { host: hostname, port: Number(port) };
 }

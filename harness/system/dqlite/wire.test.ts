@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ANSWER, fakeDqliteNode } from "../../../fixtures/system/dqlite-node.ts";
 import { viewIn, viewMember } from "./dqlite-cluster.ts";
-import { ASK_LEADER, ASK_MEMBERS, askDump, askNode, dumpIn, leaderIn, membersIn } from "./wire.ts";
+import { ASK_LEADER, ASK_MEMBERS, askDump, askNode, parseDump, parseLeader, parseMembers } from "./wire.ts";
 
 const FIRST = { name: "n1", peerUrl: "dqlite://127.0.0.1:9001" };
 const SECOND = { name: "n2", peerUrl: "dqlite://127.0.0.2:9001" };
@@ -17,7 +17,7 @@ describe("a node", () => {
     );
     const reply = await askNode(node, [ASK_LEADER, ASK_MEMBERS], 5000);
     const bodies = reply.kind === "answers" ? reply.bodies : [];
-    expect(bodies.map((body, index) => (index === 0 ? leaderIn(body) : membersIn(body)))).toEqual([
+    expect(bodies.map((body, index) => (index === 0 ? parseLeader(body) : parseMembers(body)))).toEqual([
       { id: "1" },
       [{ id: "1", address: "127.0.0.1:9001", role: "voter" }],
     ]);
@@ -60,17 +60,17 @@ test("answers are read as they were written, and others are none", () => {
       const plain = listed.map(([id, address, role]) => [id, address.replaceAll("\0", ""), role] as const);
       const roles = ["voter", "stand-by", "spare"];
       const expected = plain.map(([id, address, role]) => ({ id, address, role: roles[role] }));
-      expect(membersIn(ANSWER.members(plain).body)).toEqual(expected);
+      expect(parseMembers(ANSWER.members(plain).body)).toEqual(expected);
     }),
   );
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       const body = Buffer.from(bytes);
-      for (const read of [leaderIn, membersIn, dumpIn]) expect(() => read(body)).not.toThrow();
+      for (const read of [parseLeader, parseMembers, parseDump]) expect(() => read(body)).not.toThrow();
     }),
   );
-  expect(membersIn(ANSWER.members([["1", "a", 7]]).body)).toBeNull();
-  expect(dumpIn(ANSWER.dump([["demo", Buffer.from("bytes of it")]]).body)).toEqual([
+  expect(parseMembers(ANSWER.members([["1", "a", 7]]).body)).toBeNull();
+  expect(parseDump(ANSWER.dump([["demo", Buffer.from("bytes of it")]]).body)).toEqual([
     { name: "demo", bytes: Buffer.from("bytes of it") },
   ]);
 });

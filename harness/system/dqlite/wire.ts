@@ -8,7 +8,7 @@ import { codeOf, type NoAnswer } from "../http-exchange.ts";
  */
 const WORD_BYTES = 8;
 
-function wordsOf(count: number): number {
+function wordsToBytes(count: number): number {
   return count * WORD_BYTES;
 }
 
@@ -107,7 +107,7 @@ export async function askNode(
     receivedBytes += chunk.length;
     if (receivedBytes < neededBytes) return;
     const received = Buffer.concat(chunks.splice(0));
-    const endsAt = HEADER_BYTES + wordsOf(received.readUInt32LE(0));
+    const endsAt = HEADER_BYTES + wordsToBytes(received.readUInt32LE(0));
     if (receivedBytes < endsAt) {
       chunks.push(received);
       neededBytes = endsAt;
@@ -155,7 +155,7 @@ export interface DumpedFile {
 const ROLES = ["voter", "stand-by", "spare"] as const;
 
 /** Id 0 without an address means no leader. Like the parsers below, returns null for an invalid body. */
-export function leaderIn(body: Buffer): { readonly id: string | null } | null {
+export function parseLeader(body: Buffer): { readonly id: string | null } | null {
   return read(() => {
     const fields = new BodyReader(body);
     const id = fields.word();
@@ -163,7 +163,7 @@ export function leaderIn(body: Buffer): { readonly id: string | null } | null {
   });
 }
 
-export function membersIn(body: Buffer): readonly WireMember[] | null {
+export function parseMembers(body: Buffer): readonly WireMember[] | null {
   return read(() => {
     const fields = new BodyReader(body);
     return Array.from({ length: Number(fields.word()) }, (): WireMember => {
@@ -176,7 +176,7 @@ export function membersIn(body: Buffer): readonly WireMember[] | null {
   });
 }
 
-export function dumpIn(body: Buffer): readonly DumpedFile[] | null {
+export function parseDump(body: Buffer): readonly DumpedFile[] | null {
   return read(() => {
     const fields = new BodyReader(body);
     return Array.from({ length: Number(fields.word()) }, (): DumpedFile => {

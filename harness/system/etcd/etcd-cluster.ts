@@ -29,7 +29,7 @@ export interface EtcdClusterOptions {
 export const NEXT_ETCD = "etcd-next";
 
 /** Removed in 3.6 or 3.7 (https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/), and unrelated to recovery. */
-const GONE_SETTINGS = /^(?:experimental-|enable-v2|proxy).*\n/gm;
+const REMOVED_SETTINGS = /^(?:experimental-|enable-v2|proxy).*\n/gm;
 
 /** etcd's own longest wait during shutdown is 7 s. */
 const ORDERLY_STOP_WITHIN_MS = 30_000;
@@ -99,7 +99,7 @@ async function startNext({ machine }: ClusterNode): Promise<boolean> {
   const next = own.replace(/^(ExecStart=.*\/etcd)(?= )/m, "$1-next");
   if (next === own) return false;
   await machine.writeFile(LAYOUT.unit, next);
-  await machine.writeFile(LAYOUT.configuration, configuration.replaceAll(GONE_SETTINGS, ""));
+  await machine.writeFile(LAYOUT.configuration, configuration.replaceAll(REMOVED_SETTINGS, ""));
   await machine.start(ETCD_SERVICE, "harness");
   return true;
 }

@@ -38,7 +38,7 @@ export async function* readHeld(
     const reply = await channel.call(RPC.range, query, timeoutMs);
     const body = successOf(reply);
     const page = body === null ? null : rangeOf(body);
-    if (page === null) return incomplete(whyNot(reply));
+    if (page === null) return incomplete(failureReason(reply));
     if (page.items.length > 0) yield page.items.map(heldKey);
     const last = page.items.at(-1);
     if (!page.more) break;
@@ -64,7 +64,7 @@ async function lookForMarker(
   const reply = await channel.call(RPC.range, { key: Buffer.from(marker.key, "utf8"), serializable: true }, timeoutMs);
   const body = successOf(reply);
   const range = body === null ? null : rangeOf(body);
-  if (range === null) return { ...none, reason: whyNot(reply) };
+  if (range === null) return { ...none, reason: failureReason(reply) };
   const [item] = range.items;
   if (item === undefined) return { ...none, reason: MARKER_NOT_HELD };
   const markerValueHash = hashValue(item.value);
@@ -82,7 +82,7 @@ function heldKey(item: RangeItem): HeldKey {
   };
 }
 
-function whyNot(reply: Parameters<typeof rowOf>[0]): string {
+function failureReason(reply: Parameters<typeof rowOf>[0]): string {
   return reply.kind === "error" ? reply.message : rowOf(reply).reason;
 }
 

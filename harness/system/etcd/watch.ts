@@ -11,14 +11,14 @@ import { afterPrefix } from "./held.ts";
 import { RPC } from "./rpc.ts";
 
 /** A null message is malformed. */
-type Heard = { readonly message: Message | null } | { readonly over: string };
+type StreamEvent = { readonly message: Message | null } | { readonly over: string };
 
 export async function* openWatch(
   options: LinkOptions,
   { prefix, fromRevision, openWithinMs, signal }: WatchOptions,
 ): AsyncGenerator<WatchMessage, WatchEnd> {
   if (signal.aborted) return { kind: "not-opened", reason: "client-closed" };
-  const heard = new Mailbox<Heard>();
+  const heard = new Mailbox<StreamEvent>();
   const over = (reason: string): void => heard.put({ over: reason });
   const create = {
     key: Buffer.from(prefix, "utf8"),

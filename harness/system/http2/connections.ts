@@ -8,39 +8,39 @@ export interface Connections extends Disposable {
   exchange(request: Omit<LinkRequest, "whole">, timeoutMs: number): Promise<Exchange>;
 }
 
-interface Used {
+interface TrackedLink {
   readonly link: Link;
   heardAtMs: number;
-  callsUnderWay: number;
+  callsInFlight: number;
   /** Takes no new calls, and closes after the last one. */
   retired: boolean;
 }
 
 export function openConnections(options: LinkOptions): Connections {
-  const links = new Set<Used>();
-  let current: Used | null = null;
+  const links = new Set<TrackedLink>();
+  let current: TrackedLink | null = null;
   let closed = false;
 
-  const usable = (): Used => {
+  const usable = (): TrackedLink => {
     if (current !== null && !current.retired && current.link.accepts()) return current;
     const link = openLink(options, () => links.delete(used));
-    const used: Used = { link, heardAtMs: performance.now(), callsUnderWay: 0, retired: false };
+    const used: TrackedLink = { link, heardAtMs: performance.now(), callsInFlight: 0, retired: false };
     links.add(used);
     return (current = used);
   };
   /** A connection that is silent for a whole timeout may be dead. Replace it, so that a recovery is seen promptly. */
-  const retire = (used: Used): void => {
+  const retire = (used: TrackedLink): void => {
     used.retired = true;
-    if (used.callsUnderWay === 0) used.link[Symbol.dispose]();
+    if (used.callsInFlight === 0) used.link[Symbol.dispose]();
   };
   return {
     exchange: async (request, timeoutMs) => {
       if (closed) return { kind: "closed" };
       const used = usable();
-      used.callsUnderWay++;
+      used.callsInFlight++;
       const sentAtMs = performance.now();
       const came = await oneExchange(used.link, { ...request, whole: true }, timeoutMs);
-      used.callsUnderWay--;
+      used.callsInFlight--;
       if (came.kind === "whole") used.heardAtMs = performance.now();
       if (used.retired || (came.kind === "deadline" && used.heardAtMs <= sentAtMs)) retire(used);
       return closed && came.kind === "failure" ? { kind: "closed" } : came;

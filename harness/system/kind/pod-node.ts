@@ -93,9 +93,9 @@ interface Running {
 }
 
 /** Shorter than a container restart. */
-const LOOK_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /** A container starts as a shell and execs its program within milliseconds. */
-const BECOMES_WITHIN_MS = 3000;
+const EXEC_WITHIN_MS = 3000;
 
 export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
   const { cluster, namespace, pods, process: name, recorder, run } = options;
@@ -168,7 +168,7 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
     for (const pid of others.keys()) if (!pids.includes(pid)) others.delete(pid);
     for (const pid of pids) {
       const sinceMs = others.get(pid) ?? nowMs;
-      if (watched.has(pid) || nowMs - sinceMs > BECOMES_WITHIN_MS) continue;
+      if (watched.has(pid) || nowMs - sinceMs > EXEC_WITHIN_MS) continue;
       others.set(pid, sinceMs);
       if (read(pid, "comm").trim() === name && read(pid, "cgroup").includes(cluster.containerId)) begin(pid);
     }
@@ -183,7 +183,7 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
   };
 
   for (const pod of pods) mkdirSync(join(run.evidenceDir, "nodes", pod), { recursive: true });
-  const timer = setInterval(look, LOOK_EVERY_MS);
+  const timer = setInterval(look, POLL_INTERVAL_MS);
   return {
     pidOf: (pod) => running.get(pod)?.pid ?? null,
     exited: async (pod) => running.get(pod)?.ended.promise,

@@ -74,7 +74,7 @@ export function objectCluster({ admin, apiUrlOf, authority, run, store }: Object
   };
 }
 
-export interface HeldBy {
+export interface CacheReader {
   readonly api: Api;
   readonly clock: Clock;
   readonly signal: AbortSignal;
@@ -82,12 +82,12 @@ export interface HeldBy {
   readonly hashAt: (revision: string) => Promise<StateHash | null>;
 }
 
-const PART_KEYS = 1000;
-const LOOK_EVERY_MS = 100;
+const PAGE_KEYS = 1000;
+const POLL_INTERVAL_MS = 100;
 
 /** Lists the server's watch cache. Waits for the marker first, so that lag does not look like loss. */
 async function* readHeldObjects(
-  held: HeldBy,
+  held: CacheReader,
   { marker, prefix, timeoutMs }: HeldOptions,
 ): AsyncGenerator<readonly HeldKey[], HeldEnd> {
   const none = { complete: false, revision: null, stateHash: null };
@@ -101,14 +101,14 @@ async function* readHeldObjects(
       timeoutMs,
     },
   );
-  if (reply.kind !== "answer") return { ...none, markerValueHash: null, reason: whyNot(reply) };
+  if (reply.kind !== "answer") return { ...none, markerValueHash: null, reason: failureReason(reply) };
   const keys = reply.body.items.flatMap(heldKey);
   const found = keys.find(({ key }) => key === marker.key);
   const markerValueHash = found?.valueHash ?? null;
   if (found === undefined || markerValueHash !== hashValue(marker.value))
     return { ...none, markerValueHash, reason: MARKER_NOT_HELD };
   const items = keys.filter(({ key }) => key.startsWith(prefix));
-  for (let from = 0; from < items.length; from += PART_KEYS) yield items.slice(from, from + PART_KEYS);
+  for (let from = 0; from < items.length; from += PAGE_KEYS) yield items.slice(from, from + PAGE_KEYS);
   const { revision } = found;
   const stateHash = revision === null ? null : await held.hashAt(revision);
   return { complete: true, revision, markerValueHash, reason: null, stateHash };
@@ -116,7 +116,7 @@ async function* readHeldObjects(
 
 /** Returns null on success. */
 async function awaitMarker(
-  { api, clock, signal }: HeldBy,
+  { api, clock, signal }: CacheReader,
   { key, value }: Marker,
   timeoutMs: number,
 ): Promise<Pick<HeldEnd, "markerValueHash" | "reason"> | null> {
@@ -124,11 +124,11 @@ async function awaitMarker(
   for (;;) {
     const attempt = await readCached(api, key, timeoutMs);
     if (attempt.value === value) return null;
-    if (clock.nowMs() + LOOK_EVERY_MS >= untilMs) {
+    if (clock.nowMs() + POLL_INTERVAL_MS >= untilMs) {
       const markerValueHash = attempt.value === null ? null : hashValue(attempt.value);
       return { markerValueHash, reason: attempt.reason ?? MARKER_NOT_HELD };
     }
-    await clock.sleep(LOOK_EVERY_MS, signal);
+    await clock.sleep(POLL_INTERVAL_MS, signal);
   }
 }
 
@@ -141,6 +141,6 @@ function heldKey(object: Parameters<typeof storedIn>[0]): readonly HeldKey[] {
   return [{ key: keyOf(name), valueHash: hashValue(value ?? ""), revision, version }];
 }
 
-function whyNot(reply: Parameters<typeof rowOf>[0]): string {
+function failureReason(reply: Parameters<typeof rowOf>[0]): string {
   return reply.kind === "refusal" ? reply.message : rowOf(reply).reason;
 }

@@ -47,11 +47,12 @@ export function storedIn({ kind, metadata, template }: V1PodTemplate): StoredObj
 /** https://kubernetes.io/docs/concepts/overview/working-with-objects/names */
 const LABEL = "[a-z0-9](?:[-a-z0-9]*[a-z0-9])?";
 const KEY = new RegExp(`^${LABEL}(?:/${LABEL})*$`);
-const LONGEST = 253;
+const MAX_NAME_LENGTH = 253;
 
 /** Reversible, because keys contain no dots. */
 export function objectNameOf(key: string): string {
-  if (key.length > LONGEST || !KEY.test(key)) throw new RangeError(`no object can be named after the key ${key}`);
+  if (key.length > MAX_NAME_LENGTH || !KEY.test(key))
+    throw new RangeError(`no object can be named after the key ${key}`);
   return key.replaceAll("/", ".");
 }
 

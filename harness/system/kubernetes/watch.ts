@@ -10,7 +10,7 @@ import { parsed, refusalIn, type Api } from "./api.ts";
 import { keyOf, NAMESPACE, RESOURCE } from "./object.ts";
 import { rowOf } from "./outcome.ts";
 
-type Heard = "open" | { readonly line: string } | { readonly over: string };
+type StreamEvent = "open" | { readonly line: string } | { readonly over: string };
 
 type Start = { readonly from: string; readonly told: string | null } | { readonly reason: string };
 
@@ -21,10 +21,10 @@ export async function* openObjectWatch(
 ): AsyncGenerator<WatchMessage, WatchEnd> {
   if (signal.aborted) return { kind: "not-opened", reason: "client-closed" };
   const untilMs = performance.now() + openWithinMs;
-  const start = fromRevision === null ? await now(api, openWithinMs) : { from: fromRevision, told: null };
+  const start = fromRevision === null ? await startFromNow(api, openWithinMs) : { from: fromRevision, told: null };
   if ("reason" in start) return { kind: "not-opened", reason: signal.aborted ? "client-closed" : start.reason };
 
-  const heard = new Mailbox<Heard>();
+  const heard = new Mailbox<StreamEvent>();
   const over = (reason: string): void => heard.put({ over: reason });
   const linesIn = lineReader();
   let opened = false;
@@ -78,7 +78,7 @@ export async function* openObjectWatch(
 }
 
 /** List, then watch, as other clients do. */
-async function now(api: Api, timeoutMs: number): Promise<Start> {
+async function startFromNow(api: Api, timeoutMs: number): Promise<Start> {
   const reply = await api.call(async (core) => core.listNamespacedPodTemplate({ namespace: NAMESPACE, limit: 1 }), {
     timeoutMs,
   });

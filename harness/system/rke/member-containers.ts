@@ -55,7 +55,7 @@ export function watchMemberContainers(options: MemberContainersOptions): MemberC
   const running = new Map<string, Running>();
   /** Actors by container name. Other starts come from the runbook or the restart policy. */
   const starting = new Map<string, Actor>();
-  const restarts = ownRestarts();
+  const restarts = policyRestarts();
   const logDir = join(run.evidenceDir, "nodes", node);
   mkdirSync(logDir, { recursive: true });
   const logFileOf = (name: string): string => join(logDir, `${name}.log`);
@@ -174,7 +174,7 @@ function secondsOf(nano: number): string {
 // Docker events do not mark policy restarts, but RestartCount does: it grows before each such exit is reported, and a
 // manual start resets it (Docker 26: daemon/monitor.go; container/container.go, `ResetRestartManager`).
 
-export interface Counted {
+export interface RestartState {
   /** `.RestartCount`. */
   readonly restarts: number;
   /** `.State.Restarting`: the count already includes the next restart. */
@@ -182,11 +182,11 @@ export interface Counted {
 }
 
 /** Must see every start, in order. */
-export interface OwnRestarts {
-  isOwn(id: string, counted: Counted): boolean;
+export interface PolicyRestarts {
+  isOwn(id: string, counted: RestartState): boolean;
 }
 
-export function ownRestarts(): OwnRestarts {
+export function policyRestarts(): PolicyRestarts {
   /** A late inspection can already show a higher count. */
   const atLastStart = new Map<string, number>();
   return {

@@ -23,10 +23,10 @@ import type { RkeOptions } from "./rke.ts";
 
 const SSL = "/etc/kubernetes/ssl";
 
-export type ClusterToBe = Pick<System, "nodeNames" | "memberNames"> & Required<Omit<RkeOptions, "members" | "spares">>;
+export type ClusterSpec = Pick<System, "nodeNames" | "memberNames"> & Required<Omit<RkeOptions, "members" | "spares">>;
 
 /** A spare gets Docker, the images and RKE's files. */
-export async function provisionRke(own: ClusterToBe, options: ProvisionOptions): Promise<Cluster> {
+export async function provisionRke(own: ClusterSpec, options: ProvisionOptions): Promise<Cluster> {
   const { programs, recorder, run, substrate } = options;
   const { prefix } = own;
   const images = imagesNamed(own.etcdImage);
@@ -41,7 +41,7 @@ export async function provisionRke(own: ClusterToBe, options: ProvisionOptions):
       }),
     ),
   );
-  const furnish = oneAfterAnother(async (machine: Node) => makeImages(machine, images, run.signal));
+  const furnish = serialized(async (machine: Node) => makeImages(machine, images, run.signal));
   const vms = machines.map((machine) => vmNode({ machine, run, recorder, furnish }));
   const nodes = vms.map((machine) => clusterNode(machine, prefix, own.memberNames.includes(machine.name)));
   for (const node of nodes) recordNode(node, options);
@@ -80,7 +80,7 @@ export async function provisionRke(own: ClusterToBe, options: ProvisionOptions):
 }
 
 /** Preparing three machines at once stalled the harness for up to 0.6 s. */
-function oneAfterAnother(furnish: (machine: Node) => Promise<void>): (machine: Node) => Promise<void> {
+function serialized(furnish: (machine: Node) => Promise<void>): (machine: Node) => Promise<void> {
   let last = Promise.resolve();
   return async (machine) => {
     const own = last.then(async () => furnish(machine));

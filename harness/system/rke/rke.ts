@@ -3,7 +3,7 @@ import { etcd } from "../etcd/etcd.ts";
 import { OBJECT_SETTINGS, OBJECTS_LACK } from "../kubernetes/object-account.ts";
 import type { System } from "../cluster.ts";
 import { ELECTION_TIMEOUT_MS, KUBERNETES_PROGRAMS, type EtcdRepository } from "./services.ts";
-import { provisionRke, type ClusterToBe } from "./provision.ts";
+import { provisionRke, type ClusterSpec } from "./provision.ts";
 
 export interface RkeOptions {
   /** Hosts with etcd and a control plane, at n1, n2, ... */
@@ -30,7 +30,7 @@ export function rke({
 }: RkeOptions): System {
   const store = etcd({ members, spares });
   const { memberNames, nodeNames } = store;
-  const own: ClusterToBe = { account, etcdImage, nodeNames, memberNames, nodeCommands, prefix };
+  const own: ClusterSpec = { account, etcdImage, nodeNames, memberNames, nodeCommands, prefix };
   return {
     ...store,
     id: "rke",
