@@ -7,7 +7,7 @@ import { startDrillbook, type DrillbookProcess } from "../../fixtures/live/drill
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
 import { messageOf } from "../core/index.ts";
 import { SUBSTRATES } from "../substrate/index.ts";
-import { labelledInEngine } from "../substrate/docker/labelled.ts";
+import { labelledInEngine } from "../substrate/docker/engine.ts";
 import { labelledProcesses } from "../substrate/process/labelled-processes.ts";
 
 const footing = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));

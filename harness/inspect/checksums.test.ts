@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { slowCrc32, slowCrc32c, slowFnv, slowXxhash32 } from "../../fixtures/inspect/checksums.ts";
 import { databases, lz4 } from "../../fixtures/inspect/dqlite-folder.ts";
 import { crc32c, crc32HighestBitFirst, fnv1a64 } from "./checksums.ts";
-import { unpackLz4Frame, xxhash32 } from "./dqlite/lz4-frame.ts";
+import { unpackLz4Frame, xxhash32 } from "./dqlite/snapshot.ts";
 
 const DIGITS = Buffer.from("123456789");
 

@@ -1,7 +1,7 @@
 /** Accounts for every write on every member. The checks decide which results are acceptable. */
 import type { Ledger, OperationEntry } from "../ledger/index.ts";
 import { nodePlaces, startingNodes, type Timeline } from "../measure/index.ts";
-import { objectionsToRollback } from "./by-design.ts";
+import { objectionsToRollback, pointOf, type Point } from "./recovery-point.ts";
 import {
   examine,
   NOTHING_SEEN,
@@ -23,7 +23,6 @@ import {
 } from "./key-histories.ts";
 import { lossRanges, lostTimeMs, type LostWrite } from "./loss-ranges.ts";
 import { readBacks, type MemberReadBack } from "./read-backs.ts";
-import { pointOf, type Point } from "./recovery-point.ts";
 import type { WriteAccount } from "./result.ts";
 import { unsupportedOf } from "./unsupported-features.ts";
 

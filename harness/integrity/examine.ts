@@ -1,6 +1,6 @@
 /** Compares each fully read member with the recorded writes. `Account` documents the fields. */
 import type { HeldKey } from "../ledger/index.ts";
-import { provesDelete } from "./by-design.ts";
+import { provesDelete } from "./recovery-point.ts";
 import {
   explainKey,
   isPlain,

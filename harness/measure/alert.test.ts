@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { entriesOf, healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { peerUrl } from "../../fixtures/ledgers/header.ts";
 import type { ClusterProbeEntry, DetectionPlan, LedgerEntry } from "../ledger/index.ts";
-import { alertRule } from "./alert.ts";
+import { alertRule } from "./steady.ts";
 
 const NODES = ["n1", "n2", "n3"];
 const PLACES = NODES.map((node) => ({ node, peerUrl: peerUrl(node), startsAs: "member" as const }));

@@ -1,5 +1,5 @@
 /** Derives durations from a ledger. Pure: no clock or network. */
-export { alertRule } from "./alert.ts";
+export { alertRule, steadyTracker, type SteadyPlan, type SteadyStatus } from "./steady.ts";
 export {
   longestUnwatched,
   loopLag,
@@ -21,10 +21,10 @@ export {
   steadyAfterRestart,
   steadyBeforeFault,
   steadyWhileWaiting,
+  timeSpent,
   type Recovery,
   type RecoveryPart,
   type RecoveryTime,
   type Timeline,
+  type TimeSpent,
 } from "./recovery.ts";
-export { steadyTracker, type SteadyPlan, type SteadyStatus } from "./steady.ts";
-export { timeSpent, type TimeSpent } from "./time-spent.ts";

@@ -1,7 +1,6 @@
 /** Substrates: where nodes live. */
 export type * from "./substrate.ts";
-export { engineEnvironment, tellEngine, type EngineAddress } from "./docker/engine.ts";
-export { makeRunNetwork, RUN_LABEL } from "./docker/labelled.ts";
+export { engineEnvironment, makeRunNetwork, RUN_LABEL, tellEngine, type EngineAddress } from "./docker/engine.ts";
 export { cleanLogs, readLogFrom } from "./process/process-log.ts";
 export { SUBSTRATES, type Footing, type OpenOptions, type Prepared } from "./kinds.ts";
 export { absentInNamespaces, isolationCommand, type WorkerIsolation } from "./process/isolation.ts";
@@ -19,4 +18,4 @@ export {
   unregisterRun,
   type Leftover,
 } from "./process/registry.ts";
-export { stateFolder, workDirOf } from "./process/state-folder.ts";
+export { stateFolder, workDirOf } from "./process/paths.ts";

@@ -5,7 +5,7 @@ import { fakeMachine, type FakeMachine } from "../../fixtures/tools/fake-machine
 import { inspectTools } from "./inspect.ts";
 import { KUBERNETES } from "./families.ts";
 import { thisMachine, type ToolMachine } from "./program.ts";
-import { readPins } from "./go.ts";
+import { readPins } from "./source-go.ts";
 import { resolvePrograms } from "./resolve.ts";
 
 const NAMES = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"];

@@ -2,11 +2,10 @@
  * One watcher per member. Like etcd's client (client/v3/watch.go), it resumes after the last revision that it saw.
  * After a compaction it restarts from now.
  */
-import { endpointOf, endpointsOf, startingMembers, stoppingOnce } from "./clients.ts";
+import { endpointOf, endpointsOf, startingMembers, stoppingOnce, WORKLOAD_PREFIX } from "./clients.ts";
 import type { RunContext } from "../core/index.ts";
 import type { Recorder, WatchEvent } from "../ledger/index.ts";
 import type { Cluster, WatchEnd, Watches } from "../system/index.ts";
-import { WORKLOAD_PREFIX } from "./keys.ts";
 
 /** etcd's client waits up to 100 ms. A longer wait keeps an outage from filling the ledger. */
 const REOPEN_AFTER_MS = 250;

@@ -9,8 +9,16 @@ import {
   type StoreWrite,
   type TransactionAttempt,
 } from "../system/index.ts";
-import { endpointOf, endpointsOf, startingMembers, stoppingOnce, type Endpoint } from "./clients.ts";
-import { clientKeys, type ClientKeys, type PlannedRequest } from "./keys.ts";
+import {
+  clientKeys,
+  endpointOf,
+  endpointsOf,
+  startingMembers,
+  stoppingOnce,
+  type ClientKeys,
+  type Endpoint,
+  type PlannedRequest,
+} from "./clients.ts";
 
 /** The size of a small object, with room to make every value unique. */
 const VALUE_BYTES = 128;

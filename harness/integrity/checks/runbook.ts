@@ -148,7 +148,7 @@ function judgePart(part: RunbookPart, evidence: Evidence): Judged | null {
 
 /**
  * Reasons for which a member is not known to be down: it was given too little time, or it ran out itself, or we closed
- * the connection (harness/system/etcd/outcome.ts). Every other one is something that was met with at its address.
+ * the connection (harness/system/etcd/client.ts). Every other one is something that was met with at its address.
  */
 const MAY_BE_THERE: ReadonlySet<string> = new Set(["deadline", "server-deadline", "client-closed"]);
 

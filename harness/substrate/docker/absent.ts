@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { release } from "node:os";
 import { gunzipSync } from "node:zlib";
 import { PROGRAM } from "../../core/index.ts";
-import { isOnSystemPath } from "../process/system-path.ts";
+import { isOnSystemPath } from "../process/paths.ts";
 import type { AbsentCapability, Capability } from "../substrate.ts";
 
 /** Tests replace this. */

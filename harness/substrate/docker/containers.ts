@@ -13,9 +13,16 @@ import { substrateOn, type SubstrateOptions } from "../machine/substrate-on.ts";
 import { COMMAND_PATH, cuttable, ip } from "../process/cuts.ts";
 import type { Substrate } from "../substrate.ts";
 import { absentInContainers } from "./absent.ts";
-import { tellEngine, type EngineAddress } from "./engine.ts";
+import {
+  makeRunNetwork,
+  removeContainer,
+  removeFromEngine,
+  RUN_LABEL,
+  tellEngine,
+  type EngineAddress,
+  type RunNetwork,
+} from "./engine.ts";
 import { impairmentIn } from "./impairment.ts";
-import { makeRunNetwork, removeContainer, removeFromEngine, RUN_LABEL, type RunNetwork } from "./labelled.ts";
 
 export interface DockerSubstrateOptions extends SubstrateOptions {
   readonly engine: EngineAddress;

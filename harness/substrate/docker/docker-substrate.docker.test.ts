@@ -5,7 +5,7 @@ import { withNode, type SubstrateUnderTest } from "../../../fixtures/substrate/c
 import { messageOf } from "../../core/index.ts";
 import { labelledProcesses, showProcess } from "../process/labelled-processes.ts";
 import { SUBSTRATES } from "../kinds.ts";
-import { labelledInEngine, type InEngine } from "./labelled.ts";
+import { labelledInEngine, type InEngine } from "./engine.ts";
 
 const footing = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
 const here = typeof footing === "string" ? null : footing.engine;

@@ -19,7 +19,7 @@ import { DrillError, messageOf, RUN_LABEL_VARIABLE, secretFinder, type RunContex
 import type { Actor, Recorder } from "../../ledger/index.ts";
 import { cleanLogs, readLogFrom } from "../process/process-log.ts";
 import { untilStopped } from "../process/labelled-processes.ts";
-import { SYSTEM_PATH } from "../process/system-path.ts";
+import { SYSTEM_PATH } from "../process/paths.ts";
 import { SHELL_DRIVER } from "../shell-driver.ts";
 import { shellSession, type ShellConnection } from "../shell-session.ts";
 import type { Machine, MachineOptions, Node, NodeDisk, NodeOptions } from "../substrate.ts";

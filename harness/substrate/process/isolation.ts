@@ -5,8 +5,7 @@ import { DrillError, messageOf, PROGRAM } from "../../core/index.ts";
 import type { AbsentCapability } from "../substrate.ts";
 import { canMakeGroup } from "../machine/group.ts";
 import { RAISE_BRIDGE } from "../machine/network.ts";
-import { STATE_FOLDER_VARIABLE, stateFolder } from "./state-folder.ts";
-import { isOnSystemPath, SYSTEM_PATH } from "./system-path.ts";
+import { isOnSystemPath, STATE_FOLDER_VARIABLE, stateFolder, SYSTEM_PATH } from "./paths.ts";
 
 export type WorkerIsolation =
   /** pid, mount and network namespaces. Non-root users also need a user namespace. */

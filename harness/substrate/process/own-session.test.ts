@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { describe, expect, test } from "vitest";
 import { groupOf } from "./labelled-processes.ts";
 import { leadsItsGroup, spawnInOwnSession } from "./own-session.ts";
-import { isOnSystemPath } from "./system-path.ts";
+import { isOnSystemPath } from "./paths.ts";
 
 describe("a program in a session of its own", () => {
   test("leads its group, and its group can be signalled, as soon as that was awaited", async () => {

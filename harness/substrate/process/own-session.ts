@@ -10,7 +10,7 @@ import { writeFileSync } from "node:fs";
 import { getPriority, setPriority } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import { groupOf } from "./labelled-processes.ts";
-import { onSystemPath } from "./system-path.ts";
+import { onSystemPath } from "./paths.ts";
 
 const POLL_INTERVAL_MS = 1;
 

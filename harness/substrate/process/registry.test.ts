@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { identityOf } from "./labelled-processes.ts";
 import { auditResidue, cleanRun, leftovers, readEntry, registerRun, unregisterRun, type Leftover } from "./registry.ts";
-import { runFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./state-folder.ts";
+import { runFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./paths.ts";
 
 let scratch: string;
 let runId: string;

@@ -5,12 +5,11 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import { DrillError, messageOf } from "../../core/index.ts";
 import type { ResidueEntry } from "../../ledger/index.ts";
-import type { EngineAddress } from "../docker/engine.ts";
-import { labelledInEngine, removeFromEngine } from "../docker/labelled.ts";
+import { labelledInEngine, removeFromEngine, type EngineAddress } from "../docker/engine.ts";
 import { groupsOfRun, removeGroup } from "../machine/group.ts";
 import { childrenOf, identityOf, isAlive, killLabelled, labelledProcesses, showProcess } from "./labelled-processes.ts";
 import type { RunEntry } from "./run-entry.ts";
-import { isRunId, runFolder, runsFolder, workDirOf } from "./state-folder.ts";
+import { isRunId, runFolder, runsFolder, workDirOf } from "./paths.ts";
 
 const ENTRY_FILE = "run.json";
 const KILL_WITHIN_MS = 5_000;

@@ -11,7 +11,7 @@ import { RUN_LABEL_VARIABLE } from "../../core/index.ts";
 import { findNamespaces, isolationCommand } from "./isolation.ts";
 import { labelledProcesses } from "./labelled-processes.ts";
 import { auditResidue, cleanRun, howToEnter, leftovers, markKept, readEntry, registerRun } from "./registry.ts";
-import { runFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./state-folder.ts";
+import { runFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./paths.ts";
 
 const WORKER = join(import.meta.dirname, "../../../fixtures/substrate/worker.ts");
 const isolation = await findNamespaces();

@@ -5,8 +5,7 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http2";
 import type { Type } from "protobufjs";
 import type { NoAnswer } from "../http-exchange.ts";
-import { openConnections, type WholeAnswer } from "../http2/connections.ts";
-import type { LinkOptions } from "../http2/link.ts";
+import { openConnections, type LinkOptions, type WholeAnswer } from "../http2/connections.ts";
 import type { Rpc } from "./rpc.ts";
 
 /** Connects on first use. Disposing ends calls in flight as `closed`. */

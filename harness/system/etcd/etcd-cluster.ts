@@ -7,9 +7,8 @@ import { restartMember } from "../members.ts";
 import { roleEnvironment } from "../role-environment.ts";
 import { openChannel, type Channel } from "./channel.ts";
 import { etcdClient } from "./client.ts";
-import { readHeld } from "./held.ts";
+import { readHeld, viewMember } from "./view.ts";
 import { ETCD_SERVICE, LAYOUT } from "./layout.ts";
-import { viewMember } from "./view.ts";
 import { openWatch } from "./watch.ts";
 
 export interface EtcdClusterOptions {

@@ -3,7 +3,7 @@ import type { HeldKey } from "../../ledger/index.ts";
 import { hashValue } from "../value-hash.ts";
 import type { HeldEnd } from "../cluster.ts";
 import type { Channel, Reply } from "./channel.ts";
-import { readHeld } from "./held.ts";
+import { readHeld } from "./view.ts";
 import { RPC } from "./rpc.ts";
 
 const HEADER = { cluster_id: "1", member_id: "2", revision: "50" };

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { OUTCOME_TABLE, rowOf, type OutcomeRow } from "./outcome.ts";
+import { OUTCOME_TABLE, rowOf, type OutcomeRow } from "./client.ts";
 import type { Reply } from "./channel.ts";
 
 const grpc = (code: number, message: string): Reply => ({ kind: "error", code, message });

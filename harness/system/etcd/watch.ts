@@ -3,12 +3,11 @@
  * partitioned member and delay its shutdown by 7 s (server/etcdserver/api/v3rpc/interceptor.go, monitorLeader).
  */
 import type { WatchEvent } from "../../ledger/index.ts";
-import { openLink, type LinkOptions } from "../http2/link.ts";
+import { openLink, type LinkOptions } from "../http2/connections.ts";
 import { Mailbox, type WatchEnd, type WatchMessage, type WatchOptions } from "../watches.ts";
-import { decimalAt, objectAt, objectsAt } from "./answers.ts";
+import { decimalAt, objectAt, objectsAt, RPC } from "./rpc.ts";
 import { encode, errorIn, grpcHeaders, grpcMessage, messageReader, type Message } from "./channel.ts";
-import { afterPrefix } from "./held.ts";
-import { RPC } from "./rpc.ts";
+import { afterPrefix } from "./view.ts";
 
 /** A null message is malformed. */
 type StreamEvent = { readonly message: Message | null } | { readonly over: string };

@@ -1,7 +1,15 @@
 /** Multiplexes requests on one HTTP/2 connection, so that calls that hang in an outage cost no handshakes. */
-import type { IncomingHttpHeaders } from "node:http2";
-import type { NoAnswer } from "../http-exchange.ts";
-import { openLink, type Link, type LinkOptions, type LinkRequest } from "./link.ts";
+import {
+  connect as connectHttp2,
+  constants,
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  type IncomingHttpHeaders,
+  type OutgoingHttpHeaders,
+} from "node:http2";
+import { connect as connectTcp, type Socket } from "node:net";
+import { connect as connectTls, type SecureContext, type TLSSocket } from "node:tls";
+import { codeOf, type CallStage, type NoAnswer } from "../http-exchange.ts";
 
 /** Connects on first use and never retries. Disposing ends requests in flight as `closed`. */
 export interface Connections extends Disposable {
@@ -88,4 +96,153 @@ export async function oneExchange(link: Link, request: LinkRequest, timeoutMs: n
   } finally {
     clearTimeout(deadline);
   }
+}
+
+// One HTTP/2 connection that tracks whether a failed request can have been sent. TLS starts only after TCP connects: in
+// an outage most connections are refused, and TLS setup costs five times as much.
+
+export type LinkFailure = Pick<Extract<NoAnswer, { readonly kind: "failure" }>, "stage" | "code">;
+
+export interface LinkRequest {
+  readonly headers: OutgoingHttpHeaders;
+  readonly body: Uint8Array;
+  /** Ends the request stream after the body. */
+  readonly whole: boolean;
+}
+
+/** No call follows `ended` or `failed`. */
+export interface LinkListener {
+  /** Called again for trailers. */
+  headers(told: IncomingHttpHeaders): void;
+  data(part: Buffer): void;
+  ended(): void;
+  failed(failure: LinkFailure): void;
+}
+
+export interface LinkOptions {
+  readonly clientUrl: string;
+  /** Shared, because creating it costs more than a call. */
+  readonly credentials: SecureContext;
+}
+
+export interface Link extends Disposable {
+  accepts(): boolean;
+  /** Sends after the handshake. Returns a function that cancels the request. */
+  begin(request: LinkRequest, listener: LinkListener): () => void;
+}
+
+const NOT_HTTP2 = "ERR_ALPN";
+const CLOSED = "ERR_STREAM_PREMATURE_CLOSE";
+
+/** Calls `gone` when the connection closes or fails. */
+export function openLink({ clientUrl, credentials }: LinkOptions, gone: () => void): Link {
+  const { hostname, port } = new URL(clientUrl);
+  let stage: CallStage = "connecting";
+  let session: ClientHttp2Session | null = null;
+  let secure: TLSSocket | null = null;
+  /** The socket's error; streams only report that they were cancelled. */
+  let brokenBy: string | null = null;
+  let over = false;
+  const waiting = new Map<LinkListener, (session: ClientHttp2Session) => void>();
+
+  const failure = (code: string | null): LinkFailure => ({ stage, code: brokenBy ?? code ?? CLOSED });
+  const fail = (): void => {
+    if (over) return;
+    over = true;
+    const unsent = [...waiting.keys()];
+    waiting.clear();
+    for (const listener of unsent) listener.failed(failure(null));
+    gone();
+  };
+  const watch = (socket: Socket): void => {
+    socket.on("error", (error) => (brokenBy ??= codeOf(error)));
+    socket.once("close", fail);
+  };
+  const speak = (socket: TLSSocket): void => {
+    if (socket.alpnProtocol !== "h2") {
+      brokenBy = NOT_HTTP2;
+      socket.destroy();
+      return;
+    }
+    stage = "sent";
+    const opened = connectHttp2(clientUrl, { createConnection: () => socket });
+    // Each waiting call adds a listener.
+    opened.setMaxListeners(0);
+    // Each stream reports its own error.
+    opened.on("error", () => undefined);
+    session = opened;
+    for (const send of waiting.values()) send(opened);
+    waiting.clear();
+  };
+
+  const tcp = connectTcp({ host: hostname, port: Number(port), noDelay: true });
+  watch(tcp);
+  tcp.once("connect", () => {
+    stage = "handshake";
+    const socket = connectTls({ socket: tcp, host: hostname, secureContext: credentials, ALPNProtocols: ["h2"] });
+    secure = socket;
+    watch(socket);
+    socket.once("secureConnect", () => speak(socket));
+  });
+
+  return {
+    accepts: () => !over && (session === null || !(session.closed || session.destroyed)),
+    begin: (request, listener) => {
+      let giveUp = (): void => void waiting.delete(listener);
+      const send = (on: ClientHttp2Session): void => {
+        giveUp = beginStream(on, request, {
+          ...listener,
+          failed: (code) => listener.failed(failure(code)),
+        });
+      };
+      if (over) listener.failed(failure(null));
+      else if (session === null) waiting.set(listener, send);
+      else send(session);
+      return () => giveUp();
+    },
+    [Symbol.dispose]: () => {
+      // Destroy every layer: a graceful close to an unreachable member would keep this thread alive for minutes.
+      session?.destroy();
+      secure?.destroy();
+      tcp.destroy();
+    },
+  };
+}
+
+interface StreamListener extends Omit<LinkListener, "failed"> {
+  failed(code: string | null): void;
+}
+
+function beginStream(session: ClientHttp2Session, request: LinkRequest, listener: StreamListener): () => void {
+  let stream: ClientHttp2Stream;
+  try {
+    stream = session.request(request.headers, { endStream: request.body.length === 0 });
+  } catch (error) {
+    listener.failed(codeOf(error));
+    return () => undefined;
+  }
+  let answered = false;
+  let ended = false;
+  let code: string | null = null;
+  stream.on("response", (headers) => {
+    answered = true;
+    listener.headers(headers);
+  });
+  stream.on("trailers", (headers) => listener.headers(headers));
+  stream.on("data", (part: Buffer) => listener.data(part));
+  stream.on("error", (error) => (code = codeOf(error)));
+  stream.on("end", () => {
+    ended = true;
+    // The server's end does not close a stream whose request is still open.
+    if (!request.whole) stream.close();
+  });
+  stream.on("close", () => {
+    if (ended && answered && code === null && stream.rstCode === constants.NGHTTP2_NO_ERROR) listener.ended();
+    else listener.failed(code);
+  });
+  if (request.body.length > 0) {
+    if (request.whole) stream.end(request.body);
+    else stream.write(request.body);
+  }
+  return () => stream.close(constants.NGHTTP2_CANCEL);
 }

@@ -2,8 +2,7 @@
 import { createServer, connect, type AddressInfo, type Socket } from "node:net";
 import { once } from "node:events";
 import { expect, test } from "vitest";
-import { oneExchange } from "./connections.ts";
-import type { Link } from "./link.ts";
+import { oneExchange, type Link } from "./connections.ts";
 
 const TIMEOUT_MS = 50;
 /** Before the deadline is looked at, and then before the answer is: two turns of the loop. */

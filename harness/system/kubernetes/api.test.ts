@@ -5,7 +5,7 @@ import type { AddressInfo, Socket } from "node:net";
 import { createSecureContext } from "node:tls";
 import { afterEach, describe, expect, test } from "vitest";
 import { makeAuthority } from "../authority.ts";
-import type { LinkOptions } from "../http2/link.ts";
+import type { LinkOptions } from "../http2/connections.ts";
 import type { WatchEnd, WatchMessage } from "../watches.ts";
 import { openApi } from "./api.ts";
 import { objectClient } from "./client.ts";

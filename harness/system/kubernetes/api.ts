@@ -9,8 +9,13 @@ import {
 } from "@kubernetes/client-node";
 import { z } from "zod";
 import type { NoAnswer } from "../http-exchange.ts";
-import { openConnections, type Exchange, type WholeAnswer } from "../http2/connections.ts";
-import type { LinkOptions, LinkRequest } from "../http2/link.ts";
+import {
+  openConnections,
+  type Exchange,
+  type LinkOptions,
+  type LinkRequest,
+  type WholeAnswer,
+} from "../http2/connections.ts";
 
 /** Connects on first use and never retries. Disposing ends calls in flight as `closed`. */
 export interface Api extends Disposable {

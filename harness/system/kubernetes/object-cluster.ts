@@ -6,9 +6,8 @@ import type { KeyPair } from "../authority.ts";
 import type { Cluster, ClusterNode, HeldEnd, HeldOptions, Marker } from "../cluster.ts";
 import { hashValue } from "../value-hash.ts";
 import { openApi, type Api } from "./api.ts";
-import { objectClient, readCached } from "./client.ts";
+import { objectClient, readCached, rowOf } from "./client.ts";
 import { keyOf, NAMESPACE, storedIn } from "./object.ts";
-import { rowOf } from "./outcome.ts";
 import { openObjectWatch } from "./watch.ts";
 
 export interface ObjectClusterOptions {

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { OUTCOME_TABLE, rowOf, type OutcomeRow } from "./outcome.ts";
+import { OUTCOME_TABLE, rowOf, type OutcomeRow } from "./client.ts";
 import type { Reply } from "./api.ts";
 
 const refusal = (code: number, resource: string | null = null): Reply<never> => ({

@@ -4,11 +4,11 @@
  */
 import { z } from "zod";
 import type { WatchEvent } from "../../ledger/index.ts";
-import { openLink, type LinkOptions } from "../http2/link.ts";
+import { openLink, type LinkOptions } from "../http2/connections.ts";
 import { Mailbox, type WatchEnd, type WatchMessage, type WatchOptions } from "../watches.ts";
 import { parsed, refusalIn, type Api } from "./api.ts";
 import { keyOf, NAMESPACE, RESOURCE } from "./object.ts";
-import { rowOf } from "./outcome.ts";
+import { rowOf } from "./client.ts";
 
 type StreamEvent = "open" | { readonly line: string } | { readonly over: string };
 

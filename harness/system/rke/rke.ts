@@ -1,9 +1,30 @@
 /** RKE: Kubernetes components as containers in each machine's own Docker engine. */
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
+import { DrillError, type RunContext } from "../../core/index.ts";
+import type { Actor, Recorder } from "../../ledger/index.ts";
+import { readLogFrom, type EngineAddress, type Node } from "../../substrate/index.ts";
+import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
+import { etcdCluster } from "../etcd/etcd-cluster.ts";
 import { etcd } from "../etcd/etcd.ts";
+import { etcdctlEnvironment, LAYOUT, writeCredentials } from "../etcd/layout.ts";
 import { OBJECT_SETTINGS, OBJECTS_LACK } from "../kubernetes/object-account.ts";
-import type { System } from "../cluster.ts";
-import { ELECTION_TIMEOUT_MS, KUBERNETES_PROGRAMS, type EtcdRepository } from "./services.ts";
-import { provisionRke, type ClusterSpec } from "./provision.ts";
+import { recordNode } from "../members.ts";
+import { watchMemberContainers, type MemberContainers } from "./member-containers.ts";
+import type { Pki } from "./pki.ts";
+import {
+  dockerRun,
+  ELECTION_TIMEOUT_MS,
+  ETCD_DATA_DIR,
+  ETCD_SERVICE,
+  imagesNamed,
+  KUBERNETES_PROGRAMS,
+  makeImages,
+  memberFlag,
+  servicesOf,
+  type EtcdRepository,
+  type Service,
+} from "./services.ts";
 
 export interface RkeOptions {
   /** Hosts with etcd and a control plane, at n1, n2, ... */
@@ -51,4 +72,186 @@ export function rke({
     },
     provision: async (options) => provisionRke(own, options),
   };
+}
+
+const SSL = "/etc/kubernetes/ssl";
+
+type ClusterSpec = Pick<System, "nodeNames" | "memberNames"> & Required<Omit<RkeOptions, "members" | "spares">>;
+
+/** A spare gets Docker, the images and RKE's files. */
+async function provisionRke(own: ClusterSpec, options: ProvisionOptions): Promise<Cluster> {
+  const { programs, recorder, run, substrate } = options;
+  const { prefix } = own;
+  const images = imagesNamed(own.etcdImage);
+  const { makePki } = await import("./pki.ts");
+  const machines = await Promise.all(
+    own.nodeNames.map(async (name) =>
+      substrate.createNode({
+        name,
+        programs: { ...programs, ...own.nodeCommands },
+        ownEngine: true,
+        recorder,
+      }),
+    ),
+  );
+  const furnish = serialized(async (machine: Node) => makeImages(machine, images, run.signal));
+  const vms = machines.map((machine) => vmNode({ machine, run, recorder, furnish }));
+  const nodes = vms.map((machine) => clusterNode(machine, prefix, own.memberNames.includes(machine.name)));
+  for (const node of nodes) recordNode(node, options);
+  const workstation = await substrate.createWorkstation({ name: "workstation", programs });
+  const pki = await makePki(run.runId, machines);
+  const members = nodes.filter(({ startsAs }) => startsAs === "member");
+  await writeCredentials(workstation, { authority: pki.authority, client: pki.admin });
+  await workstation.writeFile("root/.kube/config", ADMIN_KUBECONFIG, 0o600);
+  await workstation.export({ ...etcdctlEnvironment(members.map(({ clientUrl }) => clientUrl)), PREFIX: prefix });
+  const etcdHosts = members.map(({ machine }) => machine);
+  // A spare's files come from another cluster, so a runbook must correct the addresses in them.
+  const others = machines.filter((machine) => !etcdHosts.some(({ name }) => name === machine.name));
+  const servicesOfHost = (host: Node): readonly Service[] =>
+    servicesOf({ host, etcdHosts: own.memberNames.includes(host.name) ? etcdHosts : others, images, prefix });
+  await Promise.all(
+    vms.map(async (machine) => {
+      await furnish(machine);
+      await layOut({ machine, pki, prefix, services: servicesOfHost(machine) });
+    }),
+  );
+  const hosts = vms.filter(({ name }) => own.memberNames.includes(name));
+  await Promise.all(
+    hosts.map(async (host) => {
+      for (const service of servicesOfHost(host)) await host.runService(service, "harness");
+    }),
+  );
+  const store = etcdCluster({ name: "rke", nodes, workstation, authority: pki.authority, client: pki.admin, run });
+  const cluster = own.account === "keys" ? store : await withObjects(store, pki, run);
+  return {
+    ...cluster,
+    [Symbol.asyncDispose]: async () => {
+      await cluster[Symbol.asyncDispose]();
+      await Promise.all(vms.map(async (vm) => vm[Symbol.asyncDispose]()));
+    },
+  };
+}
+
+/** Preparing three machines at once stalled the harness for up to 0.6 s. */
+function serialized(furnish: (machine: Node) => Promise<void>): (machine: Node) => Promise<void> {
+  let last = Promise.resolve();
+  return async (machine) => {
+    const own = last.then(async () => furnish(machine));
+    last = own.catch(() => {}); // told to whoever asked for it
+    return own;
+  };
+}
+
+async function withObjects(store: Cluster, { admin, authority }: Pki, run: RunContext): Promise<Cluster> {
+  // Loaded on demand: the Kubernetes client has a thousand files.
+  const { objectCluster } = await import("../kubernetes/object-cluster.ts");
+  const apiUrlOf = ({ machine }: ClusterNode): string => `https://${machine.address}:6443`;
+  return objectCluster({ store, apiUrlOf, authority, admin, run });
+}
+
+function clusterNode(machine: VmNode, prefix: string, isMember: boolean): ClusterNode {
+  const { address, name } = machine;
+  return {
+    name,
+    clientUrl: `https://${address}:2379`,
+    peerUrl: `https://${address}:2380`,
+    startsAs: isMember ? "member" : "spare",
+    dataDir: `${prefix}${ETCD_DATA_DIR}`.slice(1),
+    process: ETCD_SERVICE,
+    configuration: `${prefix}${SSL}/kube-ca.pem`.slice(1),
+    mark: memberFlag(machine),
+    machine,
+  };
+}
+
+interface LayOutOptions extends Pick<RkeOptions, "prefix"> {
+  readonly machine: Node;
+  readonly pki: Pki;
+  readonly services: readonly Service[];
+}
+
+async function layOut({ machine, pki, prefix = "", services }: LayOutOptions): Promise<void> {
+  const { address, name } = machine;
+  await machine.export({
+    NODE_NAME: name,
+    NODE_ADDRESS: address,
+    CLIENT_URL: `https://${address}:2379`,
+    PEER_URL: `https://${address}:2380`,
+    PREFIX: prefix,
+  });
+  for (const [path, content] of Object.entries(pki.files)) {
+    const isSecret = path.endsWith("-key.pem") || path.endsWith(".yaml");
+    const file = `${prefix}${SSL}/${path.slice(path.lastIndexOf("/") + 1)}`.slice(1);
+    await machine.writeFile(file, content, isSecret ? 0o600 : 0o644);
+  }
+  for (const service of services) {
+    const words = ["docker", ...dockerRun(service)].map((word) => `'${word.replaceAll("'", String.raw`'\''`)}'`);
+    await machine.writeFile(`opt/rke/run/${service.name}.sh`, `${words.join(" ")}\n`);
+  }
+  await mkdir(join(machine.disk, `${prefix}${ETCD_DATA_DIR}`), { recursive: true });
+}
+
+/** Needs `--server` on each call. */
+const ADMIN_KUBECONFIG = `apiVersion: v1
+kind: Config
+clusters:
+- cluster:
+    certificate-authority: /${LAYOUT.authority}
+  name: local
+contexts:
+- context:
+    cluster: local
+    user: kube-admin-local
+  name: local
+current-context: local
+users:
+- name: kube-admin-local
+  user:
+    client-certificate: /${LAYOUT.clientCertificate}
+    client-key: /${LAYOUT.clientKey}
+`;
+
+interface VmNodeOptions {
+  readonly machine: Node;
+  readonly run: RunContext;
+  readonly recorder: Recorder;
+  /** A new machine has only the public images. */
+  readonly furnish: (machine: Node) => Promise<void>;
+}
+
+/** Dispose it before its substrate. */
+interface VmNode extends Node, AsyncDisposable {
+  runService(service: Service, actor: Actor): Promise<void>;
+}
+
+function vmNode({ furnish, machine, recorder, run }: VmNodeOptions): VmNode {
+  const watch = (): MemberContainers =>
+    watchMemberContainers({ node: machine.name, engine: engineOf(machine), run, recorder });
+  let containers = watch();
+  return {
+    ...machine,
+    runService: async (service, actor) => containers.make(service.name, dockerRun(service), actor),
+    start: async (process, actor) => containers.start(process, actor),
+    signal: async (process, signal, actor) => containers.signal(process, signal, actor),
+    isRunning: (process) => containers.isRunning(process),
+    exited: async (process) => containers.exited(process),
+    readLog: async (process, fromByte) => readLogFrom(containers.logFileOf(process), fromByte),
+    deleteMachine: async (actor) => {
+      await machine.deleteMachine(actor);
+      containers.gone(actor);
+      await containers[Symbol.asyncDispose]();
+    },
+    installMachine: async () => {
+      await machine.installMachine();
+      containers = watch();
+      await furnish(machine);
+    },
+    [Symbol.asyncDispose]: async () => containers[Symbol.asyncDispose](),
+  };
+}
+
+function engineOf(machine: Pick<Node, "engine" | "name">): EngineAddress {
+  const engine = machine.engine();
+  if (engine === null) throw new DrillError("harness", "provision", `${machine.name} has no engine of its own`);
+  return engine;
 }

@@ -1,4 +1,5 @@
 /** The run registry and work folders live in `~/.local/state/drillbook`. */
+import { accessSync, constants } from "node:fs";
 import { join } from "node:path";
 import { DrillError, ownFolder } from "../../core/index.ts";
 
@@ -30,4 +31,26 @@ export function runFolder(runId: string): string {
 
 export function workDirOf(runId: string): string {
   return join(runFolder(runId), "work");
+}
+
+// The machines' PATH, independent of the harness's.
+
+export const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+export function isOnSystemPath(command: string): boolean {
+  return onSystemPath(command) !== null;
+}
+
+export function onSystemPath(command: string): string | null {
+  const files = SYSTEM_PATH.split(":").map((folder) => join(folder, command));
+  return files.find(canBeRun) ?? null;
+}
+
+function canBeRun(file: string): boolean {
+  try {
+    accessSync(file, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
 }
