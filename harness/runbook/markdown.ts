@@ -1,5 +1,5 @@
 /**
- * The code blocks of a Markdown text, by CommonMark (mdast-util-from-markdown; docs/decisions/mdast-util-from-markdown.md).
+ * The code blocks of a Markdown text, by CommonMark (mdast-util-from-markdown; docs/decisions/README.md).
  * Not its business: what a block is for (`parse.ts`).
  */
 import { runInNewContext } from "node:vm";

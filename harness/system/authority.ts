@@ -1,7 +1,7 @@
 /**
  * An authority of certificates, made for one run. Not its business: whose certificates a system takes, and where they are put.
  */
-// The library resolves its parts through decorators and needs this first (docs/decisions/x509.md).
+// The library resolves its parts through decorators and needs this first (docs/decisions/README.md).
 import "reflect-metadata";
 import * as x509 from "@peculiar/x509";
 import { webcrypto } from "node:crypto";

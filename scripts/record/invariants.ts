@@ -5,7 +5,7 @@ const HEAD = `# Invariants
 
 What every drill is judged by. Each is a pure function of the ledger in \`harness/integrity/checks/\`, rests on a public
 document or issue (or, where it concerns the harness's own honesty, on one of its laws), and has a mutant that breaks it:
-see the matrix in [track-record.md](track-record.md). Without its data a check is inconclusive, never passed.
+see the mutants in [track-record.md](track-record.md). Without its data a check is inconclusive, never passed.
 
 This page is made from the code: \`npx vitest run harness/integrity/checks/invariants.test.ts -u\`.
 
