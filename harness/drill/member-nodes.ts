@@ -1,4 +1,4 @@
-/** Whose nodes are members now, by the rule that the judge applies to the record (measure/member-nodes.ts). */
+/** Whose nodes are members now, by the rule that the judge applies to the record (measure/cluster.ts). */
 import { memberNodes, startingNodes, type NodePlace } from "../measure/index.ts";
 import type { ClusterNode } from "../system/index.ts";
 import { viewsOf } from "./views.ts";

@@ -5,7 +5,7 @@ export interface LostWrite {
   readonly write: WriteEntry;
   /** E.g. `n2 after-convergence`. */
   readonly missingOn: readonly string[];
-  /** The rollback to the recovery point explains this loss (by-design.ts). */
+  /** The rollback to the recovery point explains this loss (recovery-point.ts). */
   readonly afterRecoveryPoint: boolean;
   /** Why the rollback does not explain it, although the write is after the recovery point. */
   readonly objection: string | null;

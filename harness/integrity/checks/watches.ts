@@ -174,8 +174,9 @@ function watchFaults(record: WatchRecord, owed: readonly ExpectedEvent[], option
       asked !== null && (revision < asked || (isAnew && write.sentAtMs < options.startsAgainAtMs));
     overtaken.push(...untold.filter(isOvertaken));
     const missing = untold.filter((one) => !isOvertaken(one));
-    const passed = missing.filter(({ revision }) => highest !== null && revision <= highest);
-    if (passed.length > 0) faults.push(`${describeWatch(record, session)} has a gap: ${describeMissing(passed)}`);
+    const skippedPast = missing.filter(({ revision }) => highest !== null && revision <= highest);
+    if (skippedPast.length > 0)
+      faults.push(`${describeWatch(record, session)} has a gap: ${describeMissing(skippedPast)}`);
     else if (missing.length > 0) {
       const fell = highest === null ? "was taken and then silent" : `fell silent after revision ${highest}`;
       silences.push(`${describeWatch(record, session)} ${fell}: ${describeMissing(missing)}`);
@@ -228,8 +229,8 @@ function dueIn(
     // After a rollback, later writes can reuse revisions that this watch had passed.
     const madeLater = end !== null && write.sentAtMs >= end.atMs;
     if (mayBeGone || madeLater || !(madeMeanwhile || askedFor)) return false;
-    const passed = highest !== null && revision <= highest;
-    return passed || (untilMs !== null && write.atMs <= untilMs);
+    const skippedPast = highest !== null && revision <= highest;
+    return skippedPast || (untilMs !== null && write.atMs <= untilMs);
   });
 }
 
