@@ -8,7 +8,7 @@ export const MICROK8S_COMMANDS: Readonly<Record<string, string>> = Object.fromEn
   ["microk8s", "snap"].map((name) => [name, fileURLToPath(new URL(`../fixtures/microk8s/${name}`, import.meta.url))]),
 );
 
-export const MICROK8S_PAGE: Omit<DrillDefinition, "case" | "title" | "proves" | "fault" | "roles" | "expected"> = {
+export const MICROK8S_RUNBOOK: Omit<DrillDefinition, "case" | "title" | "proves" | "fault" | "roles" | "expected"> = {
   cluster: dqlite({ members: 3, nodeCommands: MICROK8S_COMMANDS }),
   detection: { kind: "no-member-serves" },
   recoveryPoint: {

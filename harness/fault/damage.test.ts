@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { seededRandom, systemClock } from "../core/index.ts";
 import type { WitnessEntry } from "../ledger/index.ts";
 import type { ClusterNode } from "../system/index.ts";
-import { fakeCluster, healthyView } from "../system/fake-cluster.ts";
+import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
 import { damage, damageData, type DamageKind } from "./damage-data.ts";
 
 const VALUE = "a value that is to be changed";
@@ -34,7 +34,7 @@ function record(): Buffer {
   return Buffer.concat([frame, Buffer.alloc(96, "r")]);
 }
 
-/** What the witness says before and after something, by sign. */
+/** What the witness says before and after something, by symptom. */
 async function witnessed(how: DamageKind, act: () => Promise<void>): Promise<Readonly<Record<string, unknown>>> {
   const entries: WitnessEntry[] = [];
   const { signal } = new AbortController();

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
-import { manualClock, driveToEnd } from "../core/manual-clock.ts";
+import { manualClock, driveToEnd } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyView } from "../system/fake-cluster.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { Attempt } from "../system/index.ts";
 import { fillQuota } from "./fill-quota.ts";
 
@@ -54,7 +54,7 @@ const NOTHING_SEEN = { "members-tell-of-no-space": false, "a-write-is-turned-awa
 const ALL_SEEN = { "members-tell-of-no-space": true, "a-write-is-turned-away-for-space": true };
 
 describe("a quota that is filled", () => {
-  test("writes until a write is turned away for space, and both signs are seen after it and not before", async () => {
+  test("writes until a write is turned away for space, and both symptoms are seen after it and not before", async () => {
     const { armed, entries, look, puts } = await staged({ room: 9 });
     expect(await look("before")).toEqual(NOTHING_SEEN);
     await armed.inject();

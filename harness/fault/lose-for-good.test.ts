@@ -3,11 +3,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
-import { manualClock } from "../core/manual-clock.ts";
+import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, MemberView, Recorder } from "../ledger/index.ts";
 import type { Node } from "../substrate/index.ts";
 import type { Attempt, Cluster } from "../system/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyView, silentView, type FakeCluster } from "../system/fake-cluster.ts";
+import {
+  ACKNOWLEDGED,
+  fakeCluster,
+  healthyView,
+  silentView,
+  type FakeCluster,
+} from "../../fixtures/in-memory/fake-cluster.ts";
 import { leftBehind } from "./left-behind.ts";
 import { loseMajority } from "./lose-majority.ts";
 
@@ -238,7 +244,7 @@ describe("the witness", () => {
     return fault.symptoms.map((symptom) => seen.find((entry) => entry.symptom === symptom)?.seen ?? null);
   }
 
-  test("sees no sign in a healthy cluster, before and after", async () => {
+  test("sees no symptom in a healthy cluster, before and after", async () => {
     expect(await symptoms(healthy, "before")).toEqual([false, false, false, false]);
     expect(await symptoms(healthy, "after")).toEqual([false, false, false, false]);
   });
@@ -262,7 +268,7 @@ describe("the witness", () => {
     ]);
   });
 
-  test("sees every sign when the majority and its folders are gone", async () => {
+  test("sees every symptom when the majority and its folders are gone", async () => {
     await rm(join(home, "var/lib/etcd"), { recursive: true });
     expect(await symptoms(leaderless, "after")).toEqual([true, true, true, true]);
   });

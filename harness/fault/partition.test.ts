@@ -1,10 +1,10 @@
 /** Which packets are kept back, and what the witness makes of what the nodes saw. */
 import { describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
-import { manualClock } from "../core/manual-clock.ts";
+import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, MemberView } from "../ledger/index.ts";
 import type { Node } from "../substrate/index.ts";
-import { fakeCluster, healthyView } from "../system/fake-cluster.ts";
+import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { ClusterNode } from "../system/index.ts";
 import type { ArmedFault } from "./define-fault.ts";
 import { partition, type PartitionManner, type PartitionOptions } from "./partition.ts";
@@ -108,7 +108,7 @@ describe("the witness", () => {
   const HEAD = "tcp   sl  local_address rem_address   st tx_queue rx_queue\n";
   const row = (rest: string): string => `${HEAD}tcp    0: 013212C6:094C ${rest} 00000000:00000000\n`;
 
-  test("sees no sign while everybody is reached and somebody leads", async () => {
+  test("sees no symptom while everybody is reached and somebody leads", async () => {
     const { observe, symptoms } = await arm({ targets: "majority", manner: "drop-sent" }, { prints: everybody });
     await observe("before");
     expect(new Set(Object.values(symptoms()))).toEqual(new Set([false]));

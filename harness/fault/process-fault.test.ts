@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder } from "../ledger/index.ts";
 import type { Node } from "../substrate/index.ts";
-import { fakeCluster, healthyView } from "../system/fake-cluster.ts";
+import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { ArmedFault, Fault } from "./define-fault.ts";
 import { kill, pause } from "./process-fault.ts";
 
@@ -93,7 +93,7 @@ describe("a fault of processes", () => {
     expect(log).toEqual(["armed"]);
   });
 
-  test("that a majority is hit has a sign of its own", () => {
+  test("that a majority is hit has a symptom of its own", () => {
     expect(pause({ targets: "majority", lasts: null }).symptoms).toContain("others-acknowledge-no-write");
     expect(pause({ targets: "one", lasts: null }).symptoms).not.toContain("others-acknowledge-no-write");
     expect(kill({ targets: "one", lasts: null }).symptoms).toContain("target-processes-are-gone");

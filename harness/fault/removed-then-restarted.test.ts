@@ -5,9 +5,9 @@ import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { committingMembers, type CommittingMembers } from "../../fixtures/in-memory/committing-members.ts";
 import { seededRandom } from "../core/index.ts";
-import { driveToEnd, manualClock } from "../core/manual-clock.ts";
+import { driveToEnd, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { healthyView, silentView } from "../system/fake-cluster.ts";
+import { healthyView, silentView } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { FaultContext } from "./define-fault.ts";
 import { databaseOf } from "./member-files.ts";
 import { removedThenRestarted } from "./removed-then-restarted.ts";
@@ -123,7 +123,7 @@ describe("the witness", () => {
   const REMOVED = '{"msg":"removed remote peer"}\n';
   const PANIC = '{"msg":"unexpected removal of unknown remote peer"}\n';
   const SKIPPED = '{"msg":"skipped removing already removed peer"}\n';
-  const SIGNS = fault.symptoms;
+  const SYMPTOMS = fault.symptoms;
 
   let server: Server;
   beforeEach(async () => {
@@ -149,8 +149,8 @@ describe("the witness", () => {
     while (!over) await clock.advance(500);
     await observed;
     const seen = options.entries.flatMap((entry) => (entry.kind === "witness" ? [entry] : []));
-    expect(seen.map((entry) => entry.when)).toEqual(SIGNS.map(() => when));
-    return SIGNS.map((symptom) => seen.find((entry) => entry.symptom === symptom)?.seen);
+    expect(seen.map((entry) => entry.when)).toEqual(SYMPTOMS.map(() => when));
+    return SYMPTOMS.map((symptom) => seen.find((entry) => entry.symptom === symptom)?.seen);
   }
 
   test.each<[string, string | null, boolean, readonly (boolean | null)[]]>([

@@ -1,37 +1,30 @@
 /**
- * Which of several stores is the freshest, and what choosing another one would lose. "Freshest" is raft's own order, by which voters let a member
- * become leader: the higher term of the last entry, and within a term the longer log. What was committed cannot be known from a folder; the
- * freshest of a majority has all of it. Pure.
+ * Finds the freshest store in raft's order: highest last term, then longest log. A folder does not show all that was
+ * committed, but the freshest store of a majority contains it.
  */
-import { agreementOf } from "./agreement.ts";
-import { lossOf, type Loss } from "./loss.ts";
-import { pairs } from "./pairs.ts";
-import { comparePositions, isDamaged, type Position, type StoreReport } from "./report.ts";
+import { comparePositions, entryAt, isDamaged, type Position, type StoredLog, type StoreReport } from "./report.ts";
 
-/** A store against the freshest. */
 export interface Candidate {
   readonly folder: string;
-  /** What choosing this one loses of the freshest; null when it cannot be told, and for the freshest itself. */
+  /** Entries lost by choosing this store instead of the freshest. Null if unknown, and for the freshest itself. */
   readonly loss: Loss | null;
-  /** What choosing the freshest loses of this one: entries that only it has. */
+  /** Entries that only this store has. */
   readonly droppedByFreshest: Loss | null;
 }
 
 export interface Comparison {
-  /** The freshest without damage; several that hold the same; none when it cannot be told. */
+  /** Undamaged stores only. Several on a tie; empty if undecidable. */
   readonly freshest: readonly string[];
-  /** Those that show the furthest entry, damaged ones included, and what lies behind their damage. */
+  /** Also counts damaged stores, and entries after the damage. */
   readonly furthest: readonly string[];
-  /** Why there is no freshest; or what is to be known though there is one. */
+  /** Why there is no freshest store, or warnings about it. */
   readonly reasons: readonly string[];
-  /** In the order that they were given. */
   readonly candidates: readonly Candidate[];
   readonly sameNames: readonly SameName[];
-  /** Whether two stores hold what cannot be in one cluster. */
+  /** Two stores cannot belong to the same cluster. */
   readonly contradicts: boolean;
 }
 
-/** Compares what was read. One store alone is the freshest of itself when it is whole. */
 export function compareStores(stores: readonly StoreReport[]): Comparison {
   const contradictions = pairs(stores).flatMap(([a, b]) => contradictionOf(a, b));
   const obstacles = [...contradictions, ...obstaclesOf(stores)];
@@ -62,7 +55,6 @@ function fresherFirst(a: StoreReport, b: StoreReport): number {
   return a.last === null || b.last === null ? 0 : comparePositions(b.last, a.last);
 }
 
-/** The last entry that a store shows, be it behind a damage. */
 function furthestIn({ last, beyond }: StoreReport): Position | null {
   if (last === null || beyond === null) return last ?? beyond;
   return comparePositions(last, beyond) < 0 ? beyond : last;
@@ -105,15 +97,14 @@ function notesOf(stores: readonly StoreReport[], best: StoreReport): readonly st
   ];
 }
 
-/** Files that have the same name in two stores and other content. */
+/** Files with the same name but different content in two stores. */
 interface SameName {
   readonly file: string;
   readonly folders: readonly [string, string];
-  /** Whether the entries differ, too. Two members write the same entries in other batches when all is well. Null: one of the two cannot be read as a whole, or holds no entries. */
+  /** Healthy members can batch the same entries differently. Null if a file is unreadable or has no entries. */
   readonly entriesDiffer: boolean | null;
 }
 
-/** The files of two stores that have one name and other content. */
 function sameNamesOf(a: StoreReport, b: StoreReport): readonly SameName[] {
   return [...a.digests].flatMap(([file, digest]): readonly SameName[] => {
     const other = b.digests.get(file);
@@ -122,7 +113,6 @@ function sameNamesOf(a: StoreReport, b: StoreReport): readonly SameName[] {
   });
 }
 
-/** Of a closed segment, whose name says which entries are in it; null of other files. */
 function entriesDiffer(a: StoreReport, b: StoreReport, file: string): boolean | null {
   const [, first = "", end = ""] = /^(\d{16,20})-(\d{16,20})$/.exec(file) ?? [];
   const isCorrupt = [a, b].some(({ findings }) =>
@@ -140,7 +130,6 @@ function entriesDiffer(a: StoreReport, b: StoreReport, file: string): boolean | 
   return part(a) !== part(b);
 }
 
-/** Why two stores cannot be of one cluster by what they hold; empty: nothing speaks against it. */
 function contradictionOf(a: StoreReport, b: StoreReport): readonly string[] {
   if (a.store !== b.store || isForeign(a, b)) return [];
   const { contradiction } = agreementOf(a, b);
@@ -150,12 +139,12 @@ function contradictionOf(a: StoreReport, b: StoreReport): readonly string[] {
   ];
 }
 
-/** What makes any order of these stores meaningless. */
+/** Reasons why these stores cannot be ranked. */
 function obstaclesOf(stores: readonly StoreReport[]): readonly string[] {
   const kinds = new Set(stores.map(({ store }) => store));
   if (kinds.size > 1) return [`stores of ${[...kinds].join(" and ")} cannot be compared`];
   const foreign = pairs(stores).filter(([a, b]) => isForeign(a, b));
-  const strangers = pairs(stores).filter(([a, b]) => areStrangers(a, b));
+  const strangers = pairs(stores).filter(([a, b]) => areUnrelated(a, b));
   const made =
     stores.length < 2
       ? []
@@ -182,8 +171,8 @@ function isForeign(a: StoreReport, b: StoreReport): boolean {
   );
 }
 
-/** dqlite has no id of the cluster; a common entry or a common member speaks for one cluster. */
-function areStrangers(a: StoreReport, b: StoreReport): boolean {
+/** dqlite has no cluster id; a shared entry or member suggests one cluster. */
+function areUnrelated(a: StoreReport, b: StoreReport): boolean {
   if (a.store !== "dqlite" || b.store !== "dqlite" || a.last === null || b.last === null) return false;
   const common = a.servers.some((one) => b.servers.some(({ id, address }) => id === one.id && address === one.address));
   return !common && agreementOf(a, b).upTo === null;
@@ -191,4 +180,119 @@ function areStrangers(a: StoreReport, b: StoreReport): boolean {
 
 function hex(id: bigint | null): string {
   return id?.toString(16) ?? "unknown";
+}
+
+export interface Contradiction {
+  readonly index: bigint;
+  readonly what: string;
+}
+
+export interface Agreement {
+  /** The logs match up to this index. Null if they share no position. */
+  readonly upTo: bigint | null;
+  readonly contradiction: Contradiction | null;
+}
+
+/** Logs that share an index and term are equal up to there (raft paper, section 5.3). */
+function agreementOf(a: StoreReport, b: StoreReport): Agreement {
+  const [inA, inB] = [termsByIndex(a), termsByIndex(b)];
+  let upTo: bigint | null = null;
+  for (const [index, term] of inA) if (inB.get(index) === term && (upTo === null || index > upTo)) upTo = index;
+  return { upTo, contradiction: findContradiction(a, b, upTo, inA, inB) };
+}
+
+/** Maps index to term, for entries and snapshots. */
+function termsByIndex({ log, snapshots }: StoreReport): ReadonlyMap<bigint, bigint> {
+  const places = new Map(
+    snapshots.map(({ position }: { readonly position: Position }) => [position.index, position.term]),
+  );
+  for (const [index, term] of entriesOf(log)) places.set(index, term);
+  return places;
+}
+
+function* entriesOf(log: StoredLog): Generator<readonly [bigint, bigint]> {
+  for (const run of log)
+    for (const [offset, { term }] of run.entries.entries()) yield [run.firstIndex + BigInt(offset), term];
+}
+
+function findContradiction(
+  a: StoreReport,
+  b: StoreReport,
+  upTo: bigint | null,
+  inA: ReadonlyMap<bigint, bigint>,
+  inB: ReadonlyMap<bigint, bigint>,
+): Contradiction | null {
+  for (const [index, term] of entriesOf(a.log)) {
+    const [mine, other] = [entryAt(a.log, index), entryAt(b.log, index)];
+    if (mine !== undefined && other?.term === term && mine.digest !== other.digest) {
+      return { index, what: `entry ${index} of term ${term} differs in its content` };
+    }
+  }
+  for (const [index, term] of inA) {
+    const other = inB.get(index);
+    if (other !== undefined && other !== term && upTo !== null && index < upTo) {
+      return {
+        index,
+        what: `entry ${index} has term ${term} in one and ${other} in the other, though entry ${upTo} is the same in both`,
+      };
+    }
+  }
+  return null;
+}
+
+/** Counts raft entries, not only writes. These are bounds, because entries inside a snapshot cannot be compared. */
+export interface Loss {
+  readonly atMost: bigint;
+  readonly atLeast: bigint;
+  /** The part of `atLeast` that is known to be committed. */
+  readonly knownCommitted: bigint;
+  readonly fromIndex: bigint | null;
+  readonly toIndex: bigint | null;
+  readonly because: string;
+}
+
+/** `until` is the end of the other log, which may lie after damage. */
+function lossOf(chosen: StoreReport, other: StoreReport, until: Position): Loss {
+  const end = chosen.last?.index ?? 0n;
+  const same = sameUpTo(chosen, other);
+  // The chosen store cannot use entries after its damage.
+  const { upTo, because } =
+    same.upTo > end ? { upTo: end, because: `nothing behind entry ${end} is of use in the one` } : same;
+  const atMost = until.index > upTo ? until.index - upTo : 0n;
+  const missing = until.index > end ? until.index - end : 0n;
+  const atLeast = missing > atMost ? atMost : missing;
+  const committed = other.committedAtLeast ?? 0n;
+  const committedEnd = committed < until.index ? committed : until.index;
+  return {
+    atMost,
+    atLeast,
+    knownCommitted: committedEnd > end && atLeast > 0n ? committedEnd - end : 0n,
+    fromIndex: atMost === 0n ? null : upTo + 1n,
+    toIndex: atMost === 0n ? null : until.index,
+    because,
+  };
+}
+
+/** Every fresher store also has this store's committed entries (raft paper, section 5.4.3). */
+function sameUpTo(chosen: StoreReport, other: StoreReport): { readonly upTo: bigint; readonly because: string } {
+  const seen = agreementOf(chosen, other).upTo;
+  const isBehind = chosen.last !== null && other.last !== null && comparePositions(chosen.last, other.last) <= 0;
+  const behind = isBehind ? chosen : other;
+  // A manual reconfiguration bypasses the election, so the guarantee does not hold.
+  const isElected = chosen.reconfiguredAt === null && other.reconfiguredAt === null;
+  const proven = isElected ? smaller(behind.committedAtLeast ?? 0n, behind.last?.index ?? 0n) : 0n;
+  if (seen !== null && seen >= proven) return { upTo: seen, because: `both logs hold the same entry ${seen}` };
+  if (proven > 0n) {
+    const what = `no later entry is in both logs; entry ${proven} was committed, so both have had it`;
+    return { upTo: proven, because: what };
+  }
+  return { upTo: 0n, because: "no entry is in both logs, so that nothing can be said of where they part" };
+}
+
+function smaller(a: bigint, b: bigint): bigint {
+  return a < b ? a : b;
+}
+
+function pairs<T>(all: readonly T[]): readonly (readonly [T, T])[] {
+  return all.flatMap((a, at) => all.slice(at + 1).map((b) => [a, b] as const));
 }

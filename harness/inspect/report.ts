@@ -1,35 +1,25 @@
-/** What one store folder says of itself, as data. Not its business: how it was read (dqlite/, etcd/), or which of several is best (compare.ts). */
-import type { StoredLog } from "./stored-log.ts";
+import { createHash } from "node:crypto";
 
-/** The stores whose folders can be read. */
 export type StoreKind = "dqlite" | "etcd";
 
-/** A place in a raft log. */
 export interface Position {
   readonly term: bigint;
   readonly index: bigint;
 }
 
-/**
- * How sure something is that was found.
- *
- * - `damage`: it cannot be like this in a store that is whole, or a checksum proves it.
- * - `cannot-tell`: a crash of a healthy store leaves it so, and damage may, too.
- * - `note`: nothing is wrong; a reader should know.
- */
+/** `damage` is proven. `cannot-tell` can come from damage or from an ordinary crash. `note` is harmless. */
 export type FindingKind = "damage" | "cannot-tell" | "note";
 
-/** One thing that was found, with its place. */
 export interface Finding {
   readonly kind: FindingKind;
-  /** The file, from the store's folder; null when it is about several. */
+  /** Null if it concerns several files. */
   readonly file: string | null;
-  /** Byte of the file at which it begins; null when it is about the whole file. */
+  /** Null if it concerns the whole file. */
   readonly atByte: number | null;
   readonly what: string;
 }
 
-/** Bytes in which a wrong value is not noticed, since the store has no checksum there. */
+/** Bytes that no checksum covers. */
 export interface Unchecked {
   readonly file: string;
   readonly fromByte: number;
@@ -38,68 +28,59 @@ export interface Unchecked {
   readonly what: string;
 }
 
-/** A snapshot in the folder that passed every check that it allows. */
 export interface StoredSnapshot {
   readonly file: string;
   readonly position: Position;
 }
 
-/** One of the members that a store knows of. */
 export interface StoredServer {
   readonly id: bigint;
   readonly address: string;
 }
 
-/** Whose store it is. What the format does not say is null. */
+/** Null where the format lacks the field; dqlite has no cluster id. */
 export interface Identity {
-  /** dqlite's format has none. */
   readonly clusterId: bigint | null;
   readonly memberId: bigint | null;
   readonly address: string | null;
 }
 
-/** What etcd's database file says of itself. */
 export interface Backend {
   /** Last applied entry (`consistent_index` and `term` of bucket `meta`). Null: not there. */
   readonly appliedIndex: bigint | null;
   readonly appliedTerm: bigint | null;
-  /** Of the last change of a key; null when none was ever written. */
   readonly revision: bigint | null;
   /** Written by etcd 3.6 and later. */
   readonly storageVersion: string | null;
 }
 
-/** What one folder says. */
 export interface StoreReport {
   readonly folder: string;
   readonly store: StoreKind;
   readonly identity: Identity;
-  /** The members of the last configuration that could be read; empty when there is none, or the format has none (etcd). */
+  /** The last readable membership; empty for etcd. */
   readonly servers: readonly StoredServer[];
-  /** The term that the member had reached, which may be above that of its last entry. Null: not known. */
+  /** Can be higher than the term of the last entry. */
   readonly currentTerm: bigint | null;
-  /** The last entry up to which nothing is missing. Null: there is none, or it cannot be told. */
+  /** The last entry before any gap or damage. */
   readonly last: Position | null;
-  /** The file that holds it. */
   readonly lastIn: string | null;
-  /** The last entry that can be read *behind* a gap or a damage. Null: there is no such entry. */
+  /** The last readable entry after a gap or damage. */
   readonly beyond: Position | null;
-  /** Every entry up to this one is known to be committed; there may be more. Null: nothing is known. */
   readonly committedAtLeast: bigint | null;
-  /** Index of the last entry by which somebody gave this store other members by hand, where that can be seen. Nobody elected it for that entry's term. */
+  /** Index of the last manual membership change, if detectable. */
   readonly reconfiguredAt: bigint | null;
   /** Oldest first. */
   readonly snapshots: readonly StoredSnapshot[];
   readonly log: StoredLog;
-  /** Of etcd; null of others, and when it cannot be read. */
+  /** etcd only. */
   readonly backend: Backend | null;
   readonly findings: readonly Finding[];
   readonly unchecked: readonly Unchecked[];
-  /** Name to SHA-256 of the files that dqlite's members may be compared by; empty for etcd, whose members' files differ when all is well. */
+  /** SHA-256 by file name. Empty for etcd, where the files of healthy members differ. */
   readonly digests: ReadonlyMap<string, string>;
 }
 
-/** Whether anything is proven to be damaged. */
 export function isDamaged({ findings }: StoreReport): boolean {
   return findings.some(({ kind }) => kind === "damage");
 }
@@ -108,4 +89,68 @@ export function isDamaged({ findings }: StoreReport): boolean {
 export function comparePositions(a: Position, b: Position): number {
   if (a.term !== b.term) return a.term < b.term ? -1 : 1;
   return a.index === b.index ? 0 : a.index < b.index ? -1 : 1;
+}
+
+export interface StoredEntry {
+  readonly term: bigint;
+  /** 64 bits of SHA-256. */
+  readonly digest: string;
+}
+
+export interface LogRun {
+  readonly firstIndex: bigint;
+  /** At least one. */
+  readonly entries: readonly StoredEntry[];
+}
+
+/** Sorted by index, with a gap between any two runs. */
+export type StoredLog = readonly LogRun[];
+
+export function digestOf(entryKind: number, data: Uint8Array): string {
+  return createHash("sha256").update(Uint8Array.of(entryKind)).update(data).digest("hex").slice(0, 16);
+}
+
+export function endOf({ firstIndex, entries }: LogRun): bigint {
+  return firstIndex + BigInt(entries.length) - 1n;
+}
+
+export function lastOf(run: LogRun): Position | null {
+  const term = run.entries.at(-1)?.term;
+  return term === undefined ? null : { term, index: endOf(run) };
+}
+
+export function entryAt(log: StoredLog, index: bigint): StoredEntry | undefined {
+  const run = log.find((one) => one.firstIndex <= index && index <= endOf(one));
+  return run?.entries[Number(index - run.firstIndex)];
+}
+
+/** Merges adjacent runs, which must be sorted. */
+export function joined(runs: readonly LogRun[]): StoredLog {
+  const log: { firstIndex: bigint; entries: StoredEntry[] }[] = [];
+  for (const run of runs) {
+    if (run.entries.length === 0) continue;
+    const last = log.at(-1);
+    if (last !== undefined && endOf(last) + 1n === run.firstIndex)
+      for (const entry of run.entries) last.entries.push(entry);
+    else log.push({ firstIndex: run.firstIndex, entries: [...run.entries] });
+  }
+  return log;
+}
+
+export interface Reach {
+  readonly last: Position | null;
+  readonly beyond: Position | null;
+}
+
+/** Follows the log to its first gap. `base` is its snapshot, index 0 without one, or null if the start is lost. */
+export function reachOf(base: Position | null, log: StoredLog): Reach {
+  let last = base;
+  let beyond: Position | null = null;
+  for (const run of log) {
+    const end = lastOf(run);
+    if (end === null || (last !== null && end.index <= last.index)) continue;
+    if (last !== null && run.firstIndex <= last.index + 1n) last = end;
+    else beyond = end;
+  }
+  return { last: last?.index === 0n ? null : last, beyond };
 }

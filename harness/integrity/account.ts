@@ -1,11 +1,7 @@
-/**
- * The exact account of writes: of every acknowledged write whether it is still there on every member, of every write of
- * unknown outcome what became of it, and what is there that should not be.
- * Not its business: whether that is allowed (the checks).
- */
-import type { Ledger } from "../ledger/index.ts";
+/** Accounts for every write on every member. The checks decide which results are acceptable. */
+import type { Ledger, OperationEntry } from "../ledger/index.ts";
 import { nodePlaces, startingNodes, type Timeline } from "../measure/index.ts";
-import { objectionsToDesign } from "./by-design.ts";
+import { objectionsToRollback, pointOf, type Point } from "./recovery-point.ts";
 import {
   examine,
   NOTHING_SEEN,
@@ -16,55 +12,56 @@ import {
   type TornOnMember,
 } from "./examine.ts";
 import type { Gap } from "./gaps.ts";
-import { keyHistories, lateWrites, missingOperations, type Histories, type WriteEntry } from "./key-histories.ts";
+import {
+  explainKey,
+  keyHistories,
+  lateWrites,
+  missingOperations,
+  type Histories,
+  type KeyHistory,
+  type WriteEntry,
+} from "./key-histories.ts";
 import { lossRanges, lostTimeMs, type LostWrite } from "./loss-ranges.ts";
 import { readBacks, type MemberReadBack } from "./read-backs.ts";
-import { readFaults, type ReadFault } from "./read-faults.ts";
-import { pointOf, type Point } from "./recovery-point.ts";
 import type { WriteAccount } from "./result.ts";
 import { unsupportedOf } from "./unsupported-features.ts";
 
-/** The whole account. What a completely read member proves is in it even if other members could not be read. */
+/** Includes findings from each fully read member, even if others could not be read. */
 export interface Account {
   readonly totals: WriteAccount;
-  /** The writes that it is made of. */
   readonly histories: Histories;
   readonly lost: readonly LostWrite[];
-  /** Writes of unknown outcome that are missing on some completely read member, in the order of sending. */
+  /** Unanswered writes that are missing on a fully read member. */
   readonly unknownLost: readonly WriteEntry[];
-  /** Old values that are back although the write that replaced them was not to be lost. */
+  /** Old values that are back, although the write that replaced them had to survive. */
   readonly resurrected: readonly KeyOnMember[];
-  /** Values that nobody wrote. */
+  /** Values that no client wrote. */
   readonly phantoms: readonly KeyOnMember[];
-  /** Keys of which a member holds more than one value at once. */
+  /** Keys with several values on one member. */
   readonly heldTwice: readonly KeyOnMember[];
   readonly visibleRefusals: readonly KeyOnMember[];
-  /** Keys of which a write was applied again, but for those that the drill declares (`mayBeRewritten`). */
+  /** Writes applied twice, except those that `mayBeRewritten` allows. */
   readonly duplicated: readonly DuplicatedKey[];
-  /** On how many keys, counted on each member, a write that was applied again would show. */
+  /** Number of keys, summed over members, on which a duplicate would be detectable. */
   readonly wouldShowDuplicates: number;
-  /** Acknowledged transactions of several writes. */
+  /** Acknowledged transactions with several writes. */
   readonly transactions: number;
-  /** Transactions that a completely read member does not hold whole. */
   readonly tornTransactions: readonly TornOnMember[];
-  /** Reads of the workload that no order of its writes explains, but for those whose loss is by design. */
   readonly readFaults: readonly ReadFault[];
-  /** Writes of unknown outcome that may have taken effect only after the first pass of the read-back. */
+  /** Unanswered writes that may have been applied after the first read-back. */
   readonly late: ReadonlySet<WriteEntry>;
-  /** What breaks the rules that the account stands on; then nothing is accused and every total is null. */
+  /** Broken workload rules. With any of them, all totals are null and nothing fails. */
   readonly violations: readonly string[];
-  /** Whether every total that needs the read-back is known. */
   readonly complete: boolean;
-  /** What keeps them from being known: of each read-back that is needed and not complete its gap. Empty when they are known. */
+  /** Why read-backs are incomplete. */
   readonly gaps: readonly Gap[];
   readonly readBacks: readonly MemberReadBack[];
-  /** The revision of the recovery point; null when it is not known, undefined when the drill recorded none. */
+  /** Null if unknown; undefined if the drill recorded none. */
   readonly recoveryPointRevision: string | null | undefined;
-  /** Whether the recovery point is `everything`: then it has no revision, and nothing is lost by design. */
   readonly mustKeepEverything: boolean;
 }
 
-/** Makes the account of a ledger. `nodes`: those of the members after the recovery. */
+/** `nodes` are the members after the recovery. */
 export function accountOf(ledger: Ledger, timeline: Timeline, nodes: readonly string[]): Account {
   const histories = keyHistories(ledger.entries);
   const members = readBacks(ledger, nodes);
@@ -72,7 +69,7 @@ export function accountOf(ledger: Ledger, timeline: Timeline, nodes: readonly st
   const point = pointOf(ledger, timeline, histories);
   const isExempt = mayBeRewritten(ledger, timeline);
   const isSound = violations.length === 0;
-  // A read-back is always after the runbook.
+  // A read-back always follows the runbook.
   const rules: Rules = {
     isExempt: (write) => isExempt(write, Infinity),
     isAfterPoint: point.isAfter,
@@ -80,7 +77,7 @@ export function accountOf(ledger: Ledger, timeline: Timeline, nodes: readonly st
     late: lateWrites(ledger.entries, startingNodes(nodePlaces(ledger.entries)), histories.writes),
   };
   const seen = isSound ? examine(histories, members, rules) : NOTHING_SEEN;
-  const objections = objectionsToDesign({
+  const objections = objectionsToRollback({
     ...{ entries: ledger.entries, timeline, histories, members, ...rules },
     hasRevisions: unsupportedOf(ledger).unsupported.revisions === undefined,
   });
@@ -132,11 +129,7 @@ export function accountOf(ledger: Ledger, timeline: Timeline, nodes: readonly st
   };
 }
 
-/**
- * Which writes the drill lets be found at another revision. Where revisions may start again (`revision-not-back` with
- * `mayGoBack`), the runbook puts anew what was written before it began, and so only that may have another revision, and only
- * when it is looked at after the runbook began. A write that was sent after that is the recovered store's own.
- */
+/** With `mayGoBack`, the runbook may rewrite earlier writes, so these may have new revisions once it has started. */
 function mayBeRewritten(
   ledger: Ledger,
   { runbookStartedAtMs }: Timeline,
@@ -174,7 +167,7 @@ function totalsOf(
   };
 }
 
-/** All nodes have to be read after convergence, and after the restart too if there was one. */
+/** Every node must be read after convergence, and again after a rolling restart. */
 function gapsOfReadBacks(ledger: Ledger, members: readonly MemberReadBack[]): readonly Gap[] {
   const restarted = ledger.entries.some(
     (entry) => entry.kind === "restart" || (entry.kind === "marker" && entry.pass === "after-restart"),
@@ -183,7 +176,7 @@ function gapsOfReadBacks(ledger: Ledger, members: readonly MemberReadBack[]): re
   return needed.length > 0 ? needed.flatMap(({ gap }) => gap ?? []) : ["unexplained"];
 }
 
-/** A write that is answered after the first marker may be missing there with every right. */
+/** A write that is answered after the first marker may legitimately be missing from the read-back. */
 function writesAfterTheMarker({ entries }: Ledger): readonly string[] {
   const marker = entries.find((entry) => entry.kind === "marker");
   if (marker === undefined) return [];
@@ -192,4 +185,65 @@ function writesAfterTheMarker({ entries }: Ledger): readonly string[] {
     if (entry.kind === "operation" && entry.op !== "get" && entry.atMs > marker.atMs)
       found.push(`${entry.key}: operation ${entry.id} ended after the marker write of the read-back`);
   return found;
+}
+
+/**
+ * What is wrong with a read.
+ *
+ * - `absent`: it found nothing, although an acknowledged put was not followed by any delete.
+ * - `old`: it found a value that an acknowledged write had replaced or deleted before the read was sent.
+ * - `foreign`: it found a value that nobody had sent to this key by the time of the answer.
+ * - `refused`: it found the value of a refused write, so the table of outcomes is wrong.
+ * - `rewritten`: it found the value of an acknowledged put at another revision than the one acknowledged.
+ */
+export type ReadFaultKind = "absent" | "old" | "foreign" | "refused" | "rewritten";
+
+export interface ReadFault {
+  readonly read: OperationEntry;
+  readonly kind: ReadFaultKind;
+  /** The acknowledged write that the read should have seen. */
+  readonly missed: WriteEntry | null;
+}
+
+export interface ReadExemptions {
+  /** Whether the write may have another revision at this time. */
+  readonly isExempt: (write: WriteEntry, seenAtMs: number) => boolean;
+  /** Whether the read may miss the write: it is after the recovery point, and the runbook had started. */
+  readonly isLostByDesign: (write: WriteEntry, read: OperationEntry) => boolean;
+}
+
+function readFaults(ledger: Ledger, { byKey }: Histories, excuses: ReadExemptions): readonly ReadFault[] {
+  const faults: ReadFault[] = [];
+  for (const entry of ledger.entries) {
+    if (entry.kind !== "operation" || entry.op !== "get" || entry.outcome !== "acknowledged") continue;
+    const fault = faultOf(entry, byKey.get(entry.key)?.writes ?? [], excuses);
+    if (fault !== null) faults.push(fault);
+  }
+  return faults;
+}
+
+function faultOf(read: OperationEntry, writes: readonly WriteEntry[], excuses: ReadExemptions): ReadFault | null {
+  const { valueHash } = read;
+  const held = valueHash === null ? null : { valueHash, revision: read.revision ?? "" };
+  const verdict = explainKey(asSeenBy(read, writes), held);
+  const missed = verdict.lost.find((write) => !excuses.isLostByDesign(write, read)) ?? null;
+  if (verdict.phantom) return { read, kind: "foreign", missed };
+  if (verdict.visibleRefusal !== null) return { read, kind: "refused", missed: null };
+  if (missed !== null) return { read, kind: held === null ? "absent" : "old", missed };
+  const { rewritten } = verdict;
+  return rewritten !== null && read.revision !== null && !excuses.isExempt(rewritten, read.atMs)
+    ? { read, kind: "rewritten", missed: rewritten }
+    : null;
+}
+
+/** Treats writes that overlap the read as unknown. Equal times count as overlap, to avoid false failures. */
+function asSeenBy(read: OperationEntry, writes: readonly WriteEntry[]): KeyHistory {
+  return {
+    key: read.key,
+    writes: writes
+      .filter((write) => write.sentAtMs <= read.atMs)
+      .map((write) =>
+        write.outcome === "acknowledged" && write.atMs >= read.sentAtMs ? { ...write, outcome: "unknown" } : write,
+      ),
+  };
 }

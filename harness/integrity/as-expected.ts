@@ -1,31 +1,23 @@
-/**
- * Whether a run came out as its scenario declares: exactly the expected findings failed, the runbook stopped where it is declared to,
- * and whatever else is undecided is so because of them. Pure, and beside the true outcome, which it does not change.
- */
+/** Compares a run with its expected failure. The run's own outcome does not change. */
 import { worstOutcome, type Outcome } from "../core/index.ts";
 import type { ExpectedFailurePlan, ExpectedPlan, StepEntry } from "../ledger/index.ts";
+import { CHECKS } from "./checks/index.ts";
 import type { Gap } from "./gaps.ts";
-import { leaveOpen } from "./left-open.ts";
 import type { ExpectedResult, Finding } from "./result.ts";
 import type { Reason } from "./verdict.ts";
-import { couldNotRun, type Stop } from "./where-stopped.ts";
+import { couldNotRun, type Stop } from "./evidence.ts";
 
-/** What is known of the run. */
 export interface JudgedRun {
   readonly findings: readonly Finding[];
-  /** What keeps an undecided finding so; none where nobody can say. */
   readonly gapsOf: (finding: Finding) => readonly Gap[];
-  /** Why the outcome is worse than the findings say; with any of them nothing is proven to be as expected. */
+  /** Any of these prevents an "as expected" result. */
   readonly reasons: readonly Reason[];
-  /** Where the runbook stopped. */
   readonly stop: Stop;
 }
 
 /**
- * Compares a run with the expected failure; null where a pass is declared.
- *
- * - `false`: another check failed, or one that is expected to fail passed, or the runbook stopped at another step.
- * - `null`: not decided. A runbook whose stop is not known may have stopped elsewhere, and a check that is undecided for a reason of its own may hide a failure that nobody declared.
+ * Returns null if the drill is expected to pass. In the result, `asExpected: null` means undecided: an inconclusive
+ * check or an unknown stopping step could hide another failure.
  */
 export function asExpected(
   expected: ExpectedPlan,
@@ -42,7 +34,7 @@ export function asExpected(
   const stale = isSound ? findings.filter((one) => expectsFailure(one) && one.outcome === "passed") : [];
   const undecided = findings.filter((one) => !decides(one) && one.outcome !== "skipped");
   const leftOpen = undecided.filter(
-    (one) => one.outcome === "inconclusive" && !expectsFailure(one) && leaveOpen(expectedFailures, gapsOf(one)),
+    (one) => one.outcome === "inconclusive" && !expectsFailure(one) && explainsAllGaps(expectedFailures, gapsOf(one)),
   );
   const unexplained = undecided.filter((one) => !leftOpen.includes(one));
   const elsewhere = isSound ? stopFlaws(expected, stop, findings) : { wrong: [], unknown: [] };
@@ -85,7 +77,6 @@ function decides({ outcome }: Finding): boolean {
   return outcome === "failed" || outcome === "passed";
 }
 
-/** A check that was skipped is not undecided, so it is not here. */
 function outcomeOf({ outcome }: Finding): Outcome {
   return outcome === "skipped" ? "inconclusive" : outcome;
 }
@@ -95,7 +86,6 @@ function exactly(failed: readonly Finding[], stop: Stop): string {
   return `Exactly what is expected failed: ${failed.map(({ checkId }) => checkId).join(", ")}.${at}`;
 }
 
-/** How the stop speaks against the declaration, and what keeps it from being known; both empty where the runbook stopped as expected. */
 interface StopFlaws {
   readonly wrong: readonly string[];
   readonly unknown: readonly string[];
@@ -103,12 +93,11 @@ interface StopFlaws {
 
 const NONE: StopFlaws = { wrong: [], unknown: [] };
 
-/** Whether the runbook stopped, as its finding says. */
 function didStop(findings: readonly Finding[]): boolean {
   return findings.some(({ checkId, outcome }) => checkId === "every-step-ran" && outcome === "failed");
 }
 
-/** Compares the step at which the runbook stopped with those that are declared; where none is declared, the stop is an undeclared failure already. */
+/** If no stop is expected, a stop already counts as an unexpected failure. */
 function stopFlaws({ stopsAt }: ExpectedFailurePlan, stop: Stop, findings: readonly Finding[]): StopFlaws {
   if (stopsAt === null || !didStop(findings)) return NONE;
   if (!stop.known) return { ...NONE, unknown: [stop.because] };
@@ -123,4 +112,10 @@ function stopFlaws({ stopsAt }: ExpectedFailurePlan, stop: Stop, findings: reado
 
 function how({ exitCode, status }: StepEntry): string {
   return exitCode === null && status !== "ran" ? status : `${status}, exit ${exitCode}`;
+}
+
+/** Whether the failures explain every gap of an inconclusive check. Otherwise it could hide an unexpected loss. */
+export function explainsAllGaps(failures: readonly Finding[], gaps: readonly Gap[]): boolean {
+  const explained = new Set(failures.flatMap(({ checkId }) => CHECKS[checkId].explains ?? []));
+  return gaps.length > 0 && gaps.every((gap) => explained.has(gap));
 }

@@ -1,51 +1,47 @@
-/** Blame needs proof (law 6): a failure is held against the runbook only where nothing else explains it. */
+/** A failure counts against the runbook only if nothing else explains it (law 6). */
 import { formatMs } from "../core/index.ts";
-import type { WitnessEntry } from "../ledger/index.ts";
-import { processorWaitMs, steadyBeforeFault, type Span } from "../measure/index.ts";
+import type { LedgerEntry, WitnessEntry } from "../ledger/index.ts";
+import { nodeNames, processorWaitMs, steadyBeforeFault, type Span } from "../measure/index.ts";
 import type { Judged } from "./check.ts";
 import type { Evidence } from "./evidence.ts";
-import { recordFlaws } from "./record-flaws.ts";
 import type { FaultProof } from "./result.ts";
 
 /**
- * Where a member's threads wait longer than this for a processor, on average within a second, a delay proves nothing. Seen on two processors: up to 3 ms
- * with twenty compilers and tests beside a drill, which went as fast as alone; 8 to 35 ms with forty busy processes in sessions of their own, when one
- * write in twenty-five was answered in time.
+ * Limit for the mean run-queue wait in any second. Measured on two cores: up to 3 ms under load that did not slow the
+ * drill; 8 to 35 ms when only one write in 25 was answered in time.
  */
-export const WAIT_AT_MOST_MS = 5;
+export const MAX_CPU_WAIT_MS = 5;
 
-/** What a finding is worth: inconclusive, with the reason, where the drill's own ground did not hold, or the machine was overloaded. */
-export function weigh(evidence: Evidence, { during, isProven, ...found }: Judged): Judged {
+/** Downgrades a failure to inconclusive if a precondition failed or the host was overloaded. */
+export function applyBlameRules(evidence: Evidence, { during, isProven, ...found }: Judged): Judged {
   const excused = (why: string): Judged => ({ ...found, outcome: "inconclusive", summary: `${found.summary} ${why}.` });
-  const ground = found.outcome === "failed" && isProven !== true ? brokenGround(evidence) : null;
+  const ground = found.outcome === "failed" && isProven !== true ? failedPrecondition(evidence) : null;
   if (ground !== null) return excused(`That is no proof against the runbook: ${ground}`);
   const why = during === undefined ? null : overload(evidence, during);
   return why === null ? found : excused(`That proves nothing: ${why}`);
 }
 
-/** The last seconds before the injection, by which it is judged whether there was something to break. */
 export function justBeforeFault({ plan, timeline }: Evidence): Span {
   const untilMs = timeline.injectedAtMs ?? 0;
   return { fromMs: untilMs - plan.workload.adequacy.windowMs, untilMs };
 }
 
-/** Why nothing that a delay can explain counts within a span; null when the machine had time for the members. */
+/** Describes the CPU starvation in this span, or returns null. */
 export function overload({ all }: Evidence, span: Span): string | null {
   const waitMs = processorWaitMs(all("processor-wait"), span);
   if (waitMs === null) return "nobody measured how long the members waited for a processor";
-  return waitMs <= WAIT_AT_MOST_MS
+  return waitMs <= MAX_CPU_WAIT_MS
     ? null
     : `the machine was overloaded, and its members had to wait for a processor, ${formatMs(waitMs)} each time. Run the drill with fewer jobs beside it, or on a bigger machine`;
 }
 
-/** From the injection until the wait for steady state was over. */
 export function waitAfterFault({ recovery, timeline }: Evidence): Span {
   const fromMs = timeline.injectedAtMs ?? 0;
   return { fromMs, untilMs: fromMs + (recovery.watchedForMs ?? 0) };
 }
 
-/** Why nothing at all may be held against the runbook; null when there is no such reason. */
-function brokenGround(evidence: Evidence): string | null {
+/** Returns the failed precondition that clears the runbook, or null. */
+function failedPrecondition(evidence: Evidence): string | null {
   if (recordFlaws(evidence.ledger.entries).length > 0) return "its record is not that of one drill";
   if (evidence.all("trouble").some(({ outcome }) => outcome === "broken"))
     return "the harness or its machine was in trouble meanwhile";
@@ -55,14 +51,12 @@ function brokenGround(evidence: Evidence): string | null {
   return faultProof(evidence) === "mismatch" ? "the witness contradicts the injector" : null;
 }
 
-/** The proof, and what stands against it. */
 export interface ProvenFault {
   readonly proof: FaultProof;
-  /** The signs that are contradicted or not known, one sentence each; empty when confirmed. */
+  /** Symptoms that are contradicted or unknown. */
   readonly open: readonly string[];
 }
 
-/** Whether the fault was what it claims to be, by the signs that the plan declares. */
 export function faultProof(evidence: Evidence): FaultProof {
   return proveFault(
     evidence,
@@ -71,9 +65,8 @@ export function faultProof(evidence: Evidence): FaultProof {
 }
 
 /**
- * Weighs the symptoms. Before: an observation that ended before the injection. After: one that was begun after the
- * injection and ended before the first step of the runbook began, since the runbook changes what there is to see, and before the
- * fault was ended, if it ends by itself. Of several the last that could see counts.
+ * An "after" observation must end before the runbook starts and before the fault heals, since both change the symptoms.
+ * The last usable observation counts.
  */
 export function proveFault(evidence: Evidence, symptoms: readonly string[]): ProvenFault {
   const { injectedAtMs, runbookStartedAtMs } = evidence.timeline;
@@ -112,4 +105,38 @@ export function proveFault(evidence: Evidence, symptoms: readonly string[]): Pro
 
 function lastSeen(observations: readonly WitnessEntry[]): boolean | null {
   return observations.findLast((entry) => entry.seen !== null)?.seen ?? null;
+}
+
+/** Detects an edited or concatenated ledger: repeated one-time events, or roles bound to unknown nodes. */
+export function recordFlaws(entries: readonly LedgerEntry[]): readonly string[] {
+  const times = new Map<string, number>();
+  for (const entry of entries) {
+    const once = oneTimeEvent(entry);
+    if (once !== null) times.set(once, (times.get(once) ?? 0) + 1);
+  }
+  const doubled = [...times].flatMap(([what, count]) => (count > 1 ? [`${what} is on record ${count} times`] : []));
+  const beside = entries.flatMap((entry) => (entry.kind === "second-cluster" ? [entry.entry] : []));
+  const nodes = new Set([...nodeNames(entries), ...nodeNames(beside)]);
+  const strange = entries.flatMap((entry) =>
+    entry.kind === "role" && entry.node !== null && nodes.size > 0 && !nodes.has(entry.node)
+      ? [`the role ${entry.role} is bound to ${entry.node}, a node that is not on record`]
+      : [],
+  );
+  return [...doubled, ...strange];
+}
+
+/** Names the event if it can happen only once in a drill. */
+function oneTimeEvent(entry: LedgerEntry): string | null {
+  switch (entry.kind) {
+    case "fault":
+      return entry.event === "lifting" || entry.event === "lifted" ? null : `"${entry.event}" of the fault`;
+    case "runbook":
+      return `that the ${entry.part === "recovery" ? "runbook" : "preparation"} ${entry.event}`;
+    case "detection":
+      return "the alert";
+    case "role":
+      return `the binding of the role ${entry.role}`;
+    default:
+      return null;
+  }
 }

@@ -1,48 +1,40 @@
-/**
- * What each completely read member proves of the writes: which are gone there, and what is there that should not be.
- * Not its business: what may be gone (account.ts).
- */
+/** Compares each fully read member with the recorded writes. `Account` documents the fields. */
 import type { HeldKey } from "../ledger/index.ts";
-import { provesDelete } from "./by-design.ts";
-import { duplicateOf, wouldShow, type Duplicate, type IsExempt } from "./duplicates.ts";
-import { explainKey, isPlain, type KeyVerdict } from "./explain-key.ts";
-import type { Histories, WriteEntry } from "./key-histories.ts";
+import { provesDelete } from "./recovery-point.ts";
+import {
+  explainKey,
+  isPlain,
+  type Histories,
+  type KeyHistory,
+  type KeyVerdict,
+  type WriteEntry,
+} from "./key-histories.ts";
 import type { MemberReadBack } from "./read-backs.ts";
-import { deletesOfUnapplied, deletesThatCameTooEarly, tornTransactions, type TornTransaction } from "./transactions.ts";
 
-/** A key on a member. */
 export interface KeyOnMember {
   readonly key: string;
   /** E.g. `n2 after-convergence`. */
   readonly on: string;
 }
 
-/** A key of which a member proves that a write was applied again. */
 export type DuplicatedKey = KeyOnMember & Duplicate;
 
-/** A transaction that a member does not hold whole. */
 export interface TornOnMember extends TornTransaction {
   readonly on: string;
 }
 
-/** What the members prove together. */
 export interface Seen {
-  /** Acknowledged writes that are gone, and where. */
   readonly lost: ReadonlyMap<WriteEntry, readonly string[]>;
   readonly resurrected: readonly KeyOnMember[];
   readonly phantoms: readonly KeyOnMember[];
-  /** Keys of which a member holds more than one value at once. */
   readonly heldTwice: readonly KeyOnMember[];
   readonly visibleRefusals: readonly KeyOnMember[];
   readonly duplicated: readonly DuplicatedKey[];
-  /** On how many keys, counted on each member, a write that was applied again would show. */
   readonly wouldShowDuplicates: number;
   readonly tornTransactions: readonly TornOnMember[];
-  /** Writes of unknown outcome that are missing on some completely read member. */
   readonly unknownLost: ReadonlySet<WriteEntry>;
 }
 
-/** What is seen where nothing may be concluded. */
 export const NOTHING_SEEN: Seen = {
   lost: new Map(),
   resurrected: [],
@@ -55,19 +47,15 @@ export const NOTHING_SEEN: Seen = {
   unknownLost: new Set(),
 };
 
-/** What else is to be known of the writes. */
 export interface Rules {
-  /** Whether the drill lets a write be put anew. */
+  /** Whether the runbook may rewrite this write. */
   readonly isExempt: IsExempt;
-  /** Whether a write lies beyond the recovery point. */
   readonly isAfterPoint: (write: WriteEntry) => boolean;
-  /** Writes that may have taken effect only after the first pass (key-histories.ts). */
   readonly late: ReadonlySet<WriteEntry>;
-  /** Infinity when it was never begun. */
+  /** Infinity if it never started. */
   readonly runbookBeganAtMs: number;
 }
 
-/** Examines all members that were read completely. */
 export function examine(histories: Histories, members: readonly MemberReadBack[], rules: Rules): Seen {
   const lost = new Map<WriteEntry, string[]>();
   const resurrected: KeyOnMember[] = [];
@@ -82,7 +70,7 @@ export function examine(histories: Histories, members: readonly MemberReadBack[]
   for (const member of members) {
     if (!member.complete) continue;
     const on = `${member.node} ${member.pass}`;
-    // Members that hold the same share the map (read-backs.ts): what is so once is so of each of them.
+    // Members with identical data share one map (read-backs.ts), so it is examined once.
     const earlier = member.pass === "after-restart" ? firstPassOf(members, member) : null;
     const early =
       earlier === null ? NO_WRITES : deletesThatCameTooEarly(histories, earlier.held, member.held, rules.late);
@@ -119,11 +107,10 @@ export function examine(histories: Histories, members: readonly MemberReadBack[]
   };
 }
 
-/** What a member's state says of the keys. */
 interface Explained {
-  /** Those of which it says more than that their acknowledged writes are kept. */
+  /** Only keys with an anomaly or an unanswered write. */
   readonly keys: readonly { readonly key: string; readonly verdict: KeyVerdict }[];
-  /** Those that nobody wrote. */
+  /** Keys that no client wrote. */
   readonly foreign: readonly string[];
   readonly duplicates: readonly { readonly key: string; readonly duplicate: Duplicate }[];
   readonly wouldShowDuplicates: number;
@@ -154,12 +141,12 @@ function explainAll(
     if (!isPlain(verdict)) verdicts.set(key, verdict);
     if (held === null) continue;
     found++;
-    if (wouldShow(history, held, verdict, isExempt)) wouldShowDuplicates++;
+    if (canDetectDuplicate(history, held, verdict, isExempt)) wouldShowDuplicates++;
     const duplicate = duplicateOf(history, held, verdict, isExempt);
     if (duplicate !== null) duplicates.push({ key, duplicate });
   }
   const foreign = found === heldKeys.size ? [] : [...heldKeys.keys()].filter((key) => !byKey.has(key));
-  // A store that went back further than it may lacks all that came later until the runbook began, whatever had to be kept.
+  // A store that rolled back too far also lacks all later writes up to the runbook's start.
   let keptUntilMs = 0;
   for (const { atMs, key, outcome, sentAtMs, valueHash } of histories.writes)
     if (outcome === "acknowledged" && atMs < runbookBeganAtMs && heldKeys.get(key)?.valueHash === valueHash)
@@ -170,7 +157,7 @@ function explainAll(
   const disproved = new Set(early);
   const unapplied = (fresh: Iterable<KeyVerdict>): readonly WriteEntry[] =>
     deletesOfUnapplied(histories, heldKeys, fresh, isThere, disproved);
-  // A key that is explained otherwise then may show that another transaction is not there either, and so on.
+  // Repeat, because one missing transaction can prove another one missing.
   for (let deletes = unapplied(verdicts.values()); deletes.length > 0;) {
     for (const one of deletes) disproved.add(one);
     const again = [...new Set(deletes.map((one) => one.key))].flatMap((key) => byKey.get(key) ?? []);
@@ -181,4 +168,142 @@ function explainAll(
   const torn = tornTransactions(histories, heldKeys, verdicts.values(), { isThere, isExempt });
   const keys = [...verdicts].map(([key, verdict]) => ({ key, verdict }));
   return { keys, foreign, duplicates, wouldShowDuplicates, torn };
+}
+
+type Duplicate =
+  /** An acknowledged put is stored at another revision. */
+  | { readonly kind: "rewritten"; readonly acknowledged: string; readonly held: string }
+  /** The key's version exceeds the number of puts sent. */
+  | { readonly kind: "put-again"; readonly sent: number; readonly version: string };
+
+type IsExempt = (write: WriteEntry) => boolean;
+
+/**
+ * Counts all puts sent, even refused ones and those before a delete: any may have been applied, and the delete may be
+ * lost.
+ */
+export function duplicateOf(
+  { writes }: KeyHistory,
+  held: HeldKey,
+  { index, rewritten }: KeyVerdict,
+  isExempt: IsExempt,
+): Duplicate | null {
+  const [first] = writes;
+  if (index < 0 || first === undefined) return null;
+  const acknowledged = rewritten?.revision ?? null;
+  if (rewritten !== null && acknowledged !== null && held.revision !== null && !isExempt(rewritten))
+    return { kind: "rewritten", acknowledged, held: held.revision };
+  const { version } = held;
+  // Fast path: most keys are put once.
+  if (version === null || version === "1" || isExempt(first)) return null;
+  const sent = writes.reduce((puts, write, at) => (write.op === "put" && at <= index ? puts + 1 : puts), 0);
+  return BigInt(version) > BigInt(sent) ? { kind: "put-again", sent, version } : null;
+}
+
+function canDetectDuplicate({ writes }: KeyHistory, held: HeldKey, { index }: KeyVerdict, isExempt: IsExempt): boolean {
+  const [first] = writes;
+  const source = writes[index];
+  if (source === undefined || first === undefined) return false;
+  return (held.version !== null && !isExempt(first)) || (source.revision !== null && !isExempt(source));
+}
+
+interface TornTransaction {
+  readonly id: number;
+  readonly there: readonly WriteEntry[];
+  /** Empty if all writes are present, but at different revisions. */
+  readonly missing: readonly WriteEntry[];
+}
+
+export interface TearingRules {
+  /** Whether the missing key proves this delete. */
+  readonly isThere: (write: WriteEntry) => boolean;
+  readonly isExempt: (write: WriteEntry) => boolean;
+}
+
+/**
+ * A transaction is torn only if one write is provably present and another provably missing; overwritten ones prove
+ * neither. Unanswered transactions must be atomic too. `verdicts` must include all that are not `isPlain`.
+ */
+function tornTransactions(
+  { byKey, transactions }: Histories,
+  held: ReadonlyMap<string, HeldKey>,
+  verdicts: Iterable<KeyVerdict>,
+  { isThere, isExempt }: TearingRules,
+): readonly TornTransaction[] {
+  const torn: TornTransaction[] = [];
+  for (const id of affectedTransactions(verdicts)) {
+    const parts = transactions.get(id) ?? [];
+    if (parts.length < 2 || parts[0]?.outcome === "refused") continue;
+    const there: WriteEntry[] = [];
+    const missing: WriteEntry[] = [];
+    for (const part of parts) {
+      const history = byKey.get(part.key);
+      const item = held.get(part.key) ?? null;
+      if (history === undefined) continue;
+      if (item !== null && item.valueHash === part.valueHash) there.push(part);
+      else if (item === null && isThere(part)) there.push(part);
+      else if (explainKey(history, item).index < history.writes.indexOf(part)) missing.push(part);
+    }
+    const revisions = new Set(
+      there.flatMap((part) => (part.op === "delete" || isExempt(part) ? [] : [held.get(part.key)?.revision])),
+    );
+    if (there.length > 0 && (missing.length > 0 || revisions.size > 1)) torn.push({ id, there, missing });
+  }
+  return torn;
+}
+
+export function affectedTransactions(verdicts: Iterable<KeyVerdict>): ReadonlySet<number> {
+  const ids = new Set<number>();
+  for (const { lost, unknown, rewritten } of verdicts) {
+    for (const write of [
+      ...lost,
+      ...(unknown === null ? [] : [unknown.write]),
+      ...(rewritten === null ? [] : [rewritten]),
+    ])
+      if (write.transaction !== null) ids.add(write.transaction);
+  }
+  return ids;
+}
+
+type Held = ReadonlyMap<string, HeldKey>;
+
+/** If part of a transaction is missing and none is provably present, its deletes cannot explain a missing key. */
+function deletesOfUnapplied(
+  { byKey, transactions }: Histories,
+  held: Held,
+  verdicts: Iterable<KeyVerdict>,
+  isThere: (write: WriteEntry) => boolean,
+  disproved: ReadonlySet<WriteEntry>,
+): readonly WriteEntry[] {
+  const found: WriteEntry[] = [];
+  const isMissing = (part: WriteEntry): boolean => {
+    const history = byKey.get(part.key);
+    if (history === undefined) return false;
+    return explainKey(history, held.get(part.key) ?? null, disproved).index < history.writes.indexOf(part);
+  };
+  for (const id of affectedTransactions(verdicts)) {
+    const parts = transactions.get(id) ?? [];
+    if (parts.length < 2 || parts[0]?.outcome === "refused") continue;
+    const deletes = parts.filter((one) => one.op === "delete" && !held.has(one.key) && !disproved.has(one));
+    if (deletes.length === 0 || deletes.some(isThere)) continue;
+    if (parts.some((one) => one.op === "put" && held.get(one.key)?.valueHash === one.valueHash)) continue;
+    if (parts.some(isMissing)) found.push(...deletes);
+  }
+  return found;
+}
+
+/** A key that vanished between two read-backs was not deleted by the workload, unless by a `late` write. */
+function deletesThatCameTooEarly(
+  { byKey }: Histories,
+  earlier: Held,
+  now: Held,
+  late: ReadonlySet<WriteEntry>,
+): ReadonlySet<WriteEntry> {
+  const found = new Set<WriteEntry>();
+  if (earlier === now) return found;
+  for (const key of earlier.keys()) {
+    if (now.has(key)) continue;
+    for (const write of byKey.get(key)?.writes ?? []) if (write.op === "delete" && !late.has(write)) found.add(write);
+  }
+  return found;
 }

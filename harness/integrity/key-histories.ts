@@ -1,30 +1,25 @@
 /**
- * The writes of the workload, key by key, and the rules of the workload that make an exact account possible: one writer
- * a key, one write after the other, no further write after one whose outcome is unknown (law 6), and one answer for all
- * parts of a transaction.
+ * Groups writes by key and verifies the workload's rules: one writer per key, no overlapping writes, no write after an
+ * unanswered one (law 6), and one reply per transaction.
  */
-import type { LedgerEntry, OperationEntry, WorkloadStoppedEntry } from "../ledger/index.ts";
+import type { HeldKey, LedgerEntry, OperationEntry, WorkloadStoppedEntry } from "../ledger/index.ts";
 
-/** A put or a delete. */
 export type WriteEntry = OperationEntry & { readonly op: "put" | "delete" };
 
-/** All writes of one key, in the order of sending. */
+/** In send order. */
 export interface KeyHistory {
   readonly key: string;
   readonly writes: readonly WriteEntry[];
 }
 
-/** What was written, and what breaks the rules. */
 export interface Histories {
   readonly byKey: ReadonlyMap<string, KeyHistory>;
   readonly writes: readonly WriteEntry[];
-  /** The writes of each transaction, by its id. */
   readonly transactions: ReadonlyMap<number, readonly WriteEntry[]>;
-  /** Sentences that name the key and the operations. Any of them makes the account unsound. */
+  /** Any violation invalidates the account. */
   readonly violations: readonly string[];
 }
 
-/** Collects the histories of all keys. */
 export function keyHistories(entries: readonly LedgerEntry[]): Histories {
   const writes = entries.filter(isWrite).sort((a, b) => a.id - b.id);
   const byKey = new Map<string, KeyHistory & { readonly writes: WriteEntry[] }>();
@@ -47,7 +42,7 @@ export function keyHistories(entries: readonly LedgerEntry[]): Histories {
   return { byKey, writes, transactions, violations };
 }
 
-/** A transaction is sent and answered at once: its parts can differ in their record only by a defect of the harness. */
+/** Only a harness bug can make the entries of one transaction differ. */
 function isOneAnswer([first, ...others]: readonly WriteEntry[]): boolean {
   return others.every(
     (one) =>
@@ -76,11 +71,7 @@ function violationsOf({ key, writes }: KeyHistory): readonly string[] {
   return violations;
 }
 
-/**
- * The workload's own count against the record. With an operation missing, a value that it wrote looks like one that nobody
- * wrote, and what it replaced looks lost: no account can be made.
- * @returns one sentence when the operations on record are not those that the workload says it sent; empty while it has not said it.
- */
+/** An operation that is missing from the ledger would look like a phantom value or a lost write. */
 export function missingOperations(entries: readonly LedgerEntry[]): readonly string[] {
   const stops: WorkloadStoppedEntry[] = [];
   const operations: OperationEntry[] = [];
@@ -95,7 +86,6 @@ export function missingOperations(entries: readonly LedgerEntry[]): readonly str
     : [`The workload says that it sent ${stopped.sent} operations, and ${operations.length} are on record.`];
 }
 
-/** Whether the ids are 0, 1, 2 and so on, in any order. */
 function areConsecutive(operations: readonly OperationEntry[]): boolean {
   const seen = new Uint8Array(operations.length);
   for (const { id } of operations) {
@@ -105,15 +95,15 @@ function areConsecutive(operations: readonly OperationEntry[]): boolean {
   return true;
 }
 
-/** A process of a node, from its start to its end; infinite where that is not on record. */
-interface Life {
+/** A process's lifetime; infinite where the ledger does not show it. */
+interface Lifetime {
   readonly startMs: number;
   endMs: number;
 }
 
 /**
- * Those of unknown outcome that some process can have held back until the workload had stopped: it ran while the write was
- * under way, and it had not ended by then. Of a node without any process on record it is not known, so it counts as such.
+ * Unanswered writes that a running process could still apply after the workload stopped. A node without process entries
+ * counts as running.
  */
 export function lateWrites(
   entries: readonly LedgerEntry[],
@@ -123,14 +113,14 @@ export function lateWrites(
   const silentFromMs = entries.find((one) => one.kind === "workload-stopped" || one.kind === "marker")?.atMs;
   const unknown = writes.filter((one) => one.outcome === "unknown");
   if (silentFromMs === undefined) return new Set(unknown);
-  const lives = livesOf(entries, nodes).filter((one) => one.endMs >= silentFromMs);
+  const lives = lifetimesOf(entries, nodes).filter((one) => one.endMs >= silentFromMs);
   const earliestStartMs = lives.reduce((earliest, one) => Math.min(earliest, one.startMs), Infinity);
   return new Set(unknown.filter((one) => one.atMs >= earliestStartMs));
 }
 
-function livesOf(entries: readonly LedgerEntry[], nodes: readonly string[]): readonly Life[] {
-  const all: Life[] = [];
-  const running = new Map<string, Life>();
+function lifetimesOf(entries: readonly LedgerEntry[], nodes: readonly string[]): readonly Lifetime[] {
+  const all: Lifetime[] = [];
+  const running = new Map<string, Lifetime>();
   const known = new Set<string>();
   for (const entry of entries) {
     if (entry.kind !== "process" || entry.event === "signalled") continue;
@@ -149,4 +139,67 @@ function livesOf(entries: readonly LedgerEntry[], nodes: readonly string[]): rea
   }
   const unwatched = nodes.filter((node) => !known.has(node)).map(() => ({ startMs: -Infinity, endMs: Infinity }));
   return [...all, ...unwatched];
+}
+
+export interface KeyVerdict {
+  /** Index of the write that explains the stored state; -1 means before the first write. */
+  readonly index: number;
+  /** Acknowledged writes after `index`. */
+  readonly lost: readonly WriteEntry[];
+  /** The member holds a value that a later acknowledged write had replaced or deleted. */
+  readonly resurrected: boolean;
+  /** No client wrote this value to this key. */
+  readonly phantom: boolean;
+  /** A refused write was applied, so the outcome table is wrong. */
+  readonly visibleRefusal: WriteEntry | null;
+  /** The acknowledged put, if its value is stored at another revision. */
+  readonly rewritten: WriteEntry | null;
+  /** The last write, if it is unanswered. */
+  readonly unknown: { readonly write: WriteEntry; readonly applied: boolean } | null;
+}
+
+const NONE: ReadonlySet<WriteEntry> = new Set();
+
+/**
+ * Finds the latest write that is consistent with the stored value (`held` null: absent), so that the reported loss is
+ * minimal. `disproved` lists deletes that cannot explain a missing key.
+ */
+export function explainKey(
+  history: KeyHistory,
+  held: Pick<HeldKey, "valueHash" | "revision"> | null,
+  disproved: ReadonlySet<WriteEntry> = NONE,
+): KeyVerdict {
+  const { writes } = history;
+  const applicable = (write: WriteEntry): boolean => write.outcome !== "refused";
+  let index =
+    held === null
+      ? writes.findLastIndex((write) => write.op === "delete" && applicable(write) && !disproved.has(write))
+      : writes.findLastIndex((write) => write.valueHash === held.valueHash && write.op === "put" && applicable(write));
+  let visibleRefusal: WriteEntry | null = null;
+  if (held !== null && index < 0) {
+    index = writes.findLastIndex((write) => write.valueHash === held.valueHash && write.op === "put");
+    visibleRefusal = writes[index] ?? null;
+  }
+  const phantom = held !== null && index < 0;
+  const lost = writes.filter((write, at) => write.outcome === "acknowledged" && at > index);
+  const last = writes.at(-1);
+  const source = held === null ? undefined : writes[index];
+  const elsewhere =
+    source?.outcome === "acknowledged" && source.revision !== null && source.revision !== held?.revision;
+  return {
+    index,
+    lost,
+    resurrected: held !== null && !phantom && lost.length > 0,
+    phantom,
+    visibleRefusal,
+    rewritten: elsewhere ? (source ?? null) : null,
+    unknown: last?.outcome === "unknown" ? { write: last, applied: index === writes.length - 1 } : null,
+  };
+}
+
+/** True if the verdict only says that all acknowledged writes are present. */
+export function isPlain({ lost, resurrected, phantom, visibleRefusal, rewritten, unknown }: KeyVerdict): boolean {
+  return (
+    lost.length === 0 && !resurrected && !phantom && visibleRefusal === null && rewritten === null && unknown === null
+  );
 }

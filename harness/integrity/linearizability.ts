@@ -1,76 +1,67 @@
 /**
- * Whether a history is linearizable: whether all its operations can be put in one order, in which none comes before one
- * that had returned before it was called, and every read finds what was last written.
- *
- * The search of Wing and Gong (Testing and Verifying Concurrent Objects, 1993), with the memory of Lowe (Testing for
- * Linearizability, 2017): of two partial orders with the same operations and the same state one is enough. No kept
- * library for JavaScript was found; Porcupine (Go) and Knossos (Clojure) do the same.
+ * Wing and Gong's linearizability search (Testing and Verifying Concurrent Objects, 1993) with Lowe's memoization
+ * (Testing for Linearizability, 2017), as in Porcupine and Knossos. No maintained JavaScript library was found.
  */
 import type { OperationEntry } from "../ledger/index.ts";
 import type { Histories, WriteEntry } from "./key-histories.ts";
 
-/** What the search found. `undecided`: it would have taken more steps than are allowed. */
+/** `undecided`: the search hit its step limit. */
 export type Linearizability = "linearizable" | "not-linearizable" | "undecided";
 
-/** Far more than any key with one writer needs, and less than a tenth of a second. */
-const MOST_STEPS = 20_000;
-/** Operations without an answer are the bits of a number. */
-const MOST_OPTIONAL = 30;
+/** Far more than a single-writer key needs; takes less than 0.1 s. */
+const MAX_STEPS = 20_000;
+/** Unanswered operations must fit in a bit mask. */
+const MAX_OPTIONAL = 30;
 
-/** Undefined: nobody knows yet what it held at first. */
+/** Undefined: the initial value is still unknown. */
 type State = readonly (Value | undefined)[];
 
-/** A partial order: what is in it, and the state after it. */
-interface Partial {
-  /** All operations that must happen below this index are in it. */
+interface PartialOrder {
+  /** All required operations below this index are ordered. */
   readonly from: number;
-  /** And these above it, sorted. */
+  /** Ordered operations above `from`, sorted. */
   readonly ahead: readonly number[];
-  /** A bit for each optional one. */
+  /** One bit per optional operation. */
   readonly optional: number;
   readonly state: State;
 }
 
-/** Searches an order of the operations. */
 export function linearizability(
   { operations, initial }: RegisterHistory,
-  mostSteps: number = MOST_STEPS,
+  mostSteps: number = MAX_STEPS,
 ): Linearizability {
   const must = operations.filter((one) => !one.optional).toSorted((a, b) => a.callMs - b.callMs);
   const may = operations.filter((one) => one.optional);
-  if (may.length === 0 && isInOrderAsItIs(must, initial)) return "linearizable";
-  if (may.length > MOST_OPTIONAL) return "undecided";
+  if (may.length === 0 && isValidSequentially(must, initial)) return "linearizable";
+  if (may.length > MAX_OPTIONAL) return "undecided";
   const keys = [...new Set(operations.flatMap(keysOf))];
   const index = new Map(keys.map((key, at) => [key, at]));
   const written = new Set(operations.flatMap(({ act }) => (act.kind === "write" ? act.writes.map(idOf) : [])));
   const seen = new Set<string>();
-  const open: Partial[] = [{ from: 0, ahead: [], optional: 0, state: keys.map((key) => initial.get(key)) }];
+  const open: PartialOrder[] = [{ from: 0, ahead: [], optional: 0, state: keys.map((key) => initial.get(key)) }];
   for (let steps = 0; open.length > 0; steps++) {
     if (steps >= mostSteps) return "undecided";
-    const partial = withReads(open.pop() as Partial, must, index);
+    const partial = withReads(open.pop() as PartialOrder, must, index);
     if (partial.from === must.length) return "linearizable";
-    const name = nameOf(partial);
+    const name = memoKey(partial);
     if (seen.has(name)) continue;
     seen.add(name);
     const untilMs = firstReturnMs(partial, must);
     for (const [at, operation] of may.entries()) {
       if ((partial.optional & (1 << at)) !== 0 || operation.callMs > untilMs) continue;
-      const state = after(partial.state, operation, index, written);
+      const state = stateAfter(partial.state, operation, index, written);
       if (state !== null) open.push({ ...partial, optional: partial.optional | (1 << at), state });
     }
     for (const at of callable(partial, must, untilMs)) {
-      const state = after(partial.state, must[at] as RegisterOperation, index, written);
+      const state = stateAfter(partial.state, must[at] as RegisterOperation, index, written);
       if (state !== null) open.push({ ...including(partial, at), state });
     }
   }
   return "not-linearizable";
 }
 
-/**
- * Whether operations that do not overlap, and have therefore one order only, explain their reads. Nearly all histories of
- * the workload are such, and of those there are many.
- */
-function isInOrderAsItIs(byCall: readonly RegisterOperation[], initial: ReadonlyMap<string, Value>): boolean {
+/** Fast path: most histories have no overlap and so only one order. */
+function isValidSequentially(byCall: readonly RegisterOperation[], initial: ReadonlyMap<string, Value>): boolean {
   const state = new Map(initial);
   let untilMs = -Infinity;
   return byCall.every(({ act, callMs, returnMs }) => {
@@ -82,11 +73,12 @@ function isInOrderAsItIs(byCall: readonly RegisterOperation[], initial: Readonly
   });
 }
 
-/**
- * The partial order with every read that can come next and finds the state as it is. Such a read can always come at once:
- * it changes nothing, and whoever comes after it only gains.
- */
-function withReads(partial: Partial, must: readonly RegisterOperation[], index: ReadonlyMap<string, number>): Partial {
+/** Takes matching reads greedily, which is safe because they change nothing. */
+function withReads(
+  partial: PartialOrder,
+  must: readonly RegisterOperation[],
+  index: ReadonlyMap<string, number>,
+): PartialOrder {
   for (let now = partial; ;) {
     const next = callable(now, must, firstReturnMs(now, must)).find((at) => {
       const act = must[at]?.act;
@@ -97,13 +89,13 @@ function withReads(partial: Partial, must: readonly RegisterOperation[], index: 
   }
 }
 
-function nameOf({ from, ahead, optional, state }: Partial): string {
-  // JSON has no word for undefined.
+function memoKey({ from, ahead, optional, state }: PartialOrder): string {
+  // JSON cannot represent undefined.
   return JSON.stringify([from, ahead, optional, state.map((value) => (value === undefined ? 0 : value))]);
 }
 
-/** The first return among the operations that are still to come: nothing that is called later can come before it. */
-function firstReturnMs(partial: Partial, must: readonly RegisterOperation[]): number {
+/** No operation that is called after this time can come next. */
+function firstReturnMs(partial: PartialOrder, must: readonly RegisterOperation[]): number {
   let firstMs = Infinity;
   for (let at = partial.from; at < must.length; at++) {
     const { callMs, returnMs } = must[at] as RegisterOperation;
@@ -113,7 +105,7 @@ function firstReturnMs(partial: Partial, must: readonly RegisterOperation[]): nu
   return firstMs;
 }
 
-function callable(partial: Partial, must: readonly RegisterOperation[], untilMs: number): readonly number[] {
+function callable(partial: PartialOrder, must: readonly RegisterOperation[], untilMs: number): readonly number[] {
   const found: number[] = [];
   for (let at = partial.from; at < must.length && (must[at] as RegisterOperation).callMs <= untilMs; at++) {
     if (!partial.ahead.includes(at)) found.push(at);
@@ -121,7 +113,7 @@ function callable(partial: Partial, must: readonly RegisterOperation[], untilMs:
   return found;
 }
 
-function including(partial: Partial, at: number): Partial {
+function including(partial: PartialOrder, at: number): PartialOrder {
   const ahead = [...partial.ahead, at].sort((a, b) => a - b);
   let { from } = partial;
   while (ahead[0] === from) {
@@ -131,8 +123,8 @@ function including(partial: Partial, at: number): Partial {
   return { ...partial, from, ahead };
 }
 
-/** The state after an operation; null when it cannot come here. */
-function after(
+/** Returns the next state, or null if the operation cannot come here. */
+function stateAfter(
   state: State,
   { act }: RegisterOperation,
   index: ReadonlyMap<string, number>,
@@ -144,7 +136,7 @@ function after(
     return next;
   }
   const at = index.get(act.key) ?? -1;
-  // What held something unknown held what the first read finds, unless that is what somebody writes here.
+  // The first read sets an unknown initial value, unless a write in this history produces that value.
   if (state[at] !== undefined || (act.value !== null && written.has(idOf(act)))) return null;
   return state.with(at, act.value);
 }
@@ -153,59 +145,51 @@ function keysOf({ act }: RegisterOperation): readonly string[] {
   return act.kind === "read" ? [act.key] : act.writes.map((write) => write.key);
 }
 
-/** A value of a register; null: it is absent. */
+/** Null: absent. */
 export type Value = string | null;
 
-/** One operation between its call and its return, in milliseconds of one clock. */
 export interface RegisterOperation {
   readonly id: number;
   readonly callMs: number;
-  /** Infinity when nobody knows that it has ended: it may take effect at any time after its call. */
+  /** Infinity without a reply. */
   readonly returnMs: number;
-  /** It may also never take effect: its answer is not known. Only for writes. */
+  /** An unanswered write, which may never take effect. */
   readonly optional: boolean;
   readonly act:
     | { readonly kind: "read"; readonly key: string; readonly value: Value }
     | { readonly kind: "write"; readonly writes: readonly RegisterWrite[] };
 }
 
-/** One write; several of one operation take effect at once. */
 export interface RegisterWrite {
   readonly key: string;
   readonly value: Value;
 }
 
-/** Operations on some registers, and what these held at first. */
 export interface RegisterHistory {
   readonly operations: readonly RegisterOperation[];
-  /** A register that is not in it held something unknown: absent, or a value that no operation here writes. */
+  /** Other registers start absent, or with a value that this history does not write. */
   readonly initial: ReadonlyMap<string, Value>;
 }
 
-/** The values that reads of a history found, by register. */
 export function valuesRead(operations: readonly RegisterOperation[]): (write: RegisterWrite) => boolean {
   const read = new Set(operations.flatMap(({ act }) => (act.kind === "read" ? [idOf(act)] : [])));
   return (write) => read.has(idOf(write));
 }
 
-/** A name for a value of a register. */
 export function idOf({ key, value }: RegisterWrite): string {
   return JSON.stringify([key, value]);
 }
 
-/** A longer history is cut to its beginning only. */
-const MOST_TRIED = 100;
+/** Longer histories are only truncated, not minimized. */
+const MAX_TRIED = 100;
 
-/**
- * What is left when every operation is taken away without which the rest is still not linearizable. Only such are tried
- * whose absence cannot make a linearizable history look otherwise: reads, and writes that no read found.
- */
-export function shortest(history: RegisterHistory): readonly RegisterOperation[] {
+/** Minimizes a counterexample. Removes only reads and unread writes, which cannot create a false violation. */
+export function minimalCounterexample(history: RegisterHistory): readonly RegisterOperation[] {
   const isWrong = (operations: readonly RegisterOperation[]): boolean =>
     linearizability({ ...history, operations }) === "not-linearizable";
-  let left = beginning(history.operations, isWrong);
-  if (left.length > MOST_TRIED) return left.slice(-MOST_TRIED);
-  // Reads first: without them more writes are not needed.
+  let left = failingPrefix(history.operations, isWrong);
+  if (left.length > MAX_TRIED) return left.slice(-MAX_TRIED);
+  // Reads first, because that makes more writes removable.
   for (const one of left.toSorted((a, b) => Number(a.act.kind === "write") - Number(b.act.kind === "write"))) {
     const without = left.filter((other) => other !== one);
     const isRead = valuesRead(without);
@@ -215,8 +199,8 @@ export function shortest(history: RegisterHistory): readonly RegisterOperation[]
   return left;
 }
 
-/** The operations up to the answer of the first read that cannot be explained. */
-function beginning(
+/** Truncates after the first unexplainable read. */
+function failingPrefix(
   operations: readonly RegisterOperation[],
   isWrong: (operations: readonly RegisterOperation[]) => boolean,
 ): readonly RegisterOperation[] {
@@ -241,11 +225,10 @@ export interface Epoch {
   readonly name: "before the fault" | "after convergence";
   readonly fromMs: number;
   readonly untilMs: number;
-  /** What was sent from here on and acknowledged before the epoch must be there when it begins; older writes may be lost by design. */
+  /** A restore may have dropped writes from before this time. */
   readonly knownFromMs: number;
 }
 
-/** The reads of an epoch by key: sent in it, and answered in it. */
 export function readsOf(
   operations: readonly OperationEntry[],
   { fromMs, untilMs }: Epoch,
@@ -258,7 +241,7 @@ export function readsOf(
   );
 }
 
-/** The history of some keys in an epoch. Leaving the other keys out leaves a linearizable history linearizable. */
+/** Dropping other keys preserves linearizability. */
 export function historyOf(
   keys: readonly string[],
   reads: ReadonlyMap<string, readonly OperationEntry[]>,
@@ -273,7 +256,7 @@ export function historyOf(
     for (const write of histories.byKey.get(key)?.writes ?? []) {
       if (write.sentAtMs >= epoch.untilMs) continue;
       if (write.outcome === "acknowledged" && write.atMs < epoch.fromMs) {
-        // What an earlier one left is no longer what this key holds.
+        // This write replaces the earlier value.
         initial.delete(key);
         if (write.sentAtMs >= epoch.knownFromMs) initial.set(key, write.valueHash);
         continue;
@@ -286,7 +269,7 @@ export function historyOf(
   }
   const operations = [...requests.values()].flatMap(({ write, writes }) => {
     const answered = write.outcome === "acknowledged" && write.atMs < epoch.untilMs;
-    // Without an answer, what nobody read need not have happened. A refused put that was read is told of elsewhere.
+    // An unanswered write that was never read can be dropped. Another check reports visible refused puts.
     const matters = answered || writes.some((isRead ??= valuesRead(found)));
     if (!matters || (write.outcome === "refused" && write.op === "delete")) return [];
     const returnMs = answered ? write.atMs : Infinity;

@@ -1,21 +1,18 @@
-/** Where writes lie by the recovery point. Not its business: what is lost (examine.ts), and whether it may be (account.ts). */
-import type { HeldKey, Ledger, RecoveryPointEntry } from "../ledger/index.ts";
+import type { HeldKey, Ledger, LedgerEntry, RecoveryPointEntry } from "../ledger/index.ts";
 import type { Timeline } from "../measure/index.ts";
-import { explainKey } from "./explain-key.ts";
-import type { Histories, WriteEntry } from "./key-histories.ts";
+import { explainKey, type Histories, type WriteEntry } from "./key-histories.ts";
 import type { Sides } from "./loss-ranges.ts";
+import type { MemberReadBack } from "./read-backs.ts";
 import { revisionOf, type Revision } from "./revision.ts";
 import { unsupportedOf } from "./unsupported-features.ts";
 
-/** The recovery point, and where writes lie by it. */
 export interface Point {
-  /** Null when it is not known, undefined when the drill recorded none. */
+  /** Null if unknown; undefined if the drill recorded none. */
   readonly revision: string | null | undefined;
-  /** Whether it is known on which side of it a write lies. */
   readonly isKnown: boolean;
-  /** Whether an acknowledged write lies beyond it: then it is lost by design, if it is lost and nothing speaks against that. */
+  /** For acknowledged writes. */
   readonly isAfter: (write: WriteEntry) => boolean;
-  /** The same of a write that was never answered, had it been acknowledged. */
+  /** For unanswered writes. */
   readonly sidesOf: (write: WriteEntry) => Sides;
 }
 
@@ -24,7 +21,6 @@ const NOTHING_BEYOND: Pick<Point, "isAfter" | "sidesOf"> = {
   sidesOf: () => ({ toBeKept: true, afterRecoveryPoint: false }),
 };
 
-/** The point of a record. */
 export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histories: Histories): Point {
   const { entries, header } = ledger;
   const { recoveryPoint } = header.plan;
@@ -41,7 +37,7 @@ export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histor
     return { revision, isKnown: false, isAfter: () => false, sidesOf: () => sides };
   }
   const isAfter = (write: WriteEntry): boolean => write.atMs < runbookStartedAtMs && isBeyond(write);
-  // From here on the store was beyond the point, and whatever was sent later has a later revision.
+  // Writes sent after this time have a revision beyond the point.
   let passedAtMs = entry.atMs;
   for (const write of histories.writes)
     if (write.outcome === "acknowledged" && write.atMs < passedAtMs && isAfter(write)) passedAtMs = write.atMs;
@@ -57,8 +53,8 @@ export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histor
 }
 
 /**
- * The revision up to which a backup that this step makes must hold everything: whatever was acknowledged an election time-out before has
- * reached every healthy member. Null when no preparation is on record.
+ * A backup must contain all writes acknowledged one election timeout before it began, since these have reached every
+ * healthy member.
  */
 function mustBeBackedUp({ entries, header }: Ledger, step: string, { writes }: Histories): string | null {
   const begun = entries.flatMap((one) =>
@@ -77,14 +73,14 @@ function mustBeBackedUp({ entries, header }: Ledger, step: string, { writes }: H
   return String(last);
 }
 
-/** Whether a write lies beyond the point; null when the point is not known. */
+/** Null if the recovery point is unknown. */
 function beyondOf(
   ledger: Ledger,
   entry: RecoveryPointEntry,
   histories: Histories,
 ): ((write: WriteEntry) => boolean) | null {
   const hasRevisions = unsupportedOf(ledger).unsupported.revisions === undefined;
-  // Of a runbook that promises to keep nothing everything of before lies beyond it.
+  // If the runbook promises to keep nothing, every write is after the point.
   if (!hasRevisions && ledger.header.plan.recoveryPoint.kind === "nothing") return () => true;
   if (!hasRevisions) return beyondWhatWasHeld(ledger, entry, histories);
   if (entry.revision === null) return null;
@@ -92,10 +88,7 @@ function beyondOf(
   return ({ revision }) => revision !== null && revisionOf(revision) > limit;
 }
 
-/**
- * Beyond what the survivor itself held lies each write that comes after the one which explains what it held of the key. A value that
- * nobody wrote explains nothing, and excuses nothing.
- */
+/** Without revisions, the survivor's value of each key defines the point. A phantom value excuses nothing. */
 function beyondWhatWasHeld(
   { entries }: Ledger,
   { values }: RecoveryPointEntry,
@@ -113,4 +106,125 @@ function beyondWhatWasHeld(
     const { index, phantom } = explainKey(history, held.get(write.key) ?? null);
     return !phantom && history.writes.indexOf(write) > index;
   };
+}
+
+// A restore rolls the store back, so it loses all writes after some point. Any other pattern of loss is a failure, even
+// after the recovery point.
+
+export interface RollbackInput {
+  readonly entries: readonly LedgerEntry[];
+  readonly timeline: Timeline;
+  readonly histories: Histories;
+  readonly members: readonly MemberReadBack[];
+  readonly isAfterPoint: (write: WriteEntry) => boolean;
+  /** The runbook may rewrite this write, so its revision does not show how far the store went back. */
+  readonly isExempt: (write: WriteEntry) => boolean;
+  /** Without revisions, client timestamps order the writes. */
+  readonly hasRevisions: boolean;
+}
+
+export interface Objections {
+  /** Why a rollback cannot explain this loss, or null. */
+  readonly toLoss: (write: WriteEntry, missingOn: readonly string[]) => string | null;
+  /** Whether the write was certainly present after the runbook. */
+  readonly wasThere: (write: WriteEntry) => boolean;
+}
+
+export function objectionsToRollback(ground: RollbackInput): Objections {
+  const members = ground.members.filter((one) => one.complete);
+  const readBy = once(() => readsAfterTheRunbook(ground));
+  const kept = new Map<MemberReadBack["held"], WriteEntry | null>();
+  const lastKept = ({ held }: MemberReadBack): WriteEntry | null => {
+    const known = kept.get(held);
+    if (known !== undefined) return known;
+    const found = newestSurvivingPut(ground, held);
+    kept.set(held, found);
+    return found;
+  };
+  const isLater = (one: WriteEntry, other: WriteEntry): boolean =>
+    ground.hasRevisions ? BigInt(one.revision ?? 0) > BigInt(other.revision ?? 0) : one.sentAtMs > other.atMs;
+  const holeIn = (member: MemberReadBack, write: WriteEntry): WriteEntry | null => {
+    const later = lastKept(member);
+    return later !== null && isLater(later, write) ? later : null;
+  };
+  return {
+    toLoss: (write, missingOn) => {
+      const lacking = new Set(missingOn);
+      for (const member of members) {
+        const { node, pass } = member;
+        if (!lacking.has(`${node} ${pass}`)) {
+          if (pass === "after-convergence" && lacking.has(`${node} after-restart`))
+            return `${node} had kept it until the restart`;
+          continue;
+        }
+        const later = holeIn(member, write);
+        if (later !== null) return `${node} holds ${later.op} ${later.id} ${howLater(later)}`;
+      }
+      const read = write.valueHash === null ? undefined : readBy().get(write.valueHash);
+      return read === undefined ? null : `read ${read} found it after the runbook`;
+    },
+    wasThere: (write) =>
+      (write.valueHash !== null && readBy().has(write.valueHash)) ||
+      members.some((member) => isApplied(write, member, ground) || holeIn(member, write) !== null),
+  };
+}
+
+function howLater({ revision }: WriteEntry): string {
+  return revision === null ? "which was sent after its answer" : `at the later revision ${revision}`;
+}
+
+/** Its value is present, or only this delete explains the missing key. */
+function isApplied(write: WriteEntry, { held }: MemberReadBack, { histories, isAfterPoint }: RollbackInput): boolean {
+  if (write.op === "put") return held.get(write.key)?.valueHash === write.valueHash;
+  return !held.has(write.key) && provesDelete(write, histories, isAfterPoint);
+}
+
+/** A missing key proves a delete if that was the last write and the put before it had to survive. */
+export function provesDelete(
+  write: WriteEntry,
+  { byKey }: Histories,
+  isAfterPoint: (write: WriteEntry) => boolean,
+): boolean {
+  if (write.op !== "delete" || write.outcome !== "acknowledged") return false;
+  const applicable = (byKey.get(write.key)?.writes ?? []).filter((one) => one.outcome !== "refused");
+  const before = applicable.at(-2);
+  return (
+    applicable.at(-1) === write && before?.op === "put" && before.outcome === "acknowledged" && !isAfterPoint(before)
+  );
+}
+
+/** Read ids by the value that they returned. */
+function readsAfterTheRunbook({ entries, timeline }: RollbackInput): ReadonlyMap<string, number> {
+  const { runbookEndedAtMs } = timeline;
+  const found = new Map<string, number>();
+  if (runbookEndedAtMs === null) return found;
+  for (const one of entries) {
+    if (one.kind !== "operation" || one.op !== "get" || one.outcome !== "acknowledged") continue;
+    if (one.valueHash !== null && one.sentAtMs > runbookEndedAtMs) found.set(one.valueHash, one.id);
+  }
+  return found;
+}
+
+/** The newest surviving put from before the runbook: the store cannot have rolled back further. */
+function newestSurvivingPut(
+  { hasRevisions, histories, timeline: { runbookStartedAtMs }, isExempt }: RollbackInput,
+  held: MemberReadBack["held"],
+): WriteEntry | null {
+  if (runbookStartedAtMs === null) return null;
+  let last: WriteEntry | null = null;
+  for (const write of histories.writes) {
+    const { outcome, op, atMs, revision, key, sentAtMs, valueHash } = write;
+    if (outcome !== "acknowledged" || op !== "put" || atMs >= runbookStartedAtMs) continue;
+    const item = held.get(key);
+    if (item?.valueHash !== valueHash || item.revision !== revision || isExempt(write)) continue;
+    if (!hasRevisions && (last === null || sentAtMs > last.sentAtMs)) last = write;
+    if (hasRevisions && revision !== null && (last === null || BigInt(revision) > BigInt(last.revision ?? 0)))
+      last = write;
+  }
+  return last;
+}
+
+function once<T>(make: () => T): () => T {
+  let made: { readonly value: T } | null = null;
+  return () => (made ??= { value: make() }).value;
 }

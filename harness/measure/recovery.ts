@@ -1,25 +1,23 @@
-/**
- * From a ledger to the marks of the run's clock and to the recovery time, an interval. Pure.
- * Not its business: whether that is good enough (integrity/).
- */
 import {
   wasServed,
   type FaultEntry,
   type GridPlan,
+  type JudgementPlan,
   type Ledger,
   type LedgerEntry,
+  type Phase,
+  type PhaseEntry,
   type StepEntry,
 } from "../ledger/index.ts";
-import { nodePlaces, type NodePlace } from "./cluster.ts";
-import { steadyTracker, type SteadyStatus, type SteadyTracker, type WrongAtEnd } from "./steady.ts";
+import { nodePlaces, startingNodes, type NodePlace } from "./cluster.ts";
+import { steadyTracker, type SteadyPlan, type SteadyStatus, type SteadyTracker, type WrongAtEnd } from "./steady.ts";
 
-/** The marks of the run's clock. */
 export interface Timeline {
   readonly injectedAtMs: number | null;
   /** Send time of the first operation or probe sent after the injection that was not acknowledged. */
   readonly firstFailureAtMs: number | null;
   readonly detectedAtMs: number | null;
-  /** When a fault that ends by itself had ended; null of one that is for good, or did not end. */
+  /** Null unless the fault healed by itself. */
   readonly faultEndedAtMs: number | null;
   readonly runbookStartedAtMs: number | null;
   readonly runbookEndedAtMs: number | null;
@@ -29,18 +27,16 @@ export interface Timeline {
   readonly steadyAgainSinceMs: number | null;
 }
 
-/** A part of the recovery time. */
 export interface RecoveryPart {
   readonly part: "visible-after" | "detection" | "reaction" | "runbook" | "until-fault-ends" | "settling";
   readonly durationMs: number;
-  /** What of the runbook's part each of its steps took, and the time between them, adding up to it; empty for other parts. */
+  /** Only for the runbook's part; they add up to it. */
   readonly steps: readonly StepPart[];
 }
 
-/** What one step took of the runbook's part, or (id null) what lay before, between and after the steps. */
+/** A null id stands for the time outside the steps. */
 export interface StepPart {
   readonly id: string | null;
-  /** The line of the runbook; null with the id. */
   readonly line: number | null;
   readonly durationMs: number;
 }
@@ -49,37 +45,32 @@ export interface StepPart {
 export interface RecoveryTime {
   /** Null when nothing was injected. */
   readonly low: number | null;
-  /** Null when it never converged while it was watched. */
+  /** Null if the cluster did not converge. */
   readonly high: number | null;
-  /** True when it never converged: then it is longer than `low`. */
+  /** The cluster did not converge, so only `low` is known. */
   readonly censored: boolean;
 }
 
-/** Everything about time that a ledger says. */
 export interface Recovery {
   readonly timeline: Timeline;
   readonly recoveryTimeMs: RecoveryTime;
   /** The parts of the recovery time in order; their sum is `recoveryTimeMs.high`. Empty when there is no recovery. */
   readonly parts: readonly RecoveryPart[];
   readonly relapses: number;
-  /** How steady state stood when the wait for it ended; null when nothing was injected. */
+  /** At the end of the wait; null if nothing was injected. */
   readonly status: SteadyStatus | null;
-  /** What was seen to be wrong when the wait ended; null when nothing was injected. */
   readonly wrongAtEnd: WrongAtEnd | null;
-  /** What is watched: entries after the injection and before the read-back, in the ledger's order. */
+  /** Entries between the injection and the read-back. */
   readonly watched: readonly LedgerEntry[];
-  /** Whether the wait for convergence was ended by the drill, not by the end of the record. */
+  /** False if the ledger ends during the wait. */
   readonly waitEnded: boolean;
-  /** How long it was watched for convergence, from the injection on; null when nothing was injected. */
   readonly watchedForMs: number | null;
 }
 
-/** The names of the nodes, in the order in which they were made. */
 export function nodeNames(entries: readonly LedgerEntry[]): readonly string[] {
   return [...new Set(entries.filter((entry) => entry.kind === "node").map((entry) => entry.node))];
 }
 
-/** Measures the recovery that a ledger records. */
 export function measureRecovery(ledger: Ledger): Recovery {
   const { entries } = ledger;
   const injectedIndex = entries.findIndex(isInjecting);
@@ -96,7 +87,7 @@ export function measureRecovery(ledger: Ledger): Recovery {
     null;
   const runbookStartedAtMs = runbook("started");
   const runbookEndedAtMs = runbook("ended");
-  // While the runbook may still act, nothing is steady "again" (convergence, docs/glossary.md).
+  // Convergence cannot begin while the runbook may still act.
   const runbookIsOver = runbookStartedAtMs === null || runbookEndedAtMs !== null;
   const since = status?.holdComplete === true && runbookIsOver && !isBeingLifted(watched) ? status.since : null;
 
@@ -124,22 +115,21 @@ export function measureRecovery(ledger: Ledger): Recovery {
   };
 }
 
-/** Whether this entry announces the injection: its time is the instant from which recovery is measured. */
-export function isInjecting(entry: LedgerEntry): entry is FaultEntry {
+/** Recovery time is measured from this entry. */
+function isInjecting(entry: LedgerEntry): entry is FaultEntry {
   return entry.kind === "fault" && entry.event === "injecting";
 }
 
-/** Whether the fault was begun to be ended and its end is not on record: it may act yet. */
+/** The fault is still healing and may act again. */
 function isBeingLifted(watched: readonly LedgerEntry[]): boolean {
   return watched.findLast((entry): entry is FaultEntry => entry.kind === "fault")?.event === "lifting";
 }
 
-/** A teardown that comes before the read-back ends a drill that was cut short: nothing was decided by then. */
+/** A teardown before the read-back means that the drill was cut short. */
 function isTeardown(entry: LedgerEntry | undefined): boolean {
   return entry?.kind === "phase" && entry.phase === "teardown";
 }
 
-/** The phases that follow the wait for convergence. */
 export function endsTheWait(entry: LedgerEntry): boolean {
   return entry.kind === "phase" && ["read-back", "rolling-restart", "teardown"].includes(entry.phase);
 }
@@ -158,14 +148,11 @@ function recoveryTime(
   if (injectedAtMs === null || status === null) return { low: null, high: null, censored: false };
   const sinceInjection = (ms: number): number => microseconds(ms - injectedAtMs) / 1000;
   if (since !== null) return { low: sinceInjection(since.lowMs), high: sinceInjection(since.highMs), censored: false };
-  // Only what was seen is claimed: it was last seen not to be steady by the probe that was sent then.
+  // Claim only what was observed: the send time of the last failed probe.
   return { low: sinceInjection(status.notSteadyBeforeMs), high: null, censored: true };
 }
 
-/**
- * Send time of the first operation or service probe, sent after the injection, that was not served. That a spare refuses a probe is
- * no failure: it has no member.
- */
+/** Ignores spares, which have no member. */
 export function firstFailureAtMs(
   watched: readonly LedgerEntry[],
   injectedAtMs: number,
@@ -183,10 +170,7 @@ export function firstFailureAtMs(
   return firstMs;
 }
 
-/**
- * Answer time of the first acknowledged service probe after the service was gone: after no member had acknowledged one
- * for longer than a probe may take. Null when it was never gone, or never came back.
- */
+/** The first successful probe after an outage longer than the probe timeout. */
 export function firstServiceAtMs(
   entries: readonly LedgerEntry[],
   watched: readonly LedgerEntry[],
@@ -204,19 +188,12 @@ export function firstServiceAtMs(
   return null;
 }
 
-/** A time in whole microseconds: the finest that the run's clock tells. Floats do not add up. */
-export function microseconds(ms: number): number {
+/** Integers, so that the parts add up exactly. */
+function microseconds(ms: number): number {
   return Math.round(ms * 1000);
 }
 
-/**
- * Splits the time from injection to steady-again at the marks between them; empty when one of the two is missing.
- *
- * Each mark is kept between the one before it and steady-again, so that no part is negative and the sum is the whole. A
- * mark that is missing ends no part: its part is left out, and its time belongs to the next part that has an end. The
- * hold can begin before the runbook's last look is over; then the runbook's part ends there and settling is 0. Where nobody
- * follows a runbook, the end of a fault that ends by itself is a mark too: settling is then the time of healing.
- */
+/** Marks are clamped, so that no part is negative and the parts add up. A missing mark's time goes to the next part. */
 export function recoveryParts(timeline: Timeline, entries: readonly LedgerEntry[] = []): readonly RecoveryPart[] {
   const { injectedAtMs, steadyAgainSinceMs } = timeline;
   if (injectedAtMs === null || steadyAgainSinceMs === null) return [];
@@ -242,7 +219,6 @@ export function recoveryParts(timeline: Timeline, entries: readonly LedgerEntry[
   return parts;
 }
 
-/** Each step that ran, cut to the span and to what the step before it left; last, when any ran, the rest of the span. */
 function stepParts(
   entries: readonly LedgerEntry[],
   span: {
@@ -251,7 +227,7 @@ function stepParts(
     readonly sinceInjectionUs: (ms: number) => number;
   },
 ): readonly StepPart[] {
-  // What was prepared before the disaster is no part of the recovery.
+  // Preparation steps are not part of the recovery.
   const ran = entries.filter(
     (entry): entry is StepEntry => entry.kind === "step" && entry.part === "recovery" && entry.startMs !== null,
   );
@@ -268,4 +244,182 @@ function stepParts(
       return { id, line, durationMs: tookUs / 1000 };
     });
   return steps.length === 0 ? [] : [...steps, { id: null, line: null, durationMs: restUs / 1000 }];
+}
+
+export interface SteadyWindow {
+  readonly status: SteadyStatus;
+  /** A full hold was completed at some point. */
+  readonly heldOnce: boolean;
+  readonly wrongAtEnd: WrongAtEnd;
+}
+
+export function steadyBeforeFault(ledger: Ledger): SteadyWindow {
+  const index = ledger.entries.findIndex(isInjecting);
+  const endIndex = index < 0 ? ledger.entries.length : index;
+  // The runbook may promise other members than the starting ones.
+  const voters = startingNodes(nodePlaces(ledger.entries)).length;
+  return fold(ledger, endIndex, 0, {
+    ...ledger.header.plan,
+    steadyState: { ...ledger.header.plan.steadyState, voters },
+  });
+}
+
+/** For controls in which the cluster must stay down. */
+export function steadyWhileWaiting(ledger: Ledger): SteadyWindow | null {
+  const index = ledger.entries.findIndex(isInjecting);
+  const injection = ledger.entries[index];
+  if (injection === undefined) return null;
+  const end = ledger.entries.findIndex((entry, at) => at > index && endsTheWait(entry));
+  return fold(ledger, end < 0 ? ledger.entries.length : end, injection.atMs);
+}
+
+const afterRestart = new WeakMap<Ledger, SteadyWindow | null>();
+
+/** Cached, because many checks use it. Null if the rolling restart has no result. */
+export function steadyAfterRestart(ledger: Ledger): SteadyWindow | null {
+  const known = afterRestart.get(ledger);
+  if (known !== undefined) return known;
+  const lastRestart = ledger.entries.findLast((entry) => entry.kind === "restart" && entry.event === "restarted");
+  const end = ledger.entries.findLastIndex(
+    (entry) => entry.kind === "restart" && (entry.event === "steady-again" || entry.event === "not-steady"),
+  );
+  const window = lastRestart === undefined || end < 0 ? null : fold(ledger, end, lastRestart.atMs);
+  afterRestart.set(ledger, window);
+  return window;
+}
+
+function fold(
+  ledger: Ledger,
+  endIndex: number,
+  notBeforeMs: number,
+  plan: SteadyPlan = ledger.header.plan,
+): SteadyWindow {
+  const entries = ledger.entries.slice(0, endIndex);
+  const endMs = (ledger.entries[endIndex] ?? entries.at(-1))?.atMs ?? notBeforeMs;
+  const tracker = steadyTracker(plan, nodePlaces(ledger.entries), { notBeforeMs });
+  let heldOnce = false;
+  for (const entry of entries) {
+    tracker.observe(entry);
+    // Evaluated only on cluster probes, so a hold that breaks before the next one does not count.
+    if (!heldOnce && entry.kind === "cluster-probe") heldOnce = tracker.status().holdComplete;
+  }
+  return {
+    status: tracker.status(),
+    heldOnce: heldOnce || tracker.status().holdComplete,
+    wrongAtEnd: tracker.wrongAtEnd(endMs),
+  };
+}
+
+// Breaks down a run's duration for the report. It does not affect the verdict.
+
+/** Milliseconds that add up to the run's duration. */
+export interface TimeSpent {
+  readonly runbook: number;
+  /** Elections, starts, catching up and graceful stops. */
+  readonly cluster: number;
+  /** Planned waits: warm-up, alert delay, fault duration, holds and watch delivery. */
+  readonly waits: number;
+  /** Provisioning, injection, read-backs and teardown. */
+  readonly harness: number;
+}
+
+const WAITS_FOR_THE_CLUSTER: ReadonlySet<Phase> = new Set([
+  "steady-state",
+  "detection",
+  "convergence",
+  "watches",
+  "rolling-restart",
+  "old-data",
+  "upgrade",
+]);
+
+/** The half-second holds before the fault and between restarts count as cluster time. */
+export function timeSpent(
+  recorded: readonly LedgerEntry[],
+  plan: Pick<JudgementPlan, "checks" | "holdForMs" | "detection">,
+  { faultEndedAtMs, steadyAgainSinceMs }: Pick<Timeline, "faultEndedAtMs" | "steadyAgainSinceMs">,
+): TimeSpent {
+  const wholeUs = microseconds(recorded.reduce((latest, { atMs }) => Math.max(latest, atMs), 0));
+  // Filtered once, because every phase scans the entries.
+  const entries = recorded.filter(({ kind }) => kind !== "operation");
+  const spentUs = { runbook: 0, cluster: 0, waits: 0 };
+  for (const { phase, fromMs, untilMs } of spans(entries, wholeUs / 1000)) {
+    const lengthUs = microseconds(untilMs) - microseconds(fromMs);
+    const waitsUs = Math.min(
+      lengthUs,
+      microseconds(waitsMs(phase, { entries, plan, faultEndedAtMs, steadyAgainSinceMs, fromMs, untilMs })),
+    );
+    const runbookUs = Math.min(lengthUs - waitsUs, runbookTimeUs(entries, fromMs, untilMs));
+    spentUs.waits += waitsUs;
+    spentUs.runbook += runbookUs;
+    if (WAITS_FOR_THE_CLUSTER.has(phase)) spentUs.cluster += lengthUs - waitsUs - runbookUs;
+  }
+  const { runbook, cluster, waits } = spentUs;
+  return {
+    runbook: runbook / 1000,
+    cluster: cluster / 1000,
+    waits: waits / 1000,
+    harness: (wholeUs - runbook - cluster - waits) / 1000,
+  };
+}
+
+interface Span {
+  readonly phase: Phase;
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+function spans(entries: readonly LedgerEntry[], endMs: number): readonly Span[] {
+  const phases = entries.filter((entry): entry is PhaseEntry => entry.kind === "phase");
+  return phases.map(({ atMs, phase }, index) => ({ phase, fromMs: atMs, untilMs: phases[index + 1]?.atMs ?? endMs }));
+}
+
+function waitsMs(
+  phase: Phase,
+  run: {
+    readonly entries: readonly LedgerEntry[];
+    readonly plan: Pick<JudgementPlan, "checks" | "holdForMs" | "detection">;
+    readonly faultEndedAtMs: number | null;
+    readonly steadyAgainSinceMs: number | null;
+    readonly fromMs: number;
+    readonly untilMs: number;
+  },
+): number {
+  switch (phase) {
+    case "workload":
+      return Infinity;
+    case "preparation":
+      // The warm-up begins when the last step of the preparation is over.
+      return run.untilMs - preparedAtMs(run.entries, run.untilMs);
+    case "detection":
+      return run.plan.detection.kind === "none" ? 0 : run.plan.detection.unavailableForMs;
+    case "convergence":
+      // The hold can begin during the runbook's last read-only step.
+      return (
+        Math.max(0, (run.faultEndedAtMs ?? run.fromMs) - run.fromMs) +
+        (run.steadyAgainSinceMs === null ? 0 : Math.min(run.plan.holdForMs, run.untilMs - run.steadyAgainSinceMs))
+      );
+    case "watches":
+      return run.plan.checks.find((check) => check.id === "watches-told")?.deliverWithinMs ?? 0;
+    case "rolling-restart":
+      return run.entries.some((entry) => entry.kind === "restart" && entry.event === "steady-again")
+        ? run.plan.holdForMs
+        : 0;
+    default:
+      return 0;
+  }
+}
+
+function preparedAtMs(entries: readonly LedgerEntry[], elseMs: number): number {
+  const ended = entries.find((one) => one.kind === "runbook" && one.part === "preparation" && one.event === "ended");
+  return ended?.atMs ?? elseMs;
+}
+
+function runbookTimeUs(entries: readonly LedgerEntry[], fromMs: number, untilMs: number): number {
+  let us = 0;
+  for (const entry of entries) {
+    if (entry.kind !== "step" || entry.startMs === null || entry.startMs < fromMs || entry.startMs >= untilMs) continue;
+    us += microseconds(Math.min(entry.endMs ?? entry.atMs, untilMs)) - microseconds(entry.startMs);
+  }
+  return us;
 }

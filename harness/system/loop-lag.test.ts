@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { manualClock } from "../core/manual-clock.ts";
+import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { watchLoopLag } from "./loop-lag.ts";
+import { watchLoopLag } from "./service-probes.ts";
 
 test("a standstill is recorded with its length, nothing is left out between entries, and the rest is told at the end", async () => {
   const clock = manualClock();
@@ -24,7 +24,7 @@ test("a standstill is recorded with its length, nothing is left out between entr
   await clock.advance(1500);
   stopping.abort();
   await watch.ended;
-  expect(watch.stoodStillMs()).toBe(500);
+  expect(watch.stalledMs()).toBe(500);
   expect(entries).toEqual([
     { kind: "loop-lag", loop: "probes", atMs: 1000, sinceMs: 0, maxLagMs: 0 },
     { kind: "loop-lag", loop: "probes", atMs: 2000, sinceMs: 1000, maxLagMs: 500 },

@@ -1,40 +1,32 @@
-/**
- * A store's folder for the readers in inspect/. Files are opened for reading only, where the system allows it without a trace in their access
- * times; no lock is asked for or taken.
- */
+/** Opens a data folder read-only, without locks and, if permitted, without changing access times. */
 import { closeSync, constants, fstatSync, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError, messageOf } from "../core/index.ts";
 import type { FolderView, ViewedFile } from "../inspect/index.ts";
+import { codeOf } from "./http-exchange.ts";
 
-/** Folders below the store's own that are looked into: etcd's files lie in member/wal. */
-const DEEPEST = 3;
+/** etcd's files are in member/wal. */
+const MAX_DEPTH = 3;
 
 const PHASE = "inspect";
 
-/** A folder, and whether it changed since it was opened. */
 export interface OpenedFolder extends FolderView, Disposable {
-  /** When a file in it was written last, as a listing shows it: milliseconds since 1970; null of an empty folder. */
+  /** The newest modification time; null for an empty folder. */
   readonly writtenAtUnixMs: number | null;
-  /** What changed in it while it was open: somebody uses the store. Undefined: nothing that can be seen. */
+  /** Names a file that changed since opening, which means that the store is in use. */
   change(): string | undefined;
 }
 
-/**
- * Opens a folder.
- * @param path where it is
- * @param shown as the person named it
- * @throws DrillError `usage` when it is no folder; `environment` when it, or a file in it, may not be read
- */
+/** `shown` is the path as the user typed it. */
 export function openStoreFolder(path: string, shown: string): OpenedFolder {
-  const before = listed(path, shown);
+  const before = listFiles(path, shown);
   const open = new Map<string, number>();
   return {
     path: shown,
     files: before.map(({ name, sizeBytes }) => ({ name, sizeBytes })),
     writtenAtUnixMs: before.length === 0 ? null : Math.max(...before.map(({ changedAtMs }) => changedAtMs)),
     read(name, fromByte, lengthBytes) {
-      const file = open.get(name) ?? opened(join(path, name), `${shown}/${name}`);
+      const file = open.get(name) ?? openReadOnly(join(path, name), `${shown}/${name}`);
       open.set(name, file);
       const bytes = Buffer.alloc(Math.min(lengthBytes, Math.max(0, fstatSync(file).size - fromByte)));
       let filled = 0;
@@ -43,7 +35,7 @@ export function openStoreFolder(path: string, shown: string): OpenedFolder {
       }
       return bytes.subarray(0, filled);
     },
-    change: () => changeBetween(before, listed(path, shown)),
+    change: () => changeBetween(before, listFiles(path, shown)),
     [Symbol.dispose]() {
       for (const file of open.values()) closeSync(file);
       open.clear();
@@ -55,14 +47,14 @@ interface ListedFile extends ViewedFile {
   readonly changedAtMs: number;
 }
 
-function listed(path: string, shown: string): readonly ListedFile[] {
+function listFiles(path: string, shown: string): readonly ListedFile[] {
   const files: ListedFile[] = [];
   const look = (below: string, depth: number): void => {
     for (const { name } of withReason(shown, () => readdirSync(join(path, below), { withFileTypes: true }))) {
       const inside = below === "" ? name : `${below}/${name}`;
-      // A link is followed: a WAL may lie on a disk of its own. One that leads nowhere, or a file that just went away, is none.
+      // Follow symlinks, since the WAL can be on another disk. Skip dangling ones.
       const stats = statSync(join(path, inside), { throwIfNoEntry: false });
-      if (stats?.isDirectory() === true && depth < DEEPEST) look(inside, depth + 1);
+      if (stats?.isDirectory() === true && depth < MAX_DEPTH) look(inside, depth + 1);
       if (stats?.isFile() === true) files.push({ name: inside, sizeBytes: stats.size, changedAtMs: stats.mtimeMs });
     }
   };
@@ -70,19 +62,18 @@ function listed(path: string, shown: string): readonly ListedFile[] {
   return files.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-function opened(path: string, shown: string): number {
+function openReadOnly(path: string, shown: string): number {
   return withReason(shown, () => {
     try {
       return openSync(path, constants.O_RDONLY | (constants.O_NOATIME ?? 0));
     } catch (error) {
-      // Only the owner may leave the access time alone.
+      // Only the owner may use O_NOATIME.
       if (codeOf(error) !== "EPERM") throw error;
       return openSync(path, constants.O_RDONLY);
     }
   });
 }
 
-/** @throws DrillError with the remedy, for what a person can heal */
 function withReason<T>(shown: string, act: () => T): T {
   try {
     return act();
@@ -108,10 +99,6 @@ function withReason<T>(shown: string, act: () => T): T {
         throw new DrillError("environment", PHASE, `${shown} cannot be read: ${messageOf(error)}`, { cause: error });
     }
   }
-}
-
-function codeOf(error: unknown): unknown {
-  return error instanceof Error && "code" in error ? error.code : undefined;
 }
 
 function changeBetween(before: readonly ListedFile[], after: readonly ListedFile[]): string | undefined {

@@ -1,7 +1,4 @@
-/**
- * The probes of a drill: a fast grid of writes through each member, in a thread of its own where the cluster allows it, and
- * a slow grid of looks at the whole cluster. They record what they see and decide nothing.
- */
+/** Frequent write probes through each member, and slower status probes of the whole cluster. */
 import type { RunContext } from "../core/index.ts";
 import {
   HARNESS_STOOD_STILL,
@@ -12,10 +9,8 @@ import {
   type UnsupportedFeatures,
 } from "../ledger/index.ts";
 import type { Cluster, ProbeAccess } from "./cluster.ts";
-import { runGrid } from "./grid.ts";
-import { watchLoopLag } from "./loop-lag.ts";
+import { runGrid, runServiceProbes, stalledTooLong, watchLoopLag } from "./service-probes.ts";
 import { runProbeThread } from "./probe-thread.ts";
-import { runServiceProbes, stoodStillTooLong } from "./service-probes.ts";
 
 export interface ProbeOptions {
   readonly cluster: Cluster;
@@ -24,11 +19,7 @@ export interface ProbeOptions {
   readonly recorder: Recorder;
 }
 
-/**
- * Starts both grids and the watches on the event loops. Disposing ends them, waits for the probes under way (at most their
- * time-out) and closes their connections.
- * @returns a disposable that throws the ledger's error when the probes could not record.
- */
+/** Disposing waits for probes in flight and rethrows ledger errors. */
 export function startProbes(options: ProbeOptions): AsyncDisposable {
   const { cluster, plan, recorder, run } = options;
   const { clock } = run;
@@ -36,7 +27,7 @@ export function startProbes(options: ProbeOptions): AsyncDisposable {
   const signal = AbortSignal.any([stopping.signal, run.signal]);
   const record: Recorder["record"] = (entry) => recorder.record(entry);
   const watch = watchLoopLag({ loop: "drill", clock, record, signal });
-  const { stoodStillMs } = watch;
+  const { stalledMs } = watch;
   const access = threadAccess(cluster);
   const running = [
     watch.ended,
@@ -46,7 +37,7 @@ export function startProbes(options: ProbeOptions): AsyncDisposable {
       unsupported: plan.store.unsupported,
       run,
       recorder,
-      stoodStillMs,
+      stalledMs,
       signal,
     }),
     access === null || clock.baseInstantNs === null
@@ -58,7 +49,7 @@ export function startProbes(options: ProbeOptions): AsyncDisposable {
           grid: plan.serviceProbe,
           clock,
           record,
-          stoodStillMs,
+          stalledMs,
           signal,
         })
       : runProbeThread({
@@ -70,7 +61,7 @@ export function startProbes(options: ProbeOptions): AsyncDisposable {
         }),
   ];
   const ended = Promise.all(running);
-  // Nobody awaits it before the disposal; until then its failure must not end the process.
+  // Avoids an unhandled rejection before disposal.
   ended.catch(() => undefined);
   return {
     [Symbol.asyncDispose]: async () => {
@@ -81,7 +72,7 @@ export function startProbes(options: ProbeOptions): AsyncDisposable {
   };
 }
 
-/** What a thread needs to probe every member; null when one of them can only be probed from here. */
+/** Null if any member cannot be probed from another thread. */
 function threadAccess(cluster: Cluster): readonly { readonly node: string; readonly access: ProbeAccess }[] | null {
   const members = [];
   for (const { name } of cluster.nodes) {
@@ -95,45 +86,38 @@ function threadAccess(cluster: Cluster): readonly { readonly node: string; reado
 interface ClusterProbesOptions {
   readonly cluster: Cluster;
   readonly grid: GridPlan;
-  /** What no member of this store tells. */
   readonly unsupported: UnsupportedFeatures;
   readonly run: RunContext;
   readonly recorder: Recorder;
-  /** How long the loop that these probes run in has stood still so far. */
-  readonly stoodStillMs: () => number;
+  /** Total event-loop stall so far. */
+  readonly stalledMs: () => number;
   readonly signal: AbortSignal;
 }
 
-/**
- * Looks on the grid until aborted, and waits for the looks under way (at most their time-out). Hashes are asked at a
- * revision that each member had reached when it was last seen.
- * @throws what the recorder threw first.
- */
 async function runClusterProbes(options: ClusterProbesOptions): Promise<void> {
-  const { cluster, grid, unsupported, recorder, run, signal, stoodStillMs } = options;
+  const { cluster, grid, unsupported, recorder, run, signal, stalledMs } = options;
   const { timeoutMs } = grid;
   let hashAtRevision: string | undefined;
   const onTick = async (): Promise<void> => {
-    const stoodStillBeforeMs = stoodStillMs();
+    const stalledBeforeMs = stalledMs();
     const sentAtMs = run.clock.nowMs();
     const viewOptions = hashAtRevision === undefined ? { timeoutMs } : { timeoutMs, hashAtRevision };
     const seen = await Promise.all(cluster.nodes.map(async (node) => cluster.view(node.name, viewOptions)));
     hashAtRevision = commonRevision(seen);
-    const views = stoodStillTooLong(stoodStillMs() - stoodStillBeforeMs, timeoutMs)
-      ? seen.map((view) => unproven(view, unsupported))
+    const views = stalledTooLong(stalledMs() - stalledBeforeMs, timeoutMs)
+      ? seen.map((view) => markStalled(view, unsupported))
       : seen;
     recorder.record({ kind: "cluster-probe", atMs: run.clock.nowMs(), sentAtMs, views });
   };
   await runGrid({ clock: run.clock, signal, grid, what: "looks at the whole cluster", onTick });
 }
 
-/** A member that gave no answer, or not all of it, to a loop that stood still is not accused of it. */
-function unproven(view: MemberView, unsupported: UnsupportedFeatures): MemberView {
-  return isWhole(view, unsupported) ? view : { ...view, reason: HARNESS_STOOD_STILL };
+/** Do not blame a member for a reply that the stalled harness may have missed. */
+function markStalled(view: MemberView, unsupported: UnsupportedFeatures): MemberView {
+  return isComplete(view, unsupported) ? view : { ...view, reason: HARNESS_STOOD_STILL };
 }
 
-/** Whether nothing is missing that a look is judged by. A leader that is not known may be one that was not told. */
-function isWhole(
+function isComplete(
   { alarms, answered, clusterId, leaderId, memberId, members }: MemberView,
   unsupported: UnsupportedFeatures,
 ): boolean {
@@ -141,7 +125,7 @@ function isWhole(
   return answered && told.every((one) => one !== null);
 }
 
-/** The smallest revision that was seen, which every member has data up to; undefined when no member told one. */
+/** The lowest revision seen, so that every member can hash at it. */
 function commonRevision(views: readonly MemberView[]): string | undefined {
   const revisions = views.flatMap((view) => (view.revision === null ? [] : [BigInt(view.revision)]));
   const [first, ...rest] = revisions;

@@ -1,16 +1,18 @@
-/**
- * The fast grid: writes through each member, as an open model. Runs in whatever thread it is called in, and knows of none.
- * They record what they see and decide nothing.
- */
-import type { Clock } from "../core/index.ts";
-import { HARNESS_STOOD_STILL, type GridPlan, type ServiceProbeEntry } from "../ledger/index.ts";
-import type { StoreClient } from "./cluster.ts";
-import { runGrid } from "./grid.ts";
+/** Probes on a fixed schedule, and the event-loop monitor that validates them. */
+import { DrillError, formatMs, withTimeout, type Clock, type RunContext } from "../core/index.ts";
+import {
+  HARNESS_STOOD_STILL,
+  type GridPlan,
+  type LoopLagEntry,
+  type Recorder,
+  type ServiceProbeEntry,
+  type ServiceReadEntry,
+} from "../ledger/index.ts";
+import type { Cluster, StoreClient } from "./cluster.ts";
 
-/** Keys of the service probes begin with this; they are not in the workload's account. */
-export const PROBE_PREFIX = "drillbook/probe/";
+/** Not part of the workload's account. */
+const PROBE_PREFIX = "drillbook/probe/";
 
-/** A member, and the client by which it is probed. */
 export interface ProbedMember {
   readonly node: string;
   readonly client: StoreClient;
@@ -21,27 +23,19 @@ export interface ServiceProbesOptions {
   readonly grid: GridPlan;
   readonly clock: Clock;
   readonly record: (entry: ServiceProbeEntry) => void;
-  /** How long the loop that these probes run in has stood still so far. */
-  readonly stoodStillMs: () => number;
+  /** Total event-loop stall so far. */
+  readonly stalledMs: () => number;
   readonly signal: AbortSignal;
 }
 
-/**
- * A loop that stood still for more than this share of a probe's time-out gave the member too little of it. A smaller
- * standstill leaves enough: a healthy member answers within a twentieth of any time-out that makes sense.
- */
-const STANDSTILL_SHARE = 0.5;
+/** A longer stall invalidates a failed probe. A healthy member needs only a twentieth of the timeout. */
+const MAX_STALL_SHARE = 0.5;
 
-/** Whether a silence of the members proves nothing, since the loop that listened stood still for so much of the time-out. */
-export function stoodStillTooLong(stoodStillMs: number, timeoutMs: number): boolean {
-  return stoodStillMs > STANDSTILL_SHARE * timeoutMs;
+export function stalledTooLong(stalledMs: number, timeoutMs: number): boolean {
+  return stalledMs > MAX_STALL_SHARE * timeoutMs;
 }
 
-/**
- * Probes every member on the grid until aborted, waits for the probes under way (at most their time-out), and closes
- * the clients.
- * @throws what `record` threw first.
- */
+/** Runs until aborted, then waits for probes in flight and closes the clients. */
 export async function runServiceProbes(options: ServiceProbesOptions): Promise<void> {
   const { clock, grid, members, signal } = options;
   const grids = members.map(async (member) =>
@@ -61,18 +55,164 @@ export async function runServiceProbes(options: ServiceProbesOptions): Promise<v
   }
 }
 
-/** One write through one member: `ok` only if it was acknowledged. */
 function serviceProbe(options: ServiceProbesOptions, { client, node }: ProbedMember): () => Promise<void> {
-  const { clock, grid, record, stoodStillMs } = options;
+  const { clock, grid, record, stalledMs } = options;
   const key = `${PROBE_PREFIX}${node}`;
   return async () => {
-    const stoodStillBeforeMs = stoodStillMs();
+    const stalledBeforeMs = stalledMs();
     const sentAtMs = clock.nowMs();
     const { outcome, reason } = await client.put(key, String(sentAtMs));
     const seen = { kind: "service-probe", atMs: clock.nowMs(), node, sentAtMs } as const;
     if (outcome === "acknowledged") record({ ...seen, ok: true, reason: null });
-    else if (stoodStillTooLong(stoodStillMs() - stoodStillBeforeMs, grid.timeoutMs))
+    else if (stalledTooLong(stalledMs() - stalledBeforeMs, grid.timeoutMs))
       record({ ...seen, ok: null, reason: HARNESS_STOOD_STILL });
     else record({ ...seen, ok: false, reason });
   };
+}
+
+export interface GridOptions {
+  readonly clock: Clock;
+  readonly grid: GridPlan;
+  /** A plural noun for error messages. */
+  readonly what: string;
+  readonly signal: AbortSignal;
+  /** Must finish within the timeout. It never delays the next tick. */
+  readonly onTick: () => Promise<void>;
+}
+
+/** Allows for a loaded host. */
+const GRACE_MS = 5000;
+
+/** Ticks until aborted, then waits for ticks in flight. Missed ticks are skipped, since a burst would hide the gap. */
+export async function runGrid(options: GridOptions): Promise<void> {
+  const { clock, grid, onTick, what } = options;
+  const { periodMs, timeoutMs } = grid;
+  const failed = new AbortController();
+  const ending = AbortSignal.any([options.signal, failed.signal]);
+  const inFlight = new Set<Promise<void>>();
+  const startMs = clock.nowMs();
+  for (let turn = 0; !ending.aborted;) {
+    const tick = onTick()
+      .catch((error: unknown) => failed.abort(error))
+      .finally(() => inFlight.delete(tick));
+    inFlight.add(tick);
+    turn = Math.max(turn + 1, Math.floor((clock.nowMs() - startMs) / periodMs));
+    try {
+      await clock.sleep(startMs + turn * periodMs - clock.nowMs(), ending);
+    } catch (error) {
+      if (!ending.aborted) throw error;
+    }
+  }
+  const withinMs = timeoutMs + GRACE_MS;
+  const ended = await withTimeout(clock, Promise.all(inFlight), withinMs);
+  if (failed.signal.aborted) throw failed.signal.reason;
+  if (ended) return;
+  const message = `${inFlight.size} ${what} were still under way ${formatMs(withinMs)} after the last one was sent: the client does not keep its time-out of ${formatMs(timeoutMs)}, or tries again without end`;
+  throw new DrillError("harness", "probes", message);
+}
+
+export interface ServiceReadsOptions {
+  readonly cluster: Cluster;
+  readonly run: RunContext;
+  readonly recorder: Recorder;
+}
+
+/** Fits several reads into a period of one second. */
+const GRID: GridPlan = { periodMs: 200, timeoutMs: 900 };
+
+/** Sends local and linearizable reads to every node until disposed. */
+export function startServiceReads({ cluster, recorder, run }: ServiceReadsOptions): AsyncDisposable {
+  const stopping = new AbortController();
+  const signal = AbortSignal.any([stopping.signal, run.signal]);
+  const clients = cluster.nodes.map(({ name }) => ({
+    node: name,
+    client: cluster.openClient(name, { timeoutMs: GRID.timeoutMs }),
+  }));
+  const readings = clients.flatMap(({ client, node }) =>
+    (["local", "linearizable"] as const).map(async (read) =>
+      runGrid({
+        clock: run.clock,
+        signal,
+        grid: GRID,
+        what: `${read} reads through ${node}`,
+        onTick: async () => {
+          const sentAtMs = run.clock.nowMs();
+          const seen = await readOnce(client, node, read);
+          recorder.record({ kind: "service-read", atMs: run.clock.nowMs(), node, sentAtMs, read, ...seen });
+        },
+      }),
+    ),
+  );
+  const ended = Promise.all(readings);
+  // Avoids an unhandled rejection before disposal.
+  ended.catch(() => undefined);
+  return {
+    [Symbol.asyncDispose]: async () => {
+      stopping.abort();
+      await Promise.allSettled(readings);
+      await Promise.all(clients.map(async ({ client }) => client[Symbol.asyncDispose]()));
+      await ended;
+    },
+  };
+}
+
+/** Reads the probe key, which exists from before the fault. */
+async function readOnce(
+  client: StoreClient,
+  node: string,
+  read: ServiceReadEntry["read"],
+): Promise<Pick<ServiceReadEntry, "ok" | "reason">> {
+  const key = `${PROBE_PREFIX}${node}`;
+  const { outcome, reason } = await (read === "local" ? client.getLocal(key) : client.get(key));
+  return outcome === "acknowledged" ? { ok: true, reason: null } : { ok: false, reason };
+}
+
+/** Below any probe period. Stalls are underestimated by up to this much. */
+const SAMPLE_EVERY_MS = 10;
+
+const RECORD_EVERY_MS = 1000;
+
+/** Even an idle loop fires timers about a millisecond late. */
+const JITTER_MS = 5;
+
+export interface LoopLagOptions {
+  readonly loop: LoopLagEntry["loop"];
+  readonly clock: Clock;
+  readonly record: (entry: LoopLagEntry) => void;
+  readonly signal: AbortSignal;
+}
+
+export interface LoopWatch {
+  stalledMs(): number;
+  /** Resolves after the last entry is recorded. */
+  readonly ended: Promise<void>;
+}
+
+/** Avoids monitorEventLoopDelay, which misses a stall that begins just before reset(). */
+export function watchLoopLag(options: LoopLagOptions): LoopWatch {
+  const { clock, loop, signal } = options;
+  let sinceMs = clock.nowMs();
+  let maxLagMs = 0;
+  let stalledMs = 0;
+  const record = (atMs: number): void => {
+    options.record({ kind: "loop-lag", loop, atMs, sinceMs, maxLagMs });
+    sinceMs = atMs;
+    maxLagMs = 0;
+  };
+  const watch = async (): Promise<void> => {
+    while (!signal.aborted) {
+      const beforeMs = clock.nowMs();
+      try {
+        await clock.sleep(SAMPLE_EVERY_MS, signal);
+      } catch (error) {
+        if (!signal.aborted) throw error;
+      }
+      const nowMs = clock.nowMs();
+      const lagMs = Math.max(0, nowMs - beforeMs - SAMPLE_EVERY_MS);
+      maxLagMs = Math.max(maxLagMs, lagMs);
+      if (lagMs > JITTER_MS) stalledMs += lagMs;
+      if (signal.aborted || nowMs - sinceMs >= RECORD_EVERY_MS) record(nowMs);
+    }
+  };
+  return { stalledMs: () => stalledMs, ended: watch() };
 }

@@ -1,33 +1,26 @@
-/**
- * Runs a command of the machine and waits for it. Only needed when something must be made or asked, so execa is loaded
- * when the first command runs: a start that finds everything ready does not pay for it.
- */
+/** Loads execa lazily, because most starts run no command. */
+import { execFile } from "node:child_process";
 import { DrillError } from "../core/index.ts";
-import type { ToolMachine } from "./program.ts";
+import { thisMachine, type ToolMachine } from "./program.ts";
 
 export interface CommandOptions {
   readonly cwd?: string;
   readonly environment?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal | undefined;
-  /** The command is ended after this long. Default: none; what is waited for is a person's build, under their eyes. */
+  /** Default: none, since builds can take long. */
   readonly timeoutMs?: number;
-  /** Told each line of standard error as it comes. */
   readonly onErrorLine?: (line: string) => void;
 }
 
 export interface CommandResult {
-  /** True when it ended by itself with exit code 0. */
   readonly ok: boolean;
   readonly stdout: string;
   readonly stderr: string;
-  /** What went wrong, in one line; empty when nothing did. */
+  /** A one-line error; empty on success. */
   readonly trouble: string;
 }
 
-/**
- * Runs `file` with `args` and an empty standard input. A command that fails, or cannot be started, is a result.
- * @throws DrillError `interrupted` when the signal aborts; the command is stopped first.
- */
+/** Returns failures as results. Throws only when the signal aborts. */
 export async function runCommand(
   machine: ToolMachine,
   file: string,
@@ -73,4 +66,48 @@ function interrupted(file: string): DrillError {
 
 function lastLine(text: string): string | undefined {
   return text.trim().split("\n").at(-1) || undefined;
+}
+
+const ANSWER_WITHIN_MS = 10_000;
+/** etcd's help has 25,000. */
+const MAX_CHARACTERS = 100_000;
+
+export interface ProgramAnswer {
+  /** Null if it could not start or timed out. */
+  readonly exitCode: number | null;
+  /** stdout and stderr, or the error if there is no exit code. */
+  readonly output: string;
+}
+
+/** Uses an empty environment, so that no variable acts as a flag. Never throws. */
+export async function askProgram(
+  path: string | undefined,
+  args: readonly string[],
+  signal: AbortSignal,
+): Promise<ProgramAnswer> {
+  if (path === undefined) return { exitCode: null, output: "no such program was resolved" };
+  const { promise, resolve } = Promise.withResolvers<ProgramAnswer>();
+  const options = { env: {}, signal, timeout: ANSWER_WITHIN_MS, maxBuffer: 10 * MAX_CHARACTERS };
+  const child = execFile(path, [...args], options, (error, stdout, stderr) => {
+    const exitCode = error === null ? 0 : typeof error.code === "number" ? error.code : null;
+    const output = exitCode === null ? (error?.message ?? "") : `${stdout}${stderr}`;
+    resolve({ exitCode, output: output.slice(0, MAX_CHARACTERS) });
+  });
+  child.stdin?.end();
+  return promise;
+}
+
+export async function inspectK6Script(
+  program: string,
+  file: string,
+  { environment, signal }: Required<Pick<CommandOptions, "environment" | "signal">>,
+): Promise<{ readonly options: K6Options } | { readonly refusal: string }> {
+  // With --execution-requirements, k6 also validates the thresholds.
+  const args = ["inspect", "--execution-requirements", "--include-system-env-vars", "--log-format=raw", file];
+  const said = await runCommand(thisMachine(), program, args, { environment, signal });
+  return said.ok ? { options: JSON.parse(said.stdout) as K6Options } : { refusal: said.stderr.trim() || said.trouble };
+}
+
+export interface K6Options {
+  readonly thresholds: Readonly<Record<string, readonly (string | { readonly threshold: string })[]>> | null;
 }

@@ -1,18 +1,17 @@
-/** Programs of conda-forge, in a folder of their own: ready in seconds where building them takes many minutes. */
+/** Downloads programs from conda-forge that would take minutes to build. */
 import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
 import { runCommand } from "./command.ts";
-import { keep, readKept } from "./kept.ts";
-import { findOnPath } from "./machine.ts";
-import type { ProgramFamily, ProgramSource } from "./program.ts";
+import { addToCache, readCached } from "./cache.ts";
+import { findOnPath, type ProgramFamily, type ProgramSource } from "./program.ts";
 
 export const condaSource: ProgramSource = {
   id: "conda",
   title: "from conda-forge",
   because: "first for the few that take minutes to build; each package is pinned by its checksum",
   async look(family, machine) {
-    const programs = await readKept(family, machine, folderName(family), "conda");
+    const programs = await readCached(family, machine, folderName(family), "conda");
     if (programs !== undefined) return { kind: "ready", programs };
     const remedy = "install micromamba, on Linux on x86-64";
     if (process.platform !== "linux" || process.arch !== "x64")
@@ -22,7 +21,7 @@ export const condaSource: ProgramSource = {
     return { kind: "obtainable", how: `download ${namesOf(family)} with micromamba` };
   },
   async obtain(family, machine, { progress, signal }) {
-    return keep(family, machine, {
+    return addToCache(family, machine, {
       name: folderName(family),
       source: "conda",
       signal,
@@ -35,7 +34,7 @@ export const condaSource: ProgramSource = {
           "micromamba",
           [
             ...["create", "--yes", "--quiet", "--prefix", prefix, "--root-prefix", join(folder, "packages")],
-            // What they depend on are libraries that this computer has.
+            // The host already has the libraries that they need.
             ...["--channel", "conda-forge", "--override-channels", "--no-deps"],
             ...Object.entries(sha256).map(([name, digest]) => `${name}[version=${version},sha256=${digest}]`),
           ],

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { badInput, DrillError } from "../core/index.ts";
 import { dockerCommand, findEngine, imageId, requireImage } from "./docker.ts";
-import { keep, readKept } from "./kept.ts";
+import { addToCache, readCached } from "./cache.ts";
 import type { ObtainOptions, ProgramFamily, ResolvedProgram, ToolMachine } from "./program.ts";
 
 /** Where the images of etcd, Kubernetes, OpenShift and Bitnami have them. */
@@ -37,5 +37,7 @@ export async function programsOfImage(
     }
     return new Map<string, never>();
   };
-  return (await readKept(family, machine, name, "image")) ?? keep(family, machine, { name, source: "image", fill });
+  return (
+    (await readCached(family, machine, name, "image")) ?? addToCache(family, machine, { name, source: "image", fill })
+  );
 }

@@ -1,13 +1,19 @@
-/** Programs that the machine has already. Their version is whatever they say; it goes into the record. */
+/** Programs already on PATH. */
 import { createHash } from "node:crypto";
 import { realpathSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError, messageOf } from "../core/index.ts";
 import { installedLibraries, installedVersion } from "./debian-packages.ts";
-import { believedStamps, rememberStamps, resolved, stampProgram } from "./kept.ts";
-import { findOnPath } from "./machine.ts";
-import type { ProgramFamily, ProgramKind, ProgramSource, ResolvedProgram, ToolMachine } from "./program.ts";
-import { isAtLeast } from "./version.ts";
+import { validStamps, rememberStamps, resolved, stampProgram } from "./cache.ts";
+import {
+  findOnPath,
+  isAtLeast,
+  type ProgramFamily,
+  type ProgramKind,
+  type ProgramSource,
+  type ResolvedProgram,
+  type ToolMachine,
+} from "./program.ts";
 
 export const pathSource: ProgramSource = {
   id: "path",
@@ -39,7 +45,6 @@ export const pathSource: ProgramSource = {
   },
 };
 
-/** Asks the program, unless its file is as it was when it was last asked. */
 async function identify(
   { debian }: ProgramFamily,
   kind: ProgramKind,
@@ -47,7 +52,7 @@ async function identify(
   machine: ToolMachine,
 ): Promise<ResolvedProgram> {
   const file = join(machine.cacheDir, "stamps", `${createHash("sha256").update(path).digest("hex").slice(0, 16)}.json`);
-  const [known] = (await believedStamps(file, { [kind.name]: path })) ?? [];
+  const [known] = (await validStamps(file, { [kind.name]: path })) ?? [];
   if (known !== undefined) return resolved(known, "path", path);
   const packaged =
     kind.versionPattern === undefined

@@ -1,17 +1,23 @@
-/** The user's own load: a k6 script that runs beside the drill and records what it measures. Starts and stops nothing of the cluster. */
+/** Runs the user's k6 script during the drill. */
+import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { messageOf, type RunContext } from "../core/index.ts";
-import type { LoadCheckPlan, Recorder } from "../ledger/index.ts";
+import {
+  ANSWERED_DURATION,
+  checkMetric,
+  REQUEST_FAILED,
+  type LoadCheckPlan,
+  type LoadEntry,
+  type LoadMetricType,
+  type LoadSample,
+  type Recorder,
+} from "../ledger/index.ts";
 import { atNormalPriority, spawnInOwnSession } from "../substrate/index.ts";
-import type { Cluster } from "../system/index.ts";
-import { loadEnvironment } from "./load-environment.ts";
-import { loadSamples } from "./load-samples.ts";
-import { stoppingOnce, type Stoppable } from "./stopping-once.ts";
+import type { Cluster, SecureAccess } from "../system/index.ts";
+import { stoppingOnce, type Stoppable } from "./clients.ts";
 
-/** A script that k6 can run. */
 export interface LoadScript {
-  /** Absolute path. */
   readonly path: string;
   readonly plan: Omit<LoadCheckPlan, "id">;
 }
@@ -25,16 +31,16 @@ export interface LoadOptions {
 }
 
 const RECORD_EVERY_MS = 1000;
-/** A script that fails at once, say since its setup needs a cluster that is down, is tried again no sooner. */
-const AGAIN_AFTER_MS = 1000;
-/** k6 runs the script's teardown when it is told to end; then it is killed. */
+/** Avoids a busy loop when the script's setup fails during the outage. */
+const RESTART_DELAY_MS = 1000;
+/** Time for the script's teardown before SIGKILL. */
 const END_WITHIN_MS = 5000;
 
-/** All tags, since thresholds may name any; `vu` tells whose iteration a sample is of. */
+/** Thresholds can use any tag. `vu` links a sample to its iteration. */
 const TAGS =
   "proto,subproto,status,method,url,name,group,check,error,error_code,tls_version,scenario,service,expected_response,ip,ocsp_status,vu";
 
-/** Starts k6, and starts it again whenever the script is over. What was in flight when it is stopped fails by that, and is not recorded. */
+/** Restarts k6 whenever the script ends. Requests cut off by the final stop are not recorded. */
 export function startLoad({ cluster, programs, recorder, run, script }: LoadOptions): Stoppable {
   const stopping = new AbortController();
   const signal = AbortSignal.any([stopping.signal, run.signal]);
@@ -51,7 +57,7 @@ export function startLoad({ cluster, programs, recorder, run, script }: LoadOpti
         if (own.length > 0) recorder.record({ kind: "load", atMs: run.clock.nowMs(), ...one, samples: own });
       }
     };
-    // The drill judges the thresholds: k6 would end the script at the first that the outage breaks.
+    // The drill judges thresholds itself, because k6 could abort during the outage.
     const args = ["run", "--quiet", "--no-usage-report", "--no-thresholds", "--no-color", "--log-format=raw"];
     const child = atNormalPriority(() =>
       spawnInOwnSession(
@@ -63,7 +69,7 @@ export function startLoad({ cluster, programs, recorder, run, script }: LoadOpti
     child.stdin.end();
     let said = "";
     createInterface(child.stdout).on("line", (line) => samples.read(line));
-    // Below the message there may be where in the script it comes from.
+    // Indented lines are stack traces.
     createInterface(child.stderr).on("line", (line) => (said = /^\S/.test(line) ? line : said));
     const beat = setInterval(record, RECORD_EVERY_MS);
     const ended = new Promise<number | null>((resolve) => {
@@ -95,13 +101,153 @@ export function startLoad({ cluster, programs, recorder, run, script }: LoadOpti
     const environment = await loadEnvironment(join(run.workDir, "load"), accesses);
     while (!signal.aborted) {
       await runOnce(environment);
-      await run.clock.sleep(AGAIN_AFTER_MS, signal).catch(() => undefined);
+      await run.clock.sleep(RESTART_DELAY_MS, signal).catch(() => undefined);
     }
   })();
-  // What goes wrong is told when it is stopped.
+  // stop() reports the error.
   running.catch(() => undefined);
   return stoppingOnce(async () => {
     stopping.abort();
     await running;
   });
+}
+
+/**
+ * The script's `__ENV`: `ENDPOINTS` (members, then spares), `ENDPOINT` (the first) and, with TLS, `CERT_FILE`,
+ * `KEY_FILE` and `CA_FILE`, which are written to `folder`.
+ */
+export async function loadEnvironment(
+  folder: string,
+  accesses: readonly (Pick<SecureAccess, "clientUrl"> & Partial<SecureAccess>)[],
+): Promise<Readonly<Record<string, string>>> {
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  const [first] = accesses;
+  const files = { CA_FILE: first?.authority, CERT_FILE: first?.certificate, KEY_FILE: first?.privateKey };
+  const environment: Record<string, string> = {
+    ENDPOINT: first?.clientUrl ?? "",
+    ENDPOINTS: accesses.map(({ clientUrl }) => clientUrl).join(","),
+    // The run's network cannot reach the host's proxy.
+    NO_PROXY: "*",
+    // Otherwise k6 may download another build of itself.
+    K6_AUTO_EXTENSION_RESOLUTION: "false",
+  };
+  for (const [name, content] of Object.entries(files)) {
+    if (content === undefined) continue;
+    const file = join(folder, `${name.toLowerCase()}.pem`);
+    await writeFile(file, content, { mode: 0o600 });
+    environment[name] = file;
+  }
+  // Go reads trusted CAs from SSL_CERT_FILE.
+  return environment["CA_FILE"] === undefined ? environment : { ...environment, SSL_CERT_FILE: environment["CA_FILE"] };
+}
+
+// Parses k6's `--out json` and keeps requests, checks and metrics with thresholds.
+
+export interface LoadSamples {
+  read(line: string): void;
+  /** Returns new samples. `all` includes unfinished iterations. */
+  take(all?: boolean): readonly Pick<LoadEntry, "metric" | "type" | "samples">[];
+}
+
+/** A line of k6's output (https://grafana.com/docs/k6/latest/results-output/real-time/json/). */
+type Line =
+  | { readonly type: "Metric"; readonly metric: string; readonly data: { readonly type: LoadMetricType } }
+  | {
+      readonly type: "Point";
+      readonly metric: string;
+      readonly data: {
+        readonly time: string;
+        readonly value: number;
+        readonly tags: Readonly<Record<string, string>> | null;
+        readonly metadata?: Readonly<Record<string, string>>;
+      };
+    };
+
+type Pending = readonly [metric: string, type: LoadMetricType, atMs: number, value: number];
+
+/** `startedAtMs` and `unixMs` are the same instant on the run's clock and on the wall clock, which k6 uses. */
+export function loadSamples(
+  thresholds: readonly string[],
+  startedAtMs: number,
+  unixMs: number = Date.now(),
+): LoadSamples {
+  const series = [...new Set([REQUEST_FAILED, ANSWERED_DURATION, ...thresholds])].map(seriesOf);
+  const wanted = new Set(["checks", "iteration_duration", ...series.map(({ metric }) => metric)]);
+  const types = new Map<string, LoadMetricType>();
+  const pending = new Map<string, Pending[]>();
+  const iterationEndedAtMs = new Map<string, number>();
+  let taken = new Map<string, { type: LoadMetricType; samples: LoadSample[] }>();
+
+  /** k6 reveals an iteration's start only when it ends. */
+  const settle = (user: string, beganAtMs: number): void => {
+    for (const [metric, type, atMs, value] of pending.get(user) ?? []) {
+      const known = taken.get(metric) ?? { type, samples: [] };
+      taken.set(metric, known);
+      known.samples.push([rounded(Math.min(beganAtMs, atMs)), rounded(atMs), rounded(value)]);
+    }
+    pending.delete(user);
+  };
+
+  return {
+    read: (text) => {
+      // Two of three lines are irrelevant, and parsing them would load the event loop.
+      const named = /^\{"metric":"([^"]*)"/.exec(text)?.[1];
+      if (named !== undefined && !wanted.has(named)) return;
+      const line = parsed(text);
+      if (line?.type === "Metric") types.set(line.metric, line.data.type);
+      if (line?.type !== "Point") return;
+      const { metadata, time, value } = line.data;
+      const tags = line.data.tags ?? {};
+      const atMs = startedAtMs + Date.parse(time) - unixMs;
+      const user = metadata?.["vu"] ?? "";
+      const names = new Set(
+        series
+          .filter((one) => one.metric === line.metric && one.tags.every(([name, is]) => tags[name] === is))
+          .map(({ name }) => name),
+      );
+      if (line.metric === "checks") names.add(checkMetric(tags["check"] ?? ""));
+      const own = pending.get(user) ?? [];
+      pending.set(user, own);
+      for (const name of names) own.push([name, types.get(line.metric) ?? "trend", atMs, value]);
+      if (line.metric !== "iteration_duration") return;
+      settle(user, atMs - value);
+      iterationEndedAtMs.set(user, atMs);
+    },
+    take: (all = false) => {
+      if (all) for (const user of [...pending.keys()]) settle(user, iterationEndedAtMs.get(user) ?? startedAtMs);
+      const entries = [...taken].map(([metric, { samples, type }]) => ({ metric, type, samples }));
+      taken = new Map();
+      return entries;
+    },
+  };
+}
+
+/** `http_req_duration{name:login,status:200}`, as k6 reads it. */
+function seriesOf(name: string): {
+  readonly name: string;
+  readonly metric: string;
+  readonly tags: readonly (readonly [string, string])[];
+} {
+  const [, metric = name, filter = ""] = /^([^{]*)\{(.*)\}$/s.exec(name) ?? [];
+  const tags = filter.split(",").flatMap((pair) => {
+    const [tag = "", ...value] = pair.split(":");
+    return pair.trim() === "" ? [] : [[bare(tag), bare(value.join(":"))] as const];
+  });
+  return { name, metric, tags };
+}
+
+function bare(text: string): string {
+  return text.trim().replace(/^["']+|["']+$/g, "");
+}
+
+function parsed(text: string): Line | null {
+  try {
+    return JSON.parse(text) as Line;
+  } catch {
+    return null; // The script printed it.
+  }
+}
+
+function rounded(value: number): number {
+  return Math.round(value * 1000) / 1000;
 }

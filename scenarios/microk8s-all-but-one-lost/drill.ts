@@ -11,7 +11,7 @@ import {
 } from "../../harness/drill/index.ts";
 import { loseMachines } from "../../harness/fault/lose-machines.ts";
 import { goodAndNew, nodesByName } from "../../harness/system/index.ts";
-import { MICROK8S_PAGE } from "../microk8s-runbook.ts";
+import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
 
 const CHOICES = {
   /** What a new machine gets: the copy of the good store alone, or beside it the old machine's own files, which were kept elsewhere. */
@@ -30,7 +30,7 @@ const FAILS: Drill["expected"] = {
 const drills: readonly DrillDefinition[] = allReadings(CHOICES).map((reading): DrillDefinition => {
   const isKept = reading["files"] === "kept";
   return {
-    ...MICROK8S_PAGE,
+    ...MICROK8S_RUNBOOK,
     case: caseOfReading(reading),
     title: "two of three MicroK8s machines are gone for good, and new ones stand at their addresses",
     proves:

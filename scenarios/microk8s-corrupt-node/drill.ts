@@ -11,7 +11,7 @@ import {
 } from "../../harness/drill/index.ts";
 import { damagedWhileDown } from "../../harness/fault/damaged-while-down.ts";
 import { goodAndBehind } from "../../harness/system/index.ts";
-import { MICROK8S_PAGE } from "../microk8s-runbook.ts";
+import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
 
 /** What the disaster may be, and the runbook's choices. */
 const CHOICES = {
@@ -64,7 +64,7 @@ function expectedOf(reading: CorruptNode): Drill["expected"] {
 
 const readings = pairwiseReadings(CHOICES) as readonly CorruptNode[];
 const drills: readonly DrillDefinition[] = readings.map((reading): DrillDefinition => ({
-  ...MICROK8S_PAGE,
+  ...MICROK8S_RUNBOOK,
   case: caseOfReading(reading),
   title: "a MicroK8s store is down, and a file of one of three nodes is damaged",
   proves: "that the runbook brings back every acknowledged write from a good node, read in this way",

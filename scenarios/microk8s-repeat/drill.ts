@@ -8,7 +8,7 @@ import {
 } from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
 import { goodAndBehind } from "../../harness/system/index.ts";
-import { MICROK8S_PAGE } from "../microk8s-runbook.ts";
+import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
 
 const CHOICES = {
   /** Where the first pass breaks off. */
@@ -18,7 +18,7 @@ const CHOICES = {
 } as const satisfies Drill["choices"];
 
 const drills: readonly DrillDefinition[] = allReadings(CHOICES).map((reading): DrillDefinition => ({
-  ...MICROK8S_PAGE,
+  ...MICROK8S_RUNBOOK,
   case: caseOfReading(reading),
   title:
     "a MicroK8s store is down, and the runbook is followed again from the top after a pass that broke off half-way",

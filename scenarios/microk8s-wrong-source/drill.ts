@@ -8,13 +8,13 @@ import {
 } from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
 import { goodAndBehind } from "../../harness/system/index.ts";
-import { MICROK8S_PAGE } from "../microk8s-runbook.ts";
+import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
 
 /** Whether the files of the folders that get the copy stay there, or go first. */
 const CHOICES = { leftovers: ["stay", "emptied"] } as const satisfies Drill["choices"];
 
 const drills: readonly DrillDefinition[] = allReadings(CHOICES).map((reading): DrillDefinition => ({
-  ...MICROK8S_PAGE,
+  ...MICROK8S_RUNBOOK,
   case: caseOfReading(reading),
   title: "a MicroK8s store is down, and the node that is behind is taken for the good one",
   proves: "that nothing on the way tells an operator who copies the oldest store over the others, and what that costs",

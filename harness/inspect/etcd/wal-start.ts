@@ -1,13 +1,10 @@
 /**
- * What etcd itself makes of the bytes where a record should be, when it reads its WAL at its start: which of them it does not look at, what it
- * takes for the unfinished write of a crash, and what it refuses (etcd server/storage/wal/decoder.go, decodeRecord; repair.go; wal.go, ReadAll;
- * walpb/record.pb.go; the same in 3.5, 3.6 and 3.7 but for `runs-out`). Held against that code byte by byte, see fixtures/inspect/wal-sweep.
- * Not its business: what ought to be there (wal-frame.ts).
+ * Predicts how etcd treats a damaged WAL record at startup (etcd server/storage/wal/decoder.go, decodeRecord;
+ * repair.go; wal.go, ReadAll). fixtures/inspect/wal-sweep compares this with etcd's code byte by byte.
  */
 import { crc32c } from "../checksums.ts";
-import { firstNonZero } from "../zeros.ts";
+import { firstNonZero } from "../folder-view.ts";
 import { CHECKSUM, type WalRecord } from "./wal-frame.ts";
-import { readLoosely } from "./loose-record.ts";
 
 const LENGTH_BYTES = 8;
 /** A write reaches the disk by whole sectors, so that a crash leaves whole ones unwritten (decoder.go, isTornEntry). */
@@ -26,12 +23,8 @@ export type AtStart =
   | { readonly kind: "taken"; readonly record: WalRecord }
   | { readonly kind: "end" | "cut-off" | "runs-out" | "refused" };
 
-/**
- * What etcd makes of these bytes.
- * @param before the checksum of the record before
- * @param isLast only the last file of a WAL is ever cut off: an end before the end in another one keeps etcd from starting
- */
-export function atStart(file: Buffer, atByte: number, before: number, isLast: boolean): AtStart {
+/** `before` is the previous checksum. etcd truncates only the last file; a short earlier file stops it. */
+export function effectAtStart(file: Buffer, atByte: number, before: number, isLast: boolean): AtStart {
   const { kind, record } = decoded(file, atByte, before);
   if (kind === "taken") return { kind, record };
   return { kind: isLast ? kind : "refused" };
@@ -59,14 +52,14 @@ function decoded(file: Buffer, atByte: number, before: number): Decoded {
   const isTorn = hasZeroSector(file, dataAt, endByte);
   if (typeof message === "string") return not(isTorn ? "cut-off" : message);
   const record: WalRecord = { ...message, atByte, endByte };
-  // A checksum of 0 so far is that of a decoder that has read nothing, and a record of the checksum is then believed (ReadAll).
+  // A decoder whose checksum is still 0 accepts any checksum record (ReadAll).
   if (record.type === CHECKSUM)
     return record.checksum === before || before === 0 ? { kind: "taken", record } : not("refused");
   if (crc32c(record.data, before) === record.checksum) return { kind: "taken", record };
   return not(isTorn ? "cut-off" : "refused");
 }
 
-/** Whether a sector's part of these bytes is nothing but zeros. The zeros that fill a record up may be all of it in its last sector. */
+/** A record's padding alone can fill its part of the last sector. */
 export function hasZeroSector(file: Buffer, fromByte: number, untilByte: number): boolean {
   for (let at = fromByte; at < untilByte;) {
     const next = Math.min(at - (at % SECTOR_BYTES) + SECTOR_BYTES, untilByte);
@@ -74,4 +67,91 @@ export function hasZeroSector(file: Buffer, fromByte: number, untilByte: number)
     at = next;
   }
   return false;
+}
+
+export type NoRecord = "runs-out" | "refused";
+
+/**
+ * Parses like etcd (walpb/record.pb.go): skips unknown fields, lets the last duplicate win, and keeps 32 bits of the
+ * checksum.
+ */
+function readLoosely(bytes: Buffer): Pick<WalRecord, "type" | "checksum" | "data"> | NoRecord {
+  const record = { type: 0n, checksum: 0, data: Buffer.alloc(0) };
+  const reader = new LooseReader(bytes);
+  try {
+    while (reader.at < bytes.length) {
+      const tag = reader.varint();
+      const [field, wireType] = [BigInt.asIntN(32, tag >> 3n), Number(tag & 7n)];
+      if (wireType === 4 || field <= 0n) return "refused";
+      if (field > 3n) reader.skip(wireType);
+      else if (wireType !== (field === 3n ? 2 : 0)) return "refused";
+      else if (field === 1n) record.type = BigInt.asIntN(64, reader.varint());
+      else if (field === 2n) record.checksum = Number(BigInt.asUintN(32, reader.varint()));
+      else record.data = Buffer.from(reader.bytes());
+    }
+    return record;
+  } catch (error) {
+    if (error instanceof Stop) return error.why;
+    throw error;
+  }
+}
+
+class Stop extends Error {
+  readonly why: NoRecord;
+  constructor(why: NoRecord) {
+    super(why);
+    this.why = why;
+  }
+}
+
+class LooseReader {
+  at = 0;
+  readonly #bytes: Buffer;
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes;
+  }
+
+  varint(): bigint {
+    let value = 0n;
+    for (let shift = 0n; shift < 64n; shift += 7n) {
+      const byte = this.#bytes[this.at];
+      if (byte === undefined) throw new Stop("runs-out");
+      this.at++;
+      value |= BigInt(byte & 0x7f) << shift;
+      if (byte < 0x80) return BigInt.asUintN(64, value);
+    }
+    throw new Stop("refused");
+  }
+
+  bytes(): Buffer {
+    const length = BigInt.asIntN(64, this.varint());
+    if (length < 0n) throw new Stop("refused");
+    if (length > BigInt(this.#bytes.length - this.at)) throw new Stop("runs-out");
+    const from = this.at;
+    this.at += Number(length);
+    return this.#bytes.subarray(from, this.at);
+  }
+
+  skip(wireType: number): void {
+    if (wireType === 0) this.varint();
+    else if (wireType === 1) this.#pass(8);
+    else if (wireType === 2) this.bytes();
+    else if (wireType === 3) this.#group();
+    else if (wireType === 5) this.#pass(4);
+    else throw new Stop("refused");
+  }
+
+  #group(): void {
+    for (;;) {
+      const wireType = Number(this.varint() & 7n);
+      if (wireType === 4) return;
+      this.skip(wireType);
+    }
+  }
+
+  #pass(count: number): void {
+    if (count > this.#bytes.length - this.at) throw new Stop("runs-out");
+    this.at += count;
+  }
 }

@@ -1,11 +1,11 @@
 /** The WAL folder of an etcd member as one log: its files `<sequence>-<first index>.wal` in order (etcd server/storage/wal/util.go). */
-import { wholeFile, type FolderView, type ViewedFile } from "../folder-view.ts";
+import { firstNonZero, wholeFile, type FolderView, type ViewedFile } from "../folder-view.ts";
 import type { Finding } from "../report.ts";
-import { readWalFile, type ReadWalFile } from "./wal-file.ts";
-import { CHECKSUM, ENTRY, METADATA } from "./wal-frame.ts";
+import { CHECKSUM, continues, ENTRY, METADATA, readFrame, type ReadFrame, type WalRecord } from "./wal-frame.ts";
 import { emptyWalLog, entryIndexOf, lastIndex, takeRecord, type WalLog } from "./wal-log.ts";
+import { effectAtStart, hasZeroSector, type AtStart } from "./wal-start.ts";
 
-/** etcd allocates each file with this size, and cuts it to what was written when it begins the next (wal.go, SegmentSizeBytes). */
+/** etcd preallocates this size and truncates a file when it starts the next (wal.go, SegmentSizeBytes). */
 const ALLOCATED_BYTES = 64_000_000;
 
 const NAME = /([0-9a-f]{16})-([0-9a-f]{16})\.wal$/;
@@ -16,7 +16,6 @@ interface WalFile {
   readonly firstIndex: bigint;
 }
 
-/** Reads all files of the WAL below `prefix` (such as `member/wal/`). */
 export function readWal(view: FolderView, prefix: string): WalLog {
   const files = view.files.flatMap((file): readonly WalFile[] => {
     const [, sequence = "", index = ""] =
@@ -76,7 +75,7 @@ function takeFile(
   if (end.kind === "clean") return;
   log.findings.push(endFinding(file, end, isLast));
   log.isCutAtStart = end.atStart !== "refused";
-  // What follows a damage is read all the same: it says how far the log went.
+  // Read past the damage to learn how far the log went.
   for (const record of end.behind) takeRecord(log, record, file.name);
 }
 
@@ -84,21 +83,20 @@ function endFinding(file: ViewedFile, end: BrokenEnd, isLast: boolean): Finding 
   const where = `the record that begins here is not whole (${end.because})`;
   const isCutShort = end.because.startsWith("the file ends");
   if (isLast && end.behind.length === 0 && (end.isTorn || isCutShort)) {
-    const what = `${where}: a write that a crash cut off (then nobody was promised it), or damage at the end. ${fateOf(end)}`;
+    const what = `${where}: a write that a crash cut off (then nobody was promised it), or damage at the end. ${describeStartup(end)}`;
     return { kind: "cannot-tell", file: file.name, atByte: end.atByte, what };
   }
   const follows = end.behind.length === 0 ? "" : `, and ${end.behind.length} whole records follow`;
   if (isLast && end.isTorn && end.because.startsWith("zeros")) {
-    const what = `${where}${follows}: a hole that a crash of the machine left, or damage. ${fateOf(end)}`;
+    const what = `${where}${follows}: a hole that a crash of the machine left, or damage. ${describeStartup(end)}`;
     return { kind: "cannot-tell", file: file.name, atByte: end.atByte, what };
   }
-  return damage(file, end.atByte, `${where}${follows}. ${fateOf(end)}`);
+  return damage(file, end.atByte, `${where}${follows}. ${describeStartup(end)}`);
 }
 
 type BrokenEnd = Extract<ReadWalFile["end"], { readonly kind: "broken" }>;
 
-/** What etcd's start would make of it. */
-function fateOf({ atStart, behind }: BrokenEnd): string {
+function describeStartup({ atStart, behind }: BrokenEnd): string {
   const last = behind.findLast(({ type }) => type === ENTRY);
   const loses = last === undefined ? "" : `, and drops all up to entry ${entryIndexOf(last)} with it, without an error`;
   switch (atStart) {
@@ -132,4 +130,114 @@ function flawsOfSize(view: FolderView, file: ViewedFile): readonly Finding[] {
 
 function damage(file: ViewedFile, atByte: number | null, what: string): Finding {
   return { kind: "damage", file: file.name, atByte, what };
+}
+
+const ALIGNMENT_BYTES = 8;
+const LENGTH_BYTES = 8;
+
+export type WalEnd =
+  | { readonly kind: "clean" }
+  | {
+      readonly kind: "broken";
+      readonly atByte: number;
+      readonly because: string;
+      /** The record contains an all-zero sector, which etcd treats as a torn write. */
+      readonly isTorn: boolean;
+      readonly atStart: Exclude<AtStart["kind"], "taken">;
+      /** Records after the damage whose checksums form a chain. */
+      readonly behind: readonly WalRecord[];
+    };
+
+/** Damage that etcd ignores. */
+export interface Unnoticed {
+  readonly atByte: number;
+  readonly because: string;
+}
+
+interface ReadWalFile {
+  readonly records: readonly WalRecord[];
+  readonly unnoticed: readonly Unnoticed[];
+  readonly checksum: number;
+  readonly end: WalEnd;
+}
+
+/** `before` is the previous file's last checksum; null for the first file. */
+export function readWalFile(file: Buffer, before: number | null, isLast: boolean): ReadWalFile {
+  const records: WalRecord[] = [];
+  const unnoticed: Unnoticed[] = [];
+  let checksum = before;
+  let at = 0;
+  for (;;) {
+    const frame = readFrame(file, at);
+    const flaw = flawOf(frame, checksum);
+    const read = { records, unnoticed, checksum: checksum ?? 0 };
+    if (frame === "end" && firstNonZero(file, at) === file.length) return { ...read, end: { kind: "clean" } };
+    let record = frame;
+    if (flaw !== undefined) {
+      const etcds = effectAtStart(file, at, checksum ?? 0, isLast);
+      if (etcds.kind !== "taken") return { ...read, end: broken(file, at, flaw, frame, etcds.kind) };
+      unnoticed.push({ atByte: at, because: flaw });
+      record = etcds.record;
+    }
+    if (typeof record === "string" || "because" in record) throw new TypeError("a record without a flaw is none");
+    records.push(record);
+    checksum = record.checksum;
+    at = record.endByte;
+  }
+}
+
+function flawOf(frame: ReadFrame, before: number | null): string | undefined {
+  if (frame === "end") return "zeros stand where a record should";
+  if ("because" in frame) return frame.because;
+  return before === null || continues(frame, before) ? undefined : "its checksum does not fit";
+}
+
+function broken(
+  file: Buffer,
+  atByte: number,
+  because: string,
+  frame: ReadFrame,
+  etcds: Exclude<AtStart["kind"], "taken">,
+): WalEnd {
+  // If only this record is bad, the next ones continue its stored checksum.
+  const next = typeof frame === "string" || "because" in frame ? [] : chain(file, frame.endByte, frame.checksum);
+  const behind = next.length > 0 ? next : anyChain(file, aligned(atByte) + ALIGNMENT_BYTES);
+  const isTorn = hasZeroSector(file, Math.min(atByte + LENGTH_BYTES, file.length), claimedEnd(file, atByte));
+  return { kind: "broken", atByte, because, isTorn, atStart: etcds, behind };
+}
+
+/** Needs two records or more, because a single checksum cannot be verified. */
+function anyChain(file: Buffer, fromByte: number): readonly WalRecord[] {
+  for (let at = fromByte; at < file.length;) {
+    const frame = readFrame(file, at);
+    const next = typeof frame === "object" && "type" in frame ? chain(file, frame.endByte, frame.checksum) : [];
+    if (typeof frame === "object" && "type" in frame && next.length > 0) return [frame, ...next];
+    // Skip zeros in one step: there can be 64 MB of them.
+    at = frame === "end" ? aligned(firstNonZero(file, at)) : at + ALIGNMENT_BYTES;
+  }
+  return [];
+}
+
+function aligned(byte: number): number {
+  return byte - (byte % ALIGNMENT_BYTES);
+}
+
+function chain(file: Buffer, fromByte: number, before: number): readonly WalRecord[] {
+  const records: WalRecord[] = [];
+  let [at, checksum] = [fromByte, before];
+  for (;;) {
+    const frame = readFrame(file, at);
+    if (frame === "end" || "because" in frame || !continues(frame, checksum)) return records;
+    records.push(frame);
+    checksum = frame.checksum;
+    at = frame.endByte;
+  }
+}
+
+function claimedEnd(file: Buffer, atByte: number): number {
+  if (atByte + LENGTH_BYTES > file.length) return file.length;
+  const length = file.readBigUInt64LE(atByte) & 0x00ffffffffffffffn;
+  if (length === 0n) return firstNonZero(file, atByte);
+  const end = BigInt(atByte + LENGTH_BYTES) + length;
+  return end > file.length ? file.length : Number(end);
 }

@@ -1,25 +1,18 @@
-/** Checks of consistency: members hold the same, keep it over a restart, and answer as one copy would, in one order. */
+/** Checks that members agree, keep their data over a restart, and behave like a single copy. */
 import { isFirstOfRequest, type MarkerEntry, type HeldKey, type OperationEntry } from "../../ledger/index.ts";
 import type { Timeline } from "../../measure/index.ts";
 import { inconclusive, neverSteadyAgain, passed, proven, skipped, THE_END, type Checks } from "../check.ts";
-import type { Evidence } from "../evidence.ts";
+import { printable, type Evidence } from "../evidence.ts";
 import type { Gap } from "../gaps.ts";
 import type { Histories, WriteEntry } from "../key-histories.ts";
-import { historyOf, linearizability, readsOf, shortest, type Epoch } from "../linearizability.ts";
-import { printable } from "../lost-keys.ts";
+import { historyOf, linearizability, readsOf, minimalCounterexample, type Epoch } from "../linearizability.ts";
 import { PASSES, type MemberReadBack } from "../read-backs.ts";
 import { revisionOf, type Revision } from "../revision.ts";
 
-/** Explained in the finding; the rest is counted. */
-const MOST_EXPLAINED = 5;
+const MAX_EXPLAINED = 5;
 
-/** What members hold and say proves it, so that nothing excuses a failure. */
 export const CONSISTENCY: Checks<"linearizable" | "members-agree" | "restart-keeps-data" | "revision-not-back"> = {
-  /**
-   * The history is cut: each key is searched by itself, and the keys of one transaction together. A history that is not
-   * linearizable in a cut is not as a whole; one that is in every cut may still have put the writes of keys that no
-   * transaction joins in different orders for different readers, and the finding says that this was not looked at.
-   */
+  /** Checks each key, and the keys of each transaction, separately. Ordering across unrelated keys is not checked. */
   linearizable: {
     proves:
       "Before the fault and after convergence there is one order of the writes and reads of each key, and of the keys of each transaction, that explains every read.",
@@ -42,14 +35,14 @@ export const CONSISTENCY: Checks<"linearizable" | "members-agree" | "restart-kee
       if (idle.length > 0)
         return inconclusive(`No read was answered ${idle.map((one) => one.epoch.name).join(" or ")}.`);
       if (undecided > 0) return inconclusive(`${undecided} histories are too large to be searched.`);
-      if (isWithoutEnd(evidence)) return neverSteadyAgain();
+      if (neverConverged(evidence)) return neverSteadyAgain();
       return passed(
         `The reads of ${keys} keys can be ordered, each key by itself and the keys of each transaction together; the order of other keys among each other was not looked at.`,
       );
     },
   },
 
-  /** Two members that were read completely and differ prove it; hashes count only where revision and compact revision are equal. */
+  /** Hashes are comparable only at the same revision and compact revision. */
   "members-agree": {
     proves:
       "Key by key and by the store's own hash, all members hold the same behind the marker write, and number it alike, in both passes.",
@@ -69,7 +62,7 @@ export const CONSISTENCY: Checks<"linearizable" | "members-agree" | "restart-kee
         if (others.length === 0 || read.length < members.length) open.push(`${pass}: not every member was read back`);
         const missed = members.flatMap(({ gap }) => gap ?? []);
         gaps.push(...missed);
-        differences.push(...read.flatMap(numberedOtherwise));
+        differences.push(...read.flatMap(markerRevisionMismatches));
         for (const { lacksMarker, node } of members)
           if (lacksMarker) differences.push(`the marker write ${pass}: ${node} has come to its revision, and lacks it`);
         for (const other of others) if (first !== undefined) differences.push(...differing(first, other));
@@ -89,10 +82,7 @@ export const CONSISTENCY: Checks<"linearizable" | "members-agree" | "restart-kee
     },
   },
 
-  /**
-   * The workload is silent in both passes, so no key of it can change in between, whatever became of the writes before. The
-   * only exception is a write that got no reply and waits in a process since: what looks like that proves nothing.
-   */
+  /** The workload has stopped, so only a delayed, unanswered write can change a key between the two read-backs. */
   "restart-keeps-data": {
     proves: "Key by key, each member held the same before and after it was restarted.",
     because:
@@ -129,10 +119,8 @@ export const CONSISTENCY: Checks<"linearizable" | "members-agree" | "restart-kee
   },
 
   /**
-   * Clients that watch or cache by revision are served wrongly by a store whose revision went back, even if no key is lost.
-   *
-   * Where the drill declares that revisions may start again, they may do so once, when the runbook begins: what was answered
-   * before it and what was sent after it are in order each on its own, and a write that was under way then is in neither.
+   * A revision that goes back breaks watches and caches even if no key is lost. With `mayGoBack`, the order is checked
+   * separately before and after the runbook's start.
    */
   "revision-not-back": {
     proves:
@@ -148,7 +136,7 @@ export const CONSISTENCY: Checks<"linearizable" | "members-agree" | "restart-kee
       const { timeline, all } = evidence;
       const borderMs = timeline.runbookStartedAtMs ?? timeline.injectedAtMs;
       if (borderMs === null) return inconclusive("No fault was injected.");
-      const told = toldRevisions(evidence);
+      const told = acknowledgedRevisions(evidence);
       const before = told.filter(({ by }) => by.atMs < borderMs);
       const after = told.filter((one) => sentAt(one) >= borderMs);
       const highest = before.reduce<Revision | null>((a, { revision: b }) => (a === null || b > a ? b : a), null);
@@ -170,8 +158,8 @@ export const CONSISTENCY: Checks<"linearizable" | "members-agree" | "restart-kee
   },
 };
 
-/** A drill whose runbook or fault began, and that was never steady again, has no second epoch. */
-function isWithoutEnd({ timeline }: Evidence): boolean {
+/** Without convergence there is no second epoch. */
+function neverConverged({ timeline }: Evidence): boolean {
   return (
     (timeline.injectedAtMs !== null || timeline.runbookStartedAtMs !== null) && timeline.steadyAgainSinceMs === null
   );
@@ -186,26 +174,26 @@ function epochsOf({
   const untilMs = Math.min(injectedAtMs ?? Infinity, runbookStartedAtMs ?? Infinity);
   const before: Epoch = { name: "before the fault", fromMs: -Infinity, untilMs, knownFromMs: -Infinity };
   if (steadyAgainSinceMs === null || untilMs === Infinity) return [before];
-  // What was written before the runbook ended may be lost by design.
+  // The restore may have dropped writes from before the runbook's end.
   const knownFromMs = runbookEndedAtMs ?? Infinity;
   return [before, { name: "after convergence", fromMs: steadyAgainSinceMs, untilMs: Infinity, knownFromMs }];
 }
 
-interface Wrong {
+interface Violation {
   readonly epoch: Epoch;
   readonly operations: readonly OperationEntry[];
 }
 
-interface Looked {
+interface SearchResult {
   readonly epoch: Epoch;
   readonly keys: number;
   readonly undecided: number;
-  readonly wrong: readonly Wrong[];
+  readonly wrong: readonly Violation[];
 }
 
-function search(operations: readonly OperationEntry[], histories: Histories, epoch: Epoch): Looked {
+function search(operations: readonly OperationEntry[], histories: Histories, epoch: Epoch): SearchResult {
   const reads = readsOf(operations, epoch);
-  const wrong: Wrong[] = [];
+  const wrong: Violation[] = [];
   const spoiled = new Set<string>();
   let undecided = 0;
   const look = (keys: readonly string[]): void => {
@@ -214,9 +202,8 @@ function search(operations: readonly OperationEntry[], histories: Histories, epo
     if (found === "undecided") undecided++;
     if (found !== "not-linearizable") return;
     for (const key of keys) spoiled.add(key);
-    const left = wrong.length < MOST_EXPLAINED ? shortest(history) : [];
+    const left = wrong.length < MAX_EXPLAINED ? minimalCounterexample(history) : [];
     const ids = new Set(left.map((one) => one.id));
-    // A transaction stands for all its parts on these keys.
     const parts = operations.filter(
       (one) => keys.includes(one.key) && one.op !== "get" && one.transaction !== null && ids.has(one.transaction),
     );
@@ -232,9 +219,9 @@ function search(operations: readonly OperationEntry[], histories: Histories, epo
   return { epoch, keys: reads.size, undecided, wrong };
 }
 
-function explained(wrong: readonly Wrong[]): readonly string[] {
+function explained(wrong: readonly Violation[]): readonly string[] {
   return wrong
-    .slice(0, MOST_EXPLAINED)
+    .slice(0, MAX_EXPLAINED)
     .flatMap(({ epoch, operations }) => [
       `${epoch.name}, no order of these:`,
       ...operations.map((one) => `  ${describe(one)}`),
@@ -254,8 +241,8 @@ function describe({ id, key, op, node, sentAtMs, atMs, outcome, valueHash, trans
   return `${printable(key)}: ${what}${value}, through ${node}, ${sentAtMs.toFixed(1)} to ${until} ms`;
 }
 
-/** The marker is one write, so that all members have one number for it. */
-function numberedOtherwise({ marker, node, pass }: MemberReadBack): readonly string[] {
+/** The marker is a single write, so all members must report the same revision for it. */
+function markerRevisionMismatches({ marker, node, pass }: MemberReadBack): readonly string[] {
   return marker === null || marker.heldAt === marker.toldAt
     ? []
     : [`the marker write ${pass}: acknowledged at revision ${marker.toldAt}, held at ${marker.heldAt} on ${node}`];
@@ -315,22 +302,19 @@ function isEffect({ op, valueHash }: WriteEntry, held: HeldKey | undefined): boo
   return op === "put" ? held?.valueHash === valueHash : held === undefined;
 }
 
-/** So many digits of a value's hash tell it from another. */
-const DIGITS = 8;
+const HASH_DIGITS = 8;
 
-/** The revision; where the store has none, the beginning of the value's hash. */
 function heldText(held: HeldKey | undefined): string {
   if (held === undefined) return "absent";
-  return held.revision === null ? `the value ${held.valueHash.slice(0, DIGITS)}` : `revision ${held.revision}`;
+  return held.revision === null ? `the value ${held.valueHash.slice(0, HASH_DIGITS)}` : `revision ${held.revision}`;
 }
 
-/** Acknowledged writes, the first one of each transaction, and markers. */
-function toldRevisions({ all }: Evidence): readonly ToldRevision[] {
+function acknowledgedRevisions({ all }: Evidence): readonly AcknowledgedRevision[] {
   const operations = all("operation");
   const putting = new Set(operations.flatMap((one) => (one.op === "put" ? (one.transaction ?? []) : [])));
   const makesRevision = ({ op, transaction }: OperationEntry): boolean =>
     transaction === null ? op === "put" : putting.has(transaction);
-  const told: ToldRevision[] = [];
+  const told: AcknowledgedRevision[] = [];
   for (const one of operations) {
     if (one.op === "get" || one.outcome !== "acknowledged" || one.revision === null || !isFirstOfRequest(one)) continue;
     told.push({ by: one as WriteEntry, revision: revisionOf(one.revision), makesRevision: makesRevision(one) });
@@ -340,35 +324,34 @@ function toldRevisions({ all }: Evidence): readonly ToldRevision[] {
   return told;
 }
 
-/** A revision that a client was told. There may be a million of them, so that what is on record is not copied. */
-interface ToldRevision {
+/** Refers to the ledger entry instead of copying it: there can be a million. */
+interface AcknowledgedRevision {
   readonly by: WriteEntry | MarkerEntry;
   readonly revision: Revision;
-  /** A put makes a revision of its own; a delete of a key that is not there is told the store's revision as it is. */
+  /** Deleting a missing key returns the current revision and creates none. */
   readonly makesRevision: boolean;
 }
 
-/** A marker counts as sent when it is recorded: the workload is silent by then. */
-function sentAt({ by }: ToldRevision): number {
+/** The workload has stopped by then, so a marker's record time can serve as its send time. */
+function sentAt({ by }: AcknowledgedRevision): number {
   return by.kind === "marker" ? by.atMs : by.sentAtMs;
 }
 
-/** The parts of a transaction share a revision, and are told of once. */
-function nameOf({ by }: ToldRevision): string {
+/** The writes of a transaction share a revision and are reported once. */
+function nameOf({ by }: AcknowledgedRevision): string {
   if (by.kind === "marker") return `the marker write ${by.pass}`;
   return by.transaction === null ? `operation ${by.id}` : `transaction ${by.id}`;
 }
 
 /**
- * What is out of order, one sentence each: a write that was sent after another one's answer and is not of a later
- * revision, and puts that share a revision. Sorted once by answers and once by sendings, then swept: among the writes
- * that were answered before a sending only the one with the highest revision matters.
+ * A write sent after another's reply must have a higher revision. One sweep suffices, because only the highest revision
+ * answered so far matters.
  */
-function outOfOrder(told: readonly ToldRevision[]): readonly string[] {
+function outOfOrder(told: readonly AcknowledgedRevision[]): readonly string[] {
   const byAnswer = told.toSorted((a, b) => a.by.atMs - b.by.atMs);
   const found: string[] = [];
   let next = 0;
-  let highest: ToldRevision | null = null;
+  let highest: AcknowledgedRevision | null = null;
   for (const one of told.toSorted((a, b) => sentAt(a) - sentAt(b))) {
     for (let answered = byAnswer[next]; answered !== undefined && answered.by.atMs < sentAt(one);) {
       if (highest === null || answered.revision > highest.revision) highest = answered;
@@ -376,14 +359,14 @@ function outOfOrder(told: readonly ToldRevision[]): readonly string[] {
     }
     if (highest === null) continue;
     if (one.revision > highest.revision) continue;
-    // Two puts of one revision are told of once, below; a delete may have been told the revision of any write.
+    // Puts that share a revision are reported below. A delete can return any write's revision.
     if (one.revision === highest.revision && (!one.makesRevision || highest.makesRevision)) continue;
     found.push(`${nameOf(one)} has revision ${one.revision}, and ${nameOf(highest)} before it had ${highest.revision}`);
   }
-  return [...found, ...shared(told)];
+  return [...found, ...sharedRevisions(told)];
 }
 
-function shared(told: readonly ToldRevision[]): readonly string[] {
+function sharedRevisions(told: readonly AcknowledgedRevision[]): readonly string[] {
   const makers = told.filter((one) => one.makesRevision);
   const inOrder = makers.toSorted((a, b) => (a.revision < b.revision ? -1 : a.revision > b.revision ? 1 : 0));
   const twice = new Set(

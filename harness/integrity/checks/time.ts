@@ -1,26 +1,20 @@
-/** Checks of the recovery time: whether it can be trusted, and whether it is as promised. */
+/** Checks whether the recovery time is reliable and meets the RTO. */
 import { formatMs } from "../../core/index.ts";
 import { alertRule, longestUnwatched, loopLag, type Span } from "../../measure/index.ts";
-import { overload, WAIT_AT_MOST_MS } from "../blame.ts";
+import { overload, MAX_CPU_WAIT_MS } from "../blame.ts";
 import { failed, inconclusive, passed, type Checks, type Judged } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 
-/**
- * The drill's own loop follows the runbook and starts its steps: its standstills become part of the recovery time. On two
- * otherwise idle processors it stands still for 10 to 60 ms at most, beside a compiler for 120 ms.
- */
-const DRILL_LAG_AT_MOST_MS = 250;
+/** Stalls of the drill's event loop add to the recovery time. Measured: 10 to 60 ms idle, 120 ms beside a compiler. */
+const MAX_DRILL_LAG_MS = 250;
 
-/**
- * A relapse that is shorter than this may lie between two looks, from the last failure to the end of the hold. An
- * election, the shortest thing that takes a member's service away, takes five times as long.
- */
-const UNWATCHED_AT_MOST_MS = 200;
+/** A shorter relapse can go unseen. The shortest real outage, an election, takes five times as long. */
+const MAX_PROBE_GAP_MS = 200;
 
-/** A time that cannot be trusted neither meets nor misses its objective. */
+/** An unreliable time neither meets nor misses its objective. */
 export const TIME: Checks<"time-trustworthy" | "recovery-time-within-objective"> = {
   "time-trustworthy": {
-    proves: `The members found a processor within ${WAIT_AT_MOST_MS} ms on average, the harness itself did not delay the recovery by more than ${DRILL_LAG_AT_MOST_MS} ms at a time, its probes looked away for no more than ${UNWATCHED_AT_MOST_MS} ms from the last failure to the end of the hold, and the runbook was begun on an alert that was true.`,
+    proves: `The members found a processor within ${MAX_CPU_WAIT_MS} ms on average, the harness itself did not delay the recovery by more than ${MAX_DRILL_LAG_MS} ms at a time, its probes looked away for no more than ${MAX_PROBE_GAP_MS} ms from the last failure to the end of the hold, and the runbook was begun on an alert that was true.`,
     because:
       "While the event loop of Node.js stands still no timer fires and no answer is heard: what is measured then is the harness.",
     source: "https://nodejs.org/en/docs/guides/dont-block-the-event-loop",
@@ -51,55 +45,53 @@ export const TIME: Checks<"time-trustworthy" | "recovery-time-within-objective">
   },
 };
 
-/** Whether the recovery time may be relied on; the objective's check asks too. */
 function judgeTime(evidence: Evidence): Judged {
   const { injectedAtMs } = evidence.timeline;
   if (injectedAtMs === null) return inconclusive("No fault was injected, so no time was measured.");
   return (
     overloaded(evidence, injectedAtMs) ??
-    asleep(evidence, injectedAtMs) ??
-    lookedAway(evidence, injectedAtMs) ??
+    loopStalls(evidence, injectedAtMs) ??
+    probeGaps(evidence, injectedAtMs) ??
     answeredTooLate(evidence, injectedAtMs) ??
-    early(evidence) ??
+    prematureStart(evidence) ??
     awake(evidence, injectedAtMs)
   );
 }
 
-/** The members had to wait for processors: what took long was the machine. */
 function overloaded(evidence: Evidence, injectedAtMs: number): Judged | null {
-  const why = overload(evidence, measured(evidence, injectedAtMs));
+  const why = overload(evidence, measuredSpan(evidence, injectedAtMs));
   return why === null ? null : inconclusive(`The time is not the recovery's own: ${why}.`);
 }
 
-/** The drill's own loop stood still, or nobody knows. */
-function asleep(evidence: Evidence, injectedAtMs: number): Judged | null {
+function loopStalls(evidence: Evidence, injectedAtMs: number): Judged | null {
   const { maxMs, uncoveredMs } = drillLag(evidence, injectedAtMs);
   if (maxMs === null) return inconclusive("The harness's event loop was not watched.");
-  if (uncoveredMs > DRILL_LAG_AT_MOST_MS) {
+  if (uncoveredMs > MAX_DRILL_LAG_MS) {
     return inconclusive(`The harness's event loop was not watched for ${formatMs(uncoveredMs)} of the recovery.`);
   }
-  return maxMs <= DRILL_LAG_AT_MOST_MS
+  return maxMs <= MAX_DRILL_LAG_MS
     ? null
     : inconclusive(
-        `The harness's event loop stood still for ${formatMs(maxMs)}, more than the ${formatMs(DRILL_LAG_AT_MOST_MS)} by which it may delay the runbook.`,
+        `The harness's event loop stood still for ${formatMs(maxMs)}, more than the ${formatMs(MAX_DRILL_LAG_MS)} by which it may delay the runbook.`,
       );
 }
 
-/** Nobody looked for so long that a relapse may have been missed. A recovery that never ended claims no hold. */
-function lookedAway(evidence: Evidence, injectedAtMs: number): Judged | null {
+/** A gap in the probes could hide a relapse. */
+function probeGaps(evidence: Evidence, injectedAtMs: number): Judged | null {
   const unwatched = unwatchedOf(evidence, injectedAtMs);
-  if (unwatched === null || unwatched.longestMs <= UNWATCHED_AT_MOST_MS) return null;
+  if (unwatched === null || unwatched.longestMs <= MAX_PROBE_GAP_MS) return null;
   const where = unwatched.node === null ? "the whole cluster" : `writes through ${unwatched.node}`;
   return inconclusive(
     `Nobody looked at ${where} for ${formatMs(unwatched.longestMs)} beyond the probe period, between the last failure and the end of the hold: a relapse of that length would not have been seen.`,
   );
 }
 
-/**
- * Whether the alert is true is known only of members that somebody looked at: each must have refused a probe while the alert says that none was
- * acknowledged. One that was sent before the alert and came to nothing after it counts.
- */
-function unseen({ all, startingNodes }: Evidence, detectedAtMs: number, unavailableForMs: number): Judged | null {
+/** The alert is confirmed only if each member failed a probe that was sent before it. */
+function unconfirmedAlert(
+  { all, startingNodes }: Evidence,
+  detectedAtMs: number,
+  unavailableForMs: number,
+): Judged | null {
   const fromMs = detectedAtMs - unavailableForMs;
   const refused = all("service-probe").filter(
     (probe) => probe.ok === false && probe.atMs > fromMs && probe.sentAtMs <= detectedAtMs,
@@ -112,8 +104,7 @@ function unseen({ all, startingNodes }: Evidence, detectedAtMs: number, unavaila
       );
 }
 
-/** The runbook or the alert came too early. */
-function early(evidence: Evidence): Judged | null {
+function prematureStart(evidence: Evidence): Judged | null {
   const { detectedAtMs, runbookStartedAtMs } = evidence.timeline;
   const { detection } = evidence.plan;
   if (detection.kind === "none") {
@@ -128,13 +119,14 @@ function early(evidence: Evidence): Judged | null {
   if (detection.kind === "not-steady") return seenUnsteady(evidence, detectedAtMs);
   const { unavailableForMs } = detection;
   const servedMs = servedBeforeAlertMs(evidence, detectedAtMs);
-  if (servedMs === null || servedMs >= unavailableForMs) return unseen(evidence, detectedAtMs, unavailableForMs);
+  if (servedMs === null || servedMs >= unavailableForMs)
+    return unconfirmedAlert(evidence, detectedAtMs, unavailableForMs);
   return inconclusive(
     `A service probe was acknowledged ${formatMs(servedMs)} before the alert, which says that none was for ${formatMs(unavailableForMs)}: a detection that comes too early flatters.`,
   );
 }
 
-/** The rule of the live alert, applied to the record until the alert: it must have fired by then. */
+/** Replays the alert rule, which must have fired by the recorded time. */
 function seenUnsteady({ places, plan, recovery, timeline }: Evidence, detectedAtMs: number): Judged | null {
   const rule = alertRule(plan, places, { notBeforeMs: timeline.injectedAtMs ?? 0 });
   for (const entry of recovery.watched) {
@@ -160,11 +152,11 @@ function awake(evidence: Evidence, injectedAtMs: number): Judged {
 }
 
 function drillLag(evidence: Evidence, injectedAtMs: number): ReturnType<typeof loopLag> {
-  return loopLag(evidence.all("loop-lag"), "drill", measured(evidence, injectedAtMs));
+  return loopLag(evidence.all("loop-lag"), "drill", measuredSpan(evidence, injectedAtMs));
 }
 
-/** The span that the time is of. A recovery that never ended claims only "longer than low": what is measured ends there. */
-function measured({ recovery }: Evidence, injectedAtMs: number): Span {
+/** Without a recovery, the span ends at the lower bound. */
+function measuredSpan({ recovery }: Evidence, injectedAtMs: number): Span {
   const { high, low } = recovery.recoveryTimeMs;
   return { fromMs: injectedAtMs, untilMs: injectedAtMs + (high ?? low ?? 0) };
 }
@@ -181,10 +173,7 @@ function unwatchedOf(evidence: Evidence, injectedAtMs: number): ReturnType<typeo
   });
 }
 
-/**
- * How long before the alert the last service probe was acknowledged; null when none was. An alert that fires sooner than
- * it says names a detection that no real alert would give. No slack: the drill waits by the same times that it records.
- */
+/** Needs no tolerance: the drill waits by the same timestamps that it records. */
 function servedBeforeAlertMs({ all }: Evidence, detectedAtMs: number): number | null {
   const servedAtMs = all("service-probe").reduce(
     (last, probe) => (probe.ok === true && probe.atMs <= detectedAtMs ? Math.max(last, probe.atMs) : last),
@@ -194,15 +183,13 @@ function servedBeforeAlertMs({ all }: Evidence, detectedAtMs: number): number | 
 }
 
 /**
- * A probe that was good after its own time-out was tried again behind our back (law 5), or its deadline is not kept: the
- * instant of its answer is then not that of a first success. A period more is allowed, and as much as the loop that probes stood
- * still meanwhile, twice: the time-out is looked at late by one standstill, and an answer that has come by then is heard in that turn of
- * the loop, which may stand still as long (system/etcd/exchange.test.ts).
+ * A probe that succeeds after its timeout was retried (law 5) or missed its deadline. The tolerance is one period plus
+ * twice the event-loop lag, which delays both the timer and the reply.
  */
 function answeredTooLate(evidence: Evidence, injectedAtMs: number): Judged | null {
   const { all, plan } = evidence;
   const { periodMs, timeoutMs } = plan.serviceProbe;
-  const { fromMs, untilMs } = measured(evidence, injectedAtMs);
+  const { fromMs, untilMs } = measuredSpan(evidence, injectedAtMs);
   const lags = all("loop-lag");
   const late = all("service-probe").find(({ atMs, ok, sentAtMs }) => {
     const dueAtMs = sentAtMs + timeoutMs;

@@ -1,18 +1,20 @@
-/** What nodes in containers cannot do here. */
-import { isOnSystemPath } from "../process/system-path.ts";
+import { readFileSync } from "node:fs";
+import { release } from "node:os";
+import { gunzipSync } from "node:zlib";
 import { PROGRAM } from "../../core/index.ts";
+import { isOnSystemPath } from "../process/paths.ts";
 import type { AbsentCapability, Capability } from "../substrate.ts";
-import { isInKernel, kernelConfiguration } from "./kernel-has.ts";
 
-/** What is here. Tests replace it. */
-export interface HasHere {
+/** Tests replace this. */
+export interface HostFeatures {
   readonly command: (command: string) => boolean;
-  /** The kernel's configuration; null: nobody tells it. */
+  /** The kernel configuration, or null if unavailable. */
   readonly kernel: string | null;
 }
 
-/** Each with its reason. */
-export function absentInContainers({ command: hasCommand, kernel }: HasHere = here()): readonly AbsentCapability[] {
+export function absentInContainers(
+  { command: hasCommand, kernel }: HostFeatures = hostFeatures(),
+): readonly AbsentCapability[] {
   const missing = ["ip", "nsenter"].filter((command) => !hasCommand(command));
   return [
     ...(missing.length === 0
@@ -50,12 +52,31 @@ export function absentInContainers({ command: hasCommand, kernel }: HasHere = he
   ];
 }
 
-/** What is done with the commands of the node's image takes the kernel alone. */
+/** The image has the commands, so only kernel support matters. */
 function withoutKernel(capability: Capability, option: string, kernel: string | null): readonly AbsentCapability[] {
   if (kernel === null) return [{ capability, reason: `nobody tells here whether the kernel has ${option}` }];
   return isInKernel(option, kernel) ? [] : [{ capability, reason: `the kernel was built without ${option}` }];
 }
 
-function here(): HasHere {
+function hostFeatures(): HostFeatures {
   return { command: isOnSystemPath, kernel: kernelConfiguration() };
+}
+
+function kernelConfiguration(): string | null {
+  const places = [
+    () => gunzipSync(readFileSync("/proc/config.gz")).toString(),
+    () => readFileSync(`/boot/config-${release()}`, "utf8"),
+  ];
+  for (const read of places) {
+    try {
+      return read();
+    } catch {
+      // Try the next location.
+    }
+  }
+  return null;
+}
+
+export function isInKernel(option: string, configuration: string): boolean {
+  return new RegExp(`^CONFIG_${option}=[ym]$`, "m").test(configuration);
 }

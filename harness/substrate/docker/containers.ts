@@ -1,31 +1,51 @@
-/**
- * Machines in containers: each has the image's /usr and the container's address, and is otherwise as in namespaces. Not its business: their disks, which are
- * folders of this computer.
- */
+/** The Docker substrate: each machine takes /usr from an image and its address from a container. */
 import { execFile } from "node:child_process";
-import { dirname } from "node:path";
+import { symlink, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { GenericContainer, getContainerRuntimeClient, PullPolicy } from "testcontainers";
 import { DrillError, messageOf } from "../../core/index.ts";
 import { bootMachine } from "../machine/boot.ts";
 import { inNetworkOf } from "../machine/enter.ts";
 import type { Site } from "../machine/machines.ts";
+import { substrateOn, type SubstrateOptions } from "../machine/substrate-on.ts";
 import { COMMAND_PATH, cuttable, ip } from "../process/cuts.ts";
-import type { EngineAddress } from "./engine.ts";
+import type { Substrate } from "../substrate.ts";
+import { absentInContainers } from "./absent.ts";
+import {
+  makeRunNetwork,
+  removeContainer,
+  removeFromEngine,
+  RUN_LABEL,
+  tellEngine,
+  type EngineAddress,
+  type RunNetwork,
+} from "./engine.ts";
 import { impairmentIn } from "./impairment.ts";
-import { removeContainer, removeFromEngine, RUN_LABEL } from "./labelled.ts";
-import { engineOn, installEngine } from "./own-engine.ts";
-import type { RunNetwork } from "./run-network.ts";
+
+export interface DockerSubstrateOptions extends SubstrateOptions {
+  readonly engine: EngineAddress;
+  readonly image: string;
+}
+
+/** Disposing removes the run's containers, networks and work folder. `evidenceDir` stays. */
+export async function openDockerSubstrate({ engine, image, ...options }: DockerSubstrateOptions): Promise<Substrate> {
+  const facts = { kind: "docker", engine, isolation: "containers", absentCapabilities: absentInContainers() } as const;
+  const { runId } = options.run;
+  return substrateOn(facts, options, async () => {
+    const network = await makeRunNetwork(engine, runId, { name: `drillbook-${runId}`, isInternal: true });
+    return containers({ engine, image, network, runId });
+  });
+}
 
 export interface ContainersOptions {
   readonly engine: EngineAddress;
   readonly runId: string;
   readonly network: RunNetwork;
-  /** The image of every machine. */
   readonly image: string;
 }
 
-/** Disposing removes all that the engine has of the run. */
 export function containers({ engine, image, network, runId }: ContainersOptions): Site {
   let machines = 0;
   return {
@@ -51,7 +71,7 @@ export function containers({ engine, image, network, runId }: ContainersOptions)
             address,
             folders: [dirname(options.disk), ...options.libraries],
           });
-          for (const folder of mounted) await show(holder, folder);
+          for (const folder of mounted) await shareMount(holder, folder);
           if (ownEngine) await installEngine(options.disk);
           const machine = await bootMachine({
             ...options,
@@ -80,10 +100,10 @@ export function containers({ engine, image, network, runId }: ContainersOptions)
 }
 
 /**
- * An engine mounts only what its own mount namespace has, and a disk of a machine's own is mounted in the worker's: the kernel is asked for a copy of the
- * mount, which is put into the container (open_tree(2) and move_mount(2), of Linux 5.2; their numbers are the same on every architecture).
+ * Docker cannot see mounts in the worker's namespace, so this copies one into the container with open_tree(2) and
+ * move_mount(2) (Linux 5.2; the numbers are the same on all architectures).
  */
-const SHOW = String.raw`
+const SHARE_MOUNT = String.raw`
 my ($folder, $holder) = @ARGV;
 my $tree = syscall(428, -100, $folder, 1); # open_tree, AT_FDCWD, OPEN_TREE_CLONE
 die "open_tree: $!\n" if $tree < 0;
@@ -92,9 +112,9 @@ my $move = q{my $none = ""; syscall(429, $ARGV[0] + 0, $none, -100, $ARGV[1], 4)
 exec "nsenter", "--mount=/proc/$holder/ns/mnt", "--root=/", "perl", "-e", $move, $tree, "/proc/$holder/root$folder" or die "nsenter: $!\n";
 `;
 
-async function show(holder: number, folder: string): Promise<void> {
+async function shareMount(holder: number, folder: string): Promise<void> {
   try {
-    await promisify(execFile)("perl", ["-e", SHOW, folder, String(holder)], { env: { PATH: COMMAND_PATH } });
+    await promisify(execFile)("perl", ["-e", SHARE_MOUNT, folder, String(holder)], { env: { PATH: COMMAND_PATH } });
   } catch (error) {
     const message = `the disk at ${folder} could not be shown to a container: ${messageOf(error)}`;
     throw new DrillError("environment", "provision", message, { cause: error });
@@ -104,25 +124,18 @@ async function show(holder: number, folder: string): Promise<void> {
 interface MachineContainerOptions {
   readonly engine: EngineAddress;
   readonly image: string;
-  /** The container's name. */
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** The network that it is on, by name, and its address there. */
   readonly network: string;
   readonly address: string;
-  /** Folders of this computer that it sees at the same paths. */
+  /** Bind-mounted at the same paths. */
   readonly folders: readonly string[];
 }
 
-/**
- * Starts it; nothing runs in it but a process that does nothing. It is removed by its label alone
- * (labelled.ts): testcontainers' own reaper is a container of an image that is not asked for here.
- * @returns the id of its first process, as this computer sees it.
- * @throws DrillError `environment` when the engine starts none.
- */
+/** Returns the host pid of its init. Cleanup goes by label, since testcontainers' reaper needs another image. */
 async function startMachineContainer(options: MachineContainerOptions): Promise<number> {
   const { engine, image, labels, name, network } = options;
-  // The only way to tell testcontainers which engine. A worker is one run, and has one.
+  // The only way to choose the engine in testcontainers. A worker uses just one.
   if (engine.host !== null) process.env["DOCKER_HOST"] = engine.host;
   try {
     const started = await new MachineContainer(image, options)
@@ -143,12 +156,55 @@ async function startMachineContainer(options: MachineContainerOptions): Promise<
   }
 }
 
-/** With what testcontainers has no call for. */
+/** testcontainers has no API for these settings. */
 class MachineContainer extends GenericContainer {
   constructor(image: string, { address, folders, network }: MachineContainerOptions) {
     super(image);
     this.hostConfig.Init = true;
     this.hostConfig.Mounts = folders.map((folder) => ({ Type: "bind", Source: folder, Target: folder }));
     this.createOpts.NetworkingConfig = { EndpointsConfig: { [network]: { IPAMConfig: { IPv4Address: address } } } };
+  }
+}
+
+/** Docker inside a machine. `rshared` propagates later mounts to containers. */
+const UNIT = `[Unit]
+Description=Docker Application Container Engine
+
+[Service]
+Type=notify
+ExecStartPre=/bin/mount --make-rshared /
+ExecStart=/usr/sbin/dockerd --host=unix:///run/docker.sock --exec-opt native.cgroupdriver=cgroupfs
+Delegate=yes
+KillMode=process
+Restart=always
+LimitNOFILE=infinity
+
+[Install]
+WantedBy=multi-user.target
+`;
+
+/** Measured: 2 s. */
+const ANSWERS_WITHIN_MS = 60_000;
+const POLL_INTERVAL_MS = 100;
+
+async function installEngine(disk: string): Promise<void> {
+  const units = join(disk, "etc/systemd/system");
+  await writeFile(join(units, "docker.service"), UNIT);
+  await symlink("/etc/systemd/system/docker.service", join(units, "multi-user.target.wants/docker.service"));
+}
+
+/** Waits for the machine's Docker engine and returns its address on the host. */
+async function engineOn(init: number, { client }: EngineAddress): Promise<EngineAddress> {
+  const own = { client, host: `unix:///proc/${init}/root/run/docker.sock` };
+  const untilMs = performance.now() + ANSWERS_WITHIN_MS;
+  for (;;) {
+    try {
+      await tellEngine(own, ["version"]);
+      return own;
+    } catch (error) {
+      if (performance.now() > untilMs)
+        throw new DrillError("environment", "provision", `a machine's engine does not answer: ${messageOf(error)}`);
+      await delay(POLL_INTERVAL_MS);
+    }
   }
 }

@@ -1,10 +1,4 @@
-/**
- * Starts a program as the leader of a session (and so of a process group) of its own, without holding up the harness's loop. `spawn` returns
- * when the child has become the program; a child that begins its session before that (`detached`) shares the processor as one session among many
- * (autogroup, sched(7)) for so long. Beside twelve busy sessions on two processors that took 105 ms (median), and three members that
- * were started at once stood for 300 ms in which nothing was measured; with setsid(1), which runs as the harness does until it has
- * begun, 27 ms.
- */
+/** Keeps child processes from delaying the harness's measurements. */
 import {
   spawn,
   type ChildProcess,
@@ -12,13 +6,18 @@ import {
   type SpawnOptions,
   type SpawnOptionsWithStdioTuple,
 } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { getPriority, setPriority } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import { groupOf } from "./labelled-processes.ts";
-import { onSystemPath } from "./system-path.ts";
+import { onSystemPath } from "./paths.ts";
 
-const LOOK_EVERY_MS = 1;
+const POLL_INTERVAL_MS = 1;
 
-/** Where there is no setsid(1) (macOS) the child begins its session itself. Await `leadsItsGroup` before the group is signalled. */
+/**
+ * Uses setsid(1), because `detached` blocks the event loop longer on a busy host (autogroup, sched(7)): 105 ms against
+ * 27 ms beside twelve busy sessions. Await `leadsItsGroup` before signalling the group.
+ */
 export function spawnInOwnSession(
   program: string,
   args: readonly string[],
@@ -32,7 +31,43 @@ export function spawnInOwnSession(program: string, args: readonly string[], opti
     : spawn(setsid, [program, ...args], options);
 }
 
-/** Resolves when a process that was started so leads its group, or is gone. At once where there is no /proc to see it in. */
 export async function leadsItsGroup(pid: number): Promise<void> {
-  while (![pid, null].includes(groupOf(pid))) await delay(LOOK_EVERY_MS);
+  while (![pid, null].includes(groupOf(pid))) await delay(POLL_INTERVAL_MS);
+}
+
+/** A nice value that lets the harness preempt three busy members. */
+const HARNESS_PRIORITY = -10;
+const NORMAL_PRIORITY = 0;
+
+/**
+ * Call once in the worker, before it starts anything. Also sets the autogroup, since nice alone applies only within a
+ * session (sched(7)).
+ */
+export function raiseHarnessPriority(): void {
+  trySetPriority(HARNESS_PRIORITY);
+  try {
+    writeFileSync("/proc/self/autogroup", String(HARNESS_PRIORITY));
+  } catch {
+    // Not permitted or not supported.
+  }
+}
+
+/** A child inherits the priority of the thread that spawns it. */
+export function atNormalPriority<T>(start: () => T): T {
+  const own = getPriority();
+  if (own >= NORMAL_PRIORITY) return start();
+  trySetPriority(NORMAL_PRIORITY);
+  try {
+    return start();
+  } finally {
+    trySetPriority(own);
+  }
+}
+
+function trySetPriority(priority: number): void {
+  try {
+    setPriority(priority);
+  } catch {
+    // Only root may raise it.
+  }
 }

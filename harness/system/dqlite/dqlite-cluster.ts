@@ -1,44 +1,45 @@
-/** A running dqlite cluster, as the rest of the harness uses it. The substrate owns its processes; here are only clients. */
 import { join } from "node:path";
 import { DrillError, type RunContext } from "../../core/index.ts";
+import type { ListedMember, MemberView } from "../../ledger/index.ts";
 import type { Machine } from "../../substrate/index.ts";
 import type { Cluster, ClusterNode } from "../cluster.ts";
-import { restartMember } from "../restart-member.ts";
+import { rowOfNoAnswer } from "../outcomes.ts";
+import { restartMember } from "../members.ts";
 import { roleEnvironment } from "../role-environment.ts";
-import { placeOf } from "./addresses.ts";
-import { dqliteClient } from "./client.ts";
-import { isFatalLogLine } from "./fatal-log-line.ts";
-import { readHeld, readLocal, type DumpPlace } from "./held.ts";
-import { LAYOUT } from "./layout.ts";
+import { dqliteClient, writeLock } from "./client.ts";
+import { readHeld, readLocal, type DumpTarget } from "./held.ts";
+import { LAYOUT, peerUrlOf, hostAndPort } from "./layout.ts";
 import { openStoredThread } from "./stored-thread.ts";
-import { writersTurns } from "./turns.ts";
-import { viewMember } from "./view.ts";
+import {
+  ASK_LEADER,
+  ASK_MEMBERS,
+  askNode,
+  parseLeader,
+  parseMembers,
+  type WireMember,
+  type WireReply,
+} from "./wire.ts";
 
 export interface DqliteClusterOptions {
-  /** What people call it. */
   readonly name: string;
   readonly nodes: readonly ClusterNode[];
   readonly workstation: Machine;
   readonly run: RunContext;
 }
 
-/**
- * A member that is told to stop hands over what it does for the others, for which it looks for a leader for a minute at most
- * (go-dqlite app/app.go, Handover).
- */
+/** A stopping member spends up to a minute looking for a leader (go-dqlite app/app.go, Handover). */
 const ORDERLY_STOP_WITHIN_MS = 75_000;
 
-/** The cluster of these nodes. Opens no connection yet; disposing it ends its thread. */
 export function dqliteCluster({ name, nodes, run, workstation }: DqliteClusterOptions): Cluster {
-  const turns = writersTurns();
+  const turns = writeLock();
   const folders = openStoredThread();
   const nodeOf = (wanted: string): ClusterNode => {
     const node = nodes.find((one) => one.name === wanted);
     if (node === undefined) throw new DrillError("harness", "cluster", `there is no node ${wanted} in this cluster`);
     return node;
   };
-  const dumpPlace = (node: string): DumpPlace => ({
-    ...placeOf(nodeOf(node).peerUrl),
+  const dumpPlace = (node: string): DumpTarget => ({
+    ...hostAndPort(nodeOf(node).peerUrl),
     folder: join(run.workDir, "dumps"),
   });
   return {
@@ -71,4 +72,52 @@ export function dqliteCluster({ name, nodes, run, workstation }: DqliteClusterOp
     roleEnvironment: (bindings) => roleEnvironment(bindings, nodes),
     [Symbol.asyncDispose]: async () => folders[Symbol.asyncDispose](),
   };
+}
+
+type Place = Pick<ClusterNode, "name" | "peerUrl">;
+
+/** Uses the wire protocol, because the `dqlite` shell forwards every query to the leader. Never throws. */
+export async function viewMember(node: Place, timeoutMs: number): Promise<MemberView> {
+  const reply = await askNode(hostAndPort(node.peerUrl), [ASK_LEADER, ASK_MEMBERS], timeoutMs);
+  return viewIn(reply, node);
+}
+
+export function viewIn(reply: WireReply, node: Place): MemberView {
+  const [leaderBody, membersBody] = reply.kind === "answers" ? reply.bodies : [];
+  const leader = leaderBody === undefined ? null : parseLeader(leaderBody);
+  const members = membersBody === undefined ? null : parseMembers(membersBody);
+  const answered = leader !== null || members !== null;
+  return {
+    node: node.name,
+    answered,
+    reason: answered ? null : reasonOf(reply),
+    clusterId: null,
+    memberId: members?.find(({ address }) => peerUrlOf(address) === node.peerUrl)?.id ?? null,
+    leaderId: leader?.id ?? null,
+    term: null,
+    appliedIndex: null,
+    revision: null,
+    alarms: null,
+    members: members === null ? null : members.map(listed),
+    quotaBytes: null,
+    stateHash: null,
+    stored: null,
+  };
+}
+
+/** dqlite lists neither names nor client URLs. */
+function listed({ address, id, role }: WireMember): ListedMember {
+  return { memberId: id, name: "", peerUrls: [peerUrlOf(address)], clientUrls: [], isLearner: role !== "voter" };
+}
+
+function reasonOf(reply: WireReply): string {
+  if (reply.kind === "answers") return "unreadable-answer";
+  return reply.kind === "unreadable" ? (reply.said ?? "unreadable-answer") : rowOfNoAnswer(reply).reason;
+}
+
+/** Go panics, signals, C assertions, and cobra's exit message. */
+const FATAL = [/^(panic|fatal error): /, /^SIG(ABRT|SEGV|BUS|ILL|FPE): /, /: Assertion `.*' failed\.$/, /^Error: /];
+
+export function isFatalLogLine(line: string): boolean {
+  return FATAL.some((pattern) => pattern.test(line));
 }

@@ -1,7 +1,6 @@
 /**
- * What one member itself holds: the database's file and its WAL, as the member has them in memory, which it hands out without
- * asking anybody (a `dump`; dqlite src/gateway.c). That is what it has applied; whether its folder says the same shows when it is
- * read again after every member was restarted from its folder. Not its business: what should be there.
+ * Reads a member's in-memory database with `dump` (dqlite src/gateway.c). The read-back after the rolling restart
+ * verifies the copy on disk.
  */
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -9,39 +8,31 @@ import { DatabaseSync } from "node:sqlite";
 import type { Clock } from "../../core/index.ts";
 import { MARKER_NOT_HELD, type HeldKey } from "../../ledger/index.ts";
 import type { Attempt, HeldEnd, HeldOptions } from "../cluster.ts";
-import { rowOfNoAnswer } from "../no-answer.ts";
+import { codeOf } from "../http-exchange.ts";
+import { acknowledged, rowOfNoAnswer } from "../outcomes.ts";
 import { hashValue } from "../value-hash.ts";
-import { acknowledged } from "./client.ts";
 import { DATABASE } from "./layout.ts";
-import { dumpIn, type DumpedFile } from "./wire-answers.ts";
-import { askDump, askNode } from "./wire.ts";
+import { askDump, askNode, parseDump, type DumpedFile } from "./wire.ts";
 
-/** Where a member is asked, and where its files may lie meanwhile. */
-export interface DumpPlace {
+export interface DumpTarget {
   readonly host: string;
   readonly port: number;
-  /** Absolute path of a folder of the run's own. */
+  /** For temporary files. */
   readonly folder: string;
 }
 
-/** All rows that a member holds, or why they could not be had: in words, and as the outcome of a read. */
 type Dumped =
   | { readonly kind: "rows"; readonly rows: readonly Row[] }
   | { readonly kind: "none"; readonly why: string; readonly outcome: "refused" | "unknown" };
 
-/** Keys in one part. */
-const PART_KEYS = 1000;
-/** A member that is behind gets what it lacks within milliseconds; one that never gets it is asked until the time is over. */
-const LOOK_EVERY_MS = 100;
-/** Who is asked with less time than this left may only say that it was too short, and what it said before would be forgotten. */
-const FAIR_MS = 1000;
+const PAGE_KEYS = 1000;
+const POLL_INTERVAL_MS = 100;
+/** A last attempt with less time could time out and hide the real reason. */
+const MIN_ATTEMPT_MS = 1000;
 
-/**
- * Reads the member as soon as it holds the marker. One that does not within the time-out is not read: a key that is not there
- * yet is not a key that is lost.
- */
+/** Waits for the marker first, so that replication lag does not look like loss. */
 export async function* readHeld(
-  place: DumpPlace,
+  place: DumpTarget,
   { marker, prefix, timeoutMs }: HeldOptions,
   { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
 ): AsyncGenerator<readonly HeldKey[], HeldEnd> {
@@ -56,32 +47,31 @@ export async function* readHeld(
     };
     if (dumped.kind === "rows" && (marker === null || under?.value === marker.value)) {
       const held = dumped.rows.filter(({ key }) => key.startsWith(prefix)).map(heldKey);
-      for (let from = 0; from < held.length; from += PART_KEYS) yield held.slice(from, from + PART_KEYS);
+      for (let from = 0; from < held.length; from += PAGE_KEYS) yield held.slice(from, from + PAGE_KEYS);
       return { complete: true, reason: null, ...end };
     }
-    if (clock.nowMs() + LOOK_EVERY_MS + FAIR_MS >= untilMs) {
+    if (clock.nowMs() + POLL_INTERVAL_MS + MIN_ATTEMPT_MS >= untilMs) {
       const reason = dumped.kind === "none" ? dumped.why : MARKER_NOT_HELD;
       return { complete: false, reason, ...end };
     }
-    await clock.sleep(LOOK_EVERY_MS, signal);
+    await clock.sleep(POLL_INTERVAL_MS, signal);
   }
 }
 
-/** What the member itself holds under one key, as a read. */
-export async function readLocal(place: DumpPlace, key: string, timeoutMs: number): Promise<Attempt> {
+export async function readLocal(place: DumpTarget, key: string, timeoutMs: number): Promise<Attempt> {
   const dumped = await dump(place, timeoutMs);
-  if (dumped.kind === "rows") return acknowledged(dumped.rows.find((row) => row.key === key)?.value ?? null);
+  if (dumped.kind === "rows") return acknowledged(null, dumped.rows.find((row) => row.key === key)?.value ?? null);
   return { outcome: dumped.outcome, revision: null, value: null, reason: dumped.why };
 }
 
-async function dump({ folder, ...address }: DumpPlace, timeoutMs: number): Promise<Dumped> {
+async function dump({ folder, ...address }: DumpTarget, timeoutMs: number): Promise<Dumped> {
   const reply = await askNode(address, [askDump(DATABASE)], timeoutMs);
   if (reply.kind === "unreadable") return { kind: "none", why: reply.said ?? "unreadable-answer", outcome: "unknown" };
   if (reply.kind !== "answers") {
     const { outcome, reason } = rowOfNoAnswer(reply);
     return { kind: "none", why: reason, outcome };
   }
-  const files = reply.bodies[0] === undefined ? null : dumpIn(reply.bodies[0]);
+  const files = reply.bodies[0] === undefined ? null : parseDump(reply.bodies[0]);
   const rows = files === null ? null : await rowsOf(files, folder);
   return rows === null
     ? { kind: "none", why: "what it handed out is no database", outcome: "unknown" }
@@ -92,21 +82,18 @@ function heldKey({ key, value }: Row): HeldKey {
   return { key, valueHash: hashValue(value), revision: null, version: null };
 }
 
-/** A key with its value (`model` of go-dqlite cmd/dqlite-demo). */
+/** The `model` table of go-dqlite cmd/dqlite-demo. */
 interface Row {
   readonly key: string;
   readonly value: string;
 }
 
-/**
- * Opens the files with SQLite, in a folder that is made for it below `folder` and removed again.
- * @returns null when they are no database that has such rows.
- */
+/** Returns null if the files are not a valid database. */
 async function rowsOf(files: readonly DumpedFile[], folder: string): Promise<readonly Row[] | null> {
   await mkdir(folder, { recursive: true });
   const own = await mkdtemp(join(folder, "dump-"));
   try {
-    // The names are the member's: taken for what they should be, and never as paths.
+    // Never use file names from the member as paths.
     for (const name of [DATABASE, `${DATABASE}-wal`]) {
       const file = files.find((one) => one.name === name);
       if (file !== undefined) await writeFile(join(own, name), file.bytes);
@@ -119,15 +106,11 @@ async function rowsOf(files: readonly DumpedFile[], folder: string): Promise<rea
 
 function readRows(path: string): readonly Row[] | null {
   try {
-    const database = new DatabaseSync(path);
-    try {
-      const rows = database.prepare("SELECT key, value FROM model").all();
-      return rows.map(({ key, value }) => ({ key: String(key), value: String(value) }));
-    } finally {
-      database.close();
-    }
+    using database = new DatabaseSync(path);
+    const rows = database.prepare("SELECT key, value FROM model").all();
+    return rows.map(({ key, value }) => ({ key: String(key), value: String(value) }));
   } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "ERR_SQLITE_ERROR") return null;
+    if (codeOf(error) === "ERR_SQLITE_ERROR") return null;
     throw error;
   }
 }

@@ -1,31 +1,23 @@
 /**
- * One watch through one member: a call whose answer does not end, on a connection of its own.
- *
- * It requires a leader (the metadata `hasleader`), as etcdctl and a Kubernetes API server do: a member that has had none for some election
- * time-outs ends it and says so (etcd, server/etcdserver/api/v3rpc/interceptor.go, monitorLeader). One that does not
- * require it hangs in silence at a member that is cut off, and makes that member's orderly stop seven seconds longer.
- * Not its business: opening again (workload/watchers.ts).
+ * Watches require a leader (`hasleader`), like those of etcdctl and kube-apiserver. Otherwise they hang on a
+ * partitioned member and delay its shutdown by 7 s (server/etcdserver/api/v3rpc/interceptor.go, monitorLeader).
  */
-import type { WatchEnd, WatchMessage, WatchOptions } from "../watches.ts";
-import { grpcHeaders } from "./channel.ts";
-import { errorIn, grpcMessage, messageReader } from "./grpc.ts";
-import { afterPrefix } from "./held.ts";
-import { openLink, type LinkOptions } from "../http2/link.ts";
-import { Mailbox } from "../mailbox.ts";
-import { encode, type Message } from "./message.ts";
-import { RPC } from "./rpc.ts";
-import { readWatchMessage } from "./watch-messages.ts";
+import type { WatchEvent } from "../../ledger/index.ts";
+import { openLink, type LinkOptions } from "../http2/connections.ts";
+import { Mailbox, type WatchEnd, type WatchMessage, type WatchOptions } from "../watches.ts";
+import { decimalAt, objectAt, objectsAt, RPC } from "./rpc.ts";
+import { encode, errorIn, grpcHeaders, grpcMessage, messageReader, type Message } from "./channel.ts";
+import { afterPrefix } from "./view.ts";
 
-/** What comes on the stream: its messages, and at last why there are no more. A message that cannot be read is null. */
-type Heard = { readonly message: Message | null } | { readonly over: string };
+/** A null message is malformed. */
+type StreamEvent = { readonly message: Message | null } | { readonly over: string };
 
-/** Opens the watch and tells what comes; see `Watches.open`. */
 export async function* openWatch(
   options: LinkOptions,
   { prefix, fromRevision, openWithinMs, signal }: WatchOptions,
 ): AsyncGenerator<WatchMessage, WatchEnd> {
   if (signal.aborted) return { kind: "not-opened", reason: "client-closed" };
-  const heard = new Mailbox<Heard>();
+  const heard = new Mailbox<StreamEvent>();
   const over = (reason: string): void => heard.put({ over: reason });
   const create = {
     key: Buffer.from(prefix, "utf8"),
@@ -45,7 +37,7 @@ export async function* openWatch(
     return { kind: opened ? "lost" : "not-opened", reason };
   };
   using link = openLink(options, () => undefined);
-  // Not whole: the member ends a watch whose client has nothing more to say.
+  // Keep the request open: etcd ends a watch when the client half-closes.
   link.begin(
     { headers, body, whole: false },
     {
@@ -78,4 +70,42 @@ export async function* openWatch(
     clearTimeout(deadline);
     signal.removeEventListener("abort", stop);
   }
+}
+
+export interface WatchAnswer {
+  readonly created: boolean;
+  readonly cancelled: boolean;
+  readonly cancelReason: string;
+  readonly compactRevision: string | null;
+  readonly revision: string | null;
+  readonly events: readonly WatchEvent[];
+}
+
+export function readWatchMessage(message: Message): WatchAnswer | null {
+  const header = objectAt(message, "header");
+  const events = (objectsAt(message, "events") ?? []).map(eventOf);
+  if (header === null || !events.every((event) => event !== null)) return null;
+  const compact = decimalAt(message, "compact_revision");
+  const cancelled = message["canceled"] === true;
+  const told = message["cancel_reason"];
+  const reason = typeof told === "string" ? told : "";
+  const unnamed = compact === null ? "cancelled without a reason" : `compacted up to revision ${compact}`;
+  return {
+    created: message["created"] === true,
+    cancelled,
+    cancelReason: cancelled && reason === "" ? unnamed : reason,
+    compactRevision: compact === "0" ? null : compact,
+    revision: decimalAt(header, "revision"),
+    events,
+  };
+}
+
+function eventOf(event: Message): WatchEvent | null {
+  const about = objectAt(event, "kv");
+  const key = about?.["key"];
+  const revision = about === null ? null : decimalAt(about, "mod_revision");
+  // Protobuf omits the default, PUT.
+  const type = event["type"] ?? "PUT";
+  if (!Buffer.isBuffer(key) || revision === null || (type !== "PUT" && type !== "DELETE")) return null;
+  return { op: type === "PUT" ? "put" : "delete", key: key.toString("utf8"), revision };
 }

@@ -1,8 +1,4 @@
-/**
- * The API of Kubernetes through one of its servers, by the project's own client, and one call is one attempt: what that client sends goes
- * over connections of the harness's (http2/connections.ts), which say how far a call that failed had come and close one stream of a call
- * that is given up. Not its business: what is asked (client.ts), and what an answer means for a write (outcome.ts).
- */
+/** Runs the official Kubernetes client over the harness's connections, which know whether a failed call was sent. */
 import {
   CoreV1Api,
   createConfiguration,
@@ -11,26 +7,28 @@ import {
   wrapHttpLibrary,
   type RequestContext,
 } from "@kubernetes/client-node";
-import { openConnections } from "../http2/connections.ts";
-import type { Exchange, WholeAnswer } from "../http2/exchange.ts";
-import type { LinkOptions, LinkRequest } from "../http2/link.ts";
-import { readRefusal, type Reply } from "./reply.ts";
+import { z } from "zod";
+import type { NoAnswer } from "../http-exchange.ts";
+import {
+  openConnections,
+  type Exchange,
+  type LinkOptions,
+  type LinkRequest,
+  type WholeAnswer,
+} from "../http2/connections.ts";
 
-/** Connections to one server. Disposing closes them; calls under way end as `closed`. */
+/** Connects on first use and never retries. Disposing ends calls in flight as `closed`. */
 export interface Api extends Disposable {
-  /** Calls once; waits at most `timeoutMs` for the whole answer. Never throws because of the server, never retries. */
   call<T>(ask: (core: CoreV1Api) => Promise<T>, options: CallOptions): Promise<Reply<T>>;
 }
 
 export interface CallOptions {
   readonly timeoutMs: number;
-  /** What the client does not say of its own; default: nothing. */
   readonly contentType?: string;
-  /** Parameters that the API takes and its description does not have; default: none. */
+  /** Parameters that the OpenAPI description lacks. */
   readonly query?: Readonly<Record<string, string>>;
 }
 
-/** Opens nothing yet: the first call makes a connection. */
 export function openApi(options: LinkOptions): Api {
   const connections = openConnections(options);
   const baseServer = new ServerConfiguration(options.clientUrl, {});
@@ -49,7 +47,7 @@ export function openApi(options: LinkOptions): Api {
         const body = await ask(new CoreV1Api(configuration));
         return { kind: "answer", body };
       } catch (error) {
-        // Whatever the client makes of an answer, the answer itself is at hand; before there is one only we can have failed.
+        // An error before any exchange is a harness bug.
         const { came } = sent;
         if (came === null) throw error;
         return came.kind === "whole" ? readRefusal(came) : came;
@@ -80,4 +78,46 @@ function response({ body, headers, status }: WholeAnswer): ResponseContext {
       stream: () => null,
     },
   );
+}
+
+/** Network failures are values, not exceptions (law 5). */
+export type Reply<T> =
+  | { readonly kind: "answer"; readonly body: T }
+  | Refusal
+  | { readonly kind: "unreadable"; readonly status: number }
+  | NoAnswer;
+
+/** https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/status */
+export interface Refusal {
+  readonly kind: "refusal";
+  readonly code: number;
+  readonly message: string;
+  readonly about: { readonly resource: string; readonly name: string } | null;
+}
+
+const STATUS = z.object({
+  kind: z.literal("Status"),
+  message: z.string().optional(),
+  details: z.object({ kind: z.string().optional(), name: z.string().optional() }).optional(),
+});
+
+export function readRefusal({ body, status }: Pick<WholeAnswer, "body" | "status">): Refusal | Reply<never> {
+  const said = status < 400 ? null : refusalIn(status, parsed(body.toString("utf8")));
+  return said ?? { kind: "unreadable", status };
+}
+
+export function refusalIn(code: number, object: unknown): Refusal | null {
+  const { data } = STATUS.safeParse(object);
+  if (data === undefined) return null;
+  const { kind: resource, name } = data.details ?? {};
+  const about = resource === undefined || name === undefined ? null : { resource, name };
+  return { kind: "refusal", code, message: data.message ?? "", about };
+}
+
+export function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text) as unknown;
+  } catch {
+    return undefined;
+  }
 }

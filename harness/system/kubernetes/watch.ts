@@ -1,25 +1,19 @@
 /**
- * One watch of the objects through one API server: a call whose answer does not end, on a connection of its own.
- *
- * Not by the client's own `Watch`: it passes over what it cannot read, ends a watch that is silent for 30 s, and does not let itself be
- * ended before it is open, while what a watcher here leaves out is held against the page.
- * Not its business: opening again (workload/watchers.ts).
+ * Avoids the official client's `Watch`, which skips unreadable lines, ends after 30 s of silence and cannot be
+ * cancelled while opening. Missed events would count against the runbook.
  */
-import { Mailbox } from "../mailbox.ts";
-import { openLink, type LinkOptions } from "../http2/link.ts";
-import type { WatchEnd, WatchMessage, WatchOptions } from "../watches.ts";
-import type { Api } from "./api.ts";
-import { NAMESPACE, RESOURCE } from "./object.ts";
-import { rowOf } from "./outcome.ts";
-import { lineReader, readWatchLine } from "./watch-lines.ts";
+import { z } from "zod";
+import type { WatchEvent } from "../../ledger/index.ts";
+import { openLink, type LinkOptions } from "../http2/connections.ts";
+import { Mailbox, type WatchEnd, type WatchMessage, type WatchOptions } from "../watches.ts";
+import { parsed, refusalIn, type Api } from "./api.ts";
+import { keyOf, NAMESPACE, RESOURCE } from "./object.ts";
+import { rowOf } from "./client.ts";
 
-/** What comes on the stream: that it is open, its lines, and at last why there are no more. */
-type Heard = "open" | { readonly line: string } | { readonly over: string };
+type StreamEvent = "open" | { readonly line: string } | { readonly over: string };
 
-/** From where a watch is to be, and the server's revision where it was asked for that. */
 type Start = { readonly from: string; readonly told: string | null } | { readonly reason: string };
 
-/** Opens the watch and tells what comes; see `Watches.open`. */
 export async function* openObjectWatch(
   link: LinkOptions,
   api: Api,
@@ -27,10 +21,10 @@ export async function* openObjectWatch(
 ): AsyncGenerator<WatchMessage, WatchEnd> {
   if (signal.aborted) return { kind: "not-opened", reason: "client-closed" };
   const untilMs = performance.now() + openWithinMs;
-  const start = fromRevision === null ? await now(api, openWithinMs) : { from: fromRevision, told: null };
+  const start = fromRevision === null ? await startFromNow(api, openWithinMs) : { from: fromRevision, told: null };
   if ("reason" in start) return { kind: "not-opened", reason: signal.aborted ? "client-closed" : start.reason };
 
-  const heard = new Mailbox<Heard>();
+  const heard = new Mailbox<StreamEvent>();
   const over = (reason: string): void => heard.put({ over: reason });
   const linesIn = lineReader();
   let opened = false;
@@ -38,7 +32,7 @@ export async function* openObjectWatch(
   const stop = (): void => over("client-closed");
   signal.addEventListener("abort", stop, { once: true });
   if (signal.aborted) stop();
-  // A watch is told what comes after the revision that it names.
+  // resourceVersion is exclusive.
   const after = BigInt(start.from) - 1n;
   const path = `/api/v1/namespaces/${NAMESPACE}/${RESOURCE}?watch=true&resourceVersion=${after}`;
   using connection = openLink(link, () => undefined);
@@ -65,7 +59,7 @@ export async function* openObjectWatch(
     for (;;) {
       const next = await heard.take();
       if (next === "open") {
-        // Once before the data; trailers come with no status.
+        // Trailers also trigger this.
         if (!opened) yield { kind: "created", revision: start.told };
         opened = true;
         clearTimeout(deadline);
@@ -83,12 +77,63 @@ export async function* openObjectWatch(
   }
 }
 
-/** From now on: a list tells the revision of the store, as for every client that lists and then watches. */
-async function now(api: Api, timeoutMs: number): Promise<Start> {
+/** List, then watch, as other clients do. */
+async function startFromNow(api: Api, timeoutMs: number): Promise<Start> {
   const reply = await api.call(async (core) => core.listNamespacedPodTemplate({ namespace: NAMESPACE, limit: 1 }), {
     timeoutMs,
   });
   const told = reply.kind === "answer" ? reply.body.metadata?.resourceVersion : undefined;
   if (told === undefined || !/^\d+$/.test(told)) return { reason: rowOf(reply).reason };
   return { from: String(BigInt(told) + 1n), told };
+}
+
+// https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
+
+export type WatchLine = { readonly event: WatchEvent } | { readonly end: WatchEnd };
+
+const OBJECT = z.object({
+  metadata: z.object({ name: z.string().min(1), resourceVersion: z.string().regex(/^\d+$/) }),
+});
+
+const LINE = z.union([
+  z.object({ type: z.enum(["ADDED", "MODIFIED", "DELETED"]), object: OBJECT }),
+  z.object({ type: z.literal("ERROR"), object: z.looseObject({ code: z.number() }) }),
+]);
+
+const GONE = 410;
+
+export function lineReader(): (part: Buffer) => readonly string[] {
+  let rest: Buffer = Buffer.alloc(0);
+  return (part) => {
+    const lines: string[] = [];
+    let all = rest.length === 0 ? part : Buffer.concat([rest, part]);
+    for (let at = all.indexOf("\n"); at >= 0; at = all.indexOf("\n")) {
+      lines.push(all.subarray(0, at).toString("utf8"));
+      all = all.subarray(at + 1);
+    }
+    rest = all;
+    return lines;
+  };
+}
+
+/** Returns null for a malformed line. */
+export function readWatchLine(line: string, fromRevision: string): WatchLine | null {
+  const { data } = LINE.safeParse(parsed(line));
+  if (data === undefined) return null;
+  if (data.type === "ERROR") {
+    const { code } = data.object;
+    const reason = refusalIn(code, data.object)?.message ?? `the status ${code}`;
+    return {
+      end: { kind: "cancelled", reason, compactRevision: code === GONE ? oldestIn(reason, fromRevision) : null },
+    };
+  }
+  const { name, resourceVersion: revision } = data.object.metadata;
+  // A deleted object comes with the revision of its deletion.
+  return { event: { op: data.type === "DELETED" ? "delete" : "put", key: keyOf(name), revision } };
+}
+
+/** Parses `too old resource version: 5 (12)` (apiserver, pkg/storage/cacher/watch_cache.go). */
+function oldestIn(message: string, asked: string): string {
+  const after = /\((\d+)\)$/.exec(message)?.[1];
+  return after === undefined ? asked : String(BigInt(after) + 1n);
 }

@@ -1,33 +1,28 @@
-/**
- * The containers of a host of an RKE cluster: their names, images, mounts and flags, as RKE makes them (rancher/rke, cluster/plan.go), but
- * for flags that Kubernetes of this version has no more. Data only; nothing is started here.
- */
+/** A host's containers as RKE creates them (rancher/rke, cluster/plan.go), minus flags that Kubernetes removed. */
+import { DrillError } from "../../core/index.ts";
+import type { Node } from "../../substrate/index.ts";
 import { certificatePath, etcdCertificate, keyPath, kubeconfigPath, type PkiHost } from "./pki.ts";
 
-/** One container. */
 export interface Service {
-  /** E.g. `kube-apiserver`; also the value of RKE's label. */
   readonly name: string;
   readonly image: string;
-  /** What `docker run` is told, but for name, label and image. */
+  /** `docker run` options other than name, label and image. */
   readonly options: readonly string[];
   readonly command: readonly string[];
 }
 
-/** The images' names. */
-export interface ServiceImages {
+interface ServiceImages {
   readonly etcd: string;
   readonly hyperkube: string;
   readonly tools: string;
 }
 
-/** By which RKE finds its containers. */
+/** RKE finds its containers by this label. */
 export const NAME_LABEL = "io.rancher.rke.container.name";
 
-/** The container of an etcd member. */
 export const ETCD_SERVICE = "etcd";
 
-/** RKE's own; etcd's default is 1 s. */
+/** RKE's default; etcd's is 1 s. */
 export const ELECTION_TIMEOUT_MS = 5000;
 
 /** On the host, below the prefix; in the container it is RANCHER_DATA_DIR. */
@@ -37,20 +32,15 @@ const RANCHER_DATA_DIR = "/var/lib/rancher/etcd";
 const SERVICE_ADDRESSES = "10.43.0.0/16";
 const POD_ADDRESSES = "10.42.0.0/16";
 
-/** What the containers of a host are told of the cluster. */
 export interface ServiceOptions {
   readonly host: PkiHost;
-  /** The hosts with a member of etcd. */
   readonly etcdHosts: readonly PkiHost[];
   readonly images: ServiceImages;
-  /**
-   * What stands before the paths of RKE's folders on the host: empty, or `/opt/rke` where the system's own folders cannot be written, as with
-   * RancherOS (RKE, `prefix_path`). In the containers the paths are the same everywhere.
-   */
+  /** RKE's `prefix_path`. It affects only host paths. */
   readonly prefix: string;
 }
 
-/** In the order in which they must be started, each after those that it takes something from. */
+/** In start order. */
 export function servicesOf(options: ServiceOptions): readonly Service[] {
   const { images, prefix } = options;
   const fromTools = ["--volumes-from=service-sidekick"];
@@ -110,12 +100,11 @@ export function servicesOf(options: ServiceOptions): readonly Service[] {
   ];
 }
 
-/** The arguments of `docker` that make and start it. */
 export function dockerRun({ command, image, name, options }: Service): readonly string[] {
   return ["run", "--detach", `--name=${name}`, ...options, `--label=${NAME_LABEL}=${name}`, image, ...command];
 }
 
-/** The flag by which the process of a host's member differs from those of all others. */
+/** Identifies this member's process. */
 export function memberFlag({ address }: Pick<PkiHost, "address">): string {
   return `--initial-advertise-peer-urls=https://${address}:2380`;
 }
@@ -156,7 +145,7 @@ function etcdService({ etcdHosts, host, images, prefix }: ServiceOptions): Servi
         "key-file": key,
         "listen-client-urls": "https://0.0.0.0:2379",
         "listen-peer-urls": "https://0.0.0.0:2380",
-        // RKE puts `etcd-` before it; here a member is called as its node is, as on every substrate (docs/fidelity.md).
+        // RKE adds the prefix `etcd-`. Here members are named after their nodes (docs/fidelity.md).
         name: host.name,
         "peer-cert-file": certificate,
         "peer-client-cert-auth": "true",
@@ -207,4 +196,72 @@ function apiserverFlags({ etcdHosts, host }: ServiceOptions): Readonly<Record<st
 
 function flagsOf(flags: Readonly<Record<string, string>>): readonly string[] {
   return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+}
+
+/** The current and former names of RKE's etcd image (rancher/kontainer-driver-metadata). */
+export type EtcdRepository = "rancher/mirrored-coreos-etcd" | "rancher/coreos-etcd";
+
+export function imagesNamed(etcd: EtcdRepository): ServiceImages {
+  return {
+    etcd: `${etcd}:drillbook`,
+    hyperkube: "rancher/hyperkube:drillbook",
+    tools: "rancher/rke-tools:drillbook",
+  };
+}
+
+export const KUBERNETES_PROGRAMS: readonly string[] = [
+  "kube-apiserver",
+  "kube-controller-manager",
+  "kube-scheduler",
+  "kubectl",
+];
+
+/** These run as idle stubs (docs/fidelity.md). */
+const STAND_INS = ["kubelet", "kube-proxy"];
+
+/** Measured: 3 s on two idle cores. */
+const MAKE_WITHIN_MS = 120_000;
+
+const makeBlock = (images: ServiceImages): string => `set -e
+stage=$(mktemp -d)
+mkdir -p "$stage"/{etcd,hyperkube,tools}/{bin,tmp,usr/local/bin} "$stage/tools/opt/rke-tools"
+for image in etcd hyperkube tools; do
+  ln -s /bin/bash-static "$stage/$image/bin/bash"
+  ln -s /bin/busybox "$stage/$image/bin/busybox"
+  ln -s /bin/busybox "$stage/$image/bin/sh"
+done
+of() { image=$1; shift; for name; do ln -s "$(command -v "$name")" "$stage/$image/usr/local/bin/$name"; done; }
+of etcd etcd etcdctl etcdutl
+of hyperkube ${KUBERNETES_PROGRAMS.join(" ")}
+# Programs of conda-forge need the loader, and no library.
+cp --dereference --parents /lib*/ld-linux*.so.* "$stage/hyperkube"
+for name in ${STAND_INS.join(" ")}; do
+  printf '#!/bin/bash\\ntrap "exit 0" TERM\\n/bin/busybox sleep 2147483647 &\\nwait\\n' >"$stage/hyperkube/usr/local/bin/$name"
+  chmod +x "$stage/hyperkube/usr/local/bin/$name"
+done
+printf '#!/bin/bash\\nexec "$@"\\n' >"$stage/tools/opt/rke-tools/entrypoint.sh"
+chmod +x "$stage/tools/opt/rke-tools/entrypoint.sh"
+make() { tar --create --dereference --directory "$stage/$1" . | docker import --change "ENV PATH=/usr/local/bin:/bin" "\${@:3}" - "$2"; }
+make etcd ${images.etcd}
+make hyperkube ${images.hyperkube}
+make tools ${images.tools} --change "VOLUME /opt/rke-tools"
+rm -r "$stage"`;
+
+/** Builds the images from the machine's own programs, so that no registry is needed. */
+export async function makeImages(machine: Node, images: ServiceImages, signal: AbortSignal): Promise<void> {
+  await runOn(machine, makeBlock(images), { signal, what: "make the images" });
+}
+
+export async function runOn(
+  machine: Node,
+  block: string,
+  { signal, what }: { readonly signal: AbortSignal; readonly what: string },
+): Promise<void> {
+  await using shell = await machine.openSession({});
+  let said = "";
+  const output = (chunk: Uint8Array): void => void (said += Buffer.from(chunk).toString("utf8"));
+  const { exitCode, status } = await shell.run(block, { timeoutMs: MAKE_WITHIN_MS, signal, output });
+  if (exitCode === 0) return;
+  const last = said.trim().split("\n").slice(-3).join("; ");
+  throw new DrillError("environment", "provision", `${machine.name}: could not ${what} (${status}): ${last}`);
 }

@@ -1,0 +1,103 @@
+/** Binds roles from the nodes' data folders, never from the injected fault (law 8). */
+import type { MemberView } from "../../ledger/index.ts";
+import type { RoleBinder, RoleBinding } from "../cluster.ts";
+
+/**
+ * How the operator picks the good node. `names`: highest number in a file name, then modification time; this misses
+ * open segments and damage. `log`: last term and index among undamaged folders. `mistaken`: the shortest log.
+ */
+export type GoodBy = "names" | "log" | "mistaken";
+
+interface Ranked {
+  readonly view: MemberView;
+  readonly rank: readonly bigint[];
+  readonly says: string;
+}
+
+/** Binds `good` (the source of the copy), `behind` (the most stale) and `other`. Ties go by name. */
+export function goodAndBehind(by: GoodBy): RoleBinder {
+  return (views) => {
+    const ranked = views
+      .map((view): Ranked => ({ view, ...rankOf(view, by) }))
+      .toSorted((a, b) => compare(b.rank, a.rank) || (a.view.node < b.view.node ? -1 : 1));
+    const withStore = ranked.filter(({ view }) => view.stored !== null);
+    const good = by === "mistaken" ? withStore.at(-1) : withStore[0];
+    const others = ranked.filter((one) => one !== good);
+    const behind = others.at(-1);
+    const seen = ranked.map(({ says, view }) => `${view.node} ${says}`).join(", ");
+    const bind = (role: string, node: string | null, why: string): RoleBinding => ({
+      role,
+      node,
+      because: `${why}: ${seen}`,
+    });
+    return [
+      bind("good", good?.view.node ?? null, good === undefined ? "no node has a store" : WHY_GOOD[by]),
+      bind("behind", behind?.view.node ?? null, "of the others it ends first"),
+      ...others
+        .filter((one) => one !== behind)
+        .map(({ view }, index) =>
+          bind(index === 0 ? "other" : `other-${index + 1}`, view.node, "the one that is left"),
+        ),
+    ];
+  };
+}
+
+const WHY_GOOD: Readonly<Record<GoodBy, string>> = {
+  names: "the highest number in a file's name",
+  log: "the last entry, by term and index, of a store that is whole",
+  mistaken: "taken for the good one by mistake: its log ends first",
+};
+
+function rankOf({ stored }: MemberView, by: GoodBy): Omit<Ranked, "view"> {
+  if (stored === null) return { rank: [-1n], says: "has no store" };
+  const { flaws, lastIndex, lastTerm, namedIndex, writtenAtUnixMs } = stored;
+  if (by === "names") {
+    const written = writtenAtUnixMs === null ? "never" : `at ${(writtenAtUnixMs / 1000).toFixed(6)} s (Unix time)`;
+    return {
+      // Microseconds, because stores can stop within the same millisecond.
+      rank: [BigInt(namedIndex ?? 0), BigInt(Math.round((writtenAtUnixMs ?? 0) * 1000))],
+      says: `has ${namedIndex ?? "no number"} in its names and was written ${written}`,
+    };
+  }
+  const end = `ends at term ${lastTerm ?? "unknown"}, index ${lastIndex ?? "unknown"}`;
+  const isWhole = flaws.length === 0 && lastTerm !== null && lastIndex !== null;
+  return {
+    rank: isWhole ? [1n, BigInt(lastTerm), BigInt(lastIndex)] : [0n],
+    says: flaws.length === 0 ? end : `${end}, and is damaged`,
+  };
+}
+
+function compare(a: readonly bigint[], b: readonly bigint[]): number {
+  for (const [index, one] of a.entries()) {
+    const other = b[index] ?? -1n;
+    if (one !== other) return one > other ? 1 : -1;
+  }
+  return a.length - b.length;
+}
+
+/** Binds `good` to the only node with a store, and `new-1`, `new-2`, ... to those without. */
+export const goodAndNew: RoleBinder = (views) => {
+  const byName = views.toSorted((a, b) => (a.node < b.node ? -1 : 1));
+  const withStore = byName.filter(({ stored }) => stored !== null).map(({ node }) => node);
+  const [only, ...more] = withStore;
+  const good = more.length === 0 ? (only ?? null) : null;
+  const seen = withStore.length === 0 ? "no node has a store" : `with a store: ${withStore.join(", ")}`;
+  return [
+    { role: "good", node: good, because: seen },
+    ...byName
+      .filter(({ stored }) => stored === null)
+      .map(({ node }, index) => ({ role: `new-${index + 1}`, node, because: `${node} has no store; ${seen}` })),
+  ];
+};
+
+const ROLES: Readonly<Record<string, string>> = { behind: "failed", good: "healthy" };
+
+/**
+ * Binds `failed` to the shortest log and `healthy` to the longest. Even healthy members differ slightly, so the runbook
+ * must check the machine before it acts.
+ */
+export const laggingAndHealthy: RoleBinder = (views) =>
+  goodAndBehind("log")(views).flatMap(({ because, node, role }) => {
+    const named = ROLES[role];
+    return named === undefined ? [] : [{ role: named, node, because }];
+  });
