@@ -21,7 +21,7 @@ const BUILTINS =
   /^(?:\W+|cd|export|set|unset|source|eval|read|wait|exit|logout|return|trap|type|alias|local|declare|readonly|shift|shopt|break|continue|pushd|popd|umask|ulimit|mapfile|readarray|disown|let|hash)$/;
 
 /** @param hasHostsPrograms whether the machines have this computer's /usr, as they do without Docker. */
-export function siteOf({ fault, preparation, roles, system }: Drill, hasHostsPrograms: boolean): Site {
+export function siteOf({ fault, preparation, reading, roles, system }: Drill, hasHostsPrograms: boolean): Site {
   const { files, memberNames: members, nodeNames: nodes, programs } = system;
   // A binder names its roles even where it finds no node for them.
   const views = nodes.map((node) => viewOf(node, members.includes(node)));
@@ -38,7 +38,14 @@ export function siteOf({ fault, preparation, roles, system }: Drill, hasHostsPro
     existsSync(`/usr/bin/${name}`) ||
     existsSync(`/usr/sbin/${name}`);
   const recovery = [...prepared, ...roles(views, prepared)].map(({ role }) => role);
-  return { nodes, members, files, hasProgram, roles: { preparation: before.map(({ role }) => role), recovery } };
+  return {
+    nodes,
+    members,
+    files,
+    hasProgram,
+    reading,
+    roles: { preparation: before.map(({ role }) => role), recovery },
+  };
 }
 
 function viewOf(node: string, answered: boolean): MemberView {

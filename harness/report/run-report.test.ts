@@ -44,12 +44,12 @@ test("a pass says how long the recovery took and that nothing was lost", () => {
   expect(report().summary).toBe(
     "Recovered in 8.51 s; writes were possible after 4.60 s. No acknowledged write was lost.",
   );
-  expect(fact("recovery time")).toBe("8.00 to 8.51 s (RTO 60 s: met)");
+  expect(fact("full redundancy")).toBe("8.00 to 8.51 s (RTO 60 s: met)");
 });
 
 test("a write without a reply is never called lost", () => {
-  expect(fact("lost writes")).toMatch(/^0 of 907 acknowledged/);
-  expect(fact("other writes")).toBe("211 refused, 123 without a reply (applied: 1; none counts as lost)");
+  expect(fact("acknowledged writes lost")).toMatch(/^0 of 907 /);
+  expect(fact("other writes")).toBe("211 refused, 123 in flight without a reply (applied: 1; none counts as lost)");
 });
 
 test("lost writes come first, unless the recovery point allows them", () => {
@@ -58,7 +58,7 @@ test("lost writes come first, unless the recovery point allows them", () => {
   expect(report({ outcome: "failed", ...bad }).summary).toBe(
     "12 acknowledged writes were lost. Recovered in 8.51 s; writes were possible after 4.60 s.",
   );
-  expect(fact("lost writes", bad)).toContain("had to be kept: 3; oldest: 1.24 s before the fault");
+  expect(fact("acknowledged writes lost", bad)).toContain("had to be kept: 3; oldest: 1.24 s before the fault");
   expect(report(withWrites({ lost, lostToBeKept: { low: 0, high: 0 } })).summary).toBe(
     "Recovered in 8.51 s; writes were possible after 4.60 s. 12 acknowledged writes were lost, as the recovery point allows.",
   );
@@ -68,12 +68,12 @@ test("what is not known is never zero", () => {
   expect(count(null)).toBe("not known");
   const unread = withWrites({ lost: null, kept: null, lostToBeKept: null, unknownKept: null });
   expect(report(unread).summary).not.toContain("lost");
-  expect(fact("lost writes", unread)).toMatch(/^not known/);
-  expect(fact("lost writes", withWrites({ lost: { low: 2, high: 2 }, lostToBeKept: null, lostTimeMs: null }))).toMatch(
-    /had to be kept: not known; oldest: not known/,
-  );
+  expect(fact("acknowledged writes lost", unread)).toMatch(/^not known/);
+  expect(
+    fact("acknowledged writes lost", withWrites({ lost: { low: 2, high: 2 }, lostToBeKept: null, lostTimeMs: null })),
+  ).toMatch(/had to be kept: not known; oldest: not known/);
   const objectives = [{ id: "rto", limit: 1000, measured: null, met: null }] as const;
-  expect(fact("recovery time", { objectives })).toContain("RTO 1 s: not decided");
+  expect(fact("full redundancy", { objectives })).toContain("RTO 1 s: not decided");
 });
 
 test("the step that failed is the reason, with its place in the runbook and what it printed", () => {
@@ -115,7 +115,7 @@ test("a recovery time that the harness's own delays spoiled is not stated as if 
   for (const outcome of ["inconclusive", "failed", "skipped"] as const) {
     const findings = withFinding("time-trustworthy", outcome);
     expect(report({ findings }).summary).toContain("unreliable");
-    expect(fact("recovery time", { findings })).toContain("unreliable");
+    expect(fact("full redundancy", { findings })).toContain("unreliable");
   }
   expect(report({ findings: [] }).summary).toContain("unreliable");
 });
@@ -127,7 +127,7 @@ test("where nobody acts, the recovery time says how long it took after the fault
 
 test("an assumed reaction time stands beside the measured one, and never in it", () => {
   const assumed = { assumedReactionMs: 300_000 };
-  expect(fact("recovery time", assumed)).toBe(fact("recovery time"));
+  expect(fact("full redundancy", assumed)).toBe(fact("full redundancy"));
   expect(fact("with people", assumed)).toMatch(/^308\.00 to 308\.51 s, .*assumed, not measured/);
 });
 
@@ -141,4 +141,13 @@ test("each phase of the user's own load has its numbers", () => {
 test("a text becomes a sentence only where it is none", () => {
   expect(sentence("the leader survives")).toBe("The leader survives.");
   expect(sentence("Done! ")).toBe("Done!");
+});
+
+test("what follows from a cause is folded beneath it, and lost data never is", () => {
+  const ids = ["configuration-kept", "survives-rolling-restart", "acknowledged-writes-kept"] as const;
+  const findings = ids.map((checkId): Finding => ({ checkId, outcome: "failed", summary: checkId, details: [] }));
+  expect(report({ outcome: "failed", findings })).toMatchObject({
+    problems: [findings[0], findings[2]],
+    consequences: [findings[1]],
+  });
 });

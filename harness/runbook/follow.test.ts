@@ -81,7 +81,10 @@ function options(fences: readonly string[], script: Script, changes: Partial<Fol
     cluster: {
       nodes: nodes.map((node) => ({ ...node, machine: fakeMachine(node.name, script) })),
       workstation: fakeMachine("the operator's own machine", script),
-      roleEnvironment: (bindings) => Object.fromEntries(bindings.map(({ role, node: name }) => [role, name ?? ""])),
+      roleEnvironment: (bindings) =>
+        Object.fromEntries(
+          bindings.filter((one) => one.role !== one.node).map(({ role, node: name }) => [role, name ?? ""]),
+        ),
     },
     recorder: { record: (entry) => void entries.push(entry), flush: () => undefined },
     run,

@@ -1,6 +1,6 @@
 /** A runbook and its binding become a plan: which command runs on which machine, and what is still open. Pure. */
 import { distance } from "fastest-levenshtein";
-import type { RunbookPart } from "../ledger/index.ts";
+import type { RunbookPart, StepCondition } from "../ledger/index.ts";
 import type { Binding, Source } from "./binding.ts";
 import { commandsOf, PROGRAMS, type Command } from "./commands/split.ts";
 import { machineIn, whole, type Named } from "./machines.ts";
@@ -23,6 +23,8 @@ export interface Row {
   readonly how: "as written" | "replaced" | "skipped";
   /** The binding's quote, where it is replaced or skipped. */
   readonly quote?: string;
+  /** Of a step that belongs to some readings only. */
+  readonly onlyIf?: StepCondition;
 }
 
 /** Something that keeps a runbook from running. */
@@ -122,12 +124,13 @@ export function planOf(source: Source): Plan {
 
 function planOfAttributes({ binding, file, text }: Source): Plan {
   const runbook = parseRunbook(text, file);
-  const rows = stepsOf(runbook).flatMap(({ line: block, part, role, text: commands }) =>
+  const rows = stepsOf(runbook).flatMap(({ line: block, onlyIf, part, role, text: commands }) =>
     commandsOf(commands, block + 1).map(({ line, text: command }): Row => ({
       line,
       block,
       part,
       on: role,
+      ...(onlyIf && { onlyIf }),
       inside: [],
       command,
       how: "as written",

@@ -1,19 +1,20 @@
 /** Fills a binding's values into the commands of a plan, and asks about whatever would still fail for a reason that is not the runbook's. */
 import { unknownName } from "../core/index.ts";
-import type { RunbookPart } from "../ledger/index.ts";
+import type { Reading, RunbookPart } from "../ledger/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../system/index.ts";
 import type { Source } from "./binding.ts";
 import { programsIn } from "./commands/read.ts";
 import { PLACEHOLDER, syntaxOf } from "./commands/split.ts";
 import { isHost, whole } from "./machines.ts";
 import { hasAttributes, planOf, quoteOf, type Plan, type Question, type Row } from "./plan.ts";
-import { WORKSTATION_ROLE } from "./runbook.ts";
+import { isChosen, WORKSTATION_ROLE } from "./runbook.ts";
 
 /** What a drill offers a runbook. */
 export interface Site {
   readonly nodes: readonly string[];
   readonly members: readonly string[];
   readonly roles: Readonly<Record<RunbookPart, readonly string[]>>;
+  readonly reading?: Reading | undefined;
   /** The paths of the cluster's own files on a machine. Left out: not known, and neither are its hosts. */
   readonly files?: readonly string[] | undefined;
   /** Left out: not known. */
@@ -62,10 +63,10 @@ export function filledPlan(source: Source, site: Site | null): Plan {
     const isFilled = isBound && written.how !== "skipped";
     const row = isFilled ? withVariables({ ...written, command: fill(written, source) }, rows, source) : written;
     if (isFilled) questions.push(...questionsOf(row, written.quote ?? quoteOf(written.command), rows, site));
-    if (site !== null && row.on !== null) {
+    if (site !== null && row.on !== null && isChosen({ onlyIf: row.onlyIf ?? null }, site.reading ?? null)) {
       const names = machineNames(site, row.part);
       const when = row.part === "preparation" ? "Before the fault: " : "";
-      for (const name of machinesOf(row.on, site).filter((one) => !names.includes(one)))
+      for (const name of (isBound ? machinesOf(row.on, site) : [row.on]).filter((one) => !names.includes(one)))
         questions.push({ line: row.block, message: when + unknownName("machine", name, names) });
     }
     rows.push(row);

@@ -25,14 +25,14 @@ export async function benchStart(out: string, rounds: number): Promise<readonly 
 async function startDrill(folder: string): Promise<number> {
   const startedMs = performance.now();
   const child = spawn(process.execPath, ["harness/cli/drillbook.js", "run", "etcd-quorum-loss", "--out", folder], {
-    stdio: ["ignore", "ignore", "pipe"],
+    stdio: ["ignore", "pipe", "ignore"],
   });
   let firstPhaseMs = NaN;
   let said = "";
-  child.stderr.setEncoding("utf8").on("data", (chunk: string) => {
+  child.stdout.setEncoding("utf8").on("data", (chunk: string) => {
     said += chunk;
     if (Number.isNaN(firstPhaseMs) && said.includes("preflight ...")) firstPhaseMs = performance.now() - startedMs;
-    if (said.includes("workload ...")) child.kill("SIGINT");
+    if (!child.killed && said.includes("workload ...")) child.kill("SIGINT");
   });
   await new Promise((resolve) => child.on("close", resolve));
   return firstPhaseMs;

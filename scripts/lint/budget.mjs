@@ -3,8 +3,8 @@ import { globSync, readFileSync } from "node:fs";
 import process from "node:process";
 
 const BUDGET = [
-  { folders: ["harness"], lines: 40_200, files: 415 },
-  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 54_100, files: 668 },
+  { folders: ["harness"], lines: 40_700, files: 335 },
+  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 54_900, files: 592 },
 ];
 
 for (const { files: mostFiles, folders, lines: mostLines } of BUDGET) {

@@ -340,13 +340,16 @@ const cases: readonly Case[] = [
     "a setting that only the next start has",
     starting(started("n1", AT.rollingRestart, Infinity, "--force-new-cluster")),
     "failed",
-    /^n1: force-new-cluster was not set .* next restart\. The runbook does not announce it\.\nn1: force-new-cluster was not set and is true: it drops all other members at its next restart$/,
+    /^`--force-new-cluster` is still in n1's start command: it drops all other members at its next restart\.\n[^\n]*$/,
   ],
   ...(
     [
       [["etcd", "--name=n1", "--unsafe-no-fsync=T"], /n1: unsafe-no-fsync was not set and is T: a power failure loses/],
       [["etcd", "--name=n1", "-pre-vote", "false"], /n1: pre-vote was not set and is false$/],
-      [["etcd", "--force-new-cluster=false", "--force-new-cluster", "--name=n1"], /n1: force-new-cluster was/],
+      [
+        ["etcd", "--force-new-cluster=false", "--force-new-cluster", "--name=n1"],
+        /`--force-new-cluster` is still in n1/,
+      ],
       [["etcd", "--name=other"], /n1: name was n1 and is other$/],
       [["etcd"], /n1: name was n1 and is not set$/],
     ] as const
@@ -486,14 +489,14 @@ const cases: readonly Case[] = [
     "announced",
     announcing("force-new-cluster", starting(started("n1", 15_000, Infinity, "--force-new-cluster"))),
     "passed",
-    /but for what the runbook announces\.\nannounced: n1: force-new-cluster was not set/,
+    /but for what the runbook announces\.\nannounced: `--force-new-cluster` is still in n1/,
   ],
   [
     "configuration-kept",
     "another one is announced",
     announcing("unsafe-no-fsync", starting(started("n1", 15_000, Infinity, "--force-new-cluster"))),
     "failed",
-    /n1: force-new-cluster/,
+    /`--force-new-cluster` is still in n1/,
   ],
   [
     "configuration-kept",

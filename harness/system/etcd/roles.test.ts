@@ -63,6 +63,7 @@ test("a role that is not bound has no variables", () => {
   ];
   expect(roleEnvironment(bindings, nodes)).toEqual({
     REPLACEMENT_1_NAME: "n2",
+    REPLACEMENT_1_ADDRESS: "n2",
     REPLACEMENT_1_CLIENT_URL: "https://n2:1",
     REPLACEMENT_1_PEER_URL: "https://n2:2",
   });
