@@ -83,7 +83,8 @@ await build({
   input: Object.fromEntries(ENTRIES.map((path) => [path.replace(/\.ts$/, ""), path])),
   platform: "node",
   plugins: [ownPlace, withoutNativeParts, notices],
-  transform: { target: "node24" },
+  // Testcontainers' dependencies are CommonJS, and read these when they load.
+  transform: { target: "node24", define: { __dirname: "import.meta.dirname", __filename: "import.meta.filename" } },
   logLevel: "warn",
   output: {
     dir: dist,
@@ -101,7 +102,7 @@ await build({
   input: { index: join(declarations, "harness/index.d.ts") },
   external: [/^node:/],
   plugins: [zodTypes, dts({ dtsOnly: true, generator: "oxc" })],
-  output: { dir: join(dist, "harness") },
+  output: { dir: join(dist, "harness"), postBanner: '/// <reference lib="esnext.disposable" />' },
 });
 rmSync(declarations, { recursive: true });
 for (const path of globSync(ASSETS, { cwd: root }))

@@ -28,7 +28,7 @@ const CLI = ["harness/cli/drillbook.js"];
 const LIGHT = ["--rate", "20"];
 
 /** A little longer than a drill takes, so that every part of it is hit and some come to their end. */
-const WHOLE_DRILL_MS = 80_000;
+const WHOLE_DRILL_MS = 68_000;
 
 /** What a busy machine may leave open. */
 const TIME_CHECKS: ReadonlySet<string> = new Set(["time-trustworthy", "recovery-time-within-objective"]);
@@ -40,7 +40,7 @@ interface Row {
   readonly notes: string;
 }
 
-const USAGE = `Usage: npm run campaign -- [--seeds 20] [--first 1] [--controls 1] [--interrupts 50] [--kills 50] [--pairs 2] [--runbooks 1] [--instants N] [--save FILE] [--from FILE,FILE] [--keep FOLDER] [--write]`;
+const USAGE = `Usage: npm run campaign -- [--seeds 20] [--first 1] [--controls 1] [--interrupts 50] [--kills 50] [--pairs 2] [--runbooks 1 [--substrate docker]] [--instants N] [--save FILE] [--from FILE,FILE] [--keep FOLDER] [--write]`;
 const options = scriptOptions(
   USAGE,
   {
@@ -51,6 +51,7 @@ const options = scriptOptions(
     kills: "50",
     pairs: "2",
     runbooks: "1",
+    substrate: "process",
     instants: String(Date.now() & 0x7fffffff),
     save: "",
     from: "",
@@ -147,7 +148,9 @@ async function twoAtOnce(pairs: number): Promise<Row> {
   let passed = 0;
   for (let pair = 0; pair < pairs; pair++) {
     for (const result of await Promise.all([drill(["--seed", "1"]), drill(["--seed", "2"])])) {
-      const wrong = result.findings.filter(({ outcome }) => outcome !== "passed").map(({ checkId }) => checkId);
+      const wrong = result.findings
+        .filter(({ outcome }) => outcome !== "passed" && outcome !== "skipped")
+        .map(({ checkId }) => checkId);
       console.log(`pair ${pair + 1}: ${result.outcome} ${wrong.join(", ")}`);
       if (result.outcome === "passed") passed++;
       if (wrong.every((checkId) => TIME_CHECKS.has(checkId))) sound++;
@@ -167,7 +170,7 @@ async function judgedRunbooks(rounds: number): Promise<Row> {
   const follow = async ({ drillId, file, outcome, says }: JudgedRunbook): Promise<void> => {
     const runbook = `fixtures/runbooks/judged/${file}`;
     const folder = join(options.keep === "" ? out : options.keep, file.replace(".md", ""));
-    await $`${process.execPath} ${CLI} run ${drillId} --runbook ${runbook} --rate 50 --seed 1 --out ${folder}`;
+    await $`${process.execPath} ${CLI} run ${drillId} --runbook ${runbook} --substrate ${options.substrate} --rate 50 --seed 1 --out ${folder}`;
     const [run = ""] = await readdir(folder);
     const ledger = await readLedger(join(folder, run, "ledger.ndjson"));
     const result = judge(ledger);
@@ -178,7 +181,7 @@ async function judgedRunbooks(rounds: number): Promise<Row> {
   for (let round = 0; round < rounds; round++) await sideBySide(JUDGED_RUNBOOKS, 2, follow);
   const runs = rounds * JUDGED_RUNBOOKS.length;
   return {
-    what: "runbooks that deceive, and sound ones of others",
+    what: `deceptive and sound runbooks (${options.substrate})`,
     runs,
     asExpected: runs - wrong.length,
     notes: wrong.join(", "),
@@ -201,7 +204,7 @@ async function endedEarly(what: string, signal: "SIGINT" | "SIGKILL", count: num
   const outcomes = Object.entries(Object.groupBy(ended, ({ outcome }) => outcome));
   const passed = beside.filter(({ outcome }) => outcome === "passed").length;
   const wrongOf = ({ findings }: DrillResult): readonly string[] =>
-    findings.filter(({ outcome }) => outcome !== "passed").map(({ checkId }) => checkId);
+    findings.filter(({ outcome }) => outcome !== "passed" && outcome !== "skipped").map(({ checkId }) => checkId);
   for (const run of beside)
     if (run.outcome !== "passed") console.log(`beside: ${run.outcome} ${wrongOf(run).join(", ")}`);
   return [

@@ -31,7 +31,10 @@ export async function endMember(
 }
 
 /** Sends a signal to all of them at once. */
-export async function signalAll(nodes: readonly ClusterNode[], signal: NodeJS.Signals): Promise<void> {
+export async function signalAll(
+  nodes: readonly ClusterNode[],
+  signal: "SIGCONT" | "SIGKILL" | "SIGSTOP",
+): Promise<void> {
   await Promise.all(nodes.map(async ({ machine, process }) => machine.signal(process, signal, "fault")));
 }
 

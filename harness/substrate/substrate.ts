@@ -130,7 +130,7 @@ export interface Node extends Machine {
    */
   start(service: string, actor: Actor): Promise<void>;
   /** Signals all processes of a service, if it runs, and records it. systemd does then what its unit says. */
-  signal(service: string, signal: NodeJS.Signals, actor: Actor): Promise<void>;
+  signal(service: string, signal: "SIGCONT" | "SIGKILL" | "SIGSTOP" | "SIGTERM", actor: Actor): Promise<void>;
   /** Until disposed, what shells do to services is recorded as this actor's doing, and not as the runbook's. */
   shellsActAs?(actor: Actor): AsyncDisposable;
   isRunning(service: string): boolean;
