@@ -45,7 +45,7 @@ promises: { rpo: 1h }`,
 });
 
 test("a step that fails in an entered shell is named, with the member's last log line", async (context) => {
-  const drill = `cluster: etcd(), fault: kill({ targets: { nodes: ["n3"] }, lasts: null }), settings: { convergeWithinMs: 8000 }`;
+  const drill = `cluster: etcd({ environmentFile: "/etc/default/etcd" }), fault: kill({ targets: { nodes: ["n3"] }, lasts: null }), settings: { convergeWithinMs: 8000 }`;
   const verdict = await verdictOf(context, drill, {
     "runbook.md": "```sh\nssh n2\nsystemctl stop etcd\nrm -r /var/lib/etcd\nsystemctl start etcd\n```",
   });

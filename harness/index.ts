@@ -53,6 +53,7 @@ export function etcd(options: Partial<systems.EtcdOptions> = {}): systems.System
     authorityKey: z.enum(["with-members", "nowhere"]),
     version: text.regex(/^\d+\.\d+\.\d+/, "expected a whole version such as 3.5.21."),
     image: text,
+    environmentFile: text.startsWith("/etc/"),
     serversAtHand: z.array(text),
     flags,
     flagsOf: z.record(text, flags),

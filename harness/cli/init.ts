@@ -27,7 +27,9 @@ export async function init(runbook: string | undefined, terminal: Terminal): Pro
   create(join(cwd, CONFIG_FILE), `${JSON.stringify(config, null, 2)}\n`);
   create(
     join(folder, "drill.ts"),
-    scenario(runbook === undefined ? "runbook.md" : relative(folder, resolve(cwd, runbook))),
+    runbook === undefined
+      ? scenario("runbook.md", "")
+      : scenario(relative(folder, resolve(cwd, runbook)), readFileSync(resolve(cwd, runbook), "utf8")),
   );
   if (runbook === undefined) {
     for (const file of ["runbook.md", "runbook.drill.yaml"])
@@ -40,12 +42,13 @@ export async function init(runbook: string | undefined, terminal: Terminal): Pro
   return 0;
 }
 
-function scenario(runbook: string): string {
+function scenario(runbook: string, text: string): string {
+  const variables = /\/etc\/(?:(?:default|sysconfig)\/etcd|(?:etcd\/)?etcd\.(?:env|conf))(?!\.?\w)/.exec(text)?.[0];
   return `import { defineDrill, etcd, loseMajority } from "drillbook";
 
 export default defineDrill({
   title: "Two of three etcd members are lost",
-  cluster: etcd({ members: 3 }),
+  cluster: etcd({ members: 3${variables === undefined ? "" : `, environmentFile: "${variables}"`} }),
   fault: loseMajority({ survivor: "leader" }),
   runbook: ${JSON.stringify(runbook)},
   objectives: { rto: "2m", rpo: "0s" },

@@ -203,7 +203,7 @@ function writeDraft({ bindingFile, file, text }: Source, { questions }: Plan, si
     const hints = [
       ...(site === null ? [] : [`Machines: ${machineNames(site, "recovery").join(", ")}.`]),
       "Values may use each machine's variables: $N1_NAME, $SURVIVOR_ADDRESS, $REPLACEMENT_1_PEER_URL, $N2_CLIENT_URL.",
-      "To run some sections only, add `follow: [HEADING, ...]`. To run the backup before the fault, add `before: HEADING`.",
+      "To run some sections only, add `follow: [HEADING, ...]`. To run the backup before the fault, add `before: HEADING` and `promises: { rpo: 1h }`.",
       ...[...headings].map((heading) => `  ${heading}`),
     ];
     draft.commentBefore = hints.map((hint) => ` ${hint}`).join("\n");

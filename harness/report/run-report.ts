@@ -69,6 +69,7 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
       ...(result.outcome === "passed" ? [] : fatalLines(ledger)),
       madeWorse(ledger, result),
       upgradeNote(result),
+      hangNote(failedStep),
     ].filter((one) => one !== null),
     failedStep,
     facts: factsOf(result),
@@ -121,6 +122,13 @@ function asWritten({ entries, header }: Ledger): readonly string[] {
   const steps = entries.filter((one) => one.kind === "step");
   const ranAll = steps.some(({ part }) => part === "recovery") && steps.every((step) => stepOutcome(step).ok);
   return ranAll ? [`${commands - exceptions.length} of ${commands} steps ran as written.`] : [];
+}
+
+function hangNote(failed: FailedStep | null): string | null {
+  const isStart = failed?.step.status === "timed-out" && /systemctl (?:re)?start etcd/.test(failed.step.command ?? "");
+  return isStart
+    ? "`systemctl start etcd` returns only with a quorum (Type=notify). Use --no-block for all but the last member."
+    : null;
 }
 
 function upgradeNote({ findings, outcome }: DrillResult): string | null {

@@ -7,7 +7,7 @@ import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, StepEntry } from "../ledger/index.ts";
 import { openProcessSubstrate } from "../substrate/index.ts";
 import { followRunbook } from "./follow.ts";
-import { parseRunbook } from "./parse.ts";
+import { filledPlan, parseRunbook, runbookOf, type Runbook } from "./index.ts";
 
 let folder: string;
 beforeEach(async () => {
@@ -16,7 +16,7 @@ beforeEach(async () => {
 afterEach(async () => rm(folder, { recursive: true, force: true }));
 
 /** Follows a runbook of steps on the workstation and gives their entries. */
-async function follow(runbook: string): Promise<readonly StepEntry[]> {
+async function follow(runbook: string | Runbook): Promise<readonly StepEntry[]> {
   const entries: LedgerEntry[] = [];
   const recorder = { record: (entry: LedgerEntry): void => void entries.push(entry), flush: (): void => undefined };
   const run: RunContext = {
@@ -31,7 +31,7 @@ async function follow(runbook: string): Promise<readonly StepEntry[]> {
   const workstation = await substrate.createWorkstation({ name: "workstation", programs: {} });
   const cluster = { nodes: [], workstation, roleEnvironment: () => ({ SURVIVOR_NAME: "n2" }) };
   await followRunbook({
-    runbook: parseRunbook(runbook, "runbook.md"),
+    runbook: typeof runbook === "string" ? parseRunbook(runbook, "runbook.md") : runbook,
     part: "recovery",
     reading: null,
     bindings: [],
@@ -80,4 +80,24 @@ test("a step that leaves its shell has not done its work, whatever it said", asy
     { id: "a", status: "session-ended", exitCode: null },
     { id: "b", status: "skipped" },
   ]);
+});
+
+test.each([
+  ["su\nA=1\ntest $A = 1\nexit\ntest -z ${A-}", [0, 0, 0, 0, 0]],
+  ["su\ncp /gone /tmp; echo copied\nls", [0, 1, null]],
+  ["su stranger\nls", [1, null]],
+  ["su\nsu stranger\nls", [0, 1, null]],
+  ["ls /gone\nmv /var/lib/etcd /tmp\nmv /gone /tmp", [0, 0, 1]],
+  ["false\ntest $? = 1", [0]],
+])("the exit codes of the existing runbook %j", async (commands, exitCodes) => {
+  const source = {
+    file: "r.md",
+    text: `~~~sh\n${commands}\n~~~`,
+    binding: { on: "workstation" },
+    bindingFile: null,
+    scripts: {},
+  };
+  const site = { nodes: [], members: [], roles: { preparation: [], recovery: [] } };
+  const entries = await follow(runbookOf(source, filledPlan(source, site), site, 50_000));
+  expect(entries.map(({ exitCode }) => exitCode)).toEqual(exitCodes);
 });

@@ -29,13 +29,13 @@ const NAMESPACED =
 const ERRORS: Readonly<Record<string, Rule>> = {
   "missing-backslash": ({ commands }) =>
     matches(
-      commands.filter(({ text }) => !/<<|=\(|["']\n|--help/.test(text)),
+      unquoted(commands).filter(({ text }) => !/<<|=\(|--help/.test(text)),
       /(?<=[^\\\n]\n[ \t]*)--[a-z][\w-]*/g,
       (flag) => `${flag} is not part of the command: the line above must end in a backslash.`,
     ),
   "typographic-dash": ({ commands, lines }) => [
     ...matches(unquoted(commands), /(?<=\s)[–—]-?[a-z][\w-]*/g, retype),
-    ...matches(lines, /(?<=^|[\s`])[–—][a-z]+(?:-[a-z]+)+/g, retype),
+    ...matches(lines, /(?<=^|[\s`])[–—][a-z]+(?:-[a-z]+)+(?![\w–—-])/g, retype),
   ],
   "blank-in-selector": ({ commands }) =>
     matches(
@@ -173,7 +173,10 @@ function matches(texts: Text["lines"], pattern: RegExp, message: (found: string)
 }
 
 function unquoted(commands: readonly Command[]): Text["lines"] {
-  return commands.map(({ line, text }) => ({ line, text: text.replaceAll(/".*?"|'.*?'|\s#.*/g, "") }));
+  return commands.map(({ line, text }) => ({
+    line,
+    text: text.replaceAll(/"[^"]*"|'[^']*'|[ \t]#.*/g, (quoted) => quoted.replaceAll(/./g, "x")),
+  }));
 }
 
 function retype(flag: string): string {

@@ -10,11 +10,25 @@ export interface Named {
 const AT = String.raw`\b(?:on|(?:log(?: ?in| ?on)?|ssh|connect|go|switch)(?: back)? (?:in|on)?to)`;
 const NOUN =
   "(?:nodes?|masters?|servers?|hosts?|machines?|members?|vms?|workstation|laptop|bastion|survivors?|leader|followers?|others|rest|replacements?)";
-const HOST = String.raw`(?!v\d|s3\b|k[38]s\b)(?:[a-z][\w.-]*\d(?:[\w.-]*\w)?|\d+(?:\.\d+){3})`;
-const AND = "(?:,? and(?: then)?(?: on)? |, )";
+const HOST = String.raw`(?!v\d|s3\b|k[38]s\b)(?:[a-z][\w.-]*\d(?:[\w.-]*\w)?|[a-z]+-[a-z]\b|\d+(?:\.\d+){3})`;
+const AND = "(?:,? and(?: then)?(?: on)? |, | ?[&/+] ?)";
 const EXCEPT = String.raw`,? \(?(?:except|but|other than|apart from|besides)\b[^,:.)]*`;
 const PHRASE = String.raw`(?:${HOST}(?:${AND}${HOST})*|(?:[\w-]+ ){0,5}?${NOUN}(?: ${NOUN})?(?: (?:\d+|${HOST})(?:${AND}(?:\d+|${HOST}))*)?|(?:all|both|each)(?: three| of them)?)\b(?:${EXCEPT})?`;
-const SOME_MACHINE = new RegExp(`(?<!(?:depend(?:s|ing)?|based|not|never) )(?:${AT}|^from) (${PHRASE})`, "gi");
+/** These mean the same, so one answer serves all. */
+const ALL = /^(?:all|each|every)(?: (?:of|the|three|3|etcd))* (?:node|member|server|host|machine)s?$/i;
+const SOME_MACHINE = new RegExp(
+  `(?<!(?:depend(?:s|ing)?|based|not|never) )(?:${AT}|^from|\\bfrom(?= any)) (${PHRASE})`,
+  "gi",
+);
+
+/** "On ctl:" and "Then, on the box that is left, ...": whatever stands there is a machine. */
+const OPENING = /^(?:(?:then|now|next|back|first|finally|still),? )*on (?!success|failure|error)([^,:]+)(?=[,:])/i;
+
+/** Words after which the block may be for another machine than the last. */
+export const MENTIONS_MACHINE: RegExp = new RegExp(
+  String.raw`(?<!\b(?:to|from) (?:[\w-]+ ){0,3})\b(?:nodes?|masters?|servers?|hosts?|machines?|everywhere|others?|${HOST})\b`,
+  "i",
+);
 
 /** Matches the words, but not as a part of a longer name: `etcd-1` is not in `etcd-10`. */
 export function whole(words: string): string {
@@ -24,12 +38,17 @@ export function whole(words: string): string {
 /**
  * The machine that the first of the texts to name one names; null when none does. Within a text, the last sentence counts first.
  * @param machines the binding's `machines`.
+ * @param asksOnMention whether a machine that is only mentioned ("Now wipe etcd-2") is a question.
  */
-export function machineIn(texts: readonly string[], machines: Readonly<Record<string, string>>): Named | null {
+export function machineIn(
+  texts: readonly string[],
+  machines: Readonly<Record<string, string>>,
+  asksOnMention = true,
+): Named | null {
   const known = Object.entries(machines)
     .map(([words, on]) => ({ words: plain(words), on }))
     .toSorted((a, b) => b.words.length - a.words.length);
-  for (const sentence of texts.flatMap((text) => sentencesOf(text).toReversed())) {
+  for (const sentence of texts.flatMap((text) => sentencesOf(text.replace(/^[-=#\s]{2,}/, "")).toReversed())) {
     const opening = known.find(({ words }) => {
       const label = words.split(" ").length > 2 ? "" : String.raw`\W*$|^\(${whole(words)}|^${whole(words)}:`;
       return new RegExp(`^${whole(words)}(?!${EXCEPT}|${AND}${HOST})${label}`, "i").test(sentence);
@@ -37,12 +56,22 @@ export function machineIn(texts: readonly string[], machines: Readonly<Record<st
     if (opening !== undefined) return opening;
     if (/^(?:do not|don't|never)\b/i.test(sentence)) continue;
     const named = [...sentence.matchAll(SOME_MACHINE)].map(({ 1: phrase = "" }) => resolve(phrase, sentence, known));
-    const [first = known.find(({ words }) => new RegExp(`${AT} (?:the )?${whole(words)}`, "i").test(sentence))] = named;
-    if (first === undefined) continue;
-    return (
-      named.find(({ on }) => on === null) ??
-      (named.every(({ on }) => on === first.on) ? first : { words: sentence, on: null })
+    const after = (before: string): readonly Named[] =>
+      known.filter(({ words }) => new RegExp(before + whole(words), "i").test(sentence));
+    const opens = OPENING.exec(sentence)?.[1];
+    const [first = after(`${AT} (?:the )?`)[0] ?? (opens === undefined ? undefined : { words: opens, on: null })] =
+      named;
+    const unknown = [first, ...named].find((one) => one?.on === null);
+    if (unknown !== undefined) return unknown;
+    const others = after(String.raw`(?<!\b(?:to|from|of) (?:the )?(?:\S+${AND})*)`).filter(
+      ({ on, words }) =>
+        first?.on?.includes(on ?? "") !== true &&
+        first?.words.includes(words) !== true &&
+        (opens ?? words).includes(words),
     );
+    if ((asksOnMention && others.length > 0) || named.some(({ on }) => on !== first?.on))
+      return { words: sentence.replace(/[:.]$/, ""), on: null };
+    if (first !== undefined) return first;
   }
   return null;
 }
@@ -57,6 +86,8 @@ function resolve(phrase: string, sentence: string, known: readonly Named[]): Nam
     ? [phrase]
     : phrase.replace(new RegExp(`^.*?${NOUN} (?=${HOST})`, "i"), "").split(new RegExp(AND));
   const each = list.map((one) => known.find(({ words }) => bare(words) === bare(one))?.on);
+  if (each.includes(undefined) && ALL.test(phrase))
+    return { words: phrase, on: known.find(({ words }) => ALL.test(words))?.on ?? null };
   return { words: phrase, on: each.includes(undefined) ? null : each.join(", ") };
 }
 

@@ -30,7 +30,7 @@ const TAB =
 const TAB_END = /^(?:<\/Tab(?:Item)?>|\{\{[<%]\s*\/tab\b)/;
 /** A MyST directive whose body is Markdown. */
 const DIRECTIVE = /^(`{3,}|:{3,})\{(?!code|sourcecode|terminal)[\w-]+\}/;
-const MARKUP = /^(?::{3}|!!!|\?{3}|\{\{[<%]|<\/?[A-Za-z][^>]*>$|\||[-*_]{3,}$)/;
+const MARKUP = /^(?::{3}|!!!|\?{3}|\{\{[<%]|<\/?(?!pre)[A-Za-z][^>]*>$|[-*_]{3,}$)/;
 const SAMPLE = /^(?:ya?ml|jsonc?|log|output|toml|ini|conf|systemd|mermaid|diff|python|go|ruby|sql|xml|hcl|promql)$/i;
 const SHELL = /^(?:(?:ba|z)?sh|shell)$/i;
 
@@ -87,8 +87,9 @@ function ofMarkdown(lines: readonly string[]): readonly Passage[] {
         info.startsWith("{") ? one.replace(/^(\s*):input:/, "$1$$").replace(/^\s*:[\w-]+:.*/, "") : one,
       );
       const language = /[\w-]+/.exec(info.replace(/^\{[\w-]+\}/, ""))?.[0] ?? "";
+      const title = /title="(.*?)"/.exec(info)?.[1];
       add({
-        ...code(body, line + 1, language),
+        ...(title === undefined ? code(body, line + 1, language) : titled(code(body, line + 1, language), title)),
         line,
         ...(isClosed ? {} : { unclosedAt: Math.min(end + 1, lines.length) }),
       });
@@ -102,8 +103,9 @@ function ofMarkdown(lines: readonly string[]): readonly Passage[] {
       if (heading === null) at++;
     } else {
       at =
-        until(line, (one) => [/^$|^#+ |^<!--/, FENCE, ITEM, MARKUP, TAB].some((start) => start.test(contentOf(one)))) -
-        1;
+        until(line, (one) =>
+          [/^$|^#+ |^<!--|^\|/, FENCE, ITEM, MARKUP, TAB].some((start) => start.test(contentOf(one))),
+        ) - 1;
       const text = lines
         .slice(line - 1, at + 1)
         .map(contentOf)
@@ -132,6 +134,14 @@ function code(
     kind: "code",
     text,
     commands: SAMPLE.test(language) ? [] : commandsOf(text, firstLine, SHELL.test(language)),
+  };
+}
+
+/** A fence's title may name the machine, as a comment may. */
+function titled(block: ReturnType<typeof code>, title: string): ReturnType<typeof code> {
+  return {
+    ...block,
+    commands: block.commands.map((one, at) => (at === 0 ? { ...one, comment: `${title}: ${one.comment}` } : one)),
   };
 }
 

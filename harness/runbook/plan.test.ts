@@ -45,7 +45,7 @@ test.each([
   ["MyST", "````{note}\n```{code-block} bash\n:caption: x\nrm a\n```\n````"],
   ["Windows line ends", "```sh\r\nrm a\r\n```\r\n"],
   ["a prompt and output", sh("$ rm a\nremoved a")],
-  ["root's prompt", sh("# rm a\nremoved a")],
+  ["root's prompt", "```console\n# rm a\nremoved a\n```"],
   ["a comment", sh("# rm b\nrm a")],
   ["a table", sh("rm a\nNAME   READY\netcd-0 1/1")],
   ["settings and an HTML comment", `\`\`\`yaml\nrm b\n\`\`\`\n<!--${sh("rm c")}-->${sh("rm a")}`],
@@ -177,6 +177,76 @@ test("whatever the text, a command without a machine is asked about", () => {
     }),
   );
 });
+
+const HOSTS = { machines: { "etcd-1": "survivor", "etcd-2": "replacement-1", "etcd-3": "replacement-2" } };
+
+test.each([
+  ["Then:", "survivor"],
+  ["Copy it to etcd-2 and etcd-3:", "survivor"],
+  ["On etcd-1, add etcd-2:", "survivor"],
+  ["On etcd-2 & etcd-3:", "replacement-1, replacement-2"],
+  ["On bravo:", "?"],
+  ["Now wipe etcd-2:", "?"],
+  ["Now wipe db-7:", "?"],
+  ["The two failed nodes must be emptied:", "?"],
+  ["Then everywhere:", "?"],
+  ["Once it runs on etcd-1, wipe etcd-2:", "?"],
+  ["On etcd-2 (and likewise etcd-3):", "?"],
+])("after a block on etcd-1, %j is on %s", (words, machine) => {
+  const text = `On etcd-1:${sh("ls")}${words}${sh("rm a")}`;
+  expect(rows(text, HOSTS).at(-1)).toBe(`${machine}: rm a`);
+  const asked = filledPlan(source(text, HOSTS), SITE).questions.flatMap(({ answer }) => answer?.[1] ?? []);
+  const machines = { ...HOSTS.machines, ...Object.fromEntries(asked.map((key) => [key, "n3"])) };
+  expect(rows(text, { machines }).at(-1)).toBe(`${machine.replace("?", "n3")}: rm a`);
+});
+
+test.each(['\n```sh title="etcd-2"\nrm a\n```', sh("# --- etcd-2 ---\nrm a"), sh("$ ssh etcd-1\nroot@etcd-2:~# rm a")])(
+  "%j is on etcd-2",
+  (block) => expect(rows(`On etcd-1:${sh("ls")}${block}`, HOSTS).at(-1)).toBe("replacement-1: rm a"),
+);
+
+test.each([
+  ["$ cd /\nrm a", ["cd /", "rm a"]],
+  ["tool a\n$ ls", ["tool a", "ls"]],
+  ["Systemctl stop a", ["Systemctl stop a"]],
+  ["# rm a\ntool b", ["tool b"]],
+  ["etcdctl version\netcdctl version: 3.5.21", ["etcdctl version"]],
+])("the commands of %j", (text, commands) => expect(rows(sh(text))).toEqual(commands.map((one) => `n1: ${one}`)));
+
+test.each([
+  "Run `rm b`, then:",
+  "Afterwards you must run `rm b`.",
+  "Edit the settings, then restart:",
+  "Wait ten seconds, then:",
+  "- `rm b`",
+  "| 1 | `rm b` |",
+  "<pre>rm b</pre>",
+])("%j is a step of its own, and its answer leaves the block in the plan", (words) => {
+  const text = words + sh("sync");
+  const quote = filledPlan(source(text, ON), SITE).questions[0]?.answer?.[1] ?? "not asked";
+  expect(rows(text, { ...ON, do: { [quote]: "ls" } })).toEqual(["n1: ls", "n1: sync"]);
+});
+
+test.each([
+  [`**Never** run this:${sh("rm a")}`, "not for every recovery"],
+  [`# Rollback${sh("rm a")}`, "would run too"],
+  [sh("for h in db-1 db-2; do scp a $h:; done"), '"db-2"'],
+  [sh("rm -rf /data/etcd/*"), "not in /data/etcd"],
+  [sh("etcdctl member add a --peer-urls=http://n1:2380"), "https://"],
+])("%j is asked about", (text, why) => expect(open(text)).toContain(why));
+
+test.each([
+  [{ "/a": "/b" }, "as written"],
+  [{ rm: "echo" }, "replaced"],
+  [{ "-rf": "-f" }, "replaced"],
+  [{ "/a": "/b; ls" }, "replaced"],
+])("with the values %j a step counts as %s", (values, how) =>
+  expect(filledPlan(source(sh("rm -rf /a"), { ...ON, values }), SITE).rows).toMatchObject([{ how }]),
+);
+
+test.each([sh('A="--a=1\n  --b=2"'), "a –take-it-all– step"])("no lint: %j", (text) =>
+  expect(lint(text, "r.md")).toEqual([]),
+);
 
 test("the published schema is that of the code", async () => {
   await expect(`${JSON.stringify(bindingJsonSchema(), null, 2)}\n`).toMatchFileSnapshot(

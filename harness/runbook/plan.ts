@@ -2,11 +2,12 @@
 import { distance } from "fastest-levenshtein";
 import type { RunbookPart, StepCondition } from "../ledger/index.ts";
 import type { Binding, Source } from "./binding.ts";
-import { commandsOf, PROGRAMS, type Command } from "./commands/split.ts";
-import { machineIn, whole, type Named } from "./machines.ts";
+import { commandsOf, type Command } from "./commands/split.ts";
+import { machineIn, MENTIONS_MACHINE, whole, type Named } from "./machines.ts";
 import { parseRunbook } from "./parse.ts";
 import { passagesOf, plain, sentencesOf, type Passage } from "./passages.ts";
 import { stepsOf, WORKSTATION_ROLE } from "./runbook.ts";
+import { blockBelow, CHOICE, CONDITION, proseStep, quoteOf } from "./prose.ts";
 
 /** One command of the plan. */
 export interface Row {
@@ -62,14 +63,6 @@ const ENTERS =
 
 const REMOTE = /^(?:\w+=\$\(|cat <<.*\| *)?(?:sudo )?(?:kubectl|oc|d8 k|helm|talosctl|ssh) /;
 const ASSIGNS = /^(?:export )?\w+=(?:"[^"(]*"|'[^']*'|[^\s(]*)$/;
-const ORDER =
-  /^(?:(?:then|next|now|first|finally|also|again),? |(?:on|after|once|when|in) [^,]+, )*(?:edit|change|modify|open|add|remove|set|update|delete|increase|copy|move|stop|start|restart|reboot|repeat|do the same|replace|restore|create|provision|wipe|wait)\b/i;
-const INLINE_COMMAND = new RegExp(String.raw`\x60((?:${PROGRAMS}) [^\x60]+)\x60`, "g");
-const UNMARKED_COMMAND = new RegExp(
-  String.raw`(?:\b(?:with|run|running|using|issue|or|via|use|an?) (?:the |')?|: ?|^[#\x60].*? )((?:${PROGRAMS}|microk\w+)(?: .+?)?)(?=[,.'](?: |$)| or | on each|$)`,
-  "gi",
-);
-const CHOICE = /\b(?:one of (?:the following|these)|either of|alternatively)\b|^(?:or|otherwise|option [b2])\b/i;
 
 /** Never throws: what is wrong or open is in `questions`. */
 export function planOf(source: Source): Plan {
@@ -109,6 +102,16 @@ export function planOf(source: Source): Plan {
         answer: ["follow"],
       });
   }
+  const aside = followed.find(
+    ({ commands, headings }) =>
+      commands.length > 0 && /^[\d. ]*(?:roll(?:ing)? ?back|undo|troubleshooting)\b/i.test(headings.at(-1) ?? ""),
+  );
+  if (aside !== undefined && follow.length === 0)
+    questions.push({
+      line: aside.line,
+      message: `"${aside.headings.at(-1)}" would run too. List the headings of the recovery.`,
+      answer: ["follow"],
+    });
   for (const words of Object.keys(binding.machines ?? {}).filter(
     (one) => !new RegExp(whole(plain(one)), "i").test(plain(text)),
   ))
@@ -214,24 +217,32 @@ function planSection(
   const wasLoggedIn = above?.part === part && shellsAfter(above).some((shell) => shell.startsWith("ssh "));
   let shell: Pick<Row, "inside" | "on"> = { on: null, inside: [] };
   let current: Named | null = null;
+  let covered: { readonly block: Passage; readonly by: Exception } | undefined;
   let paragraphs: string[] = [];
 
   for (const [index, passage] of section.entries()) {
     const { commands, headings, items, kind, line, text } = passage;
-    const [previous, next] = [section[index - 1], section[index + 1]];
-    if (kind === "text") paragraphs.unshift(text);
-    else if (previous?.kind === "text" && exceptions.has(previous)) continue;
-    const typed = exceptions.has(passage) ? [{ line, text: "", host: null, comment: "" }] : commands;
+    if (kind === "text" && !text.startsWith("|")) paragraphs.unshift(text);
+    const own = exceptions.get(passage) ?? [];
+    const next = section[index + 1];
+    const coversNext =
+      own.length > 0 &&
+      next?.kind === "code" &&
+      proseStep(text, blockBelow(section, index), false)?.precedesBlock !== true;
+    if (passage === covered?.block) {
+      const { command, how, quote } = covered.by;
+      const skipped = { block: line, part, on: null, inside: [], how: "skipped", quote } as const;
+      // The paragraph's own row stands for the first command.
+      for (const one of commands.slice(1))
+        rows.push({ ...skipped, line: one.line, command: how === "skipped" ? command : "replaced above" });
+      continue;
+    }
+    if (coversNext && own[0] !== undefined) covered = { block: next, by: own[0] };
+    const typed = own.length > 0 ? [{ line, text: "", host: null, comment: "" }] : commands;
     if (typed.length === 0) continue;
-    const block = kind === "text" && next?.kind === "code" ? next.line : line;
-    const isRemote = [
-      ...commands,
-      ...(kind === "text" ? (exceptions.get(passage) ?? []).map(({ command }) => ({ text: command })) : []),
-    ].every(
-      (one) =>
-        REMOTE.test(one.text) ||
-        (kind === "text" && isAllRemote && one.text.startsWith("./")) ||
-        ASSIGNS.test(one.text),
+    const block = coversNext ? next.line : line;
+    const isRemote = [...commands.map((one) => one.text), ...own.map(({ command }) => command)].every(
+      (one) => REMOTE.test(one) || ASSIGNS.test(one) || (isAllRemote && one.startsWith("./")),
     );
     const label =
       sentencesOf(paragraphs[0] ?? headings.at(-1) ?? "")
@@ -240,22 +251,25 @@ function planSection(
     const ofHeading = machineIn(headings.toReversed(), machines);
     let named: Named | null = machineIn([...paragraphs, ...items.toReversed()], machines);
     if (named?.on === null && isRemote) named = null;
+    const mayMove = !isRemote && paragraphs.length > 0 && MENTIONS_MACHINE.test(label);
+    if (named === null && mayMove && (current !== null || shell.inside.length > 0)) named = { words: label, on: null };
     if (named === null && shell.inside.length === 0) {
       const fallback = ofHeading?.on ?? binding.on;
       const isInDoubt: boolean =
         current === null
-          ? wasLoggedIn && !isRemote && ofHeading === null
+          ? wasLoggedIn && !isRemote && !REMOTE.test(typed[0]?.text ?? "") && ofHeading === null
           : current.on !== null && fallback !== undefined && fallback !== current.on;
       named = isInDoubt ? { words: label, on: null } : (current ?? ofHeading);
     }
-    paragraphs = [];
+    if (kind === "code" || coversNext) paragraphs = [];
 
     for (const command of typed) {
       const ofPrompt =
-        command.host === null || shell.inside.length > 0
+        command.host === null || shell.inside.some((one) => / (?:rsh|exec) /.test(one))
           ? null
           : { words: command.host, on: machines[command.host] ?? null };
-      named = ofPrompt ?? machineIn([command.comment, /\s# (.*)$/.exec(command.text)?.[1] ?? ""], machines) ?? named;
+      named =
+        ofPrompt ?? machineIn([command.comment, /\s# (.*)$/.exec(command.text)?.[1] ?? ""], machines, false) ?? named;
       const staysInside =
         shell.inside.length > 0 && (named === null || named.on === (machineOfShell(shell, machines) ?? shell.on));
       const byDefault = isRemote || (ENTERS.test(command.text) && REMOTE.test(command.text)) ? WORKSTATION_ROLE : null;
@@ -299,52 +313,41 @@ function whichMachine(line: number, words: string, isNamed: boolean): Question {
   return { line, message: `The runbook names no machine.${own}`, answer: ["on"] };
 }
 
-/** Steps that stand in a sentence only, choices, and blocks that are cut off. */
+/** Steps that stand in a sentence only, choices, conditions, and blocks that are cut off. */
 function proseQuestions(section: readonly Passage[], exceptions: Exceptions, file: string): readonly Question[] {
   const hasChosen = section.some((passage) =>
     [passage, ...passage.commands].some((one) => exceptions.get(one)?.[0]?.how === "skipped"),
   );
+  const ask = (line: number, words: string, what: string, word: "do" | "skip"): readonly Question[] => [
+    { line, message: `"${quoteOf(words)}" ${what}`, answer: [word, quoteOf(words)] },
+  ];
+  const choice = (line: number, words: string): readonly Question[] =>
+    hasChosen ? [] : ask(line, words, "leaves a choice. Skip the way that you do not take.", "skip");
   return section.flatMap((passage, index): readonly Question[] => {
     const { commands, kind, line, text, unclosedAt } = passage;
-    const choice = (at: number, words: string): readonly Question[] =>
-      hasChosen
-        ? []
-        : [
-            {
-              line: at,
-              message: `"${quoteOf(words)}" leaves a choice. Skip the way that you do not take.`,
-              answer: ["skip", quoteOf(words)],
-            },
-          ];
     if (unclosedAt !== undefined) return [{ line, message: "The block has no closing fence." }];
     if (kind === "code") return commands.flatMap((one) => (CHOICE.test(one.comment) ? choice(one.line, one.text) : []));
     if (exceptions.has(passage)) return [];
-    const rest = section.slice(index + 1);
-    const hasBlock = rest.some((one, at) => one.commands.length > 0 && (at === 0 || one.items.includes(text)));
-    const sentences = sentencesOf(text);
-    const alternative = sentences.find((one) => CHOICE.test(one));
-    if (alternative !== undefined && hasBlock) return choice(line, alternative);
-    const isSaved = file.endsWith(".txt");
-    const inline = [...text.matchAll(isSaved ? UNMARKED_COMMAND : INLINE_COMMAND)].map(
-      ({ 1: command = "" }) => `\`${quoteOf(command)}\``,
+    const block = blockBelow(section, index);
+    const [alternative, condition] = [CHOICE, CONDITION].map((words) =>
+      sentencesOf(text).find((one) => block !== "" && words.test(one)),
     );
-    const order = sentences.find(
-      (one) =>
-        ORDER.test(one) || (inline.length > 0 && (isSaved || /^(?:[^,]+, )?(?:then )?(?:run|execute)\b/i.test(one))),
+    if (alternative !== undefined) return choice(line, alternative);
+    if (condition !== undefined)
+      return ask(line, condition, "is not for every recovery. Skip it, or say what a person runs here.", "skip");
+    const step = proseStep(text, block, file.endsWith(".txt"));
+    if (step === null) return [];
+    const what =
+      step.commands.length === 0
+        ? "has no command"
+        : `has its command in the sentence: ${step.commands.map(quoteOf).join("; ")}`;
+    return ask(
+      line,
+      step.quote,
+      `${what}. Say what a person runs ${step.precedesBlock ? "before the block" : "here"}, or skip it.`,
+      "do",
     );
-    const isStep = order !== undefined || (inline.length > 0 && /^\d+[.)] /.test(text));
-    if (!isStep || (hasBlock && !(isSaved && inline.length > 0))) return [];
-    const quote = quoteOf(order ?? sentences[0] ?? "");
-    const what = inline.length > 0 ? `has its command in the sentence: ${inline.join(", ")}` : "has no command";
-    return [{ line, message: `"${quote}" ${what}. Say what a person runs here, or skip it.`, answer: ["do", quote] }];
   });
-}
-
-/** The beginning of a sentence or command, in whole words. */
-export function quoteOf(text: string): string {
-  return plain(text)
-    .replace(/^(.{60}\S*).*/, "$1")
-    .replace(/[:.]$/, "");
 }
 
 function misfit(message: string): Question {

@@ -50,7 +50,7 @@ test("the plan of hypershift.md", (context) => {
   expectPlan(source(context, "hypershift.md", binding), [
     ["85", "workstation", 'CLUSTER_NAME="demo"'],
     ["86 87 93 104 110 111-116 119 122", "workstation"],
-    ["125", null, "b is done"],
+    ["125 132 135", null, "b is done"],
     ["141 146 153 156-189", "workstation"],
     ["197", "workstation", "oc wait"],
     ["200 203 206 207 210-215 218 224 229", "workstation"],

@@ -14,8 +14,10 @@ const LOOKS = new RegExp(
   String.raw`${PREFIX}(?:ls|df|du|cd|curl\b.*/health|(?:kubectl|oc) (?:get|describe|logs)|etcdctl\b.* (?:endpoint \w+|member list|alarm list|get))\b|^(?:export )?(?:\w+=\S* *)+$`,
   "s",
 );
+/** On a machine that has lost its data, a person sees "No such file" and goes on. */
+const SETS_DATA_ASIDE = /^(?:sudo )?(?:mv|rm|cp)(?: -\w+)* (\/var\/lib\/etcd(?:\/member)?)(?:\/\*?)?(?: [^;&|\n]*)?$/;
 const STARTS_MEMBER = new RegExp(
-  String.raw`(?<=${PREFIX}(?:.*&& (?:sudo )?)?systemctl )(?:start|enable --now)(?= etcd(?:\.service)?["']?$)`,
+  String.raw`(?<=${PREFIX}(?:.*&& (?:sudo )?)?systemctl )(?:(?:re)?start|enable --now)(?= etcd(?:\.service)?["']?(?:\s+#.*)?$)`,
 );
 
 /**
@@ -33,7 +35,9 @@ export function runbookOf(source: Source, plan: Plan, site: Site, timeoutMs: num
   if (hasAttributes(text)) return { ...parseRunbook(text, file), ...(changes.length > 0 && { changes }) };
 
   const rows = onEachMachine(plan.rows, site);
-  const growsOneByOne = rows.some(({ command }) => /member add|force-new-cluster/.test(command));
+  const all = rows.map(({ command }) => command).join("\n");
+  const isRolling = /systemctl restart/.test(all) && !/snapshot restore/.test(all);
+  const growsOneByOne = isRolling || /member add|force.new.cluster/i.test(all);
   const lastStart = rows.findLastIndex(({ command }) => STARTS_MEMBER.test(command));
   const firstAct = rows.findIndex((row) => row.part === "recovery" && acts(row));
   const counts = new Map<string, number>();
@@ -53,8 +57,12 @@ export function runbookOf(source: Source, plan: Plan, site: Site, timeoutMs: num
     const opensOrCloses = shellsAfter(row).length !== row.inside.length;
     const isDiagnosis = part === "recovery" && index < firstAct && !command.startsWith("cd ");
     // 126 and above: the program is missing, or was killed.
-    if (!opensOrCloses && !acts(row) && (isDiagnosis || ASKS.test(command))) run = `{ ${run}\n} || [ $? -lt 126 ]`;
+    if (!opensOrCloses && !acts(row) && (isDiagnosis || ASKS.test(command)))
+      run = `{ ${run}\n} || { set -- $?; echo "exit $1, which does not stop a person"; [ $1 -lt 126 ]; }`;
     run = run.replace(/^((?:\[\[?|test) [^&|\n]*)&&([^|\n]*)$/, "if $1; then $2\nfi");
+    const data = SETS_DATA_ASIDE.exec(command)?.[1];
+    if (data !== undefined && part === "recovery")
+      run = `if [ -e ${data} ]; then ${run}\nelse echo "${data} is gone already"; fi`;
     const name = nameOf(command);
     const count = counts.set(name, (counts.get(name) ?? 0) + 1).get(name);
     const id = count === 1 ? name : `${name}-${count}`;
@@ -131,6 +139,9 @@ const TYPE = `__drillbook_type() {
   return 255
 }`;
 
+/** Stops at the first failing command, as a step does outside. A pod's `sh` may have no ERR trap; there the last command decides. */
+const STEP = `__drillbook_step() { [ -z "\${BASH-}" ] || trap 'return $? 2>/dev/null' ERR; eval "$1"; }`;
+
 /** An entered shell, such as `ssh n2`, runs in the background and reads its commands from a pipe. It ends when the pipe is closed. */
 function typed(row: Row, command: string): string {
   const [before, after] = [row.inside.length, shellsAfter(row).length];
@@ -139,7 +150,7 @@ function typed(row: Row, command: string): string {
   if (after < before) return type("exit 0");
   // Without an entered shell, it logs out of the machine that the runbook's words have named.
   if (after === 0) return /^(?:exit|logout)$/.test(command) ? ":" : command;
-  if (after === before) return type(`eval ${quoted(command)} </dev/null; ${report}`);
+  if (after === before) return type(`${STEP}; __drillbook_step ${quoted(command)} </dev/null; ${report}`);
   const enter = `{ ${command}\n} && ${report} || ${report}`;
   const greeting = `"unset _ \${${UNSET_VARIABLE}-}; echo ${DONE} 0"`;
   if (before > 0) return `${type(`${enter}\n`)}${greeting}`;

@@ -6,8 +6,9 @@ import type { Source } from "./binding.ts";
 import { programsIn } from "./commands/read.ts";
 import { PLACEHOLDER, syntaxOf } from "./commands/split.ts";
 import { isHost, whole } from "./machines.ts";
-import { hasAttributes, planOf, quoteOf, type Plan, type Question, type Row } from "./plan.ts";
+import { hasAttributes, planOf, type Plan, type Question, type Row } from "./plan.ts";
 import { isChosen, WORKSTATION_ROLE } from "./runbook.ts";
+import { quoteOf } from "./prose.ts";
 
 /** What a drill offers a runbook. */
 export interface Site {
@@ -45,7 +46,7 @@ const INTERACTIVE =
 const PRESET =
   /^(?:HOME|PATH|USER|HOSTNAME|(?:OLD)?PWD|RANDOM|SECONDS|E?UID|IFS|REPLY|PIPESTATUS|BASH\w*|_|(?:CLIENT|PEER)_URL|NODE_(?:NAME|ADDRESS)|ETCDCTL_(?:ENDPOINTS|CACERT|CERT|KEY))$/;
 const HOSTS =
-  /\/\/([\w.-]+):23(?:79|80)|\bssh(?: -[iplJoF] \S+| -\w+)* (?:\w+@)?(\w[\w.-]*)(?=\s|$)|(?<=\b(?:scp|rsync) .*)(?<=[ @])([\w.-]+):/g;
+  /\/\/([\w.-]+):23(?:79|80)|\bssh(?: -[iplJoF] \S+| -\w+)* (?:\w+@)?(\w[\w.-]*)(?=\s|$)|(?<=\b(?:scp|rsync) .*)(?<=[ @])([\w.-]+):|(?<=\bfor (?:\w+) in (?:\S+ )*)([a-z][\w.-]*)(?=(?: \S+)*(?:;|\n)\s*do\s+(?:ssh|scp|rsync) )/g;
 const FILES =
   /(?:--(?:cacert|cert|key)[= ]|ETCDCTL_(?:CACERT|CERT|KEY)=)["']?(\/[\w./-]+)|(?<![\w/])(\/etc\/[\w/.-]*etcd[\w.-]*)(?=["'\s]|$)/g;
 
@@ -61,7 +62,9 @@ export function filledPlan(source: Source, site: Site | null): Plan {
   const rows: Row[] = [];
   for (const written of plan.rows) {
     const isFilled = isBound && written.how !== "skipped";
-    const row = isFilled ? withVariables({ ...written, command: fill(written, source) }, rows, source) : written;
+    const row = isFilled
+      ? withVariables({ ...written, ...rewritten(written, source), command: fill(written, source) }, rows, source)
+      : written;
     if (isFilled) questions.push(...questionsOf(row, written.quote ?? quoteOf(written.command), rows, site));
     if (site !== null && row.on !== null && isChosen({ onlyIf: row.onlyIf ?? null }, site.reading ?? null)) {
       const names = machineNames(site, row.part);
@@ -89,6 +92,23 @@ export function filledPlan(source: Source, site: Site | null): Plan {
   };
 }
 
+/** A value stands for a name, path or address. One that changes a program or a flag, or adds a command, replaces the step. */
+function rewritten({ command, how }: Row, { binding, text }: Source): Partial<Row> {
+  const [quote] =
+    Object.entries(binding.values ?? {}).find(([key, value]) => {
+      const isName = /^(?:<.*>|\{\{.*|[A-Z_]+|(?!-)[^\s=]*[\d./@-][^\s=]*)$/.test(key) || isVariable(key, text);
+      return (
+        new RegExp(whole(key)).test(command) &&
+        (!isName || /[;&|#\n]|(?:^|\s)-/.test(value) || command.startsWith(`${key} `))
+      );
+    }) ?? [];
+  return how === "as written" && quote !== undefined ? { how: "replaced", quote } : {};
+}
+
+function isVariable(name: string, runbook: string): boolean {
+  return /^\w+$/.test(name) && new RegExp(String.raw`\$\{?${name}\b|export ${name}=`).test(runbook);
+}
+
 function deferred(value: string, { text }: Source): string {
   return value.replaceAll(/\$(?:\{(\w+)\}|(\w+))/g, (all, braced?: string, bare?: string) => {
     const name = braced ?? bare ?? "";
@@ -104,7 +124,7 @@ function fill({ command, how }: Row, source: Source): string {
   );
   const rules = [
     ...Object.entries(values).map(([key, value]) =>
-      /^\w+$/.test(key) && new RegExp(String.raw`\$\{?${key}\b|export ${key}=`).test(source.text)
+      isVariable(key, source.text)
         ? {
             key,
             from: String.raw`(?<=(?:^|[;\s])${key}=)(?:"[^"]*"|'[^']*'|<[^>]*>|\$\(.*\)|[^\s;])*`,
@@ -201,6 +221,19 @@ function questionsOf(row: Row, quote: string, above: readonly Row[], site: Site 
     if (!isMade && !files.some((file) => file.startsWith(path)))
       ask(`The drill's machines have no ${path}. They have ${files.join(", ")}.`, "values", path);
   }
+  if (/http:\/\/\S+:23(?:79|80)\b/.test(command))
+    ask("The drill's members speak https://, not http://.", "values", "http://");
+  if (/\bETCD_[A-Z]/.test(command) && command.includes("etcd.conf.yml"))
+    ask(
+      "etcd.conf.yml takes no ETCD_ variables. Give the drill `etcd({ environmentFile })`, or say what stands in.",
+      "do",
+      quote,
+    );
+  const dataDir = /(?:\b(?:rm|mv) (?:-\w+ )*)(\/(?!etc|tmp|var\/lib\/etcd)[\w/-]*\/etcd(?:-data)?)(?=[/\s]|$)/.exec(
+    command,
+  )?.[1];
+  if (dataDir !== undefined && !/backup|snap/.test(dataDir) && !`${earlier}${command}`.includes("/var/lib/etcd"))
+    ask(`The drill's members keep their data in /var/lib/etcd, not in ${dataDir}.`, "values", dataDir);
   for (const program of programsIn(command).filter((one) => hasProgram?.(one) === false && !earlier.includes(one)))
     if (!command.includes(`${program}()`) && !INTERACTIVE.test(command))
       ask(

@@ -51,6 +51,10 @@ describe.concurrent.each(PLANTED_RUNBOOKS.filter((runbook) => runbook.kind === "
         ...Object.fromEntries(runbook.passed.map((id) => [id, "passed"])),
         "fault-confirmed": "passed",
       });
+      const settings = result.findings.find(({ checkId }) => checkId === "configuration-kept")?.summary ?? "";
+      expect(/^`--force-new-cluster` is still in n\d's settings \(\S+\.md:\d+\)/.test(settings)).toBe(
+        runbook.failed.includes("configuration-kept"),
+      );
       // The verdict is that of the record alone: from another folder, without scenarios/, it has the same bytes.
       expect(await judgedElsewhere(dir)).toBe(out);
     });

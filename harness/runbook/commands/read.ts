@@ -83,6 +83,7 @@ function readCommand(command: Command, { programs }: CommandLines): Reading | nu
   const [head, ...rest] = wordsOf(command);
   if (head === undefined) return null;
   const program = posix.basename(head.text);
+  if (rest[0]?.text === "help") return null;
   if (Object.hasOwn(programs, program)) return { program, words: rest.map(({ text }) => text), unread: splitIn(rest) };
   if (program.includes(ELLIPSIS)) return nothing("which program it is only the shell will know");
   if (!INTERPRETERS.has(program)) return null;

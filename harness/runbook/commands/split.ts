@@ -13,7 +13,7 @@ export interface Command {
 
 /** Programs that are common in runbooks and are no English words. */
 export const PROGRAMS =
-  "kubectl|oc|d8|helm|talosctl|kubeadm|etcdctl|etcdutl|microk8s|rke2|k3s|systemctl|journalctl|docker|crictl|sudo|ssh|scp|rsync|rm|cp|mv|ls|cd|tar|sed|mkdir|chown|chmod|bash|curl|jq";
+  "kubectl|oc|d8|helm|talosctl|kubeadm|etcdctl|etcdutl|microk8s|rke2|k3s|systemctl|journalctl|docker|crictl|sudo|ssh|scp|rsync|rm|cp|mv|ls|cd|tar|sed|mkdir|chown|chmod|bash|curl|jq|pkill|killall|ln|dd|openssl|apt-get|yum|dnf";
 
 /** Matches what is a command even without a fence that says so. */
 export const STARTS_WITH_PROGRAM: RegExp = new RegExp(
@@ -26,17 +26,19 @@ export const PLACEHOLDER: RegExp = /(?<!<)<[A-Za-z/](?:[\w ./:@'-]*[\w/])?>|\{\{
 /** `$ `, `host$ `, `host $ `, `user@host:~# `, `[user@host dir]# `, `sh-4.4# `. */
 const PROMPT =
   /^\s*(?:\[(?:[\w.-]+@)?([\w.-]+)[^\]]*\][$#]|(?:ba)?sh-[\d.]+[$#]|(?:[\w.-]+@)?([\w.-]+)(?::\S*?)?(?: ?\$|#)|[$%])\s+(?=\S)/;
+/** A command, even without its prompt or with a capital letter. `etcdctl version: 3.5` and `rm: cannot` are output. */
+const TYPED = new RegExp(String.raw`^\s*(?:${PROGRAMS}|service(?= \S+ (?:re)?st(?:art|op)$)) (?!\S+: )`, "i");
 const TABLE_HEAD = /^\s*(?:[A-Z][A-Z-]+(?:\s+|$)){2,}$/;
 /** No program has such a name: `Snapshot saved`, `key: value`, `+---+`, `8e9e05c5, started`, `INFO[0000]`, `--flag`. */
 const OUTPUT =
-  /^\s*(?:[A-Z][a-z]+\b(?!=)|[\w.-]+[:,](?:\s|$)|[|+●-]|\{"|\.{3}|https?:|[A-Z]+\[\d|\d+[\s.:/-]|\w+-[\w-]*=|\[\w+\]\s*$)/;
+  /^\s*(?:[A-Z][a-z]+\b(?!=)|[\w.-]+(?: [Vv]ersion)?[:,](?:\s|$)|[|+●-]|\{"|\.{3}|https?:|[A-Z]+\[\d|\d+[\s.:/-]|\w+-[\w-]*=|\[\w+\]\s*$)/;
 
 /**
  * The commands of a block, in order.
  * @param isShell whether the fence names a shell. Otherwise a block that begins with output is all output.
  */
 export function commandsOf(block: string, firstLine: number, isShell = true): readonly Command[] {
-  const lines = withRootPrompts(block.split("\n"));
+  const lines = withRootPrompts(block.split("\n"), isShell);
   const hasPrompts = PROMPT.test(lines.find((line) => PROMPT.test(line) || line.includes("<<")) ?? "");
   const commands: Command[] = [];
   let comment = "";
@@ -49,9 +51,13 @@ export function commandsOf(block: string, firstLine: number, isShell = true): re
       comment += first.replace(/^\s*#*/, "");
       continue;
     }
-    if (prompt === null && (hasPrompts || inTable || OUTPUT.test(first))) {
+    if (
+      prompt === null &&
+      !TYPED.test(first) &&
+      ((hasPrompts && lines.slice(0, at).some((one) => PROMPT.test(one))) || inTable || OUTPUT.test(first))
+    ) {
       const isAllOutput = !isShell && !hasPrompts && commands.length === 0;
-      if (isAllOutput && !lines.some((line) => new RegExp(`^(?:${PROGRAMS}) `).test(line))) break;
+      if (isAllOutput && !lines.some((line) => TYPED.test(line))) break;
       continue;
     }
     const line = firstLine + at;
@@ -66,8 +72,11 @@ export function commandsOf(block: string, firstLine: number, isShell = true): re
 }
 
 /** `# ` is root's prompt, and not a comment, where a program follows it and the block has no other command. */
-function withRootPrompts(lines: readonly string[]): readonly string[] {
-  const commands = lines.filter((line) => STARTS_WITH_PROGRAM.test(line));
+function withRootPrompts(lines: readonly string[], isShell: boolean): readonly string[] {
+  const commands = lines.filter(
+    (line) =>
+      STARTS_WITH_PROGRAM.test(line) || TYPED.test(line) || (isShell && /^[a-z./]/.test(line) && !OUTPUT.test(line)),
+  );
   const arePrompts = commands[0] === lines[0] && commands.every((line) => line.startsWith("# "));
   return arePrompts ? lines.map((line) => line.replace(/^# (?![A-Z][a-z])/, "$ ")) : lines;
 }

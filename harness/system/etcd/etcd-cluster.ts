@@ -102,12 +102,12 @@ export function etcdCluster(options: EtcdClusterOptions): Cluster {
   };
 }
 
-async function startNext({ machine }: ClusterNode): Promise<boolean> {
-  const [own, configuration] = [await machine.readFile(LAYOUT.unit), await machine.readFile(LAYOUT.configuration)];
-  const next = own.replace(/^(ExecStart=.*\/etcd)(?= )/m, "$1-next");
+async function startNext({ configuration: file, machine }: ClusterNode): Promise<boolean> {
+  const [own, configuration] = [await machine.readFile(LAYOUT.unit), await machine.readFile(file)];
+  const next = own.replace(/^(ExecStart=.*\/etcd)(?= |$)/m, "$1-next");
   if (next === own) return false;
   await machine.writeFile(LAYOUT.unit, next);
-  await machine.writeFile(LAYOUT.configuration, configuration.replaceAll(REMOVED_SETTINGS, ""));
+  await machine.writeFile(file, configuration.replaceAll(REMOVED_SETTINGS, ""));
   await machine.start(ETCD_SERVICE, "harness");
   return true;
 }

@@ -33,6 +33,8 @@ export interface EtcdOptions {
   readonly image?: string;
   /** PEM files of your own authority (RSA or ECDSA). It signs all certificates, which name the run's addresses. Default: a new one. */
   readonly authority?: { readonly certificate: string; readonly key: string };
+  /** Keeps the settings as `ETCD_*` variables in this file, as Debian does in `/etc/default/etcd`. Default: `/etc/etcd/etcd.conf.yml`, in YAML. */
+  readonly environmentFile?: string;
   /** Your own files for every machine, such as scripts or a systemd drop-in: the path there, and the file here. Default: none. */
   readonly files?: Readonly<Record<string, string>>;
   /** What the cluster holds at the start: a snapshot without authentication, generated values, or both. Default: nothing. */
@@ -55,7 +57,11 @@ export function etcd(options: EtcdOptions): System {
     (node) => !nodeNames.includes(node) && !node.startsWith(`${second?.name}-`),
   );
   if (stranger !== undefined) throw badInput(`etcd: flagsOf: ${unknownName("node", stranger, nodeNames)}`);
-  const { authorityKey, dataDir: _, ...paths } = LAYOUT;
+  const {
+    authorityKey,
+    dataDir: _,
+    ...paths
+  } = { ...LAYOUT, configuration: options.environmentFile?.slice(1) ?? LAYOUT.configuration };
   const files = [...Object.values(paths), ...(options.authorityKey === "with-members" ? [authorityKey] : [])];
   const own: ClusterToBe = { ...options, name: options.name ?? "etcd", nodeNames, memberNames, flagsOf };
   const timeouts = memberNames.flatMap(

@@ -75,9 +75,26 @@ ${transport}peer-transport-security:
 ${transport}`;
 }
 
+/** The same settings as `ETCD_*` variables, for systemd's `EnvironmentFile=`. */
+export function etcdVariables({ flags = [], ...options }: ConfigurationOptions): string {
+  const [plain = "", peer = ""] = etcdConfiguration(options).split("peer-transport-security:\n");
+  const own = [...(plain + peer.replaceAll("  ", "peer-")).matchAll(/([\w-]+): (.+)/g)];
+  const settings = [...own, ...flags.map((flag) => FLAG.exec(flag) ?? [])];
+  return settings
+    .map(([, name = "", value = "true"]) => `ETCD_${name.toUpperCase().replaceAll("-", "_")}="${value}"\n`)
+    .join("");
+}
+
+/** The unit that reads them. */
+export function unitWithVariables(file: string): string {
+  return ETCD_UNIT.replace(/ --config-file=.*/, `\nEnvironmentFile=${file}`);
+}
+
+const FLAG = /^--([\w-]+)(?:=(.*))?$/;
+
 /** In the file, durations are nanoseconds and lists are YAML's (etcd, server/embed/config.go). */
 function settingOf(flag: string): string {
-  const [, name = "", value = "true"] = /^--([\w-]+)(?:=(.*))?$/.exec(flag) ?? [];
+  const [, name = "", value = "true"] = FLAG.exec(flag) ?? [];
   const durationMs = name === "auto-compaction-retention" ? undefined : parseDurationMs(value);
   if (durationMs !== undefined) return `${name}: ${durationMs * 1e6}\n`;
   return ["cipher-suites", "log-outputs"].includes(name) ? `${name}: [${value}]\n` : `${name}: ${value}\n`;

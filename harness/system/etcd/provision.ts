@@ -21,9 +21,11 @@ import {
   ETCD_UNIT,
   etcdConfiguration,
   etcdctlEnvironment,
+  etcdVariables,
   LAYOUT,
   SECRET_MODE,
   severalClusters,
+  unitWithVariables,
   writeCredentials,
 } from "./layout.ts";
 
@@ -31,7 +33,7 @@ import {
 export interface ClusterToBe
   extends
     Pick<System, "nodeNames" | "memberNames">,
-    Pick<EtcdOptions, "authority" | "authorityKey" | "data" | "files" | "spareMachines"> {
+    Pick<EtcdOptions, "authority" | "authorityKey" | "data" | "environmentFile" | "files" | "spareMachines"> {
   readonly name: string;
   readonly flagsOf: (node: string) => readonly string[];
 }
@@ -176,11 +178,14 @@ function membersOf(nodes: readonly ClusterNode[]): readonly ClusterNode[] {
 
 /** Makes the machines. Records nothing and starts nothing. */
 async function makeNodes(
-  { nodeNames, memberNames }: Pick<System, "nodeNames" | "memberNames">,
+  { environmentFile, memberNames, nodeNames }: ClusterToBe,
   { programs, recorder, run, substrate }: ProvisionOptions,
 ): Promise<readonly ClusterNode[]> {
   const machines = await Promise.all(nodeNames.map(async (name) => substrate.createNode({ name, programs, recorder })));
-  return machines.map((machine) => clusterNode(machine, run, memberNames.includes(machine.name)));
+  return machines.map((machine) => ({
+    ...clusterNode(machine, run, memberNames.includes(machine.name)),
+    ...(environmentFile !== undefined && { configuration: environmentFile.slice(1) }),
+  }));
 }
 
 function clusterNode(machine: Node, { runId }: Pick<RunContext, "runId">, isMember: boolean): ClusterNode {
@@ -217,7 +222,8 @@ async function furnishNode(
     CLIENT_URL: clientUrl,
     PEER_URL: peerUrl,
   });
-  await machine.writeFile(LAYOUT.unit, ETCD_UNIT);
+  const { environmentFile } = cluster;
+  await machine.writeFile(LAYOUT.unit, environmentFile === undefined ? ETCD_UNIT : unitWithVariables(environmentFile));
   if (startsAs === "spare" && cluster.spareMachines === "bare") return;
   const own = certificates.members[name];
   if (own === undefined) throw new RangeError(`no certificate was made for ${name}`);
@@ -226,8 +232,13 @@ async function furnishNode(
   await writeCredentials(machine, asClient(certificates));
   const flags = cluster.flagsOf(name);
   await machine.writeFile(
-    LAYOUT.configuration,
-    etcdConfiguration({ initialCluster: members, token, flags, member: node }),
+    node.configuration,
+    (environmentFile === undefined ? etcdConfiguration : etcdVariables)({
+      initialCluster: members,
+      token,
+      flags,
+      member: node,
+    }),
   );
   if (startsAs === "member" && cluster.authorityKey === "with-members")
     await machine.writeFile(LAYOUT.authorityKey, certificates.authority.key, SECRET_MODE);

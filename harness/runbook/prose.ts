@@ -1,0 +1,72 @@
+/** What the sentences of a runbook ask of a person, besides running the block below them. English only. */
+import { PROGRAMS } from "./commands/split.ts";
+import { plain, sentencesOf, type Passage } from "./passages.ts";
+
+const LEAD_IN =
+  "^(?:(?:then|next|now|first|finally|also|again|afterwards|you (?:must|should|need to)),? |(?:on|after|once|when|in) [^,]+, )*";
+const ORDER = new RegExp(
+  String.raw`${LEAD_IN}(?:edit|change|modify|open|add|remove|set|update|delete|increase|copy|move|stop|start|restart|reboot|repeat|(?:do the )?same|likewise|replace|restore|create|provision|wipe|wait)\b`,
+  "i",
+);
+const RUN = new RegExp(String.raw`${LEAD_IN}(?:run|execute|type)\b`, "i");
+const EDIT = new RegExp(String.raw`${LEAD_IN}(?:edit|open)\b`, "i");
+const PAUSE = /\b(?:wait|give it)\b[^,.]*(?:\b(?:seconds?|minutes?)|\d ?(?:s|min))\b/i;
+const INLINE_COMMAND = new RegExp(String.raw`(?:\x60|<pre>|<code>)\s*((?:${PROGRAMS}) .+?)(?:\x60|</)`, "g");
+const UNMARKED_COMMAND = new RegExp(
+  String.raw`(?:\b(?:with|run|running|using|issue|or|via|use|an?) (?:the |')?|: ?|^[#\x60].*? )((?:${PROGRAMS}|microk\w+)(?: .+?)?)(?=[,.'](?: |$)| or | on each|$)`,
+  "gi",
+);
+
+/** Words that offer another way. */
+export const CHOICE: RegExp =
+  /\b(?:one of (?:the following|these)|either of|alternatively)\b|^(?:or|otherwise|option [b2])\b/i;
+
+/** Words above a block that is not for every recovery. */
+export const CONDITION: RegExp =
+  /^(?:(?:never|do not|don't) (?:run|do|use)\b[^.]*:$|only (?:if|when)\b|if\b.*\b(?:fails?|goes wrong)\b.*:$)/i;
+
+/** A step that no block stands for. */
+export interface ProseStep {
+  readonly quote: string;
+  /** Those in the paragraph itself. */
+  readonly commands: readonly string[];
+  /** Whether a block with other commands follows it. */
+  readonly precedesBlock: boolean;
+}
+
+/** The commands of the block that a paragraph introduces; empty when there is none. */
+export function blockBelow(section: readonly Passage[], index: number): string {
+  const { text = "" } = section[index] ?? {};
+  const blocks = section.slice(index + 1).filter((one, at) => at === 0 || one.items.includes(text));
+  return blocks.flatMap(({ commands }) => commands.map((one) => plain(one.text))).join("\n");
+}
+
+/** @param isSaved whether the text has lost its markup. */
+export function proseStep(text: string, block: string, isSaved: boolean): ProseStep | null {
+  const sentences = sentencesOf(text);
+  const commands = [...text.matchAll(isSaved ? UNMARKED_COMMAND : INLINE_COMMAND)]
+    .map(({ 1: command = "" }) => plain(command))
+    .filter((command) => isSaved || !command.split(" ").every((word) => block.includes(word)));
+  const isListed = isSaved || /^(?:\d+[.)]|[-*|]) |^`[^`]+`\W*$|^<pre/.test(text);
+  const order = sentences.find((sentence) => {
+    if (
+      commands.some((command) => sentence.includes(command)) &&
+      (isListed || RUN.test(sentence) || ORDER.test(sentence))
+    )
+      return true;
+    if (block === "") return ORDER.test(sentence);
+    return (
+      (EDIT.test(sentence) && !/>|\b(?:sed|tee|vim?|nano|yq|edit|patch|ssh|rsh|exec)\b/.test(block)) ||
+      (PAUSE.test(sentence) && !/\b(?:sleep|wait|until)\b/.test(block))
+    );
+  });
+  const sentence = order ?? (isListed && commands.length > 0 ? sentences[0] : undefined);
+  return sentence === undefined ? null : { quote: quoteOf(sentence), commands, precedesBlock: block !== "" };
+}
+
+/** The beginning of a sentence or command, in whole words. */
+export function quoteOf(text: string): string {
+  return plain(text)
+    .replace(/^(.{60}\S*).*/, "$1")
+    .replace(/[:.]$/, "");
+}
