@@ -1,19 +1,19 @@
-/** Where scenarios are. Not its business: loading them (load-scenario.ts), which of them were asked for (select-drills.ts). */
+/** Finds the built-in scenarios and the project's own. */
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { z } from "zod";
 import { badInput, DrillError, messageOf, parseInput } from "../core/index.ts";
 
-/** Where a drill is. */
+/** A drill's name and location. */
 export interface CatalogueEntry {
-  /** The drill's full name; that of the scenario's folder alone stands for all drills in it. */
+  /** The drill's full name. A bare folder name means all drills in that folder. */
   readonly id: string;
   /** Absolute path of the scenario's module. */
   readonly file: string;
-  /** Why it cannot be loaded, where that is known. */
+  /** The load error, if known. */
   readonly flaw?: string;
-  /** Whether the flaw is a mistake in what it declares, and no crash. */
+  /** True for an invalid declaration, false for a crash. */
   readonly isBadInput?: boolean;
 }
 
@@ -23,10 +23,10 @@ export const SCENARIOS_DIR: string = fileURLToPath(new URL("../../scenarios", im
 /** The scenario's module: TypeScript in a clone, JavaScript in the compiled package. */
 const MODULE_NAMES = ["drill.ts", "drill.js"];
 
-/** Words in small letters and digits, joined by dashes: the name of a scenario's folder, and that of a case. */
+/** Scenario folders and cases have kebab-case names. */
 export const NAME: RegExp = /^[a-z0-9]+(-[a-z0-9]+)*$/;
 
-/** Read from the folder in which the command is given. */
+/** Read from the working directory. */
 export const CONFIG_FILE = "drillbook.config.json";
 
 const CONFIG = z.strictObject({
@@ -102,7 +102,7 @@ export function folderOf(drillId: string): string {
   return drillId.split(".", 1)[0] ?? drillId;
 }
 
-/** A path for people and for the record: relative to the folder of the command, or to the package when it lies in it. */
+/** A path for display and for the ledger: relative to the package if inside it, else to `cwd`. */
 export function shownPath(file: string, cwd: string): string {
   const inPackage = relative(dirname(SCENARIOS_DIR), file);
   if (!inPackage.startsWith("..") && !isAbsolute(inPackage)) return inPackage;

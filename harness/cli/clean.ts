@@ -1,4 +1,4 @@
-/** `clean`: removes what crashed runs left behind, and says what it was. Reports and evidence stay, unless old ones are to go. */
+/** `clean`: removes leftovers of crashed runs, or old reports. */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { didYouMean, DrillError, exitCodeOf, messageOf, PROGRAM } from "../core/index.ts";
@@ -11,10 +11,9 @@ import type { Terminal } from "./terminal.ts";
 const SHOWN_CHARACTERS = 140;
 
 /**
- * Cleans the named runs; without names every crashed one. What was kept, or may still be running, goes only by its name; a run
- * that is going on never.
- * @returns 0; 3 when something could not be removed. The other runs are cleaned all the same.
- * @throws DrillError `usage` for a name that left nothing behind; nothing is removed then.
+ * Cleans the named runs, or all crashed ones. Kept or possibly active runs must be named. Active runs are never removed.
+ * @returns 0, or 3 if a run could not be removed. The others are still cleaned.
+ * @throws DrillError `usage`, before removing anything, if a named run has no leftovers.
  */
 export async function clean(runIds: readonly string[], terminal: Terminal): Promise<number> {
   const found = await leftovers();
@@ -37,8 +36,7 @@ export async function clean(runIds: readonly string[], terminal: Terminal): Prom
 }
 
 /**
- * Removes the folders of old runs below `outDir` (past-runs.ts has the rule), but for those of runs that left something: a kept cluster, say.
- * Never by itself: a report is evidence, and only its owner knows how long it is needed.
+ * Removes old run folders (see `oldRuns`), except those of runs with leftovers. Only on request, because reports are evidence.
  * @throws DrillError `environment` when one cannot be removed.
  */
 export async function cleanReports(outDir: string, olderThanMs: number, terminal: Terminal): Promise<number> {

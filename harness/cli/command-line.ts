@@ -1,7 +1,4 @@
-/**
- * The command line: what can be said, and its help. Each command's work is in a file of its own, loaded when it is asked for, because
- * the time to the first phase of a drill counts.
- */
+/** Commands, options and help. Each command is imported on demand to keep startup fast. */
 import { resolve } from "node:path";
 import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
 import { DrillError, EXIT_USAGE, exitCodeOf, parseDurationMs } from "../core/index.ts";
@@ -14,12 +11,12 @@ import type { WantedVersions } from "./each-drill.ts";
 import type { ReadCommand } from "./read.ts";
 import type { Terminal } from "./terminal.ts";
 
-/** The largest seed: the generator takes 32 bits, and two names of the same run would be a trap. */
+/** The generator takes 32 bits, so a larger seed would alias a smaller one. */
 const MAX_SEED = 2 ** 32 - 1;
-/** Above this the harness itself would be what is measured. */
+/** Above this rate the harness is the bottleneck. */
 const MAX_RATE = 5000;
 
-/** More would run out of memory long before. */
+/** Memory runs out well below this. */
 const MAX_JOBS = 64;
 
 /** At a minute a run, half a week. */
@@ -60,16 +57,13 @@ Examples:
   drillbook run etcd-quorum-loss --repeat 59         the recovery time that 95 of 100 runs stay below
   drillbook judge reports/<run>                      judge the stored record again`;
 
-/** What a test replaces. */
+/** Test overrides. */
 export interface CommandLineOptions {
   readonly workerModule?: WorkerModule;
   readonly scenariosDir?: string;
 }
 
-/**
- * Does what the arguments say.
- * @returns the exit code. Throws nothing: what goes wrong is said on standard error.
- */
+/** Runs the command and returns its exit code. Prints errors to stderr and never throws. */
 export async function runCommandLine(
   argv: readonly string[],
   terminal: Terminal,
@@ -395,24 +389,23 @@ function programVersions(text: string): WantedVersions {
   return { program, versions };
 }
 
-/** A human duration in milliseconds. */
+/** Returns milliseconds. */
 function duration(text: string): number {
   const durationMs = parseDurationMs(text);
   if (!durationMs) throw new InvalidArgumentError("Expected a duration with its unit, such as 90s or 5m.");
   return durationMs;
 }
 
-/** A duration of a day or more: what began later may belong to a set that is going on. */
+/** At least a day, because newer runs may belong to a suite in progress. */
 function days(text: string): number {
   const durationMs = parseDurationMs(text);
   if (!durationMs || durationMs < 86_400_000) throw new InvalidArgumentError("Expected a day or more, such as 30d.");
   return durationMs;
 }
 
-/** Says what went wrong and gives the exit code for it. */
 function complain(error: unknown, terminal: Terminal): number {
   if (error instanceof CommanderError) {
-    // Help and version that were asked for come as such errors too; commander has printed everything already.
+    // Commander also throws for --help and --version, and has already printed its message.
     return error.exitCode === 0 ? 0 : EXIT_USAGE;
   }
   if (error instanceof DrillError) {

@@ -1,7 +1,4 @@
-/**
- * What follows when the live part of a run is over: what a dead worker left is removed, an audit from outside says what is left, and the
- * ledger is judged as it lies on disk. Not its business: the live part (front.ts), judging (integrity/).
- */
+/** After the worker ends: cleans up if it crashed, audits leftovers, and judges the ledger on disk. */
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { digestOf, DrillError, messageOf, secretFinder } from "../core/index.ts";
@@ -21,32 +18,32 @@ import { reachLines } from "./reach.ts";
 import { EVIDENCE_FOLDER, LEDGER_FILE, WORKER_LOG_FILE, writeWhole } from "./run-folder.ts";
 import type { WorkerEnd } from "./worker-process.ts";
 
-/** A run whose live part is over. */
+/** A run that is ready to be judged. */
 export interface OverRun {
   readonly runId: string;
   readonly runDir: string;
   readonly over: { readonly kind: "ended"; readonly end: WorkerEnd } | Extract<FromWorker, { readonly kind: "kept" }>;
-  /** Of all that the worker wrote; null when it ended before it could say. */
+  /** Null if the worker died before reporting it. */
   readonly ledgerSha256: string | null;
-  /** What the worker said that failed. */
+  /** The error that the worker reported. */
   readonly failure: DrillError | null;
-  /** Why the front ended the worker at once; null when it did not. */
+  /** Why the supervisor killed the worker, if it did. */
   readonly killed: string | null;
   readonly nowMs: () => number;
   readonly progress: Progress;
 }
 
-/** A judged run and what could not be done about it. */
+/** A judged run, with any errors from wrapping it up. */
 export interface FinishedRun extends Judged {
   readonly runDir: string;
-  /** How to reach the cluster that was left up, in lines; null when none was. */
+  /** Instructions for connecting to a kept cluster, else null. */
   readonly reach: readonly string[] | null;
-  /** What failed outside the record (a full disk, say): then the run is broken, whatever the record says. */
+  /** Failures outside the ledger, such as a full disk. Any of them makes the run broken. */
   readonly problems: readonly string[];
 }
 
 /**
- * Audits, judges, writes.
+ * Audits leftovers, judges the run and writes the reports.
  * @throws DrillError when there is no ledger to judge, or it cannot be read.
  */
 export async function concludeRun(run: OverRun): Promise<FinishedRun> {
@@ -67,7 +64,7 @@ export async function concludeRun(run: OverRun): Promise<FinishedRun> {
       `${trouble.message}. What it left has been removed${removed.length === 0 ? " (nothing)" : `: ${removed.join(", ")}`}.`,
     );
   }
-  // A worker that ended in order has done it itself, knowing more.
+  // After a clean exit the worker has already done this.
   if (trouble !== null) await attempt(() => cleanLogs(join(run.runDir, EVIDENCE_FOLDER, "nodes"), secrets));
   const residue = await residueOf(run);
   const ledgerFile = join(run.runDir, LEDGER_FILE);
@@ -75,7 +72,7 @@ export async function concludeRun(run: OverRun): Promise<FinishedRun> {
     const { output } = run.over.end;
     await attempt(() => writeWhole(join(run.runDir, WORKER_LOG_FILE), secrets.redact(output).text));
   }
-  // A run that left something stays on record, so that `clean` finds it.
+  // A run with leftovers stays registered so that `clean` finds it.
   if (isClean(residue) && run.over.kind === "ended") await attempt(() => unregisterRun(run.runId));
   if (statSync(ledgerFile, { throwIfNoEntry: false }) === undefined) {
     throw (
@@ -105,27 +102,27 @@ export async function concludeRun(run: OverRun): Promise<FinishedRun> {
   return { ...judged, runDir: run.runDir, reach, problems };
 }
 
-/** Leaves a kept cluster on record and says how to reach it. */
+/** Registers the cluster as kept and returns instructions for connecting. */
 async function howToReach({ over, runId }: OverRun): Promise<readonly string[] | null> {
   if (over.kind === "ended") return null;
   await markKept(runId);
   return reachLines(over.reach, await howToEnter(runId), runId);
 }
 
-/** What the record must say of a worker that did not end in order; null when it did. */
+/** Null if the worker exited cleanly. */
 function troubleOf(run: OverRun): TroubleEntry | null {
   if (run.killed !== null) return troubleEntry(run, "interrupted", run.killed);
   if (run.failure !== null) return troubleEntry(run, "broken", run.failure.message);
   if (run.over.kind === "kept" || (run.over.end.exitCode === 0 && run.over.end.signal === null)) return null;
   const { exitCode, signal } = run.over.end;
   const how = signal ?? `exit ${exitCode}`;
-  // In namespaces a shell stands between, and says 128 + the signal's number.
+  // In namespaces a wrapper shell reports a signal as 128 + its number.
   const bySomebody = signal === "SIGKILL" || signal === "SIGTERM" || exitCode === 137 || exitCode === 143;
   const message = `The drill's worker process ended unexpectedly (${how})`;
   return troubleEntry(run, bySomebody ? "interrupted" : "broken", message);
 }
 
-/** What the record must say of a ledger that is not what the worker wrote; null when it is. */
+/** Null unless the ledger differs from what the worker wrote. */
 async function changeOf(ledgerFile: string, run: OverRun): Promise<TroubleEntry | null> {
   if ((await digestOf(ledgerFile)) === run.ledgerSha256) return null;
   const message = `${LEDGER_FILE} was changed during the run by something else than the drill, such as a step of the runbook: it proves nothing`;

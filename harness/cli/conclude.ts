@@ -1,7 +1,4 @@
-/**
- * What follows a run: the judgement from the ledger as it lies on disk, and everything that is written from it. The same for a run that has
- * just ended and for a stored one. Not its business: the run itself (front.ts).
- */
+/** Judges a ledger on disk and writes the result and reports, for new and stored runs alike. */
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
@@ -18,7 +15,7 @@ export interface Judged {
 }
 
 /**
- * Reads a run's ledger and judges it, with what should have been added to it and could not (a full disk). Writes nothing.
+ * Judges a run's ledger, plus any entries that could not be appended (e.g. on a full disk). Writes nothing.
  * @throws DrillError `environment` or `usage` when the ledger cannot be read; the message names the line.
  */
 export async function judgeRun(runDir: string, unwritten: readonly LedgerEntry[] = []): Promise<Judged> {
@@ -30,8 +27,8 @@ export async function judgeRun(runDir: string, unwritten: readonly LedgerEntry[]
 }
 
 /**
- * Judges a run of the past again.
- * @throws DrillError as `judgeRun`, and `environment` when its ledger is not the one that it was judged by.
+ * Judges a stored run again.
+ * @throws DrillError as `judgeRun`, and `environment` if the ledger has changed since.
  */
 export async function judgeStoredRun(runDir: string): Promise<Judged> {
   await refuseChanged(runDir);
@@ -69,8 +66,8 @@ export function writeResult(runDir: string, { ledger, resultText }: Judged): voi
 }
 
 /**
- * Writes the reports for people and machines.
- * @throws what the file system says.
+ * Writes all report formats.
+ * @throws file system errors.
  */
 export async function writeAllReports(runDir: string, { ledger, result }: Judged): Promise<void> {
   const { writeReports } = await import("../report/index.ts");
@@ -81,7 +78,7 @@ function writeIfChanged(file: string, text: string): void {
   try {
     if (readFileSync(file, "utf8") === text) return;
   } catch {
-    // It is not there yet.
+    // The file does not exist yet.
   }
   writeWhole(file, text);
 }

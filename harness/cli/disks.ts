@@ -1,12 +1,12 @@
-/** The disks that a run writes on: on a full or read-only one nothing is begun, and no runbook is blamed for one that fills up meanwhile. */
+/** Disk space checks, so that a full or read-only disk is never blamed on the runbook. */
 import { accessSync, constants, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError, messageOf, PROGRAM } from "../core/index.ts";
 import { stateFolder } from "../substrate/index.ts";
 
 /**
- * In megabytes. The reports of a drill take 3, machines of two to five etcd members 350 to 750. A run cannot go on without room for its reports
- * and for a new segment of etcd's log (64 MB): the member would panic.
+ * In MB. Reports take 3, two to five etcd machines 350 to 750. A running drill needs space for its reports and one WAL segment
+ * (64 MB), or etcd panics.
  */
 const ROOM = { toBegin: { reports: 16, machines: 256 }, toGoOn: { reports: 4, machines: 70 } } as const;
 
@@ -14,8 +14,8 @@ const OTHER_REPORTS = "Choose another folder with --out";
 const OTHER_STATE = "Set XDG_STATE_HOME to a folder on another disk";
 
 /**
- * Looks at the disks of the reports and of the machines (the state folder).
- * @throws DrillError `environment` with the folder and the remedy when a run cannot begin or go on there.
+ * Checks the disks of the reports folder and the state folder.
+ * @throws DrillError `environment` naming the folder and the fix.
  */
 export function requireDisks(outDir: string, moment: keyof typeof ROOM): void {
   const { machines, reports } = ROOM[moment];
@@ -28,12 +28,12 @@ export function requireDisks(outDir: string, moment: keyof typeof ROOM): void {
 function requireRoom(folder: string, megabytes: number, remedy: string): void {
   const { bavail, blocks, bsize } = statfsSync(folder);
   const free = Math.floor((bavail * bsize) / 1e6);
-  // A file system without a limit says that it has no blocks.
+  // An unlimited file system reports zero blocks.
   if (blocks === 0 || free >= megabytes) return;
   throw refused(`The disk of ${folder} is full: ${free} MB are free, and a run needs ${megabytes}. ${remedy}.`);
 }
 
-/** Machines have programs of their own there. */
+/** Machines execute programs from this disk. */
 function requirePrograms(folder: string): void {
   const program = join(folder, `.program-${process.pid}`);
   try {

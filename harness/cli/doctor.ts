@@ -1,4 +1,4 @@
-/** `doctor`: what is here, what is missing, what would make it available. It boots one machine, and leaves nothing. */
+/** `doctor`: checks the prerequisites and suggests fixes. Boots one machine and removes it again. */
 import { exitCodeOf, messageOf } from "../core/index.ts";
 import { absentInNamespaces, leftovers, tryMachine, type AbsentCapability, type Leftover } from "../substrate/index.ts";
 import { inspectDocker, inspectTools, type DockerReport, type ToolReport } from "../tools/index.ts";
@@ -7,7 +7,7 @@ import { drillbookVersion } from "./version.ts";
 import { printable } from "./printable.ts";
 import { writeText, type Terminal } from "./terminal.ts";
 
-/** What was seen, as `--json` prints it. */
+/** The `--json` output. */
 interface Diagnosis {
   readonly drillbook: string;
   readonly node: string;
@@ -15,7 +15,7 @@ interface Diagnosis {
   readonly ready: boolean;
   readonly tools: readonly ToolReport[];
   readonly docker: DockerReport;
-  /** Machines without Docker: in how many milliseconds one booted, or why none did, and what they cannot do. */
+  /** Namespace machines: boot time in milliseconds or the boot error, and missing capabilities. */
   readonly machines: {
     readonly bootMs: number | null;
     readonly trouble: string | null;
@@ -24,10 +24,7 @@ interface Diagnosis {
   readonly leftovers: readonly Leftover[];
 }
 
-/**
- * Looks and prints.
- * @returns 0 when drills can run here (also when their programs have to be made first), else 3.
- */
+/** Prints the checks. Returns 0 if drills can run (even if programs must be built first), else 3. */
 export async function doctor(options: { readonly json: boolean }, terminal: Terminal): Promise<number> {
   const [tools, docker, booted, found] = await Promise.all([
     inspectTools(),

@@ -1,10 +1,10 @@
 #!/usr/bin/env node
 /**
  * The command `drillbook`: finds a Node that is new enough, and the program. Plain JavaScript without dependencies,
- * since it must run, and speak clearly, under a Node that is too old. Not its business: anything else (main.ts).
+ * since it must print a clear error under a Node that is too old.
  */
 import { existsSync, statSync } from "node:fs";
-// Whole, not by name: a Node that is too old lacks one of the names, and would end before it could say so.
+// A named import would crash an old Node before the version check.
 import module from "node:module";
 import { dirname, join } from "node:path";
 import process from "node:process";
@@ -22,7 +22,7 @@ const here = dirname(fileURLToPath(import.meta.url));
 if (Number(process.versions.node.split(".")[0]) >= NEEDED_MAJOR) {
   delete process.env[SECOND_ATTEMPT];
   // Beside the code: by default it is in the shared temporary folder, where another user could put code that would run here.
-  // Who does not own the code has none, and leaves no files there. The variable is for the worker.
+  // Only the owner of the code gets a cache. The variable is for the worker.
   if (statSync(here).uid === process.getuid?.()) {
     process.env["NODE_COMPILE_CACHE"] ||= join(here, "../../node_modules/.cache/drillbook");
     module.enableCompileCache();

@@ -1,4 +1,4 @@
-/** The runs of what was asked for: each drill with each version and seed, with its corrected runbook and its controls. Not its business: one run (run-one.ts). */
+/** Expands a command into runs: drills, versions, seeds, corrected runbooks and controls. */
 import { resolve } from "node:path";
 import type { DrillResult, SuiteResult, SuiteRun } from "../integrity/index.ts";
 import { CONTROLS, isOfShard } from "../ledger/index.ts";
@@ -15,10 +15,7 @@ export interface WantedVersions {
   readonly versions: readonly string[];
 }
 
-/**
- * Runs the drills, or the shard of them that was asked for, so many at once as the command line says, and judges them together. A scenario of
- * several cases that was asked for as a whole stands for all of them.
- */
+/** Runs the drills (or one shard), `--jobs` at a time, and judges them as a suite. A scenario name expands to all its cases. */
 export async function runDrills(drills: readonly CatalogueEntry[], session: RunSession): Promise<SuiteResult> {
   const { command, interrupts, seeds } = session;
   const startedAt = new Date().toISOString();
@@ -48,7 +45,7 @@ export async function runDrills(drills: readonly CatalogueEntry[], session: RunS
   return judgeSuite(suite, runs.flat());
 }
 
-/** A version of `--matrix`; null: what the drill and `--with` say. */
+/** Null without `--matrix`. */
 type Version = { readonly label: string; readonly versions: Readonly<Record<string, string>> } | null;
 
 function versionsOf({ command: { matrix, with: others } }: RunSession): readonly Version[] {
@@ -64,14 +61,17 @@ async function runDrill(session: RunSession, drill: CatalogueEntry, isFirst: boo
       if (session.interrupts.soft.aborted) return runs;
       const ended = await runWithSeed(session, { drill, seed, version, isFirst: isFirst && runs.length === 0 });
       runs.push(...ended);
-      // What keeps it from starting with one seed does so with all.
+      // If one seed cannot start, none can.
       if (ended[0]?.runId === null) break;
     }
   }
   return runs;
 }
 
-/** The drill, after it the corrected runbook where its own is expected to fail, and the controls. With the same seed the same disaster comes at the same instant. */
+/**
+ * Runs the drill, the corrected runbook of an expected failure, and the controls. One seed gives them the same fault and
+ * timing.
+ */
 async function runWithSeed(
   session: RunSession,
   wanted: Pick<WantedRun, "drill" | "seed"> & { readonly version: Version; readonly isFirst: boolean },
@@ -89,7 +89,7 @@ async function runWithSeed(
       { drill, seed, control, runbookKind, observed, versions },
       isFirst && runs.length === 0,
     );
-    // Only now: the time to the first phase counts.
+    // Imported late to keep startup fast.
     const { runWithout, suiteRun } = await import("../integrity/index.ts");
     if ("result" in ended) {
       runs.push(suiteRun(ended.result, { before: last, problems: [...ended.problems], version }));
@@ -106,7 +106,7 @@ async function runWithSeed(
   await run("none", "as-written");
   if (command.keep) return runs;
   if (runs[0]?.expectsFailure === true && !interrupts.soft.aborted) await run("none", "that-must-pass");
-  // A drill that did not pass needs no controls: there is no pass to be doubted.
+  // Controls only validate a pass.
   if (command.controls !== true || runs.some(({ outcome }) => outcome !== "passed")) return runs;
   const { runWithout } = await import("../integrity/index.ts");
   const { whyNoControl } = await import("./load-scenario.ts");

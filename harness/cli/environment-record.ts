@@ -1,4 +1,3 @@
-/** What this machine is, for the ledger's header. Not its business: how nodes are kept apart (substrate/). */
 import { readFileSync } from "node:fs";
 import { arch, availableParallelism, release, totalmem, type } from "node:os";
 import type { EnvironmentRecord, ProgramRecord } from "../ledger/index.ts";
@@ -6,7 +5,7 @@ import type { ResolvedProgram } from "../tools/index.ts";
 import type { Start } from "./messages.ts";
 import { drillbookVersion } from "./version.ts";
 
-/** The record of this machine, of the programs that were found, and of the image of the nodes. `isolated` says how nodes are kept apart from it. */
+/** Describes the host, the programs and the node image for the ledger header. */
 export function environmentRecord(
   { image, programs }: Pick<Start, "image" | "programs">,
   isolated: Pick<EnvironmentRecord, "isolation" | "absentCapabilities">,
@@ -20,12 +19,12 @@ export function environmentRecord(
     cpus: availableParallelism(),
     memoryBytes: totalmem(),
     ...isolated,
-    // Where they lie says nothing about what ran, and would put paths of one machine on record.
+    // Keeps host paths out of the ledger.
     programs: [...programsOnRecord(programs), ...(image === null ? [] : [image])],
   };
 }
 
-/** The programs, and each library that one of them runs with. */
+/** Includes their libraries. */
 function programsOnRecord(programs: readonly ResolvedProgram[]): readonly ProgramRecord[] {
   const records = programs.flatMap(({ name, version, source, sha256, libraries }) => [
     { name, version, source, sha256 },
@@ -34,13 +33,13 @@ function programsOnRecord(programs: readonly ResolvedProgram[]): readonly Progra
   return records.filter((record, at) => at === records.findIndex(({ name }) => name === record.name));
 }
 
-/** The distribution's own name for itself (os-release(5)), else the kernel's. */
+/** From os-release(5), else the kernel name. */
 function operatingSystem(): string {
   try {
     const name = /^PRETTY_NAME="?([^"\n]*)"?$/m.exec(readFileSync("/etc/os-release", "utf8"))?.[1];
     if (name !== undefined && name !== "") return name;
   } catch {
-    // Not a Linux with such a file.
+    // No os-release file.
   }
   return type();
 }

@@ -1,7 +1,4 @@
-/**
- * The live part of one run, seen from outside: makes its folder, starts its worker, finds its programs, shows its progress and passes
- * interrupts on. Not its business: how a drill goes (drill/, in the worker); what follows when it is over (conclude-run.ts).
- */
+/** Supervises one run: creates its folder, starts the worker, resolves programs, shows progress and forwards interrupts. */
 import { existsSync } from "node:fs";
 import { DrillError, formatMs, type Clock } from "../core/index.ts";
 import type { ObservedRecovery, WantedRunbook } from "../drill/index.ts";
@@ -59,7 +56,7 @@ export interface FrontOptions {
   readonly clock?: Clock;
 }
 
-/** Taking a whole cluster down takes about a second; a drill that has not ended so long after it was told to hangs. */
+/** Teardown takes about a second, so after this long the worker is hung. */
 const END_WITHIN_MS = 60_000;
 
 /**
@@ -101,7 +98,7 @@ export async function runInWorker(options: FrontOptions): Promise<FinishedRun> {
       footing.isolation,
       (message) => worker.hear(message, progress),
     );
-    // Loaded while the worker loads the scenario: both count in the time to the first phase.
+    // Loads in parallel with the worker's startup.
     const tools = import("../tools/index.ts");
     const opening = Promise.race([worker.opened, child.ended.then(diedEarly), rejection(interrupts.soft)]);
     const opened = await loadsInTime(drill.file, opening, options.clock);
@@ -128,7 +125,7 @@ export async function runInWorker(options: FrontOptions): Promise<FinishedRun> {
     try {
       if (opened.usesSudo === true) programs.push(...(await resolvePrograms(["sudo"], fetching)));
     } catch (error) {
-      // Without Debian's package, root's machines use the sudo of this computer.
+      // Without Debian's package, root's machines use the sudo of the host.
       if (options.substrate !== "process" || process.getuid?.() !== 0 || !existsSync("/usr/bin/sudo")) throw error;
     }
     const { flags = [] } = opened;
@@ -177,7 +174,7 @@ export async function runInWorker(options: FrontOptions): Promise<FinishedRun> {
   }
 }
 
-/** Loads what a drill needs, which the front of one without a load goes without. */
+/** Imports on demand, since most drills have no k6 script. */
 async function inspected(
   file: LoadFile,
   programs: readonly ResolvedProgram[],
@@ -198,7 +195,7 @@ function diedEarly(end: WorkerEnd): never {
 
 interface InterruptActions {
   readonly soft: () => void;
-  /** The soft one was not enough: nobody may be there to interrupt a second time (CI's `timeout`). */
+  /** Graceful shutdown timed out. In CI no second interrupt may come. */
   readonly late: () => void;
   readonly hard: () => void;
 }

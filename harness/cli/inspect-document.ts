@@ -1,12 +1,11 @@
-/** What `inspect --json` prints: its schema, which is published in docs/inspect.schema.json, and how the answer becomes it. */
 import { z } from "zod";
 import { isDamaged, type Comparison, type StoreReport } from "../inspect/index.ts";
 
-/** Raised with every change that a reader of the document must know of. */
+/** Bump this for every change that affects consumers of docs/inspect.schema.json. */
 const INSPECT_SCHEMA_VERSION = 1;
 
 const text = z.string();
-/** Terms, indexes and ids have 64 bits, more than a JSON number holds everywhere. */
+/** Terms, indexes and ids are 64-bit, too large for JSON numbers. */
 const decimal = z.string().regex(/^\d+$/);
 const byte = z.int().nonnegative();
 const position = z.strictObject({ term: decimal, index: decimal });
@@ -19,10 +18,9 @@ const loss = z.strictObject({
   because: text,
 });
 
-/** A value whose numbers of 64 bits are text. */
+/** Replaces 64-bit numbers with strings. */
 type AsText<T> = T extends bigint ? string : { readonly [K in keyof T]: AsText<T[K]> };
 
-/** The document. */
 export interface InspectionDocument {
   readonly schemaVersion: typeof INSPECT_SCHEMA_VERSION;
   readonly stores: readonly (AsText<Omit<StoreReport, "log" | "digests">> & {
@@ -33,7 +31,7 @@ export interface InspectionDocument {
   readonly comparison: AsText<Comparison>;
 }
 
-/** The compiler refuses it when a field is missing here. */
+/** A missing field is a compile error. */
 const INSPECTION: z.ZodType<InspectionDocument> = z.strictObject({
   schemaVersion: z.literal(INSPECT_SCHEMA_VERSION),
   stores: z.array(
@@ -91,7 +89,7 @@ export function inspectJsonSchema(): unknown {
   return z.toJSONSchema(INSPECTION);
 }
 
-/** The answer as a document; numbers of 64 bits become text. */
+/** The `--json` output, with 64-bit numbers as strings. */
 export function inspectionDocument(stores: readonly StoreReport[], comparison: Comparison): InspectionDocument {
   const plain: unknown = JSON.parse(
     JSON.stringify(

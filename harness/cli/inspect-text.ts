@@ -1,7 +1,6 @@
-/** What `inspect` found, as lines for people. */
 import { isDamaged, type Comparison, type Finding, type Loss, type StoreReport } from "../inspect/index.ts";
 
-/** Findings of one kind in one store that are shown; the rest are counted (`--json` has all). */
+/** Per kind and store. `--json` lists all. */
 const MOST_FINDINGS = 10;
 
 const WORDS: Readonly<Record<Finding["kind"], string>> = {
@@ -10,7 +9,6 @@ const WORDS: Readonly<Record<Finding["kind"], string>> = {
   note: "note",
 };
 
-/** The whole answer. */
 export function inspectionText(stores: readonly StoreReport[], comparison: Comparison): readonly string[] {
   return [...stores.flatMap((store) => [...storeLines(store), ""]), ...verdictLines(stores, comparison)];
 }

@@ -1,4 +1,4 @@
-/** `inspect`: reads store folders offline and says which is the freshest. Writes nothing but its answer. */
+/** `inspect`: compares data folders offline, read-only. */
 import { resolve } from "node:path";
 import { DrillError, exitCodeOf } from "../core/index.ts";
 import {
@@ -21,9 +21,9 @@ export interface InspectCommand {
 }
 
 /**
- * Reads, compares, prints.
- * @returns 0 when the freshest is named and nothing is wrong; 1 when something is damaged; 4 when something cannot be told.
- * @throws DrillError `usage` for a folder that holds no store, or is given twice; `environment` for one that may not be read.
+ * Compares the folders and prints the result.
+ * @returns 0 if the freshest is known and all are intact, 1 for damage, 4 if inconclusive.
+ * @throws DrillError `usage` for a duplicate folder or one without a store; `environment` if permission is denied.
  */
 export async function inspect({ folders, json }: InspectCommand, terminal: Terminal): Promise<number> {
   const paths = folders.map((folder) => resolve(terminal.cwd, folder));

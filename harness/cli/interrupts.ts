@@ -1,19 +1,17 @@
-/** Ctrl-C and its like as two abort signals. Not its business: what ends then. */
+/** Turns Ctrl-C and similar signals into two abort signals. */
 import { DrillError } from "../core/index.ts";
 
-/** Signals that mean "end now": the terminal's Ctrl-C, a polite kill, the terminal that goes away. */
+/** Ctrl-C, `kill` and a closed terminal. */
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
-/**
- * One Ctrl-C may come twice: from the terminal to the whole group, and again from a npm that passes it on. Nobody presses it twice so fast.
- */
+/** One Ctrl-C can arrive twice: from the terminal, and forwarded by npm. */
 const SAME_PRESS_MS = 300;
 
-/** The person's wish to end. Disposing it gives the signals back to Node. */
+/** Disposing restores Node's default signal handling. */
 export interface Interrupts extends Disposable {
-  /** Aborts at the first: end in order, keep the evidence. */
+  /** First interrupt: shut down gracefully and keep the evidence. */
   readonly soft: AbortSignal;
-  /** Aborts at the second: end at once. */
+  /** Second interrupt: kill the worker. */
   readonly hard: AbortSignal;
 }
 

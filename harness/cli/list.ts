@@ -1,4 +1,4 @@
-/** `list`: the drills of this package, what each proves, how long it took and how it last came out. */
+/** `list`: the drills with their purpose, usual duration and last outcome. */
 import { resolve } from "node:path";
 import { exitCodeOf, formatMs, type Outcome } from "../core/index.ts";
 import { knownScenarios } from "./catalogue.ts";
@@ -13,25 +13,22 @@ export interface ListCommand {
   readonly scenariosDir?: string;
 }
 
-/** One drill of the list. Of a scenario that cannot be loaded, only its folder's name is known and what is wrong (`flaw`). */
+/** A scenario that fails to load has only its name and `flaw`. */
 interface ListedDrill extends Pick<KnownDrill, "title" | "system" | "proves"> {
   readonly drillId: string;
   readonly flaw: string | null;
-  /** Median length of the runs that came out as expected, from base instant to last entry; null when none did. With a corrected runbook both runs of it. */
+  /** Median over the runs with the expected outcome, plus that of the corrected runbook. Null without such runs. */
   readonly usualDurationMs: number | null;
   readonly runs: number;
   readonly lastRunId: string | null;
   readonly lastOutcome: Outcome | "skipped" | null;
-  /** Whether the last run came out as a failure that is declared; null where a pass is declared, or it is not decided. */
+  /** Whether the last run failed as expected. Null if undecided or a pass is expected. */
   readonly lastAsExpected: boolean | null;
   /** Of the last run of the corrected runbook, where there is one. */
   readonly lastCorrectedOutcome: Outcome | "skipped" | null;
 }
 
-/**
- * Prints the list.
- * @returns 0; 3 when a scenario cannot be loaded, which has a line, too.
- */
+/** Prints the list. Returns 0, or 3 if a scenario fails to load. */
 export async function list(command: ListCommand, terminal: Terminal): Promise<number> {
   const runs = pastRuns(resolve(terminal.cwd, command.out));
   const drills = (await readScenarios(knownScenarios(terminal.cwd, command.scenariosDir))).map((drill) =>

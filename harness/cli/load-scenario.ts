@@ -1,4 +1,4 @@
-/** Loads scenarios. In a file of its own, since it brings in what a drill needs, and the front of a run starts its worker first. */
+/** Loads and validates scenarios. Its imports are heavy, so keep it off the supervisor's startup path. */
 import { registerHooks, type ModuleHooks, type ResolveHookSync } from "node:module";
 import { pathToFileURL } from "node:url";
 import { badInput, didYouMean, DrillError, messageOf, unknownName } from "../core/index.ts";
@@ -34,7 +34,7 @@ export async function loadScenario({ id, file }: CatalogueEntry): Promise<readon
       const names = Object.keys((await import(LIBRARY)) as object);
       throw badInput(`${shownPath(file, process.cwd())}: ${unknownName("import", missing, names)}`);
     }
-    // Its stack begins with the place, which the message lacks.
+    // Only the stack has the source location.
     const place = error instanceof SyntaxError ? ` (${error.stack?.split("\n", 1)[0]})` : "";
     const message = `${file} could not be imported: ${messageOf(error)}${place}`;
     throw new DrillError("harness", "load scenario", message, { cause: error });
@@ -67,7 +67,7 @@ export async function loadDrill(entry: CatalogueEntry): Promise<Drill> {
   );
 }
 
-/** Why a control says nothing about a drill; null when it does. `isGiven`: another runbook than the drill's own is followed. */
+/** Why a control does not apply to a drill, or null. `isGiven`: `--runbook` is set. */
 export async function whyNoControl(
   entry: CatalogueEntry,
   control: ControlKind,

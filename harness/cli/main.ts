@@ -1,12 +1,12 @@
-/** The program: arguments in, exit code out. The launcher (drillbook.js) imports it. */
+/** Entry point, imported by drillbook.js. */
 import { runCommandLine } from "./command-line.ts";
 import { processTerminal, writeText } from "./terminal.ts";
 
-// A reader that goes away (`| head`, a closed terminal) must not end a drill half-way.
+// A closed pipe or terminal must not abort a drill.
 for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
 
 const exitCode = await runCommandLine(process.argv.slice(2), processTerminal());
 await writeText(process.stdout, "");
 await writeText(process.stderr, "");
-// Nothing that is still open may hold the command back.
+// Open handles must not delay the exit.
 process.exit(exitCode);

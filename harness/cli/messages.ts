@@ -1,4 +1,4 @@
-/** What the front and the worker of one run say to each other, over the worker's IPC channel. Both are of the same build: no versions. */
+/** IPC messages between supervisor and worker. Both are the same build, so the protocol has no version. */
 import type { DrillErrorCode } from "../core/index.ts";
 import type { ObservedRecovery, WantedRunbook } from "../drill/index.ts";
 import type { ControlPlan, LedgerEntry, RunbookKind } from "../ledger/index.ts";
@@ -39,29 +39,29 @@ export interface Assignment {
   readonly keep: boolean;
 }
 
-/** What a worker begins with. */
+/** Payload of the `start` message. */
 export interface Start extends Prepared {
   readonly programs: readonly ResolvedProgram[];
   /** Null: the drill has no load of its own. */
   readonly load: LoadScript | null;
 }
 
-/** From the front. */
+/** From the supervisor. */
 export type ToWorker =
   /** Begin. The programs are those that `ready` asked for. */
   | ({ readonly kind: "start" } & Start)
-  /** End early, in order. */
+  /** Shut down gracefully. */
   | { readonly kind: "interrupt" };
 
 /** From the worker. */
 export type FromWorker =
-  /** The scenario and the runbook are read and sound; nothing has been started. */
+  /** The scenario and the runbook are valid. Nothing has started yet. */
   | {
       readonly kind: "ready";
       readonly programs: readonly string[];
-      /** The versions of them that this drill is about; empty when any will do. */
+      /** Program versions that the drill pins. */
       readonly versions: Readonly<Record<string, string>>;
-      /** Whether its machines have engines of their own. */
+      /** Whether each machine runs its own Docker engine. */
       readonly ownEngines: boolean;
       /** See System. */
       readonly images?: readonly string[];
@@ -95,11 +95,11 @@ export type FromWorker =
   /** Something failed that the ledger may not show, e.g. because it could not be written. */
   | { readonly kind: "failed"; readonly code: DrillErrorCode; readonly message: string };
 
-/** A k6 script that is there. */
+/** An existing k6 script. */
 export interface LoadFile {
   /** Absolute. */
   readonly path: string;
-  /** For people and for the record. */
+  /** The path for display and for the ledger. */
   readonly shown: string;
 }
 
@@ -111,10 +111,10 @@ export interface StepName {
 
 const SHOWN_KINDS = ["phase", "fault", "detection", "role", "runbook", "step", "restart", "trouble", "end"] as const;
 
-/** The entries that the front is told of while they are recorded. It reads the others from the ledger afterwards. */
+/** Entries that the worker forwards for the progress display. */
 export type ShownEntry = Extract<LedgerEntry, { readonly kind: (typeof SHOWN_KINDS)[number] }>;
 
-/** Whether the front is told of this entry. */
+/** Whether the worker forwards this entry. */
 export function isShown(entry: LedgerEntry): entry is ShownEntry {
   return (SHOWN_KINDS as readonly string[]).includes(entry.kind);
 }

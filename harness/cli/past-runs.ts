@@ -1,4 +1,4 @@
-/** What is known of earlier runs from their folders. A folder that cannot be read counts for nothing here; `judge` says what is wrong with it. */
+/** Reads earlier runs from their folders. Ignores unreadable ones; `judge` diagnoses those. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { OUTCOMES_WORST_FIRST, type Outcome } from "../core/index.ts";
@@ -15,11 +15,11 @@ export interface PastRun {
   /** `none` for the drill itself. */
   readonly control: string;
   readonly runbookKind: RunbookKind;
-  /** Whether it came out as expected; null where a pass is declared, or this is not decided. */
+  /** Whether it failed as expected. Null if undecided or a pass is expected. */
   readonly asExpected: boolean | null;
-  /** The high end of its recovery time; null when it did not recover, or this is not known. */
+  /** Upper bound of the recovery time. Null if unknown or not recovered. */
   readonly recoveryHighMs: number | null;
-  /** From the run's base instant to its last entry; null when this is not known. */
+  /** From the run's start to its last entry; null when this is not known. */
   readonly durationMs: number | null;
 }
 
@@ -51,12 +51,12 @@ export function longestRecovery(outDir: string, drillId: string): ObservedRecove
     .reduce<ObservedRecovery | null>((most, one) => (most === null || one.highMs > most.highMs ? one : most), null);
 }
 
-/** What a set or a suite has once it is over. */
+/** One of these files marks a finished suite. */
 const VERDICTS = ["repeats.json", "suite.json", "matrix.json"];
 
 /**
- * The folders below `outDir` that may go: runs, sets and suites that are over and began before `stamp`. Of each drill its last run
- * stays, and its last that passed. What was made by something else, or is going on, has no such name and verdict.
+ * Finished runs and suites that started before `stamp`, except each drill's last run and last pass. Never returns other
+ * folders.
  */
 export function oldRuns(outDir: string, stamp: string): readonly string[] {
   const runs = pastRuns(outDir);
@@ -99,7 +99,7 @@ function highOf(result: Readonly<Record<string, unknown>> | null): number | null
   return typeof measured === "number" ? measured : null;
 }
 
-/** The parts of the time that a run took add up to it. */
+/** Sums the run's time breakdown. */
 function lengthOf(result: Readonly<Record<string, unknown>> | null): number | null {
   const spent = (result as Partial<DrillResult> | null)?.measurements?.timeSpentMs;
   return spent === undefined ? null : Object.values(spent).reduce((sum, ms) => sum + ms, 0);

@@ -18,21 +18,21 @@ import { shownPath } from "./catalogue.ts";
 import { loadDrill } from "./load-scenario.ts";
 import type { Assignment, LoadFile } from "./messages.ts";
 
-/** What is to be drilled. */
+/** The validated inputs of a run. */
 export interface Prepared {
-  /** As the runbook that is followed makes it. */
+  /** Adjusted to the chosen runbook. */
   readonly drill: Drill;
   readonly runbookKind: RunbookKind;
-  /** Null: nobody acts. */
+  /** Null for a self-healing drill. */
   readonly runbook: Runbook | null;
   readonly load: LoadFile | null;
 }
 
 /**
- * The drill of an assignment and the runbook to follow; null where nobody acts.
- * @throws SeveralCases when the assignment names a scenario of several drills.
- * @throws DrillError `harness` for a scenario that cannot be loaded; `usage` for a control that is not applicable, a load that is not there, and for a runbook that cannot be read or followed as it
- * stands, with the place of each problem and what would put it right.
+ * Loads the requested drill and binds its runbook.
+ * @throws SeveralCases if the request names a scenario with several drills.
+ * @throws DrillError `harness` if the scenario fails to load; `usage` for an inapplicable control, a missing k6 script or an
+ * unusable runbook.
  */
 export async function prepare(assignment: Assignment): Promise<Prepared> {
   const declared = await loadDrill({ id: assignment.drillId, file: assignment.drillFile });
@@ -59,7 +59,7 @@ export async function prepare(assignment: Assignment): Promise<Prepared> {
   throw badInput(`The runbook cannot be followed as it stands; nothing was started.\n${lines.join("\n")}`);
 }
 
-/** Controls go without: what they must show is the cluster's doing. */
+/** Controls run without k6, so that only the cluster affects their outcome. */
 function loadOf({ load }: Drill, { control, drillFile, loadFile }: Assignment): LoadFile | null {
   const path = loadFile ?? (load === undefined ? null : join(dirname(drillFile), load.k6));
   if (path === null || control !== "none") return null;

@@ -1,9 +1,4 @@
-/** Makes text from outside safe to show on a terminal. Not its business: reports (report/ escapes for each format of its own). */
-
-/**
- * The text on one line, with everything that a terminal could act on made visible as an escape: control characters, ANSI sequences, marks that
- * turn the direction of text or take no room, line separators.
- */
+/** Makes untrusted text one safe line: escapes control, ANSI, bidirectional and zero-width characters and line separators. */
 export function printable(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, (character) => {
     switch (character) {
@@ -17,7 +12,7 @@ export function printable(text: string): string {
   });
 }
 
-/** The same for a text of several lines: its line ends stay. */
+/** Like `printable`, but keeps newlines. */
 export function printableLines(text: string): string {
   return text.split(/\r?\n/).map(printable).join("\n");
 }

@@ -1,22 +1,21 @@
-/** What the terminal shows of a running drill, as a fold of its ledger entries. Not its business: drawing (progress.ts). Pure. */
 import { formatMs } from "../core/index.ts";
 import type { Phase, StepEntry } from "../ledger/index.ts";
 import type { ShownEntry, StepName } from "./messages.ts";
 import { printable } from "./printable.ts";
 
-/** One phase as it is shown: a line of its own and the lines below it. */
+/** A phase's heading and detail lines. */
 export interface PhaseBlock {
   readonly phase: Phase;
   readonly startedAtMs: number;
-  /** Null while it goes on. */
+  /** Null while running. */
   readonly endedAtMs: number | null;
   /** Safe to print. */
   readonly lines: readonly string[];
 }
 
-/** What is shown after some entries. */
+/** Display state, reduced from ledger entries. */
 export interface ProgressState {
-  /** The phase that goes on; null before the first and after the last. */
+  /** Null before the first phase and after the last. */
   readonly current: PhaseBlock | null;
   /** The runbook's steps that have not been reached. */
   readonly stepsToGo: readonly StepName[];
@@ -29,16 +28,14 @@ export interface ProgressChange {
   readonly state: ProgressState;
   /** The phase that ended with this entry. */
   readonly ended: PhaseBlock | null;
-  /** New lines below the phase that goes on (or below none, when something is said outside all phases). */
+  /** New detail lines. */
   readonly lines: readonly string[];
 }
 
-/** Before the first entry. */
 export function initialProgress(steps: readonly StepName[]): ProgressState {
   return { current: null, stepsToGo: steps, steps: steps.length, inRunbook: false };
 }
 
-/** Takes one more entry in. */
 export function observeEntry(state: ProgressState, entry: ShownEntry): ProgressChange {
   switch (entry.kind) {
     case "phase": {
@@ -107,7 +104,7 @@ function stepLine(entry: StepEntry): string {
   }
 }
 
-/** The blast radius is shown before the fault is injected. */
+/** Shows the affected nodes before the injection. */
 function faultLines(entry: Extract<ShownEntry, { kind: "fault" }>): readonly string[] {
   switch (entry.event) {
     case "armed":

@@ -1,7 +1,4 @@
-/**
- * Shows a drill while it runs: on a terminal each phase has one line that counts its seconds, with its steps below; elsewhere plain lines
- * without control characters. Not its business: what is shown (progress-fold.ts).
- */
+/** Progress display: a live timer per phase on a terminal, plain lines elsewhere. */
 import { formatMs } from "../core/index.ts";
 import type { ShownEntry, StepName } from "./messages.ts";
 import {
@@ -14,22 +11,20 @@ import {
 import { printableLines } from "./printable.ts";
 import type { OutputStream } from "./terminal.ts";
 
-/** A display of progress. Disposing it leaves what was shown and gives the stream back. */
+/** Disposing keeps the output and releases the stream. */
 export interface Progress extends AsyncDisposable {
-  /** Says something beside the phases. */
+  /** Prints a message outside the phases. */
   note(text: string): void;
   /** A run begins. `nowMs` is its clock. */
   begin(steps: readonly StepName[], nowMs: () => number): void;
   entry(entry: ShownEntry): void;
 }
 
-/** Columns of the phase's name. */
 const NAME_WIDTH = "rolling-restart".length + 2;
 
-/** How often the live lines are drawn again. */
 const REDRAW_EVERY_MS = 100;
 
-/** `live`: lines that are drawn again; `lines`: each line once; `notes`: nothing of the phases. */
+/** `live` redraws, `lines` appends, `notes` omits the phases. */
 export type ShownProgress = "live" | "lines" | "notes";
 
 /** A display on `stream`. */
@@ -68,7 +63,7 @@ function liveProgress(stream: OutputStream): Progress {
   let state: ProgressState = initialProgress([]);
   let nowMs = (): number => 0;
   let timer: NodeJS.Timeout | undefined;
-  // Loading it takes longer than all else that the front loads: it comes while the worker starts.
+  // The slowest import, so it loads while the worker starts.
   const updating = import("log-update").then(({ createLogUpdate }) => createLogUpdate(stream));
   let queue: Promise<unknown> = updating;
   const enqueue = (act: (log: Awaited<typeof updating>) => void): void => {

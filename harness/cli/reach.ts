@@ -1,20 +1,19 @@
-/** How a person reaches a cluster that was left up with `--keep`. Not its business: leaving it up (worker.ts), taking it down (clean.ts). */
 import { PROGRAM } from "../core/index.ts";
 import type { Cluster } from "../system/index.ts";
 
-/** What the worker knows of the cluster it leaves up. */
+/** How to connect to a cluster left running by `--keep`. */
 export interface Reach {
   readonly nodes: readonly { readonly name: string; readonly clientUrl: string }[];
-  /** What puts a command on the workstation, from where the worker is. */
+  /** Command prefix that enters the workstation from the worker's namespaces. */
   readonly workstation: readonly string[];
 }
 
-/** Collects it from a running cluster. */
+/** Collects the connection details of a running cluster. */
 export function reachOf({ nodes, workstation }: Cluster): Reach {
   return { nodes: nodes.map(({ clientUrl, name }) => ({ name, clientUrl })), workstation: workstation.enter() };
 }
 
-/** The lines to print. @param enter the command that leads to where the worker is; null when the run is gone. */
+/** Instructions for connecting. `enter` is the command that enters the worker's namespaces, or null if the run is gone. */
 export function reachLines(reach: Reach, enter: readonly string[] | null, runId: string): readonly string[] {
   if (enter === null) return ["The cluster was to be kept, but its worker has ended."];
   const shell = [...enter, ...reach.workstation, "bash", "--login"];

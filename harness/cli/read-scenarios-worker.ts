@@ -1,4 +1,4 @@
-/** The thread that loads scenarios, one after another, and says what is in each. An error ends it, and the other side hears of it. */
+/** Worker thread that loads scenarios in turn. An error ends the thread and reaches the parent. */
 import { setImmediate } from "node:timers/promises";
 import { parentPort } from "node:worker_threads";
 import { drillName } from "../drill/index.ts";
@@ -17,7 +17,7 @@ async function read(scenario: CatalogueEntry): Promise<void> {
     proves: drill.proves,
     expected: drill.expected.kind,
   }));
-  // A rejection that the scenario left unhandled ends the thread first, and not while the next one is loaded.
+  // Lets an unhandled rejection surface now, so that it is not blamed on the next scenario.
   await setImmediate();
   parentPort?.postMessage(drills);
 }

@@ -1,4 +1,4 @@
-/** What commands must know of drills, read in a thread: a scenario that hangs, crashes or does not parse keeps no other from being seen. */
+/** Loads scenarios in a thread, so that one that hangs or crashes does not hide the others. */
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import { DrillError, withTimeout, messageOf, systemClock, type Clock } from "../core/index.ts";
@@ -15,7 +15,7 @@ export interface KnownDrill extends CatalogueEntry {
 /** Loading takes half a second, and twenty times as long beside forty busy processes. */
 const LOADS_WITHIN_MS = 60_000;
 
-/** Counts short waits: on a starved computer each takes longer, and so does the whole, as the loading does. */
+/** Counts short sleeps, so that the timeout stretches on a CPU-starved host. */
 const LOADING_CLOCK: Clock = {
   ...systemClock(),
   sleep: async (ms, signal) => {
@@ -23,7 +23,7 @@ const LOADING_CLOCK: Clock = {
   },
 };
 
-/** The module of the thread: the same kind of file (source or compiled) as this one. */
+/** Same extension as this file: source or compiled. */
 const WORKER = new URL(
   import.meta.url.endsWith(".ts") ? "./read-scenarios-worker.ts" : "./read-scenarios-worker.js",
   import.meta.url,
@@ -62,8 +62,8 @@ export async function readScenarios(
 }
 
 /**
- * What comes of a scenario that is loaded elsewhere.
- * @throws DrillError `harness` when it takes too long; what the loading throws.
+ * Awaits the loading of a scenario.
+ * @throws DrillError `harness` on timeout, or the load error.
  */
 export async function loadsInTime<T>(file: string, loading: Promise<T>, clock: Clock = LOADING_CLOCK): Promise<T> {
   if (await withTimeout(clock, loading, LOADS_WITHIN_MS)) return loading;

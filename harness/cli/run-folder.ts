@@ -1,4 +1,4 @@
-/** A run's folder below `reports/`: its making, the names of its files, files that are written whole or not at all. */
+/** Run folders: creation, file names and atomic writes. */
 import { mkdirSync, renameSync, rmdirSync, rmSync, statSync, type Stats, writeFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { didYouMean, DrillError, messageOf } from "../core/index.ts";
@@ -11,7 +11,7 @@ export const LOST_KEYS_FILE = "lost-keys.txt";
 export const EVIDENCE_FOLDER = "evidence";
 /** The verdict over several runs, in a folder beside theirs. */
 export const SUITE_FILE = "suite.json";
-/** What the worker wrote beside the ledger: empty, and then absent, in a sound run. */
+/** The worker's stdout and stderr. Absent if empty, as in a normal run. */
 export const WORKER_LOG_FILE = "evidence/worker.log";
 
 /** A new folder of a run or a suite; `undo` removes what was made, as long as nothing was recorded in it. */
@@ -21,8 +21,7 @@ export interface NewRunFolder {
 }
 
 /**
- * Makes the folder of a new run or suite; and `outDir` when it is not there. Only its
- * owner can read it: a record may hold what a runbook printed.
+ * Creates a run or suite folder, and `outDir` if needed. Only the owner can read it, since it holds runbook output.
  * @throws DrillError `environment` when it cannot be made or written in.
  */
 export function makeRunFolder(outDir: string, name: string): NewRunFolder {
@@ -41,14 +40,14 @@ export function makeRunFolder(outDir: string, name: string): NewRunFolder {
   }
 }
 
-/** Another run may use the same new `outDir` by now: that one goes only when it is empty. */
+/** Removes `outDir` only if empty, since another run may use it by now. */
 function removeMade(runDir: string, madeOutDir: string | null): void {
   rmSync(runDir, { recursive: true, force: true });
   if (madeOutDir === null) return;
   try {
     rmdirSync(madeOutDir);
   } catch {
-    // It is not empty: it is somebody's.
+    // Not empty.
   }
 }
 
@@ -82,7 +81,7 @@ export function storedSuiteFolder(path: string, cwd: string): string | null {
   return look(join(folder, SUITE_FILE), path)?.isFile() === true ? folder : null;
 }
 
-/** What is at a place; undefined when nothing is, also below what is no folder. */
+/** Undefined if the path does not exist. */
 function look(place: string, named: string): Stats | undefined {
   try {
     return statSync(place, { throwIfNoEntry: false });
@@ -94,7 +93,7 @@ function look(place: string, named: string): Stats | undefined {
   }
 }
 
-/** Writes a file whole or not at all: a reader never sees half of it, and an older one stays when it fails. */
+/** Writes a file atomically. On failure the old file stays. */
 export function writeWhole(file: string, text: string): void {
   const half = `${file}.${process.pid}.part`;
   try {

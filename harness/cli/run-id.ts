@@ -1,4 +1,4 @@
-/** Names of runs: sortable by time, telling which drill it was, unique among runs of the same second. */
+/** Run ids sort by time, name the drill and end in a random suffix. */
 import { randomBytes } from "node:crypto";
 
 /** A new run id, e.g. `20261121T160501Z-etcd-quorum-loss-a1b2`. */
@@ -24,12 +24,12 @@ export function isRunId(name: string): boolean {
   return /^\d{8}T\d{6}Z-[a-z0-9]+([.-][a-z0-9]+)*-[0-9a-f]{4}$/.test(name);
 }
 
-/** When the runs of a folder with a name of `newSetId` or `newSuiteId` began, as run ids begin; undefined for any other name. */
+/** The timestamp in a suite folder's name, or undefined for other names. */
 export function setStamp(name: string): string | undefined {
   return /^(?:suite|[a-z0-9]+(?:[.-][a-z0-9]+)*-(?:repeats|matrix))-(\d{8}T\d{6}Z)-[0-9a-f]{4}$/.exec(name)?.[1];
 }
 
-/** How the ids of runs begin that were started this long ago: older ones sort before it. */
+/** The id prefix of a run started `agoMs` ago. */
 export function stampOf(agoMs: number, now: Date = new Date()): string {
   return stamp(new Date(now.getTime() - agoMs));
 }

@@ -1,4 +1,4 @@
-/** One run as a person sees it: its progress, its verdict, and what could not be done. Not its business: which runs there are (run.ts). */
+/** Runs one drill and prints its progress, verdict and errors. */
 import { resolve } from "node:path";
 import { DrillError, messageOf, PROGRAM, type DrillErrorCode } from "../core/index.ts";
 import type { ObservedRecovery, WantedRunbook } from "../drill/index.ts";
@@ -17,9 +17,9 @@ import { isLive, type Terminal } from "./terminal.ts";
 export interface RunSession {
   readonly command: RunCommand;
   readonly terminal: Terminal;
-  /** Where people look: standard error when standard output is for machines. */
+  /** Stream for human-readable output: stderr with `--json`. */
   readonly shown: Terminal["stdout"];
-  /** With each of them each drill is run. */
+  /** Each drill runs once per seed. */
   readonly seeds: readonly number[];
   /** Absolute path of the runbook to follow instead of the drill's own; null for its own. */
   readonly runbookFile: string | null;
@@ -42,17 +42,14 @@ export interface WantedRun {
   readonly versions: Readonly<Record<string, string>>;
 }
 
-/** A run that came to nothing: no ledger, no result. With the code `skipped` it could not be done here. */
+/** A run without a ledger or result. `skipped` means that the host cannot run it. */
 export interface NotStarted {
   readonly drillId: string;
   readonly code: DrillErrorCode;
   readonly message: string;
 }
 
-/**
- * Runs it and shows it; `firstOfAll` mentions what earlier runs left behind. A drill that processes cannot do runs in containers, unless the
- * command line says where.
- */
+/** Runs and prints one drill, falling back to Docker unless `--substrate` is set. `firstOfAll` also warns about leftovers. */
 export async function runOne(
   session: RunSession,
   wanted: WantedRun,
@@ -63,7 +60,7 @@ export async function runOne(
   const { drill, seed, control, runbookKind, observed, versions } = wanted;
   await using progress = openProgress(shown, { show: showing(session) });
   if (firstOfAll) void mentionLeftovers(progress);
-  // Only now, since what comes before may refuse: this brings in all that a run needs.
+  // A heavy import, deferred until the arguments are validated.
   const { runInWorker } = await import("./front.ts");
   try {
     const judged = await runInWorker({
@@ -102,13 +99,13 @@ export async function runOne(
   }
 }
 
-/** Several drills at once would talk across each other: then only what is said of each of them as a whole is shown. */
+/** Progress lines of parallel drills would interleave. */
 function showing({ command, shown, terminal }: RunSession): ShownProgress {
   if ((command.jobs ?? 1) > 1) return "notes";
   return isLive(shown, terminal.environment) ? "live" : "lines";
 }
 
-/** A drill that is skipped has its line and its folder as others have: nobody is to take it for one that ran. */
+/** Reports the skip, so that it is not mistaken for a completed run. */
 async function keepSkipped({ command, shown, terminal }: RunSession, skipped: SkippedRun): Promise<void> {
   shown.write(`SKIPPED  ${skipped.drillId}: ${printableLines(skipped.because)}\n`);
   const { writeSkipped } = await import("./skipped-run.ts");

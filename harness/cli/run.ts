@@ -1,4 +1,4 @@
-/** `run`: drills one after another, their verdicts, and one exit code. Not its business: one run (front.ts). */
+/** `run`: runs the selected drills and returns one exit code. */
 import { randomInt } from "node:crypto";
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
@@ -41,7 +41,10 @@ export interface RunCommand {
   readonly upgrade?: boolean;
   /** Each drill against each of these versions. */
   readonly matrix?: WantedVersions;
-  /** So many drills at once; 1 when left out: what runs beside a drill takes from its machine, and may make its time inconclusive. */
+  /**
+   * So many drills at once; 1 when if omitted: what runs beside a drill takes from its machine, and may make its time
+   * inconclusive.
+   */
   readonly jobs?: number;
   /** Of each scenario one case only, which the seed chooses. */
   readonly oneCase?: boolean;
@@ -64,7 +67,7 @@ export async function run(command: RunCommand, terminal: Terminal): Promise<numb
   const drills = oneCaseOf(await drillsOf(command, terminal), command, seeds[0] ?? 0);
   refuseEmptyShard(command, drills);
   const runbookFile = givenRunbook(command, drills, terminal);
-  // What there is for the substrate is found out by trying, in another process, meanwhile.
+  // Probes the substrate in the background.
   const found = new Map<SubstrateKind, Promise<Footing>>();
   const footing = async (kind: SubstrateKind): Promise<Footing> => {
     const finding =
@@ -79,7 +82,7 @@ export async function run(command: RunCommand, terminal: Terminal): Promise<numb
   const suite = await runDrills(drills, session);
   const runs = suite.drills.flatMap((drill) => drill.runs);
   if (runs.length > 0 && runs.every(({ outcome }) => outcome === "refused")) return EXIT_USAGE;
-  // One run says all there is to say.
+  // A single run needs no suite report.
   const isAlone = runs.length <= 1 && suite.asked.drills.length === 1 && command.shard === undefined;
   let [document = ""] = session.documents;
   if (!isAlone) {
@@ -92,12 +95,12 @@ export async function run(command: RunCommand, terminal: Terminal): Promise<numb
 
 const SEEDS = 2 ** 32;
 
-/** The seeds with which each drill is run; after the largest comes 0. */
+/** Consecutive seeds wrap around to 0. */
 function seedsOf({ repeat = 1, seed = randomInt(SEEDS), seeds }: RunCommand): readonly number[] {
   return seeds ?? Array.from({ length: repeat }, (_, index) => (seed + index) % SEEDS);
 }
 
-/** Which drills were asked for. One alone is not loaded here where that can wait: the time to its first phase counts. */
+/** Leaves loading a single drill to the worker where possible, to keep startup fast. */
 async function drillsOf(command: RunCommand, { cwd }: Terminal): Promise<readonly CatalogueEntry[]> {
   const isPlain = command.runbook === undefined && command.shard === undefined && command.oneCase !== true;
   return selectDrills(command.wanted, {
@@ -108,7 +111,7 @@ async function drillsOf(command: RunCommand, { cwd }: Terminal): Promise<readonl
   });
 }
 
-/** Of each scenario the case that the seed chooses, where that was asked for: consecutive seeds come by all of them. */
+/** Consecutive seeds cycle through all cases. */
 function oneCaseOf(
   drills: readonly CatalogueEntry[],
   { oneCase }: RunCommand,
@@ -124,7 +127,7 @@ function refuseEmptyShard({ shard }: RunCommand, { length }: readonly CatalogueE
   throw new DrillError("usage", "command line", message);
 }
 
-/** The runbook that was given instead of the drill's own. It fits one drill only. */
+/** Validates `--runbook` and returns its absolute path. */
 function givenRunbook(command: RunCommand, drills: readonly CatalogueEntry[], terminal: Terminal): string | null {
   if (command.runbook === undefined) return null;
   if (drills.length !== 1) {
@@ -145,7 +148,6 @@ function givenRunbook(command: RunCommand, drills: readonly CatalogueEntry[], te
   return file;
 }
 
-/** `--with` and `--matrix` of one program ask for two versions of it at once. */
 function refuseTwoVersions({ matrix, with: versions = {} }: RunCommand): void {
   if (matrix === undefined || !Object.hasOwn(versions, matrix.program)) return;
   const message = `--with and --matrix both give versions of ${matrix.program}: leave one of them out.`;

@@ -1,14 +1,11 @@
-/**
- * What keeps a module's default export from being a scenario. The types say the rest; a scenario in plain JavaScript has
- * no other guard.
- */
+/** Runtime validation, since scenarios may not have been type-checked. */
 import { parseDurationMs } from "../core/index.ts";
 import { drillName, type DeclaredControls, type Drill, type ExpectedFailure, type Load } from "../drill/index.ts";
 import { mayStop, type RecoveryPointPlan } from "../ledger/index.ts";
 import type { System } from "../system/index.ts";
 import { NAME } from "./catalogue.ts";
 
-/** The first flaw of the scenario in the folder `id`, as the end of a sentence about its file; undefined when it has none. */
+/** The first problem, phrased to follow the file name, or undefined. */
 export function scenarioFlaw(value: unknown, id: string): string | undefined {
   if (!Array.isArray(value)) return drillFlaw(value, id);
   if (value.length === 0) return "has an empty list as its default export: expected at least one case";
@@ -71,7 +68,7 @@ function drillFlaw(value: unknown, id: string): string | undefined {
   return undefined;
 }
 
-/** Where the runbook promises to keep nothing, any limit would say that a loss of everything is small enough. */
+/** An RPO is meaningless if the runbook promises to keep no data. */
 function objectivesFlaw(
   { rpo, rto }: { readonly rpo?: string | null; readonly rto?: string },
   { kind }: Partial<RecoveryPointPlan>,
@@ -84,7 +81,7 @@ function objectivesFlaw(
     : undefined;
 }
 
-/** A failure is the declared one only if the runbook stops where the scenario says, so a scenario whose runbook may stop must say it. */
+/** An expected failure only matches if the runbook stops at a declared step. */
 function stopFlaw({ alsoPossible = [], findings = [], kind, stopsAt }: Partial<ExpectedFailure>): string | undefined {
   if (kind !== "failed") return undefined;
   const says = Array.isArray(stopsAt) && stopsAt.length > 0;
@@ -97,14 +94,14 @@ function stopFlaw({ alsoPossible = [], findings = [], kind, stopsAt }: Partial<E
     : "says in `expected.stopsAt` where the runbook stops, and declares no failure of every-step-ran: expected both, or neither";
 }
 
-/** A promise that a store without revisions cannot be held to: nothing would tell on which side of the point a write lies. */
+/** Without revisions, writes cannot be ordered against this recovery point. */
 function lackingFlaw({ kind }: Partial<RecoveryPointPlan>, { unsupported }: Partial<System>): string | undefined {
   const revisions = unsupported?.revisions;
   if (revisions === undefined || kind !== "backup") return undefined;
   return `declares the recovery point ${kind} of a store without revisions (${revisions}): expected everything, nothing, or survivor-commit, whose point is what the survivor itself holds`;
 }
 
-/** A drill without a runbook says why nobody needs to act, and promises to lose nothing. */
+/** A drill without a runbook must be self-healing and lose no data. */
 function runbookFlaw({ controls, recoveryPoint, runbook }: Partial<Record<keyof Drill, unknown>>): string | undefined {
   if (typeof runbook === "string" && runbook !== "") return undefined;
   if (runbook !== null) return "declares no runbook: expected a text, or null where nobody acts";
@@ -115,7 +112,6 @@ function runbookFlaw({ controls, recoveryPoint, runbook }: Partial<Record<keyof 
     : "has no runbook, so that there is no recovery that may lose a write: expected the recovery point everything";
 }
 
-/** The first flaw, as the end of a sentence about the scenario's file; undefined when there is none. */
 function readingFlaw({ choices = {}, reading = {} }: Partial<Record<keyof Drill, unknown>>): string | undefined {
   if (!isRecord(choices) || !isRecord(reading))
     return 'declares choices or a reading that are no objects: expected `choices: { order: ["up", "down"] }, reading: { order: "up" }`';

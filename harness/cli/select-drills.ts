@@ -1,4 +1,4 @@
-/** Names, patterns and paths of the command line to drills of the catalogue. */
+/** Resolves names, patterns and paths to drills. */
 import picomatch from "picomatch";
 import { didYouMean, DrillError, PROGRAM } from "../core/index.ts";
 import { folderOf, scenarioAtPath, type CatalogueEntry } from "./catalogue.ts";
@@ -8,15 +8,14 @@ export interface Selection {
   /** The scenarios of the package. */
   readonly known: readonly CatalogueEntry[];
   readonly cwd: string;
-  /** The drills in scenarios; one that cannot be loaded stands for its own. Takes time: it loads them. */
+  /** Loads scenarios, which is slow. One that fails to load yields a single entry. */
   readonly drillsIn: (scenarios: readonly CatalogueEntry[]) => Promise<readonly CatalogueEntry[]>;
-  /** False: a scenario that is asked for alone by its name or path stands for all its drills, and is not loaded here. */
+  /** If false, a single scenario given by name or path is returned without loading it. */
   readonly expand: boolean;
 }
 
 /**
- * The drills that were asked for, each once, in the order in which they were asked for. Patterns are matched with full
- * names, and a pattern that fits a scenario's name means all its drills.
+ * Resolves names, patterns and paths to drills, in order and without duplicates. A matching scenario selects all its drills.
  * @throws DrillError `usage` when nothing was asked for, or a name, pattern or path fits no drill; what `drillsIn` throws.
  */
 export async function selectDrills(
@@ -39,7 +38,6 @@ export async function selectDrills(
   return [...selected.values()];
 }
 
-/** The scenario that a word names as a whole, by its name or its path. */
 function scenarioOf(word: string, { known, cwd }: Selection): CatalogueEntry | undefined {
   return /[/\\]|\.[jt]s$/.test(word) ? scenarioAtPath(word, cwd) : known.find((entry) => entry.id === word);
 }

@@ -1,4 +1,4 @@
-/** A scenario was asked for as if it were one drill, and has several: an answer, and no failure. */
+/** Signals that the requested scenario has several cases. The caller then runs each. */
 export class SeveralCases extends Error {
   override readonly name = "SeveralCases";
   /** The full names. */

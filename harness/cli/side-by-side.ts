@@ -1,9 +1,8 @@
-/** Pieces of work, at most so many at once, begun in their order. */
+/** A parallel map with a concurrency limit. */
 
 /**
- * Does `work` for each item, at most `jobs` at once, and gives what came of each in the order of the items. `goOn` is asked before
- * each begins; those that are not begun give nothing. The first error ends it: what has begun is awaited, nothing more is begun.
- * @throws that error.
+ * Maps `items` in order, `jobs` at a time. Starts no more once `goOn` returns false or one fails.
+ * @throws the first error, after running jobs have finished.
  */
 export async function sideBySide<Item, Result>(
   items: readonly Item[],

@@ -1,7 +1,4 @@
-/**
- * Drills that this machine cannot do: a drill says by its system, its fault and of its runbook what it needs, and is skipped with the reason where that is
- * absent. It leaves a folder as a run does, so that a CI system and `list` show it, and never counts as passed.
- */
+/** Skips drills that need a capability the host lacks. A skip gets a run folder for CI and `list`, and never counts as a pass. */
 import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
 import type { Drill } from "../drill/index.ts";
@@ -21,7 +18,7 @@ export interface SkippedRun {
   readonly because: string;
 }
 
-/** A drill that is skipped on processes, and that containers could do. */
+/** The drill needs the Docker substrate. */
 export class NeedsContainers extends DrillError {}
 
 /**

@@ -9,9 +9,9 @@ import { storedRunFolder, storedSuiteFolder } from "./run-folder.ts";
 import { shownFolder, wantsColor, writeText, type Terminal } from "./terminal.ts";
 
 /**
- * Judges a stored run or suite, writes its result.json and shows the verdict.
- * @returns the exit code of the verdict. A folder that cannot be written (an archive) takes nothing from it: that is said beside it.
- * @throws DrillError when there is no ledger or it cannot be read.
+ * Judges a stored run or suite, writes result.json and prints the verdict. A read-only folder only causes a warning.
+ * @returns the verdict's exit code.
+ * @throws DrillError if the ledger is missing or unreadable.
  */
 export async function judgeAgain(
   path: string,

@@ -1,4 +1,4 @@
-/** A suite on disk: its files, its runs beside it judged again, and the suites of several shards made one. Not its business: judging it (integrity/suite.ts). */
+/** Writes, re-judges and merges suites on disk. */
 import { cpSync, existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { DrillError, exitCodeOf, messageOf } from "../core/index.ts";
@@ -19,8 +19,7 @@ import { newSuiteId } from "./run-id.ts";
 import { shownFolder, writeText, type Terminal } from "./terminal.ts";
 
 /**
- * Shows the verdict of a suite that has just ended, and writes its files beside those of its runs. What cannot be written is said, and takes
- * nothing from the runs.
+ * Prints a suite's verdict and writes its files next to its runs. A write error only causes a warning.
  * @param parts names of the suites that it was made of.
  * @returns the content of suite.json.
  */
@@ -49,9 +48,9 @@ function verdictText(suite: SuiteResult): string {
 }
 
 /**
- * Judges each run of a stored suite again from its ledger, and then the suite; writes suite.json and shows the verdict.
- * @returns the exit code of the verdict. A folder that cannot be written takes nothing from it.
- * @throws DrillError when a run is not beside it, was changed or cannot be read.
+ * Re-judges a stored suite from its ledgers, writes suite.json if possible and prints the verdict.
+ * @returns the verdict's exit code.
+ * @throws DrillError if a run is missing, modified or unreadable.
  */
 export async function judgeSuiteAgain(
   suiteDir: string,
@@ -162,7 +161,7 @@ function readSuite(file: string): SuiteResult {
   }
 }
 
-/** A run has a name of its own wherever it ran, so that none takes another's place. */
+/** Run ids are unique across shards, so nothing is overwritten. */
 function copyRuns(from: string, to: string): void {
   for (const entry of readdirSync(from, { withFileTypes: true })) {
     const { name } = entry;

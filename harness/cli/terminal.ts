@@ -1,11 +1,10 @@
-/** The streams and surroundings of the command line as one value, so that tests can give others. */
+/** Terminal input and output. */
 import { relative } from "node:path";
 
-/** Where a command reads its surroundings and writes to. */
+/** A command's streams and environment, replaceable in tests. */
 export interface Terminal {
   readonly stdout: OutputStream;
   readonly stderr: OutputStream;
-  /** The folder the command was given in. */
   readonly cwd: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
@@ -18,9 +17,9 @@ export function processTerminal(): Terminal {
   return { stdout: process.stdout, stderr: process.stderr, cwd: process.cwd(), environment: process.env };
 }
 
-/** Whether lines on this stream may be drawn again. */
+/** Whether the stream supports redrawing lines. */
 export function isLive(stream: OutputStream, environment: Terminal["environment"]): boolean {
-  // A terminal that does not know its size (0 by 0) cannot be drawn on.
+  // Redrawing needs a known terminal size.
   return stream.isTTY === true && stream.columns !== 0 && environment["TERM"] !== "dumb";
 }
 
@@ -29,14 +28,14 @@ export function wantsColor(stream: OutputStream, environment: Terminal["environm
   return stream.isTTY === true && environment["TERM"] !== "dumb" && (environment["NO_COLOR"] ?? "") === "";
 }
 
-/** Writes text and resolves when it has been handed to the system. A reader that has gone away is no error. */
+/** Resolves once the text is flushed. Ignores a closed pipe. */
 export function writeText(stream: OutputStream, text: string): Promise<void> {
   return new Promise((resolve) => {
     stream.write(text, () => resolve());
   });
 }
 
-/** A folder as a person would type it: relative when it lies below the folder of the command, else absolute. */
+/** A path for display: relative if below the working directory, else absolute. */
 export function shownFolder(runDir: string, cwd: string): string {
   const below = relative(cwd, runDir);
   return below.startsWith("..") ? runDir : below || ".";

@@ -1,7 +1,4 @@
-/**
- * Drills as tests of Vitest, run as `drillbook run` does. Not its business: which files are scenarios, and Vitest's settings for them
- * (vitest.config.ts).
- */
+/** Runs drills as Vitest tests. See vitest.config.ts. */
 import { randomInt } from "node:crypto";
 import { basename, dirname, join } from "node:path";
 import type { TestContext } from "vitest";
@@ -20,14 +17,13 @@ import type { WorkerModule } from "./worker-process.ts";
 /** The folder for runs, as on the command line. */
 const OUT = "reports";
 
-/** What a test of this file replaces. */
+/** Test overrides. */
 export interface DrillTestOptions {
   readonly workerModule?: WorkerModule;
 }
 
 /**
- * The code of a test file with a test for each drill of a scenario. Their names stand in it as text, because IDEs and `vitest list` read tests
- * without running them.
+ * Generates a test file for a scenario. Test names are literals, because IDEs and `vitest list` find tests statically.
  * @param file absolute path of the scenario's module
  */
 export async function testFileOf(file: string, options: DrillTestOptions = {}): Promise<string> {
@@ -44,8 +40,8 @@ export async function testFileOf(file: string, options: DrillTestOptions = {}): 
 }
 
 /**
- * Runs a drill: only what `drillbook run` ends with 0 for is a pass.
- * @throws Error what failed and where the report is; what Vitest skips a test with when this machine cannot do the drill.
+ * Passes only if `drillbook run` would exit with 0. Skips the test if the host cannot run the drill.
+ * @throws Error with the failure and the report's path.
  */
 export async function runAsTest(
   drill: CatalogueEntry,
@@ -56,7 +52,7 @@ export async function runAsTest(
   const session: RunSession = {
     command: { wanted: [drill.id], out: OUT, keep: false, json: false, ...options },
     terminal,
-    // Standard output belongs to Vitest's reporters, which may write for machines.
+    // Vitest's reporters own stdout.
     shown: terminal.stderr,
     seeds: [randomInt(2 ** 32)],
     runbookFile: null,
@@ -65,7 +61,7 @@ export async function runAsTest(
     documents: [],
   };
   const running = runDrills([drill], session);
-  // Vitest gives up a cancelled test at once, and ends this process after it: the drill must have ended in order by then.
+  // Vitest abandons a cancelled test and ends the process, so wait for teardown first.
   onTestFinished(async () => void (await Promise.allSettled([running])), 0);
   const [ended] = (await running).drills;
   if (ended === undefined) throw new DrillError("interrupted", "run", "the drill was not begun");
@@ -79,7 +75,7 @@ function notGreen(ended: SuiteDrill): Error {
   );
   const error = new Error([...saysOf(ended), ...reports].map(printableLines).join("\n"));
   error.name = reports.length === 0 ? "NOT RUN" : ended.outcome.toUpperCase();
-  // It would lead here, not to what failed.
+  // The stack would point here instead of at the failure.
   error.stack = "";
   return error;
 }

@@ -1,24 +1,24 @@
-/** The worker's side of the talk with the front, and its reasons to end early. Not its business: what the worker does (worker.ts). */
+/** The worker's end of the IPC channel. */
 import { DrillError } from "../core/index.ts";
 import type { FromWorker, Start, ToWorker } from "./messages.ts";
 
-/** The disposal of a whole cluster takes about a second; after this it hangs, and nobody is there to press Ctrl-C again. */
+/** Teardown takes about a second. An orphaned worker that hangs must exit on its own. */
 const ORPHAN_LIMIT_MS = 30_000;
 
-/** The front as the worker knows it. */
+/** The worker's handle on its supervisor. */
 export interface Front {
-  /** Aborts when the run must end: the front says so, the front is gone, or a signal came. */
+  /** Aborts on an interrupt message, a disconnect or a signal. */
   readonly ending: AbortController;
-  /** Resolves when the front says start; rejects when the run must end before. */
+  /** Resolves on `start`. Rejects if the run aborts first. */
   readonly start: Promise<Start>;
-  /** Tells the front, if it is still there. Resolves when the message is on its way. */
+  /** Sends a message, if still connected. */
   say(message: FromWorker): Promise<void>;
-  /** From now on the front may go without the run ending. */
+  /** After this call a disconnect no longer aborts the run. */
   mayGo(): void;
   isThere(): boolean;
 }
 
-/** Begins to listen. */
+/** Installs the IPC and signal handlers. */
 export function listenToFront(): Front {
   const ending = new AbortController();
   const started = Promise.withResolvers<Start>();

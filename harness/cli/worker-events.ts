@@ -1,25 +1,23 @@
-/** What the front has heard from a worker, as things to wait for. Not its business: what is done about it (front.ts). */
 import { DrillError } from "../core/index.ts";
 import type { FromWorker } from "./messages.ts";
 import type { Progress } from "./progress.ts";
 
-/** What a worker says first. */
+/** A worker's first message. */
 type Opening = Extract<FromWorker, { readonly kind: "ready" | "refused" | "cases" }>;
 
-/** What was heard from a worker. */
+/** A worker's messages, as promises and state. */
 export interface WorkerEvents {
   readonly opened: Promise<Opening>;
   readonly kept: Promise<Extract<FromWorker, { readonly kind: "kept" }>>;
   /** The run's clock, read from here; 0 before it began. */
   readonly nowMs: () => number;
-  /** See `closed`; null when it did not say it. */
+  /** Null until `closed` arrives. */
   readonly ledgerSha256: () => string | null;
-  /** What the worker says that failed, if it said so. */
+  /** The error that the worker reported, if any. */
   readonly failure: () => DrillError | null;
   hear(message: FromWorker, progress: Progress): void;
 }
 
-/** Listens to one worker. */
 export function workerEvents(): WorkerEvents {
   const opened = Promise.withResolvers<Opening>();
   const kept = Promise.withResolvers<Extract<FromWorker, { readonly kind: "kept" }>>();
@@ -29,7 +27,7 @@ export function workerEvents(): WorkerEvents {
   return {
     opened: opened.promise,
     kept: kept.promise,
-    // The machine's monotonic clock is one for all its processes.
+    // All processes share the monotonic clock.
     nowMs: () => (baseInstantNs === null ? 0 : Number(process.hrtime.bigint() - baseInstantNs) / 1e6),
     ledgerSha256: () => ledgerSha256,
     failure: () => failure,

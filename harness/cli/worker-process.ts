@@ -1,19 +1,15 @@
-/**
- * The worker of one run, seen from the front: started in isolation, in a session of its own (Ctrl-C on the terminal reaches the front alone),
- * spoken to over IPC. Not its business: what is said (messages.ts), when (front.ts).
- */
+/** Spawns the worker, isolated and in its own session, so that Ctrl-C reaches only the supervisor. */
 import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { DrillError, messageOf, RUN_LABEL_VARIABLE } from "../core/index.ts";
 import { isolationCommand, type WorkerIsolation } from "../substrate/index.ts";
 import type { Assignment, FromWorker, ToWorker } from "./messages.ts";
 
-/** The module that a worker runs. */
 export interface WorkerModule {
   readonly file: string;
 }
 
-/** The module of this package: the same kind of file (source or compiled) as this one. */
+/** The default worker, with the same extension as this file: source or compiled. */
 export const OWN_WORKER: WorkerModule = {
   file: fileURLToPath(new URL(import.meta.url.endsWith(".ts") ? "./worker.ts" : "./worker.js", import.meta.url)),
 };
@@ -22,26 +18,24 @@ export const OWN_WORKER: WorkerModule = {
 export interface WorkerEnd {
   readonly exitCode: number | null;
   readonly signal: NodeJS.Signals | null;
-  /** The end of what it wrote to its standard output and error; empty in a sound run. */
+  /** Tail of stdout and stderr, normally empty. */
   readonly output: string;
 }
 
 /** A running worker. Disposing it kills it if it still runs. */
 export interface WorkerProcess extends Disposable {
   readonly pid: number;
-  /** Resolves when it has ended and all that it said has been handed to the listener. Never rejects. */
+  /** Resolves after the exit, once all messages are delivered. Never rejects. */
   readonly ended: Promise<WorkerEnd>;
   send(message: ToWorker): void;
-  /** Ends it at once; in namespaces everything it started ends with it. */
+  /** In namespaces this also kills all descendants. */
   kill(): void;
-  /** Lets go of it: it goes on when the front ends. */
+  /** Detaches the worker so that it outlives the supervisor. */
   release(): void;
 }
 
-/** How much of its output is kept for the reader. */
 const OUTPUT_LIMIT_CHARS = 64 * 1024;
 
-/** How long the rest of its output is waited for after its end. */
 const OUTPUT_DRAIN_MS = 500;
 
 /**
@@ -79,7 +73,7 @@ export async function startWorker(
     clearTimeout(drained);
     end(exitCode, signal);
   });
-  // What a killed worker leaves running may hold its output open: its own end is what counts.
+  // Orphans may keep the pipes open, so watch the worker's own exit.
   child.on("exit", (exitCode, signal) => void (drained = setTimeout(end, OUTPUT_DRAIN_MS, exitCode, signal)));
   try {
     await started.promise;
@@ -101,7 +95,7 @@ export async function startWorker(
     pid: child.pid ?? 0,
     ended: ended.promise,
     send: (message) => {
-      // A worker that has just died has closed its channel; that it died is seen in `ended`.
+      // A dead worker's channel is closed; `ended` reports the death.
       if (child.connected) child.send(message, () => {});
     },
     kill,

@@ -1,7 +1,4 @@
-/**
- * What the worker does: reads the scenario and the runbook, waits for the start, runs the drill with a ledger, and ends. Not its business:
- * judging, and whatever comes after the ledger is closed (conclude-run.ts, in the front).
- */
+/** The worker process: loads the drill, waits for `start`, runs it and writes the ledger. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import {
@@ -35,10 +32,9 @@ import { SeveralCases } from "./several-cases.ts";
 import { NeedsContainers, skipUnlessCapable } from "./skipped-run.ts";
 import { listenToFront, rejection, type Front } from "./worker-channel.ts";
 
-/** A member's disk has room for what is written in a second, when that is left which a run needs to go on. */
+/** The required free space covers a second of writes. */
 const DISKS_EVERY_MS = 1_000;
 
-/** Runs the drill of the assignment on the command line, and ends the process. */
 async function work(): Promise<never> {
   const assignment = JSON.parse(process.argv[2] ?? "{}") as Assignment;
   const front = listenToFront();
@@ -72,7 +68,7 @@ async function work(): Promise<never> {
     } catch (error) {
       await front.say({ kind: "failed", ...told(error) });
     }
-    // Without a front nobody else removes the record; if the run left anything, that is found by its label.
+    // An orphaned worker must unregister itself. Leftovers can still be found by label.
     if (!front.isThere()) await unregisterRun(assignment.runId);
   } catch (error) {
     await front.say(
@@ -110,7 +106,7 @@ async function runWithLedger(started: WorkerRun): Promise<void> {
     workDir: workDirOf(runId),
     evidenceDir,
   };
-  // The variables of the command itself, such as a CI system's tokens.
+  // The environment may hold CI tokens.
   const secrets = secretFinder(process.env);
   const header = ledgerHeader(drill, {
     runId,
@@ -135,7 +131,7 @@ async function runWithLedger(started: WorkerRun): Promise<void> {
     ledger.record({ kind: "trouble", atMs: run.clock.nowMs(), outcome: "broken", phase: "run", message }),
   );
 
-  // What it throws ends the run, as a defect does.
+  // An error here reaches the uncaught-exception handler, which ends the run.
   const watchingDisks = setInterval(() => {
     if (!front.ending.signal.aborted) requireDisks(runDir, "toGoOn");
   }, DISKS_EVERY_MS);
@@ -167,10 +163,7 @@ async function runWithLedger(started: WorkerRun): Promise<void> {
   await closeLedger();
 }
 
-/**
- * The run's ledger, in which no secret is written, and which takes and drops what comes after it was closed: a kept run has been judged by
- * then, and taking its cluster down later is no part of its record.
- */
+/** Redacts secrets and drops entries after `close`, since a kept cluster is torn down after its run was judged. */
 function closableLedger(
   secrets: SecretFinder,
   ...given: Parameters<typeof openLedger>
@@ -195,7 +188,7 @@ function closableLedger(
   };
 }
 
-/** An error that nobody caught must not end the process before what it started has been stopped; it breaks the run, in order. */
+/** An uncaught error must mark the run as broken and still allow teardown. */
 function endOnDefect(front: Front, recordTrouble: (message: string) => void): void {
   const onDefect = (error: unknown): void => {
     process.stderr.write(`${stackOf(error)}\n`);
@@ -203,7 +196,7 @@ function endOnDefect(front: Front, recordTrouble: (message: string) => void): vo
     try {
       recordTrouble(isEnvironment ? error.message : `a defect of Drillbook: ${messageOf(error)}`);
     } catch {
-      // The ledger cannot be written; the text above is what is left, and the front keeps it.
+      // The ledger is unwritable. The supervisor still saves stderr.
     }
     front.ending.abort(new DrillError("harness", "run", messageOf(error), { cause: error }));
   };

@@ -1,15 +1,11 @@
-/**
- * Binds the roles of a runbook, and makes sure that they follow from what the members say (law 8): a binder that knows which
- * nodes the fault spares would find its roles by their names or places.
- */
 import { DrillError } from "../core/index.ts";
 import type { MemberView } from "../ledger/index.ts";
 import type { RoleBinder, RoleBinding } from "../system/index.ts";
 
 /**
- * The roles that the binder finds, beside those that the preparation has bound. It is asked twice more: with other names for the nodes, in the same alphabetical order,
- * and with the views in the opposite order. The same members must have the same roles each time.
- * @throws DrillError `harness` when they do not.
+ * Binds the roles that the preparation has not bound. Roles must follow from member state alone (law 8), so this binds twice
+ * more: with renamed nodes, and in reverse order.
+ * @throws DrillError `harness` if the results differ.
  */
 export function bindRoles(
   bind: RoleBinder,
@@ -47,7 +43,7 @@ export function bindRoles(
   return bindings;
 }
 
-/** Sorts like its place, and is the name of no node. */
+/** Keeps the sort order and matches no real node. */
 function pseudonym(index: number): string {
   return `node-under-another-name-${String(index).padStart(6, "0")}`;
 }

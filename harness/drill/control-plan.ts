@@ -1,4 +1,4 @@
-/** The plan of one run's course from what the command line asked for. */
+/** How a control changes a drill: its fault, roles and waiting time. */
 import { DrillError, formatMs, millisecondsOf } from "../core/index.ts";
 import type { ControlPlan } from "../ledger/index.ts";
 import type { Drill } from "./drill.ts";
@@ -7,14 +7,13 @@ import { drillName } from "./drill-name.ts";
 /** A recovery of the same drill that was observed. */
 export interface ObservedRecovery {
   readonly runId: string;
-  /** The high end of its recovery time. */
+  /** Upper bound of the recovery time. */
   readonly highMs: number;
 }
 
 /**
- * The control that is to be run. What must not come is awaited as long as the longest recovery that was observed took;
- * where none was, as long as the objective allows one to take.
- * @throws DrillError `usage` when the scenario says that this control says nothing about this drill; the message says why.
+ * Plans a control. To show that the cluster does not recover, it waits for the longest observed recovery time, or else the RTO.
+ * @throws DrillError `usage` if the control does not apply.
  */
 export function controlPlan(drill: Drill, kind: ControlPlan["kind"], observed: ObservedRecovery | null): ControlPlan {
   const because = whyNotRun(drill, kind);
@@ -40,7 +39,7 @@ export function controlPlan(drill: Drill, kind: ControlPlan["kind"], observed: O
       };
 }
 
-/** Why a control says nothing about this drill; null when it does. */
+/** Why a control does not apply to this drill, or null. */
 export function whyNotRun(drill: Drill, kind: ControlPlan["kind"]): string | null {
   const { recoveryOnly, selfHealing } = drill.controls;
   if (drill.runbook === null && kind === "no-recovery")

@@ -4,7 +4,7 @@ import { startingNodes, steadyTracker } from "../measure/index.ts";
 import { placesOf } from "./member-nodes.ts";
 import { awaitEntry, type Stage } from "./stage.ts";
 
-/** What a wait for steady state came to. */
+/** The result of `awaitSteady`. */
 export interface SteadyWait {
   readonly steady: boolean;
   /** What was wrong at the end; empty when steady. */
@@ -12,9 +12,9 @@ export interface SteadyWait {
 }
 
 /**
- * Waits until steady state has held for `holdForMs`, counting only what was asked of the cluster from now on.
- * @param options `voters`: before the fault, where the runbook will promise another number; else as the plan says.
- * @returns what is wrong if it did not within `withinMs`.
+ * Waits until steady state has held for `holdForMs`, counting only probes sent from now on.
+ * @param options `voters` overrides the plan's count before the fault.
+ * @returns the remaining problems after `withinMs`.
  */
 export async function awaitSteady(
   stage: Stage,
@@ -27,14 +27,14 @@ export async function awaitSteady(
   });
   const steady = await awaitEntry(stage, options.withinMs, (entry) => {
     tracker.observe(entry);
-    // Only a probe can complete it; to look after each operation too would be most of the cost.
+    // Only probes can complete the hold, and checking after every operation is expensive.
     return (entry.kind === "service-probe" || entry.kind === "cluster-probe") && tracker.status().holdComplete;
   });
   return { steady, wrong: steady ? [] : tracker.status().wrong };
 }
 
 /**
- * Steady state before the fault: without it there is nothing to break.
+ * Requires steady state before the fault.
  * @throws DrillError `environment` when the cluster does not become steady.
  */
 export async function assertSteadyBefore(stage: Stage): Promise<void> {

@@ -1,4 +1,3 @@
-/** What a control changes in the course of a drill: the fault, who acts, and how long is waited. */
 import type { Fault } from "../fault/index.ts";
 import { noFault } from "../fault/index.ts";
 import type { ControlPlan } from "../ledger/index.ts";
@@ -17,10 +16,7 @@ export function rolesOf(drill: Drill, control: ControlPlan): RoleBinder {
   return recoveryOnly.roles ?? drill.roles;
 }
 
-/**
- * How long convergence is awaited. What must not come is awaited at least as long as the recovery was seen to take, counted
- * from when the control last started something: a hold more leaves room for that.
- */
+/** The convergence timeout. A control that must not recover waits for the observed recovery time plus one hold. */
 export function convergeWithinMs(settings: DrillSettings, control: ControlPlan): number {
   if (!("waitMs" in control)) return settings.convergeWithinMs;
   return Math.max(settings.convergeWithinMs, control.waitMs + settings.holdForMs);

@@ -1,4 +1,4 @@
-/** What the members say when they are asked one by one, and the roles of the runbook that follow from it (law 8). */
+/** Queries each member, then binds the runbook's roles and records the recovery point from the answers alone (law 8). */
 import { DrillError } from "../core/index.ts";
 import type { MemberView } from "../ledger/index.ts";
 import type { Subject } from "../runbook/index.ts";
@@ -9,7 +9,7 @@ import { recordRecoveryPoint } from "./recovery-point.ts";
 import type { Stage } from "./stage.ts";
 import { closeViewsOf, withHashes } from "./views.ts";
 
-/** Looks at every node and binds the roles of the runbook's preparation, while all is well. */
+/** Binds the preparation's roles on the healthy cluster. */
 export async function diagnoseForPreparation(stage: Stage): Promise<readonly RoleBinding[]> {
   const { drill, ledger, run } = stage;
   const views = await closeViewsOf(stage);
@@ -22,8 +22,7 @@ export async function diagnoseForPreparation(stage: Stage): Promise<readonly Rol
 }
 
 /**
- * Looks at every node, binds the runbook's roles from what is seen, and records where the recovery point lies.
- * The injector's targets are not known here.
+ * Queries every node, binds the roles and records the recovery point, without knowing the fault's targets.
  * @param prepared the roles that the preparation has bound; they stay.
  * @param options `findsOutItself`: a step of the runbook names the cluster, and no other role is bound before it has.
  */
@@ -57,7 +56,7 @@ export async function pointAt(
   return bindThere(stage, prepared, { cluster, views: await look(stage, cluster), because });
 }
 
-/** What the members of a cluster say, with hashes of their data, on record. */
+/** Records each member's status and data hash. */
 async function look({ ledger, run, settings }: Stage, cluster: Cluster): Promise<readonly MemberView[]> {
   const asked = { cluster, settings };
   const views = await withHashes(asked, await closeViewsOf(asked));

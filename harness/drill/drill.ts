@@ -1,4 +1,4 @@
-/** What a scenario declares. A scenario reads like a sentence; everything here is data or a function without state. */
+/** What a scenario declares: only data and stateless functions. */
 import type { Duration } from "../core/index.ts";
 import type { Fault } from "../fault/index.ts";
 import type { Choices, ExpectedHarm, PromisedService, Reading, RecoveryPointPlan } from "../ledger/index.ts";
@@ -18,15 +18,15 @@ export interface Drill {
   readonly proves: string;
   readonly system: System;
   readonly fault: Fault;
-  /** What the runbook needs of the machines that not every system has, besides what the fault needs; left out: nothing. */
+  /** Capabilities that the runbook needs beyond the fault's. Default: none. */
   readonly needs?: readonly Capability[];
   /** The runbook: a Markdown file or its `.drill.yaml`, relative to the scenario's folder. Default: `runbook.md`. Null: nobody acts, since the fault heals by itself. */
   readonly runbook: string | null;
-  /** The choices that the runbook leaves open, each with its values; left out: it leaves none. */
+  /** The choices that the runbook leaves open, each with its values; if omitted: it leaves none. */
   readonly choices?: Choices;
   /**
-   * How the runbook is read in this drill: a value for each of `choices`. Steps with another one (`if=CHOICE:VALUE`) are not run. A choice
-   * that is no step (which node is taken for the good one, say) is a parameter of the fault or of the roles, and stands here as well.
+   * A value for each of `choices`, including those that only affect the fault or roles. Steps whose `if=CHOICE:VALUE` differs
+   * do not run.
    */
   readonly reading?: Reading;
   /**
@@ -37,13 +37,13 @@ export interface Drill {
   /** How the runbook's roles are found, besides those of the preparation. Default: the fault's, else `failed` and `healthy`. */
   readonly roles: RoleBinder;
   /**
-   * The cluster that the operator takes for the ill one, by its name, where there are several and the runbook does not find out
-   * itself (`names=cluster`). A human error is data of the scenario. Default: the cluster that the drill is about.
+   * The cluster that the operator believes is broken, to model human error. Ignored if the runbook identifies it
+   * (`names=cluster`). Default: the drilled cluster.
    */
   readonly takenForIll?: string;
-  /** What tells somebody to begin with the runbook. Default: the fault's, else `not-steady`. */
+  /** The alert that starts the runbook. Default: the fault's, else `not-steady`. */
   readonly detection: Detection;
-  /** Which loss is excused. Default: the fault's, else none. */
+  /** Which data loss is accepted. Default: the fault's, else none. */
   readonly recoveryPoint: RecoveryPointPlan;
   readonly objectives: {
     /** Recovery time objective: how long it may take from the fault until the cluster is steady again, e.g. `2m`. */
@@ -59,50 +59,47 @@ export interface Drill {
     readonly voters: number;
     readonly clusterId: "kept" | "changed" | "any";
     readonly revisionMayGoBack: boolean;
-    /** How far each member lets its database grow afterwards. Default: as far as before, since few runbooks touch it. */
+    /** The backend quota after recovery. Default: unchanged. */
     readonly quota?: "kept" | "raised";
   };
-  /** What must come of it. */
+  /** The expected outcome. */
   readonly expected: Expected;
-  /** What must be left of the service while the fault takes members one after another (`loseOneByOne`); left out: nothing is promised. */
+  /** The required service level after each loss in `loseOneByOne`. Default: none. */
   readonly service?: readonly PromisedService[];
-  /** The user's own load, which runs through the whole disaster, e.g. `k6("checkout.ts")`; left out: none. */
+  /** The user's own load, which runs through the whole disaster, e.g. `k6("checkout.ts")`. Default: none. */
   readonly load?: Load;
-  /** What its controls must show, where that is not the same for every drill. */
+  /** Drill-specific expectations for the controls. */
   readonly controls: DeclaredControls;
   /** What differs from the defaults (`settings.ts`). */
   readonly settings?: Partial<DrillSettings>;
 }
 
-/**
- * How the disaster is detected; what each kind means stands at DetectionPlan. How long something must be wrong is a setting
- * (`unavailableForMs`).
- */
+/** The alert rule; see DetectionPlan. `unavailableForMs` sets its duration. */
 export type Detection =
   | { readonly kind: "no-member-serves" | "not-steady" }
   | { readonly kind: "none"; readonly because: string };
 
-/** What a scenario knows of its controls. The kinds: ControlPlan. */
+/** A scenario's expectations for its controls; see ControlPlan. */
 export interface DeclaredControls {
   /** Why the fault ends by itself, so that the cluster converges without a runbook; null when it does not. */
   readonly selfHealing: string | null;
   /**
-   * What the runbook does to a healthy cluster, or why it cannot be followed there. `roles` binds the runbook's roles as
-   * somebody would who takes the healthy cluster for a broken one; the drill's own binder when it is left out.
+   * The runbook's effect on a healthy cluster, or why it cannot run there. `roles` binds its roles in that case (default: the
+   * drill's binder).
    */
   readonly recoveryOnly:
     | (ExpectedHarm & { readonly roles?: RoleBinder })
     | { readonly kind: "not-applicable"; readonly because: string };
 }
 
-/** The numbers of a drill that are not its subject. All in milliseconds unless named otherwise. */
+/** Rates and timeouts, in milliseconds unless named otherwise. */
 export interface DrillSettings extends SystemSettings {
   readonly clients: number;
-  /** The workload runs this long, and an election time-out, before the runbook's preparation, where there is one: a backup must hold something. */
+  /** The workload runs this long, plus one election timeout, before the preparation, so that a backup has data. */
   readonly beforePreparationMs: number;
   /**
-   * The workload runs at least this long before the injection, and after the preparation, and until the cluster has been steady for the
-   * hold; a seeded part of `injectionJitterMs` comes on top.
+   * Minimum workload time between preparation and injection. Extended until steady state holds, plus a seeded share of
+   * `injectionJitterMs`.
    */
   readonly warmUpMs: number;
   readonly injectionJitterMs: number;

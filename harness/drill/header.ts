@@ -1,4 +1,3 @@
-/** The ledger's first line: what is drilled, how it will be judged, and what it runs on. */
 import type { SecretFinder } from "../core/index.ts";
 import {
   LEDGER_SCHEMA_VERSION,
@@ -18,17 +17,17 @@ import { judgementPlan } from "./plan.ts";
 export interface HeaderOptions {
   readonly runId: string;
   readonly seed: number;
-  /** Wall clock at the run's base instant, ISO 8601. */
+  /** Wall clock at the run's start, ISO 8601. */
   readonly startedAt: string;
   readonly substrate: string;
   readonly settings: DrillSettings;
   readonly control: ControlPlan;
   readonly runbookKind: RunbookKind;
-  /** The user's own load; left out: none. */
+  /** The user's own load. Default: none. */
   readonly load?: LoadScript | null;
-  /** Null where nobody acts. */
+  /** Null for a self-healing drill. */
   readonly runbook: Omit<RunbookRecord, "redactions"> | null;
-  /** What the record of the runbook must not show. */
+  /** Used to redact the runbook. */
   readonly secrets: SecretFinder;
   readonly environment: EnvironmentRecord;
 }

@@ -1,4 +1,4 @@
-/** Drill: what a scenario declares, and the one order in which a drill goes. */
+/** Declaring and running drills. */
 export { controlPlan, whyNotRun, type ObservedRecovery } from "./control-plan.ts";
 export type { DeclaredControls, Detection, Drill, DrillSettings } from "./drill.ts";
 export { drillName } from "./drill-name.ts";

@@ -1,26 +1,22 @@
-/**
- * The fault phase: arm, witness before, inject, witness after. The witness delays nothing that follows but a runbook that is begun
- * without an alert, and a fault's end delays nothing.
- */
+/** The fault phase: arm, probe, inject, probe again. */
 import type { Lasting, OldData } from "../fault/index.ts";
 import { faultOf } from "./course.ts";
 import { closeViewsOf } from "./views.ts";
 import type { Stage } from "./stage.ts";
 
-/** A fault that was injected. Disposing takes back what it still holds. */
+/** Disposing releases the fault's resources. */
 export interface InjectedFault extends AsyncDisposable {
   readonly oldData: OldData | null;
   /**
-   * Resolves when a fault that ends by itself has ended, and at once for one that is for good. Steady state before that
-   * would say nothing.
+   * Resolves when a temporary fault is lifted, or at once for a permanent one. Steady state only counts after that.
    * @throws what ending it threw, and the run's abort reason.
    */
   ended(): Promise<void>;
 }
 
 /**
- * Injects the drill's fault. The witness goes on looking while the drill continues, and a fault that ends by itself is ended
- * at its time; disposing waits for the witness and takes back what the fault holds, also when the injection failed half-way.
+ * Injects the fault. Probing and lifting continue in the background. Disposing waits for the probes and cleans up, even after a
+ * partial injection.
  */
 export async function injectFault(stage: Stage): Promise<InjectedFault> {
   const { cluster, drill, ledger, plan, run } = stage;
@@ -38,7 +34,7 @@ export async function injectFault(stage: Stage): Promise<InjectedFault> {
   lifting.defer(async () => witnessed);
   const end = armed.lasts === null ? null : endLater(stage, armed.lasts);
   if (end !== null) lifting.use(end);
-  // Where no alert is waited for nothing else gives the witness its time, and the operator begins when it suits.
+  // Without an alert to wait for, the runbook could start before the probes finish.
   if ((plan.detection.kind === "none" || fault.hasSlowSymptoms === true) && drill.runbook !== null) await witnessed;
   const lifted = lifting.move();
   return {
@@ -48,11 +44,11 @@ export async function injectFault(stage: Stage): Promise<InjectedFault> {
   };
 }
 
-/** Ends the fault at its time. Disposing before that leaves it as it is. */
+/** Lifts the fault when due. Disposing earlier cancels that. */
 function endLater({ run }: Stage, { forMs, lift }: Lasting): AsyncDisposable & { readonly done: Promise<void> } {
   const stopping = new AbortController();
   const done = run.clock.sleep(forMs, AbortSignal.any([stopping.signal, run.signal])).then(lift);
-  // Its failure is that of whoever waits for it; until then it must not end the process.
+  // Awaited later; avoids an unhandled rejection until then.
   const settled = done.catch(() => undefined);
   return {
     done,

@@ -1,4 +1,4 @@
-/** The user's own load: how a scenario names it, and whether it can be run. */
+/** Declares and validates k6 scripts. */
 import { createHash } from "node:crypto";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -21,9 +21,10 @@ export function k6(file: string): Load {
 }
 
 /**
- * Reads a script as k6 does, with certificates and endpoints that lead nowhere. Starts nothing else.
+ * Has k6 parse a script, with dummy certificates and endpoints.
  * @param shown how the file is called on record and in messages.
- * @throws DrillError `usage` with k6's own words when it refuses the script, and for a threshold that cannot be judged on a phase.
+ * @throws DrillError `usage` with k6's own words when it refuses the script, and for a threshold that cannot be judged on a
+ * phase.
  */
 export async function inspectLoad(
   program: string,

@@ -1,24 +1,18 @@
-/**
- * Looks through the members' logs while the drill runs, and records each line by which a process says that it cannot go on.
- * Reading as they grow tells when a line was written without trusting any clock that stands in it.
- */
+/** Tails the members' logs and records fatal lines. Tailing dates each line without trusting its timestamp. */
 import { messageOf } from "../core/index.ts";
 import type { ClusterNode } from "../system/index.ts";
 import type { Stage } from "./stage.ts";
 
-/** How exactly the time of a line is known. Reading what three members have written since takes about a millisecond. */
+/** The resolution of line times. One poll of three members takes about 1 ms. */
 const LOOK_EVERY_MS = 500;
 
-/** How often it is recorded that a member is in another cluster than its peers. */
+/** Rate limit for cluster id mismatch entries. */
 export const UNLIKE_PEERS_EVERY_MS = 5000;
 
-/** Of a line that is recorded; a panic's first line says enough, and the whole log is in the run's evidence. */
+/** Per recorded line. The evidence folder has the full log. */
 const MOST_CHARACTERS = 1000;
 
-/**
- * Looks through the log of every member's process from now on. Disposing looks a last time and records how far each was
- * looked through. What cannot be read is recorded, never thrown.
- */
+/** Tails every member's log. Disposing polls once more and records the range covered. Read errors are recorded, never thrown. */
 export function watchLogs(stage: Pick<Stage, "cluster" | "ledger" | "run">): AsyncDisposable {
   const { cluster, run } = stage;
   const stopping = new AbortController();
@@ -33,7 +27,7 @@ export function watchLogs(stage: Pick<Stage, "cluster" | "ledger" | "run">): Asy
     await look();
     for (const log of logs) log.end();
   })();
-  // Nobody awaits it before the disposal; until then its failure must not end the process.
+  // Awaited on disposal; avoids an unhandled rejection until then.
   looking.catch(() => undefined);
   return {
     [Symbol.asyncDispose]: async () => {
@@ -55,10 +49,10 @@ function followedLog(
   const of = { node: node.name, process: node.process };
   const fromMs = run.clock.nowMs();
   let untilMs = fromMs;
-  /** When the look before this one was; 0 before the first, since what stands there by then may have been written at any time. */
+  /** Time of the previous poll. Starts at 0, since existing lines may be of any age. */
   let lastLookMs = 0;
   let bytes = 0;
-  /** The begun line at the end, and the look before it was begun. Bytes, since a character may be cut in two. */
+  /** The incomplete last line and the poll before it began. Kept as bytes, since a character may be split. */
   let rest: Uint8Array = new Uint8Array();
   let restNotBeforeMs = 0;
   let reason: string | null = null;
@@ -101,7 +95,7 @@ function followedLog(
           bytes += written.length;
           take(written);
         }
-        // What is written while it is being read is found by the next look.
+        // The next poll finds concurrent writes.
         untilMs = lastLookMs = nowMs;
         if (rest.length === 0) restNotBeforeMs = nowMs;
       } catch (error) {

@@ -1,41 +1,34 @@
-/**
- * How old data is started: one member's data is put back in the place of the recovered member, or the machines that were dark start
- * what their units say, all at once. Not its business: what becomes of it (old-data.ts).
- */
+/** Old data starts either in place of a recovered member, or on powered-off machines that boot together. */
 import { messageOf } from "../core/index.ts";
 import type { DataInPlace, SetAsideData } from "../fault/index.ts";
 import type { OldDataEntry } from "../ledger/index.ts";
 import { processLog, stopMember, type ClusterNode } from "../system/index.ts";
 import type { Stage } from "./stage.ts";
 
-/** The recovered member hands its part over and closes its files; see etcd-cluster.ts. */
+/** Time to transfer leadership and close files; see etcd-cluster.ts. */
 const STOP_WITHIN_MS = 10_000;
 
-/** What was begun. */
 export interface StartedTrial {
   readonly started: readonly StartedOldData[];
   /** Machines that came back and had nothing to start. */
   readonly fenced: readonly ClusterNode[];
 }
 
-/** A process with old data. */
 export interface StartedOldData {
   readonly node: ClusterNode;
   readonly process: string;
   /** Where in the process's log this start begins, in bytes. */
   readonly logFromByte: number;
-  /** What of the recovered member was set aside for it. */
+  /** The recovered member's files that were moved aside. */
   readonly replaced: readonly string[];
 }
 
-/** The name that something of the recovered member is set aside under. */
 function recovered(path: string): string {
   return `recovered-${path.replaceAll("/", "-")}`;
 }
 
 const NOTHING: StartedTrial = { started: [], fenced: [] };
 
-/** Records an event of the trial. */
 export function noteOldData(
   { ledger, run }: Stage,
   what: Pick<OldDataEntry, "event" | "node" | "process" | "detail"> & Partial<OldDataEntry>,
@@ -77,8 +70,8 @@ export async function endOldData({ node: { machine }, process, replaced }: Start
 }
 
 /**
- * The machines come back: each starts what its unit says, with the data that it has, all at the same time. One without a
- * configuration starts nothing; one on which the runbook runs something was dark no more.
+ * Starts all powered-off machines together from their units and data. Skips those without a configuration and those that the
+ * runbook reused.
  */
 export async function comeBack(stage: Stage, { nodes }: DataInPlace): Promise<StartedTrial> {
   const each = await Promise.all(nodes.map(async (name) => comesBack(stage, nodeOf(stage, name))));
@@ -104,7 +97,7 @@ async function comesBack(stage: Stage, node: ClusterNode): Promise<StartedTrial>
   });
 }
 
-/** What cannot be started is on record, and proves nothing. */
+/** A failed start is recorded and proves nothing. */
 async function attempt(
   stage: Stage,
   of: Pick<OldDataEntry, "node" | "process">,

@@ -1,6 +1,6 @@
 /**
- * The data of lost members comes back, as when somebody finds the old disk or dark machines wake up. It
- * must not become a working member again, nor a cluster of its own. Comes after everything that it could disturb.
+ * Restarts lost members on their old data. They must neither rejoin nor form their own cluster. Runs late because it is
+ * disruptive.
  */
 import type { OldData } from "../fault/index.ts";
 import type { OldDataAttempt } from "../ledger/index.ts";
@@ -16,19 +16,19 @@ import {
 import { viewsOf } from "./views.ts";
 import { enterPhase, type Stage } from "./stage.ts";
 
-/** An etcd member that is refused says so and ends within two seconds; one that is let in takes part after an election, of two time-outs at most. */
+/** A rejected etcd member exits within 2 s. An accepted one joins within two election timeouts. */
 const WATCH_BESIDE_ELECTION_MS = 6000;
 const LOOK_EVERY_MS = 500;
 const OPERATION_TIMEOUT_MS = 1000;
 const MOST_REFUSALS = 3;
 const MOST_CHARACTERS = 1000;
 
-/** What is to be tried; or why nothing is. */
+/** The data to start, or why there is none. */
 export type OldDataTrial = OldData | { readonly kind: "none"; readonly because: string };
 
 /**
- * Starts the old data, records for a bounded time what all members say and what clients of the old ones get, and kills it. A
- * recovered member that was stopped for it is not started again: the drill is over.
+ * Starts members on old data, records cluster status and client results for a while, then kills them. Displaced members stay
+ * stopped.
  */
 export async function tryOldData(stage: Stage, old: OldDataTrial): Promise<void> {
   enterPhase(stage, "old-data");
@@ -49,7 +49,7 @@ async function end(stage: Stage, started: StartedOldData): Promise<void> {
   await endOldData(started);
 }
 
-/** Looks until the time is over, or once more after the last process has ended or has shown that it serves. */
+/** Polls until the timeout, or once more after every process has exited or served a request. */
 async function watch(stage: Stage, { fenced, started }: StartedTrial): Promise<void> {
   const { drill, ledger, run } = stage;
   const nodes = [...started.map(({ node }) => node), ...fenced];
@@ -68,7 +68,7 @@ async function watch(stage: Stage, { fenced, started }: StartedTrial): Promise<v
   }
 }
 
-/** A write and a read of a client that knows this member alone. */
+/** Writes and reads through this member only. */
 async function useThrough({ cluster, run }: Stage, { name }: ClusterNode): Promise<OldDataAttempt> {
   const open = cluster.openMemberClient ?? cluster.openClient;
   await using client = open(name, { timeoutMs: OPERATION_TIMEOUT_MS });
@@ -83,7 +83,7 @@ async function useThrough({ cluster, run }: Stage, { name }: ClusterNode): Promi
   };
 }
 
-/** What its log says since the start of being refused; empty when the log cannot be read, which proves nothing. */
+/** Rejection messages since the start. Empty if the log is unreadable. */
 async function refusalsIn(
   { drill }: Stage,
   { logFromByte, node, process }: StartedOldData,

@@ -1,26 +1,20 @@
-/**
- * The pace of the clients before the fault: whether the workload, as it goes, is one whose account means something. Not its business: the judgement
- * (integrity/checks/ground.ts), which asks the same of the ledger and does not hang on this.
- */
 import { isFirstOfRequest } from "../ledger/index.ts";
 import { awaitEntry, type Stage } from "./stage.ts";
 
-/** From when it was begun until it is disposed. */
+/** Tracks the workload's write rate until disposed. The judge checks it independently. */
 export interface Pace extends Disposable {
   /**
-   * Waits until the clients have kept the pace that is asked of them before an injection, for at most `withinMs`: a store that held them
-   * up for a moment (dqlite's write lock did, for 0.8 s) does so without being broken. Clients that never keep it are for the judge to tell.
-   * For a write that was acknowledged just now it does not wait: a workload that seldom writes would look like one that does.
+   * Waits up to `withinMs` for the write rate required before injection, since a healthy store can stall briefly (dqlite's
+   * write lock: 0.8 s). Does not wait for a recent write, which would mask a sparse workload.
    * @throws the run's abort reason.
    */
   kept(withinMs: number): Promise<void>;
 }
 
-/** Begins to listen. Touches nothing. */
 export function watchPace(stage: Pick<Stage, "ledger" | "plan" | "run">): Pace {
   const { ledger, plan, run } = stage;
   const { windowMs, acknowledgedShare } = plan.workload.adequacy;
-  // Half of what may lack is left for what comes between this and the injection.
+  // Reserves half the tolerance for the time until injection.
   const share = (1 + acknowledgedShare) / 2;
   const needed = (share * plan.workload.writesPerSecond * windowMs) / 1000;
   let scheduledAtMs: number[] = [];
@@ -36,7 +30,7 @@ export function watchPace(stage: Pick<Stage, "ledger" | "plan" | "run">): Pace {
   });
   return {
     kept: async (withinMs) => {
-      // Only an acknowledged write can bring it about.
+      // Only an acknowledged write can raise the rate.
       if (!isKept()) await awaitEntry(stage, withinMs, (entry) => entry.kind === "operation" && isKept());
     },
     [Symbol.dispose]: () => listening[Symbol.dispose](),

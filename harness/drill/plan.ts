@@ -1,4 +1,4 @@
-/** Turns what a scenario declares into the judgement plan, as data for the ledger's header (law 1). */
+/** Builds the ledger header and its judgement plan, so that judging needs no scenario (law 1). */
 import { millisecondsOf } from "../core/index.ts";
 import { checksOf, type Course } from "../integrity/index.ts";
 import type { ControlPlan, DetectionPlan, ExpectedPlan, JudgementPlan, RunbookKind } from "../ledger/index.ts";
@@ -8,12 +8,11 @@ import { DELIVER_WITHIN_MS } from "./end-watches.ts";
 import { secondClusterCheck } from "./second-cluster.ts";
 import { adequacyOf } from "./settings.ts";
 
-/** What is chosen for one run. */
 export interface PlanOptions {
   readonly settings: DrillSettings;
   readonly control: ControlPlan;
   readonly runbookKind: RunbookKind;
-  /** The user's own load; left out: none. */
+  /** The user's own load. Default: none. */
   readonly load?: LoadScript | null;
 }
 
@@ -46,7 +45,7 @@ export function judgementPlan(drill: Drill, { settings, control, runbookKind, lo
   };
 }
 
-/** What the run goes through and promises, by which its checks are chosen. */
+/** The facts that determine which checks apply. */
 function courseOf(drill: Drill, control: ControlPlan, load: Course["load"]): Course {
   const { recoveryOnly, selfHealing } = drill.controls;
   const { roles: _roles, ...harm } = recoveryOnly.kind === "not-applicable" ? { roles: null } : recoveryOnly;
@@ -69,14 +68,14 @@ function detectionPlan({ detection }: Drill, { unavailableForMs }: DrillSettings
   return detection.kind === "none" ? detection : { kind: detection.kind, unavailableForMs };
 }
 
-/** The expected outcome without what the corrected runbook is made of, which is no data. A control must show what it must. */
+/** Omits the corrected runbook, which is not serializable. Controls must always pass. */
 function expectedOf({ expected }: Drill, control: ControlPlan): ExpectedPlan {
   if (control.kind !== "none" || expected.kind === "passed") return { kind: "passed" };
   const { findings, alsoPossible = [], stopsAt = null, because, story } = expected;
   return { kind: "failed", findings, alsoPossible, stopsAt, because, story };
 }
 
-/** As the drill promises, but where nothing is done to the cluster: whatever the runbook may change, that may not. */
+/** An untouched cluster must keep its membership, whatever the runbook may change. */
 function promisedMembership(drill: Drill, control: ControlPlan): Drill["membership"] {
   return isLeftAlone(drill, control)
     ? {
@@ -89,7 +88,7 @@ function promisedMembership(drill: Drill, control: ControlPlan): Drill["membersh
     : drill.membership;
 }
 
-/** Nothing is broken, and nobody acts, or the runbook sees that it is not needed, and stops. */
+/** No fault, and the runbook either does not run or stops as unnecessary. */
 function isLeftAlone({ controls: { recoveryOnly } }: Drill, { kind }: ControlPlan): boolean {
   if (kind === "recovery-only") return recoveryOnly.kind !== "not-applicable" && recoveryOnly.stopsAt !== null;
   return kind === "no-fault";

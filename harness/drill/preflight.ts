@@ -1,7 +1,4 @@
-/**
- * Before anything is started: are the runbook's commands known to the programs of this version? A runbook that cannot work is not
- * tried on a broken cluster. The rule is the judge's own (measure/known-commands.ts).
- */
+/** Checks the runbook's commands against the programs' help before anything starts. See measure/known-commands.ts. */
 import { badInput } from "../core/index.ts";
 import type { LedgerEntry, RunbookCommandsEntry, ProgramSaidEntry } from "../ledger/index.ts";
 import { knownCommands } from "../measure/index.ts";
@@ -11,11 +8,11 @@ import { askProgram } from "../tools/index.ts";
 import type { Drill } from "./drill.ts";
 import type { RunDrillOptions } from "./run-drill.ts";
 
-/** A path has at most this many words, and each round of questions goes one word down; then come the flags. */
+/** One round per subcommand level, then one for the flags. */
 const MOST_ROUNDS = 8;
 
 /**
- * Asks and records.
+ * Checks the commands and records the answers.
  * @returns whether the drill may go on: false when a program does not know a command of the runbook.
  * @throws the run's abort reason.
  */

@@ -1,7 +1,4 @@
-/**
- * The preparation: what a runbook has done while all is well, so that there is something to recover from, such as a backup.
- * Not its business: the recovery (recover.ts). Nothing here counts as part of one.
- */
+/** Before the fault: warm-up and preparation steps such as a backup. None of it counts as recovery time. */
 import { DrillError, formatMs } from "../core/index.ts";
 import { startingNodes } from "../measure/index.ts";
 import { followRunbook, stepsOf, type Runbook } from "../runbook/index.ts";
@@ -12,22 +9,20 @@ import { placesOf } from "./member-nodes.ts";
 import { enterPhase, type Stage } from "./stage.ts";
 
 /**
- * The warm-up of the workload, and the preparation of the runbook before it, where it has one. It is followed in every course of a drill: a runbook that is tried on a healthy cluster is prepared as
- * well. Then waits until the cluster is steady again, since the fault needs something to break.
- * @returns the roles that it bound, none for a runbook that prepares nothing; null when a step failed. Then there is nothing to
- * recover from, which is the runbook's doing and not a recovery that failed, so no fault may be injected.
- * @throws DrillError `environment` when the cluster does not become steady after it.
+ * Runs the preparation steps, also in controls, then warms up and waits for steady state.
+ * @returns the bound roles, or null if a step failed. The fault must not be injected then.
+ * @throws DrillError `environment` if the cluster does not become steady.
  */
 export async function prepare(stage: Stage, runbook: Runbook | null): Promise<readonly RoleBinding[] | null> {
   const { cluster, ledger, run, settings } = stage;
   if (runbook === null || stepsOf(runbook, "preparation").length === 0) {
-    // One that never was steady is for the judge to tell.
+    // The judge reports a cluster that never became steady.
     await warmUp(stage);
     return [];
   }
   await run.clock.sleep(settings.beforePreparationMs + stage.drill.system.electionTimeoutMs, run.signal);
   enterPhase(stage, "preparation");
-  // A member that was slow for a moment must not be taken for a machine without one.
+  // A briefly slow member must not be mistaken for a spare.
   await assertSteadyBefore(stage);
   const bindings = await diagnoseForPreparation(stage);
   const { reading } = stage.plan;
@@ -42,10 +37,7 @@ export async function prepare(stage: Stage, runbook: Runbook | null): Promise<re
   );
 }
 
-/**
- * The warm-up, and for as long as it takes until the cluster has been steady for the hold: on a busy machine clients and members that
- * have just begun need seconds to find their pace, and what is broken then could not be told from it.
- */
+/** Extends the warm-up until steady state holds. On a busy host, a slow start would look like the fault. */
 async function warmUp(stage: Stage): Promise<SteadyWait> {
   const { run, settings } = stage;
   const [wait] = await Promise.all([

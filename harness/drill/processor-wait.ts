@@ -1,12 +1,12 @@
-/** Measures how long the members wait for a processor. Not its business: how long is too long (integrity/blame.ts). */
+/** Measures the members' CPU run queue delay, for integrity/blame.ts. */
 import { readdirSync, readFileSync } from "node:fs";
 import { basename } from "node:path";
 import type { Stage } from "./stage.ts";
 
-/** A look reads some forty small files of the kernel, which takes about a millisecond. */
+/** A sample reads about 40 /proc files in about 1 ms. */
 const LOOK_EVERY_MS = 1000;
 
-/** Measures the threads of all processes that are recorded as started from now on. Disposing looks a last time. */
+/** Samples every process started from now on. Disposing takes a last sample. */
 export function watchProcessorWait({ ledger, run }: Pick<Stage, "ledger" | "run">): AsyncDisposable {
   const stopping = new AbortController();
   const signal = AbortSignal.any([stopping.signal, run.signal]);
@@ -38,7 +38,7 @@ export function watchProcessorWait({ ledger, run }: Pick<Stage, "ledger" | "run"
       look();
     }
   })();
-  // Nobody awaits it before the disposal; until then its failure must not end the process.
+  // Awaited on disposal; avoids an unhandled rejection until then.
   looking.catch(() => undefined);
   return {
     [Symbol.asyncDispose]: async () => {
@@ -54,7 +54,7 @@ interface Waits {
   readonly turns: number;
 }
 
-/** The ids that a process has here. One in a machine's own engine is recorded with the id that it has there. */
+/** Maps to host PIDs. A process in a nested Docker engine is recorded with its namespaced PID. */
 function idsHere(pid: number, program: string): readonly number[] {
   // The kernel keeps 15 characters of a name.
   const isProgram = (id: number): boolean => readFrom(`${id}/comm`).trim() === program.slice(0, 15);
@@ -66,7 +66,7 @@ function idsHere(pid: number, program: string): readonly number[] {
     .filter((id) => id > 0 && isProgram(id) && hasIt(id));
 }
 
-/** How long each thread of a process has waited so far, and how often it was given a processor (`schedstat` in the kernel's sched-stats.rst). */
+/** Run queue delay and timeslice count per thread (`schedstat`, see the kernel's sched-stats.rst). */
 function threadsOf(pid: number): readonly (readonly [string, Waits])[] {
   try {
     return readdirSync(`/proc/${pid}/task`).map((thread) => {

@@ -1,7 +1,6 @@
 /**
- * Read-back: what every member holds after the recovery. The workload is silent by now, so a marker written last comes after all
- * of it; a member that holds the marker itself is asked, alone, for every key, at the revision at which it holds it. One that numbers writes
- * otherwise than the others is so read as it is, and its number tells that it differs.
+ * Reads all keys from each member after the workload stops. A final marker write proves that a member has caught up. Each
+ * member is read at its own revision of the marker, which exposes diverged revisions.
  */
 import type { ReadBackPass } from "../ledger/index.ts";
 import { hashValue, type ClusterNode, type Marker } from "../system/index.ts";
@@ -9,7 +8,7 @@ import { WORKLOAD_PREFIX } from "../workload/index.ts";
 import { membersNow } from "./member-nodes.ts";
 import { awaitEntry, type Stage } from "./stage.ts";
 
-/** A member that lags has this long to come to the marker; then it is asked whether it holds it, and not read when it does not. */
+/** A member that still lacks the marker after this is not read. */
 const REACH_MARKER_WITHIN_MS = 10_000;
 
 /** One page of a range; generous, since nothing else runs. */
@@ -69,7 +68,7 @@ async function readMember(stage: Stage, { pass, node, marker }: MemberReadBack):
   }
 }
 
-/** Waits until the member itself says that it has come to the revision, as the cluster probes tell; 10 s at most. */
+/** Waits up to 10 s for cluster probes to show the member at this revision. */
 async function reachesRevision(stage: Stage, node: string, revision: string): Promise<boolean> {
   const wanted = BigInt(revision);
   return awaitEntry(stage, REACH_MARKER_WITHIN_MS, (entry) => {
@@ -79,10 +78,7 @@ async function reachesRevision(stage: Stage, node: string, revision: string): Pr
   });
 }
 
-/**
- * Waits for one probe of each member and one look at the cluster, sent from now on. The stretch of the record that a read-back lies
- * in is judged by these, and a reading that need not wait for a revision may be over before the next of them.
- */
+/** The judge needs probes from the read-back period, and a fast read-back could finish between two of them. */
 async function awaitProbes(stage: Stage, members: readonly ClusterNode[]): Promise<void> {
   const sinceMs = stage.run.clock.nowMs();
   const unheard = new Set<string>(["the cluster", ...members.map(({ name }) => name)]);

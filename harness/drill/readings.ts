@@ -1,7 +1,4 @@
-/**
- * The readings of a runbook: which combinations of its open choices are drilled, and what each is called.
- * Not its business: what a choice means. That is the scenario's, and the runbook's.
- */
+/** A reading is one combination of the choices that a runbook leaves open. */
 import type { Choices, Reading } from "../ledger/index.ts";
 
 /** Every combination of the choices' values, in the order in which they are declared. */
@@ -14,12 +11,9 @@ export function allReadings(choices: Choices): readonly Reading[] {
 }
 
 /**
- * Readings that cover the choices pairwise: any two values of two choices that may go together do so in at least one of them, since
- * most defects that hang on choices at all hang on one or two (Kuhn, Kacker, Lei: NIST SP 800-142). Always the same for the
- * same choices: of all readings the first that covers the most pairs which are still open is taken, again and again.
- *
- * @param choices few: all combinations of them are looked at.
- * @param isPossible false for combinations that there cannot be; default: all are possible.
+ * A deterministic, greedy pairwise cover of the choices. Most bugs depend on one or two parameters (NIST SP 800-142).
+ * @param choices keep them few, since all combinations are enumerated.
+ * @param isPossible excludes combinations. Default: all are possible.
  */
 export function pairwiseReadings(
   choices: Choices,

@@ -1,4 +1,4 @@
-/** The recovery: the drill's runbook is followed, or a control does what it does instead of that. */
+/** The recovery phase: runs the runbook, or a control's substitute. */
 import { messageOf } from "../core/index.ts";
 import { alertRule } from "../measure/index.ts";
 import { followRunbook, stepsOf, type Runbook, type Subject } from "../runbook/index.ts";
@@ -8,7 +8,7 @@ import { placesOf } from "./member-nodes.ts";
 import { awaitEntry, enterPhase, type Stage } from "./stage.ts";
 
 /**
- * What people do about the disaster: nothing until they are alerted, then a diagnosis and the runbook.
+ * Waits for the alert, diagnoses the cluster and runs the runbook.
  * @param prepared the roles that the preparation has bound; they stay.
  * @returns null when nothing was detected, so that nobody acts.
  */
@@ -26,16 +26,15 @@ export async function respond(
   return recover(stage, { runbook, subject, named });
 }
 
-/** How the runbook is followed, or what is done instead. */
 interface Following {
   readonly runbook: Runbook;
-  /** What it is about, until it finds out itself. */
+  /** The initial target cluster. */
   readonly subject: Subject;
-  /** What it is about once it has named the cluster. */
+  /** The target after a step has named the cluster. */
   readonly named: (name: string) => Promise<Subject | null>;
 }
 
-/** Begins the recovery. Disposing ends what goes on beside the wait for convergence. */
+/** Disposing stops any background restarts. */
 async function recover(stage: Stage, { runbook, subject, named }: Following): Promise<AsyncDisposable> {
   switch (stage.plan.control.kind) {
     case "none":
@@ -62,10 +61,10 @@ async function recover(stage: Stage, { runbook, subject, named }: Following): Pr
 
 const NOTHING: AsyncDisposable = { [Symbol.asyncDispose]: async () => Promise.resolve() };
 
-/** Like a kubelet or systemd, which do not give up either; far below the time that a recovery takes. */
+/** Far below a recovery time. */
 const LOOK_EVERY_MS = 1000;
 
-/** Starts what has stopped, again and again, and does nothing else. What does not start is looked at again. */
+/** Keeps restarting stopped members, like systemd or a kubelet. */
 function keepEverythingStarted(stage: Stage): AsyncDisposable {
   const { cluster, ledger, run } = stage;
   const stopping = new AbortController();
@@ -74,7 +73,7 @@ function keepEverythingStarted(stage: Stage): AsyncDisposable {
   const look = async (): Promise<void> => {
     for (const { machine, process, startsAs } of cluster.nodes) {
       if (startsAs === "spare" || signal.aborted || machine.isRunning(process)) continue;
-      // One that cannot be started must not keep the others from it; what it said is in the node's log.
+      // One failed start must not block the others. The node's log has the error.
       await machine.start(process, "control").catch((error: unknown) => (told ??= messageOf(error)));
     }
   };
@@ -95,15 +94,12 @@ function keepEverythingStarted(stage: Stage): AsyncDisposable {
   };
 }
 
-/**
- * Waits until the drill's rule fires and records it.
- * @returns false if it did not fire in time: nothing was seen to be wrong, so nobody follows the runbook.
- */
+/** Waits for the alert and records it. Returns false on timeout, and then the runbook does not run. */
 async function detect(stage: Stage): Promise<boolean> {
   const { ledger, plan, run, settings } = stage;
-  // The control's operator begins without an alert, and so does one who does maintenance.
+  // Maintenance and this control start without an alert.
   if (plan.control.kind === "recovery-only" || plan.detection.kind === "none") return true;
-  // From here on every answer is heard. An earlier one may have been given after the injection began.
+  // Sees every reply from here on. Earlier replies may also postdate the injection.
   const rule = alertRule(plan, placesOf(stage), { notBeforeMs: run.clock.nowMs() });
   const fired = await awaitEntry(stage, settings.detectWithinMs, (entry) => {
     rule.observe(entry);

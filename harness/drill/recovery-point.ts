@@ -1,19 +1,14 @@
-/**
- * Where the declared recovery point lies, as far as members tell: read at the diagnosis, before the runbook begins, and recorded.
- * Not its business: what is lost after it (integrity/account.ts), and what a backup must hold (integrity/recovery-point.ts).
- */
 import type { MemberView, RecoveryPointEntry } from "../ledger/index.ts";
 import type { RoleBinding } from "../system/index.ts";
 import { WORKLOAD_PREFIX } from "../workload/index.ts";
 import type { Stage } from "./stage.ts";
 
-/** The revision of a recovery point and what was seen that led to it. */
 type PointSeen = Pick<RecoveryPointEntry, "revision" | "because"> & Partial<Pick<RecoveryPointEntry, "values">>;
 
-/** Of a survivor that serves nothing else. */
+/** The survivor is otherwise idle. */
 const READ_SURVIVOR_TIMEOUT_MS = 5000;
 
-/** Finds the recovery point and records it. An unknown one is recorded too: then no loss is excused. */
+/** Records the recovery point before the runbook starts. If it is unknown, no loss is accepted. */
 export async function recordRecoveryPoint(
   stage: Stage,
   views: readonly MemberView[],
@@ -54,7 +49,7 @@ function survivorCommit(views: readonly MemberView[], bindings: readonly RoleBin
   return { revision, because };
 }
 
-/** What the survivor itself holds, key by key: a write that it holds, or holds something later of, is within the point. */
+/** A write is within the recovery point if the survivor has it or a later value of its key. */
 async function survivorHolds({ cluster, ledger, run }: Stage, bindings: readonly RoleBinding[]): Promise<PointSeen> {
   const node = bindings.find((binding) => binding.role === "survivor")?.node ?? null;
   if (node === null) return { revision: null, because: "no survivor was found" };

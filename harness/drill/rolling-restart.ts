@@ -1,7 +1,4 @@
-/**
- * Every member is restarted once, in turn, after the recovery: a flag or a file that the runbook left behind (such as
- * `--force-new-cluster`) acts at the next start and not before.
- */
+/** Rolling restart after recovery. Leftover flags such as `--force-new-cluster` only take effect at the next start. */
 import { messageOf } from "../core/index.ts";
 import { awaitSteady } from "./convergence.ts";
 import { membersNow } from "./member-nodes.ts";

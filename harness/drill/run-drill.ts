@@ -1,7 +1,4 @@
-/**
- * How a drill goes: the only file that knows the order.
- * Not its business: judging. Everything seen and done goes to the ledger, and the verdict is made from that alone.
- */
+/** The only file that knows the order of a drill's phases. */
 import { DrillError, messageOf, type RunContext } from "../core/index.ts";
 import type { OldData } from "../fault/index.ts";
 import type { ControlPlan, LedgerFeed, RunbookKind, Recorder } from "../ledger/index.ts";
@@ -34,14 +31,14 @@ export interface RunDrillOptions {
   readonly openSubstrate: () => Promise<Substrate>;
   /** Path of each program that the system named. */
   readonly programs: Readonly<Record<string, string>>;
-  /** Null where nobody acts. */
+  /** Null for a self-healing drill. */
   readonly runbook: Runbook | null;
   readonly settings: DrillSettings;
   readonly control: ControlPlan;
   readonly runbookKind: RunbookKind;
-  /** The user's own load; left out: none. */
+  /** The user's own load. Default: none. */
   readonly load?: LoadScript | null;
-  /** Called before teardown while the cluster is up; does not return while it is to be kept. Null: nothing is kept. */
+  /** Called before teardown; blocks while the cluster is kept. Null without `--keep`. */
   readonly keep: ((cluster: Cluster) => Promise<void>) | null;
 }
 
@@ -65,7 +62,7 @@ export async function runDrill(drill: Drill, options: RunDrillOptions): Promise<
   ledger.flush();
 }
 
-/** What went wrong, the first of it first: an error of the disposal hides the one that led to it, and says nothing itself. */
+/** Unwraps suppressed errors, oldest first, since a disposal error hides its cause. */
 function inOrder(error: unknown): readonly unknown[] {
   return error instanceof SuppressedError ? [...inOrder(error.suppressed), ...inOrder(error.error)] : [error];
 }
@@ -103,7 +100,7 @@ async function goThrough(drill: Drill, options: RunDrillOptions): Promise<void> 
   await using workload = startWorkload({ ...recording, plan: plan.workload, store: plan.store });
   await using load = options.load ? startLoad({ ...recording, programs, script: options.load }) : null;
   const prepared = await prepare(stage, runbook);
-  // Without what the runbook prepares there must be no disaster; that its preparation failed is on record.
+  // Never inject after a failed preparation. The failure is already recorded.
   if (prepared === null) return;
   await run.clock.sleep(run.random.fork("injection").next() * settings.injectionJitterMs, run.signal);
   await pace.kept(settings.steadyWithinMs);

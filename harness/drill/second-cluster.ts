@@ -1,8 +1,4 @@
-/**
- * A second cluster beside the one that the drill is about, which nothing is to happen to. It has clients and probes
- * of its own, fewer than the drilled cluster's, and its keys are read back once, when the recovery is over.
- * Not looked at: watches, logs, and whether it survives a restart. Not its business: whether it was harmed (integrity/).
- */
+/** Monitors a second cluster that must stay unharmed: light workload, probes and one read-back. No watch, log or restart checks. */
 import { feedOfSecondCluster, recorderOfSecondCluster, type SecondClusterCheckPlan } from "../ledger/index.ts";
 import { secondClusterPlan } from "../measure/index.ts";
 import { startProbes, type System } from "../system/index.ts";
@@ -12,7 +8,7 @@ import { readBack } from "./read-back.ts";
 import { adequacyOf } from "./settings.ts";
 import type { Stage } from "./stage.ts";
 
-/** A tenth of the drilled cluster's writes: what is lost shows as well, and the machine is for what is drilled. */
+/** A tenth of the main workload reveals losses and saves CPU. */
 const WORKLOAD: SecondClusterCheckPlan["workload"] = {
   writesPerSecond: 20,
   readsPerSecond: 5,
@@ -21,7 +17,7 @@ const WORKLOAD: SecondClusterCheckPlan["workload"] = {
   adequacy: adequacyOf(20),
 };
 
-/** A tenth of a second is fine enough for an outage that is worth its name. */
+/** 100 ms resolves any relevant outage. */
 const SERVICE_PROBE: SecondClusterCheckPlan["serviceProbe"] = { periodMs: 100, timeoutMs: 1000 };
 
 /** How the second cluster of a system is watched and judged; null when it has none. */
@@ -36,7 +32,7 @@ export function secondClusterCheck({
       voters: secondCluster.memberNames.length,
       serviceProbe: SERVICE_PROBE,
       workload: WORKLOAD,
-      // Longer than an election (one to two time-outs), which a busy machine can bring about by itself.
+      // Longer than an election (one to two timeouts), which a busy machine can bring about by itself.
       noServiceForMs: 3 * electionTimeoutMs,
     }
   );
@@ -46,13 +42,13 @@ export function secondClusterCheck({
 export interface SecondCluster extends AsyncDisposable {
   /** @throws DrillError `environment` when it does not become steady. */
   steady(): Promise<void>;
-  /** Its clients begin. */
+  /** Starts the workload. */
   begin(): void;
-  /** Its clients end, and what each member holds is read back. */
+  /** Stops the workload and reads back each member. */
   end(): Promise<void>;
 }
 
-/** Begins to look at the second cluster of the stage's cluster; null when there is none. */
+/** Starts monitoring the second cluster. Null if there is none. */
 export function watchSecondCluster(stage: Stage): SecondCluster | null {
   const check = secondClusterCheck(stage.drill.system);
   const { secondCluster: cluster } = stage.cluster;
@@ -65,7 +61,7 @@ export function watchSecondCluster(stage: Stage): SecondCluster | null {
     steady: async () => assertSteadyBefore(beside),
     begin: () => {
       const { plan, run, ledger: recorder } = beside;
-      // Values that no write to the drilled cluster has: what came from there must be seen to be foreign here.
+      // Distinct values expose data that leaks from the drilled cluster.
       const own = { ...run, runId: `${run.runId}-${cluster.name}`, random: run.random.fork(cluster.name) };
       workload = live.use(startWorkload({ cluster, plan: plan.workload, store: plan.store, run: own, recorder }));
     },
@@ -78,7 +74,7 @@ export function watchSecondCluster(stage: Stage): SecondCluster | null {
   };
 }
 
-/** The stage as it is for whoever looks at the second cluster only. */
+/** The stage, scoped to the second cluster. */
 function stageOf(stage: Stage, cluster: Stage["cluster"], check: SecondClusterCheckPlan): Stage {
   return {
     ...stage,

@@ -1,4 +1,4 @@
-/** The numbers of a drill that are not its subject: defaults with their reasons, and what a scenario or the command line changes. */
+/** Default rates and timeouts, and their overrides. */
 import type { JudgementPlan } from "../ledger/index.ts";
 import type { Drill, DrillSettings } from "./drill.ts";
 
@@ -11,8 +11,8 @@ export const DEFAULT_SETTINGS: DrillSettings = {
   clients: 6,
   // Above every latency of a healthy member, below an etcd election, so that an outage is seen as one.
   operationTimeoutMs: 1000,
-  // The width of what service probes say of the recovery time. Three members on two cores answered these 150 writes a second
-  // beside 200 of the workload in 2 ms (median) and 8 ms (99 %), as the workload's own.
+  // The resolution of the recovery time. Three members on two cores served these 150 writes/s plus the workload's 200 at 2 ms
+  // (p50) and 8 ms (p99).
   serviceProbePeriodMs: 20,
   // Far above every latency of a healthy member (40 ms at most), below an etcd election (1 to 2 s by default), so that an
   // outage is seen as one. The fifty probes that hang at once at a dead member are streams of one connection.
@@ -26,17 +26,17 @@ export const DEFAULT_SETTINGS: DrillSettings = {
   // The adequacy check looks at the 5 s before the injection.
   warmUpMs: 5500,
   injectionJitterMs: 1000,
-  // Longer than an election (one to two time-outs), so that a loss that heals by itself raises no alarm.
+  // Longer than an election (one to two timeouts), so that a loss that heals by itself raises no alarm.
   unavailableForMs: 3000,
   detectWithinMs: 20_000,
   holdForMs: 5000,
-  // Only the reader knows how long their people take; none is made up.
+  // Only users know their team's reaction time.
   assumedReactionMs: null,
   convergeWithinMs: 30_000,
   restartWithinMs: 20_000,
 };
 
-/** What elections are a part of: the defaults suit etcd's own election time-out, 1 s, and grow with that of the system. */
+/** These scale with the election timeout. The defaults assume etcd's 1 s. */
 const WITH_ELECTIONS = [
   "steadyWithinMs",
   "unavailableForMs",
@@ -45,7 +45,7 @@ const WITH_ELECTIONS = [
   "restartWithinMs",
 ] as const;
 
-/** The settings of one run: the defaults, what the system changes, what the scenario changes, what the command line changes. */
+/** Merges settings in rising precedence: defaults, system, scenario, command line. */
 export function settingsOf(drill: Drill, overrides: Partial<DrillSettings> = {}): DrillSettings {
   const { electionTimeoutMs, settings } = drill.system;
   const waits = WITH_ELECTIONS.map((wait) => [wait, (DEFAULT_SETTINGS[wait] * electionTimeoutMs) / 1000] as const);
@@ -53,10 +53,7 @@ export function settingsOf(drill: Drill, overrides: Partial<DrillSettings> = {})
   return { ...declared, ...lighter(declared, overrides.writesPerSecond), ...overrides };
 }
 
-/**
- * A lower write rate asks for less load, and reads and service probes make most of it: they slow down with the writes. Probes stop at one in
- * 100 ms, since an alert and the end of an outage are told by them.
- */
+/** Scales reads and probes down with the write rate. Probes slow to 100 ms at most, since they time the alert and the outage. */
 function lighter(
   { readsPerSecond, serviceProbePeriodMs, writesPerSecond }: DrillSettings,
   asked: number = writesPerSecond,
@@ -70,9 +67,9 @@ function lighter(
   };
 }
 
-/** How much the workload must have proven before the injection; see WorkloadPlan. */
+/** The minimum workload before the injection; see WorkloadPlan. */
 export function adequacyOf(writesPerSecond: number): JudgementPlan["workload"]["adequacy"] {
-  // Ten turns of the schedule; a disk alone may take 50 ms, and clients that pause longer than 250 ms have met no fault.
+  // Ten write intervals. A disk alone may take 50 ms; after a 250 ms pause the fault would hit idle clients.
   const lastWriteWithinMs = Math.min(250, Math.max(50, 10_000 / writesPerSecond));
   return { windowMs: 5000, acknowledgedShare: 0.9, lastWriteWithinMs };
 }

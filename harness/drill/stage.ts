@@ -15,7 +15,7 @@ export interface Stage {
   readonly ledger: Recorder & LedgerFeed;
 }
 
-/** Records that a phase begins; on record before anything of it happens. */
+/** Records the start of a phase, before any of its work. */
 export function enterPhase(stage: Pick<Stage, "run" | "ledger">, phase: Phase): void {
   stage.run.signal.throwIfAborted();
   stage.ledger.record({ kind: "phase", atMs: stage.run.clock.nowMs(), phase });
@@ -23,8 +23,8 @@ export function enterPhase(stage: Pick<Stage, "run" | "ledger">, phase: Phase): 
 }
 
 /**
- * Records that teardown begins, when it is disposed: also when the drill ends early, so that nobody takes the processes
- * that are stopped from then on for a part of the recovery.
+ * Records the teardown phase on disposal, even after an early exit, so that stopping processes is not attributed to the
+ * recovery.
  */
 export function announcingTeardown(stage: Pick<Stage, "run" | "ledger">): Disposable {
   return {

@@ -1,7 +1,4 @@
-/**
- * The last phase: the recovered members are killed, and started by the next minor version of their program, where they are and with the data that
- * they have: nobody needs them any more. Some recoveries leave what only the next version refuses (etcd-io/etcd#19557).
- */
+/** Restarts the recovered members on the next minor version, which rejects the data of some recoveries (etcd-io/etcd#19557). */
 import { PROGRAM } from "../core/index.ts";
 import type { OperationOutcome, UpgradedMember } from "../ledger/index.ts";
 import { processLog, type ClusterNode } from "../system/index.ts";
@@ -15,7 +12,7 @@ const WRITE_EVERY_MS = 100;
 const OPERATION_TIMEOUT_MS = 1000;
 const MOST_CHARACTERS = 1000;
 
-/** Tries it and records what came of it, where the plan has the check for it. */
+/** Runs and records the upgrade, if the plan checks it. */
 export async function tryUpgrade(stage: Stage, isKept: boolean): Promise<void> {
   const { cluster, drill, ledger, plan, run } = stage;
   if (!plan.checks.some(({ id }) => id === "can-be-upgraded")) return;
@@ -29,7 +26,7 @@ export async function tryUpgrade(stage: Stage, isKept: boolean): Promise<void> {
       `the next minor version is not here. \`${PROGRAM} run ${drillName(drill)} --upgrade\` gets it, once for all drills`,
     );
   const members = await membersNow(stage);
-  // Told to stop, the leader would try for 7 s to hand over. What they acknowledged is on disk either way.
+  // A graceful stop would spend 7 s on leadership transfer. Acknowledged writes are on disk either way.
   await Promise.all(members.map(async ({ machine, process }) => machine.signal(process, "SIGKILL", "harness")));
   await Promise.all(members.map(async ({ machine, process }) => machine.exited(process)));
   const logs = await Promise.all(members.map(async ({ machine, process }) => processLog(machine, process)));

@@ -1,4 +1,4 @@
-/** What every node's member says now, asked one by one. */
+/** Queries the status of each member. */
 import type { MemberView } from "../ledger/index.ts";
 import type { ViewOptions } from "../system/index.ts";
 import type { Stage } from "./stage.ts";
@@ -12,15 +12,12 @@ export async function viewsOf(
   return Promise.all(stage.cluster.nodes.map(async (node) => stage.cluster.view(node.name, asked)));
 }
 
-/** The same, with what lies in the data folders of members that tell little themselves. */
+/** Like `viewsOf`, but also inspects the data folders of stores that report little. */
 export async function closeViewsOf(stage: Pick<Stage, "cluster" | "settings">): Promise<readonly MemberView[]> {
   return viewsOf(stage, { withStored: true });
 }
 
-/**
- * Views with hashes of the data, at the lowest revision that a member has told before, so that members that hold other data
- * than the rest are found out. A member that did not answer is not asked again.
- */
+/** Adds data hashes at the lowest reported revision, to detect divergence. Skips members that did not answer. */
 export async function withHashes(
   { cluster, settings }: Pick<Stage, "cluster" | "settings">,
   views: readonly MemberView[],

@@ -1,4 +1,4 @@
-/** A network that is bad and not gone: of what the targets are sent some is lost, or what they send leaves them slowly. */
+/** Packet loss to the targets, or limited bandwidth from them. */
 import type { Impairment } from "../substrate/index.ts";
 import type { ClusterNode } from "../system/index.ts";
 import { defineFault, type Observation, type ProbeContext, type Fault } from "./define-fault.ts";
@@ -7,13 +7,13 @@ import { chooseTargets, effectOn, type Targets } from "./targets.ts";
 
 export interface BadNetworkOptions {
   readonly targets: Targets;
-  /** What is bad about it, for whoever talks to the targets, the clients of the harness too. */
+  /** Affects all peers, including the harness's clients. */
   readonly how: Impairment;
-  /** After this the fault ends by itself. Null: it is for good, as far as the drill lasts. */
+  /** The fault is lifted after this duration. Null: permanent. */
   readonly lasts: { readonly forMs: number } | null;
 }
 
-/** Makes the network of the targets bad. */
+/** Degrades the targets' network. */
 export function badNetwork({ how, lasts, targets }: BadNetworkOptions): Fault {
   const isLossy = how.kind === "lossy";
   const what = isLossy
@@ -40,14 +40,13 @@ export function badNetwork({ how, lasts, targets }: BadNetworkOptions): Fault {
   });
 }
 
-/** The least of it that is taken for the fault: chance, and what leaves before a rate counts, make it look better than it is. */
+/** Detection threshold. Chance and the initial burst make the link look better than configured. */
 const AT_LEAST = 1 / 2;
-/** Sent in a second, at the rate of the fault, but enough that what leaves at once is a small part. */
+/** Large enough that the initial burst is negligible. */
 const LEAST_BYTES = 64 * 1024;
-/** What the members themselves send goes over the same line. */
+/** The members' own traffic shares the link. */
 const RECEIVE_WITHIN_MS = 3000;
 
-/** What gets through, measured at both ends. */
 async function measured(
   machine: ClusterNode["machine"],
   how: Impairment,

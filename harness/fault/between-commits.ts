@@ -1,13 +1,7 @@
 /**
- * Ends members at an instant between two commits of their databases: writes were acknowledged that stand in the members' logs and
- * in none of their database files.
- *
- * At 200 writes a second and a commit every 100 ms nearly every instant is of that kind, and on a busy machine some are not: what a runbook
- * loses that takes the file for a snapshot would be a matter of luck, and so would be the drill. Here it is made sure of.
- *
- * The commit before that instant is one of a quiet moment, since each member in turn has run alone, without a quorum. One that falls
- * into the middle of a write can put the index of an entry into the file without its data in 3.5.0 to 3.5.2, so that the
- * entry is lost to every recovery (etcd-io/etcd#13766): that is another disaster.
+ * Kills members between two backend commits, so that some acknowledged writes are in the WAL but in no database file. On a busy
+ * host a random instant would not guarantee that. Each member first commits alone, while idle: in 3.5.0 to 3.5.2 a commit
+ * during a write can store the index without the data (etcd-io/etcd#13766), which is a different disaster.
  */
 import { copyFile, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
@@ -19,8 +13,8 @@ import { databaseOf } from "./member-files.ts";
 import { failed, killAll, onWorkstation, signalAll } from "./steps.ts";
 
 /**
- * Acknowledged puts that no database file has. Within half a minute after the recovery the workload writes about every second of its
- * keys anew, and then nobody sees any more that the earlier put was lost: with twenty, that none is seen is one run in a million.
+ * Acknowledged puts missing from every database file. The workload overwrites about half its keys within 30 s, which hides a
+ * loss. With 20 puts, all are hidden in one run per million.
  */
 const PUTS_AT_STAKE = 20;
 
@@ -29,19 +23,19 @@ const MET_WITHIN_MS = 60_000;
 
 /** A member that runs alone has applied what was committed within milliseconds, and commits that to its file within 100 ms. */
 const COMMITS_WITHIN_MS = 130;
-/** So long it must not commit again: nothing was under way. All is kept short, since clients give up after a second. */
+/** No commit for this long means idle. Kept short, since clients time out after 1 s. */
 const QUIET_MS = 50;
-/** When members that stood still for so long go on, their next commit is 100 ms away. */
+/** After a pause this long, the next commit comes 100 ms after resuming. */
 const NEXT_COMMIT_MS = 110;
-/** What a thread was told to write when it was stopped, it still writes. */
+/** A write in progress still completes after SIGSTOP. */
 const SETTLES_WITHIN_MS = 20;
 
-/** What has queued up while they stood still is acknowledged at once. */
+/** Requests queued during the pause complete at once. */
 const PUTS_WITHIN_MS = 1000;
 const LOOK_EVERY_MS = 5;
 
 const TIMEOUT_MS = 500;
-/** In nobody's account. */
+/** Outside the workload's keys. */
 const KEY = "drillbook/fault/between-commits";
 
 export interface BetweenCommitsOptions extends Pick<FaultContext, "cluster" | "run"> {
@@ -56,9 +50,8 @@ interface Quiet {
 }
 
 /**
- * Kills all of them at such an instant (SIGKILL), and waits for their end. In each round that it takes they are paused before
- * that for about half a second (SIGSTOP, SIGCONT).
- * @throws DrillError `environment` when there is no such instant in time.
+ * Kills the members between two commits (SIGKILL) and waits for them to exit. Each attempt pauses them for about 0.5 s.
+ * @throws DrillError `environment` on timeout.
  */
 export async function killBetweenCommits(
   members: readonly ClusterNode[],
@@ -78,7 +71,7 @@ export async function killBetweenCommits(
   );
 }
 
-/** Pauses all of them. @returns whether it is at such an instant. */
+/** Pauses all members. Returns whether they stopped between commits. */
 async function standBetweenCommits(members: readonly ClusterNode[], options: BetweenCommitsOptions): Promise<boolean> {
   const { clock, signal } = options.run;
   await signalAll(members, "SIGSTOP");
@@ -100,7 +93,7 @@ async function standBetweenCommits(members: readonly ClusterNode[], options: Bet
   return true;
 }
 
-/** Lets it run while the others stand still. @returns null when it commits to the last, or does not tell what it has applied. */
+/** Resumes one member only. Returns null if it keeps committing or does not report its progress. */
 async function commitAlone(member: ClusterNode, { cluster, run }: BetweenCommitsOptions): Promise<Quiet | null> {
   await signalAll([member], "SIGCONT");
   await run.clock.sleep(COMMITS_WITHIN_MS, run.signal);
@@ -113,7 +106,7 @@ async function commitAlone(member: ClusterNode, { cluster, run }: BetweenCommits
   return { member, revision: BigInt(revision), writtenNs };
 }
 
-/** Whether so much was acknowledged in time that no file has. Where no client writes, a write of our own is what is at stake. */
+/** Whether enough uncommitted puts were acknowledged in time. Without a workload, the fault writes one itself. */
 async function acknowledgedBeyond(
   quiet: readonly Quiet[],
   { clients, cluster, run }: BetweenCommitsOptions,
@@ -132,7 +125,7 @@ async function acknowledgedBeyond(
   return false;
 }
 
-/** A write takes some milliseconds, on a busy machine some tens. What piled up in a second without a leader takes longer. */
+/** Writes take tens of milliseconds at most, unless there is a backlog. */
 const CALM_MS = 200;
 const IN_A_ROW = 5;
 const EVERY_MS = 50;
@@ -140,9 +133,8 @@ const CALM_WITHIN_MS = 30_000;
 const CALM_TIMEOUT_MS = 1000;
 
 /**
- * Writes through each of them until several writes in a row were acknowledged quickly. A member that acknowledges one has applied
- * all that came before it.
- * @throws DrillError `environment` when that does not come.
+ * Waits for the backlog to drain: several fast writes in a row through each member.
+ * @throws DrillError `environment` on timeout.
  */
 async function untilCalm(
   members: readonly ClusterNode[],
@@ -168,8 +160,8 @@ async function untilCalm(
 }
 
 /**
- * When the database file was last written to: equal, nobody wrote to it in between. What a member has applied it writes there every 100 ms
- * (`batchInterval` in server/storage/backend/backend.go; up to 3.5 server/mvcc/backend), and not before.
+ * The database's mtime. etcd commits every 100 ms (`batchInterval` in server/storage/backend/backend.go; up to 3.5
+ * server/mvcc/backend).
  */
 async function lastWritten(node: ClusterNode): Promise<bigint> {
   const { mtimeNs } = await stat(databaseOf(node), { bigint: true });
@@ -180,9 +172,8 @@ async function lastWritten(node: ClusterNode): Promise<bigint> {
 const READ_WITHIN_MS = 30_000;
 
 /**
- * Up to which revision the file holds everything, by the operator's own program, of a copy since the member has locked it.
- * Nobody may write to it meanwhile.
- * @throws DrillError `environment` when it does not tell.
+ * The database file's revision, read from a copy because the member locks the file. The member must not write meanwhile.
+ * @throws DrillError `environment` if it cannot be read.
  */
 async function revisionInFile(node: ClusterNode, options: Pick<FaultContext, "cluster" | "run">): Promise<bigint> {
   const name = `database-of-${node.name}`;

@@ -1,19 +1,19 @@
-/** What is written while a fault is injected: by the workload's clients, and by the fault itself. */
+/** Writes during an injection: the workload's and the fault's own. */
 import { formatMs, type DrillError } from "../core/index.ts";
 import type { ClusterNode } from "../system/index.ts";
 import type { FaultContext } from "./define-fault.ts";
 import { failed } from "./steps.ts";
 
-/** What the workload's clients were acknowledged, from when it was begun until it is disposed. */
+/** Counts the workload's acknowledged puts until disposed. */
 export interface ClientWrites extends Disposable {
   readonly areThere: boolean;
-  /** How many acknowledged puts are on record that are later than this revision. */
+  /** Puts after this revision. */
   readonly putsBeyond: (revision: bigint) => number;
-  /** How many acknowledged puts are on record that were sent at this instant of the run's clock or later. */
+  /** Puts sent at or after this time on the run's clock. */
   readonly putsSentSince: (atMs: number) => number;
 }
 
-/** Begins to listen. Where there is no feed there are no clients. */
+/** Starts counting. No feed means no workload. */
 export function clientWrites({ feed }: Pick<FaultContext, "feed">): ClientWrites {
   const puts: { readonly sentAtMs: number; readonly revision: string | null }[] = [];
   const listening = feed?.subscribe((entry) => {
@@ -28,12 +28,12 @@ export function clientWrites({ feed }: Pick<FaultContext, "feed">): ClientWrites
 }
 
 const LOOK_EVERY_MS = 50;
-/** So many writes take ten seconds or two; a new leader takes some seconds more. */
+/** The writes take 10 to 20 s, plus a possible election. */
 const WRITTEN_WITHIN_MS = 60_000;
 
 /**
- * Waits until the clients, where there are any, were acknowledged so many puts that they sent from now on.
- * @throws DrillError `environment` when it takes too long: the members must serve for this disaster.
+ * Waits until the workload, if any, has this many new puts acknowledged.
+ * @throws DrillError `environment` on timeout.
  */
 export async function untilClientsWrote(
   puts: number,
@@ -48,13 +48,10 @@ export async function untilClientsWrote(
   }
 }
 
-/**
- * What the fault writes beside the clients, so that dqlite's files go on to new ones: more than a snapshot's threshold of 1024 entries
- * (dqlite src/server.c), and more than one segment of 8 MiB.
- */
+/** Enough to rotate dqlite's files: above the snapshot threshold of 1024 entries (dqlite src/server.c) and one 8 MiB segment. */
 export const FILLER = { writes: 1200, valueBytes: 10_000 } as const;
 
-/** In nobody's account. */
+/** Outside the workload's keys. */
 export const FILLER_KEY = "drillbook/fill";
 
 /** The same few keys are overwritten: the log grows by that, and the database does not. */
@@ -62,8 +59,8 @@ const KEYS = 16;
 const TIMEOUT_MS = 5000;
 
 /**
- * Writes through these members; one that is not acknowledged is written again through the next.
- * @throws DrillError `environment` when it takes too long: the members must serve for this disaster.
+ * Writes filler data, retrying on the next member.
+ * @throws DrillError `environment` on timeout.
  */
 export async function fillStore(
   writes: number,

@@ -29,7 +29,7 @@ export function crashLoop({ target }: { readonly target: "one" | "majority" }): 
     inject: async ({ nodes }) =>
       Promise.all(
         nodes.map(async (node) => {
-          // A new file in the old one's place: into the old one the member would still write.
+          // Replaces the file, because the member could still write to the old inode.
           const database = databaseOf(node);
           await writeFile(`${database}.garbage`, randomFillSync(Buffer.alloc(GARBAGE_BYTES)));
           await rename(`${database}.garbage`, database);

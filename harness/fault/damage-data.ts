@@ -1,7 +1,4 @@
-/**
- * The data of one etcd member is damaged: its process is killed, its files are damaged, and it is started again, as a machine in
- * good order does.
- */
+/** Kills one etcd member, corrupts its files and restarts it. */
 import { createHash } from "node:crypto";
 import { readFile, rm, stat, truncate } from "node:fs/promises";
 import { DrillError } from "../core/index.ts";
@@ -52,7 +49,7 @@ export function damageData({ how, target }: DamageOptions): Fault {
       await killAll(nodes);
       await damage(how, node, planted?.value ?? "");
       await node.machine.start(node.process, "fault");
-      // A changed value is served as if nothing were; of the rest, one that goes on is the witness's to tell of.
+      // A changed value does not crash the member. For other damage, the probes report a member that keeps running.
       if (planted === null) await endsByItself(node, context);
     },
     symptoms,
@@ -60,7 +57,7 @@ export function damageData({ how, target }: DamageOptions): Fault {
 }
 
 interface Damaged extends ChosenTarget {
-  /** The value that is changed; null where files are damaged otherwise. */
+  /** Null unless the damage is `changed-value`. */
   readonly planted: PlantedValue | null;
   /** The files when the fault was armed. */
   readonly whole: Files;
@@ -138,10 +135,10 @@ async function changeValue(file: string, value: Buffer): Promise<void> {
   for (let at = content.indexOf(value); at >= 0; at = content.indexOf(value, at + 1)) await changeByte(file, at);
 }
 
-/** Long enough that the middle of a record is its data and not its head, which would make it another kind of damage. */
+/** Ensures that the middle byte is payload and not header. */
 const RECORD_AT_LEAST_BYTES = 64;
 
-/** The last one of the first quarter: whole records lie before and after it, so nobody can take it for one that was being written. */
+/** Picks a record a quarter into the log, so that the damage cannot pass for a torn write. */
 async function changeRecord(node: ClusterNode): Promise<void> {
   const file = (await logSegmentsOf(node)).at(-1);
   if (file === undefined) throw new DrillError("harness", "fault", `${node.name} has no write-ahead log`);
@@ -169,7 +166,7 @@ async function filesOf(node: ClusterNode): Promise<Files> {
   return { databaseBytes: size, segments, closed: { path, bytes, hash: await hashOf(path, bytes) } };
 }
 
-/** Of so many bytes at the beginning; null when there are not so many. */
+/** Hashes a prefix of the file. Null if the file is shorter. */
 async function hashOf(path: string, bytes: number): Promise<string | null> {
   const content = await readFile(path).catch(() => null);
   if (content === null || content.length < bytes) return null;
@@ -188,7 +185,7 @@ function served(
   };
 }
 
-/** The value as the member itself holds it. Nobody writes the key but the fault, and once. */
+/** A local read. Only the fault writes this key, once. */
 async function anotherValue(
   { name }: ClusterNode,
   { key, value }: PlantedValue,

@@ -1,7 +1,4 @@
-/**
- * All members of a dqlite cluster end, and the files of one are damaged while it is down: the disaster before which people ask which of the
- * folders can be trusted.
- */
+/** Stops all dqlite members and corrupts one member's files, so the operator must work out which folder to trust. */
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -30,14 +27,14 @@ export interface DamagedWhileDownOptions {
   /** Whose files are damaged. */
   readonly target: SingleTarget;
   readonly damage: StoreDamage;
-  /** How all members end. One that is stopped closes its open segments. */
+  /** A graceful stop closes the open segments. */
   readonly endsBy: Ending;
   /**
-   * Whether more is written until the file that is damaged is one that a copy of another member's folder would leave as it is (`undoneByCopy`).
-   * Without it chance decides whether a runbook that unpacks such a copy and takes nothing away heals the damage. Default: no.
+   * Keeps writing until the damage would survive unpacking another member's folder over it (`undoneByCopy`). Otherwise that is
+   * down to chance. Default: false.
    */
   readonly outlastsCopy?: boolean;
-  /** After this all members are started, the damaged one too, as machines do whose power comes back. Default: nobody starts them. */
+  /** Restarts all members after this duration. Default: never. */
   readonly lasts?: { readonly forMs: number };
 }
 
@@ -47,11 +44,11 @@ const SYMPTOMS = {
   truncated: { name: "is-shorter", words: "shorter" },
 } as const;
 
-/** Ends all members, damages the files of one, and starts all of them again where it is to end by itself. */
+/** Stops all members, corrupts one, and restarts them if `lasts` is set. */
 export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
   const { damage, endsBy, lasts = null, outlastsCopy = false, target } = options;
   const { file, how } = partsOf(damage);
-  // Segments that are open are there from the first write on; a closed one and a snapshot take many.
+  // Closed segments and snapshots only exist after many writes.
   const takesMany = file !== "open-segment" && file !== "metadata";
   const apart = outlastsCopy ? ", in a file that a copy of another member's would neither replace nor outrank" : "";
   const then = lasts === null ? "" : `; after ${formatMs(lasts.forMs)} all are started`;
@@ -87,14 +84,14 @@ export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
   });
 }
 
-/** Acknowledged writes of the clients behind the filler's: so that some of them are in the end of the log. */
+/** Written after the filler, so that the log's tail holds workload data. */
 const CLIENT_WRITES = 40;
-/** More writes of the filler at a time, where what they left is not cut as it must be: less than half a segment of 8 MiB. */
+/** Extra filler per round, under half an 8 MiB segment. */
 const WRITES_MORE = 300;
 /** Some five snapshots more: with two followers each has the later one half the time. */
 const ROUNDS_MORE = 16;
 
-/** @param undone why the damage would not outlast a copy yet; null: it would. */
+/** @param undone why a copy would still repair the damage, or null. */
 async function writeBefore(
   members: readonly ClusterNode[],
   undone: () => Promise<string | null>,
@@ -104,7 +101,7 @@ async function writeBefore(
   for (let round = 0; ; round++) {
     await fillStore(round === 0 ? FILLER.writes : WRITES_MORE, members, context);
     let why = await undone();
-    // What the others are just about to write is there when the clients have written, too.
+    // Waiting for client writes lets the other members finish their pending files.
     if (why === null) {
       await untilClientsWrote(CLIENT_WRITES, clients, context);
       why = await undone();
@@ -121,7 +118,7 @@ function cutAlike(seen: string): DrillError {
 
 /** A member's files, compared with how they were. */
 export interface ComparedFiles {
-  /** Called when no process writes to them any more, and before anything is damaged: until then they change by themselves. */
+  /** Takes the baseline. Call it after the member stops and before the damage. */
   remember(): Promise<void>;
   look(): Promise<Observation>;
 }
@@ -133,7 +130,7 @@ export function comparedFiles(damage: StoreDamage, node: ClusterNode): ComparedF
   return {
     remember: async () => void (whole = await filesOf(node, file, null)),
     look: async () => {
-      // Before the injection, twice in a row: what changes by itself would show.
+      // Before the injection, compares two consecutive reads to catch unrelated changes.
       const before = whole ?? (await filesOf(node, file, null));
       const now = await filesOf(node, file, before);
       const hit = [...before].flatMap(([name, then]) => (isHit(how, then, now.get(name)) ? [name] : []));
@@ -145,15 +142,15 @@ export function comparedFiles(damage: StoreDamage, node: ClusterNode): ComparedF
 
 interface FileState {
   readonly bytes: number;
-  /** How much of it is written for good: what comes later is added behind. */
+  /** Length of the immutable prefix. */
   readonly writtenBytes: number;
-  /** Of that much. */
+  /** Hash of that prefix. */
   readonly hash: string;
 }
 
 type Files = ReadonlyMap<string, FileState>;
 
-/** As they are now; hashes are of as much as was written before. */
+/** Hashes only the prefixes known from the baseline. */
 async function filesOf(node: ClusterNode, file: StoreFile, before: Files | null): Promise<Files> {
   const files = new Map<string, FileState>();
   for (const name of await storeFilesOf(node, file)) {

@@ -1,7 +1,6 @@
 /**
- * Makes a fault of what is special about it: whom it hits, what it does to them, and the symptoms that prove it. What all
- * have in common is here: the record, the check right before the injection, and probing before and after it.
- * runbook/ must not import this folder: a runbook may not know the fault (law 8).
+ * Builds a fault from its targets, injection and symptoms, and adds recording and probing. runbook/ must not import this
+ * folder, because a runbook must not know the fault (law 8).
  */
 import { messageOf, type RunContext } from "../core/index.ts";
 import type { FaultEntry, LedgerFeed, MemberView, Recorder, RecoveryPointPlan } from "../ledger/index.ts";
@@ -9,31 +8,31 @@ import type { Capability } from "../substrate/index.ts";
 import type { Cluster, RoleBinder } from "../system/index.ts";
 import { assertStillFits, type ChosenTargets } from "./targets.ts";
 
-/** What is broken on purpose. */
+/** An injectable failure. */
 export interface Fault {
   readonly id: string;
   /** One sentence: what is broken, for the report. */
   readonly effect: string;
   /** What must be seen after the injection and must not be seen before it. */
   readonly symptoms: readonly string[];
-  /** What the substrate must be able to do for it; left out: nothing that not every one can. Without it the drill is skipped. */
+  /** Required substrate capabilities. The drill is skipped without them. Default: none. */
   readonly needs?: readonly Capability[];
-  /** Why nobody can start what it stops, so that the control restart-only has nothing to do. Left out: somebody can. */
+  /** Why the stopped members cannot be restarted, if so. The restart-only control then does not apply. */
   readonly nothingToStart?: string;
   /** The nodes that it names, to be checked before the cluster starts. */
   readonly nodes?: readonly string[];
   /** Its symptoms may take longer than the alert. The runbook waits for them, since it would remove them. */
   readonly hasSlowSymptoms?: boolean;
-  /** What a drill of this fault has, unless it says otherwise. */
+  /** Defaults for drills that use this fault. */
   readonly drillDefaults?: {
     readonly roles: RoleBinder;
     readonly detection: { readonly kind: "no-member-serves" };
     readonly recoveryPoint: RecoveryPointPlan;
   };
-  /** The roles that nodes will have after it, for a backup that is made on one of them. Left out: the seed decides. */
+  /** The roles that nodes will have after the fault, for placing a backup. Omitted if they depend on the seed. */
   readonly foreseenRoles?: RoleBinder;
   /**
-   * Resolves targets from what the members say now, takes responsibility, breaks nothing.
+   * Resolves the targets from the current cluster state. Changes nothing.
    * @throws DrillError `harness` when the targets cannot be resolved (e.g. there is no leader).
    */
   arm(context: FaultContext): Promise<ArmedFault>;
@@ -42,43 +41,43 @@ export interface Fault {
 /** What a fault has to work with. */
 export interface FaultContext {
   readonly cluster: Cluster;
-  /** See System; left out: etcd's default. */
+  /** See System; if omitted: etcd's default. */
   readonly electionTimeoutMs?: number;
   readonly run: RunContext;
   readonly recorder: Recorder;
-  /** What goes on record meanwhile, for a fault that has to meet an instant; left out: nobody writes but the fault. */
+  /** Live ledger entries, for timing the injection. Omitted without a workload. */
   readonly feed?: LedgerFeed;
   /** A fresh view of each node. */
   readonly views: readonly MemberView[];
 }
 
-/** A fault that may be injected. Disposing takes back what would outlast the drill. */
+/** A fault ready to inject. Disposing reverts anything that would outlive the drill. */
 export interface ArmedFault extends AsyncDisposable {
   readonly targets: readonly string[];
-  /** All that it may touch, one line each; printed before it is injected. */
+  /** Affected resources, one per line, printed before the injection. */
   readonly touches: readonly string[];
-  /** What it leaves of lost members when it is injected, for the last phase of the drill; null: nothing. */
+  /** Data of lost members to restart in the last phase, if any. */
   readonly oldData: OldData | null;
-  /** How long it lasts; null: for good. */
+  /** Null for a permanent fault. */
   readonly lasts: Lasting | null;
-  /** Records `injecting` (flushed) before the first touch and `injected` after the last. */
+  /** Records `injecting` (flushed) before the first change and `injected` after the last. */
   inject(): Promise<void>;
   /** Probes for each symptom once and records what was seen. Never throws for that. */
   observe(when: "before" | "after"): Promise<void>;
 }
 
-/** A fault that ends by itself: the drill ends it at its time, as the scenario declares. That is not the harness healing. */
+/** A temporary fault. Lifting it on schedule does not count as harness intervention. */
 export interface Lasting {
   /** Counted from when the injection was over. */
   readonly forMs: number;
-  /** Ends it. Records `lifting` (flushed) before the first touch and `lifted` after the last. Called once. */
+  /** Called once. Records `lifting` (flushed) before the first change and `lifted` after the last. */
   lift(): Promise<void>;
 }
 
 /** What the last phase of the drill brings back (drill/old-data.ts), when the recovery has been judged. */
 export type OldData = SetAsideData | DataInPlace;
 
-/** The data of one lost member, out of everybody's reach until the drill brings it back, and how it used to be started. */
+/** A lost member's data and configuration, hidden until the last phase. */
 export interface SetAsideData {
   readonly kind: "set-aside";
   readonly node: string;
@@ -88,16 +87,13 @@ export interface SetAsideData {
   readonly configuration: string;
 }
 
-/**
- * Machines that are dark: until the last phase nobody can start anything on them. Then all of them start at once what their
- * units say, with the data that they have, as machines do whose power comes back.
- */
+/** Machines that stay powered off until the last phase, then boot together with their old data. */
 export interface DataInPlace {
   readonly kind: "in-place";
   readonly nodes: readonly string[];
 }
 
-/** What was seen of a symptom, and in words. Null: nobody could look. */
+/** A probe result with its description. Null means that the probe failed. */
 export interface Observation {
   readonly seen: boolean | null;
   readonly detail: string;
@@ -107,7 +103,7 @@ export interface ProbeContext extends FaultContext {
   readonly when: "before" | "after";
 }
 
-/** Looks for one symptom. It shares nothing with the injector but the names (law 3), and may throw when it cannot look. */
+/** Checks one symptom, independently of the injector (law 3). May throw if it cannot observe. */
 export type Probe<T> = (targets: T, context: ProbeContext) => Promise<Observation>;
 
 export interface FaultDefinition<T extends ChosenTargets> extends Pick<
@@ -116,15 +112,15 @@ export interface FaultDefinition<T extends ChosenTargets> extends Pick<
 > {
   /** Chooses the nodes that are hit, with whatever else the injection and the probes must know. Breaks nothing. */
   readonly choose: (context: FaultContext) => T | Promise<T>;
-  /** All that it may touch, one line each; printed before the injection. */
+  /** Affected resources, one per line, printed before the injection. */
   readonly touches: (targets: T) => readonly string[];
-  /** Waits for the instant at which it can be injected. Left out: any will do. */
+  /** Waits for the right moment to inject. Default: no wait. */
   readonly ready?: (targets: T, context: FaultContext) => Promise<unknown>;
   readonly inject: (targets: T, context: FaultContext) => Promise<unknown>;
-  /** After this it ends by itself, by `lift`. Null, or left out: it is for good. */
+  /** Time until `lift` is called. Default: permanent. */
   readonly lasts?: { readonly forMs: number } | null;
   readonly lift?: (targets: T) => Promise<unknown>;
-  /** It is lifted when the drill ends, too, however early: what it changes is outside of the machines. */
+  /** Also lifts the fault at teardown, for changes outside the machines. */
   readonly liftedAtExit?: boolean;
   readonly oldData?: (targets: T) => OldData;
   /** Each is absent before the injection and there after it. */

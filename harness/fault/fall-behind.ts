@@ -1,7 +1,4 @@
-/**
- * One member ends and misses what the others write from then on; then those end, too. So a whole cluster is down, and its folders are not
- * of the same age: the disaster before which people ask which of them is the good one.
- */
+/** Stops one member, then the others after more writes, so the operator must find the freshest data folder. */
 import type { ClusterNode } from "../system/index.ts";
 import { clientWrites, FILLER, FILLER_KEY, fillStore, untilClientsWrote } from "./client-writes.ts";
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
@@ -11,18 +8,18 @@ import { chooseTarget, leadsItself, membersOf, viewsOf } from "./targets.ts";
 
 export interface FallBehindOptions {
   readonly behind: "leader" | "a-follower";
-  /** How the one that falls behind ends, and how the others do. */
+  /** How the stale member and the others stop. */
   readonly endsBy: Ending;
   readonly othersEndBy: Ending;
-  /** `many`: so much is written meanwhile beside the clients' own writes that the store's files go on to new ones. */
+  /** `many` adds enough filler to rotate the store's files. */
   readonly missed: "few" | "many";
 }
 
-/** Acknowledged writes of the clients that the one behind misses: with so many, one that is lost shows, though later writes replace some of their keys. */
+/** Enough missed writes that a loss shows, although some keys are overwritten later. */
 const CLIENT_WRITES = 40;
 const VIEW_TIMEOUT_MS = 5000;
 
-/** So many entries are no matter of a moment: members that run are some milliseconds apart. */
+/** Well above normal replication lag. */
 const ENTRIES_BEHIND = 40n;
 
 /** Ends one member, lets the others write, and ends them. */
@@ -66,7 +63,7 @@ export function fallBehind({ behind, endsBy, missed, othersEndBy }: FallBehindOp
   });
 }
 
-/** One after the other, as one does who stops them by hand, and the leader last: nobody is left then to whom it could hand over. */
+/** Stopping the leader last prevents a leadership transfer. */
 async function leaderLast(nodes: readonly ClusterNode[], context: FaultContext): Promise<readonly ClusterNode[]> {
   const views = await viewsOf(nodes, context, { timeoutMs: VIEW_TIMEOUT_MS });
   const leading = new Set(views.filter(leadsItself).map(({ node }) => node));

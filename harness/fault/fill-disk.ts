@@ -1,7 +1,4 @@
-/**
- * The disk of members is full: something else has taken the room, and what the store had set aside for itself is used up too, by
- * writing.
- */
+/** Fills the members' disks, then writes until the store's preallocated space is gone too. */
 import { execFile } from "node:child_process";
 import { open, rm, stat, statfs, writeFile, type FileHandle } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -15,11 +12,11 @@ import { chooseTargets, effectOn, membersOf, type ChosenTargets, type Targets } 
 
 export interface FillDiskOptions {
   readonly targets: Targets;
-  /** How many large values (512 KiB) are written when the disk is full, at most; it ends with the first that is not acknowledged. */
+  /** Maximum number of 512 KiB writes on the full disk. Stops at the first failure. */
   readonly writes: number;
 }
 
-/** Few, since what counts is the log. */
+/** Few keys suffice, since only the log must grow. */
 const KEYS = 4;
 /** Above what a large value takes on a busy machine. */
 const OPERATION_TIMEOUT_MS = 5000;
@@ -46,24 +43,22 @@ export function fillDisk({ targets, writes }: FillDiskOptions): Fault {
       for (let put = 0; put < writes; put++) {
         run.signal.throwIfAborted();
         const { outcome, reason } = await putLargeValue(client, put % KEYS);
-        // That another write was under way says nothing of the disk.
+        // A conflict with another write does not mean that the disk is full.
         if (outcome !== "acknowledged" && reason !== "locked") break;
       }
-      // A segment that is closed gives back what it did not need.
+      // Closing a segment frees its unused space.
       for (const node of nodes) await fillWithBallast(node);
     },
-    // What fills the disk stays: to remove it is the runbook's.
+    // The runbook must remove the ballast.
     symptoms: DISK_SYMPTOMS,
   });
 }
 
-/** How it is seen. */
 export const DISK_SYMPTOMS: FaultDefinition<ChosenTargets>["symptoms"] = {
   "disks-of-targets-are-full": onAll(isFull),
   "no-file-finds-room-there": onAll(hasNoRoom),
 };
 
-/** The folder that the data folder lies in. */
 function folderOf({ dataDir, machine }: ClusterNode): string {
   return join(machine.disk, dirname(dataDir));
 }
@@ -72,7 +67,7 @@ function ballastOf(node: ClusterNode): string {
   return join(folderOf(node), "ballast");
 }
 
-/** More is no small disk, and filling it would harm this computer. */
+/** Filling a larger disk could harm the host. */
 const MOST_BYTES = 1024 ** 3;
 
 /** @throws DrillError `harness` when the data folder does not lie on a small disk of the node's own. */
@@ -85,14 +80,14 @@ async function assertSmallDisk(node: ClusterNode): Promise<void> {
 }
 
 const CHUNK = Buffer.alloc(256 * 1024, "x");
-/** The last room is taken in parts of a page. */
+/** Takes the remaining space in chunks smaller than a page. */
 const LAST_CHUNK = CHUNK.subarray(0, 4096);
-/** A store that is written to gives room back now and then (a file that is cut or removed), which is taken as well. */
+/** An active store occasionally frees space, so fill repeatedly. */
 const ROUNDS = 100;
 
 /**
- * Writes until there is no room left; what is there already is made larger.
- * @throws DrillError `environment` when the store gives room back faster than it is taken.
+ * Grows the ballast until the disk is full.
+ * @throws DrillError `environment` if the store keeps freeing space.
  */
 async function fillWithBallast(node: ClusterNode): Promise<void> {
   await using file = await open(ballastOf(node), "a");
@@ -118,7 +113,7 @@ function isNoSpace(error: unknown): boolean {
   return error instanceof Error && "code" in error && error.code === "ENOSPC";
 }
 
-/** Seen when it is so of all of them. */
+/** Seen only if seen on every node. */
 function onAll(look: (node: ClusterNode) => Promise<Observation>): Probe<ChosenTargets> {
   return async ({ nodes }) => {
     const all = await Promise.all(nodes.map(look));
@@ -126,17 +121,15 @@ function onAll(look: (node: ClusterNode) => Promise<Observation>): Probe<ChosenT
   };
 }
 
-/** Far less than a store needs to go on (dqlite: 8 MiB at once), far more than is given back while the witness looks. */
+/** Far below what a store needs (dqlite: 8 MiB), far above what it frees during a probe. */
 const ROOM_BYTES = 256 * 1024;
 
-/** By the system's own `df`. */
 async function isFull(node: ClusterNode): Promise<Observation> {
   const { stdout } = await promisify(execFile)("df", ["--output=avail", folderOf(node)]);
   const availableKib = Number(stdout.trim().split("\n").at(-1));
   return { seen: availableKib * 1024 < ROOM_BYTES, detail: `${node.name}: ${availableKib} KiB available` };
 }
 
-/** By a small file of its own. */
 async function hasNoRoom(node: ClusterNode): Promise<Observation> {
   const file = join(folderOf(node), "witness");
   try {

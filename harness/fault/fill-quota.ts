@@ -1,4 +1,4 @@
-/** The space quota is used up: values are overwritten until a member turns a write away for want of space. */
+/** Exhausts etcd's space quota. */
 import { formatMs } from "../core/index.ts";
 import { defineFault, type Fault } from "./define-fault.ts";
 import { allDatabases, LARGE_VALUE_BYTES, LARGE_VALUE_WITHIN_MS, putLargeValue } from "./large-values.ts";
@@ -6,14 +6,14 @@ import { ANSWERS_WITHIN_MS, eventually, PROBE_KEY } from "./probes.ts";
 import { failed } from "./steps.ts";
 import { viewsOf } from "./targets.ts";
 
-/** Few, so that nearly all that fills the database is history, as it is where nobody compacts. */
+/** Few keys, so that the database fills with history, as it does without compaction. */
 const KEYS = 4;
-/** 512 MiB: a quota that is larger is none for a drill of seconds. */
+/** 512 MiB. A larger quota takes too long to fill. */
 const MOST_PUTS = 1024;
 /** The alarm goes through raft: a follower on a slow machine may apply it a little later. */
 const TOLD_WITHIN_MS = 2000;
 
-/** Fills the databases of all members, through one of them, until a write is turned away: the alarm NOSPACE is raised then. */
+/** Overwrites keys until etcd rejects a write and raises NOSPACE. */
 export function fillQuota(): Fault {
   return defineFault({
     id: "fill-quota",

@@ -1,7 +1,4 @@
-/**
- * The members' databases are mostly free pages: values are written, deleted and compacted away. No outage, but what maintenance
- * is for.
- */
+/** Fragments the databases by writing, deleting and compacting. Causes no outage. */
 import type { Attempt } from "../system/index.ts";
 import { defineFault, type Fault } from "./define-fault.ts";
 import { allDatabases, LARGE_VALUE_BYTES, LARGE_VALUE_WITHIN_MS, largeKey, putLargeValue } from "./large-values.ts";
@@ -10,7 +7,7 @@ import { failed, onWorkstation } from "./steps.ts";
 const COMPACT_TIMEOUT_MS = 60_000;
 const ASK_TIMEOUT_MS = 10_000;
 
-/** Leaves each member's database with so much free room in its file: that much is written and deleted again. */
+/** Leaves this much free space in each database file. */
 export function fragment({ freeBytes }: { readonly freeBytes: number }): Fault {
   return defineFault({
     id: "fragment",
@@ -33,7 +30,7 @@ export function fragment({ freeBytes }: { readonly freeBytes: number }): Fault {
           last = BigInt(revision);
         }
       }
-      // All compact, but a call waits only until the member that was asked has done so; and a revision is compacted once.
+      // Compaction only waits for the member that was called, and works once per revision.
       for (const [index, { clientUrl }] of nodes.entries()) {
         const revision = last - BigInt(nodes.length - 1 - index);
         const compaction = `ETCDCTL_ENDPOINTS=${clientUrl} etcdctl compaction --physical --command-timeout=60s ${revision}`;
@@ -41,7 +38,7 @@ export function fragment({ freeBytes }: { readonly freeBytes: number }): Fault {
       }
     },
     symptoms: {
-      // Less than half of every file is in use, as each member tells `etcdctl`, which is not the injector's client.
+      // Under half of each file is in use. Uses `etcdctl` to stay independent of the injector.
       "databases-are-mostly-free": async ({ nodes }, context) => {
         const said = await onWorkstation(context, "etcdctl endpoint status --write-out=json", ASK_TIMEOUT_MS);
         const [sizes, inUse] = [numbersIn(said, "dbSize"), numbersIn(said, "dbSizeInUse")];

@@ -1,3 +1,3 @@
-/** What every fault is. The faults themselves are files beside this one: a scenario imports its own from there. */
+/** The fault interface. Scenarios import each fault from its own file. */
 export type * from "./define-fault.ts";
 export { defineFault, noFault } from "./define-fault.ts";

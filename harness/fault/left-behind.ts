@@ -1,37 +1,31 @@
-/**
- * A member hangs while the others go on without it, so that it lacks what they acknowledge meanwhile; and the look that proves it,
- * by a write through another member and the survivor's own word.
- */
+/** A stale survivor: paused while the other members keep acknowledging writes. */
 import type { ClusterNode } from "../system/index.ts";
 import type { Observation, FaultContext } from "./define-fault.ts";
 import { ANSWERS_WITHIN_MS } from "./probes.ts";
 
 /**
- * How many entries of the log the others go on by. What the leader has sent to it lies in its sockets and is still taken when it
- * goes on: up to 512 messages (`maxInflightMsgs` in server/etcdserver/raft.go). Some more leave no doubt; what has queued up at it
- * for long keeps it from answering for seconds.
+ * Must exceed the 512 messages that can wait in the paused member's sockets (`maxInflightMsgs` in server/etcdserver/raft.go). A
+ * much larger backlog would stall it for seconds.
  */
 const GONE_ON_BY = 700n;
 
-/** With the workload they have gone on so far in three seconds, with the probes alone in seven. */
+/** Takes 3 s with the workload, 7 s with probes only. */
 const HANGS_AT_MOST_MS = 30_000;
 
-/** What is written to prove it; in nobody's account. */
+/** Outside the workload's keys. */
 const KEY = "drillbook/witness/left-behind";
 
 const POLL_MS = 50;
 
-/** The survivor's part of the loss. */
 export interface LeftBehind {
-  /** Makes the survivor hang until the others have gone on for long enough. */
+  /** Pauses the survivor until it lags far enough. */
   hang(): Promise<void>;
-  /** The survivor goes on. */
   goOn(): Promise<void>;
   /** Before: whether it lacks what is written now. After: whether it lacks what was acknowledged while it hung. */
   look(when: "before" | "after"): Promise<Observation>;
 }
 
-/** Touches nothing yet. @param other goes on meanwhile. */
+/** Changes nothing yet. `other` is a member that keeps running. */
 export function leftBehind(
   { machine, name, process }: ClusterNode,
   other: ClusterNode,
@@ -50,7 +44,7 @@ export function leftBehind(
       const untilMs = clock.nowMs() + HANGS_AT_MOST_MS;
       for (let from: bigint | null = null; clock.nowMs() < untilMs; await clock.sleep(POLL_MS, signal)) {
         const { appliedIndex } = await cluster.view(other.name, { timeoutMs: ANSWERS_WITHIN_MS });
-        // A look that fails tells of no progress, and is no beginning to count from.
+        // A failed query is neither progress nor a baseline.
         if (appliedIndex === null) continue;
         from ??= BigInt(appliedIndex);
         if (BigInt(appliedIndex) - from >= GONE_ON_BY) break;
@@ -61,7 +55,7 @@ export function leftBehind(
     look: async (when) => {
       if (when === "before") await write(when);
       if (acknowledged === null) return { seen: null, detail: `nothing was acknowledged through ${other.name}` };
-      // Before, a member that is not left behind gets it within a while. Afterwards it knows of no leader, and nothing more comes.
+      // Before the fault the write arrives shortly. Afterwards there is no leader to send it.
       for (const untilMs = clock.nowMs() + (when === "before" ? ANSWERS_WITHIN_MS : 0); ;) {
         const { revision } = await cluster.view(name, { timeoutMs: ANSWERS_WITHIN_MS });
         const has = revision !== null && BigInt(revision) >= BigInt(acknowledged);

@@ -1,7 +1,4 @@
-/**
- * How good the line of a machine is, measured at both of its ends: datagrams that this computer sends and the machine's kernel counts, and
- * bytes that the machine sends and this computer counts. It knows neither queues nor filters.
- */
+/** The probes measure loss and bandwidth end to end, without reading the injector's queues or filters. */
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, type Socket } from "node:net";
@@ -9,34 +6,32 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Node } from "../substrate/index.ts";
 import { runOn } from "./steps.ts";
 
-/** What is measured, and what ends it. */
 export interface Line {
   readonly machine: Pick<Node, "address" | "name" | "openSession">;
   readonly signal: AbortSignal;
 }
 
-/** The port of the service that takes and says nothing (RFC 863); nobody listens there, and the kernel counts what comes for it. */
+/** The discard port (RFC 863). Nothing listens, so the kernel counts each datagram. */
 const DISCARD = 9;
 const DATAGRAMS = 200;
-/** So many at once find room in every queue. */
+/** A burst that fits in every queue. */
 const AT_ONCE = 20;
 const PAUSE_MS = 2;
-/** What is under way arrives meanwhile. */
+/** Time for packets in flight. */
 const ARRIVES_WITHIN_MS = 200;
 const BLOCK_WITHIN_MS = 15_000;
 
-/** What the machine is to send. */
 export interface Sending {
   readonly bytes: number;
-  /** Where this computer is on the machine's network. */
+  /** Where the host is on the machine's network. */
   readonly harnessAddress: string;
-  /** Counted from the connection. What has not come by then counts as not sent, and the time until then as used for the rest. */
+  /** Counted from the connection. The rate uses only the bytes received by then. */
   readonly withinMs: number;
 }
 
 /**
- * The share (0 to 1) of 200 datagrams to the machine that did not arrive.
- * @throws Error when the machine does not tell.
+ * Packet loss (0 to 1) over 200 datagrams.
+ * @throws Error if the counter is unreadable.
  */
 export async function lostOf({ machine, signal }: Line): Promise<number> {
   const before = await datagramsAt(machine, signal);
@@ -54,8 +49,8 @@ export async function lostOf({ machine, signal }: Line): Promise<number> {
 }
 
 /**
- * How many bits a second come from the machine, when it sends so many bytes as fast as it can.
- * @throws Error when nothing comes.
+ * Outbound bandwidth in bits per second.
+ * @throws Error if nothing arrives.
  */
 export async function rateOf({ machine, signal }: Line, { bytes, harnessAddress, withinMs }: Sending): Promise<number> {
   let received = 0;
@@ -84,17 +79,17 @@ export async function rateOf({ machine, signal }: Line, { bytes, harnessAddress,
     timeoutMs: BLOCK_WITHIN_MS,
   });
   try {
-    // A busy machine takes its time to open a shell; that says nothing of the line.
+    // Shell startup time must not count against the link.
     const enough = connected.promise.then(async () => delay(withinMs, undefined, { signal }));
     await Promise.race([done.promise, enough, sending.then(async () => done.promise)]);
     if (received === 0) throw new Error(`nothing came from ${machine.name}`);
-    // What leaves at once before a queue is full says nothing of the rate, when the rest does not come.
+    // If the rest never arrives, the initial burst would overstate the rate.
     const untilMs = received < bytes ? performance.now() : lastMs;
     return (received * 8) / (Math.max(1, untilMs - firstMs) / 1000);
   } finally {
     for (const socket of sockets) socket.destroy();
     server.close();
-    // What was to be sent and was not waited for.
+    // The sender may still be running.
     await sending.catch(() => {});
   }
 }

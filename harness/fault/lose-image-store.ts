@@ -1,7 +1,6 @@
 /**
- * The image store of one member's machine is deleted: all containers of the machine's own engine, and all images. So does the clean-up that is
- * meant for hosts which are given up (https://github.com/rancher/docs/issues/75), begun on the wrong one; what it goes on with, the folders of
- * the host, stays.
+ * Deletes all containers and images on one machine, like a host cleanup run on the wrong node
+ * (https://github.com/rancher/docs/issues/75). Host folders stay.
  */
 import { DrillError } from "../core/index.ts";
 import { tellEngine, type EngineAddress } from "../substrate/index.ts";
@@ -30,7 +29,7 @@ export function loseImageStore({ target }: { readonly target: SingleTarget }): F
       `${name}: kills and deletes all containers with their anonymous volumes, deletes all images`,
     ],
     inject: async ({ engine, node }, context) => {
-      // By its own signal, so that the record has who ended it.
+      // Signals it first, so that the ledger attributes the exit to the fault.
       await endMember(node, "killed", context);
       await removeAll(engine, ["ps", "--all", "--quiet"], ["rm", "--force", "--volumes"]);
       await removeAll(engine, ["image", "ls", "--quiet"], ["image", "rm", "--force"]);
@@ -43,7 +42,7 @@ export function loseImageStore({ target }: { readonly target: SingleTarget }): F
   });
 }
 
-/** Removes what is listed. An image is listed under each of its names, and goes with the first. */
+/** An image is listed once per tag, and the first removal deletes it. */
 async function removeAll(engine: EngineAddress, list: readonly string[], remove: readonly string[]): Promise<void> {
   const ids = new Set((await tellEngine(engine, list)).split("\n").filter((id) => id !== ""));
   if (ids.size > 0) await tellEngine(engine, [...remove, ...ids]);

@@ -1,7 +1,4 @@
-/**
- * Members are lost for good with all that they held: their disks, or the whole machines. Where a machine is lost, a new one stands
- * at the old address, with programs and nothing else, as whoever runs the place would order it.
- */
+/** Permanent loss of disks or machines. A replacement machine has the old address and only the programs. */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { ClusterNode } from "../system/index.ts";
@@ -38,7 +35,7 @@ export function loseMachines({ targets }: { readonly targets: Targets }): Fault 
     touches: ({ nodes }) =>
       nodes.map(({ name }) => `${name}: deletes the machine with its disk; a new one gets its address`),
     inject: async ({ nodes }) => {
-      // All processes first: those that are left must not take writes while a machine is being deleted.
+      // Kills all first, so that none accepts writes while another machine is being deleted.
       await killAll(nodes);
       await Promise.all(
         nodes.map(async ({ machine }) => {
@@ -51,7 +48,7 @@ export function loseMachines({ targets }: { readonly targets: Targets }): Fault 
   });
 }
 
-/** Seen when it is so of all of them; not known when it is not known of one and so of the others. */
+/** Three-valued AND over the observations. */
 function allOf(isSo: (node: ClusterNode) => Promise<boolean | null>): Probe<ChosenTargets> {
   return async ({ nodes }) => {
     const found = await Promise.all(nodes.map(isSo));
@@ -71,7 +68,7 @@ const GONE: FaultDefinition<ChosenTargets>["symptoms"] = {
   }),
 };
 
-/** Neither data nor configuration of the cluster is on its disk, nor anything in the home of who works on it; and its engine, where it has one, has no container. */
+/** No cluster data, configuration, home files or containers. */
 async function holdsProgramsOnly(node: ClusterNode): Promise<boolean | null> {
   const { configuration, dataDir, machine } = node;
   const inHome = (await readdir(join(machine.disk, "root"))).filter((name) => !name.startsWith("."));

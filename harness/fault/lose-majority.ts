@@ -1,4 +1,4 @@
-/** A majority of the members is lost for good, with its data or on dark machines, and nothing was told to anybody first. */
+/** Sudden, permanent loss of a majority: either its data is gone or its machines stay off. */
 import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
 import { leaderAndReplacements, survivorAndReplacements, type ClusterNode } from "../system/index.ts";
@@ -25,8 +25,8 @@ import { chooseTarget, electedWithinMs, membersOf, type ChosenTargets } from "./
 
 export interface LoseMajorityOptions {
   /**
-   * Which member is among those that are left, as the members say when the fault is armed. `stalest`: a follower that hangs
-   * for some seconds before the others are lost, so that it lacks what they acknowledged meanwhile.
+   * The surviving member, by its role when the fault is armed. `stalest` is a follower that is paused first and misses some
+   * writes.
    */
   readonly survivor: "leader" | "a-follower" | "stalest";
 }
@@ -57,7 +57,7 @@ export function loseMajority({ survivor: word }: LoseMajorityOptions): Fault {
       }),
       ...(behind === null ? [] : [`${survivor.name}: stops ${survivor.process} (SIGSTOP) until the others are gone`]),
     ],
-    // Not destroyed but taken away: at the end of the drill it comes back (drill/old-data.ts).
+    // Only moved aside, since drill/old-data.ts restores it at the end.
     oldData: ({ configuration, first: { name } }) => ({
       kind: "set-aside",
       node: name,
@@ -86,7 +86,7 @@ export function loseMajority({ survivor: word }: LoseMajorityOptions): Fault {
       },
       ...(isStalest && {
         "survivor-lacks-what-was-acknowledged": async (lost, context) => {
-          // Only when it knows of no leader any more, nothing more reaches it.
+          // Entries can still arrive until it has lost its leader.
           await noQuorum["survivor-has-no-leader"]?.(lost, context);
           return lost.behind?.look(context.when) ?? { seen: null, detail: "" };
         },
@@ -102,9 +102,8 @@ export function loseMajority({ survivor: word }: LoseMajorityOptions): Fault {
 }
 
 /**
- * Kills a majority of the members, the survivor not among them (SIGKILL: what the system has taken over to write is written,
- * unlike in a power loss), and leaves everything on their disks. Nobody can start them until the very end of the drill; then they
- * come back as they were (drill/old-data.ts).
+ * Kills a majority and keeps its disks. Unlike a power loss, SIGKILL preserves the page cache. The members cannot start until
+ * the old-data phase (drill/old-data.ts).
  */
 export function majorityGoesDark({ survivor }: { readonly survivor: "leader" | "a-follower" }): Fault {
   return defineFault<LostMajority>({
@@ -132,14 +131,13 @@ interface LostMajority extends ChosenTargets {
 interface LostWithData extends LostMajority {
   /** Of the first one, when the fault was armed. */
   readonly configuration: string;
-  /** Null: the survivor is not to lack anything. */
+  /** Null unless the survivor must be stale. */
   readonly behind: LeftBehind | null;
 }
 
 /**
- * So many members that those left are no majority, the survivor not among them, in the order of the nodes: of three two, of two
- * one. A spare has no member to lose.
- * @throws DrillError `harness` when nobody else can be lost, because the cluster has one member.
+ * The first members, except the survivor, whose loss breaks quorum.
+ * @throws DrillError `harness` for a single-member cluster.
  */
 function majorityWithout(word: "leader" | "a-follower", context: FaultContext): LostMajority {
   const { node: survivor, role } = chooseTarget(word, context);
@@ -159,16 +157,14 @@ function majorityWithout(word: "leader" | "a-follower", context: FaultContext): 
 }
 
 /**
- * A leader checks once in an election time-out whether a majority was heard of since the last check (go.etcd.io/raft v3.6.0, raft.go,
- * tickHeartbeat and MsgCheckQuorum). The check after the loss may still count what was heard before it, so that the leader steps down within
- * two. The wait is over before the earliest detection, which takes three, because the runbook stops the survivor.
+ * A leader checks its quorum once per election timeout, so it steps down within two (go.etcd.io/raft v3.6.0, raft.go,
+ * tickHeartbeat and MsgCheckQuorum). The wait must end before the alert at three, because the runbook stops the survivor.
  */
 const STEPS_DOWN_LATE_MS = 400;
-/** A survivor that hung first works off what has queued up at it; its drill has an alert that comes later. */
+/** A paused survivor drains its backlog first. Its drill alerts later. */
 const STEPS_DOWN_AFTER_HANGING_LATE_MS = 2400;
 const VIEW_TIMEOUT_MS = 500;
 
-/** The survivor has no quorum. */
 function withoutQuorum(lateMs: number): FaultDefinition<LostMajority>["symptoms"] {
   return {
     "survivor-has-no-leader": async ({ survivor }, context) =>

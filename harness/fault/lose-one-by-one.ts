@@ -1,7 +1,6 @@
 /**
- * The members are killed one after another, until none is left, and then all started again, as machines do that come back.
- * After each loss nothing is done for a while, so that what is left of the service can be seen
- * (integrity/checks/service.ts).
+ * Kills the members one by one, measures the remaining service after each loss (integrity/checks/service.ts), then restarts
+ * all.
  */
 import type { MemberView } from "../ledger/index.ts";
 import { startServiceReads, type ClusterNode } from "../system/index.ts";
@@ -12,7 +11,7 @@ import { electedWithinMs, viewsOf } from "./targets.ts";
 
 const FAULT_ID = "lose-one-by-one";
 
-/** The last members stay down this long: the witness looks meanwhile, which takes milliseconds. */
+/** Leaves time for the probes, which take milliseconds. */
 const DOWN_MS = 1500;
 
 /** Enough for five reads of each kind and fifty writes through each member, and for one of each to be given up. */
@@ -22,13 +21,13 @@ const SETTLES_LATE_MS = 13_000;
 const LOOK_EVERY_MS = 50;
 const VIEW_TIMEOUT_MS = 500;
 
-/** Kills every member, in an order of the seed's, and starts all of them again. */
+/** Kills every member in seeded random order, then restarts all. */
 export function loseOneByOne(): Fault {
   return defineFault({
     id: FAULT_ID,
     effect: "the members are killed one after another until none is left; then all are started again",
     choose: ({ cluster, run }) => {
-      // By the seed alone, so that a leader is among those that go early in some runs, and among the last in others.
+      // Ignores roles, so that the leader dies early in some runs and late in others.
       const random = run.random.fork(FAULT_ID);
       const ranked = cluster.nodes.map((node) => ({ node, rank: random.next() }));
       const nodes = ranked.toSorted((a, b) => a.rank - b.rank).map(({ node }) => node);
@@ -53,10 +52,7 @@ export function loseOneByOne(): Fault {
   });
 }
 
-/**
- * Waits until those that are left say the same: with a quorum that one of them leads, without that nobody does. If they
- * never do, the stretch begins all the same: what is seen in it will show it.
- */
+/** Waits until the survivors agree on a leader, or on none without quorum. On timeout the measurement starts anyway. */
 async function settled(left: readonly ClusterNode[], context: FaultContext): Promise<void> {
   const { cluster, run } = context;
   const hasQuorum = left.length > cluster.nodes.length / 2;

@@ -11,7 +11,7 @@ export function databaseOf({ dataDir, machine }: ClusterNode): string {
   return join(machine.disk, dataDir, "member", "snap", "db");
 }
 
-/** Absolute paths of the segments of the member's write-ahead log, the oldest first; those prepared for later are none. */
+/** Absolute paths of the WAL segments, oldest first, without preallocated ones. */
 export async function logSegmentsOf({ dataDir, machine }: ClusterNode): Promise<readonly string[]> {
   const folder = join(machine.disk, dataDir, "member", "wal");
   const names = (await readdir(folder)).filter((name) => name.endsWith(".wal"));
@@ -47,7 +47,7 @@ export function logRecords(segment: Buffer): readonly LogRecord[] {
   return records;
 }
 
-/** How many bytes of a file that is allocated ahead are written, up to the last one that is not zero. */
+/** The length of a preallocated file without its trailing zeros. */
 export function writtenBytes(content: Buffer): number {
   let end = content.length;
   while (end > 0 && content[end - 1] === 0) end--;

@@ -1,7 +1,6 @@
 /**
- * Faults of the network between members: some are cut off from all others, while the clients of the harness still reach every one.
- * The probes connect from a shell on each node, read the kernel's table of connections there, and ask the members for their
- * leader. They know neither routes nor neighbours.
+ * Network partitions between members. Clients still reach every member. The probes test connections and leadership, and never
+ * read the injector's routes or neighbour tables.
  */
 import type { NodeNetwork } from "../substrate/index.ts";
 import type { ClusterNode } from "../system/index.ts";
@@ -25,7 +24,7 @@ export interface PartitionOptions {
   /** Each of them is cut off from every other node, and so from the other targets. */
   readonly targets: Targets;
   readonly manner: PartitionManner;
-  /** After this the fault ends by itself. Null: it is for good, as far as the drill lasts. */
+  /** The fault is lifted after this duration. Null: permanent. */
   readonly lasts: { readonly forMs: number } | null;
 }
 
@@ -60,7 +59,7 @@ export function partition({ lasts, manner, targets }: PartitionOptions): Fault {
     symptoms: {
       "targets-reach-no-other-node": noConnection((from, _to, nodes) => nodes.includes(from)),
       "no-other-node-reaches-the-targets": noConnection((_from, to, nodes) => nodes.includes(to)),
-      // Of a one-way cut: a connection is half open where the request for it arrives and the answer does not get back.
+      // In a one-way partition the SYN arrives but the reply is lost.
       ...(manner === "drop-sent" && {
         "requests-of-the-others-arrive": async ({ nodes }, context) =>
           halfOpen((await surroundings(context)).filter(({ node }) => nodes.includes(node))),
@@ -69,7 +68,7 @@ export function partition({ lasts, manner, targets }: PartitionOptions): Fault {
         "requests-of-the-targets-arrive": async ({ nodes }, context) =>
           halfOpen((await surroundings(context)).filter(({ node }) => !nodes.includes(node))),
       }),
-      // The word says that no quorum is left together.
+      // These targets leave no side with a quorum.
       ...((targets === "majority" || targets === "all") && { "no-member-names-a-leader": leaderless }),
     },
   });
@@ -79,14 +78,14 @@ interface Partition extends ChosenTargets {
   readonly cuts: readonly Cut[];
 }
 
-/** What one node sends to another is to be kept back. */
+/** One blocked direction between two nodes. */
 interface Cut {
   readonly network: NodeNetwork;
   readonly from: string;
   readonly to: ClusterNode;
 }
 
-/** Each pair of nodes of which one or both are targets, in the directions of the manner; no pair twice. */
+/** The directions to block, without duplicates. */
 function cutsOf(
   nodes: readonly ClusterNode[],
   targets: readonly ClusterNode[],
@@ -108,7 +107,7 @@ interface Surroundings {
   readonly halfOpenFrom: readonly string[];
 }
 
-/** All probes of one observation share one look. */
+/** The probes of one observation share a measurement. */
 function oncePerObservation<T>(look: (context: ProbeContext) => Promise<T>): typeof look {
   const looks = new WeakMap<ProbeContext, Promise<T>>();
   return async (context) => {
@@ -123,7 +122,7 @@ const CONNECT_WITHIN_S = 0.8;
 const LOOK_AFTER_S = 0.3;
 const BLOCK_WITHIN_MS = 5000;
 
-/** On each node, in one block: all connections at once, a look at the table while they are being made, and who was reached. */
+/** On each node, connects to all peers in parallel and reads the TCP table meanwhile. */
 async function lookAround({ cluster: { nodes }, run: { signal } }: ProbeContext): Promise<readonly Surroundings[]> {
   return Promise.all(
     nodes.map(async (node) => {
@@ -164,7 +163,7 @@ function connections(
   return { seen: made.length === 0, detail: `connections were made: ${made.join(", ") || "none"}` };
 }
 
-/** Seen when every node at the deaf end has a half open connection from somebody whom it cannot answer. */
+/** Seen when every node that cannot reply has a half-open connection. */
 function halfOpen(deaf: readonly Surroundings[]): Observation {
   return {
     seen: deaf.length > 0 && deaf.every(({ halfOpenFrom }) => halfOpenFrom.length > 0),

@@ -1,4 +1,3 @@
-/** A value that a member's database file holds for good, so that whoever changes it there changes what the member serves. */
 import { readFile } from "node:fs/promises";
 import type { ClusterNode } from "../system/index.ts";
 import type { FaultContext } from "./define-fault.ts";
@@ -18,12 +17,9 @@ const LOOK_EVERY_MS = 50;
 const WRITE_TIMEOUT_MS = 1000;
 
 /**
- * Writes a key, as any client could, through the member, and waits until its database holds the value for good. It is in nobody's
- * account.
- *
- * That the file holds the value is not enough: bbolt writes a transaction's pages first and its meta page after them (tx.go,
- * Commit), and a member that is killed in between begins with the transaction before and takes the value from its log
- * again. So a second key follows: when that is in the file, the first one's transaction was over.
+ * Writes a key outside the workload and waits until it is committed to the database file. bbolt writes the meta page last
+ * (tx.go, Commit), so finding the value is not enough: a kill could roll it back. A second key in the file proves the first
+ * commit.
  * @throws DrillError `environment` when it cannot be written, or is not in the file in time.
  */
 export async function plantValue(
@@ -31,7 +27,7 @@ export async function plantValue(
   { cluster, run }: Pick<FaultContext, "cluster" | "run">,
 ): Promise<PlantedValue> {
   const key = "drillbook/damage/value";
-  // Another one each time: what an earlier one has left in the file must not be taken for it.
+  // Unique, so that remains of an earlier value do not match.
   const name = `${run.runId}, planted at ${run.clock.nowMs()}`;
   const value = `value of ${name}, that is to be changed`;
   const write = async (at: string, text: string): Promise<string> => {

@@ -1,7 +1,4 @@
-/**
- * Probes that several faults share: the kernel's own list of processes, connections and clients of their own. None of them uses
- * what an injector acts by (law 3).
- */
+/** Shared probes. They use /proc and their own connections, never the injector's (law 3). */
 import { lstatSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
 import { get } from "node:http";
@@ -13,7 +10,7 @@ import type { Observation, Probe, ProbeContext } from "./define-fault.ts";
 
 const POLL_MS = 50;
 
-/** After the injection: probes again until the symptom is seen, at most so long. Before it: once. */
+/** Retries after the injection until the symptom appears or time runs out. Probes once before it. */
 export async function eventually(
   { run, when }: ProbeContext,
   withinMs: number,
@@ -26,7 +23,7 @@ export async function eventually(
   }
 }
 
-/** The probes write to this key alone. What they write without a quorum may be committed later, and is in nobody's account. */
+/** Outside the workload's keys, because a probe's write without quorum may commit later. */
 export const PROBE_KEY = "drillbook/witness/write";
 
 /** A healthy member answers within some milliseconds. */
@@ -42,7 +39,7 @@ export async function noWriteThrough(
   return notAcknowledged(await client.put(PROBE_KEY, `${run.runId}/${when}`), what);
 }
 
-/** True when a member was reached and did not acknowledge; of one that was not reached, nothing is known of its quorum. */
+/** True if a reachable member did not acknowledge. An unreachable one proves nothing about quorum. */
 export function notAcknowledged({ outcome, reason }: Attempt, what: string): Observation {
   if (outcome === "acknowledged") return { seen: false, detail: `${what} was acknowledged` };
   if (outcome === "refused") return { seen: null, detail: `${what} did not reach the member (${reason ?? ""})` };
@@ -51,26 +48,25 @@ export function notAcknowledged({ outcome, reason }: Attempt, what: string): Obs
 }
 
 /**
- * The state of the process of this node's member, found among all processes of the kernel: `T` is stopped by a signal, see proc(5).
- * Null: there is no such process.
- * @throws where the kernel shows no processes.
+ * The member's process state from proc(5), e.g. `T` for stopped. Null if it is not running.
+ * @throws if /proc lists no processes.
  */
 async function processState({ mark }: ClusterNode): Promise<string | null> {
   for (const pid of (await readdir("/proc")).filter((name) => /^\d+$/.test(name))) {
-    // A process may end while it is looked at: then its files are gone.
+    // The process may exit during the scan.
     const [command, group] = await Promise.all(
       ["cmdline", "cgroup"].map(async (file) => readFile(`/proc/${pid}/${file}`, "utf8").catch(() => "")),
     );
     if (command?.split("\0").includes(mark) !== true && group?.trimEnd().endsWith(mark) !== true) continue;
     const stat = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => null);
-    // The name of the program stands in parentheses and may hold any character.
+    // The parenthesized program name may contain any character.
     const state = stat?.slice(stat.lastIndexOf(")") + 2, stat.lastIndexOf(")") + 3) ?? null;
     if (state !== null && state !== "Z") return state;
   }
   return null;
 }
 
-/** Seen when no process of it is there. */
+/** Seen when the member has no process. */
 export async function processGone(node: ClusterNode): Promise<Observation> {
   const state = await processState(node);
   if (state === null) return { seen: true, detail: `no process of ${node.name} is there` };
@@ -94,7 +90,7 @@ const processesAre =
 export const processesGone: Probe<{ readonly nodes: readonly ClusterNode[] }> = processesAre(null);
 export const processesPaused: Probe<{ readonly nodes: readonly ClusterNode[] }> = processesAre("T");
 
-/** @throws for anything but an answer: what cannot be looked at is not gone. */
+/** Throws on other errors, since unreadable does not mean missing. */
 export function isThere(path: string): boolean {
   try {
     lstatSync(path);
@@ -105,10 +101,10 @@ export function isThere(path: string): boolean {
   }
 }
 
-/** On one computer a connection is taken or refused at once; on a loaded one, at the address of a container that was made just now, a half second was too short. */
+/** 500 ms was too short for a new container on a loaded host. */
 const CONNECT_WITHIN_MS = 2000;
 
-/** Whether a connection is taken; null when nobody says so or otherwise in time. */
+/** Whether the port accepts a connection. Null if undecided at the timeout. */
 export async function connectionTaken(url: string): Promise<boolean | null> {
   const { hostname, port } = new URL(url);
   const { promise, resolve } = Promise.withResolvers<boolean | null>();
@@ -119,7 +115,7 @@ export async function connectionTaken(url: string): Promise<boolean | null> {
   return promise.finally(() => socket.destroy());
 }
 
-/** Every member is down: nobody takes a connection of clients or of other members. */
+/** No member accepts client or peer connections. */
 export const NOBODY_LISTENS: Readonly<Record<string, Probe<{ readonly nodes: readonly ClusterNode[] }>>> = {
   "nobody-listens-for-clients": async ({ nodes }) => nobodyAt(nodes.map(({ clientUrl }) => clientUrl)),
   "nobody-listens-for-peers": async ({ nodes }) => nobodyAt(nodes.map(({ peerUrl }) => peerUrl)),
@@ -134,16 +130,16 @@ async function nobodyAt(urls: readonly string[]): Promise<Observation> {
   return { seen: true, detail: `connections were refused at ${urls.join(", ")}` };
 }
 
-/** What an engine is asked for (https://docs.docker.com/reference/api/engine): those that do not run, too, and images that only others are made of. */
+/** Includes stopped containers and intermediate images (https://docs.docker.com/reference/api/engine). */
 const LISTS = { containers: "/containers/json?all=true", images: "/images/json?all=true" } as const;
 
 /** A busy engine lists a handful of things within some ten milliseconds. */
 const LISTS_WITHIN_MS = 5000;
 
 /**
- * Whether the engine of the node's machine lists none of these, when it is asked at its socket: an injector tells it by its client.
- * Not known where it has no engine that can be asked.
- * @throws when the engine does not answer in time, or answers that it cannot.
+ * Whether the node's Docker engine lists none of these; unknown without an engine. Uses the socket, since the injector uses the
+ * CLI.
+ * @throws on a timeout or an API error.
  */
 export async function engineListsNone({ machine, name }: ClusterNode, what: keyof typeof LISTS): Promise<Observation> {
   const [, socketPath] = /^unix:\/\/(.+)$/.exec(machine.engine()?.host ?? "") ?? [];

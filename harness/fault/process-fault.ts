@@ -1,4 +1,4 @@
-/** Faults of the members' processes: paused, or killed, for a time or for good. Their data stays. */
+/** Pauses or kills members without touching their data. */
 import { defineFault, type FaultDefinition, type Probe, type Fault } from "./define-fault.ts";
 import { noWriteThrough, processesGone, processesPaused } from "./probes.ts";
 import { killAll, signalAll, startAll } from "./steps.ts";
@@ -6,11 +6,11 @@ import { chooseTargets, effectOn, viewsOf, type ChosenTargets, type Targets } fr
 
 export interface ProcessFaultOptions {
   readonly targets: Targets;
-  /** After this the fault ends by itself. Null: it is for good, as far as the drill lasts. */
+  /** The fault is lifted after this duration. Null: permanent. */
   readonly lasts: { readonly forMs: number } | null;
 }
 
-/** Stops the processes of the targets where they stand (SIGSTOP), as a machine does that hangs; when it ends, they go on. */
+/** Pauses the targets (SIGSTOP) to simulate a hang. Lifting resumes them. */
 export function pause({ lasts, targets }: ProcessFaultOptions): Fault {
   return defineFault({
     id: "pause",
@@ -24,10 +24,7 @@ export function pause({ lasts, targets }: ProcessFaultOptions): Fault {
   });
 }
 
-/**
- * Kills the processes of the targets (SIGKILL: what the system has taken over to write is written, unlike in a power loss);
- * when it ends, they are started again, as a machine in good order does.
- */
+/** Kills the targets. Unlike a power loss, SIGKILL preserves the page cache. Lifting restarts them. */
 export function kill({ lasts, targets }: ProcessFaultOptions): Fault {
   return defineFault({
     id: "kill",

@@ -1,7 +1,4 @@
-/**
- * One member is removed from the cluster while it hangs, as somebody does who takes it for dead; then it goes on. What it
- * finds then is that it was removed.
- */
+/** An operator mistakes a hung member for dead and removes it. Then it resumes. */
 import { DrillError } from "../core/index.ts";
 import type { ClusterNode } from "../system/index.ts";
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
@@ -9,7 +6,7 @@ import { processGone } from "./probes.ts";
 import { endsByItself, onWorkstation } from "./steps.ts";
 import { chooseTarget, targetWords, viewsOf, type SingleTarget } from "./targets.ts";
 
-/** Removes one member while it is paused (SIGSTOP), and lets it go on. One that does not lead costs no election. */
+/** Removes a member while it is paused (SIGSTOP), then resumes it. Choosing a follower avoids an election. */
 export function removePausedMember({ target }: { readonly target: SingleTarget }): Fault {
   return defineFault({
     id: "remove-paused-member",
@@ -25,7 +22,7 @@ export function removePausedMember({ target }: { readonly target: SingleTarget }
       await node.machine.signal(node.process, "SIGSTOP", "fault");
       await removeMember(node, memberId, context);
       await node.machine.signal(node.process, "SIGCONT", "fault");
-      // One that goes on for ever is the witness's to tell of.
+      // The probes report a member that keeps running.
       await endsByItself(node, context);
     },
     symptoms: {
@@ -53,9 +50,9 @@ export function memberIdOf(node: string, { views }: Pick<FaultContext, "views">)
 const REMOVE_WITHIN_MS = 15_000;
 
 /**
- * As somebody does it: by etcdctl, on the workstation, asking the others, again while etcd calls the cluster unhealthy because
- * it is so young. Ids are decimal in a view and hexadecimal there.
- * @throws DrillError `environment` when that takes too long, or something else is said.
+ * Runs `etcdctl member remove` on the workstation, retrying while etcd considers the young cluster unhealthy. etcdctl takes the
+ * id in hex.
+ * @throws DrillError `environment` on timeout or any other error.
  */
 export async function removeMember(node: ClusterNode, memberId: string, context: FaultContext): Promise<void> {
   const others = context.cluster.nodes.filter((one) => one !== node).map((one) => one.clientUrl);

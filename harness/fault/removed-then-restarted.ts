@@ -1,7 +1,6 @@
 /**
- * A member is removed from the cluster in good order, and soon after that the others end all at once and are started again. Some
- * versions of etcd do not survive the second part: the entry that removes the member is applied again, and its peer is not
- * there any more (etcd-io/etcd#13466).
+ * Removes a member, then kills and restarts the others. Some etcd versions panic when they replay the removal
+ * (etcd-io/etcd#13466).
  */
 import { readdir } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -56,7 +55,7 @@ export function removedThenRestarted({ othersPanic, remove }: RemovedThenRestart
       using clients = clientWrites(context);
       const before = await lastSnapshots(others);
       await removeMember(removed, memberId, context);
-      // While the others run: members that are gone tell nobody that it was removed.
+      // The member only learns of its removal while the others are running.
       if (!(await endsByItself(removed, context))) {
         const within = formatMs(ENDS_BY_ITSELF_WITHIN_MS);
         throw failed(`the member of ${remove} was removed and has not ended within ${within}`);
@@ -83,7 +82,10 @@ export function removedThenRestarted({ othersPanic, remove }: RemovedThenRestart
   });
 }
 
-/** By `--snapshot-count` some thousand entries lie between two; the workload and the probes make some hundred a second, with `--rate 50` eighty. */
+/**
+ * Snapshots are a few thousand entries apart (`--snapshot-count`). A drill writes a few hundred per second, or 80 with `--rate
+ * 50`.
+ */
 const TAKEN_WITHIN_MS = 120_000;
 const LOOK_EVERY_MS = 200;
 
@@ -112,13 +114,13 @@ async function lastSnapshots(nodes: readonly ClusterNode[]): Promise<readonly (s
   );
 }
 
-/** Each start of a server says so once, in every version from 3.5.0 to 3.7.3 (server/embed/etcd.go, StartEtcd). */
+/** Logged once per start, from 3.5.0 to 3.7.3 (server/embed/etcd.go, StartEtcd). */
 const STARTING = "starting an etcd server";
 /** server/etcdserver/api/rafthttp/transport.go, removePeer. */
 const PANIC = "unexpected removal of unknown remote peer";
 /**
- * What members say there when they apply a removal: 3.5.0 where the peer is not there any more; those that have it back from
- * the snapshot (3.5.21); those that do without it (3.6.14, 3.7.3).
+ * Log messages for a replayed removal: peer missing (3.5.0), restored from the snapshot (3.5.21), or not needed (3.6.14,
+ * 3.7.3).
  */
 const REMOVALS: readonly string[] = [PANIC, "removed remote peer", "skipped removing already removed peer"];
 

@@ -1,18 +1,18 @@
-/** What several faults do on the way: end a member or wait for its end, and run a command on the operator's machine. */
+/** Shared injection steps: stopping members and running commands. */
 import { DrillError, withTimeout, formatMs } from "../core/index.ts";
 import type { Machine } from "../substrate/index.ts";
 import type { ClusterNode } from "../system/index.ts";
 import type { FaultContext } from "./define-fault.ts";
 
-/** The error of an injection that did not come about on this cluster; another run may do better. */
+/** The error for a failed injection. A retry may succeed. */
 export function failed(message: string): DrillError {
   return new DrillError("environment", "fault", message);
 }
 
-/** How a process ends: by SIGKILL, or in the orderly way of its own (SIGTERM). */
+/** SIGKILL, or a graceful stop by SIGTERM. */
 export type Ending = "killed" | "stopped";
 
-/** An orderly end hands over what the member does for others, and may look for a leader for a minute (go-dqlite app/app.go). */
+/** A graceful stop hands over roles and may search for a leader for a minute (go-dqlite app/app.go). */
 const ENDS_WITHIN_MS = 75_000;
 
 /**
@@ -44,17 +44,14 @@ export async function killAll(nodes: readonly ClusterNode[]): Promise<void> {
   await Promise.all(nodes.map(async ({ machine, process }) => machine.exited(process)));
 }
 
-/** Starts those that nobody has started yet, as a machine does whose power comes back. */
+/** Starts the members that are not running. */
 export async function startAll(nodes: readonly ClusterNode[]): Promise<void> {
   await Promise.all(
     nodes.map(async ({ machine, process }) => machine.isRunning(process) || machine.start(process, "fault")),
   );
 }
 
-/**
- * How long the end of a member is waited for that ends by itself. A damaged one ends within a second of its start; a removed one is told by the
- * others, at the latest when it asks them for their votes, one or two seconds after it has heard nothing; a busy machine takes many times that.
- */
+/** A corrupt member exits within 1 s, a removed one at its next election (1 to 2 s). A busy host takes many times longer. */
 export const ENDS_BY_ITSELF_WITHIN_MS = 15_000;
 
 const LOOK_EVERY_MS = 100;

@@ -1,7 +1,6 @@
 /**
- * The files of a dqlite member, in its data folder (canonical/raft src/uv.h, docs/disk-format.rst), and how they are damaged while it does not
- * run: segments that are closed, whose names say which entries they hold, segments that are open, allocated ahead and filled with zeros,
- * snapshots, and the two that hold its term and vote.
+ * Corrupts a stopped dqlite member's segments, snapshots or metadata files. Format: canonical/raft src/uv.h and
+ * docs/disk-format.rst.
  */
 import { readdir, readFile, rm, truncate } from "node:fs/promises";
 import { join } from "node:path";
@@ -9,10 +8,10 @@ import { DrillError } from "../core/index.ts";
 import type { ClusterNode } from "../system/index.ts";
 import { changeByte, writtenBytes } from "./member-files.ts";
 
-/** Which of them. `closed-segment` is one before the last closed one. */
+/** The file to corrupt. `closed-segment` precedes the last closed one. */
 export type StoreFile = "closed-segment" | "last-closed-segment" | "open-segment" | "snapshot" | "metadata";
 
-/** A file, and what becomes of it: a byte in the middle of what is written is changed, it is gone, or its second half is. */
+/** A file and its damage: one changed byte, deletion, or truncation by half. */
 export type StoreDamage = `${Exclude<StoreFile, "metadata">}-${"byte" | "missing" | "truncated"}` | "metadata-missing";
 
 const CLOSED = /^\d{16,20}-\d{16,20}$/;
@@ -25,13 +24,13 @@ const FILES: Readonly<Record<StoreFile, { readonly names: RegExp; readonly words
   metadata: { names: /^metadata[12]$/, words: "the two files with its term and vote" },
 };
 
-/** A damage in its parts. */
+/** A parsed StoreDamage. */
 export interface DamageParts {
   readonly file: StoreFile;
   readonly how: "byte" | "missing" | "truncated";
 }
 
-/** Takes the name apart. */
+/** Splits a StoreDamage into file and kind of damage. */
 export function partsOf(damage: StoreDamage): DamageParts {
   const at = damage.lastIndexOf("-");
   return { file: damage.slice(0, at) as StoreFile, how: damage.slice(at + 1) as DamageParts["how"] };
@@ -80,20 +79,20 @@ export async function damageStore(damage: StoreDamage, node: ClusterNode): Promi
   }
 }
 
-/** An open segment begins with its format, and with nothing else before its first entry. */
+/** An open segment's header is only its format version. */
 const FORMAT_BYTES = 8;
 
 /** The one that is damaged. */
 async function lastOf(file: StoreFile, node: ClusterNode): Promise<string | undefined> {
   const names = await storeFilesOf(node, file);
   if (file !== "open-segment") return names.at(file === "closed-segment" ? -2 : -1);
-  // Those behind the one that is written are allocated ahead and hold nothing.
+  // Later segments are preallocated and empty.
   for (const name of names.toReversed())
     if (writtenBytes(await readFile(join(storeFolderOf(node), name))) > FORMAT_BYTES) return name;
   return undefined;
 }
 
-/** Those that a copy can leave alone: open segments have the same names on all members, and so do the two with the term. */
+/** Files that can survive a copy. Open segments and metadata files have the same names on all members. */
 export type CutByEach = Exclude<StoreFile, "open-segment" | "metadata">;
 
 /**

@@ -1,7 +1,4 @@
-/**
- * Which nodes a fault hits: a word, resolved when the fault is armed from what the members say then, and recorded. Where
- * several fit, the seed chooses.
- */
+/** Resolves selectors such as `leader` to nodes when the fault is armed. The seed breaks ties. */
 import { DrillError, formatMs, type Random, type RunContext } from "../core/index.ts";
 import type { MemberView } from "../ledger/index.ts";
 import type { Cluster, ClusterNode } from "../system/index.ts";
@@ -15,18 +12,18 @@ import type { FaultContext } from "./define-fault.ts";
 export type TargetWord = (typeof TARGET_WORDS)[number];
 export const TARGET_WORDS = ["one", "leader", "a-follower", "followers", "minority", "majority", "all"] as const;
 
-/** A word, or nodes by name. */
+/** A selector or node names. */
 export type Targets = TargetWord | { readonly nodes: readonly string[] };
 
-/** A word for one member, or a name. */
+/** A selector for one member, or a node name. */
 export type SingleTarget = Exclude<Targets, "followers" | "minority" | "majority" | "all">;
 
 /** The nodes that are hit. */
 export interface ChosenTargets {
   readonly nodes: readonly ClusterNode[];
-  /** The word, and how the nodes were found, for the record. */
+  /** How the nodes were chosen, for the ledger. */
   readonly chosen: string;
-  /** Who was chosen by who leads: it must still be so right before the injection. Left out: nobody. */
+  /** Set if the choice depended on leadership, which is checked again before the injection. */
   readonly role?: { readonly node: ClusterNode; readonly word: "leader" | "a-follower" } | undefined;
 }
 
@@ -46,7 +43,7 @@ export function effectOn(targets: Targets, what: string, lasts: { readonly forMs
   return `${targetWords(targets)} of the members: ${what}${lasts === null ? "" : `, for ${formatMs(lasts.forMs)}`}`;
 }
 
-/** The words, for messages and for what a fault says of itself. */
+/** Describes the targets for messages. */
 export function targetWords(targets: Targets): string {
   return typeof targets === "string" ? targets : targets.nodes.join(", ");
 }
@@ -57,8 +54,8 @@ export function membersOf({ nodes }: Pick<Cluster, "nodes">): readonly ClusterNo
 }
 
 /**
- * Resolves the word among the members that answer; a node without a member is never chosen by a word.
- * @throws DrillError `harness` when it fits nobody, or a node of that name is not there.
+ * Resolves a selector among the responding members, never spares.
+ * @throws DrillError `harness` if nothing matches or a named node does not exist.
  */
 export function chooseTargets(targets: Targets, { cluster: { nodes }, run, views }: Choosing): ChosenTargets {
   if (typeof targets !== "string")
@@ -89,7 +86,7 @@ export function chooseTarget(target: SingleTarget, choosing: Choosing): ChosenTa
 
 const VIEW_TIMEOUT_MS = 1000;
 
-/** What each of them says when it is asked now. */
+/** Queries each node's current status. */
 export async function viewsOf(
   nodes: readonly ClusterNode[],
   { cluster }: Pick<FaultContext, "cluster">,
@@ -111,15 +108,14 @@ export async function assertStillFits(
   throw new DrillError("environment", "fault", message);
 }
 
-/** Says of itself, with an id, that it is the leader. */
+/** Whether the member reports itself as leader. */
 export function leadsItself({ answered, leaderId, memberId }: MemberView): boolean {
   return answered && memberId !== null && memberId === leaderId;
 }
 
 /**
- * How long it takes at most until members agree on who leads, or that nobody does: a new leader is found, and one without a majority steps down,
- * within two election time-outs.
- * @param lateMs for a slow machine.
+ * Elections and step-downs finish within two election timeouts.
+ * @param lateMs margin for a slow host.
  */
 export function electedWithinMs(
   { electionTimeoutMs = 1000 }: Pick<FaultContext, "electionTimeoutMs">,
@@ -156,7 +152,7 @@ function candidatesOf(word: TargetWord, members: readonly MemberView[]): Candida
   }
 }
 
-/** The member that leads, as every one says. */
+/** The leader that all members agree on. */
 function leaderAmong(members: readonly MemberView[], what: string): MemberView {
   const leader = members.find(leadsItself);
   if (leader !== undefined && members.every(({ leaderId }) => leaderId === leader.leaderId)) return leader;
@@ -165,7 +161,7 @@ function leaderAmong(members: readonly MemberView[], what: string): MemberView {
   throw new DrillError("harness", "fault", message);
 }
 
-/** Fisher and Yates, by the seed. */
+/** Seeded Fisher-Yates shuffle. */
 function shuffled<T>(items: readonly T[], random: Random): readonly T[] {
   const result = [...items];
   for (let index = result.length - 1; index > 0; index--) {

@@ -1,9 +1,6 @@
 /**
- * Reads entries out of a line's bytes at once, where the line looks just as the writer writes it: JSON without spaces,
- * the fields in the order of the schema, plain ASCII. A ledger has millions of such lines, and this takes a fifth of the
- * time of `JSON.parse` and the schema. The schema stays the one source: the readers are made from it.
- *
- * It only ever says yes. A line that looks otherwise may still be good, or not: that is for the slow road (reader.ts).
+ * Fast path for lines exactly as the writer emits them: compact ASCII JSON in schema order. Generated from the schemas, and
+ * five times faster than `JSON.parse` plus validation. Any other line falls back to reader.ts.
  */
 import { hash } from "node:crypto";
 import { z } from "zod";
@@ -12,8 +9,8 @@ import { atMs, decimal, id, text } from "./parts.ts";
 const [COMMA, ARRAY_BEGIN, ARRAY_END, OBJECT_END] = [0x2c, 0x5b, 0x5d, 0x7d];
 
 /**
- * Makes the reader of whole lines of one schema.
- * @throws Error when the schema uses what is not known here; then its lines must go the slow road only.
+ * Builds a fast parser for one schema.
+ * @throws Error if the schema uses an unsupported construct.
  */
 export function canonicalLine<T>(schema: z.ZodType<T>): (bytes: Buffer, start: number, end: number) => T | undefined {
   const read = readerOf(schema);
@@ -29,7 +26,7 @@ function readerOf(schema: z.ZodType): Read<unknown> {
   if (schema === decimal) return readDecimal;
   if (schema === id) return readCount;
   if (schema === atMs) return readNumber;
-  // A check of its own, such as a refinement, could refuse what its parts allow.
+  // The fast path would skip a refinement.
   if ((schema.def as { readonly checks?: readonly unknown[] }).checks?.length) throw unknownSchema(schema);
   if (schema instanceof z.ZodNullable) return oneOf(literal("null", null), readerOf(schema.unwrap() as z.ZodType));
   if (schema instanceof z.ZodBoolean) return oneOf(literal("true", true), literal("false", false));
@@ -52,7 +49,7 @@ function objectOf(shape: Readonly<Record<string, z.ZodType>>): Read<object> {
     before: Buffer.from(`${index === 0 ? "{" : ","}${JSON.stringify(name)}:`),
     read: readerOf(schema),
   }));
-  // Copies of one object share its layout in memory, so that a million entries are small and quick to look into.
+  // Copies share one hidden class, which keeps a million entries small and fast.
   const template: Readonly<Record<string, unknown>> = Object.fromEntries(fields.map(({ name }) => [name, null]));
   return (cursor) => {
     const made: Record<string, unknown> = { ...template };
@@ -66,13 +63,10 @@ function objectOf(shape: Readonly<Record<string, z.ZodType>>): Read<object> {
   };
 }
 
-/** Longer than what is worth a digest, and as long as any page of a read-back. */
+/** Read-back pages are at least this long, and worth hashing. */
 const LONG_BYTES = 1024;
 
-/**
- * An array. A long one that ends its line and has been read before, byte for byte, is the same array again: members that
- * hold the same are read back with the same pages, and a page is then in memory once.
- */
+/** Deduplicates long trailing arrays, since members with the same data have identical read-back pages. */
 function arrayOf(read: Read<unknown>): Read<readonly unknown[]> {
   const known = new Map<string, readonly unknown[]>();
   return (cursor) => {
@@ -132,25 +126,21 @@ function skip(cursor: Cursor, expected: Uint8Array): boolean {
   return true;
 }
 
-/** Bytes that are being read, and how far. */
 interface Cursor {
   readonly bytes: Buffer;
   at: number;
-  /** The first byte that is not the line's. */
+  /** Exclusive. */
   readonly end: number;
 }
 
-/** Gives the value at the cursor and moves behind it; undefined when it does not look canonical (the cursor is anywhere then). */
+/** Parses a value and advances the cursor. Undefined if not canonical, and the cursor is then invalid. */
 type Read<T> = (cursor: Cursor) => T | undefined;
 
 const [QUOTE, DOT, ZERO, NINE, BACKSLASH] = [0x22, 0x2e, 0x30, 0x39, 0x5c];
 
-/**
- * Short texts that were read lately, so that names of clients and nodes are in memory once, and a key and a revision that
- * watchers are told of just after the write too.
- */
+/** Interns recent short strings: client and node names, keys and revisions. */
 const LATELY = Array.from({ length: 8192 }, () => "");
-/** As long as a hash, of which hardly two are alike. */
+/** Strings this long are mostly hashes, which rarely repeat. */
 const LONG = 32;
 
 /** A text of plain ASCII without escapes. */
@@ -196,7 +186,7 @@ function readDecimal(cursor: Cursor): string | undefined {
   return at - begin < LONG ? interned(bytes, begin, at) : bytes.toString("latin1", begin, at);
 }
 
-/** So many digits are a whole number that a double holds exactly. */
+/** A double holds integers of this many digits exactly. */
 const EXACT_DIGITS = 15;
 const POWERS = Array.from({ length: EXACT_DIGITS + 1 }, (_, power) => 10 ** power);
 
@@ -220,14 +210,14 @@ function readNumber(cursor: Cursor): number | undefined {
     while (isDigit(bytes[at])) digits = digits * 10 + (bytes[at++] ?? 0) - ZERO;
     if (at === point + 1) return undefined;
     cursor.at = at;
-    // Two whole numbers that a double holds exactly have the right quotient; of more digits the engine knows the right one.
+    // Dividing two exact integers rounds correctly. Longer numbers need the engine's parser.
     return at - begin <= EXACT_DIGITS + 1 ? digits / (POWERS[at - point - 1] ?? NaN) : longNumber(bytes, begin, at);
   }
   cursor.at = at;
   return at - begin <= EXACT_DIGITS ? digits : longNumber(bytes, begin, at);
 }
 
-/** Of some hundred digits a double holds nothing but infinity, which no schema takes. */
+/** Hundreds of digits overflow to Infinity, which every schema rejects. */
 function longNumber(bytes: Buffer, begin: number, end: number): number | undefined {
   const value = Number(bytes.toString("latin1", begin, end));
   return Number.isFinite(value) ? value : undefined;

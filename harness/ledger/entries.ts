@@ -25,13 +25,13 @@ export const PHASES = [
 ] as const;
 export type Phase = (typeof PHASES)[number];
 
-/** The reason of a probe that proves nothing, for a service probe and for one member's view in a cluster probe alike. */
+/** Reason for a probe that is void because the harness stalled. */
 export const HARNESS_STOOD_STILL = "harness-stood-still";
-/** The reason of a write that was not applied because the condition of its transaction did not hold: an answer, and no failure. */
+/** Reason for a write whose transaction condition was false. The store did serve it. */
 export const COMPARE_FAILED = "compare-failed";
-/** The reason of a delete that was not applied because the store says that nothing was there: an answer, and no failure. */
+/** Reason for a delete of a missing key. The store did serve it. */
 export const NOT_THERE = "not-there";
-/** Why a member was not read that answered and holds nothing, or another value, under the marker's key: its own word, not that it was silent. */
+/** Reason for not reading a member that responded but lacks the marker write. */
 export const MARKER_NOT_HELD = "it does not hold the marker";
 /** The metrics that the report is made of, besides the checks; as k6's thresholds write them. */
 export const REQUEST_FAILED = "http_req_failed";
@@ -58,10 +58,7 @@ const pass = z.enum(["after-convergence", "after-restart"]);
 export type ReadBackPass = Infer<typeof pass>;
 
 const part = z.enum(["preparation", "recovery"]);
-/**
- * A part of the runbook: what is done while all is well (`when=before` on the code fence), so that there is something to recover
- * from; and what is done when the disaster is there.
- */
+/** The preparation (`when=before` on the code fence) or the recovery. */
 export type RunbookPart = Infer<typeof part>;
 
 const heldKey = z.strictObject({
@@ -90,13 +87,13 @@ const runbookCommand = z.strictObject({
   step: text,
   /** The line of the runbook, from 1. */
   line: z.int().positive(),
-  /** Null when it is not known, because only the shell will know it. */
+  /** Null if it depends on shell expansion. */
   program: text.nullable(),
   /** As the runbook writes it, at most 200 characters. */
   text,
-  /** Its arguments, quotes removed. What only the shell knows, such as a variable's value, is an ellipsis (…) in them. */
+  /** Unquoted arguments, with an ellipsis (…) for each shell expansion. */
   words: z.array(text),
-  /** What of it could not be read, and why; null when all was. */
+  /** What could not be parsed and why, or null. */
   unread: text.nullable(),
 });
 /** One command of the runbook, or one that could not be read. */
@@ -111,7 +108,7 @@ const loadMetric = z.enum(["counter", "gauge", "rate", "trend"]);
 export type LoadMetricType = Infer<typeof loadMetric>;
 
 const loadSample = z.tuple([atMs, atMs, z.number()]);
-/** When the script's iteration that it belongs to began, when it was taken, and its value. Durations are in milliseconds, rates of 0 and 1. */
+/** Iteration start, sample time and value. Durations are in milliseconds; rates are 0 or 1. */
 export type LoadSample = Infer<typeof loadSample>;
 
 const attempt = z.strictObject({
@@ -119,26 +116,26 @@ const attempt = z.strictObject({
   write: outcome,
   /** Why the write was not acknowledged; null when it was. */
   writeReason: text.nullable(),
-  /** A read of what the member itself holds. */
+  /** A local read. */
   read: outcome,
   /** Why the read was not answered; null when it was. */
   readReason: text.nullable(),
 });
-/** What a client got that was connected to one node while old data was tried. */
+/** Client results from a node running on old data. */
 export type OldDataAttempt = Infer<typeof attempt>;
 
 const upgraded = z.strictObject({
   node: text,
-  /** Of writes through it: the first that was acknowledged, else the last. */
+  /** The first acknowledged write, else the last attempt. */
   write: outcome,
   stillRuns: z.boolean(),
-  /** The last line of its log by which it says that it cannot go on, at most 1,000 characters; null when there is none. */
+  /** The last fatal log line (up to 1,000 characters), or null. */
   fatalLine: text.nullable(),
 });
-/** What came of one member that the next version started. */
+/** One member's upgrade result. */
 export type UpgradedMember = Infer<typeof upgraded>;
 
-/** What is recorded of a second cluster as of the drilled cluster. No watches or logs: nobody looks at those. */
+/** Entries that are also recorded for a second cluster. */
 const OF_ANY_CLUSTER = tagged("kind", { atMs })({
   /** A node exists. A spare is a machine without a member at the start; the runbook may make one there. */
   node: { node: text, address: text, clientUrl: text, peerUrl: text, startsAs: z.enum(["member", "spare"]) },
@@ -157,16 +154,16 @@ const OF_ANY_CLUSTER = tagged("kind", { atMs })({
     /** The start command as it ran, for `started`; else null. */
     command: z.array(text).nullable(),
     /**
-     * The variables that it was started with, for `started`; else null. `NAME=value` of etcd's own settings, which are what its flags are; of all
-     * others the name alone, since the value may be secret.
+     * The environment for `started`, else null. etcd settings are `NAME=value`. Other values are omitted, since they may be
+     * secret.
      */
     variables: z.array(text).nullable(),
-    /** The file that its command names as its configuration, as it was at the start. Left out: it names none. */
+    /** The file that its command names as its configuration, as it was at the start. If omitted: it names none. */
     configuration: text.exactOptional(),
     exitCode: z.int().nullable(),
     signal: text.nullable(),
   },
-  /** One operation of the workload, recorded when it was answered or given up. */
+  /** One workload operation, recorded on reply or timeout. */
   operation: {
     /** Counts from 0 in the order of sending, over all clients. */
     id,
@@ -183,7 +180,7 @@ const OF_ANY_CLUSTER = tagged("kind", { atMs })({
     key: text,
     /** sha256 (first 32 hex digits) of the value written or read; null for a delete, and for a read of nothing. */
     valueHash: text.nullable(),
-    /** When the open model's schedule wanted it sent. */
+    /** Scheduled send time (open-loop load). */
     scheduledAtMs: atMs,
     sentAtMs: atMs,
     outcome,
@@ -195,21 +192,18 @@ const OF_ANY_CLUSTER = tagged("kind", { atMs })({
     /** The row of the outcome table that applied, e.g. `deadline`; null when acknowledged. */
     reason: text.nullable(),
   },
-  /** The workload has stopped; its own count of what it sent, and of ticks that could not be sent at all (0 in a sound run). */
+  /** The workload's final counts: operations sent and ticks missed (normally 0). */
   "workload-stopped": { sent: id, skippedTicks: id },
-  /** One service probe: a write through one member, on the fast grid, when it was answered or given up. */
+  /** One probe write through one member, recorded on reply or timeout. */
   "service-probe": {
     node: text,
     sentAtMs: atMs,
-    /**
-     * Whether it was acknowledged within its time-out. Null: nobody knows, since the harness's own loop stood still for so
-     * much of the time-out that the silence may be its own.
-     */
+    /** Whether it was acknowledged in time. Null if a stalled harness event loop could explain the timeout. */
     ok: z.boolean().nullable(),
-    /** Why not ok; null when ok. `harness-stood-still` when nobody knows. */
+    /** Null if ok; `harness-stood-still` if unknown. */
     reason: text.nullable(),
   },
-  /** One look at the whole cluster, on the slow grid: what each member says, asked of that member alone. */
+  /** One cluster probe: each member's status, queried individually. */
   "cluster-probe": { sentAtMs: atMs, views: z.array(memberView) },
   /** The longest delay of one of the harness's own event loops since its last such entry. */
   "loop-lag": {
@@ -218,7 +212,7 @@ const OF_ANY_CLUSTER = tagged("kind", { atMs })({
     sinceMs: atMs,
     maxLagMs: z.number().nonnegative(),
   },
-  /** The write after which the read-back reads. */
+  /** The marker write that precedes the read-back. */
   marker: {
     pass,
     /** Whether a member acknowledged it; false when it could not be written. */
@@ -230,7 +224,7 @@ const OF_ANY_CLUSTER = tagged("kind", { atMs })({
     revision: decimal.nullable(),
     reason: text.nullable(),
   },
-  /** A part of what one member holds: at the marker's revision, or, without revisions, when it was read behind the marker. */
+  /** One page of a member's keys, at the marker's revision or, without revisions, after the marker. */
   "read-back": { pass, node: text, items: z.array(heldKey) },
   /** The read-back of one member is over. A key that was not in its items is absent there only if `complete`. */
   "read-back-end": {
@@ -238,7 +232,7 @@ const OF_ANY_CLUSTER = tagged("kind", { atMs })({
     node: text,
     /** At which the keys were read: that at which the member itself holds the marker. Null when it does not, and where the store does not support `revisions`. */
     revision: decimal.nullable(),
-    /** The hash of what this member itself holds under the marker's key, which proves that it was read behind the marker; null when it holds nothing there. */
+    /** Hash of the member's value for the marker key, which proves that it had caught up. Null if absent. */
     markerValueHash: text.nullable(),
     keys: id,
     complete: z.boolean(),
@@ -253,28 +247,25 @@ export const ENTRIES = {
   ...tagged("kind", { atMs })({
     /** A phase begins; the one before it has ended. */
     phase: { phase: z.enum(PHASES) },
-    /** How long the threads of all members together, when they were ready to run, had to wait for a processor since the last such entry. */
+    /** Total CPU run queue delay of all members' threads since the last such entry. */
     "processor-wait": {
       sinceMs: atMs,
       waitedMs: z.number().nonnegative(),
-      /** How often one of them was given a processor. */
+      /** Number of timeslices. */
       turns: id,
     },
-    /**
-     * The life of the fault. `injecting` is written and flushed before anything is touched, and so is `lifting` before a fault
-     * that ends by itself is ended: between `lifting` and `lifted` the fault acts once more.
-     */
+    /** Fault lifecycle. `injecting` and `lifting` are flushed before the action starts. */
     fault: {
       event: z.enum(["armed", "injecting", "injected", "lifting", "lifted"]),
       fault: text,
       /** The nodes that are touched, resolved from words such as `majority`. */
       targets: z.array(text),
-      /** How they were found: the word, what the members said, and whether the seed chose among several. */
+      /** How the targets were chosen: selector, cluster state and seed. */
       chosen: text,
-      /** What it may touch, for the reader, e.g. the folders that are destroyed. */
+      /** Affected resources, e.g. destroyed folders. */
       blastRadius: z.array(text),
     },
-    /** One symptom of the fault's effect, as its independent witness saw it, when the observation ended. */
+    /** One symptom probe, independent of the injector, recorded when it finished. */
     witness: {
       sentAtMs: atMs,
       when: z.enum(["before", "after"]),
@@ -286,7 +277,7 @@ export const ENTRIES = {
     },
     /** The detection rule has fired. */
     detection: { rule: text },
-    /** What diagnosis saw before a part of the runbook began: one view of each node, without the help of the injector. */
+    /** Each node's status before a runbook part starts. */
     diagnosis: { part, views: z.array(memberView) },
     /** A role of the runbook was bound to a node by what diagnosis saw, or could not be. What the preparation binds stays bound. */
     role: {
@@ -294,12 +285,12 @@ export const ENTRIES = {
       role: text,
       /** Null when the role is ambiguous or nobody fits. */
       node: text.nullable(),
-      /** What was seen that led to it. */
+      /** The evidence for the binding. */
       because: text,
     },
     /** Where the declared recovery point lies. */
     "recovery-point": {
-      /** The node whose keys are the point, and how many of them are on record before this entry; null where a revision tells, or nobody knows. */
+      /** The node whose keys define the point, and the number of keys recorded. Null if a revision defines it or it is unknown. */
       values: z.strictObject({ node: text, keys: id }).nullable(),
       revision: decimal.nullable(),
       because: text,
@@ -314,7 +305,7 @@ export const ENTRIES = {
       steps: id,
       commands: z.array(runbookCommand),
     },
-    /** What a program answered when it was asked how it is called. Nothing is done by such a call. */
+    /** A program's help output. */
     "program-said": {
       program: text,
       /** The arguments of the question: always with `--help`. */
@@ -324,7 +315,7 @@ export const ENTRIES = {
       /** Standard output and error, at most 100,000 characters. */
       output: text,
     },
-    /** The follower began with a part of the runbook, or ended with it. */
+    /** A runbook part started or ended. */
     runbook: {
       part,
       event: z.enum(["started", "ended"]),
@@ -335,7 +326,7 @@ export const ENTRIES = {
       steps: id,
       proseBlocks: id,
     },
-    /** What the steps had started on the nodes, past the service manager, and what still ran when convergence had been decided: `NODE: PID COMMAND`. */
+    /** Processes that steps started outside systemd and that still ran after the convergence wait: `NODE: PID COMMAND`. */
     "left-running": { processes: z.array(text) },
     /** One step of the runbook, after it ended, or as skipped when an earlier step failed, or as not chosen. */
     step: {
@@ -361,9 +352,9 @@ export const ENTRIES = {
       endMs: atMs.nullable(),
       /** The end of its output (standard output and error as they came), at most 4,000 characters. */
       outputTail: text,
-      /** All that it printed, kept or not. */
+      /** Total output, before truncation. */
       outputBytes: id,
-      /** How many secrets were replaced by a placeholder in what is kept of its output; the count of bytes is of what it printed. */
+      /** Number of secrets redacted in the stored output. */
       redactions: id,
       /** Its output from the beginning, relative to the run's folder: the first 10 MB, with a note of how much was cut. */
       outputFile: text.nullable(),
@@ -374,22 +365,22 @@ export const ENTRIES = {
       node: text.nullable(),
       detail: text,
     },
-    /** A line of a process's log by which it says that it cannot go on: a fatal error or a panic. */
+    /** A fatal error or panic in a process's log. */
     "log-line": {
-      /** When the log was looked at before: the line was written between that and `atMs`. */
+      /** The previous poll. The line was written between this and `atMs`. */
       notBeforeMs: atMs,
       node: text,
       process: text,
       /** At most 1,000 characters of it. */
       line: text,
     },
-    /** A member's log says that a peer is in another cluster, as it does all the time then: recorded once in some seconds. */
+    /** A member logged a cluster id mismatch. Recorded at most every few seconds. */
     "unlike-peers": {
       node: text,
       /** Of the member's own cluster. */
       clusterId: text,
     },
-    /** A process's log was looked through from one instant to another, and every line as above is on record. */
+    /** The time range in which a log was scanned for such lines. */
     "log-scan": {
       node: text,
       process: text,
@@ -397,7 +388,7 @@ export const ENTRIES = {
       untilMs: atMs,
       /** How much the process wrote in between. */
       bytes: id,
-      /** Why it could not be looked through whole; null when it was. */
+      /** Why the scan is incomplete, or null. */
       reason: text.nullable(),
     },
     /** One attempt of a recording watcher (one for each member, on the workload's prefix, from before the fault) to open a watch. */
@@ -410,9 +401,9 @@ export const ENTRIES = {
       attempt: id,
       /** The first revision that was asked for; null: from now on. */
       fromRevision: decimal.nullable(),
-      /** Whether the member took it. */
+      /** Whether the member accepted the watch. */
       opened: z.boolean(),
-      /** The store's revision as the member told it with its yes; null when it did not. */
+      /** The revision in the member's confirmation, or null. */
       revision: decimal.nullable(),
       /** Why it was not opened; null when it was. */
       reason: text.nullable(),
@@ -434,10 +425,7 @@ export const ENTRIES = {
     "watcher-stopped": { watcher: text, node: text, attempts: id, events: id },
     /** The system under recovery has no watches; recorded once, before the fault. */
     "no-watches": { reason: text },
-    /**
-     * A stretch in which the fault does nothing: it begins when the members that are left have found out who leads them, or that
-     * nobody does, and ends right before the next one is taken away. `lost`: the nodes whose members are gone by now, in their order.
-     */
+    /** A measurement window between two losses, starting once leadership has settled. `lost` lists the killed nodes in order. */
     stretch: { event: z.enum(["begins", "ends"]), lost: z.array(text) },
     /** One read through one member, in a stretch. */
     "service-read": {
@@ -445,7 +433,7 @@ export const ENTRIES = {
       sentAtMs: atMs,
       /** `local`: of what the member itself holds (serializable); `linearizable`: of what the whole cluster has agreed on. */
       read: z.enum(["local", "linearizable"]),
-      /** Whether it was answered within its time-out. */
+      /** Whether it was answered within its timeout. */
       ok: z.boolean(),
       /** Why not ok; null when ok. */
       reason: text.nullable(),
@@ -457,11 +445,11 @@ export const ENTRIES = {
       type: loadMetric,
       samples: z.array(loadSample),
     },
-    /** k6 has ended: its script was over (it is started again then), it failed, or it was told to at the end. */
+    /** k6 exited: it finished (and is restarted), failed or was stopped. */
     "load-ended": {
       /** Null when it was killed, or could not be started. */
       exitCode: z.int().nullable(),
-      /** The last that it said on standard error; empty when it said nothing. */
+      /** Tail of stderr. */
       said: text,
     },
     /** The trial of one lost member's old data begins, or is over. */
@@ -487,19 +475,19 @@ export const ENTRIES = {
     "old-data-look": { sentAtMs: atMs, views: z.array(memberView), through: z.array(attempt) },
     /** The recovered members were started by the next minor version of their program; or why that was not tried. */
     upgrade: { notTried: text.nullable(), members: z.array(upgraded) },
-    /** A line of the second cluster, which no fault touches: within one that names it, so that it is never taken for the drilled cluster's. */
+    /** Wraps an entry of the second cluster, to keep it apart from the drilled cluster's. */
     "second-cluster": { cluster: text, entry: z.union(Object.values(OF_ANY_CLUSTER)) },
     /** The harness or its environment failed; with such an entry the run is at best `broken`. */
     trouble: { outcome: z.enum(["broken", "interrupted"]), phase: text, message: text },
-    /** The live part has ended and everything it started has been told to stop. A ledger without it was cut short. */
+    /** The run ended and teardown was requested. A ledger without this entry is truncated. */
     end: {},
-    /** What was found of the run after its end, by an audit from outside the run's own process. */
+    /** Leftovers, audited from outside the worker. */
     residue: {
       /** False when the cluster was kept on request. */
       audited: z.boolean(),
       /** `PID COMMAND`; of a run in containers these and their networks too, by name. */
       processes: z.array(text),
-      /** Control groups too. */
+      /** Cgroups too. */
       folders: z.array(text),
     },
   }),
@@ -510,7 +498,7 @@ type OfKind = { readonly [K in Kind]: Infer<(typeof ENTRIES)[K]> };
 
 /** Any line after the header. */
 export type LedgerEntry = OfKind[Kind];
-/** A line as it can stand within one of a second cluster. */
+/** An entry that a second-cluster entry can wrap. */
 export type EntryOfSecondCluster = OfKind[keyof typeof OF_ANY_CLUSTER];
 
 /** Whether this is recorded of a second cluster. */

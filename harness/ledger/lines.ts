@@ -1,7 +1,4 @@
-/**
- * The bytes and lines of a ledger's file, a chunk at a time: a ledger is never in memory as text as a whole. That of a concluded run is
- * stored compressed, as `<path>.gz`; the path without that ending names either.
- */
+/** Streams a ledger in chunks. Finished ledgers are stored as `<path>.gz`; the plain path refers to either form. */
 import { createHash } from "node:crypto";
 import { createReadStream, createWriteStream, existsSync, renameSync, rmSync } from "node:fs";
 import { pipeline as through, type Readable } from "node:stream";
@@ -9,19 +6,16 @@ import { pipeline } from "node:stream/promises";
 import { createGunzip, createGzip } from "node:zlib";
 
 const NEWLINE = 0x0a;
-/** Enough for one read to cost little beside what is made of it; a longer line makes the buffer grow. */
+/** Amortizes the read calls. The buffer grows for longer lines. */
 const CHUNK_BYTES = 256 * 1024;
 
-/**
- * The longest line that is read. The longest that is written, the header with its runbook or a part of a read-back, is far below; a file without line ends is no
- * ledger, whatever its size, and must not fill the memory.
- */
+/** Far above any real line. Keeps a file without newlines from exhausting memory. */
 export const MAX_LINE_BYTES: number = 64 * 1024 * 1024;
 
-/** The line after those that were given is longer than `MAX_LINE_BYTES`. */
+/** The next line exceeds `MAX_LINE_BYTES`. */
 export class LineTooLong extends Error {}
 
-/** Takes one line, the bytes from `start` to `end` without the newline. They are only there during the call. */
+/** Receives one line without its newline. The buffer is only valid during the call. */
 export type TakeLine = (bytes: Buffer, start: number, end: number) => void;
 
 /** Where the ledger is: at `path`, or compressed beside it; `path` when it is nowhere. */
@@ -33,7 +27,7 @@ export function storedAt(path: string): string {
 function bytesOf(path: string): Readable {
   const place = storedAt(path);
   const stored = createReadStream(place, { highWaterMark: CHUNK_BYTES });
-  // An error comes to whoever reads.
+  // Errors propagate to the reader.
   return place.endsWith(".gz") ? through(stored, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined) : stored;
 }
 
@@ -47,11 +41,11 @@ export async function ledgerDigest(path: string): Promise<string> {
   return hash.digest("hex");
 }
 
-/** Compresses the ledger of a concluded run. Where that fails, as on a full disk, it stays as it is: it is as good. */
+/** Compresses a finished ledger. On failure, e.g. a full disk, the plain file stays. */
 export async function compressLedger(path: string): Promise<void> {
   const half = `${path}.gz.part`;
   try {
-    // On the disk before the other one goes.
+    // Must be on disk before the original is deleted.
     await pipeline(createReadStream(path), createGzip(), createWriteStream(half, { flush: true }));
     renameSync(half, `${path}.gz`);
     rmSync(path);
@@ -67,7 +61,7 @@ export async function compressLedger(path: string): Promise<void> {
  */
 export async function readLines(path: string, take: TakeLine): Promise<{ readonly torn: boolean }> {
   let bytes = Buffer.allocUnsafe(2 * CHUNK_BYTES);
-  /** What stands at the buffer's begin: the part of a line whose end has not been read. */
+  /** The incomplete line at the start of the buffer. */
   let filled = 0;
   for await (const chunk of bytesOf(path) as AsyncIterable<Buffer>) {
     if (filled + chunk.length > bytes.length) bytes = Buffer.concat([bytes], bytes.length * 2);

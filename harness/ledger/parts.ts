@@ -15,10 +15,7 @@ export type Tagged<Tag extends string, Common extends z.ZodRawShape, Own extends
   >;
 };
 
-/**
- * Makes a schema for each name: the field `tag` holds the name, the fields in common and its own follow. Unknown fields are
- * refused: what this version does not know it must not silently ignore.
- */
+/** Builds a strict schema per name: the `tag` field, the common fields, then its own. Unknown fields are rejected. */
 export function tagged<Tag extends string, Common extends z.ZodRawShape = {}>(
   tag: Tag,
   common?: Common,
@@ -37,16 +34,14 @@ export function schemasOf<S>(table: Readonly<Record<string, S>>): readonly [S, .
   return Object.values(table) as [S, ...S[]];
 }
 
-/** Any text. */
 export const text = z.string();
-/** Milliseconds on the run's monotonic clock, zero being the run's base instant; fractions allowed. */
+/** Milliseconds on the run's monotonic clock, zero being the run's start; fractions allowed. */
 export const atMs = z.number();
 /** A count, or a number that counts from 0. */
 export const id = z.int().nonnegative();
 /** A 64-bit number of the system (revision, id, hash): it exceeds 2^53. */
 export const decimal = z.string().regex(/^\d+$/, "must be a decimal number in a string");
 
-/** See StateHash. */
 export const stateHash = z.strictObject({
   revision: decimal,
   compactRevision: z.string().regex(/^-?\d+$/, "must be a decimal number in a string"),
@@ -73,7 +68,7 @@ const storedLog = z.strictObject({
   lastIndex: decimal.nullable(),
   /** The highest index in the name of a file, which is all that a listing of the folder shows; null when no name has one. */
   namedIndex: decimal.nullable(),
-  /** When a file in the folder was written last, by this computer's clock: milliseconds since 1970, with a fraction. A listing shows it, too. */
+  /** Newest mtime in the folder, in fractional Unix milliseconds. */
   writtenAtUnixMs: z.number().nullable(),
   /** One sentence each; empty when the files show none. */
   flaws: z.array(text),
@@ -81,7 +76,6 @@ const storedLog = z.strictObject({
 /** The end of the log that lies in a member's data folder, and what is wrong with its files. */
 export type StoredLog = Infer<typeof storedLog>;
 
-/** See MemberView. */
 export const memberView = z.strictObject({
   node: text,
   answered: z.boolean(),
@@ -97,12 +91,12 @@ export const memberView = z.strictObject({
   /** Alarms and errors that are raised, e.g. `NOSPACE`; null when it could not be asked. */
   alarms: z.array(text).nullable(),
   members: z.array(listedMember).nullable(),
-  /** How large this member lets its database grow, in bytes; null when it does not say. */
+  /** The backend quota in bytes, or null if not reported. */
   quotaBytes: decimal.nullable(),
   /** Null when it could not be had. Two are comparable when both revisions are equal. */
   stateHash: stateHash.nullable(),
-  /** Read without the member's process. Null when nobody looked: of a system whose members all tell themselves. */
+  /** Read from disk. Null if the folder was not inspected. */
   stored: storedLog.nullable(),
 });
-/** What one node's member says of itself and of its cluster. A node that does not answer has `answered: false` and nulls. */
+/** A member's reported status. An unreachable node has `answered: false` and nulls. */
 export type MemberView = Infer<typeof memberView>;

@@ -1,7 +1,4 @@
-/**
- * The first line of a ledger: what ran, on what, and the judgement plan, which is what the drill declared, as data, so that judging needs no
- * scenario file (law 1). Declared once, as a schema; the types are derived.
- */
+/** The ledger header: what ran where, and the judgement plan, so that judging needs no scenario file (law 1). */
 import { z } from "zod";
 import { id, schemasOf, tagged, text, type Infer } from "./parts.ts";
 
@@ -11,7 +8,7 @@ export const LEDGER_SCHEMA_VERSION = 8;
 const durationMs = z.number().positive();
 
 const grid = z.strictObject({ periodMs: durationMs, timeoutMs: durationMs });
-/** A fixed-rate grid of probes: an open model, each probe has its own deadline. */
+/** Open-loop probes at a fixed rate, each with its own deadline. */
 export type GridPlan = Infer<typeof grid>;
 
 const workload = z.strictObject({
@@ -21,7 +18,7 @@ const workload = z.strictObject({
   /** Deadline of one operation. */
   timeoutMs: durationMs,
   clients: id,
-  /** How much must have been proven before the injection, else the run is inconclusive. */
+  /** The minimum workload before the injection. Below it the run is inconclusive. */
   adequacy: z.strictObject({
     /** The window before the injection that is looked at. */
     windowMs: durationMs,
@@ -36,13 +33,13 @@ export type WorkloadPlan = Infer<typeof workload>;
 const promisedService = z.strictObject({
   lost: id,
   /**
-   * - `writable`: through each member that is left one can write and read.
-   * - `readable`: each member that is left answers from what it holds; nothing can be written, and no read tells what was agreed on.
+   * - `writable`: every remaining member serves reads and writes.
+   * - `readable`: remaining members serve only local reads.
    * - `down`: no member is left.
    */
   service: z.enum(["writable", "readable", "down"]),
 });
-/** What a cluster is to be good for once so many of its members are gone. */
+/** The required service level after a given number of losses. */
 export type PromisedService = Infer<typeof promisedService>;
 
 /** The parameters of each check; integrity/checks has an implementation of the same id. */
@@ -73,7 +70,7 @@ const CHECKS = tagged("id")({
   "same-list-from-every-member": {},
   "no-learner": {},
   "no-alarm": {},
-  /** How far each member lets its database grow: as before the fault, or higher, on every member. */
+  /** Whether every member's quota must be unchanged or raised. */
   "quota-as-promised": { quota: z.enum(["kept", "raised"]) },
   "every-member-writes": {},
   "configuration-kept": {},
@@ -86,22 +83,22 @@ const CHECKS = tagged("id")({
   "watches-told": {
     /** An open watch must have delivered what was acknowledged this long before it was ended. */
     deliverWithinMs: durationMs,
-    /** True where the runbook says that revisions start again lower: watchers that are left behind by that are stated, not held against it. */
+    /** The runbook declares that revisions go back. Stale watchers are then reported but do not fail the check. */
     mayGoBack: z.boolean(),
   },
   /** What must be left of the service while members are taken away one after another. */
   "service-as-promised": { promised: z.array(promisedService) },
-  /** The other cluster beside the one that the drill is about, how it is watched, and what it may suffer. */
+  /** How the second cluster is monitored, and its limits. */
   "second-cluster-unharmed": {
     /** Its name, e.g. `events`. */
     cluster: text,
     voters: id,
     serviceProbe: grid,
     workload,
-    /** There may be no longer time in which no member of it acknowledged a write. */
+    /** The longest tolerated write outage. */
     noServiceForMs: durationMs,
   },
-  /** What the user's own load promises by its thresholds. */
+  /** The k6 thresholds. */
   "load-within-thresholds": {
     /** The k6 script. */
     script: z.strictObject({ file: text, sha256: text }),
@@ -111,7 +108,7 @@ const CHECKS = tagged("id")({
   "recovery-time-within-objective": {},
   "nothing-left-behind": {},
   "stayed-steady": {},
-  /** `selfHealing`: why the fault ends by itself, if it does; then the cluster must converge without anybody. */
+  /** `selfHealing`: why the cluster must converge without a runbook, if it must. */
   "did-not-converge": { selfHealing: text.nullable() },
   "restart-does-not-suffice": {},
 });
@@ -169,14 +166,11 @@ const control = z.union([
   }),
 ]);
 /**
- * Which course the run takes: `none` is the drill itself; a control leaves something out, so that a pass of the drill
- * says something. Each control passes when it shows what it must:
- *
- * - `no-fault`: nothing is broken and nobody acts; the cluster must stay steady. Else the harness breaks it by itself.
- * - `no-recovery`: the fault, and nobody follows the runbook; the cluster must not converge. Else it heals by itself.
- * - `restart-only`: the fault, then everything that stopped is started and nothing else is done; it must not converge
- *   without loss. Else the runbook proves nothing beyond a restart.
- * - `recovery-only`: the runbook on a healthy cluster; the harm must be what the scenario declares.
+ * `none` is the drill itself. A control omits one part, to show that the drill's pass is meaningful:
+ * - `no-fault`: no fault and no runbook. The cluster must stay steady, or the harness is breaking it.
+ * - `no-recovery`: the fault without the runbook. The cluster must not converge, or it is self-healing.
+ * - `restart-only`: the fault, then a restart of whatever stopped. The cluster must not converge without loss.
+ * - `recovery-only`: the runbook on a healthy cluster. The damage must match the scenario's declaration.
  */
 export type ControlPlan = Infer<typeof control>;
 
@@ -195,23 +189,20 @@ const expectedFailure = z
     kind: z.literal("failed"),
     /** Each of these checks fails. */
     findings: z.array(checkId).min(1),
-    /** These may fail too, where the same defect shows in them by chance (few writes are hit, say); no other check does. */
+    /** Checks that the same defect fails only sometimes. No others may fail. */
     alsoPossible: z.array(checkId),
-    /**
-     * The steps at one of which the runbook stops, where it stops. Not empty where `every-step-ran` is among the findings, or possible;
-     * else null: the runbook is followed to its end.
-     */
+    /** The steps at which the runbook may stop. Null unless `every-step-ran` may fail. */
     stopsAt: z.array(text.min(1)).min(1).nullable(),
     /** Why, in one sentence. */
     because: text.min(1),
-    /** The heading in docs/findings.md under which the story is told. */
+    /** The heading in docs/findings.md. */
     story: text.min(1),
   })
   .refine((failure) => mayStop(failure) === (failure.stopsAt !== null), "stopsAt goes with every-step-ran");
-/** The runbook fails, and it is known how. */
+/** A known failure of the runbook. */
 export type ExpectedFailurePlan = Infer<typeof expectedFailure>;
 
-/** Whether a runbook of which this is declared may stop before its end, so that it must be said where. */
+/** Whether the expected failure lets the runbook stop early, which requires `stopsAt`. */
 export function mayStop(declared: {
   readonly findings: readonly CheckId[];
   readonly alsoPossible: readonly CheckId[];
@@ -220,20 +211,18 @@ export function mayStop(declared: {
 }
 
 const expected = z.union([z.strictObject({ kind: z.literal("passed") }), expectedFailure]);
-/** What must come of the run. A runbook that does not do what it promises is kept with its true outcome declared. */
+/** The expected outcome: a pass or a known failure. */
 export type ExpectedPlan = Infer<typeof expected>;
 
 /**
- * What a store may lack of what a drill uses and judges. What is lacking is neither used by the workload nor judged, and
- * the reports say so with the reason.
- *
- * - `revisions`: an acknowledged write is told no number that orders it; then a value alone names its write.
- * - `deletes`, `transactions`: clients cannot delete; cannot write several keys at once, nor on a condition.
- * - `watches`: no client is told of changes as they happen.
- * - `local-reads`: no member answers from what it holds itself; what does is read from its files.
- * - `member-names`: the member list has ids and peer addresses, and neither names nor addresses for clients.
- * - `cluster-id`, `alarms`, `quota`: no member tells one.
- * - `state-hash`: no member hashes its own data; agreement is then seen by the read-back alone.
+ * Optional store features. An unsupported one is neither used nor checked, and the report says why.
+ * - `revisions`: acknowledged writes get a sequence number. Without it, the value identifies a write.
+ * - `deletes`, `transactions`: deletes; multi-key and conditional writes.
+ * - `watches`: change notifications.
+ * - `local-reads`: reads from one member's own data. Without them, its files are read.
+ * - `member-names`: names and client URLs in the member list.
+ * - `cluster-id`, `alarms`, `quota`: members report them.
+ * - `state-hash`: members hash their data. Without it, only the read-back shows divergence.
  */
 export const STORE_FEATURES = [
   "revisions",
@@ -252,7 +241,7 @@ export type StoreFeature = (typeof STORE_FEATURES)[number];
 /** What the plan says of the store. */
 export const store = z.strictObject({ unsupported: z.partialRecord(z.enum(STORE_FEATURES), text.min(1)) });
 export type StorePlan = Infer<typeof store>;
-/** Each lacking feature with the reason, one sentence for the report; of a store that has all: empty. */
+/** Each unsupported feature, with a one-sentence reason for the report. */
 export type UnsupportedFeatures = StorePlan["unsupported"];
 
 const recoveryPoint = z.union([
@@ -280,12 +269,10 @@ const detection = z.union([
   z.strictObject({ kind: z.literal("none"), because: text.min(1) }),
 ]);
 /**
- * When the disaster counts as detected, so that somebody begins with the runbook.
- *
+ * The alert that starts the runbook.
  * - `no-member-serves`: no member acknowledged a service probe for this long.
- * - `not-steady`: at every instant for this long, some probe stood bad: writes through a member failed, or a look at the
- *   whole cluster showed something wrong (a member that does not answer, an alarm, members that disagree).
- * - `none`: nobody is alerted, and the runbook is begun at once (maintenance), or nobody acts at all.
+ * - `not-steady`: some probe was failing for this long: failed writes, an unreachable member, an alarm or disagreement.
+ * - `none`: no alert. The runbook, if any, starts at once, as in maintenance.
  */
 export type DetectionPlan = Infer<typeof detection>;
 
@@ -295,37 +282,31 @@ const plan = z.strictObject({
   runbookKind: z.enum(RUNBOOK_KINDS),
   /** How the runbook is read where it leaves choices open: the value of each; null where it leaves none. */
   reading: z.record(text.min(1), text.min(1)).nullable(),
-  /** What must come of the run; of a control, and with a runbook that is not the drill's own, a pass. */
+  /** Always a pass for controls and user-supplied runbooks. */
   expected,
   /** A check that needs what the store does not support is not applied, and its finding says so. */
   store,
   checks: z.array(check),
   recoveryPoint,
-  /** How long a member goes without its leader until there is an election: no healthy member lags behind for longer. */
+  /** Also the upper bound for a healthy member's lag. */
   electionTimeoutMs: durationMs,
   /** What was promised. A measurement is never called an objective. */
   objectives: z.strictObject({
     /** From the injection to steady again. */
     rtoMs: durationMs,
-    /**
-     * How old acknowledged writes that are lost after the recovery point may have been at the fault; of 0 none may be lost. Null: the runbook
-     * promises to keep nothing.
-     */
+    /** The maximum age, at the fault, of lost acknowledged writes. 0 allows no loss. Null: no data is promised. */
     rpoMs: z.number().nonnegative().nullable(),
   }),
   /** The voting members of a steady cluster, each of them started, with no learner beside them. Writes through each come from the service probe. */
   steadyState: z.strictObject({ voters: id }),
-  /**
-   * How long people are taken to need from the alert until they begin with the runbook; null when nobody said. A parameter for
-   * the reader: it is never waited for, and is in no measurement, objective or verdict.
-   */
+  /** Assumed time from the alert to the runbook, or null. Only shown in reports; never waited for or judged. */
   assumedReactionMs: durationMs.nullable(),
   /** The hold of the convergence rule: steady state must last this long without a break. */
   holdForMs: durationMs,
   detection,
-  /** The fast grid: one write through each member. */
+  /** Frequent: one write through each member. */
   serviceProbe: grid,
-  /** The slow grid: what each member says of the cluster (member list, alarms, hashes). */
+  /** Less frequent: member lists, alarms and hashes. */
   clusterProbe: grid,
   workload,
 });
@@ -394,10 +375,10 @@ export const HEADER = z.strictObject({
   system: text,
   substrate: text,
   seed: z.int(),
-  /** Wall clock (ISO 8601, UTC) at the run's base instant: for the record, never for a duration. */
+  /** Wall clock (ISO 8601, UTC) at the run's start: for the record, never for a duration. */
   startedAt: z.iso.datetime(),
   fault: z.strictObject({ id: text, effect: text }),
-  /** Null: nobody acts, since the fault heals by itself. */
+  /** Null for a self-healing drill. */
   runbook: runbook.nullable(),
   plan,
   environment,

@@ -1,4 +1,4 @@
-/** Reads a ledger back from disk, line by line, and trusts nothing in it. Not its business: judging. */
+/** Reads and validates a ledger, line by line. */
 import { isUtf8 } from "node:buffer";
 import { DrillError, messageOf } from "../core/index.ts";
 import type { z } from "zod";
@@ -10,13 +10,13 @@ import { HEADER, LEDGER_SCHEMA_VERSION, type LedgerHeader } from "./plan.ts";
 /** A whole ledger in memory, as the judge takes it. */
 export interface Ledger {
   readonly header: LedgerHeader;
-  /** In the order in which they were recorded: the order in which the live part learned of them. */
+  /** In recording order. */
   readonly entries: readonly LedgerEntry[];
   /** Whether the file ended in half a line, which was dropped: the writer died while it wrote. */
   readonly tornTail: boolean;
 }
 
-/** The kinds that a ledger has a great many of, or the longest lines of. */
+/** The most frequent and the largest entries. */
 const QUICK = [ENTRIES.operation, ENTRIES["service-probe"], ENTRIES["read-back"], ENTRIES["watch-events"]].map(
   (schema) => canonicalLine<LedgerEntry>(schema),
 );
@@ -49,7 +49,7 @@ export async function readLedger(path: string): Promise<Ledger> {
   return { header, entries, tornTail };
 }
 
-/** The text of a line; null when its bytes are no text: decoding would put a replacement in the place of what is damaged. */
+/** Null for invalid UTF-8, since lenient decoding would hide corruption. */
 function textOf(bytes: Buffer, start: number, end: number): string | null {
   return isUtf8(bytes.subarray(start, end)) ? bytes.toString("utf8", start, end) : null;
 }
@@ -82,7 +82,7 @@ function readEntry(path: string, lineNumber: number, text: string | null): Ledge
   return parsed;
 }
 
-/** The value of a JSON text; undefined (which no JSON text means) when it is none. */
+/** Undefined for invalid JSON. */
 function parseJson(text: string): unknown {
   try {
     return JSON.parse(text) as unknown;
@@ -100,7 +100,7 @@ function badLine(path: string, lineNumber: number, why: string): DrillError {
   );
 }
 
-/** A damaged line may be long, and so may what is said of it. */
+/** Errors can quote very long lines. */
 function shortened(text: string): string {
   return text.length <= 300 ? text : `${text.slice(0, 300)}...`;
 }
@@ -113,7 +113,7 @@ function notALedger(path: string, why: string): DrillError {
   );
 }
 
-/** The entry that these bytes are, if that can be told quickly; undefined says nothing about them. */
+/** Undefined means that the slow path must decide. */
 export function quickEntry(bytes: Buffer, start: number, end: number): LedgerEntry | undefined {
   for (const read of QUICK) {
     const entry = read(bytes, start, end);
@@ -131,7 +131,6 @@ export function parseEntry(value: unknown): LedgerEntry | string {
   return parsed.success ? parsed.data : explain(parsed.error);
 }
 
-/** What is wrong, on one line. */
 function explain(error: z.ZodError): string {
   return error.issues
     .map((issue) => (issue.path.length === 0 ? issue.message : `${issue.path.join(".")}: ${issue.message}`))

@@ -1,12 +1,10 @@
-/** The record of a second cluster: each entry stands within one that names the cluster. */
 import { DrillError } from "../core/index.ts";
 import { isOfSecondCluster } from "./entries.ts";
 import type { LedgerFeed, Recorder } from "./writer.ts";
 
 /**
- * The ledger as whoever watches this second cluster sees it: what is recorded is marked with the cluster's name. Troubles are the run's
- * own and stay so.
- * @throws DrillError `harness` for what is not recorded of a second cluster.
+ * Wraps each entry with the second cluster's name, except `trouble`, which concerns the whole run.
+ * @throws DrillError `harness` for an entry kind that second clusters do not have.
  */
 export function recorderOfSecondCluster(recorder: Recorder, cluster: string): Recorder {
   return {
@@ -24,7 +22,7 @@ export function recorderOfSecondCluster(recorder: Recorder, cluster: string): Re
   };
 }
 
-/** Tells of this second cluster's own lines, as they are. */
+/** The second cluster's entries, unwrapped. */
 export function feedOfSecondCluster(feed: LedgerFeed, cluster: string): LedgerFeed {
   return {
     subscribe: (listener) =>

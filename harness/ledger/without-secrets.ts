@@ -1,13 +1,9 @@
-/**
- * Takes secrets out of what is recorded, before it is written. Only texts that people read go through it; names, revisions
- * and outcomes, which the judge reads, never look like a secret.
- * Not its business: what a step prints (runbook/step-output.ts).
- */
+/** Redacts free text before it is recorded. runbook/step-output.ts handles step output. */
 import type { SecretFinder } from "../core/index.ts";
 import type { EntryOfSecondCluster, LedgerEntry } from "./entries.ts";
 import type { RunbookRecord } from "./plan.ts";
 
-/** Where text from outside may come in. The others hold what Drillbook itself says, thousands of times. */
+/** Only these entries can hold external text. Skipping the rest saves time. */
 const WITH_TEXT_FROM_OUTSIDE: ReadonlySet<LedgerEntry["kind"]> = new Set<LedgerEntry["kind"]>([
   "process",
   "left-running",
@@ -61,7 +57,7 @@ function cleaned(value: unknown, secrets: SecretFinder): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, cleaned(inner, secrets)]));
 }
 
-/** A start command is a list of words, in which an option and its value may be two. */
+/** An option and its value may be separate arguments. */
 function cleanedWords(values: readonly unknown[], secrets: SecretFinder): readonly unknown[] {
   return values.map((value, index) => {
     const before = values[index - 1];

@@ -1,7 +1,4 @@
-/**
- * Writes a ledger while a drill runs: append-only, one JSON document a line, in the order of recording.
- * Not its business: what is recorded, and the time of it.
- */
+/** Writes a ledger while a drill runs: append-only, one JSON document a line, in the order of recording. */
 import { createHash } from "node:crypto";
 import {
   appendFileSync,
@@ -24,11 +21,11 @@ export interface Recorder {
    * @throws DrillError `environment` once the ledger cannot be written any more (e.g. the disk is full).
    */
   record(entry: LedgerEntry): void;
-  /** Writes out what is buffered before it returns; for entries that must be on record before the act they announce. */
+  /** Flushes synchronously, for entries that must be recorded before their action. */
   flush(): void;
 }
 
-/** Tells of entries as they are recorded, so that live waits use the same facts as the judge. */
+/** Publishes entries as they are recorded, so that live waits and the judge see the same facts. */
 export interface LedgerFeed {
   /** Calls `listener` for every entry recorded from now on, until disposed. */
   subscribe(listener: (entry: LedgerEntry) => void): Disposable;
@@ -41,7 +38,7 @@ export interface LedgerWriter extends Recorder, LedgerFeed, Disposable {
    * @throws DrillError `environment` when not everything could be written, now or before.
    */
   close(): void;
-  /** SHA-256, in hex, of all that was written so far: a file that has another one was changed by somebody else. */
+  /** Hex SHA-256 of everything written so far, to detect tampering. */
   digest(): string;
 }
 
@@ -55,7 +52,7 @@ export interface OpenLedgerOptions {
 
 /** A killed writer loses at most this much time of the record. Short, and still one write for many entries. */
 const FLUSH_AFTER_MS = 20;
-/** Or this much text: what a burst may hold back. */
+/** Limits buffering during a burst. */
 const FLUSH_AT_CHARACTERS = 64 * 1024;
 
 /**
@@ -96,7 +93,7 @@ export function openLedger(path: string, header: LedgerHeader, options: OpenLedg
     try {
       writeOut();
     } catch {
-      // Kept in `failure`: the next record(), flush() or close() throws it to somebody who can act on it.
+      // Stored in `failure`; the next record(), flush() or close() throws it.
     }
   };
 
@@ -159,8 +156,9 @@ const NEWLINE = 0x0a;
 const CHUNK_BYTES = 64 * 1024;
 
 /**
- * Adds an entry to a ledger whose writer is gone: the front does so with the residue audit. If the writer died in
- * the middle of a line, that half line is first moved to `<path>.torn`, so that it neither spoils the new line nor vanishes. Must not be called while a writer has the ledger open.
+ * Adds an entry to a ledger whose writer is gone: the supervisor does so with the residue audit. If the writer died in the
+ * middle of a line, that half line is first moved to `<path>.torn`, so that it neither spoils the new line nor vanishes. Must
+ * not be called while a writer has the ledger open.
  * @throws DrillError `environment` when the ledger cannot be read or written.
  */
 export function appendToLedger(path: string, entry: LedgerEntry): void {

@@ -24,7 +24,7 @@ import { notWritten } from "./write.ts";
 /** Allure's plugins for CI systems look for a folder of this name. */
 export const ALLURE_FOLDER = "allure-results";
 
-/** Allure has no status for a missing verdict: `broken` is the one that is neither green nor the runbook's fault. */
+/** Allure has no inconclusive status. `broken` is neither a pass nor the runbook's fault. */
 const STATUS: Readonly<Record<Outcome | "skipped", Status>> = {
   passed: Status.PASSED,
   failed: Status.FAILED,
@@ -97,7 +97,7 @@ function allureTest({ problems, remarks, result, summary }: RunReport): TestResu
     start: instant(result, startMs),
     stop: instant(result, high === null ? runEndedMs : startMs + high),
     labels: [{ name: LabelName.SUITE, value: visibleLine(system) }],
-    // What differs from night to night is no part of the history's id.
+    // Values that vary between runs stay out of the history id.
     parameters: [
       { name: "seed", value: String(seed), excluded: true },
       { name: "versions", value: visibleLine(versions), excluded: true },
@@ -105,10 +105,7 @@ function allureTest({ problems, remarks, result, summary }: RunReport): TestResu
   };
 }
 
-/**
- * A test with its verdict. The ids by which Allure finds it in earlier reports depend on its name alone; its message begins with the outcome,
- * by which categories.json finds it.
- */
+/** History ids depend only on the name. The message starts with the outcome, which categories.json matches. */
 export function allureVerdict(
   test: { readonly id: string; readonly name: string },
   outcome: Outcome | "skipped",
@@ -117,7 +114,7 @@ export function allureVerdict(
   const name = visibleLine(test.name);
   const caseId = md5(name);
   return {
-    // Files are named after it, and a record may hold any text.
+    // Used in file names, and ledger text is untrusted.
     ...createTestResult(md5(test.id), caseId),
     name,
     fullName: name,

@@ -1,4 +1,4 @@
-/** Reports: what people and CI systems read of a judged drill. Pure, but for writing the files. */
+/** Renders and writes reports. */
 export { runReport } from "./run-report.ts";
 export { renderSuiteVerdict, saysOf, writeSuiteReports } from "./suite/suite.ts";
 export { renderVerdict, type VerdictOptions } from "./verdict.ts";

@@ -46,7 +46,7 @@ export function renderSkipped(skipped: { readonly drillId: string; readonly beca
 
 /** An empty report. */
 export function newReport(): Builder {
-  // Its types speak of an ES module with a default export; what Node loads is a CommonJS module that is the builder itself.
+  // The types declare a default export, but the CommonJS module is the builder itself.
   const loaded: unknown = junitReportBuilder;
   if (!isBuilder(loaded)) throw new DrillError("harness", "report", "junit-report-builder exports no builder");
   return loaded.newBuilder();
@@ -56,14 +56,14 @@ function isBuilder(value: unknown): value is Builder {
   return typeof value === "object" && value !== null && "newBuilder" in value;
 }
 
-/** What one case says. */
+/** The content of one test case. */
 export interface Verdict extends Pick<Finding, "outcome" | "summary" | "details"> {
   readonly name: string;
-  /** What its outcome means; the default is what it means of one run. */
+  /** Explains the outcome. Default: the text for a single run. */
   readonly meaning?: string;
 }
 
-/** Adds a case that is as green as its outcome. */
+/** Adds a test case with the status of its outcome. */
 export function addCase(suite: TestSuite, className: string, verdict: Verdict, timeMs: number | null): void {
   const testCase = suite.testCase().className(visibleLine(className)).name(visibleLine(verdict.name));
   if (timeMs !== null) testCase.time(timeMs / 1000);

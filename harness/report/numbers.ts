@@ -1,8 +1,4 @@
-/**
- * How numbers are written, the same in every report. What is null is said to be unknown, never shown as 0 or left blank.
- */
-
-/** Why a number is not there. */
+/** Shown for null, which must never look like 0 or a blank. */
 export const NOT_KNOWN = "not known";
 export const NOT_MEASURED = "not measured";
 
@@ -31,7 +27,7 @@ export function count(value: number | null): string {
   return value === null ? NOT_KNOWN : value.toLocaleString("en-US");
 }
 
-/** Two ends of what is counted, or the one number that it is. */
+/** A range of counts, or one number if both ends are equal. */
 export function countRange(range: { readonly low: number; readonly high: number } | null): string {
   if (range === null) return NOT_KNOWN;
   return range.low === range.high ? count(range.low) : `${count(range.low)} to ${count(range.high)}`;

@@ -1,4 +1,4 @@
-/** Writes and service probes over time, for charts. Pure; not its business: any number that a verdict rests on. */
+/** Time series for charts. No verdict depends on them. */
 import {
   ANSWERED_DURATION,
   isFirstOfRequest,
@@ -9,7 +9,7 @@ import {
   type ServiceProbeEntry,
 } from "../ledger/index.ts";
 
-/** What became of the writes that were scheduled for one span of time; a transaction is one of them. */
+/** Outcomes of the writes scheduled in one interval. A transaction counts once. */
 export interface WriteBucket {
   readonly fromMs: number;
   readonly toMs: number;
@@ -60,7 +60,7 @@ export function requestBuckets(
     if (entry.metric === ANSWERED_DURATION)
       return entry.samples.map(([, atMs, tookMs]) => ({ outcome: "acknowledged", scheduledAtMs: atMs - tookMs, atMs }));
     if (entry.metric !== REQUEST_FAILED) return [];
-    // How long a failed one took is not known: a connection that nobody takes counts as nothing.
+    // A failed request has no useful latency: a refused connection reports 0.
     return entry.samples.flatMap(([, atMs, failed]) =>
       failed === 0 ? [] : [{ outcome: "refused", scheduledAtMs: atMs, atMs }],
     );
@@ -72,10 +72,9 @@ export function requestBuckets(
   );
 }
 
-/** What of an operation is shown. */
 type Write = Pick<OperationEntry, "atMs" | "outcome" | "scheduledAtMs">;
 
-/** @param tickMs how long the last one stands for, but not beyond `untilMs`. */
+/** @param tickMs the time that the last write covers, capped at `untilMs`. */
 function buckets(writes: readonly Write[], tickMs: number, untilMs: number): readonly WriteBucket[] {
   if (writes.length === 0) return [];
   const startMs = writes.reduce((first, one) => Math.min(first, one.scheduledAtMs), Infinity);
@@ -134,7 +133,7 @@ export function serviceSpans(
     if (toMs - coveredMs > TICKS_MISSED * periodMs) spans.push({ state: "not-probed", fromMs: coveredMs, toMs });
   };
   for (const { ok, sentAtMs } of probes.toSorted((a, b) => a.sentAtMs - b.sentAtMs)) {
-    // Without an answer that counts, it is as if it had not been sent.
+    // A void probe counts as not sent.
     if (ok === null || sentAtMs < whole.fromMs || sentAtMs > whole.toMs) continue;
     notProbed(sentAtMs);
     coveredMs = Math.min(whole.toMs, sentAtMs + periodMs);

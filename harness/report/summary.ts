@@ -7,9 +7,9 @@ import { secondsOr } from "./numbers.ts";
 import { stepDurationMs, stepOutcome, type FailedStep, type RunReport } from "./run-report.ts";
 import { firstPart, visibleLine } from "./visible.ts";
 
-/** At most this many details stand below a finding; the rest is counted, and named in report.html and result.json. */
+/** report.html and result.json have the rest. */
 const DETAILS_SHOWN = 10;
-/** Longest text from outside that is shown whole. */
+/** Longer external text is truncated. */
 const TEXT_SHOWN = 500;
 
 /** The summary in GitHub-flavoured Markdown. */
@@ -46,7 +46,7 @@ export function renderSummary(report: RunReport): string {
   ].join("\n");
 }
 
-/** As indented code, in which nothing acts. */
+/** Indented code disables all markup. */
 function outputOf({ output }: FailedStep): readonly string[] {
   return output === "" ? [] : [...output.split("\n").map((line) => `    ${visibleLine(line)}`), ""];
 }

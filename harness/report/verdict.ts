@@ -7,7 +7,7 @@ import { firstPart, visibleLine } from "./visible.ts";
 export interface VerdictOptions {
   /** Whether to colour with escape sequences. */
   readonly color: boolean;
-  /** Where report.html lies, as the reader may type it; null when it could not be written. */
+  /** Display path of report.html, or null if writing it failed. */
   readonly reportFile: string | null;
 }
 
@@ -59,7 +59,7 @@ export function labelled(label: string, text: string): string {
   return `  ${label.padEnd(25)} ${text}`;
 }
 
-/** Text from outside, on one line, safe to look at. */
+/** Untrusted text, escaped to one line. */
 export function shown(text: string): string {
   return visibleLine(firstPart(text, TEXT_SHOWN));
 }

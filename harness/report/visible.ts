@@ -1,8 +1,4 @@
-/**
- * Makes text from outside safe to look at: key names, output of commands, messages of programs. What would act on the
- * reader's terminal or turn the line around is shown instead of done. Escaping for a format (HTML, XML, Markdown) is the
- * business of that format's renderer.
- */
+/** Escapes control characters in untrusted text such as keys and command output. Each renderer adds its own format's escaping. */
 import { stripVTControlCharacters } from "node:util";
 
 /**
@@ -13,7 +9,7 @@ const INVISIBLE =
   // eslint-disable-next-line no-control-regex -- finding such characters is the purpose
   /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb\ufffe\uffff]|\p{Surrogate}/gu;
 
-/** Text in which every invisible or acting character reads as `\u{1b}`; tabs and line ends stay. */
+/** Escapes invisible and control characters as `\u{1b}`, except tabs and newlines. */
 export function visible(text: string): string {
   return text.replace(INVISIBLE, (character) => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`);
 }

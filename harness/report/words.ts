@@ -1,4 +1,4 @@
-/** Phrases that reports of one run and of several share. */
+/** Phrases and number formats that all reports share. */
 import type { Outcome } from "../core/index.ts";
 import type { RecoveryTime, TimeSpent } from "../integrity/index.ts";
 import { NOT_MEASURED, seconds, secondsNumber } from "./numbers.ts";
@@ -37,7 +37,7 @@ export function recoveryTime({ censored, high, low }: RecoveryTime): string {
   return low === null ? `at most ${seconds(high, "up")}` : `${secondsNumber(low, "down")} to ${seconds(high, "up")}`;
 }
 
-/** A sentence: what others wrote may lack its capital and its full stop. */
+/** Adds a missing capital and full stop. */
 export function sentence(text: string): string {
   const trimmed = text.trim();
   const capital = trimmed.slice(0, 1).toUpperCase() + trimmed.slice(1);

@@ -16,8 +16,8 @@ export interface WriteReportsOptions {
 }
 
 /**
- * Writes junit.xml, summary.md, report.html and allure-results/, in this order: what a machine reads is there even if the page fails. Each
- * file is there whole or not at all: half a JUnit file would be read by a CI system.
+ * Atomically writes junit.xml, summary.md, report.html and allure-results/, in this order, so that CI gets a result even if the
+ * HTML fails.
  * @throws DrillError `environment` when a file cannot be written.
  */
 export async function writeReports({ ledger, result, runDir }: WriteReportsOptions): Promise<void> {
@@ -30,7 +30,7 @@ export async function writeReports({ ledger, result, runDir }: WriteReportsOptio
   writeAllure(runDir, (writer) => addRun(writer, { ledger, report, html }));
 }
 
-/** One self-contained page. What draws it is loaded only here: that takes about half a second. */
+/** Imports the renderer on demand, since that takes about 0.5 s. */
 export async function renderHtml(ledger: Ledger, result: DrillResult): Promise<string> {
   const { renderPage } = await import("./html/page.ts");
   return renderPage(ledger, result);
@@ -59,13 +59,13 @@ export async function writeReport(runDir: string, name: string, content: string)
     await writeFile(half, content);
     await rename(half, path);
   } catch (error) {
-    // Where even that fails, the first error is the one to tell.
+    // A cleanup failure must not hide the first error.
     await rm(half, { force: true }).catch(() => {});
     throw notWritten(runDir, path, error);
   }
 }
 
-/** What to say of a report that could not be written. */
+/** The error for a report that could not be written. */
 export function notWritten(runDir: string, path: string, error: unknown): DrillError {
   const message = `cannot write ${path}: ${messageOf(error)}. The ledger stands; make room and write the reports again with "${PROGRAM} report ${runDir}".`;
   return new DrillError("environment", "report", message, { cause: error });

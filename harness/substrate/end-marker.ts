@@ -1,4 +1,3 @@
-/** Finds the end marker of a block in a stream of output that comes in arbitrary chunks. Pure. */
 import { MARKER_FRAME } from "./shell-driver.ts";
 
 /** The parts of the output seen so far. */
@@ -11,15 +10,12 @@ export interface MarkedOutput {
   readonly rest: Buffer;
 }
 
-/** What follows the token in a whole marker, and what may still become it. */
+/** Matches a complete or partial status after the token. */
 const STATUS = new RegExp(`^(\\d{1,3})${String.fromCharCode(MARKER_FRAME)}`);
 const STATUS_BEGUN = /^\d{0,3}$/;
 const STATUS_BYTES = 4;
 
-/**
- * A function that takes the chunks of output of one block. It holds back only what may be the beginning of the
- * marker of `token`, so memory does not grow with the output.
- */
+/** Finds a block's end marker in chunked output. Buffers only a possible marker prefix, so memory stays constant. */
 export function endMarkerFinder(token: string): (chunk: Buffer) => MarkedOutput {
   const opening = Buffer.concat([Buffer.of(MARKER_FRAME), Buffer.from(`${token} `)]);
   let held: Buffer = Buffer.alloc(0);

@@ -1,4 +1,4 @@
-/** The kinds of substrate, each by what the command must know of it: the one place that tells them apart. */
+/** The only place that distinguishes the process and Docker substrates. */
 import { DrillError } from "../core/index.ts";
 import type { EnvironmentRecord, ProgramRecord } from "../ledger/index.ts";
 import { absentInContainers } from "./docker/absent.ts";
@@ -8,35 +8,35 @@ import { absentInNamespaces, findNamespaces, type WorkerIsolation } from "./proc
 import { openProcessSubstrate } from "./process/open.ts";
 import type { Substrate, SubstrateKind } from "./substrate.ts";
 
-/** What there is for a substrate here. */
+/** What the host provides for a substrate. */
 export interface Footing {
-  /** How its workers are kept apart from this computer. */
+  /** How workers are isolated from the host. */
   readonly isolation: WorkerIsolation;
   /** The Docker engine that its nodes are in; null: none is needed. */
   readonly engine: EngineAddress | null;
-  /** Makes what takes long the first time, and says so. */
+  /** Does the slow first-time setup and reports progress. */
   prepare(options: Preparing): Promise<Prepared>;
 }
 
-/** What was made for the runs of a substrate. */
+/** The result of that setup. */
 export interface Prepared {
   /** The image of every node, for the record and for the engine, as NAME:VERSION; null: nodes need none. */
   readonly image: ProgramRecord | null;
 }
 
-/** One kind. The first call is the front's, the others are the worker's. */
+/** The supervisor calls `find`; the worker calls the rest. */
 export interface KindOfSubstrate {
   /**
-   * Finds out by trying.
-   * @throws DrillError `skipped` when there can be no such substrate here, with what would make it possible.
+   * Probes the host.
+   * @throws DrillError `skipped`, with the fix, if the substrate is unavailable.
    */
   readonly find: () => Promise<Footing>;
-  /** Where the nodes of this worker will be, and what they cannot do. */
+  /** This worker's isolation and missing capabilities. */
   readonly here: () => Pick<Substrate, "absentCapabilities"> & Pick<EnvironmentRecord, "isolation">;
   readonly open: (options: OpenOptions) => Promise<Substrate>;
 }
 
-/** What a worker opens it with. */
+/** Options for opening a substrate. */
 export interface OpenOptions extends SubstrateOptions, Pick<Footing, "engine">, Prepared {}
 
 interface Preparing {
@@ -48,7 +48,7 @@ interface Preparing {
   readonly signal: AbortSignal;
 }
 
-/** All of them. */
+/** The substrates by kind. */
 export const SUBSTRATES: Readonly<Record<SubstrateKind, KindOfSubstrate>> = {
   process: {
     find: async () => ({
@@ -67,7 +67,7 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, KindOfSubstrate>> = {
       if (!("version" in engine))
         throw skipped(`no Docker engine answers: ${engine.reason}. To have one: ${engine.remedy}`);
       return {
-        // The worker must reach its containers, and so has this computer's network.
+        // The worker must reach its containers, and so has the host's network.
         isolation: { kind: "mounts" },
         engine: { client: engine.client, host: engine.host },
         prepare: async ({ images = [], ownEngines, ...options }) => {

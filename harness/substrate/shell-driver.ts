@@ -23,15 +23,15 @@
  * the pipe open does not delay it. No other channel is needed, so the same program works through `docker exec -i`.
  */
 
-/** Lists the machine's variables that a shell goes without, and so do the shells that it opens by ssh. */
+/** Names the machine variables to unset in a shell and its ssh sessions. */
 export const UNSET_VARIABLE = "DRILLBOOK_UNSET";
 
 /** The byte that frames an end marker; a token between two of them cannot come from printing a variable. */
 export const MARKER_FRAME = 0x1e;
 
 /**
- * What to give to `bash --noprofile --norc -c`. Reads `block NUL token NUL` from standard input until it ends: the token, with
- * which the end of the block is told, only when the block is over. So no block can print it, not even with `set`.
+ * The script for `bash --noprofile --norc -c`. Reads `block NUL token NUL` from stdin. It reads the end token only after the
+ * block has run, so no block can print it.
  */
 export const SHELL_DRIVER: string = String.raw`
 exec 250<&0 251>&1 0</dev/null 2>&1

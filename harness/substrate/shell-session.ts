@@ -1,7 +1,4 @@
-/**
- * A kept shell: one bash that runs blocks in turn, with a deadline for each.
- * What a block's end means is in shell-driver.ts. Where bash runs is the connection's business.
- */
+/** A persistent bash session that runs blocks with timeouts. shell-driver.ts defines their exit status. */
 import { randomBytes } from "node:crypto";
 import type { Readable, Writable } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
@@ -115,7 +112,7 @@ export function shellSession(connection: ShellConnection): ShellSession {
       }
     },
     [Symbol.asyncDispose]: async () => {
-      // As when a terminal is closed politely: bash ends, what its blocks left in the background lives on (law 2).
+      // Like a logout: bash exits and background jobs keep running (law 2).
       connection.requests.end();
       await Promise.race([gone, delay(END_WITHIN_MS, undefined, { ref: false })]);
       if (!ended) await end();

@@ -1,19 +1,16 @@
-/**
- * The face of a substrate: where nodes live. A node is a machine with an address, a home folder, processes that are
- * started from files, and shells. Not its business: what runs on it (system/).
- */
+/** The substrate interface: machines with addresses, files, services and shells. */
 import type { Actor, EnvironmentRecord, Recorder } from "../ledger/index.ts";
 import type { EngineAddress } from "./docker/engine.ts";
 
 /** What a drill may need and not every substrate can do. */
 export type Capability =
-  /** To keep packets of one node from another (`Node.network`). */
+  /** Partitions between nodes (`Node.network`). */
   | "network-faults"
   /** To delay packets. */
   | "packet-delay"
-  /** To lose some of the packets that a node is sent (`Impairment`, lossy). */
+  /** Inbound packet loss (`Impairment`). */
   | "packet-loss"
-  /** To slow down what a node sends (`Impairment`, slow). */
+  /** Outbound rate limit (`Impairment`). */
   | "bandwidth"
   /** To set the clock of one node. */
   | "clock-faults"
@@ -27,19 +24,19 @@ export type Capability =
   | "own-engines"
   /** The same addresses every run. */
   | "same-addresses"
-  /** That everything ends with the worker, also when that is killed. */
+  /** All processes die with the worker, even on SIGKILL. */
   | "ends-with-worker";
 
-/** Something that cannot be done here, why, and what would make it possible, if anything. */
+/** A missing capability, with the reason and any fix. */
 export interface AbsentCapability {
   readonly capability: Capability;
   readonly reason: string;
 }
 
-/** Where nodes live: plain processes of this computer, or containers of an engine on it. */
+/** Where nodes live: plain processes of the host, or containers of an engine on it. */
 export type SubstrateKind = "process" | "docker";
 
-/** How the nodes are kept apart from this computer and from other runs. */
+/** How the nodes are kept apart from the host and from other runs. */
 export type SubstrateIsolation = EnvironmentRecord["isolation"];
 
 /** A place for nodes. Disposing it stops and removes all that it started, also after a failure half-way. */
@@ -53,7 +50,7 @@ export interface Substrate extends AsyncDisposable {
   createNode(options: NodeOptions): Promise<Node>;
   /** The machine of the person who follows the runbook: no processes of the cluster, only tools. */
   createWorkstation(options: MachineOptions): Promise<Machine>;
-  /** What runs on the nodes that a shell has started, as `NODE: PID COMMAND`; of shells that are closed, what they have left behind. */
+  /** Running processes that shells started, including closed shells, as `NODE: PID COMMAND`. */
   leftRunning(): readonly string[];
 }
 
@@ -87,27 +84,31 @@ export interface Machine {
   readonly name: string;
   /** The IP address; the same for a new machine that replaces this one. */
   readonly address: string;
-  /**
-   * Where its disk is seen from here: what is `/etc/hosts` there is `<disk>/etc/hosts` here. Faults damage its files by that path, and witnesses look at them, without the
-   * machine's help. A link on it must not be followed: it would lead into this computer's files.
-   */
+  /** Host path of the root file system, for faults and probes. Never follow its symlinks: they resolve against the host. */
   readonly disk: string;
   /** Variables of every shell on it. */
   readonly environment: Readonly<Record<string, string>>;
   /** Sets such variables, for shells that `ssh` opens too, also on a machine that takes its place. */
   export(variables: Readonly<Record<string, string>>): Promise<void>;
-  /** What to put before a command so that it runs there, from where this process is. @throws DrillError `harness` when it is switched off. */
+  /**
+   * The command prefix that enters this machine.
+   * @throws DrillError `harness` when it is switched off.
+   */
   enter(): readonly string[];
-  /** A shell of root's that keeps its folder and variables from one block to the next. */
+  /** A root shell that keeps its working directory and variables between blocks. */
   openSession(environment: Readonly<Record<string, string>>): Promise<ShellSession>;
-  /** Writes a file, with the folders on the way. @param mode default: 0644. @throws DrillError `harness` where a link is on the way. */
+  /**
+   * Writes a file and creates its parents.
+   * @param mode default: 0644.
+   * @throws DrillError `harness` if the path contains a symlink.
+   */
   writeFile(path: string, content: string, mode?: number): Promise<void>;
 }
 
 /** A machine of the cluster. Paths are absolute ones of the machine, without the first slash. */
 export interface Node extends Machine {
   readonly network: NodeNetwork;
-  /** The machine's own Docker engine, as it is told what to do from this computer; null: it has none, or the machine is gone. */
+  /** Host access to the machine's Docker engine. Null if it has none or is deleted. */
   engine(): EngineAddress | null;
   readFile(path: string): Promise<string>;
   exists(path: string): Promise<boolean>;
@@ -131,28 +132,22 @@ export interface Node extends Machine {
   start(service: string, actor: Actor): Promise<void>;
   /** Signals all processes of a service, if it runs, and records it. systemd does then what its unit says. */
   signal(service: string, signal: "SIGCONT" | "SIGKILL" | "SIGSTOP" | "SIGTERM", actor: Actor): Promise<void>;
-  /** Until disposed, what shells do to services is recorded as this actor's doing, and not as the runbook's. */
+  /** Until disposed, attributes service changes by shells to this actor instead of the runbook. */
   shellsActAs?(actor: Actor): AsyncDisposable;
   isRunning(service: string): boolean;
-  /**
-   * What the journal has of a service from a byte on, over all its starts, a part at a time; none when there is no more. A line that
-   * begins with `===` marks each start.
-   */
+  /** Reads the next chunk of a service's log from a byte offset; empty at the end. A `===` line marks each start. */
   readLog(service: string, fromByte: number): Promise<Uint8Array>;
   /** Resolves when the service does not run (any more). */
   exited(service: string): Promise<void>;
 }
 
 /**
- * How packets are kept back. `refuse`: a new connection fails at once, for there is no route to the host. `drop`: silence.
- * A connection that is open is not reset by either: it starves, and goes on when the cut is healed, if nobody has given it up.
+ * `refuse` fails new connections with "no route to host"; `drop` discards packets silently. Open connections stall and may
+ * resume after healing.
  */
 export type CutManner = "refuse" | "drop";
 
-/**
- * What is bad about a network that works. `lossy`: of the packets that the node is sent, by whomever, this share (0 to 1) is lost, each by
- * chance. `slow`: whatever it sends, to whomever, leaves it at so many bits a second at the most.
- */
+/** `lossy` drops a random share (0 to 1) of inbound packets. `slow` limits outbound bits per second. */
 export type Impairment =
   | { readonly kind: "lossy"; readonly share: number }
   | { readonly kind: "slow"; readonly bitsPerSecond: number };
@@ -162,20 +157,20 @@ export interface NodeNetwork {
   /** The address that the clients of the harness and the workstation come from. */
   readonly harnessAddress: string;
   /**
-   * Keeps back all that this node sends to an address, and nothing that it is sent. TCP needs both ways: over a cut one way
-   * no connection is made in either direction, but what the other sends does arrive. A cut that is there gets the new manner.
+   * Blocks outbound packets to an address, replacing any earlier rule. Inbound packets still arrive, but TCP cannot connect
+   * either way.
    */
   cut(address: string, manner: CutManner): Promise<void>;
-  /** Takes the cut to an address away; nothing happens when there is none. */
+  /** Unblocks an address. Idempotent. */
   heal(address: string): Promise<void>;
   /**
-   * Impairs it, in place of what impaired it before; null: nothing impairs it any more.
+   * Replaces the current impairment; null clears it.
    * @throws DrillError `environment` where that is absent (`packet-loss`, `bandwidth`).
    */
   impair(impairment: Impairment | null): Promise<void>;
 }
 
-/** A kept shell on one machine. */
+/** A persistent shell on one machine. */
 export interface ShellSession extends AsyncDisposable {
   /**
    * Runs one block of commands and stops at the first command that fails. Standard input is empty.

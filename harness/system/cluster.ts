@@ -1,7 +1,4 @@
-/**
- * The face of a system under recovery: a cluster, its clients and what can be seen of it.
- * No method throws because a member cannot be reached (law 5), and none retries.
- */
+/** The interface of a system under test. Methods never retry, and never throw for an unreachable member (law 5). */
 import type { RunContext } from "../core/index.ts";
 import type {
   CommandLineStyle,
@@ -16,38 +13,41 @@ import type {
 import type { Capability, Machine, Node, Substrate } from "../substrate/index.ts";
 import type { Watches } from "./watches.ts";
 
-/** A kind of system: knows how to make a cluster of it. */
+/** Describes and provisions one kind of cluster. */
 export interface System {
   /** E.g. `etcd`. */
   readonly id: string;
   /** Names of the programs it needs from tools/, and `NAME@next` where its members can be upgraded (`Cluster.startNext`). */
   readonly programs: readonly string[];
-  /** The version that the drill is about, by the name of its family, e.g. `{ etcd: "3.5.0" }`; empty when any will do. */
+  /** Pinned versions by program family, e.g. `{ etcd: "3.5.0" }`. */
   readonly versions: Readonly<Record<string, string>>;
   /** The container image that programs come from, by the name of their family. */
   readonly programImages?: Readonly<Record<string, string>>;
-  /** Flags of the server that the scenario has set. They are held against its help before it starts. */
+  /** Server flags from the scenario, validated against `--help` before the start. */
   readonly flags?: readonly string[];
-  /** The paths of its settings, certificates and scripts on a member's machine, against which a runbook is checked. Left out: none is. */
+  /**
+   * The paths of its settings, certificates and scripts on a member's machine, against which a runbook is checked. If omitted:
+   * none is.
+   */
   readonly files?: readonly string[] | undefined;
   readonly commandLines: CommandLines;
-  /** What it takes of the substrate that not every one can do. */
+  /** Required substrate capabilities. */
   readonly needs: readonly Capability[];
-  /** Images of containers that it makes itself (`containers`); pulled where the engine lacks them. Left out: none. */
+  /** Images of containers that it makes itself (`containers`); pulled where the engine lacks them. Default: none. */
   readonly images?: readonly string[];
   /** All nodes, spares too. */
   readonly nodeNames: readonly string[];
   /** The nodes that have a member at the start. */
   readonly memberNames: readonly string[];
-  /** How long a member waits for its leader before it stands for election; at least 1 s, etcd's default, since no wait is to get shorter by it. */
+  /** At least 1 s (etcd's default), so that derived timeouts never shrink. */
   readonly electionTimeoutMs: number;
   /** A second cluster beside it, which no fault touches; null: there is none. */
   readonly secondCluster: (Pick<System, "memberNames"> & Pick<Cluster, "name">) | null;
-  /** Words of a member's log by which it says that the others refuse it, because it was removed or is of another cluster. */
+  /** Log messages of a member that its peers reject as removed or foreign. */
   readonly oldDataRefusals: readonly string[];
   /** Features that the store does not support, each with the reason. */
   readonly unsupported: UnsupportedFeatures;
-  /** What a drill on this system needs otherwise than by default; the reasons stand where they are declared. */
+  /** Overrides of the default settings. */
   readonly settings: Readonly<Partial<SystemSettings>>;
   /** Makes nodes on the substrate, and starts a member on each. Does not wait for steady state. */
   provision(options: ProvisionOptions): Promise<Cluster>;
@@ -88,7 +88,7 @@ export interface ProvisionOptions {
 
 /** A running cluster. The substrate owns its processes and folders; disposing the cluster closes clients only. */
 export interface Cluster extends AsyncDisposable {
-  /** What people call it, e.g. `main`. */
+  /** E.g. `main`. */
   readonly name: string;
   /** The second cluster, with nodes of its own and the same workstation; disposed with this one. Null: there is none. */
   readonly secondCluster: Cluster | null;
@@ -97,37 +97,30 @@ export interface Cluster extends AsyncDisposable {
   readonly workstation: Machine;
   /** A client that talks to one member only, or to one server beside it, on connections of its own. */
   openClient(node: string, options: { readonly timeoutMs: number }): StoreClient;
-  /**
-   * Opens a client of the node's member itself, where those of `openClient` ask a server beside it that may ask other members, too.
-   * Null: they ask the member.
-   */
+  /** A direct client, for systems where `openClient` goes through a server that may use other members. Else null. */
   readonly openMemberClient: ((node: string, options: { readonly timeoutMs: number }) => StoreClient) | null;
   /** How another thread can write to one member; null when only this one can (a cluster in memory). */
   probeAccess(node: string): ProbeAccess | null;
   /** Null: the system has no watches. */
   readonly watches: Watches | null;
-  /** What one member says of itself and of the cluster; with `hashAtRevision`, also the hash of its data at that revision. */
+  /** A member's status, plus its data hash if `hashAtRevision` is set. */
   view(node: string, options: ViewOptions): Promise<MemberView>;
   /**
-   * All keys below `prefix` that this member itself holds, in parts. Reads from that member alone, without asking the others:
-   * for etcd serializable ranges at the marker's revision; where the store does not support `revisions`, what it holds when it holds the
-   * marker itself, for which it is asked until the time is over; the end tells what it holds under the marker's key.
+   * Reads all keys under `prefix` from this member only, in pages. etcd uses serializable ranges at the marker's revision.
+   * Stores without `revisions` are polled until they have the marker or time out.
    */
   held(node: string, options: HeldOptions): AsyncGenerator<readonly HeldKey[], HeldEnd>;
-  /** Restarts the node's member in an orderly way, for the rolling restart. Does not wait until it serves. */
+  /** Restarts the member gracefully. Does not wait until it serves. */
   restart(node: string): Promise<void>;
   /**
-   * Starts the node's member, which was stopped, by the next minor version of its program, on the same data. Does not wait until it serves.
-   * Left out: that version is not here, or the system has no upgrades.
+   * Starts the node's member, which was stopped, by the next minor version of its program, on the same data. Does not wait
+   * until it serves. If omitted: that version is not here, or the system has no upgrades.
    * @returns false, and nothing is started, when the member's own program is of another version than the drill's.
    */
   startNext?: ((node: string) => Promise<boolean>) | undefined;
-  /** Whether a line of a member's log says that the process cannot go on: a fatal error or a panic. */
+  /** Whether a log line is a fatal error or a panic. */
   isFatalLogLine(line: string): boolean;
-  /**
-   * The id of the member's cluster, where a line of its log says that a peer is in another one; null for any other line. Left out where
-   * clusters have no ids.
-   */
+  /** Extracts the member's cluster id from a mismatch log line, else null. Omitted for systems without cluster ids. */
   clusterUnlikePeers?: ((line: string) => string | null) | undefined;
   /** The variables that a runbook may use for a role, e.g. `SURVIVOR_CLIENT_URL`; for the sessions of the runbook. */
   roleEnvironment(bindings: readonly RoleBinding[]): Readonly<Record<string, string>>;
@@ -141,14 +134,14 @@ export type ProbeAccess =
   | {
       readonly kind: "dqlite";
       readonly clientUrl: string;
-      /** By which the writers of all threads take turns. */
+      /** Serializes writers across threads. */
       readonly turns: SharedArrayBuffer;
     };
 
-/** Where somebody serves clients, and as whom it is asked. */
+/** A TLS endpoint and client credentials. */
 export interface SecureAccess {
   readonly clientUrl: string;
-  /** Certificate of the run's authority, the client's certificate and its private key: PEM. */
+  /** CA certificate, client certificate and private key, as PEM. */
   readonly authority: string;
   readonly certificate: string;
   readonly privateKey: string;
@@ -159,7 +152,7 @@ export interface ClusterNode {
   readonly name: string;
   readonly clientUrl: string;
   readonly peerUrl: string;
-  /** A spare has no member at the start; what it has of what one needs is the system's to say, and programs at least. */
+  /** A spare starts without a member, but has at least the programs. */
   readonly startsAs: "member" | "spare";
   /** The folder of the member's data on its machine, without the first slash. */
   readonly dataDir: string;
@@ -167,7 +160,7 @@ export interface ClusterNode {
   readonly configuration: string;
   /** The member's service. */
   readonly process: string;
-  /** What the kernel shows of its process and of no other: an argument, or its control group. By this witnesses find it without the harness's help. */
+  /** A unique argument or cgroup by which probes find the process in /proc. */
   readonly mark: string;
   readonly machine: Node;
 }
@@ -175,23 +168,23 @@ export interface ClusterNode {
 export interface ViewOptions {
   readonly timeoutMs: number;
   readonly hashAtRevision?: string;
-  /** Whether to look into the member's data folder too (`MemberView.stored`), of a system whose members tell little. Default: no. */
+  /** Also inspects the data folder (`MemberView.stored`). Default: false. */
   readonly withStored?: boolean;
 }
 
 export interface HeldOptions {
   readonly prefix: string;
-  /** Behind which is read; null: as it is now, which only a store that lacks `revisions` can be asked. */
+  /** Reads after this write. Null reads the current state, and only works for stores without `revisions`. */
   readonly marker: Marker | null;
-  /** Of each call; where the store does not support `revisions`, of all of it, the wait for the marker included. */
+  /** Per call. Without `revisions`, for the whole read including the wait for the marker. */
   readonly timeoutMs: number;
 }
 
-/** A write that was acknowledged when all that is looked for had been written. */
+/** A write acknowledged after all the writes to be verified. */
 export interface Marker {
   readonly key: string;
   readonly value: string;
-  /** At which it was acknowledged; null where the store does not support `revisions`. A member that numbers writes otherwise holds it at another one. */
+  /** Null without `revisions`. A diverged member may have the marker at another revision. */
   readonly revision: string | null;
 }
 
@@ -210,11 +203,11 @@ export interface HeldEnd {
 /** A client of the store, pinned to one member. One operation, one attempt. */
 export interface StoreClient extends AsyncDisposable {
   put(key: string, value: string): Promise<Attempt>;
-  /** Not called where the store does not support `deletes`. Of what is not there acknowledged, or refused for the reason `not-there`. */
+  /** Requires `deletes`. Deleting a missing key is acknowledged, or refused as `not-there`. */
   delete(key: string): Promise<Attempt>;
   /** A linearizable read. */
   get(key: string): Promise<Attempt>;
-  /** A read of what this member itself holds, without asking the others (for etcd: serializable). It may be old. As `get` where the store does not support `local-reads`. */
+  /** A local, possibly stale read (serializable in etcd). Same as `get` without `local-reads`. */
   getLocal(key: string): Promise<Attempt>;
   /** Writes to different keys, all or none of them, at one revision. Not called where the store does not support `transactions`. */
   transact(transaction: Transaction): Promise<TransactionAttempt>;
@@ -233,15 +226,15 @@ export interface StoreWrite {
   readonly value: string | null;
 }
 
-/** What came of a transaction. */
+/** A transaction's result. */
 export interface TransactionAttempt {
   /** Of all its writes; `refused` for the reason `compare-failed` when the store said that the condition did not hold. */
   readonly attempt: Attempt;
-  /** What the key of the condition was found to hold in that case; else null. */
+  /** The compared key's state if the condition failed, else null. */
   readonly found: Attempt | null;
 }
 
-/** What came of one operation. */
+/** An operation's result. */
 export interface Attempt {
   readonly outcome: OperationOutcome;
   /**
@@ -258,8 +251,5 @@ export interface Attempt {
 /** A role of a runbook, bound to a node or not. */
 export type RoleBinding = Pick<RoleEntry, "role" | "node" | "because">;
 
-/**
- * Binds the roles of a runbook from what diagnosis saw, and from what the runbook's preparation has bound (nothing, while that is being
- * bound itself); never from what the injector did (law 8). Pure.
- */
+/** A pure function from member status and the preparation's roles to role bindings. It never sees the fault (law 8). */
 export type RoleBinder = (views: readonly MemberView[], prepared?: readonly RoleBinding[]) => readonly RoleBinding[];

@@ -1,4 +1,3 @@
-/** Roles of a runbook that names its machines: it is about all of them, or takes the first, whatever their members say. */
 import type { RoleBinder } from "./cluster.ts";
 
 /** `node-1`, `node-2`, ...: the nodes in the order of their names, whether their members answer or not. */

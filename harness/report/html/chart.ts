@@ -1,7 +1,4 @@
-/**
- * Draws one chart with echarts on the server and gives it as a tree of plain SVG: known elements and attributes only, no
- * style sheet, no event metadata, no reference to anything outside, ids of its own, and colours that follow the page.
- */
+/** echarts renders each chart to SVG, which is reduced to an allow-list of elements and attributes without external references. */
 import { LineChart, ScatterChart } from "echarts/charts";
 import { GridComponent, MarkAreaComponent, MarkLineComponent } from "echarts/components";
 import * as echarts from "echarts/core";
@@ -12,22 +9,18 @@ import { h } from "hastscript";
 
 echarts.use([LineChart, ScatterChart, GridComponent, MarkAreaComponent, MarkLineComponent, SVGRenderer]);
 
-/** What is drawn, in the words of echarts. */
 export type ChartOption = Parameters<echarts.EChartsType["setOption"]>[0];
 
 export interface ChartFrame {
   /** Unique in the page; the ids inside the SVG begin with it. */
   readonly id: string;
-  /** What a reader who cannot see it is told. */
+  /** Alt text. */
   readonly description: string;
   readonly width: number;
   readonly height: number;
 }
 
-/**
- * Colours by meaning. echarts needs real colours; each of these stands for a CSS variable of the page (style.ts) and is
- * replaced by it, so that one drawing serves light, dark and print.
- */
+/** echarts needs literal colours. Each is replaced by a CSS variable, so that one chart works in light, dark and print. */
 export const COLOR = {
   text: "#010101",
   axis: "#010102",
@@ -68,7 +61,6 @@ const ATTRIBUTES: ReadonlySet<string> = new Set([
   ..."strokeDashArray strokeLineCap strokeLineJoin textAnchor dominantBaseline clipPath opacity xmlns".split(" "),
 ]);
 
-/** The chart as one element. */
 export function drawChart(option: ChartOption, frame: ChartFrame): Element {
   const chart = echarts.init(null, null, { renderer: "svg", ssr: true, width: frame.width, height: frame.height });
   try {
@@ -96,7 +88,7 @@ function attributes(properties: Properties, id: string): Properties {
   for (const [name, value] of Object.entries(properties)) {
     if (!ATTRIBUTES.has(name) || value === null || value === undefined) continue;
     const text = String(value);
-    // The numbers in echarts' own ids count up over the life of the process; the same chart must give the same bytes.
+    // echarts numbers its ids per process. Renumbering makes the output reproducible.
     const local = text.replace(/\bzr\d+-/g, `${id}-`);
     if (/url\(/i.test(local) && !/^url\(#[\w-]+\)$/.test(local)) continue;
     kept[name] = VARIABLE.get(local) ?? local;

@@ -1,14 +1,13 @@
-/** The frame of every HTML report: one self-contained document, in which nothing from outside can act. Not its business: what is in it. */
+/** The self-contained HTML document and style sheet that all reports share. */
 import type { Element, ElementContent, Root } from "hast";
 import { toHtml } from "hast-util-to-html";
 import { h } from "hastscript";
 import { visible, visibleLine } from "../visible.ts";
 import { STYLE } from "./style.ts";
 
-/** Forbids the page everything but its own style sheet, should anything ever get past the escaping. */
+/** Defence in depth against an escaping bug. */
 const POLICY = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'";
 
-/** What is in a document. */
 export interface DocumentParts {
   readonly title: string;
   readonly main: readonly Element[];
@@ -38,7 +37,7 @@ export function renderDocument({ title, main, footer }: DocumentParts): string {
   return `${toHtml(root)}\n`;
 }
 
-/** Shows control and direction characters wherever they may have come in; the tree is the one place that has them all. */
+/** Escapes control and bidirectional characters once, on the final tree. */
 function makeVisible(node: Root | Element | ElementContent): void {
   if (node.type === "text") node.value = visible(node.value);
   if (node.type === "element") {

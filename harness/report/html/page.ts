@@ -1,4 +1,4 @@
-/** `report.html`: opens with what went wrong; what is green is folded. Not its business: the document around it (document.ts). */
+/** `report.html`: opens with what went wrong; what is green is folded. */
 import type { Element } from "hast";
 import { h } from "hastscript";
 import type { DrillResult, Finding } from "../../integrity/index.ts";
@@ -12,9 +12,9 @@ import { runbookSection } from "./runbook.ts";
 import { timeAxis, timelineSection } from "./timeline.ts";
 import { loadSection, writesSection } from "./writes.ts";
 
-/** Details that stand in the page; a list that is longer is whole in result.json (and `lost-keys.txt`). */
+/** result.json and lost-keys.txt have the full lists. */
 const DETAILS_SHOWN = 200;
-/** Details of a finding that are open at once. */
+/** The rest are collapsed. */
 const DETAILS_OPEN = 12;
 
 /** The whole document. The same ledger and result give the same bytes. */

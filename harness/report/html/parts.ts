@@ -8,7 +8,7 @@ export function section(id: string, title: string, children: readonly (ElementCo
   return h("section", { id, ariaLabelledBy: `${id}-title` }, [h("h2", { id: `${id}-title` }, title), ...children]);
 }
 
-/** The same, folded away but for its heading unless it is open. */
+/** A collapsible section. */
 export function foldedSection(
   id: string,
   title: string,
@@ -56,7 +56,7 @@ export function table(
   ]);
 }
 
-/** A list of terms and what is said of each. */
+/** A definition list. */
 export function terms(pairs: readonly (readonly [term: string, value: Cell])[]): Element {
   return h(
     "dl",
@@ -65,7 +65,7 @@ export function terms(pairs: readonly (readonly [term: string, value: Cell])[]):
   );
 }
 
-/** Something that is folded away until it is asked for; open when printed by a browser that supports it. */
+/** Collapsed content. Expands in print if the browser supports that. */
 export function folded(summary: string, children: readonly ElementContent[]): Element {
   return h("details", [h("summary", summary), ...children]);
 }

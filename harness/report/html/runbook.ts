@@ -1,6 +1,6 @@
 /**
- * The runbook as it reads, with what came of each step beside it. Its Markdown becomes a harmless tree: raw HTML is shown as the text it is,
- * pictures become their description, links keep only harmless addresses, and everything else must be on a list of known elements.
+ * Renders the runbook with each step's result. Sanitizes the Markdown: raw HTML becomes text, images become alt text, and links
+ * and elements are allow-listed.
  */
 import type { Element, ElementContent, Nodes } from "hast";
 import { sanitize, type Schema } from "hast-util-sanitize";
@@ -89,7 +89,7 @@ function resultOf(step: StepEntry): Element {
 /** The runbook's elements, in which `draw` has drawn each block of code. */
 function rendered(markdown: string, draw: (code: Code) => Element): readonly ElementContent[] {
   const blocks = new Map<number, Code>();
-  // Markdown would take it for a heading. Its lines stay, since blocks are known by theirs.
+  // Front matter would render as a heading. Keep the line count, since blocks are identified by line.
   const text = markdown.replace(FRONT_MATTER, (frontMatter) => frontMatter.replaceAll(/.+/g, ""));
   const tree = toHast(fromMarkdown(text), {
     handlers: {
@@ -113,7 +113,7 @@ function rendered(markdown: string, draw: (code: Code) => Element): readonly Ele
   return children.flatMap((child) => (child.type === "doctype" ? [] : [drawn(child)]));
 }
 
-/** A relative address leads nowhere from where the report is read; the link becomes its text. */
+/** Relative links would be broken in the report. */
 function withoutLocalLinks(node: Nodes): Nodes {
   if (!("children" in node)) return node;
   if (node.type === "element" && node.tagName === "a" && !/^(https?|mailto):/i.test(String(node.properties["href"]))) {

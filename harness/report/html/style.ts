@@ -1,6 +1,4 @@
-/** The page's own style sheet: light, dark, phone and print. Colours have one meaning each and are never the only sign. */
-
-/** Plain CSS; fetches nothing. */
+/** Light, dark, phone and print. Colour is never the only indicator. */
 export const STYLE: string = `
 :root {
   color-scheme: light dark;

@@ -8,7 +8,7 @@ import { stepDurationMs, stepOutcome } from "../run-report.ts";
 import { serviceSpans } from "../series.ts";
 import { note, section } from "./parts.ts";
 
-/** The time axis that the timeline and the charts share, so that the eye can go straight down. */
+/** Shared by the timeline and the charts, so that they line up. */
 export interface TimeAxis {
   readonly fromMs: number;
   readonly toMs: number;
@@ -98,7 +98,7 @@ function events({ runbook, timeline }: DrillResult, { zeroMs }: TimeAxis): reado
   ].toSorted((a, b) => (a.bars[0]?.fromMs ?? 0) - (b.bars[0]?.fromMs ?? 0));
 }
 
-/** The recovery time: down for certain, then the width of the interval. */
+/** The certain downtime, then the measurement uncertainty. */
 function outage({ measurements, timeline }: DrillResult, { toMs }: TimeAxis): Track {
   const { high, low } = measurements.recoveryTimeMs;
   const { injectedAtMs: fromMs } = timeline;
@@ -115,7 +115,7 @@ function outage({ measurements, timeline }: DrillResult, { toMs }: TimeAxis): Tr
   };
 }
 
-/** A spare machine takes no writes before it has a member: one that never took any has no row. */
+/** Unused spares get no row. */
 function members({ entries, header }: Ledger, axis: TimeAxis): readonly Track[] {
   const probes = entries
     .filter((one) => one.kind === "service-probe")

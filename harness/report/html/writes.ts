@@ -1,4 +1,4 @@
-/** Writes and requests of the user's own load over time: how many came through, and how long they took, with the outage shaded. */
+/** Throughput and latency charts for the workload and k6, with the outage shaded. */
 import type { Element } from "hast";
 import { h } from "hastscript";
 import type { DrillResult } from "../../integrity/index.ts";
@@ -68,7 +68,7 @@ function rates(buckets: readonly WriteBucket[], shown: Shown): ChartOption {
     areaStyle: { color: COLOR[outcome], opacity: 0.85 },
     data: buckets.flatMap((one) => {
       const perSecond = (one[outcome] * 1000) / (one.toMs - one.fromMs);
-      // The last one ends where no other begins.
+      // The last bucket needs an explicit end.
       return [[one.fromMs, perSecond], ...(one === buckets.at(-1) ? [[one.toMs, perSecond]] : [])];
     }),
     ...(index === 0 ? shading(shown) : {}),

@@ -1,7 +1,4 @@
-/**
- * `allure-results/` of several drills: one test a drill, with its verdict in the suite. What its runs wrote moves here from their folders: a
- * generator that finds a test twice takes the earlier one for a failed attempt and shows the last one alone.
- */
+/** A suite's Allure results, one test per drill. The runs' results move here, because Allure treats duplicates as retries. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { TestResult } from "allure-js-commons";

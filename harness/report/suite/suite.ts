@@ -7,7 +7,7 @@ import { visibleLine } from "../visible.ts";
 import { recoveryTime } from "../words.ts";
 import { writeReport } from "../write.ts";
 
-/** How many came out how, and of which shard they are. */
+/** Counts by outcome, and the shard. */
 export function headline({ asked: { shard }, drills }: SuiteResult): string {
   const counts = Map.groupBy(drills, ({ outcome }) => outcome);
   const said = [...counts].map(([outcome, of]) => `${of.length} ${outcome}`).join(", ");
@@ -30,7 +30,7 @@ export function runLine({ control, expectsFailure, outcome, runbook, seed }: Sui
   return `${what.join(", ")}: ${expectsFailure && outcome === "passed" ? "failed as expected" : outcome}`;
 }
 
-/** Why a drill came out as it did. */
+/** The reasons for a drill's outcome. */
 export function saysOf({ because, runs }: SuiteDrill): readonly string[] {
   const ofRuns = runs.flatMap((run) =>
     [...run.says, ...run.problems].map((one) => (runs.length === 1 ? one : `${runLine(run)}: ${one}`)),
@@ -38,7 +38,7 @@ export function saysOf({ because, runs }: SuiteDrill): readonly string[] {
   return [...because, ...ofRuns];
 }
 
-/** The recovery time; of several runs the median, and what they prove of all others. */
+/** The recovery time. For several runs, the median and an upper bound. */
 export function timeOf({ recovery: { bound, medianMs, runs } }: SuiteDrill): string {
   const median = medianMs === null ? NOT_KNOWN : recoveryTime(medianMs);
   if (runs <= 1) return median;

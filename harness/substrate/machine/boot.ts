@@ -1,7 +1,4 @@
-/**
- * Boots a machine of Linux namespaces with the distribution's own systemd: files, processes, network, host name and users of its own. Its root
- * may do what it likes there, and nothing to this computer.
- */
+/** Boots systemd in its own mount, PID, network, UTS and user namespaces. The machine's root cannot affect the host. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
@@ -17,24 +14,24 @@ export interface BootOptions {
   readonly runId: string;
   /** Absolute path of its disk (disk.ts). */
   readonly disk: string;
-  /** Laid out as /usr/local, which it is seen at; what is installed there goes to `local`. */
+  /** Mounted at /usr/local. Writes go to `local`. */
   readonly programs: string;
   readonly local: string;
   /** Absolute paths of folders with programs' own libraries, which it sees at the same paths. */
   readonly libraries: readonly string[];
-  /** A control group that is its own. */
+  /** The machine's cgroup. */
   readonly group: string;
-  /** What to put before a command so that it sees the /usr that is to be the machine's. Default: this computer's. */
+  /** Command prefix that provides the machine's /usr. Default: the host's /usr. */
   readonly inside?: readonly string[];
-  /** Whether its root may do all that root of this computer may, as a Docker engine on it must. Default: no. */
+  /** Grants host root privileges, which a nested Docker engine needs. Default: false. */
   readonly isPrivileged?: boolean;
-  /** Plugs the network in, before any program of the machine's runs. */
+  /** Attaches the network before any program runs. */
   readonly plugIn: (init: number) => Promise<void>;
 }
 
 /**
- * The first part mounts, in namespaces of the worker's, so that the machine's root can neither unmount nor make writable what is mounted. The
- * last becomes process 1 in a user namespace in which each id is itself.
+ * Mounts before entering the user namespace, so that the machine's root cannot unmount or remount anything. Then becomes PID 1
+ * with an identity id mapping.
  */
 const BOOT = String.raw`
 set -eu
@@ -125,7 +122,7 @@ export interface BootedMachine extends AsyncDisposable {
   readonly init: number;
   /** Resolves when process 1 has ended. */
   readonly ended: Promise<void>;
-  /** Its own Docker engine; left out: it has none. */
+  /** Its own Docker engine; if omitted: it has none. */
   readonly engine?: EngineAddress;
 }
 
@@ -134,7 +131,7 @@ export async function bootMachine(options: BootOptions): Promise<BootedMachine> 
   const { disk, group, inside = [], isPrivileged = false, libraries, local, name, plugIn, programs, runId } = options;
   const script = 'echo 0 >"$1/cgroup.procs"; shift; exec "$@"';
   const apart = ["unshare", "--cgroup", "--mount-proc", "--pid", "--propagation=private", "--fork", "--kill-child"];
-  // Else bash reads ~/.bashrc: with a socket as its input it believes that ssh has started it.
+  // With a socket as stdin, bash assumes ssh and reads ~/.bashrc.
   const bare = ["--norc", "-c"];
   const label = `${RUN_LABEL_VARIABLE}=${runId}`;
   const told = [disk, name, programs, local, label, isPrivileged ? "yes" : "", ...libraries];
@@ -159,14 +156,14 @@ export async function bootMachine(options: BootOptions): Promise<BootedMachine> 
     throw error;
   }
   keeper.stdin.end("\n");
-  // From then on systemd takes orders.
+  // systemd accepts commands from then on.
   while (!existsSync(`/proc/${init}/root/run/systemd/private`)) await delay(LOOK_EVERY_MS);
   const own = identityOf(init) ?? { pid: init, startTime: "" };
   return {
     init,
     ended,
     [Symbol.asyncDispose]: async () => {
-      // The keeper does not end its child: that has entered a user namespace since.
+      // The child has entered a user namespace, so it does not die with its parent.
       if (isAlive(own)) process.kill(init, "SIGKILL");
       await ended;
     },

@@ -9,7 +9,7 @@ import { UNSET_VARIABLE } from "../shell-driver.ts";
 
 export const PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-/** One key for the whole run: that of each host, and that of root on all of them. */
+/** One key per run, used as every host key and as root's key. */
 export interface SshKey {
   readonly secret: string;
   readonly public: string;
@@ -24,7 +24,7 @@ const FOLDERS = [
 /** Of a merged /usr, as every Debian and Ubuntu has had it since 2022. */
 const LINKS_TO_USR = ["bin", "sbin", "lib", "lib32", "lib64"];
 
-/** All others come of the distribution's own folders of wants, which are not mounted (boot.ts). */
+/** The only units at boot, since the distribution's `.wants` folders are not mounted (boot.ts). */
 const BOOTED = {
   "sysinit.target": ["systemd-journald.service", "systemd-journal-flush.service", "systemd-tmpfiles-setup.service"],
   "multi-user.target": ["ssh.service", "sessions.service"],
@@ -35,12 +35,12 @@ export function isOfTheSystem(service: string): boolean {
   return /^(systemd-.*|ssh|sessions|docker)$/.test(service);
 }
 
-/** The control group of the shells on a machine, below its own. */
+/** The cgroup of the shells on a machine, below its own. */
 export const SESSIONS = "sessions";
 
 /**
- * Ends them when the machine shuts down, as logind does. systemd's last phase would wait for them for ever: nsenter stands still since systemd has
- * stopped its child, and nobody tells it to go on.
+ * Kills the shells at shutdown, like logind. Otherwise shutdown hangs: nsenter stops when systemd stops its child, and never
+ * resumes.
  */
 const SESSIONS_UNIT = `[Service]
 Type=oneshot
@@ -78,12 +78,12 @@ const SSH_CONFIG = `Host *
   SendEnv ${UNSET_VARIABLE}
 `;
 
-/** The machine's variables stand for a site's own setup, which works under sudo too. */
+/** The machine's variables simulate site configuration, which also applies under sudo. */
 const SUDOERS = `Defaults env_keep += "ETCDCTL_* ${UNSET_VARIABLE} ${RUN_LABEL_VARIABLE}", secure_path="${PATH}", preserve_groups
 root ALL=(ALL:ALL) NOPASSWD: ALL
 `;
 
-/** Furnishes an empty folder. */
+/** Creates a root file system in an empty folder. */
 export async function furnishDisk(disk: string, name: string, runId: string, key: SshKey): Promise<void> {
   const put = async (path: string, text: string, mode = 0o644): Promise<void> =>
     writeFile(join(disk, path), text, { mode });
@@ -122,7 +122,7 @@ export async function furnishDisk(disk: string, name: string, runId: string, key
     ),
     put("etc/systemd/system/ssh.service", SSH_UNIT),
     put("etc/systemd/system/sessions.service", SESSIONS_UNIT),
-    // A service that writes much loses no line.
+    // Rate limiting would drop log lines.
     put("etc/systemd/journald.conf.d/all.conf", "[Journal]\nStorage=persistent\nRateLimitIntervalSec=0\n"),
     put("etc/systemd/system.conf.d/run.conf", `[Manager]\nDefaultEnvironment=${RUN_LABEL_VARIABLE}=${runId}\n`),
     put("etc/ssh/sshd_config", `${SSHD_CONFIG}SetEnv PATH=${PATH}\n`),

@@ -1,4 +1,4 @@
-/** The files of a machine, reached from this computer. A link on the machine never leads out of its disk (law 8). */
+/** Host access to a machine's files. Symlinks must never escape its disk (law 8). */
 import { access, lstat, mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join, normalize } from "node:path";
 import { DrillError } from "../../core/index.ts";
@@ -21,7 +21,7 @@ export function filesOf(
         () => true,
         () => false,
       ),
-    // A process that is just dying may still write into the folder: then the system says "not empty", and it is tried again.
+    // A dying process may still write here and cause ENOTEMPTY, so retry.
     remove: async (path) =>
       rm(await onDisk(disk, path), { recursive: true, force: true, maxRetries: 5, retryDelay: 20 }),
     setAside: async (path, as) => {
@@ -36,7 +36,7 @@ export function filesOf(
   };
 }
 
-/** Where it is among this computer's files; the last part may be a link, the way to it none. */
+/** The host path. Only its last component may be a symlink. */
 async function onDisk(disk: string, path: string): Promise<string> {
   const file = join(disk, normalize(`/${path}`));
   for (let parent = dirname(file); parent !== disk && parent.startsWith(disk); parent = dirname(parent))

@@ -1,4 +1,4 @@
-/** Control groups: systemd needs one that it may write to, and by them it is known which process belongs to which service. */
+/** systemd needs a writable cgroup. Cgroups also map processes to services. */
 import { execFile } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { globSync, mkdirSync, readFileSync, rmdirSync } from "node:fs";
@@ -10,14 +10,14 @@ import { DrillError, messageOf } from "../../core/index.ts";
 
 /**
  * Makes the run's group, below this process's own.
- * @param workDir where the hierarchy is mounted when this computer has not done so.
+ * @param workDir where the hierarchy is mounted when the host has not done so.
  * @throws DrillError `environment` when this user may make none.
  */
 export async function openGroup(
   runId: string,
   workDir: string,
 ): Promise<AsyncDisposable & { readonly folder: string }> {
-  // The same name never again: what a killed run has left would keep systemd from starting, without a word.
+  // Never reuse a name: a stale cgroup makes systemd fail silently.
   const folder = join(await hierarchy(workDir), ownGroup(), nameOf(runId));
   try {
     mkdirSync(folder);
@@ -32,10 +32,10 @@ export async function openGroup(
   return { folder, [Symbol.asyncDispose]: async () => removeGroup(folder) };
 }
 
-/** Why this process may make no group; null: it may. */
+/** Why this process cannot create cgroups, or null if it can. */
 export function canMakeGroup(): string | null {
   const [, mounted] = MOUNTED.exec(readFileSync("/proc/self/mountinfo", "latin1")) ?? [];
-  // Where nobody has mounted the hierarchy the worker does, which takes root.
+  // Mounting the hierarchy requires root.
   if (mounted === undefined) return process.getuid?.() === 0 ? null : "no hierarchy of control groups is mounted";
   const folder = join(mounted, ownGroup(), nameOf(randomUUID()));
   try {
@@ -47,7 +47,7 @@ export function canMakeGroup(): string | null {
   }
 }
 
-/** The end of the path of a service's group, which no other service has. */
+/** The unique suffix of a service's cgroup path. */
 export function controlGroup(runId: string, machine: string, service: string): string {
   return `/${nameOf(runId)}/${machine}/system.slice/${service}.service`;
 }
@@ -56,7 +56,7 @@ function nameOf(runId: string): string {
   return `drillbook-${runId}`;
 }
 
-/** The groups that a run has left. A worker may have been in another one than this process: its own is looked for everywhere. */
+/** A run's leftover cgroups. Searches the whole hierarchy, since the worker may have had another parent. */
 export function groupsOfRun(runId: string): readonly string[] {
   const [, mounted] = MOUNTED.exec(readFileSync("/proc/self/mountinfo", "latin1")) ?? [];
   return mounted === undefined ? [] : globSync(join(mounted, "**", nameOf(runId)));
@@ -80,7 +80,7 @@ export async function removeGroup(folder: string): Promise<void> {
   }
 }
 
-/** Where the hierarchy of version 2 is mounted; also beside the older one. */
+/** Mount points of cgroup v2, in unified and hybrid mode. */
 const MOUNTED = /^\S+ \S+ \S+ \/ (\S+) rw\b.* - cgroup2 /m;
 
 function ownGroup(): string {

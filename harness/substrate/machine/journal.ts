@@ -1,4 +1,4 @@
-/** What systemd's journal on a machine's disk says of its services. It is read from outside, so it tells also of a machine that is switched off. */
+/** Reads a machine's journal from the host, which also works while the machine is off. */
 import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { constants } from "node:os";
@@ -6,13 +6,13 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 
-/** What became of one start of a service. */
+/** How one service invocation ended. */
 export interface Fate {
   /** Whether systemd was told to stop it. */
   readonly isStopped: boolean;
   /** Whether systemd will start it again by itself, as the unit's `Restart=` says. */
   readonly isRestarted: boolean;
-  /** Null: in good order, or by a signal. */
+  /** Null after a clean exit or a signal. */
   readonly exitCode: number | null;
   /** E.g. `SIGKILL`, when that ended it. */
   readonly signal: string | null;
@@ -20,7 +20,7 @@ export interface Fate {
 
 /** Of systemd's sd-messages.h. */
 const STOPPING = "de5b426a63be47a7b6ac3eaac82e2f6f";
-/** Not told of a process that ended in good order. */
+/** Not logged for a clean exit. */
 const PROCESS_EXITED = "98e322203f7a4ed290d09fe03c09fe15";
 const SUCCEEDED = "7ad2d189f7e94e70a38c781354912448";
 const RESTART_SCHEDULED = "5eb03494b6584870a536b337290809b3";
@@ -36,8 +36,8 @@ const TELLS_WITHIN_MS = 1000;
 const ASK_EVERY_MS = 20;
 
 /**
- * Waits until systemd has told how a process ended. Null: it does not, since the machine is off or its journal gone.
- * @param invocation the value of the process's `INVOCATION_ID`, by which systemd tells one start from the next.
+ * Waits for systemd to log a process's exit. Null if the machine is off or the journal is gone.
+ * @param invocation the process's `INVOCATION_ID`.
  */
 export async function fateOf(journal: string, invocation: string): Promise<Fate | null> {
   for (const untilMs = performance.now() + TELLS_WITHIN_MS; performance.now() < untilMs; await delay(ASK_EVERY_MS)) {
@@ -63,7 +63,7 @@ async function toldOf(journal: string, invocation: string): Promise<Fate | null>
   };
 }
 
-/** Whether a machine that has ended was told to reboot, and not to stay off: the target that systemd reached last says it. */
+/** Distinguishes reboot from poweroff by the last target that systemd reached. */
 export async function wasToldToReboot(disk: string): Promise<boolean> {
   const last = [
     "--output=cat",
@@ -79,7 +79,6 @@ export async function wasToldToReboot(disk: string): Promise<boolean> {
   return stdout.includes("reboot.target");
 }
 
-/** Where systemd keeps it. */
 export function journalOf(disk: string): string {
   return join(disk, "var/log/journal");
 }

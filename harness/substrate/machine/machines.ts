@@ -1,4 +1,4 @@
-/** The machines of a run: made, furnished with what makes a server, booted, deleted and replaced. */
+/** Creates, boots, deletes and replaces a run's machines. */
 import { execFile } from "node:child_process";
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import {
@@ -39,7 +39,7 @@ export interface Site extends AsyncDisposable {
 
 /** The next machine in the same place has the same address. */
 export interface Place extends Pick<Outlet, "address" | "network"> {
-  /** @param own what of it is not as with every machine: folders on disks of their own, and a Docker engine. */
+  /** @param own extras: separate disks and a Docker engine. */
   boot(
     options: Omit<BootOptions, "plugIn">,
     own: { readonly mounted: readonly string[]; readonly ownEngine: boolean },
@@ -50,7 +50,7 @@ export interface MachinesOptions {
   readonly run: RunContext;
   readonly recorder: Recorder;
   readonly site: Site;
-  /** The folder of a control group in which each machine gets one. */
+  /** The parent cgroup of all machines. */
   readonly group: string;
 }
 
@@ -65,7 +65,7 @@ interface Running extends BootedMachine {
   readonly services: Services;
 }
 
-/** None to begin with. */
+/** Creates an empty set of machines. */
 export async function openMachines({ group, recorder, run, site }: MachinesOptions): Promise<Machines> {
   const key = await newKey(run.workDir);
   const folder = join(run.workDir, "machines");
@@ -87,7 +87,7 @@ export async function openMachines({ group, recorder, run, site }: MachinesOptio
       );
     const place = site.newPlace(name);
     hosts.set(name, place.address);
-    // Each knows all by name, also those that come later.
+    // Every machine resolves every name, including those added later.
     await Promise.all(
       opened.map(async ({ disk }) => appendFile(join(disk, "etc/hosts"), `${place.address} ${name}\n`)),
     );
@@ -176,7 +176,7 @@ function openMachine({ controlDir, folder, group, hosts, key, options, place, re
     const watched = { node: name, run, recorder: options.recorder ?? recorder, group: own, disk, tell };
     running = { ...booted, services: watchServices(watched) };
     void booted.ended.then(async () => {
-      // Switched off by the harness, which knows.
+      // The harness powered it off on purpose.
       if (isClosed || running?.init !== booted.init) return;
       await switchOff("runbook");
       if (await wasToldToReboot(disk)) await boot();
@@ -320,7 +320,7 @@ async function layOutPrograms(folder: string, programs: Readonly<Record<string, 
     const hasLibraries = existsSync(join(dirname(file), "libraries"));
     if (hasLibraries) needed.add(dirname(file));
     if (hasLibraries || SYSTEM_PATH.split(":").includes(dirname(file))) await symlink(file, to);
-    // Another file system has no hard link to it.
+    // Hard links cannot cross file systems.
     else await link(file, to).catch(async () => copyFile(file, to));
   }
   return [...needed];
@@ -334,10 +334,7 @@ interface MountedDisk extends AsyncDisposable {
   readonly folder: string;
 }
 
-/**
- * Mounts it.
- * @throws DrillError `environment` where nothing may be mounted.
- */
+/** @throws DrillError `environment` if mounting is not permitted. */
 async function mountDisk(homeDir: string, { path, sizeBytes }: NodeDisk): Promise<MountedDisk> {
   const folder = join(homeDir, path);
   await mkdir(folder, { recursive: true });
@@ -347,6 +344,6 @@ async function mountDisk(homeDir: string, { path, sizeBytes }: NodeDisk): Promis
     const message = `a disk of its own could not be mounted at ${folder}: ${messageOf(error)}`;
     throw new DrillError("environment", "provision", message, { cause: error });
   }
-  // A shell that still stands in it must not keep it.
+  // A shell's working directory must not block the unmount.
   return { folder, [Symbol.asyncDispose]: async () => void (await execute("umount", ["-l", folder])) };
 }

@@ -6,7 +6,7 @@ import type { NodeNetwork } from "../substrate.ts";
 import { cuttable, ip } from "../process/cuts.ts";
 import { inNetworkOf } from "./enter.ts";
 
-/** The place of one machine. The next machine there has the same address, and the same cuts. */
+/** A machine's network port. A replacement inherits its address and partitions. */
 export interface Outlet {
   readonly address: string;
   readonly network: NodeNetwork;
@@ -35,7 +35,7 @@ export async function openNetwork(): Promise<AsyncDisposable & { newOutlet(): Ou
   let machines = 0;
   const newOutlet = (): Outlet => {
     const address = `${NETWORK}.${++machines}`;
-    // Also the next machine's: the others would look for it at the old one for half a minute.
+    // A replacement keeps the MAC address, since ARP caches stay stale for 30 s.
     const hardware = `02:00:00:00:00:${machines.toString(16).padStart(2, "0")}`;
     let init = 0;
     const network = cuttable(() => inNetworkOf(init), HARNESS_ADDRESS);
@@ -44,7 +44,7 @@ export async function openNetwork(): Promise<AsyncDisposable & { newOutlet(): Ou
       network,
       plugIn: async (machine) => {
         init = machine;
-        // Never the same name again: that of a machine that is switched off stays for a moment.
+        // Never reuse a name: the old interface lingers briefly.
         const outer = `${BRIDGE}${++plugs}`;
         await ip(
           [],

@@ -1,7 +1,4 @@
-/**
- * The services of one machine: its own systemd starts and stops them, for the harness as for a runbook, and each start, signal and end is
- * recorded as this computer's kernel shows it. Not its business: what a service is (its unit lies on the machine).
- */
+/** Controls a machine's services through systemd, and records every start, signal and exit as the host's kernel shows it. */
 import type { ChildProcess } from "node:child_process";
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -16,9 +13,9 @@ export interface ServicesOptions {
   readonly node: string;
   readonly run: RunContext;
   readonly recorder: Recorder;
-  /** The machine's control group, in which systemd has one for each service. */
+  /** The machine's cgroup, in which systemd has one for each service. */
   readonly group: string;
-  /** Its disk, as it is seen here. */
+  /** Host path of the machine's disk. */
   readonly disk: string;
   /** Runs a program on the machine as root. @returns its output. @throws Error when it fails. */
   readonly tell: (command: readonly string[]) => Promise<string>;
@@ -26,7 +23,7 @@ export interface ServicesOptions {
 
 /** Disposing stops the watching when the machine is off. @throws the first error of the recorder's. */
 export interface Services extends AsyncDisposable {
-  /** What each service was started with: what its log must not show. */
+  /** Each service's environment, for redacting its log. */
   readonly environments: readonly Readonly<Record<string, string>>[];
   /** @throws DrillError `harness` when it runs already or does not start. */
   start(name: string, actor: Actor): Promise<void>;
@@ -38,16 +35,16 @@ export interface Services extends AsyncDisposable {
   readLog(name: string, fromByte: number): Promise<Uint8Array>;
   /** See Node. */
   shellsActAs(actor: Actor): AsyncDisposable;
-  /** Who switches the machine off, and with it all that runs. */
+  /** Attributes a poweroff and the resulting exits to an actor. */
   switchedOffBy(actor: Actor): void;
 }
 
-/** A member that cannot use its flags lives for some 20 ms. */
+/** A member with bad flags exits after about 20 ms. */
 const LOOK_EVERY_MS = 10;
 const STARTS_WITHIN_MS = 10_000;
-/** journald tells a reader some 250 ms late that there is more (its journal-file.c). */
+/** journald notifies readers about 250 ms late (journal-file.c). */
 const JOURNAL_TELLS_WITHIN_MS = 2000;
-/** systemd's last words on a start. */
+/** systemd's final message for an invocation. */
 const LAST_WORDS = /: (Deactivated successfully|Failed with result)/g;
 
 interface Running {
@@ -58,7 +55,7 @@ interface Running {
   lastSignalledBy: Actor | null;
 }
 
-/** Begins to watch. */
+/** Starts polling the machine's services. */
 export function watchServices(options: ServicesOptions): Services {
   const { disk, group, node, recorder, run, tell } = options;
   const journal = journalOf(disk);
@@ -67,7 +64,7 @@ export function watchServices(options: ServicesOptions): Services {
   const logs = new Map<string, ChildProcess>();
   const lastInvocation = new Map<string, string>();
   const environments: Readonly<Record<string, string>>[] = [];
-  /** What ended last, how many of its starts have, and how many ends its log tells up to a byte. */
+  /** The last exit, the number of exits, and how many of them the log shows up to an offset. */
   const ends = new Map<string, { readonly atMs: number; readonly count: number }>();
   const told = new Map<string, { readonly toByte: number; readonly count: number }>();
   let inShells: Actor = "runbook";
@@ -92,14 +89,14 @@ export function watchServices(options: ServicesOptions): Services {
       ...more,
     });
 
-  /** One after another, so that what systemd is asked about stands in the record in the order in which it happened. */
+  /** Serialized, so that the ledger keeps the order of events. */
   let last = Promise.resolve();
   let unrecorded: Error | undefined;
   const inTurn = (event: () => Promise<void>): void =>
     void (last = last.then(event).catch((error: unknown) => void (unrecorded ??= error as Error)));
 
   const isRestarted = async (invocation: string): Promise<boolean> => {
-    // Returns when all is written that systemd has said until now.
+    // Waits until pending journal messages are written.
     await tell(["journalctl", "--sync"]).catch(() => {});
     return (await fateOf(journal, invocation))?.isRestarted === true;
   };
@@ -132,7 +129,7 @@ export function watchServices(options: ServicesOptions): Services {
       const fate = offBy === null ? await fateOf(journal, one.invocation) : null;
       const { exitCode = null, isStopped = false, signal = offBy === null ? null : "SIGKILL" } = fate ?? {};
       const actor = one.lastSignalledBy ?? offBy;
-      // Nobody else is there to stop it, or to kill it.
+      // Only a shell can have stopped or killed it.
       const byShell = actor === null && (isStopped || signal !== null);
       if (byShell) record("signalled", name, { pid, actor: inShells, signal: isStopped ? "SIGTERM" : signal });
       record("exited", name, { pid, actor: byShell ? inShells : actor, exitCode, signal });
@@ -182,7 +179,7 @@ export function watchServices(options: ServicesOptions): Services {
     signal: (name, signal, actor) => {
       const one = running.get(name);
       if (one === undefined) return;
-      // What makes it stand still or go on ends nothing.
+      // SIGSTOP and SIGCONT cause no exit.
       if (signal !== "SIGSTOP" && signal !== "SIGCONT") one.lastSignalledBy = actor;
       record("signalled", name, { pid: one.main.pid, actor, signal });
       for (const pid of pidsIn(group, name)) send(pid, signal);
@@ -222,7 +219,7 @@ export function watchServices(options: ServicesOptions): Services {
   };
 }
 
-/** The file on this computer with all that a service has written; it is there also while the machine is switched off. */
+/** Host path of a service's log, available even while the machine is off. */
 export function serviceLog({ evidenceDir }: RunContext, node: string, service: string): string {
   return join(evidenceDir, "nodes", node, `${service}.log`);
 }
@@ -232,7 +229,7 @@ function configurationOf(command: readonly string[], disk: string): string | nul
   const [, path] = /(?:^| )--?config-file[= ](\S+)/.exec(command.join(" ")) ?? [];
   try {
     const file = realpathSync(join(disk, path ?? ""));
-    // A link, or `..`, may lead to a file of this computer; a pipe would block.
+    // A link, or `..`, may lead to a file of the host; a pipe would block.
     return file.startsWith(`${realpathSync(disk)}/`) && statSync(file).isFile() ? readFileSync(file, "utf8") : null;
   } catch {
     return null;
@@ -246,7 +243,7 @@ function servicesIn(group: string): readonly string[] {
   });
 }
 
-/** The first of a service, once it has become its program; until then it is systemd, or shown as `(etcd)`, or without a command. */
+/** The service's first process, after exec. Before that it shows as systemd, as `(etcd)` or without a command. */
 function mainProcess(group: string, name: string): ProcessIdentity | null {
   const [pid] = pidsIn(group, name);
   if (pid === undefined || readFrom(pid, "comm").startsWith("(")) return null;
@@ -258,7 +255,7 @@ function pidsIn(group: string, name: string): readonly number[] {
   return pidsOf(join(group, "system.slice", `${name}.service`));
 }
 
-/** The processes of a control group, as the worker sees them; none when it is gone. */
+/** The processes of a cgroup, as the worker sees them; none when it is gone. */
 export function pidsOf(group: string): readonly number[] {
   try {
     return readFileSync(join(group, "cgroup.procs"), "latin1").split("\n").filter(Boolean).map(Number);
@@ -275,7 +272,7 @@ function entriesOf(folder: string): readonly string[] {
   }
 }
 
-/** As it was given to systemd: of a script the kernel shows the interpreter before it, e.g. `/bin/sh /usr/local/bin/dqlite-demo`. */
+/** Strips the interpreter that the kernel prepends to a script, e.g. `/bin/sh /usr/local/bin/dqlite-demo`. */
 function commandOf(pid: number): readonly string[] {
   const words = wordsOf(pid, "cmdline");
   return words[1]?.startsWith("/") === true && /\/(ba|da)?sh$/.test(words[0] ?? "") ? words.slice(1) : words;

@@ -1,4 +1,3 @@
-/** Shells on a machine. */
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, constants, openSync } from "node:fs";
@@ -13,7 +12,7 @@ import { onMachine } from "./enter.ts";
 
 export interface ShellPlace {
   readonly init: number;
-  /** The control group of what is started by hand. */
+  /** The cgroup for shell sessions. */
   readonly group: string;
   /** A folder of the run's that no machine sees. */
   readonly controlDir: string;
@@ -21,12 +20,12 @@ export interface ShellPlace {
 
 let shells = 0;
 
-/** Starts a shell of root's that gets no variables but these, in a process group of its own. */
+/** Starts a root shell in its own process group, with only the given environment. */
 export async function connectShell(
   place: ShellPlace,
   environment: Readonly<Record<string, string>>,
 ): Promise<ShellConnection> {
-  // A real pipe, made by name: what Node gives a child by itself is a socket, and programs cannot open /dev/stdout on that.
+  // A FIFO, because Node gives children sockets, on which opening /dev/stdout fails.
   const fifo = join(place.controlDir, `shell.${process.pid}.${shells++}`);
   await promisify(execFile)("mkfifo", ["-m", "600", fifo]);
   // Opened synchronously: a file handle would close its descriptor, which belongs to the socket, when it is collected.

@@ -1,4 +1,4 @@
-/** What every substrate does alike: machines on its site, in the work folder of one run. */
+/** The part that both substrates share: machines in a run's work folder. */
 import { randomBytes } from "node:crypto";
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -45,7 +45,7 @@ export async function substrateOn(
   };
 }
 
-/** Says whose folder it is. */
+/** Identifies the folder's owner. */
 const NONCE_FILE = ".drillbook-run";
 
 /**
@@ -67,7 +67,7 @@ async function claimWorkFolder({ runId, workDir }: Pick<RunContext, "runId" | "w
   return nonce;
 }
 
-/** Removes it with all in it, unless it is somebody else's by now. */
+/** Leaves the folder alone if its owner has changed. */
 async function removeWorkFolder(workDir: string, nonce: string): Promise<void> {
   const found = await readFile(join(workDir, NONCE_FILE), "utf8").catch(() => null);
   if (found === nonce) await rm(workDir, { recursive: true, force: true, maxRetries: 5, retryDelay: 20 });

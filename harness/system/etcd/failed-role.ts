@@ -1,13 +1,9 @@
-/**
- * Roles of a runbook that replaces one member of a cluster that still has its quorum. Bound from what the members say, never
- * from what was injected (law 8).
- */
 import type { MemberView } from "../../ledger/index.ts";
 import type { RoleBinder } from "../cluster.ts";
 
 /**
- * `failed`: the only member that does not answer; or, if all answer, the only one whose data has another hash than that of
- * all others, which agree. `healthy`: the first of the others. Whom that fits not, or more than one, stays unbound.
+ * `failed` is the only unreachable member or, if all respond, the only one with a different data hash. `healthy` is the first
+ * other member. Ambiguous roles stay unbound.
  */
 export const failedAndHealthy: RoleBinder = (views) => {
   const silent = views.filter((view) => !answersForItself(view));
@@ -23,10 +19,7 @@ export const failedAndHealthy: RoleBinder = (views) => {
   return bindings(failed, views, because ?? "");
 };
 
-/**
- * The roles as somebody binds them who takes a healthy member for a failed one: the leader is `failed`. For the control
- * `recovery-only`.
- */
+/** For the `recovery-only` control: treats the healthy leader as `failed`. */
 export const leaderTakenForFailed: RoleBinder = (views) => {
   const leader = views.find((view) => answersForItself(view) && view.memberId === view.leaderId);
   return bindings(leader, views, leader === undefined ? "no member leads" : `${leader.node} leads`);
@@ -50,7 +43,7 @@ function bindings(
   ];
 }
 
-/** The one whose hash differs from that of all others, and in words. Of two members nobody can say which is wrong. */
+/** The member whose hash differs from all others. Undecidable with two members. */
 function differing(views: readonly MemberView[]): readonly [MemberView | undefined, string] {
   const hashes = views.map((view) => hashOf(view));
   if (hashes.includes(null)) return [undefined, "all members answer, and not each tells a hash of its data"];

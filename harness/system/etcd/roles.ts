@@ -1,7 +1,4 @@
-/**
- * Roles of a runbook that recovers a cluster from its only member left. Bound from what the members say, never from what
- * was injected (law 8).
- */
+/** Role binders for etcd runbooks. They use member status only, never the fault (law 8). */
 import type { MemberView } from "../../ledger/index.ts";
 import type { RoleBinder, RoleBinding } from "../cluster.ts";
 
@@ -33,10 +30,7 @@ export const survivorAndReplacements: RoleBinder = (views) => {
   ];
 };
 
-/**
- * The roles as somebody binds them who takes a healthy cluster for one without quorum: `survivor` is the leader, the
- * other nodes are to be replaced. For the control `recovery-only`.
- */
+/** For the `recovery-only` control: the leader is `survivor`, the other nodes are replacements. */
 export const leaderAndReplacements: RoleBinder = (views) => {
   const leader = views.find((view) => view.answered && view.memberId !== null && view.memberId === view.leaderId);
   const because = leader === undefined ? "no member leads" : `${leader.node} leads`;
@@ -56,9 +50,8 @@ export const leaderAndReplacements: RoleBinder = (views) => {
 export const noRoles: RoleBinder = () => [];
 
 /**
- * While all is well: `backed-up` is the first member by name, and `new-1`, `new-2`... are the machines at whose addresses nobody
- * listens, where new members may be made. One that is silent otherwise may have a member that is slow: then it is not known
- * which machines are free.
+ * Before the fault: `backed-up` is the first member by name, and `new-1`, `new-2`... are the machines that refuse connections.
+ * A timeout could be a slow member, so it leaves them unbound.
  */
 export const backedUpAndNew: RoleBinder = (views) => {
   const sorted = views.toSorted((a, b) => (a.node < b.node ? -1 : 1));
@@ -67,10 +60,7 @@ export const backedUpAndNew: RoleBinder = (views) => {
   return [{ role: "backed-up", node: first?.node ?? null, because }, ...newMachines(sorted)];
 };
 
-/**
- * While all is well: `member-1`, `member-2`... are the members in the order of their names, and `new-1`, `new-2`... the machines
- * without one, as in `backedUpAndNew`.
- */
+/** Before the fault: `member-1`, `member-2`... by name, and `new-1`, `new-2`... as in `backedUpAndNew`. */
 export const membersAndNew: RoleBinder = (views) => {
   const sorted = views.toSorted((a, b) => (a.node < b.node ? -1 : 1));
   return [
@@ -83,7 +73,7 @@ export const membersAndNew: RoleBinder = (views) => {
   ];
 };
 
-/** `new-1`, `new-2`...: those at whose addresses nobody listens; unbound when one is silent otherwise. */
+/** Machines that refuse connections. Unbound if any machine fails in another way. */
 function newMachines(sorted: readonly MemberView[]): readonly RoleBinding[] {
   const others = sorted.filter((view) => !answersForItself(view));
   const slow = others.find((view) => view.reason !== NOBODY_LISTENS);
@@ -94,20 +84,17 @@ function newMachines(sorted: readonly MemberView[]): readonly RoleBinding[] {
   }));
 }
 
-/**
- * `leader`: the member that says of itself that it leads; `follower-1`, `follower-2`...: the others, in the order of their
- * names. For runbooks that go from member to member. The leader stays unbound while none is known.
- */
+/** `leader` (unbound while there is none), and `follower-1`, `follower-2`... by name. */
 export const leaderAndFollowers: RoleBinder = (views) =>
   leaderAndReplacements(views).map(({ role, ...rest }) => ({
     role: role === "survivor" ? "leader" : role.replace("replacement", "follower"),
     ...rest,
   }));
 
-/** Of the outcome table (outcome.ts): the address is there and no process has taken the port. */
+/** Connection refused; see ../outcomes.ts. */
 const NOBODY_LISTENS = "connection-refused";
 
-/** It says which member it is, not only that something listens. */
+/** An open port is not enough: the member must report its id. */
 function answersForItself(view: MemberView): boolean {
   return view.answered && view.memberId !== null;
 }
