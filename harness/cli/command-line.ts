@@ -2,12 +2,11 @@
 import { resolve } from "node:path";
 import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
 import { DrillError, EXIT_USAGE, exitCodeOf, parseDurationMs } from "../core/index.ts";
-import { CONTROLS, type ControlKind, type Shard } from "../ledger/index.ts";
+import { CONTROLS, type Shard } from "../ledger/index.ts";
 import type { SubstrateKind } from "../substrate/index.ts";
 import { printableLines } from "./printable.ts";
 import { drillbookVersion } from "./version.ts";
-import type { WorkerModule } from "./worker-process.ts";
-import type { WantedVersions } from "./each-drill.ts";
+import type { RunOptions } from "./request.ts";
 import type { ReadCommand } from "./read.ts";
 import type { Terminal } from "./terminal.ts";
 
@@ -58,10 +57,7 @@ Examples:
   drillbook judge reports/<run>                      judge the stored record again`;
 
 /** Test overrides. */
-export interface CommandLineOptions {
-  readonly workerModule?: WorkerModule;
-  readonly scenariosDir?: string;
-}
+export type CommandLineOptions = Pick<RunOptions, "scenariosDir" | "workerModule">;
 
 /** Runs the command and returns its exit code. Prints errors to stderr and never throws. */
 export async function runCommandLine(
@@ -212,9 +208,9 @@ function declare(terminal: Terminal, options: CommandLineOptions, exitWith: (cod
       false,
     )
     .addHelpText("after", EXIT_CODES)
-    .action(async (wanted: string[], flags: RunFlags) => {
+    .action(async (wanted: string[], flags: RunOptions) => {
       const { run } = await import("./run.ts");
-      exitWith(await run({ wanted, ...flags, ...options }, terminal));
+      exitWith(await run(wanted, { ...flags, ...options }, terminal));
     });
 
   program
@@ -322,29 +318,6 @@ function declare(terminal: Terminal, options: CommandLineOptions, exitWith: (cod
   return program;
 }
 
-/** Options of `run` as commander gives them. */
-interface RunFlags {
-  readonly seed?: number;
-  readonly seeds?: readonly number[];
-  readonly out: string;
-  readonly runbook?: string;
-  readonly load?: string;
-  readonly rate?: number;
-  readonly reaction?: number;
-  readonly control?: ControlKind;
-  readonly controls: boolean;
-  readonly repeat?: number;
-  readonly with?: Readonly<Record<string, string>>;
-  readonly upgrade: boolean;
-  readonly matrix?: WantedVersions;
-  readonly jobs?: number;
-  readonly oneCase: boolean;
-  readonly shard?: Shard;
-  readonly substrate?: SubstrateKind;
-  readonly keep: boolean;
-  readonly json: boolean;
-}
-
 /** `2/3`: the second of three parts. */
 function shard(text: string): Shard {
   const [, index, of] = /^([1-9]\d{0,3})\/([1-9]\d{0,3})$/.exec(text) ?? [];
@@ -382,7 +355,7 @@ function programVersion(text: string, given: Readonly<Record<string, string>> = 
 }
 
 /** `etcd=3.5.21,3.6.14`. */
-function programVersions(text: string): WantedVersions {
+function programVersions(text: string): RunOptions["matrix"] {
   const [program = "", listed = ""] = text.split("=");
   const versions = listed.split(",").map((one) => Object.entries(programVersion(`${program}=${one}`))[0]?.[1] ?? "");
   if (new Set(versions).size !== versions.length) throw new InvalidArgumentError("A version is given twice.");

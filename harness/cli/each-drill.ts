@@ -1,19 +1,13 @@
 /** Expands a command into runs: drills, versions, seeds, corrected runbooks and controls. */
-import { resolve } from "node:path";
 import type { DrillResult, SuiteResult, SuiteRun } from "../integrity/index.ts";
 import { CONTROLS, isOfShard } from "../ledger/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 import { longestRecovery } from "./past-runs.ts";
+import type { RunRequest } from "./request.ts";
 import { newSuiteId } from "./run-id.ts";
-import { runOne, type NotStarted, type RunSession, type WantedRun } from "./run-one.ts";
+import { runOne, type NotStarted, type RunSession } from "./run-one.ts";
 import { SeveralCases } from "./several-cases.ts";
 import { sideBySide } from "./side-by-side.ts";
-
-/** The versions of one program, as they were asked for. */
-export interface WantedVersions {
-  readonly program: string;
-  readonly versions: readonly string[];
-}
 
 /** Runs the drills (or one shard), `--jobs` at a time, and judges them as a suite. A scenario name expands to all its cases. */
 export async function runDrills(drills: readonly CatalogueEntry[], session: RunSession): Promise<SuiteResult> {
@@ -74,21 +68,20 @@ async function runDrill(session: RunSession, drill: CatalogueEntry, isFirst: boo
  */
 async function runWithSeed(
   session: RunSession,
-  wanted: Pick<WantedRun, "drill" | "seed"> & { readonly version: Version; readonly isFirst: boolean },
+  wanted: Pick<RunRequest, "drill" | "seed"> & { readonly version: Version; readonly isFirst: boolean },
 ): Promise<readonly SuiteRun[]> {
-  const { command, interrupts, terminal } = session;
+  const { command, interrupts } = session;
+  // Thousands of seeds would bloat the worker's command line.
+  const { seeds: _seeds, substrate = "process", ...shared } = command;
   const { drill, seed, isFirst } = wanted;
   const version = wanted.version?.label ?? null;
   const runs: SuiteRun[] = [];
   let last: DrillResult | null = null;
-  const run = async (control: WantedRun["control"], runbookKind: WantedRun["runbookKind"]): Promise<void> => {
-    const observed = control === "none" ? null : longestRecovery(resolve(terminal.cwd, command.out), drill.id);
+  const run = async (control: RunRequest["control"], runbookKind: RunRequest["runbookKind"]): Promise<void> => {
+    const observed = control === "none" ? null : longestRecovery(command.out, drill.id);
     const versions = wanted.version?.versions ?? command.with ?? {};
-    const ended = await runOne(
-      session,
-      { drill, seed, control, runbookKind, observed, versions },
-      isFirst && runs.length === 0,
-    );
+    const request = { ...shared, drill, seed, substrate, control, runbookKind, observed, with: versions };
+    const ended = await runOne(session, request, isFirst && runs.length === 0);
     // Imported late to keep startup fast.
     const { runWithout, suiteRun } = await import("../integrity/index.ts");
     if ("result" in ended) {
@@ -112,7 +105,7 @@ async function runWithSeed(
   const { whyNoControl } = await import("./load-scenario.ts");
   for (const control of CONTROLS) {
     if (interrupts.soft.aborted) break;
-    const because = await whyNoControl(drill, control, session.runbookFile !== null);
+    const because = await whyNoControl(drill, control, command.runbook !== undefined);
     if (because === null) await run(control, "that-must-pass");
     else runs.push(runWithout({ drillId: drill.id, version, seed, control, outcome: "skipped" }, because));
   }

@@ -7,9 +7,10 @@ import { systemClock } from "../core/index.ts";
 import { SUBSTRATES } from "../substrate/index.ts";
 import { capturedTerminal, type CapturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
 import type { FinishedRun } from "./conclude-run.ts";
-import { runInWorker, type FrontOptions } from "./front.ts";
+import { runInWorker, type Supervision } from "./front.ts";
 import type { ShownEntry } from "./messages.ts";
 import { openProgress } from "./progress.ts";
+import type { RunRequest } from "./request.ts";
 
 const FAKE_WORKER = { file: fileURLToPath(new URL("../../fixtures/workers/fake-worker.ts", import.meta.url)) };
 
@@ -26,24 +27,23 @@ afterEach(() => {
   terminal[Symbol.dispose]();
 });
 
-function optionsOf(drillId: string): FrontOptions {
-  const never = new AbortController().signal;
+function requestOf(drillId: string): RunRequest {
   return {
     drill: { id: drillId, file: `/${drillId}/drill.ts` },
     control: "none",
     runbookKind: "as-written",
     observed: null,
     seed: 1,
-    outDir: join(terminal.cwd, "reports"),
-    runbookFile: null,
-    loadFile: null,
-    writesPerSecond: null,
-    assumedReactionMs: null,
+    out: join(terminal.cwd, "reports"),
     substrate: "process",
     keep: false,
-    versions: {},
-    buildNext: false,
-    worker: FAKE_WORKER,
+    workerModule: FAKE_WORKER,
+  };
+}
+
+function supervision(): Supervision {
+  const never = new AbortController().signal;
+  return {
     footing: SUBSTRATES.process.find(),
     progress: openProgress(terminal.stdout, { show: "lines" }),
     interrupts: { soft: never, hard: never, [Symbol.dispose]: () => {} },
@@ -63,8 +63,8 @@ async function interrupted(how: "soft" | "soft, then hard"): Promise<FinishedRun
       else soft.abort(new Error("once"));
     },
   };
-  return runInWorker({
-    ...optionsOf("waits"),
+  return runInWorker(requestOf("waits"), {
+    ...supervision(),
     progress,
     interrupts: { soft: soft.signal, hard: hard.signal, [Symbol.dispose]: () => {} },
   });
@@ -85,8 +85,8 @@ test("the second interrupt kills the worker; no run is left on record", async ()
 
 test("an interrupt before the start leaves nothing at all", async () => {
   const soft = AbortSignal.abort(new Error("at once"));
-  const run = runInWorker({
-    ...optionsOf("passes"),
+  const run = runInWorker(requestOf("passes"), {
+    ...supervision(),
     interrupts: { soft, hard: new AbortController().signal, [Symbol.dispose]: () => {} },
   });
   await expect(run).rejects.toThrow("at once");
@@ -95,7 +95,7 @@ test("an interrupt before the start leaves nothing at all", async () => {
 
 test("a scenario that is never loaded is given up and named, and leaves nothing", async () => {
   const clock = { ...systemClock(), sleep: async () => {} };
-  const run = runInWorker({ ...optionsOf("hangs"), clock });
+  const run = runInWorker(requestOf("hangs"), { ...supervision(), clock });
   await expect(run).rejects.toThrow("/hangs/drill.ts was not loaded within 60 s");
   expectNothingLeft();
 });

@@ -1,55 +1,27 @@
 /** Supervises one run: creates its folder, starts the worker, resolves programs, shows progress and forwards interrupts. */
 import { existsSync } from "node:fs";
 import { DrillError, formatMs, type Clock } from "../core/index.ts";
-import type { ObservedRecovery, WantedRunbook } from "../drill/index.ts";
-import type { ControlPlan } from "../ledger/index.ts";
-import { registerRun, type Footing, type SubstrateKind } from "../substrate/index.ts";
+import { registerRun, type Footing } from "../substrate/index.ts";
 import type { ResolvedProgram } from "../tools/index.ts";
 import type { LoadScript } from "../workload/index.ts";
 import type { FinishedRun } from "./conclude-run.ts";
-import type { CatalogueEntry } from "./catalogue.ts";
 import { requireDisks } from "./disks.ts";
 import type { Interrupts } from "./interrupts.ts";
 import { workerEvents } from "./worker-events.ts";
 import type { LoadFile } from "./messages.ts";
 import type { Progress } from "./progress.ts";
 import { loadsInTime } from "./read-scenarios.ts";
+import type { RunRequest } from "./request.ts";
 import { makeRunFolder } from "./run-folder.ts";
 import { newRunId } from "./run-id.ts";
 import { NeedsContainers } from "./skipped-run.ts";
 import { SeveralCases } from "./several-cases.ts";
 import { rejection } from "./worker-channel.ts";
-import { OWN_WORKER, startWorker, type WorkerEnd, type WorkerModule } from "./worker-process.ts";
+import { OWN_WORKER, startWorker, type WorkerEnd } from "./worker-process.ts";
 
-/** What to run, and where. */
-export interface FrontOptions {
-  readonly drill: CatalogueEntry;
-  readonly seed: number;
-  readonly control: ControlPlan["kind"];
-  /** The longest recovery of this drill that was observed; null when none was. */
-  readonly observed: ObservedRecovery | null;
-  /** Absolute path of the folder for runs. */
-  readonly outDir: string;
-  /** Absolute path of the runbook to follow instead of the drill's own; null for its own. */
-  readonly runbookFile: string | null;
-  /** Absolute path of the k6 script to run instead of the drill's own load; null for its own, if it has one. */
-  readonly loadFile: string | null;
-  /** Which of the drill's own runbooks. */
-  readonly runbookKind: WantedRunbook;
-  /** Null for the drill's own. */
-  readonly writesPerSecond: number | null;
-  /** Null for the drill's own. */
-  readonly assumedReactionMs: number | null;
-  readonly substrate: SubstrateKind;
-  readonly keep: boolean;
-  /** The versions of programs that were asked for, by the name of their family; empty for the drill's own. */
-  readonly versions: Readonly<Record<string, string>>;
-  /** See ResolveOptions. */
-  readonly buildNext: boolean;
-  /** What there is for the substrate here. */
+/** What supervising a worker needs besides the request. */
+export interface Supervision {
   readonly footing: Promise<Footing>;
-  /** Null for this package's own. */
-  readonly worker: WorkerModule | null;
   readonly progress: Progress;
   readonly interrupts: Interrupts;
   /** Tests replace it. */
@@ -64,69 +36,54 @@ const END_WITHIN_MS = 60_000;
  * @throws SeveralCases when the drill is a scenario of several; nothing was started then.
  * @throws DrillError when nothing was started (then no folder is left either), or when the record could not be judged.
  */
-export async function runInWorker(options: FrontOptions): Promise<FinishedRun> {
-  const { drill, progress, interrupts } = options;
+export async function runInWorker(request: RunRequest, supervision: Supervision): Promise<FinishedRun> {
+  const { drill } = request;
+  const { clock, progress, interrupts } = supervision;
   if (drill.flaw !== undefined)
     throw new DrillError(drill.isBadInput === true ? "usage" : "harness", "load scenario", drill.flaw);
   const runId = newRunId(drill.id);
-  const folder = makeRunFolder(options.outDir, runId);
+  const folder = makeRunFolder(request.out, runId);
   const { runDir } = folder;
   const worker = workerEvents();
   let begun = false;
   try {
-    requireDisks(options.outDir, "toBegin");
-    const footing = await options.footing;
+    requireDisks(request.out, "toBegin");
+    const footing = await supervision.footing;
     using child = await startWorker(
-      options.worker ?? OWN_WORKER,
-      {
-        runId,
-        drillId: drill.id,
-        drillFile: drill.file,
-        runbookFile: options.runbookFile,
-        loadFile: options.loadFile,
-        runbookKind: options.runbookKind,
-        seed: options.seed,
-        substrate: options.substrate,
-        engine: footing.engine,
-        control: options.control,
-        observed: options.observed,
-        writesPerSecond: options.writesPerSecond,
-        assumedReactionMs: options.assumedReactionMs,
-        runDir,
-        keep: options.keep,
-      },
+      request.workerModule ?? OWN_WORKER,
+      { ...request, runId, runDir, engine: footing.engine },
       footing.isolation,
       (message) => worker.hear(message, progress),
     );
     // Loads in parallel with the worker's startup.
     const tools = import("../tools/index.ts");
     const opening = Promise.race([worker.opened, child.ended.then(diedEarly), rejection(interrupts.soft)]);
-    const opened = await loadsInTime(drill.file, opening, options.clock);
+    const opened = await loadsInTime(drill.file, opening, clock);
     if (opened.kind === "cases") throw new SeveralCases(opened.drillIds);
     if (opened.kind === "refused" && opened.download !== undefined) {
       progress.note(`downloading ${opened.download.url}`);
       await (await import("../runbook/index.ts")).download(opened.download);
       folder.undo();
-      return runInWorker(options);
+      return runInWorker(request, supervision);
     }
     if (opened.kind === "refused") {
       const Refusal = opened.needsContainers === true ? NeedsContainers : DrillError;
       throw new Refusal(opened.code, "prepare", opened.message);
     }
-    const course = options.control === "none" ? "drill" : `control ${options.control} of`;
+    const course = request.control === "none" ? "drill" : `control ${request.control} of`;
     const runbookKind = opened.runbookKind === "corrected" ? ", with its corrected runbook" : "";
-    const versions = { ...opened.versions, ...options.versions };
+    const versions = { ...opened.versions, ...request.with };
     const using = Object.entries(versions).map(([name, version]) => `, ${name} ${version}`);
-    progress.note(`${course} ${drill.id}${runbookKind}, seed ${options.seed}${using.join("")}, run ${runId}`);
+    progress.note(`${course} ${drill.id}${runbookKind}, seed ${request.seed}${using.join("")}, run ${runId}`);
     const { resolvePrograms } = await tools;
     const fetching = { progress: progress.note, signal: interrupts.soft };
-    const wanted = { ...fetching, versions, images: opened.programImages, buildNext: options.buildNext };
+    const wanted = { ...fetching, versions, images: opened.programImages, buildNext: request.upgrade === true };
     const programs = [...(await resolvePrograms(opened.programs, wanted))];
     try {
       if (opened.usesSudo === true) programs.push(...(await resolvePrograms(["sudo"], fetching)));
     } catch (error) {
       // Without Debian's package, root's machines use the sudo of the host.
-      if (options.substrate !== "process" || process.getuid?.() !== 0 || !existsSync("/usr/bin/sudo")) throw error;
+      if (request.substrate !== "process" || process.getuid?.() !== 0 || !existsSync("/usr/bin/sudo")) throw error;
     }
     const { flags = [] } = opened;
     const etcd = programs.find(({ name }) => name === "etcd");

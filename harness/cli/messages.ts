@@ -1,43 +1,11 @@
 /** IPC messages between supervisor and worker. Both are the same build, so the protocol has no version. */
 import type { DrillErrorCode } from "../core/index.ts";
-import type { ObservedRecovery, WantedRunbook } from "../drill/index.ts";
-import type { ControlPlan, LedgerEntry, RunbookKind } from "../ledger/index.ts";
+import type { LedgerEntry, RunbookKind } from "../ledger/index.ts";
 import type { Address } from "../runbook/index.ts";
-import type { Footing, Prepared, SubstrateKind } from "../substrate/index.ts";
+import type { Prepared } from "../substrate/index.ts";
 import type { ResolvedProgram } from "../tools/index.ts";
 import type { LoadScript } from "../workload/index.ts";
 import type { Reach } from "./reach.ts";
-
-/** What a worker is to do; it gets it as its only argument, in JSON. */
-export interface Assignment {
-  readonly runId: string;
-  /** The drill's full name, or its scenario's where that may have several. */
-  readonly drillId: string;
-  /** Absolute path of the scenario's module. */
-  readonly drillFile: string;
-  /** Absolute path of the runbook to follow instead of the drill's own; null for one of its own. */
-  readonly runbookFile: string | null;
-  /** Absolute path of the k6 script to run instead of the drill's own load; null for its own, if it has one. */
-  readonly loadFile: string | null;
-  /** Which of the drill's own runbooks. */
-  readonly runbookKind: WantedRunbook;
-  readonly seed: number;
-  readonly substrate: SubstrateKind;
-  /** See Footing. */
-  readonly engine: Footing["engine"];
-  /** `none` for the drill itself. */
-  readonly control: ControlPlan["kind"];
-  /** The longest recovery of this drill that was observed, which a control must outwait; null when none was. */
-  readonly observed: ObservedRecovery | null;
-  /** Writes per second instead of the drill's own; null for its own. */
-  readonly writesPerSecond: number | null;
-  /** What people are taken to need before they begin with the runbook, for the report; null for the drill's own. */
-  readonly assumedReactionMs: number | null;
-  /** Absolute path of the run's folder below `reports/`. */
-  readonly runDir: string;
-  /** Leave the cluster up at the end. */
-  readonly keep: boolean;
-}
 
 /** Payload of the `start` message. */
 export interface Start extends Prepared {

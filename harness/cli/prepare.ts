@@ -16,7 +16,8 @@ import type { RunbookKind } from "../ledger/index.ts";
 import { formatQuestion, readSource, type Runbook } from "../runbook/index.ts";
 import { shownPath } from "./catalogue.ts";
 import { loadDrill } from "./load-scenario.ts";
-import type { Assignment, LoadFile } from "./messages.ts";
+import type { LoadFile } from "./messages.ts";
+import type { WorkerRequest } from "./request.ts";
 
 /** The validated inputs of a run. */
 export interface Prepared {
@@ -34,23 +35,23 @@ export interface Prepared {
  * @throws DrillError `harness` if the scenario fails to load; `usage` for an inapplicable control, a missing k6 script or an
  * unusable runbook.
  */
-export async function prepare(assignment: Assignment): Promise<Prepared> {
-  const declared = await loadDrill({ id: assignment.drillId, file: assignment.drillFile });
-  const runbookKind = runbookKindOf(declared, assignment.runbookKind, assignment.runbookFile !== null);
+export async function prepare(request: WorkerRequest): Promise<Prepared> {
+  const declared = await loadDrill(request.drill);
+  const runbookKind = runbookKindOf(declared, request.runbookKind, request.runbook !== undefined);
   const drill = drillWithRunbook(declared, runbookKind);
-  controlPlan(drill, assignment.control, assignment.observed);
-  const load = loadOf(drill, assignment);
+  controlPlan(drill, request.control, request.observed);
+  const load = loadOf(drill, request);
   if (drill.runbook === null) {
-    if (assignment.runbookFile === null) return { drill, runbookKind, runbook: null, load };
+    if (request.runbook === undefined) return { drill, runbookKind, runbook: null, load };
     throw new DrillError(
       "usage",
       "read runbook",
       `${drillName(drill)} heals by itself: there is no runbook that --runbook could stand for.`,
     );
   }
-  const file = assignment.runbookFile ?? resolve(dirname(assignment.drillFile), drill.runbook);
+  const file = request.runbook ?? resolve(dirname(request.drill.file), drill.runbook);
   const source = readSource(file, (path) => shownPath(path, process.cwd()));
-  const site = siteOf(drill, assignment.substrate === "process");
+  const site = siteOf(drill, request.substrate === "process");
   const plan = planIn(drill, source, site);
   if (plan.questions.length === 0) return { ...bindRunbook(drill, source, plan, site), runbookKind, load };
   const draft = `To see the plan and draft the answers: ${PROGRAM} read ${relative(".", file)} --drill ${drillName(drill)} --write`;
@@ -60,8 +61,8 @@ export async function prepare(assignment: Assignment): Promise<Prepared> {
 }
 
 /** Controls run without k6, so that only the cluster affects their outcome. */
-function loadOf({ load }: Drill, { control, drillFile, loadFile }: Assignment): LoadFile | null {
-  const path = loadFile ?? (load === undefined ? null : join(dirname(drillFile), load.k6));
+function loadOf({ load }: Drill, { control, drill, load: loadFile }: WorkerRequest): LoadFile | null {
+  const path = loadFile ?? (load === undefined ? null : join(dirname(drill.file), load.k6));
   if (path === null || control !== "none") return null;
   const shown = shownPath(path, process.cwd());
   if (statSync(path, { throwIfNoEntry: false })?.isFile() === true) return { path, shown };

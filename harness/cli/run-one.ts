@@ -1,45 +1,26 @@
 /** Runs one drill and prints its progress, verdict and errors. */
-import { resolve } from "node:path";
 import { DrillError, messageOf, PROGRAM, type DrillErrorCode } from "../core/index.ts";
-import type { ObservedRecovery, WantedRunbook } from "../drill/index.ts";
-import type { ControlPlan } from "../ledger/index.ts";
 import type { Footing, SubstrateKind } from "../substrate/index.ts";
 import type { FinishedRun } from "./conclude-run.ts";
-import type { CatalogueEntry } from "./catalogue.ts";
 import type { Interrupts } from "./interrupts.ts";
 import { printableLines } from "./printable.ts";
 import { openProgress, type Progress, type ShownProgress } from "./progress.ts";
-import type { RunCommand } from "./run.ts";
+import type { RunOptions, RunRequest } from "./request.ts";
 import { NeedsContainers, type SkippedRun } from "./skipped-run.ts";
 import { isLive, type Terminal } from "./terminal.ts";
 
 /** What the runs of one command share. */
 export interface RunSession {
-  readonly command: RunCommand;
+  readonly command: RunOptions;
   readonly terminal: Terminal;
   /** Stream for human-readable output: stderr with `--json`. */
   readonly shown: Terminal["stdout"];
   /** Each drill runs once per seed. */
   readonly seeds: readonly number[];
-  /** Absolute path of the runbook to follow instead of the drill's own; null for its own. */
-  readonly runbookFile: string | null;
   readonly footing: (kind: SubstrateKind) => Promise<Footing>;
   readonly interrupts: Interrupts;
   /** The result.json of each run, in the order in which they ended. */
   readonly documents: string[];
-}
-
-/** Which run. */
-export interface WantedRun {
-  readonly drill: CatalogueEntry;
-  readonly seed: number;
-  readonly control: ControlPlan["kind"];
-  /** Which of the drill's own runbooks. */
-  readonly runbookKind: WantedRunbook;
-  /** The longest recovery of this drill that was observed; null when none was. */
-  readonly observed: ObservedRecovery | null;
-  /** The versions of programs that were asked for, by the name of their family. */
-  readonly versions: Readonly<Record<string, string>>;
 }
 
 /** A run without a ledger or result. `skipped` means that the host cannot run it. */
@@ -52,37 +33,17 @@ export interface NotStarted {
 /** Runs and prints one drill, falling back to Docker unless `--substrate` is set. `firstOfAll` also warns about leftovers. */
 export async function runOne(
   session: RunSession,
-  wanted: WantedRun,
+  request: RunRequest,
   firstOfAll: boolean,
-  substrate: SubstrateKind = session.command.substrate ?? "process",
 ): Promise<FinishedRun | NotStarted> {
-  const { command, shown, terminal } = session;
-  const { drill, seed, control, runbookKind, observed, versions } = wanted;
+  const { command, interrupts, shown, terminal } = session;
+  const { drill, seed, control, substrate } = request;
   await using progress = openProgress(shown, { show: showing(session) });
   if (firstOfAll) void mentionLeftovers(progress);
   // A heavy import, deferred until the arguments are validated.
   const { runInWorker } = await import("./front.ts");
   try {
-    const judged = await runInWorker({
-      drill,
-      seed,
-      control,
-      runbookKind,
-      observed,
-      outDir: resolve(terminal.cwd, command.out),
-      runbookFile: session.runbookFile,
-      loadFile: command.load === undefined ? null : resolve(terminal.cwd, command.load),
-      writesPerSecond: command.rate ?? null,
-      assumedReactionMs: command.reaction ?? null,
-      substrate,
-      keep: command.keep,
-      versions,
-      buildNext: command.upgrade === true,
-      footing: session.footing(substrate),
-      worker: command.workerModule ?? null,
-      progress,
-      interrupts: session.interrupts,
-    });
+    const judged = await runInWorker(request, { footing: session.footing(substrate), progress, interrupts });
     await progress[Symbol.asyncDispose]();
     session.documents.push(judged.resultText);
     await showRun(judged, session);
@@ -91,7 +52,7 @@ export async function runOne(
     await progress[Symbol.asyncDispose]();
     if (!(error instanceof DrillError)) throw error;
     if (error instanceof NeedsContainers && command.substrate === undefined)
-      return runOne(session, wanted, false, "docker");
+      return runOne(session, { ...request, substrate: "docker" }, false);
     if (error.code === "skipped")
       await keepSkipped(session, { drillId: drill.id, control, seed, because: error.message });
     else terminal.stderr.write(`drillbook: ${drill.id}: ${printableLines(error.message)}\n`);
@@ -106,10 +67,10 @@ function showing({ command, shown, terminal }: RunSession): ShownProgress {
 }
 
 /** Reports the skip, so that it is not mistaken for a completed run. */
-async function keepSkipped({ command, shown, terminal }: RunSession, skipped: SkippedRun): Promise<void> {
+async function keepSkipped({ command, shown }: RunSession, skipped: SkippedRun): Promise<void> {
   shown.write(`SKIPPED  ${skipped.drillId}: ${printableLines(skipped.because)}\n`);
   const { writeSkipped } = await import("./skipped-run.ts");
-  await writeSkipped(resolve(terminal.cwd, command.out), skipped);
+  await writeSkipped(command.out, skipped);
 }
 
 async function mentionLeftovers(progress: Progress): Promise<void> {

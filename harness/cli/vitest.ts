@@ -10,17 +10,15 @@ import type { CatalogueEntry } from "./catalogue.ts";
 import { runDrills } from "./each-drill.ts";
 import { printableLines } from "./printable.ts";
 import { readScenarios } from "./read-scenarios.ts";
+import type { RunOptions } from "./request.ts";
 import type { RunSession } from "./run-one.ts";
 import { processTerminal } from "./terminal.ts";
-import type { WorkerModule } from "./worker-process.ts";
 
 /** The folder for runs, as on the command line. */
 const OUT = "reports";
 
 /** Test overrides. */
-export interface DrillTestOptions {
-  readonly workerModule?: WorkerModule;
-}
+export type DrillTestOptions = Pick<RunOptions, "workerModule">;
 
 /**
  * Generates a test file for a scenario. Test names are literals, because IDEs and `vitest list` find tests statically.
@@ -50,12 +48,11 @@ export async function runAsTest(
 ): Promise<void> {
   const terminal = processTerminal();
   const session: RunSession = {
-    command: { wanted: [drill.id], out: OUT, keep: false, json: false, ...options },
+    command: { out: join(terminal.cwd, OUT), keep: false, ...options },
     terminal,
     // Vitest's reporters own stdout.
     shown: terminal.stderr,
     seeds: [randomInt(2 ** 32)],
-    runbookFile: null,
     footing: async (kind) => SUBSTRATES[kind].find(),
     interrupts: { soft: signal, hard: new AbortController().signal, [Symbol.dispose]: () => {} },
     documents: [],

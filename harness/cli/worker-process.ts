@@ -3,11 +3,11 @@ import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { DrillError, messageOf, RUN_LABEL_VARIABLE } from "../core/index.ts";
 import { isolationCommand, type WorkerIsolation } from "../substrate/index.ts";
-import type { Assignment, FromWorker, ToWorker } from "./messages.ts";
+import type { FromWorker, ToWorker } from "./messages.ts";
+import type { WorkerRequest } from "./request.ts";
 
-export interface WorkerModule {
-  readonly file: string;
-}
+/** The module that a worker runs. */
+export type WorkerModule = NonNullable<WorkerRequest["workerModule"]>;
 
 /** The default worker, with the same extension as this file: source or compiled. */
 export const OWN_WORKER: WorkerModule = {
@@ -44,15 +44,15 @@ const OUTPUT_DRAIN_MS = 500;
  */
 export async function startWorker(
   module: WorkerModule,
-  assignment: Assignment,
+  request: WorkerRequest,
   isolation: WorkerIsolation,
   listener: (message: FromWorker) => void,
 ): Promise<WorkerProcess> {
-  const [program, ...args] = isolationCommand(isolation, [process.execPath, module.file, JSON.stringify(assignment)]);
+  const [program, ...args] = isolationCommand(isolation, [process.execPath, module.file, JSON.stringify(request)]);
   const child = spawn(program, args, {
     detached: true,
     stdio: ["ignore", "pipe", "pipe", "ipc"],
-    env: { ...process.env, [RUN_LABEL_VARIABLE]: assignment.runId },
+    env: { ...process.env, [RUN_LABEL_VARIABLE]: request.runId },
   });
   const ended = Promise.withResolvers<WorkerEnd>();
   const started = Promise.withResolvers<void>();

@@ -24,7 +24,8 @@ import {
 import type { Cluster } from "../system/index.ts";
 import { requireDisks } from "./disks.ts";
 import { environmentRecord } from "./environment-record.ts";
-import { isShown, type Assignment, type FromWorker, type Start } from "./messages.ts";
+import { isShown, type FromWorker, type Start } from "./messages.ts";
+import type { WorkerRequest } from "./request.ts";
 import { prepare, type Prepared } from "./prepare.ts";
 import { reachOf } from "./reach.ts";
 import { EVIDENCE_FOLDER, LEDGER_FILE } from "./run-folder.ts";
@@ -36,14 +37,14 @@ import { listenToFront, rejection, type Front } from "./worker-channel.ts";
 const DISKS_EVERY_MS = 1_000;
 
 async function work(): Promise<never> {
-  const assignment = JSON.parse(process.argv[2] ?? "{}") as Assignment;
+  const request = JSON.parse(process.argv[2] ?? "{}") as WorkerRequest;
   const front = listenToFront();
   raiseHarnessPriority();
   try {
-    const prepared = await prepare(assignment);
+    const prepared = await prepare(request);
     const { drill, load, runbookKind, runbook } = prepared;
     const absentOf = (kind: SubstrateKind): readonly AbsentCapability[] => SUBSTRATES[kind].here().absentCapabilities;
-    skipUnlessCapable(drill, absentOf(assignment.substrate), absentOf("docker"));
+    skipUnlessCapable(drill, absentOf(request.substrate), absentOf("docker"));
     await front.say({
       kind: "ready",
       programs: ["sshd", ...drill.system.programs, ...(load === null ? [] : ["k6"])],
@@ -64,12 +65,12 @@ async function work(): Promise<never> {
     });
     const start = await front.start;
     try {
-      await runWithLedger({ ...prepared, ...start, assignment, front });
+      await runWithLedger({ ...prepared, ...start, request, front });
     } catch (error) {
       await front.say({ kind: "failed", ...told(error) });
     }
     // An orphaned worker must unregister itself. Leftovers can still be found by label.
-    if (!front.isThere()) await unregisterRun(assignment.runId);
+    if (!front.isThere()) await unregisterRun(request.runId);
   } catch (error) {
     await front.say(
       error instanceof SeveralCases ? { kind: "cases", drillIds: error.drillIds } : { kind: "refused", ...told(error) },
@@ -79,22 +80,21 @@ async function work(): Promise<never> {
 }
 
 interface WorkerRun extends Omit<Prepared, "load">, Start {
-  readonly assignment: Assignment;
+  readonly request: WorkerRequest;
   readonly front: Front;
 }
 
 async function runWithLedger(started: WorkerRun): Promise<void> {
-  const { assignment, drill, front, image, load, runbookKind, programs, runbook } = started;
-  const { runId, runDir, seed } = assignment;
-  const { assumedReactionMs, writesPerSecond } = assignment;
+  const { request, drill, front, image, load, runbookKind, programs, runbook } = started;
+  const { rate, reaction, runId, runDir, seed } = request;
   const settings = settingsOf(drill, {
-    ...(writesPerSecond === null ? {} : { writesPerSecond }),
-    ...(assumedReactionMs === null ? {} : { assumedReactionMs }),
+    ...(rate === undefined ? {} : { writesPerSecond: rate }),
+    ...(reaction === undefined ? {} : { assumedReactionMs: reaction }),
   });
-  const control = controlPlan(drill, assignment.control, assignment.observed);
+  const control = controlPlan(drill, request.control, request.observed);
   const evidenceDir = join(runDir, EVIDENCE_FOLDER);
   mkdirSync(evidenceDir, { recursive: true });
-  const substrate = SUBSTRATES[assignment.substrate];
+  const substrate = SUBSTRATES[request.substrate];
   const where = substrate.here();
   const startedAt = new Date().toISOString();
   const baseInstantNs = process.hrtime.bigint();
@@ -112,7 +112,7 @@ async function runWithLedger(started: WorkerRun): Promise<void> {
     runId,
     seed,
     startedAt,
-    substrate: assignment.substrate,
+    substrate: request.substrate,
     settings,
     control,
     runbookKind,
@@ -151,14 +151,14 @@ async function runWithLedger(started: WorkerRun): Promise<void> {
   await runDrill(drill, {
     run,
     ledger,
-    openSubstrate: async () => substrate.open({ engine: assignment.engine, image, run, recorder: ledger }),
+    openSubstrate: async () => substrate.open({ engine: request.engine, image, run, recorder: ledger }),
     programs: Object.fromEntries(programs.map(({ name, path }) => [name, path])),
     runbook,
     settings,
     control,
     runbookKind,
     load,
-    keep: assignment.keep ? keep : null,
+    keep: request.keep ? keep : null,
   });
   await closeLedger();
 }

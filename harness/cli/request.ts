@@ -1,0 +1,65 @@
+/** The options of `drillbook run`. One object carries them from the command line to the worker, under their flag names. */
+import type { ObservedRecovery, WantedRunbook } from "../drill/index.ts";
+import type { ControlKind, ControlPlan, Shard } from "../ledger/index.ts";
+import type { Footing, SubstrateKind } from "../substrate/index.ts";
+import type { CatalogueEntry } from "./catalogue.ts";
+
+/** The parsed flags. `run` makes the paths absolute. An omitted option leaves the drill's own setting in force. */
+export interface RunOptions {
+  /** Default: random. */
+  readonly seed?: number;
+  readonly seeds?: readonly number[];
+  /** Runs each drill with this many consecutive seeds. */
+  readonly repeat?: number;
+  /** The reports folder. */
+  readonly out: string;
+  /** Path of a runbook or its binding. */
+  readonly runbook?: string | undefined;
+  /** Path of a k6 script. */
+  readonly load?: string | undefined;
+  /** Writes per second. */
+  readonly rate?: number;
+  /** Assumed time from the alert to the start of the runbook, in milliseconds. Only the report uses it. */
+  readonly reaction?: number;
+  /** Default: `process`, or `docker` if the drill needs containers. */
+  readonly substrate?: SubstrateKind;
+  /** Leaves the cluster running. */
+  readonly keep: boolean;
+  /** Runs this control instead of the drill. */
+  readonly control?: ControlKind;
+  /** Runs the drill and all its controls. */
+  readonly controls?: boolean;
+  /** Versions by program family, e.g. `{ etcd: "3.5.21" }`. */
+  readonly with?: Readonly<Record<string, string>>;
+  /** Builds the next minor version for the upgrade check if it is not cached. */
+  readonly upgrade?: boolean;
+  readonly matrix?: { readonly program: string; readonly versions: readonly string[] };
+  /** Drills in parallel. Default: 1, because competing for CPU can make timings inconclusive. */
+  readonly jobs?: number;
+  /** Runs one case per scenario, chosen by the seed. */
+  readonly oneCase?: boolean;
+  readonly shard?: Shard;
+  readonly json?: boolean;
+  /** Test overrides. */
+  readonly workerModule?: { readonly file: string };
+  readonly scenariosDir?: string;
+}
+
+/** The options, narrowed to one run. */
+export interface RunRequest extends Omit<RunOptions, "control" | "seeds"> {
+  readonly drill: CatalogueEntry;
+  readonly seed: number;
+  readonly substrate: SubstrateKind;
+  /** `none` for the drill itself. */
+  readonly control: ControlPlan["kind"];
+  readonly runbookKind: WantedRunbook;
+  /** The drill's longest known recovery, if any. A control waits at least this long. */
+  readonly observed: ObservedRecovery | null;
+}
+
+/** The worker's only argument, as JSON. */
+export interface WorkerRequest extends RunRequest, Pick<Footing, "engine"> {
+  readonly runId: string;
+  /** Absolute path. */
+  readonly runDir: string;
+}
