@@ -5,10 +5,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { systemClock } from "../core/index.ts";
 import { drillName } from "../drill/index.ts";
-import { catalogue, scenarioAtPath } from "./catalogue.ts";
+import { catalogue, scenarioAtPath, SeveralCases } from "./catalogue.ts";
 import { loadDrill, loadScenario } from "./load-scenario.ts";
 import { readScenarios } from "./read-scenarios.ts";
-import { SeveralCases } from "./several-cases.ts";
 
 let dir: string;
 beforeEach(() => void (dir = mkdtempSync(join(tmpdir(), "drillbook-catalogue-"))));

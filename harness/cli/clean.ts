@@ -4,9 +4,8 @@ import { join } from "node:path";
 import { didYouMean, DrillError, exitCodeOf, messageOf, PROGRAM } from "../core/index.ts";
 import { cleanRun, leftovers, type Leftover } from "../substrate/index.ts";
 import { oldRuns } from "./past-runs.ts";
-import { printable, printableLines } from "./printable.ts";
+import { printable, printableLines, type Terminal } from "./terminal.ts";
 import { stampOf } from "./run-id.ts";
-import type { Terminal } from "./terminal.ts";
 
 const SHOWN_CHARACTERS = 140;
 

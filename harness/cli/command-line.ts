@@ -4,11 +4,10 @@ import { Command, CommanderError, InvalidArgumentError, Option } from "commander
 import { DrillError, EXIT_USAGE, exitCodeOf, parseDurationMs } from "../core/index.ts";
 import { CONTROLS, type Shard } from "../ledger/index.ts";
 import type { SubstrateKind } from "../substrate/index.ts";
-import { printableLines } from "./printable.ts";
+import { printableLines, type Terminal } from "./terminal.ts";
 import { drillbookVersion } from "./version.ts";
 import type { RunOptions } from "./request.ts";
 import type { ReadCommand } from "./read.ts";
-import type { Terminal } from "./terminal.ts";
 
 /** The generator takes 32 bits, so a larger seed would alias a smaller one. */
 const MAX_SEED = 2 ** 32 - 1;

@@ -12,9 +12,8 @@ import {
 } from "../ledger/index.ts";
 import { auditResidue, cleanLogs, cleanRun, howToEnter, markKept, unregisterRun } from "../substrate/index.ts";
 import { judgeRun, writeAllReports, writeResult, type Judged } from "./conclude.ts";
-import type { FromWorker } from "./messages.ts";
+import { reachLines, type FromWorker } from "./messages.ts";
 import type { Progress } from "./progress.ts";
-import { reachLines } from "./reach.ts";
 import { EVIDENCE_FOLDER, LEDGER_FILE, WORKER_LOG_FILE, writeWhole } from "./run-folder.ts";
 import type { WorkerEnd } from "./worker-process.ts";
 

@@ -4,8 +4,7 @@ import { absentInNamespaces, leftovers, tryMachine, type AbsentCapability, type 
 import { inspectDocker, inspectTools, type DockerReport, type ToolReport } from "../tools/index.ts";
 import { leftoverLine } from "./clean.ts";
 import { drillbookVersion } from "./version.ts";
-import { printable } from "./printable.ts";
-import { writeText, type Terminal } from "./terminal.ts";
+import { printable, writeText, type Terminal } from "./terminal.ts";
 
 /** The `--json` output. */
 interface Diagnosis {

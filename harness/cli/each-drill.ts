@@ -1,12 +1,11 @@
 /** Expands a command into runs: drills, versions, seeds, corrected runbooks and controls. */
 import type { DrillResult, SuiteResult, SuiteRun } from "../integrity/index.ts";
 import { CONTROLS, isOfShard } from "../ledger/index.ts";
-import type { CatalogueEntry } from "./catalogue.ts";
+import { SeveralCases, type CatalogueEntry } from "./catalogue.ts";
 import { longestRecovery } from "./past-runs.ts";
 import type { RunRequest } from "./request.ts";
 import { newSuiteId } from "./run-id.ts";
 import { runOne, type NotStarted, type RunSession } from "./run-one.ts";
-import { SeveralCases } from "./several-cases.ts";
 import { sideBySide } from "./side-by-side.ts";
 
 /** Runs the drills (or one shard), `--jobs` at a time, and judges them as a suite. A scenario name expands to all its cases. */

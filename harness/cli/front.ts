@@ -7,7 +7,7 @@ import type { LoadScript } from "../workload/index.ts";
 import type { FinishedRun } from "./conclude-run.ts";
 import { requireDisks } from "./disks.ts";
 import type { Interrupts } from "./interrupts.ts";
-import { workerEvents } from "./worker-events.ts";
+import { OWN_WORKER, startWorker, workerEvents, type WorkerEnd } from "./worker-process.ts";
 import type { LoadFile } from "./messages.ts";
 import type { Progress } from "./progress.ts";
 import { loadsInTime } from "./read-scenarios.ts";
@@ -15,9 +15,8 @@ import type { RunRequest } from "./request.ts";
 import { makeRunFolder } from "./run-folder.ts";
 import { newRunId } from "./run-id.ts";
 import { NeedsContainers } from "./skipped-run.ts";
-import { SeveralCases } from "./several-cases.ts";
+import { SeveralCases } from "./catalogue.ts";
 import { rejection } from "./worker-channel.ts";
-import { OWN_WORKER, startWorker, type WorkerEnd } from "./worker-process.ts";
 
 /** What supervising a worker needs besides the request. */
 export interface Supervision {

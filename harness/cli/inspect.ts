@@ -1,5 +1,6 @@
 /** `inspect`: compares data folders offline, read-only. */
 import { resolve } from "node:path";
+import { z } from "zod";
 import { DrillError, exitCodeOf } from "../core/index.ts";
 import {
   compareStores,
@@ -7,15 +8,14 @@ import {
   isDamaged,
   storesIn,
   type Comparison,
+  type Finding,
+  type Loss,
   type StoreReport,
 } from "../inspect/index.ts";
-import { inspectionDocument } from "./inspect-document.ts";
-import { inspectionText } from "./inspect-text.ts";
 import { openStoreFolder, type OpenedFolder } from "../system/index.ts";
-import { printable } from "./printable.ts";
-import { writeText, type Terminal } from "./terminal.ts";
+import { printable, writeText, type Terminal } from "./terminal.ts";
 
-export interface InspectCommand {
+interface InspectCommand {
   readonly folders: readonly string[];
   readonly json: boolean;
 }
@@ -74,4 +74,231 @@ function exitCode(stores: readonly StoreReport[], { freshest, contradicts }: Com
   if (contradicts || stores.some(isDamaged)) return exitCodeOf("failed");
   const isUnclear = stores.some(({ findings }) => findings.some(({ kind }) => kind === "cannot-tell"));
   return freshest.length === 0 || isUnclear ? exitCodeOf("inconclusive") : exitCodeOf("passed");
+}
+
+/** Per kind and store. `--json` lists all. */
+const MOST_FINDINGS = 10;
+
+const WORDS: Readonly<Record<Finding["kind"], string>> = {
+  damage: "DAMAGE",
+  "cannot-tell": "cannot tell",
+  note: "note",
+};
+
+function inspectionText(stores: readonly StoreReport[], comparison: Comparison): readonly string[] {
+  return [...stores.flatMap((store) => [...storeLines(store), ""]), ...verdictLines(stores, comparison)];
+}
+
+function storeLines(store: StoreReport): readonly string[] {
+  const { folder, snapshots, backend } = store;
+  return [
+    `${folder}: ${store.store}${whose(store)}`,
+    `  last entry  ${store.last === null ? "none that can be told" : `${place(store.last)}${store.lastIn === null ? "" : ` (${store.lastIn})`}`}`,
+    ...(store.beyond === null ? [] : [`  beyond      ${place(store.beyond)}, behind what is missing or damaged`]),
+    `  own term    ${store.currentTerm ?? "not known"}`,
+    `  committed   ${store.committedAtLeast === null ? "not known" : `at least up to entry ${store.committedAtLeast}`}`,
+    `  snapshots   ${snapshots.length === 0 ? "none" : snapshots.map(({ position }) => place(position)).join("; ")}`,
+    ...(backend === null
+      ? []
+      : [
+          `  database    entry ${backend.appliedIndex ?? "not known"} applied, revision ${backend.revision ?? "not known"}`,
+        ]),
+    ...findingLines(store.findings),
+  ];
+}
+
+function whose({ store, identity: { clusterId, memberId, address } }: StoreReport): string {
+  const id = (value: bigint): string => value.toString(store === "etcd" ? 16 : 10);
+  return [
+    memberId === null ? "" : `, member ${id(memberId)}`,
+    address === null ? "" : ` at ${address}`,
+    clusterId === null ? "" : `, cluster ${id(clusterId)}`,
+  ].join("");
+}
+
+function findingLines(findings: readonly Finding[]): readonly string[] {
+  if (findings.length === 0) return ["  nothing is wrong with what can be checked"];
+  return (["damage", "cannot-tell", "note"] as const).flatMap((kind) => {
+    const found = findings.filter((finding) => finding.kind === kind);
+    const more = found.length - MOST_FINDINGS;
+    return [
+      ...found.slice(0, MOST_FINDINGS).map((one) => `  ${WORDS[kind]}: ${where(one)}${one.what}`),
+      ...(more > 0 ? [`  ${WORDS[kind]}: ${more} more; --json has all`] : []),
+    ];
+  });
+}
+
+function where({ file, atByte }: Finding): string {
+  if (file === null) return "";
+  return `${file}${atByte === null ? "" : `, byte ${atByte}`}: `;
+}
+
+function verdictLines(stores: readonly StoreReport[], comparison: Comparison): readonly string[] {
+  const { freshest, furthest, reasons, candidates, sameNames } = comparison;
+  const best = stores.find(({ folder }) => folder === freshest[0]);
+  const showsMore = furthest.filter((folder) => !freshest.includes(folder));
+  return [
+    best === undefined || best.last === null
+      ? "Freshest: cannot tell."
+      : `Freshest${stores.some(isDamaged) ? " without damage" : ""}: ${freshest.join(" and ")} (${place(best.last)})${freshest.length > 1 ? ", which hold the same log" : ""}.`,
+    ...reasons.map((reason) => `  ${reason}.`),
+    ...(best === undefined && furthest.length > 0
+      ? [`  The furthest entry that can be read is in ${furthest.join(" and ")}.`]
+      : []),
+    ...(best !== undefined && showsMore.length > 0 ? [`  Entries beyond it are in ${showsMore.join(" and ")}.`] : []),
+    ...candidates.flatMap(({ folder, loss, droppedByFreshest }) =>
+      best === undefined || freshest.includes(folder)
+        ? []
+        : candidateLines(folder, best.folder, loss, droppedByFreshest),
+    ),
+    ...sameNames.map(sameNameLine),
+    ...(stores.length < 2
+      ? []
+      : [
+          "What was committed cannot be known from folders alone; the freshest of a majority of the members has all of it.",
+        ]),
+  ];
+}
+
+function candidateLines(folder: string, best: string, loss: Loss | null, dropped: Loss | null): readonly string[] {
+  return [
+    loss === null
+      ? `  Choosing ${folder} instead loses: cannot tell.`
+      : `  Choosing ${folder} instead: at most ${entryRange(loss)} would be lost${atLeast(loss)} (${loss.because}).`,
+    ...(dropped === null || dropped.atMost === 0n
+      ? []
+      : [`  Choosing ${best} drops at most ${entryRange(dropped)} that only ${folder} has.`]),
+  ];
+}
+
+function entryRange({ atMost, fromIndex, toIndex }: Loss): string {
+  if (fromIndex === null || toIndex === null) return "0 entries";
+  return `${atMost} ${atMost === 1n ? "entry" : "entries"} (${fromIndex === toIndex ? fromIndex : `${fromIndex} to ${toIndex}`})`;
+}
+
+function atLeast({ atMost, atLeast: least, knownCommitted }: Loss): string {
+  const certain = least === 0n || least === atMost ? "" : `, at least ${least}`;
+  return knownCommitted === 0n ? certain : `${certain}; ${knownCommitted} of them are known to be committed`;
+}
+
+function sameNameLine({ file, folders, entriesDiffer }: Comparison["sameNames"][number]): string {
+  const [a, b] = folders;
+  const differs = { true: "and other entries", false: "but the same entries, written in other batches" } as const;
+  return `  ${file} has the same name in ${a} and ${b}, other content${entriesDiffer === null ? "" : `, ${differs[`${entriesDiffer}`]}`}.`;
+}
+
+function place({ term, index }: { readonly term: bigint; readonly index: bigint }): string {
+  return `term ${term}, index ${index}`;
+}
+
+/** Bump this for every change that affects consumers of docs/inspect.schema.json. */
+const INSPECT_SCHEMA_VERSION = 1;
+
+const text = z.string();
+/** Terms, indexes and ids are 64-bit, too large for JSON numbers. */
+const decimal = z.string().regex(/^\d+$/);
+const byte = z.int().nonnegative();
+const position = z.strictObject({ term: decimal, index: decimal });
+const loss = z.strictObject({
+  atMost: decimal,
+  atLeast: decimal,
+  knownCommitted: decimal,
+  fromIndex: decimal.nullable(),
+  toIndex: decimal.nullable(),
+  because: text,
+});
+
+/** Replaces 64-bit numbers with strings. */
+type AsText<T> = T extends bigint ? string : { readonly [K in keyof T]: AsText<T[K]> };
+
+interface InspectionDocument {
+  readonly schemaVersion: typeof INSPECT_SCHEMA_VERSION;
+  readonly stores: readonly (AsText<Omit<StoreReport, "log" | "digests">> & {
+    readonly state: "whole" | "unclear" | "damaged";
+    /** The entries that could be read. */
+    readonly entries: readonly { readonly fromIndex: string; readonly toIndex: string }[];
+  })[];
+  readonly comparison: AsText<Comparison>;
+}
+
+/** A missing field is a compile error. */
+const INSPECTION: z.ZodType<InspectionDocument> = z.strictObject({
+  schemaVersion: z.literal(INSPECT_SCHEMA_VERSION),
+  stores: z.array(
+    z.strictObject({
+      folder: text,
+      store: z.enum(["dqlite", "etcd"]),
+      state: z.enum(["whole", "unclear", "damaged"]),
+      identity: z.strictObject({
+        clusterId: decimal.nullable(),
+        memberId: decimal.nullable(),
+        address: text.nullable(),
+      }),
+      servers: z.array(z.strictObject({ id: decimal, address: text })),
+      currentTerm: decimal.nullable(),
+      last: position.nullable(),
+      lastIn: text.nullable(),
+      beyond: position.nullable(),
+      committedAtLeast: decimal.nullable(),
+      reconfiguredAt: decimal.nullable(),
+      snapshots: z.array(z.strictObject({ file: text, position })),
+      entries: z.array(z.strictObject({ fromIndex: decimal, toIndex: decimal })),
+      backend: z
+        .strictObject({
+          appliedIndex: decimal.nullable(),
+          appliedTerm: decimal.nullable(),
+          revision: decimal.nullable(),
+          storageVersion: text.nullable(),
+        })
+        .nullable(),
+      findings: z.array(
+        z.strictObject({
+          kind: z.enum(["damage", "cannot-tell", "note"]),
+          file: text.nullable(),
+          atByte: byte.nullable(),
+          what: text,
+        }),
+      ),
+      unchecked: z.array(z.strictObject({ file: text, fromByte: byte, toByte: byte, what: text })),
+    }),
+  ),
+  comparison: z.strictObject({
+    freshest: z.array(text),
+    furthest: z.array(text),
+    reasons: z.array(text),
+    candidates: z.array(z.strictObject({ folder: text, loss: loss.nullable(), droppedByFreshest: loss.nullable() })),
+    sameNames: z.array(
+      z.strictObject({ file: text, folders: z.tuple([text, text]), entriesDiffer: z.boolean().nullable() }),
+    ),
+    contradicts: z.boolean(),
+  }),
+});
+
+/** The published schema. */
+export function inspectJsonSchema(): unknown {
+  return z.toJSONSchema(INSPECTION);
+}
+
+/** The `--json` output, with 64-bit numbers as strings. */
+function inspectionDocument(stores: readonly StoreReport[], comparison: Comparison): InspectionDocument {
+  const plain: unknown = JSON.parse(
+    JSON.stringify(
+      { schemaVersion: INSPECT_SCHEMA_VERSION, stores: stores.map(storePart), comparison },
+      (_, value: unknown) => (typeof value === "bigint" ? String(value) : value),
+    ),
+  );
+  return INSPECTION.parse(plain);
+}
+
+function storePart(store: StoreReport): object {
+  const { log, digests: _digests, ...said } = store;
+  const isUnclear = said.findings.some(({ kind }) => kind === "cannot-tell");
+  return {
+    ...said,
+    state: isDamaged(store) ? "damaged" : isUnclear ? "unclear" : "whole",
+    entries: log.map(({ firstIndex, entries }) => ({
+      fromIndex: firstIndex,
+      toIndex: firstIndex + BigInt(entries.length) - 1n,
+    })),
+  };
 }

@@ -3,9 +3,8 @@ import { resolve } from "node:path";
 import { exitCodeOf, formatMs, type Outcome } from "../core/index.ts";
 import { knownScenarios } from "./catalogue.ts";
 import { pastRuns, type PastRun } from "./past-runs.ts";
-import { printable } from "./printable.ts";
+import { printable, writeText, type Terminal } from "./terminal.ts";
 import { readScenarios, type KnownDrill } from "./read-scenarios.ts";
-import { writeText, type Terminal } from "./terminal.ts";
 
 export interface ListCommand {
   readonly out: string;

@@ -1,11 +1,11 @@
 /** IPC messages between supervisor and worker. Both are the same build, so the protocol has no version. */
-import type { DrillErrorCode } from "../core/index.ts";
+import { PROGRAM, type DrillErrorCode } from "../core/index.ts";
 import type { LedgerEntry, RunbookKind } from "../ledger/index.ts";
 import type { Address } from "../runbook/index.ts";
 import type { Prepared } from "../substrate/index.ts";
+import type { Cluster } from "../system/index.ts";
 import type { ResolvedProgram } from "../tools/index.ts";
 import type { LoadScript } from "../workload/index.ts";
-import type { Reach } from "./reach.ts";
 
 /** Payload of the `start` message. */
 export interface Start extends Prepared {
@@ -85,4 +85,29 @@ export type ShownEntry = Extract<LedgerEntry, { readonly kind: (typeof SHOWN_KIN
 /** Whether the worker forwards this entry. */
 export function isShown(entry: LedgerEntry): entry is ShownEntry {
   return (SHOWN_KINDS as readonly string[]).includes(entry.kind);
+}
+
+/** How to connect to a cluster left running by `--keep`. */
+interface Reach {
+  readonly nodes: readonly { readonly name: string; readonly clientUrl: string }[];
+  /** Command prefix that enters the workstation from the worker's namespaces. */
+  readonly workstation: readonly string[];
+}
+
+/** Collects the connection details of a running cluster. */
+export function reachOf({ nodes, workstation }: Cluster): Reach {
+  return { nodes: nodes.map(({ clientUrl, name }) => ({ name, clientUrl })), workstation: workstation.enter() };
+}
+
+/** Instructions for connecting. `enter` is the command that enters the worker's namespaces, or null if the run is gone. */
+export function reachLines(reach: Reach, enter: readonly string[] | null, runId: string): readonly string[] {
+  if (enter === null) return ["The cluster was to be kept, but its worker has ended."];
+  const shell = [...enter, ...reach.workstation, "bash", "--login"];
+  return [
+    "The cluster is still up:",
+    ...reach.nodes.map(({ name, clientUrl }) => `  ${name}  ${clientUrl}`),
+    "A shell on its workstation, from which `ssh` reaches every machine by its name:",
+    `  ${shell.join(" ")}`,
+    `${PROGRAM} clean ${runId} takes it down.`,
+  ];
 }

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { printable, printableLines } from "./printable.ts";
+import { printable, printableLines } from "./terminal.ts";
 
 test.each([
   ["an ANSI sequence", "\u001b[31mred", "\\u{1b}[31mred"],

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { reachLines } from "./reach.ts";
+import { reachLines } from "./messages.ts";
 
 const reach = {
   nodes: [{ name: "n1", clientUrl: "https://198.18.50.1:2379" }],

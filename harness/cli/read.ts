@@ -29,10 +29,9 @@ import { etcd } from "../system/index.ts";
 import { installedPrograms } from "../tools/index.ts";
 import { knownScenarios } from "./catalogue.ts";
 import { loadDrill } from "./load-scenario.ts";
-import { printableLines } from "./printable.ts";
+import { printableLines, writeText, type Terminal } from "./terminal.ts";
 import { readScenarios } from "./read-scenarios.ts";
 import { selectDrills } from "./select-drills.ts";
-import { writeText, type Terminal } from "./terminal.ts";
 
 export interface ReadCommand {
   readonly file: string;

@@ -3,11 +3,10 @@ import { DrillError, messageOf, PROGRAM, type DrillErrorCode } from "../core/ind
 import type { Footing, SubstrateKind } from "../substrate/index.ts";
 import type { FinishedRun } from "./conclude-run.ts";
 import type { Interrupts } from "./interrupts.ts";
-import { printableLines } from "./printable.ts";
+import { isLive, printableLines, type Terminal } from "./terminal.ts";
 import { openProgress, type Progress, type ShownProgress } from "./progress.ts";
 import type { RunOptions, RunRequest } from "./request.ts";
 import { NeedsContainers, type SkippedRun } from "./skipped-run.ts";
-import { isLive, type Terminal } from "./terminal.ts";
 
 /** What the runs of one command share. */
 export interface RunSession {

@@ -4,9 +4,8 @@ import { join } from "node:path";
 import { exitCodeOf, messageOf } from "../core/index.ts";
 import { renderVerdict, runReport } from "../report/index.ts";
 import { judgeStoredRun, writeAllReports, writeResult, type Judged } from "./conclude.ts";
-import { printableLines } from "./printable.ts";
+import { printableLines, shownFolder, wantsColor, writeText, type Terminal } from "./terminal.ts";
 import { storedRunFolder, storedSuiteFolder } from "./run-folder.ts";
-import { shownFolder, wantsColor, writeText, type Terminal } from "./terminal.ts";
 
 /**
  * Judges a stored run or suite, writes result.json and prints the verdict. A read-only folder only causes a warning.

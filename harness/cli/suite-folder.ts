@@ -13,10 +13,9 @@ import {
 } from "../integrity/index.ts";
 import { renderSuiteVerdict, writeSuiteReports } from "../report/index.ts";
 import { judgeStoredRun, refuseChanged, writeAllReports, writeResult, type Judged } from "./conclude.ts";
-import { printableLines } from "./printable.ts";
+import { printableLines, shownFolder, writeText, type Terminal } from "./terminal.ts";
 import { makeRunFolder, SUITE_FILE, writeWhole } from "./run-folder.ts";
 import { newSuiteId } from "./run-id.ts";
-import { shownFolder, writeText, type Terminal } from "./terminal.ts";
 
 /**
  * Prints a suite's verdict and writes its files next to its runs. A write error only causes a warning.

@@ -8,11 +8,10 @@ import { saysOf } from "../report/index.ts";
 import { SUBSTRATES } from "../substrate/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 import { runDrills } from "./each-drill.ts";
-import { printableLines } from "./printable.ts";
+import { printableLines, processTerminal } from "./terminal.ts";
 import { readScenarios } from "./read-scenarios.ts";
 import type { RunOptions } from "./request.ts";
 import type { RunSession } from "./run-one.ts";
-import { processTerminal } from "./terminal.ts";
 
 /** The folder for runs, as on the command line. */
 const OUT = "reports";

@@ -1,5 +1,6 @@
 /** The worker process: loads the drill, waits for `start`, runs it and writes the ledger. */
-import { mkdirSync } from "node:fs";
+import { mkdirSync, readFileSync } from "node:fs";
+import { arch, availableParallelism, release, totalmem, type } from "node:os";
 import { join } from "node:path";
 import {
   DrillError,
@@ -11,7 +12,13 @@ import {
   type SecretFinder,
 } from "../core/index.ts";
 import { controlPlan, ledgerHeader, runDrill, settingsOf } from "../drill/index.ts";
-import { openLedger, withoutSecrets, type LedgerEntry } from "../ledger/index.ts";
+import {
+  openLedger,
+  withoutSecrets,
+  type EnvironmentRecord,
+  type LedgerEntry,
+  type ProgramRecord,
+} from "../ledger/index.ts";
 import { isChosen, NotCached, stepsOf } from "../runbook/index.ts";
 import {
   raiseHarnessPriority,
@@ -22,15 +29,15 @@ import {
   type SubstrateKind,
 } from "../substrate/index.ts";
 import type { Cluster } from "../system/index.ts";
+import type { ResolvedProgram } from "../tools/index.ts";
+import { SeveralCases } from "./catalogue.ts";
 import { requireDisks } from "./disks.ts";
-import { environmentRecord } from "./environment-record.ts";
-import { isShown, type FromWorker, type Start } from "./messages.ts";
-import type { WorkerRequest } from "./request.ts";
+import { isShown, reachOf, type FromWorker, type Start } from "./messages.ts";
 import { prepare, type Prepared } from "./prepare.ts";
-import { reachOf } from "./reach.ts";
+import type { WorkerRequest } from "./request.ts";
 import { EVIDENCE_FOLDER, LEDGER_FILE } from "./run-folder.ts";
-import { SeveralCases } from "./several-cases.ts";
 import { NeedsContainers, skipUnlessCapable } from "./skipped-run.ts";
+import { drillbookVersion } from "./version.ts";
 import { listenToFront, rejection, type Front } from "./worker-channel.ts";
 
 /** The required free space covers a second of writes. */
@@ -223,6 +230,45 @@ function firstOf(thrown: unknown): unknown {
 
 function stackOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
+}
+
+/** Describes the host, the programs and the node image for the ledger header. */
+function environmentRecord(
+  { image, programs }: Pick<Start, "image" | "programs">,
+  isolated: Pick<EnvironmentRecord, "isolation" | "absentCapabilities">,
+): EnvironmentRecord {
+  return {
+    drillbook: drillbookVersion(),
+    node: process.versions.node,
+    os: operatingSystem(),
+    kernel: release(),
+    arch: arch(),
+    cpus: availableParallelism(),
+    memoryBytes: totalmem(),
+    ...isolated,
+    // Keeps host paths out of the ledger.
+    programs: [...programsOnRecord(programs), ...(image === null ? [] : [image])],
+  };
+}
+
+/** Includes their libraries. */
+function programsOnRecord(programs: readonly ResolvedProgram[]): readonly ProgramRecord[] {
+  const records = programs.flatMap(({ name, version, source, sha256, libraries }) => [
+    { name, version, source, sha256 },
+    ...libraries.map((library) => ({ name: library.name, version: library.version, source, sha256: library.sha256 })),
+  ]);
+  return records.filter((record, at) => at === records.findIndex(({ name }) => name === record.name));
+}
+
+/** From os-release(5), else the kernel name. */
+function operatingSystem(): string {
+  try {
+    const name = /^PRETTY_NAME="?([^"\n]*)"?$/m.exec(readFileSync("/etc/os-release", "utf8"))?.[1];
+    if (name !== undefined && name !== "") return name;
+  } catch {
+    // No os-release file.
+  }
+  return type();
 }
 
 await work();

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { survivorAndLost, survivorAndReplacements, type RoleBinder } from "../system/index.ts";
 import { healthyView, silentView } from "../../fixtures/in-memory/fake-cluster.ts";
-import { bindRoles } from "./bind-roles.ts";
+import { bindRoles } from "./diagnosis.ts";
 
 const VIEWS = [silentView("n1"), healthyView("n2"), silentView("n3")];
 

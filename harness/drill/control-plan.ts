@@ -1,8 +1,9 @@
 /** How a control changes a drill: its fault, roles and waiting time. */
 import { DrillError, formatMs, millisecondsOf } from "../core/index.ts";
+import { noFault, type Fault } from "../fault/index.ts";
 import type { ControlPlan } from "../ledger/index.ts";
-import type { Drill } from "./drill.ts";
-import { drillName } from "./drill-name.ts";
+import type { RoleBinder } from "../system/index.ts";
+import { drillName, type Drill, type DrillSettings } from "./drill.ts";
 
 /** A recovery of the same drill that was observed. */
 export interface ObservedRecovery {
@@ -49,4 +50,22 @@ export function whyNotRun(drill: Drill, kind: ControlPlan["kind"]): string | nul
     return `${drill.fault.nothingToStart}, so that it is the control no-recovery`;
   if (kind === "restart-only" && selfHealing !== null) return `the fault heals by itself: ${selfHealing}`;
   return null;
+}
+
+/** The fault that is injected. */
+export function faultOf(drill: Drill, control: ControlPlan): Fault {
+  return control.kind === "no-fault" || control.kind === "recovery-only" ? noFault : drill.fault;
+}
+
+/** How the runbook's roles are bound. */
+export function rolesOf(drill: Drill, control: ControlPlan): RoleBinder {
+  const { recoveryOnly } = drill.controls;
+  if (control.kind !== "recovery-only" || recoveryOnly.kind === "not-applicable") return drill.roles;
+  return recoveryOnly.roles ?? drill.roles;
+}
+
+/** The convergence timeout. A control that must not recover waits for the observed recovery time plus one hold. */
+export function convergeWithinMs(settings: DrillSettings, control: ControlPlan): number {
+  if (!("waitMs" in control)) return settings.convergeWithinMs;
+  return Math.max(settings.convergeWithinMs, control.waitMs + settings.holdForMs);
 }

@@ -1,7 +1,7 @@
 /** Live waiting for steady state, by the same rule that the judge applies to the ledger afterwards. */
 import { DrillError, formatMs } from "../core/index.ts";
 import { startingNodes, steadyTracker } from "../measure/index.ts";
-import { placesOf } from "./member-nodes.ts";
+import { placesOf } from "./views.ts";
 import { awaitEntry, type Stage } from "./stage.ts";
 
 /** The result of `awaitSteady`. */

@@ -1,11 +1,10 @@
 /** Queries each member, then binds the runbook's roles and records the recovery point from the answers alone (law 8). */
 import { DrillError } from "../core/index.ts";
-import type { MemberView } from "../ledger/index.ts";
+import type { MemberView, RecoveryPointEntry } from "../ledger/index.ts";
 import type { Subject } from "../runbook/index.ts";
-import type { Cluster, RoleBinding } from "../system/index.ts";
-import { bindRoles } from "./bind-roles.ts";
-import { rolesOf } from "./course.ts";
-import { recordRecoveryPoint } from "./recovery-point.ts";
+import type { Cluster, RoleBinder, RoleBinding } from "../system/index.ts";
+import { WORKLOAD_PREFIX } from "../workload/index.ts";
+import { rolesOf } from "./control-plan.ts";
 import type { Stage } from "./stage.ts";
 import { closeViewsOf, withHashes } from "./views.ts";
 
@@ -89,4 +88,121 @@ function bindThere(
     ledger.record({ kind: "role", atMs: run.clock.nowMs(), part: "recovery", ...binding });
   }
   return { cluster, bindings: [...prepared, ...found] };
+}
+
+/**
+ * Binds the roles that the preparation has not bound. Roles must follow from member state alone (law 8), so this binds twice
+ * more: with renamed nodes, and in reverse order.
+ * @throws DrillError `harness` if the results differ.
+ */
+export function bindRoles(
+  bind: RoleBinder,
+  views: readonly MemberView[],
+  prepared: readonly RoleBinding[] = [],
+): readonly RoleBinding[] {
+  const bindings = bind(views, prepared);
+  const pseudonyms = new Map(
+    views
+      .map(({ node }) => node)
+      .sort()
+      .map((node, index) => [node, pseudonym(index)]),
+  );
+  const underPseudonym = (one: RoleBinding): RoleBinding => ({
+    ...one,
+    node: one.node === null ? null : (pseudonyms.get(one.node) ?? one.node),
+  });
+  const renamed = bind(
+    views.map((view) => ({ ...view, node: pseudonyms.get(view.node) ?? view.node })),
+    prepared.map(underPseudonym),
+  );
+  const expected = bindings.map(underPseudonym);
+  const reversed = bind(views.toReversed(), prepared);
+  for (const [how, found, wanted] of [
+    ["other names", renamed, expected],
+    ["another order", reversed, bindings],
+  ] as const) {
+    if (sameRoles(found, wanted)) continue;
+    throw new DrillError(
+      "harness",
+      "diagnosis",
+      `the scenario's binder of roles knows more than what the members say: with ${how} of the nodes it finds ${words(found)}, and not ${words(wanted)}. Roles must follow from the views alone.`,
+    );
+  }
+  return bindings;
+}
+
+/** Keeps the sort order and matches no real node. */
+function pseudonym(index: number): string {
+  return `node-under-another-name-${String(index).padStart(6, "0")}`;
+}
+
+function sameRoles(found: readonly RoleBinding[], wanted: readonly RoleBinding[]): boolean {
+  return words(found) === words(wanted);
+}
+
+function words(bindings: readonly RoleBinding[]): string {
+  return bindings.map(({ role, node }) => `${role}=${node ?? "nobody"}`).join(", ");
+}
+
+type PointSeen = Pick<RecoveryPointEntry, "revision" | "because"> & Partial<Pick<RecoveryPointEntry, "values">>;
+
+/** The survivor is otherwise idle. */
+const READ_SURVIVOR_TIMEOUT_MS = 5000;
+
+/** Records the recovery point before the runbook starts. If it is unknown, no loss is accepted. */
+async function recordRecoveryPoint(
+  stage: Stage,
+  views: readonly MemberView[],
+  bindings: readonly RoleBinding[],
+): Promise<void> {
+  const seen = await seek(stage, { views, bindings });
+  stage.ledger.record({ kind: "recovery-point", atMs: stage.run.clock.nowMs(), values: null, ...seen });
+}
+
+async function seek(
+  stage: Stage,
+  { views, bindings }: { readonly views: readonly MemberView[]; readonly bindings: readonly RoleBinding[] },
+): Promise<PointSeen> {
+  const { recoveryPoint, store } = stage.plan;
+  switch (recoveryPoint.kind) {
+    case "everything":
+      // Without a revision nothing lies beyond it.
+      return { revision: null, because: "no acknowledged write may be lost" };
+    case "nothing":
+      return { revision: "0", because: "the runbook promises to keep nothing of before" };
+    case "backup":
+      return { revision: null, because: "a backup must hold all that was acknowledged before it began" };
+    case "survivor-commit":
+      return store.unsupported.revisions === undefined
+        ? survivorCommit(views, bindings)
+        : survivorHolds(stage, bindings);
+  }
+}
+
+/** The revision that the survivor serves from what it has committed and applied. */
+function survivorCommit(views: readonly MemberView[], bindings: readonly RoleBinding[]): PointSeen {
+  const survivor = bindings.find((binding) => binding.role === "survivor")?.node ?? null;
+  const revision = views.find((view) => view.node === survivor)?.revision ?? null;
+  const because =
+    revision === null
+      ? "no survivor told its revision"
+      : `${survivor} had committed and applied up to this revision when it was diagnosed`;
+  return { revision, because };
+}
+
+/** A write is within the recovery point if the survivor has it or a later value of its key. */
+async function survivorHolds({ cluster, ledger, run }: Stage, bindings: readonly RoleBinding[]): Promise<PointSeen> {
+  const node = bindings.find((binding) => binding.role === "survivor")?.node ?? null;
+  if (node === null) return { revision: null, because: "no survivor was found" };
+  const parts = cluster.held(node, { prefix: WORKLOAD_PREFIX, marker: null, timeoutMs: READ_SURVIVOR_TIMEOUT_MS });
+  let keys = 0;
+  for (;;) {
+    const part = await parts.next();
+    if (part.done !== true) {
+      keys += part.value.length;
+      ledger.record({ kind: "recovery-point-held", atMs: run.clock.nowMs(), node, items: part.value });
+    } else if (part.value.complete) {
+      return { revision: null, values: { node, keys }, because: `${node} itself held this when it was diagnosed` };
+    } else return { revision: null, because: `what ${node} holds could not be read: ${part.value.reason}` };
+  }
 }

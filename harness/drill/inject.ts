@@ -1,6 +1,6 @@
 /** The fault phase: arm, probe, inject, probe again. */
 import type { Lasting, OldData } from "../fault/index.ts";
-import { faultOf } from "./course.ts";
+import { faultOf } from "./control-plan.ts";
 import { closeViewsOf } from "./views.ts";
 import type { Stage } from "./stage.ts";
 

@@ -1,14 +1,26 @@
 /** Builds the ledger header and its judgement plan, so that judging needs no scenario (law 1). */
-import { millisecondsOf } from "../core/index.ts";
+import { millisecondsOf, type SecretFinder } from "../core/index.ts";
 import { checksOf, type Course } from "../integrity/index.ts";
-import type { ControlPlan, DetectionPlan, ExpectedPlan, JudgementPlan, RunbookKind } from "../ledger/index.ts";
+import {
+  LEDGER_SCHEMA_VERSION,
+  recordedRunbook,
+  type ControlPlan,
+  type DetectionPlan,
+  type EnvironmentRecord,
+  type ExpectedPlan,
+  type JudgementPlan,
+  type LedgerHeader,
+  type RunbookKind,
+  type RunbookRecord,
+} from "../ledger/index.ts";
 import type { LoadScript } from "../workload/index.ts";
-import type { Drill, DrillSettings } from "./drill.ts";
-import { DELIVER_WITHIN_MS } from "./end-watches.ts";
+import { faultOf } from "./control-plan.ts";
+import { drillName, type Drill, type DrillSettings } from "./drill.ts";
+import { DELIVER_WITHIN_MS } from "./read-back.ts";
 import { secondClusterCheck } from "./second-cluster.ts";
 import { adequacyOf } from "./settings.ts";
 
-export interface PlanOptions {
+interface PlanOptions {
   readonly settings: DrillSettings;
   readonly control: ControlPlan;
   readonly runbookKind: RunbookKind;
@@ -92,4 +104,43 @@ function promisedMembership(drill: Drill, control: ControlPlan): Drill["membersh
 function isLeftAlone({ controls: { recoveryOnly } }: Drill, { kind }: ControlPlan): boolean {
   if (kind === "recovery-only") return recoveryOnly.kind !== "not-applicable" && recoveryOnly.stopsAt !== null;
   return kind === "no-fault";
+}
+
+export interface HeaderOptions {
+  readonly runId: string;
+  readonly seed: number;
+  /** Wall clock at the run's start, ISO 8601. */
+  readonly startedAt: string;
+  readonly substrate: string;
+  readonly settings: DrillSettings;
+  readonly control: ControlPlan;
+  readonly runbookKind: RunbookKind;
+  /** The user's own load. Default: none. */
+  readonly load?: LoadScript | null;
+  /** Null for a self-healing drill. */
+  readonly runbook: Omit<RunbookRecord, "redactions"> | null;
+  /** Used to redact the runbook. */
+  readonly secrets: SecretFinder;
+  readonly environment: EnvironmentRecord;
+}
+
+/** Builds the header of a run of `drill`. */
+export function ledgerHeader(drill: Drill, options: HeaderOptions): LedgerHeader {
+  const fault = faultOf(drill, options.control);
+  return {
+    kind: "header",
+    schemaVersion: LEDGER_SCHEMA_VERSION,
+    runId: options.runId,
+    drillId: drillName(drill),
+    title: drill.title,
+    proves: drill.proves,
+    system: drill.system.id,
+    substrate: options.substrate,
+    seed: options.seed,
+    startedAt: options.startedAt,
+    fault: { id: fault.id, effect: fault.effect },
+    runbook: options.runbook === null ? null : recordedRunbook(options.runbook, options.secrets),
+    plan: judgementPlan(drill, options),
+    environment: options.environment,
+  };
 }

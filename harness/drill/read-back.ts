@@ -4,9 +4,9 @@
  */
 import type { ReadBackPass } from "../ledger/index.ts";
 import { hashValue, type ClusterNode, type Marker } from "../system/index.ts";
-import { WORKLOAD_PREFIX } from "../workload/index.ts";
-import { membersNow } from "./member-nodes.ts";
-import { awaitEntry, type Stage } from "./stage.ts";
+import { WORKLOAD_PREFIX, type Watchers } from "../workload/index.ts";
+import { awaitEntry, enterPhase, type Stage } from "./stage.ts";
+import { membersNow } from "./views.ts";
 
 /** A member that still lacks the marker after this is not read. */
 const REACH_MARKER_WITHIN_MS = 10_000;
@@ -87,4 +87,18 @@ async function awaitProbes(stage: Stage, members: readonly ClusterNode[]): Promi
     if (entry.sentAtMs >= sinceMs) unheard.delete(entry.kind === "service-probe" ? entry.node : "the cluster");
     return unheard.size === 0;
   });
+}
+
+/** Watches deliver within milliseconds, or a few hundred under load. Two seconds means a stall. */
+export const DELIVER_WITHIN_MS = 2000;
+
+/** Margin, so that the last acknowledged write is also due. */
+const BEYOND_MS = 100;
+
+/** Closes the watches once the last write is due. The workload must have stopped. */
+export async function endWatches(stage: Stage, watchers: Watchers): Promise<void> {
+  const { run } = stage;
+  enterPhase(stage, "watches");
+  await run.clock.sleep(DELIVER_WITHIN_MS + BEYOND_MS, run.signal);
+  await watchers.stop();
 }

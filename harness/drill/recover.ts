@@ -4,7 +4,7 @@ import { alertRule } from "../measure/index.ts";
 import { followRunbook, stepsOf, type Runbook, type Subject } from "../runbook/index.ts";
 import type { RoleBinding } from "../system/index.ts";
 import { diagnose, pointAt } from "./diagnosis.ts";
-import { placesOf } from "./member-nodes.ts";
+import { placesOf } from "./views.ts";
 import { awaitEntry, enterPhase, type Stage } from "./stage.ts";
 
 /**

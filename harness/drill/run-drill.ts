@@ -6,24 +6,22 @@ import type { Runbook } from "../runbook/index.ts";
 import type { Substrate } from "../substrate/index.ts";
 import { startProbes, type Cluster } from "../system/index.ts";
 import { startLoad, startWatchers, startWorkload, type LoadScript } from "../workload/index.ts";
-import { watchSecondCluster } from "./second-cluster.ts";
+import { convergeWithinMs } from "./control-plan.ts";
 import { assertSteadyBefore, awaitSteady } from "./convergence.ts";
-import { convergeWithinMs } from "./course.ts";
 import type { Drill, DrillSettings } from "./drill.ts";
-import { endWatches } from "./end-watches.ts";
 import { injectFault } from "./inject.ts";
 import { watchLogs } from "./log-watch.ts";
 import { tryOldData, type OldDataTrial } from "./old-data.ts";
-import { watchPace } from "./pace.ts";
 import { judgementPlan } from "./plan.ts";
 import { commandsAreKnown } from "./preflight.ts";
-import { prepare } from "./preparation.ts";
+import { prepare, watchPace } from "./preparation.ts";
 import { watchProcessorWait } from "./processor-wait.ts";
-import { readBack } from "./read-back.ts";
+import { endWatches, readBack } from "./read-back.ts";
 import { respond } from "./recover.ts";
-import { restartEveryMember } from "./rolling-restart.ts";
+import { watchSecondCluster } from "./second-cluster.ts";
 import { announcingTeardown, enterPhase, type Stage } from "./stage.ts";
 import { tryUpgrade } from "./upgrade.ts";
+import { membersNow } from "./views.ts";
 
 export interface RunDrillOptions {
   readonly run: RunContext;
@@ -138,4 +136,45 @@ async function goThrough(drill: Drill, options: RunDrillOptions): Promise<void> 
     await tryUpgrade(stage, options.keep !== null);
   }
   await options.keep?.(cluster);
+}
+
+// Rolling restart after recovery. Leftover flags such as `--force-new-cluster` only take effect at the next start.
+
+/** Between two members: enough to see steady state again before the next one goes. */
+const HOLD_BETWEEN_MS = 500;
+
+/**
+ * Restarts the members one after another, each only when steady state is back, and records how it went.
+ * @returns whether steady state held for the full hold after the last restart.
+ */
+async function restartEveryMember(stage: Stage): Promise<boolean> {
+  const { cluster, ledger, run, settings } = stage;
+  const note = (
+    event: "restarted" | "failed" | "all-restarted" | "steady-again" | "not-steady",
+    node: string | null,
+    detail: string,
+  ): void => ledger.record({ kind: "restart", atMs: run.clock.nowMs(), event, node, detail });
+  const members = await membersNow(stage);
+  for (const [index, node] of members.entries()) {
+    try {
+      await cluster.restart(node.name);
+    } catch (error) {
+      run.signal.throwIfAborted();
+      note("failed", node.name, messageOf(error));
+      return false;
+    }
+    note("restarted", node.name, "stopped by SIGTERM, started by systemd");
+    const isLast = index === members.length - 1;
+    if (isLast) note("all-restarted", null, "");
+    const wait = await awaitSteady(stage, {
+      withinMs: settings.restartWithinMs,
+      holdForMs: isLast ? settings.holdForMs : HOLD_BETWEEN_MS,
+    });
+    if (!wait.steady) {
+      note("not-steady", node.name, wait.wrong.join("; "));
+      return false;
+    }
+  }
+  note("steady-again", null, "");
+  return true;
 }

@@ -2,8 +2,8 @@
 import { PROGRAM } from "../core/index.ts";
 import type { OperationOutcome, UpgradedMember } from "../ledger/index.ts";
 import { processLog, type ClusterNode } from "../system/index.ts";
-import { drillName } from "./drill-name.ts";
-import { membersNow } from "./member-nodes.ts";
+import { drillName } from "./drill.ts";
+import { membersNow } from "./views.ts";
 import { enterPhase, type Stage } from "./stage.ts";
 
 /** A member that refuses its data says so within a second; the others hold an election first. */

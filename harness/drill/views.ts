@@ -1,6 +1,7 @@
 /** Queries the status of each member. */
 import type { MemberView } from "../ledger/index.ts";
-import type { ViewOptions } from "../system/index.ts";
+import { memberNodes, startingNodes, type NodePlace } from "../measure/index.ts";
+import type { ClusterNode, ViewOptions } from "../system/index.ts";
 import type { Stage } from "./stage.ts";
 
 /** A fresh view of every node. */
@@ -28,4 +29,16 @@ export async function withHashes(
   const hashAtRevision = String(rest.reduce((lowest, revision) => (revision < lowest ? revision : lowest), first));
   const options = { timeoutMs: settings.clusterProbeTimeoutMs, hashAtRevision };
   return Promise.all(views.map(async (view) => (view.answered ? cluster.view(view.node, options) : view)));
+}
+
+/** The nodes as the ledger records them. */
+export function placesOf({ cluster }: Pick<Stage, "cluster">): readonly NodePlace[] {
+  return cluster.nodes.map(({ name, peerUrl, startsAs }) => ({ node: name, peerUrl, startsAs }));
+}
+
+/** The nodes in the current member list, or the initial members if no list is available. Uses the judge's rule. */
+export async function membersNow(stage: Pick<Stage, "cluster" | "settings">): Promise<readonly ClusterNode[]> {
+  const places = placesOf(stage);
+  const names = memberNodes(await viewsOf(stage), places) ?? startingNodes(places);
+  return stage.cluster.nodes.filter((node) => names.includes(node.name));
 }

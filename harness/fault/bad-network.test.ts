@@ -6,9 +6,8 @@ import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import type { Impairment, Node } from "../substrate/index.ts";
 import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
-import { badNetwork } from "./bad-network.ts";
+import { badNetwork, lostOf, rateOf } from "./bad-network.ts";
 import type { ArmedFault } from "./define-fault.ts";
-import { lostOf, rateOf } from "./line-quality.ts";
 
 const LOSSY: Impairment = { kind: "lossy", share: 0.4 };
 const SLOW: Impairment = { kind: "slow", bitsPerSecond: 800_000 };

@@ -1,11 +1,15 @@
 /** Packet loss to the targets, or limited bandwidth from them. */
-import type { Impairment } from "../substrate/index.ts";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { createServer, type Socket } from "node:net";
+import { setTimeout as delay } from "node:timers/promises";
+import type { Impairment, Node } from "../substrate/index.ts";
 import type { ClusterNode } from "../system/index.ts";
 import { defineFault, type Observation, type ProbeContext, type Fault } from "./define-fault.ts";
-import { lostOf, rateOf } from "./line-quality.ts";
+import { runOn } from "./steps.ts";
 import { chooseTargets, effectOn, type Targets } from "./targets.ts";
 
-export interface BadNetworkOptions {
+interface BadNetworkOptions {
   readonly targets: Targets;
   /** Affects all peers, including the harness's clients. */
   readonly how: Impairment;
@@ -61,4 +65,104 @@ async function measured(
   const rate = await rateOf({ machine, signal }, { bytes, harnessAddress, withinMs: RECEIVE_WITHIN_MS });
   const detail = `${machine.name}: ${Math.round(rate / 1000)} kbit/s came`;
   return { seen: rate <= how.bitsPerSecond / AT_LEAST, detail };
+}
+
+// The probes measure loss and bandwidth end to end, without reading the injector's queues or filters.
+
+interface Line {
+  readonly machine: Pick<Node, "address" | "name" | "openSession">;
+  readonly signal: AbortSignal;
+}
+
+/** The discard port (RFC 863). Nothing listens, so the kernel counts each datagram. */
+const DISCARD = 9;
+const DATAGRAMS = 200;
+/** A burst that fits in every queue. */
+const AT_ONCE = 20;
+const PAUSE_MS = 2;
+/** Time for packets in flight. */
+const ARRIVES_WITHIN_MS = 200;
+const BLOCK_WITHIN_MS = 15_000;
+
+interface Sending {
+  readonly bytes: number;
+  /** Where the host is on the machine's network. */
+  readonly harnessAddress: string;
+  /** Counted from the connection. The rate uses only the bytes received by then. */
+  readonly withinMs: number;
+}
+
+/**
+ * Packet loss (0 to 1) over 200 datagrams.
+ * @throws Error if the counter is unreadable.
+ */
+export async function lostOf({ machine, signal }: Line): Promise<number> {
+  const before = await datagramsAt(machine, signal);
+  const socket = createSocket("udp4");
+  try {
+    for (let sent = 0; sent < DATAGRAMS; sent++) {
+      socket.send("drillbook", DISCARD, machine.address);
+      if (sent % AT_ONCE === 0) await delay(PAUSE_MS, undefined, { signal });
+    }
+    await delay(ARRIVES_WITHIN_MS, undefined, { signal });
+  } finally {
+    socket.close();
+  }
+  return 1 - ((await datagramsAt(machine, signal)) - before) / DATAGRAMS;
+}
+
+/**
+ * Outbound bandwidth in bits per second.
+ * @throws Error if nothing arrives.
+ */
+export async function rateOf({ machine, signal }: Line, { bytes, harnessAddress, withinMs }: Sending): Promise<number> {
+  let received = 0;
+  let firstMs = NaN;
+  let lastMs = NaN;
+  const connected = Promise.withResolvers<void>();
+  const done = Promise.withResolvers<void>();
+  const sockets: Socket[] = [];
+  const server = createServer((socket) => {
+    sockets.push(socket);
+    connected.resolve();
+    socket.on("error", () => done.resolve());
+    socket.on("data", (chunk) => {
+      lastMs = performance.now();
+      if (received === 0) firstMs = lastMs;
+      received += chunk.length;
+    });
+    socket.on("close", () => done.resolve());
+  });
+  server.listen(0, harnessAddress);
+  await once(server, "listening");
+  const bound = server.address();
+  const port = typeof bound === "object" && bound !== null ? bound.port : 0;
+  const sending = runOn(machine, `head -c ${bytes} /dev/zero >/dev/tcp/${harnessAddress}/${port}`, {
+    signal,
+    timeoutMs: BLOCK_WITHIN_MS,
+  });
+  try {
+    // Shell startup time must not count against the link.
+    const enough = connected.promise.then(async () => delay(withinMs, undefined, { signal }));
+    await Promise.race([done.promise, enough, sending.then(async () => done.promise)]);
+    if (received === 0) throw new Error(`nothing came from ${machine.name}`);
+    // If the rest never arrives, the initial burst would overstate the rate.
+    const untilMs = received < bytes ? performance.now() : lastMs;
+    return (received * 8) / (Math.max(1, untilMs - firstMs) / 1000);
+  } finally {
+    for (const socket of sockets) socket.destroy();
+    server.close();
+    // The sender may still be running.
+    await sending.catch(() => {});
+  }
+}
+
+/** How many datagrams have come for a port at which nobody listens (`Udp: ... NoPorts`, /proc/net/snmp). */
+async function datagramsAt(machine: Line["machine"], signal: AbortSignal): Promise<number> {
+  const printed = await runOn(machine, "cat /proc/net/snmp", { signal, timeoutMs: BLOCK_WITHIN_MS });
+  const lines = printed.split("\n").filter((line) => line.startsWith("Udp:"));
+  const [names = [], values = []] = lines.map((line) => line.trim().split(/\s+/));
+  const count = Number(values[names.indexOf("NoPorts")]);
+  if (!Number.isSafeInteger(count)) throw new Error(`${machine.name} does not tell how many datagrams came`);
+  return count;
 }

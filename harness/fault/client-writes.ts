@@ -1,8 +1,9 @@
 /** Writes during an injection: the workload's and the fault's own. */
 import { formatMs, type DrillError } from "../core/index.ts";
-import type { ClusterNode } from "../system/index.ts";
+import type { Attempt, ClusterNode, StoreClient } from "../system/index.ts";
 import type { FaultContext } from "./define-fault.ts";
 import { failed } from "./steps.ts";
+import { membersOf, type ChosenTargets } from "./targets.ts";
 
 /** Counts the workload's acknowledged puts until disposed. */
 export interface ClientWrites extends Disposable {
@@ -87,4 +88,26 @@ export async function fillStore(
 function tooSlow(what: string): DrillError {
   const within = formatMs(WRITTEN_WITHIN_MS);
   return failed(`${what} were acknowledged within ${within}; the members must serve for this disaster`);
+}
+
+/** Below etcd's default `--max-request-bytes` (1.5 MiB), even in base64. */
+export const LARGE_VALUE_BYTES: number = 512 * 1024;
+/** A large write can take seconds on a shared disk. */
+export const LARGE_VALUE_WITHIN_MS = 30_000;
+
+const LARGE_VALUE = "x".repeat(LARGE_VALUE_BYTES);
+
+/** Writes one large value to fill the database and the log. */
+export async function putLargeValue(client: StoreClient, key: number): Promise<Attempt> {
+  return client.put(largeKey(key), LARGE_VALUE);
+}
+
+/** A key outside the workload's range. */
+export function largeKey(key: number): string {
+  return `drillbook/fill/${key}`;
+}
+
+/** Writes replicate, so they affect every database. */
+export function allDatabases({ cluster }: FaultContext): ChosenTargets {
+  return { nodes: membersOf(cluster), chosen: "all members hold the same data" };
 }

@@ -5,16 +5,16 @@ import { DrillError } from "../core/index.ts";
 import type { ClusterNode } from "../system/index.ts";
 import {
   defineFault,
+  type Fault,
+  type FaultContext,
   type FaultDefinition,
   type Observation,
   type Probe,
   type ProbeContext,
-  type Fault,
 } from "./define-fault.ts";
 import { changeByte, databaseOf, logRecords, logSegmentsOf, writtenBytes, type LogRecord } from "./member-files.ts";
-import { plantValue, type PlantedValue } from "./plant-value.ts";
 import { ANSWERS_WITHIN_MS, eventually, processGone } from "./probes.ts";
-import { endsByItself, killAll } from "./steps.ts";
+import { endsByItself, failed, killAll } from "./steps.ts";
 import { chooseTarget, targetWords, viewsOf, type ChosenTarget, type SingleTarget } from "./targets.ts";
 
 /**
@@ -215,4 +215,52 @@ async function anotherHash(
   if (own === undefined || other === undefined || more.length > 0)
     return { seen: null, detail: `hashes ${detail} cannot be compared: ${all}` };
   return { seen: own.text !== other, detail: `hashes ${detail}: ${all}` };
+}
+
+/** A value that was written and acknowledged before anything was damaged. */
+interface PlantedValue {
+  readonly key: string;
+  readonly value: string;
+  readonly revision: string;
+}
+
+/** etcd writes the database every 100 ms or 10,000 writes (server/storage/backend, defaultBatchInterval). */
+const IN_DATABASE_WITHIN_MS = 5000;
+const LOOK_EVERY_MS = 50;
+const WRITE_TIMEOUT_MS = 1000;
+
+/**
+ * Writes a key outside the workload and waits until it is committed to the database file. bbolt writes the meta page last
+ * (tx.go, Commit), so finding the value is not enough: a kill could roll it back. A second key in the file proves the first
+ * commit.
+ * @throws DrillError `environment` when it cannot be written, or is not in the file in time.
+ */
+export async function plantValue(
+  node: ClusterNode,
+  { cluster, run }: Pick<FaultContext, "cluster" | "run">,
+): Promise<PlantedValue> {
+  const key = "drillbook/damage/value";
+  // Unique, so that remains of an earlier value do not match.
+  const name = `${run.runId}, planted at ${run.clock.nowMs()}`;
+  const value = `value of ${name}, that is to be changed`;
+  const write = async (at: string, text: string): Promise<string> => {
+    await using client = cluster.openClient(node.name, { timeoutMs: WRITE_TIMEOUT_MS });
+    const { outcome, revision, reason } = await client.put(at, text);
+    if (outcome !== "acknowledged" || revision === null)
+      throw failed(`the value that was to be damaged could not be written: ${reason ?? outcome}`);
+    await inFile(node, text, run);
+    return revision;
+  };
+  const revision = await write(key, value);
+  await write("drillbook/damage/after", `written after that of ${name}`);
+  return { key, value, revision };
+}
+
+async function inFile(node: ClusterNode, text: string, { clock, signal }: FaultContext["run"]): Promise<void> {
+  const file = databaseOf(node);
+  const untilMs = clock.nowMs() + IN_DATABASE_WITHIN_MS;
+  while (!(await readFile(file)).includes(text)) {
+    if (clock.nowMs() > untilMs) throw failed(`${file} did not hold the value that was written to ${node.name}`);
+    await clock.sleep(LOOK_EVERY_MS, signal);
+  }
 }

@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { DrillError } from "../core/index.ts";
 import type { ClusterNode } from "../system/index.ts";
 import { defineFault, type FaultDefinition, type Observation, type Probe, type Fault } from "./define-fault.ts";
-import { putLargeValue } from "./large-values.ts";
+import { putLargeValue } from "./client-writes.ts";
 import { failed } from "./steps.ts";
 import { chooseTargets, effectOn, membersOf, type ChosenTargets, type Targets } from "./targets.ts";
 

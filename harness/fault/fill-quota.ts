@@ -1,7 +1,7 @@
 /** Exhausts etcd's space quota. */
 import { formatMs } from "../core/index.ts";
 import { defineFault, type Fault } from "./define-fault.ts";
-import { allDatabases, LARGE_VALUE_BYTES, LARGE_VALUE_WITHIN_MS, putLargeValue } from "./large-values.ts";
+import { allDatabases, LARGE_VALUE_BYTES, LARGE_VALUE_WITHIN_MS, putLargeValue } from "./client-writes.ts";
 import { ANSWERS_WITHIN_MS, eventually, PROBE_KEY } from "./probes.ts";
 import { failed } from "./steps.ts";
 import { viewsOf } from "./targets.ts";

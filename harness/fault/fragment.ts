@@ -1,7 +1,7 @@
 /** Fragments the databases by writing, deleting and compacting. Causes no outage. */
 import type { Attempt } from "../system/index.ts";
 import { defineFault, type Fault } from "./define-fault.ts";
-import { allDatabases, LARGE_VALUE_BYTES, LARGE_VALUE_WITHIN_MS, largeKey, putLargeValue } from "./large-values.ts";
+import { allDatabases, LARGE_VALUE_BYTES, LARGE_VALUE_WITHIN_MS, largeKey, putLargeValue } from "./client-writes.ts";
 import { failed, onWorkstation } from "./steps.ts";
 
 const COMPACT_TIMEOUT_MS = 60_000;

@@ -14,8 +14,7 @@ import {
   silentView,
   type FakeCluster,
 } from "../../fixtures/in-memory/fake-cluster.ts";
-import { leftBehind } from "./left-behind.ts";
-import { loseMajority } from "./lose-majority.ts";
+import { leftBehind, loseMajority } from "./lose-majority.ts";
 
 const NODES = ["n1", "n2", "n3"];
 const HEALTHY = NODES.map((node) => healthyView(node));

@@ -8,7 +8,7 @@ import { driveToEnd, manualClock } from "../../fixtures/in-memory/manual-clock.t
 import type { Attempt, Cluster, ClusterNode } from "../system/index.ts";
 import { ACKNOWLEDGED, fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { databaseOf } from "./member-files.ts";
-import { plantValue } from "./plant-value.ts";
+import { plantValue } from "./damage-data.ts";
 
 const WRITTEN_AFTER_MS = 170;
 

@@ -1,6 +1,6 @@
 /** What a runbook announces in its front matter. */
 import { expect, test } from "vitest";
-import { announcedChanges } from "./announced-changes.ts";
+import { announcedChanges } from "./plan.ts";
 
 test.each<readonly [string, readonly string[] | null]>([
   ["# Runbook\n", []],

@@ -1,19 +1,19 @@
 /** The ledger: an append-only record of everything seen and done, and what it declares about how to judge it. */
-export { isOfShard, type Shard } from "./shard.ts";
-export { announcedChanges, FRONT_MATTER } from "./announced-changes.ts";
-export { feedOfSecondCluster, recorderOfSecondCluster } from "./second-cluster.ts";
-export * from "./entries.ts";
-export type { Infer, ListedMember, MemberView, StateHash, StoredLog } from "./parts.ts";
-export { compressLedger, ledgerDigest, storedAt } from "./lines.ts";
-export * from "./plan.ts";
-export { readLedger, type Ledger } from "./reader.ts";
-export { recordedRunbook, recordedVariable, withoutSecrets } from "./without-secrets.ts";
+export { announcedChanges, FRONT_MATTER, isOfShard, type Shard } from "./plan.ts";
 export {
   appendToLedger,
+  feedOfSecondCluster,
   openLedger,
+  recorderOfSecondCluster,
   type LedgerFeed,
   type LedgerWriter,
   type OpenLedgerOptions,
   type Recorder,
   type WriteBytes,
 } from "./writer.ts";
+export * from "./entries.ts";
+export type { Infer, ListedMember, MemberView, StateHash, StoredLog } from "./parts.ts";
+export { compressLedger, ledgerDigest, storedAt } from "./lines.ts";
+export * from "./plan.ts";
+export { readLedger, type Ledger } from "./reader.ts";
+export { recordedRunbook, recordedVariable, withoutSecrets } from "./without-secrets.ts";

@@ -1,4 +1,5 @@
 /** The ledger header: what ran where, and the judgement plan, so that judging needs no scenario file (law 1). */
+import { parse } from "yaml";
 import { z } from "zod";
 import { id, schemasOf, tagged, text, type Infer } from "./parts.ts";
 
@@ -384,3 +385,28 @@ export const HEADER = z.strictObject({
   environment,
 });
 export type LedgerHeader = Infer<typeof HEADER>;
+
+/** Matches a runbook's YAML front matter. Group 1 is the content. */
+export const FRONT_MATTER: RegExp = /^\ufeff?---[ \t]*\r?\n([^]*?\n)??---[ \t]*(?:\r?\n|$)/;
+
+const frontMatter = z.object({ changes: z.array(z.string()).default([]) }).nullable();
+
+/** The server flags that a runbook declares it changes (`changes: [quota-backend-bytes]`). Null if the front matter is invalid. */
+export function announcedChanges(markdown: string): readonly string[] | null {
+  try {
+    const { data, success } = frontMatter.safeParse(parse(FRONT_MATTER.exec(markdown)?.[1] ?? ""));
+    return success ? (data?.changes ?? []).map((flag) => flag.replace(/^--/, "")) : null;
+  } catch {
+    return null; // no YAML
+  }
+}
+/** Which part of the drills: the `index`-th of `of`, counted from 1. */
+export interface Shard {
+  readonly index: number;
+  readonly of: number;
+}
+
+/** Assigns drills to shards round-robin by 0-based position, which spreads a scenario's similar cases evenly. */
+export function isOfShard(place: number, { index, of }: Shard): boolean {
+  return place % of === index - 1;
+}

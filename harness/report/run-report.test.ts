@@ -4,9 +4,8 @@ import { changed, healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { loadedLedger } from "../../fixtures/ledgers/loaded.ts";
 import { handMadeResult } from "../../fixtures/reports/hand-made-result.ts";
 import { judge, type DrillResult, type Finding, type WriteAccount } from "../integrity/index.ts";
-import { count, secondsNumber } from "./numbers.ts";
+import { count, recoveryTime, secondsNumber, sentence } from "./words.ts";
 import { runReport, stepOutcome } from "./run-report.ts";
-import { recoveryTime, sentence } from "./words.ts";
 
 const LEDGER = healthyLedger();
 const report = (changes: Partial<DrillResult> = {}) => runReport(LEDGER, handMadeResult(changes));

@@ -9,9 +9,8 @@ import {
   type ObjectiveResult,
   type RecoveryPart,
 } from "../integrity/index.ts";
-import { count, NOT_KNOWN, seconds } from "./numbers.ts";
+import { count, NOT_KNOWN, OUTCOME_MEANING, recoveryTime, seconds, sentence } from "./words.ts";
 import { lastPart, visibleOutput } from "./visible.ts";
-import { OUTCOME_MEANING, recoveryTime, sentence } from "./words.ts";
 
 /** One run in words. Its texts may hold anything that a program said: each format escapes them. */
 export interface RunReport {

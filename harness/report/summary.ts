@@ -3,7 +3,7 @@
  * Everything from outside is escaped; nothing in it can become a link, an element or a table cell of its own.
  */
 import type { Finding } from "../integrity/index.ts";
-import { secondsOr } from "./numbers.ts";
+import { secondsOr } from "./words.ts";
 import { stepDurationMs, stepOutcome, type FailedStep, type RunReport } from "./run-report.ts";
 import { firstPart, visibleLine } from "./visible.ts";
 

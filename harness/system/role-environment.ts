@@ -1,5 +1,5 @@
 /** The variables by which a runbook names the nodes of its roles. */
-import type { ClusterNode, RoleBinding } from "./cluster.ts";
+import type { ClusterNode, RoleBinder, RoleBinding } from "./cluster.ts";
 
 /** A role's variable; the group is its prefix. */
 export const ROLE_VARIABLE: RegExp = /^([A-Z][A-Z\d_]*?)_(?:NAME|ADDRESS|CLIENT_URL|PEER_URL)$/;
@@ -26,3 +26,10 @@ export function roleEnvironment(
   }
   return variables;
 }
+
+/** `node-1`, `node-2`, ...: the nodes in the order of their names, whether their members answer or not. */
+export const nodesByName: RoleBinder = (views) =>
+  views
+    .map(({ node }) => node)
+    .sort()
+    .map((node, index) => ({ role: `node-${index + 1}`, node, because: `it is number ${index + 1} by name` }));

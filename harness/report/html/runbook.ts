@@ -9,7 +9,7 @@ import type { Code, Html, Image, ImageReference } from "mdast";
 import { fromMarkdown } from "mdast-util-from-markdown";
 import { type State, toHast } from "mdast-util-to-hast";
 import { FRONT_MATTER, type Ledger, type StepEntry } from "../../ledger/index.ts";
-import { secondsOr } from "../numbers.ts";
+import { secondsOr } from "../words.ts";
 import { stepDurationMs, stepOutcome, type RunReport } from "../run-report.ts";
 import { lastPart, visibleOutput } from "../visible.ts";
 import { folded, foldedSection, note } from "./parts.ts";

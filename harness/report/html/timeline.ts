@@ -3,7 +3,7 @@ import type { Element } from "hast";
 import { h } from "hastscript";
 import type { DrillResult } from "../../integrity/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
-import { count, seconds } from "../numbers.ts";
+import { count, seconds } from "../words.ts";
 import { stepDurationMs, stepOutcome } from "../run-report.ts";
 import { serviceSpans } from "../series.ts";
 import { note, section } from "./parts.ts";

@@ -1,12 +1,109 @@
 /** Throughput and latency charts for the workload and k6, with the outage shaded. */
-import type { Element } from "hast";
+import { LineChart, ScatterChart } from "echarts/charts";
+import { GridComponent, MarkAreaComponent, MarkLineComponent } from "echarts/components";
+import * as echarts from "echarts/core";
+import { SVGRenderer } from "echarts/renderers";
+import type { Element, ElementContent, Properties } from "hast";
+import { fromHtml } from "hast-util-from-html";
 import { h } from "hastscript";
 import type { DrillResult } from "../../integrity/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { requestBuckets, writeBuckets, type WriteBucket } from "../series.ts";
-import { type ChartOption, COLOR, drawChart } from "./chart.ts";
 import { note, section } from "./parts.ts";
 import { tickLabel, type TimeAxis } from "./timeline.ts";
+
+// echarts renders each chart to SVG, which is reduced to an allow-list of elements and attributes without external references.
+
+echarts.use([LineChart, ScatterChart, GridComponent, MarkAreaComponent, MarkLineComponent, SVGRenderer]);
+
+type ChartOption = Parameters<echarts.EChartsType["setOption"]>[0];
+
+interface ChartFrame {
+  /** Unique in the page; the ids inside the SVG begin with it. */
+  readonly id: string;
+  /** Alt text. */
+  readonly description: string;
+  readonly width: number;
+  readonly height: number;
+}
+
+/** echarts needs literal colours. Each is replaced by a CSS variable, so that one chart works in light, dark and print. */
+const COLOR = {
+  text: "#010101",
+  axis: "#010102",
+  split: "#010103",
+  acknowledged: "#010104",
+  refused: "#010105",
+  unknown: "#010106",
+  p50: "#010107",
+  p99: "#010108",
+  max: "#010109",
+  outage: "#01010a",
+  settling: "#01010b",
+  injection: "#01010c",
+} as const;
+
+const VARIABLE: ReadonlyMap<string, string> = new Map(
+  Object.entries(COLOR).map(([name, color]) => [color, `var(--chart-${name})`]),
+);
+
+const ELEMENTS: ReadonlySet<string> = new Set([
+  "svg",
+  "g",
+  "path",
+  "rect",
+  "polygon",
+  "polyline",
+  "circle",
+  "line",
+  "text",
+  "defs",
+  "clipPath",
+]);
+
+const ATTRIBUTES: ReadonlySet<string> = new Set([
+  ..."id d points transform x y x1 y1 x2 y2 cx cy r width height viewBox fill fillOpacity stroke strokeWidth strokeOpacity".split(
+    " ",
+  ),
+  ..."strokeDashArray strokeLineCap strokeLineJoin textAnchor dominantBaseline clipPath opacity xmlns".split(" "),
+]);
+
+function drawChart(option: ChartOption, frame: ChartFrame): Element {
+  const chart = echarts.init(null, null, { renderer: "svg", ssr: true, width: frame.width, height: frame.height });
+  try {
+    chart.setOption({ animation: false, ...option });
+    const parsed = fromHtml(chart.renderToSVGString(), { fragment: true, space: "svg" });
+    const drawing = parsed.children.map((child) => cleaned(child, frame.id)).find((one) => one?.type === "element");
+    if (drawing === undefined || drawing === null) throw new Error("echarts drew no SVG");
+    return h("div", { className: ["chart", "scroll"], tabIndex: 0, role: "img", ariaLabel: frame.description }, [
+      drawing,
+    ]);
+  } finally {
+    chart.dispose();
+  }
+}
+
+function cleaned(node: ElementContent | { readonly type: "doctype" }, id: string): ElementContent | null {
+  if (node.type === "text") return node;
+  if (node.type !== "element" || !ELEMENTS.has(node.tagName)) return null;
+  const children = node.children.flatMap((child) => cleaned(child, id) ?? []);
+  return { type: "element", tagName: node.tagName, properties: attributes(node.properties, id), children };
+}
+
+function attributes(properties: Properties, id: string): Properties {
+  const kept: Properties = {};
+  for (const [name, value] of Object.entries(properties)) {
+    if (!ATTRIBUTES.has(name) || value === null || value === undefined) continue;
+    const text = String(value);
+    // echarts numbers its ids per process. Renumbering makes the output reproducible.
+    const local = text.replace(/\bzr\d+-/g, `${id}-`);
+    if (/url\(/i.test(local) && !/^url\(#[\w-]+\)$/.test(local)) continue;
+    kept[name] = VARIABLE.get(local) ?? local;
+  }
+  // echarts names a colour of its theme even where it draws no line.
+  if (kept["strokeWidth"] === "0") delete kept["stroke"];
+  return kept;
+}
 
 const FRAME = { width: 1000, height: 240 };
 const SHADED = "Shaded: until the first write was acknowledged again (dark), and until steady state held (light).";
@@ -73,7 +170,11 @@ function rates(buckets: readonly WriteBucket[], shown: Shown): ChartOption {
     }),
     ...(index === 0 ? shading(shown) : {}),
   }));
-  return { ...frame(shown.axis), yAxis: { ...SCALE, type: "value", minInterval: 1, boundaryGap: [0, "12%"] }, series };
+  return {
+    ...baseOption(shown.axis),
+    yAxis: { ...SCALE, type: "value", minInterval: 1, boundaryGap: [0, "12%"] },
+    series,
+  };
 }
 
 function latencies(buckets: readonly WriteBucket[], shown: Shown): ChartOption {
@@ -93,7 +194,7 @@ function latencies(buckets: readonly WriteBucket[], shown: Shown): ChartOption {
   }));
   const formatter = (value: number): string => (value >= 1000 ? `${value / 1000} s` : `${value} ms`);
   const axisLabel = { ...SCALE.axisLabel, formatter };
-  return { ...frame(shown.axis), yAxis: { ...SCALE, type: "log", axisLabel }, series };
+  return { ...baseOption(shown.axis), yAxis: { ...SCALE, type: "log", axisLabel }, series };
 }
 
 const SCALE = {
@@ -102,7 +203,7 @@ const SCALE = {
   splitLine: { lineStyle: { color: COLOR.split } },
 };
 
-function frame(axis: TimeAxis): Pick<ChartOption, "grid" | "xAxis"> {
+function baseOption(axis: TimeAxis): Pick<ChartOption, "grid" | "xAxis"> {
   const customValues = [...axis.ticksMs];
   return {
     grid: { left: 64, right: 20, top: 16, bottom: 32, outerBoundsMode: "none" },

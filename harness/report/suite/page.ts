@@ -4,8 +4,7 @@ import { h } from "hastscript";
 import type { SuiteDrill, SuiteResult } from "../../integrity/index.ts";
 import { renderDocument } from "../html/document.ts";
 import { note, outcomeChip, section, table, type Cell } from "../html/parts.ts";
-import { countRange } from "../numbers.ts";
-import { MACHINE_TIME, OUTCOME_MEANING } from "../words.ts";
+import { countRange, MACHINE_TIME, OUTCOME_MEANING } from "../words.ts";
 import { headline, nameOf, runLine, saysOf, timeOf } from "./suite.ts";
 
 /** The whole document. The same result gives the same bytes. */

@@ -1,10 +1,9 @@
 /** The reports of several runs together: in the terminal, for a CI job's summary, as JUnit XML. Each number of them is in suite.json. */
 import type { SuiteDrill, SuiteResult, SuiteRun } from "../../integrity/index.ts";
 import { addCase, newReport } from "../junit.ts";
-import { countRange, NOT_KNOWN, seconds } from "../numbers.ts";
+import { countRange, NOT_KNOWN, recoveryTime, seconds } from "../words.ts";
 import { escaped, table } from "../summary.ts";
 import { visibleLine } from "../visible.ts";
-import { recoveryTime } from "../words.ts";
 import { writeReport } from "../write.ts";
 
 /** Counts by outcome, and the shard. */

@@ -24,13 +24,10 @@ import { SHELL_DRIVER, UNSET_VARIABLE } from "../shell-driver.ts";
 import { shellSession, type ShellConnection } from "../shell-session.ts";
 import type { Machine, MachineOptions, Node, NodeDisk, NodeOptions } from "../substrate.ts";
 import type { BootedMachine, BootOptions } from "./boot.ts";
-import { furnishDisk, PATH, SESSIONS, type SshKey } from "./disk.ts";
-import { onMachine } from "./enter.ts";
-import { filesOf } from "./files.ts";
-import { wasToldToReboot } from "./journal.ts";
+import { filesOf, furnishDisk, PATH, SESSIONS, type SshKey } from "./disk.ts";
+import { connectShell, onMachine } from "./enter.ts";
+import { pidsOf, serviceLog, wasToldToReboot, watchServices, type Services } from "./services.ts";
 import type { Outlet } from "./network.ts";
-import { pidsOf, serviceLog, watchServices, type Services } from "./services.ts";
-import { connectShell } from "./shell.ts";
 
 /** Where machines can be put: into namespaces of the worker, or into containers. */
 export interface Site extends AsyncDisposable {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { MemberView } from "../../ledger/index.ts";
 import { healthyView, silentView } from "../../../fixtures/in-memory/fake-cluster.ts";
-import { failedAndHealthy, leaderTakenForFailed } from "./failed-role.ts";
+import { failedAndHealthy, leaderTakenForFailed } from "./roles.ts";
 
 const holding = (node: string, hash: string | null): MemberView => ({
   ...healthyView(node),

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { healthyView, silentView } from "../../../fixtures/in-memory/fake-cluster.ts";
-import { leaderAndLost, spareMachines, survivorAndLost } from "./lost-roles.ts";
+import { leaderAndLost, spareMachines, survivorAndLost } from "./roles.ts";
 import type { RoleBinding } from "../cluster.ts";
 
 const spare = (node: string) => ({ ...silentView(node), reason: "connection-refused" });
