@@ -7,8 +7,8 @@ import { loadDrill } from "../harness/cli/load-scenario.ts";
 import { messageOf } from "../harness/core/index.ts";
 import { SUBSTRATES } from "../harness/substrate/index.ts";
 
-const footing = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
-const none = typeof footing === "string" ? footing : null;
+const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
+const none = typeof hostSupport === "string" ? hostSupport : null;
 
 /** One drill for each fault that not every substrate can have: a bad network, and a disk that is full. Those of RKE take a whole
  * control plane each time, which its drills have. */
@@ -16,16 +16,20 @@ const DRILLS = ["etcd-bad-network.packets-lost", "etcd-bad-network.slow-line", "
 
 describe.skipIf(none !== null)(`faults on containers${none === null ? "" : ` (${none})`}`, () => {
   test.for(DRILLS)("the fault of %s", async (id, context) => {
-    if (typeof footing === "string") throw new Error(footing);
+    if (typeof hostSupport === "string") throw new Error(hostSupport);
     const entry = catalogue().find((one) => one.id === folderOf(id));
     if (entry === undefined) throw new Error(`there is no scenario of ${id}`);
     const drill = { ...entry, id };
     const { system } = await loadDrill(drill);
     const programs = await systemProgramsOrSkip(context, system);
     const ownEngines = system.needs.includes("own-engines");
-    const { image } = await footing.prepare({ progress: () => {}, signal: new AbortController().signal, ownEngines });
-    const ground = { substrate: "docker", engine: footing.engine, image } as const;
+    const { image } = await hostSupport.prepare({
+      progress: () => {},
+      signal: new AbortController().signal,
+      ownEngines,
+    });
+    const ground = { substrate: "docker", engine: hostSupport.engine, image } as const;
     const assignment = { drill, plants: STUBBED_THEN_AS_IT_IS, programs, seed: 1, ground };
-    expect(await isolatedFaults(assignment, footing.isolation)).toEqual(PROVEN);
+    expect(await isolatedFaults(assignment, hostSupport.isolation)).toEqual(PROVEN);
   });
 });

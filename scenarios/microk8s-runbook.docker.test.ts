@@ -11,7 +11,7 @@ import { SUBSTRATES } from "../harness/substrate/index.ts";
 import { dqlite, type ClusterNode } from "../harness/system/index.ts";
 import { MICROK8S_COMMANDS } from "./microk8s-runbook.ts";
 
-const footing = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
+const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
 
 /** Of the runbook: its words. `EXCLUDED` is what they leave out. */
 const BACKEND = "/var/snap/microk8s/current/var/kubernetes/backend";
@@ -32,17 +32,17 @@ async function storeOf({ dataDir, machine }: ClusterNode): Promise<Readonly<Reco
   return Object.fromEntries(await Promise.all(names.map(async (name) => [name, await hashOf(name)] as const)));
 }
 
-describe.skipIf(typeof footing === "string")(
-  `MicroK8s's runbook on containers${typeof footing === "string" ? ` (${footing})` : ""}`,
+describe.skipIf(typeof hostSupport === "string")(
+  `MicroK8s's runbook on containers${typeof hostSupport === "string" ? ` (${hostSupport})` : ""}`,
   () => {
     test("archives the store at its own path, and unpacks it there on another machine, also on a new one", async (context) => {
-      if (typeof footing === "string") throw new Error(footing);
+      if (typeof hostSupport === "string") throw new Error(hostSupport);
       const system = dqlite({ members: 1, spares: 1, nodeCommands: MICROK8S_COMMANDS });
       const programs = await programsOrSkip(context, ...system.programs);
-      const { image } = await footing.prepare({ progress: () => {}, signal: context.signal, ownEngines: false });
+      const { image } = await hostSupport.prepare({ progress: () => {}, signal: context.signal, ownEngines: false });
       await using scratch = scratchRun();
       const { recorder, run: scratchOf } = scratch;
-      const ground = { engine: footing.engine, image, run: scratchOf, recorder };
+      const ground = { engine: hostSupport.engine, image, run: scratchOf, recorder };
       await using substrate = await SUBSTRATES.docker.open(ground);
       await using cluster = await system.provision({ substrate, run: scratchOf, recorder, programs });
       const [good, other] = cluster.nodes;

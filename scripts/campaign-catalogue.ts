@@ -15,10 +15,10 @@ import picomatch from "picomatch";
 import { $ } from "zx";
 import { catalogue } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
-import { sideBySide } from "../harness/cli/side-by-side.ts";
+import { mapConcurrently } from "../harness/cli/map-concurrently.ts";
 import { drillName } from "../harness/drill/index.ts";
 import type { DrillResult, SuiteResult } from "../harness/integrity/index.ts";
-import { saysOf } from "../harness/report/index.ts";
+import { outcomeReasons } from "../harness/report/index.ts";
 import { COURSES, catalogueTable, readRow, type CatalogueRow, type Course } from "./record/catalogue-table.ts";
 import { writeTrackRecord } from "./record/track-record.ts";
 import { scriptOptions } from "./script-options.ts";
@@ -59,7 +59,7 @@ await writeFile(emptyRunbook, "");
 try {
   const there = new Set(rowsOf(recordFile).map(keyOf));
   const wanted = (await wantedRuns()).filter((run) => !there.has(keyOf(run)));
-  await sideBySide(wanted, Number(options.jobs), async (run) => {
+  await mapConcurrently(wanted, Number(options.jobs), async (run) => {
     const row = await runOnce(run);
     appendFileSync(recordFile, `${JSON.stringify(row)}\n`);
     console.log(
@@ -119,7 +119,7 @@ function readVerdict(stdout: string, stderr: string): Pick<CatalogueRow, "outcom
   const { outcome } = printed;
   const says =
     "drills" in printed
-      ? printed.drills.flatMap(saysOf)
+      ? printed.drills.flatMap(outcomeReasons)
       : printed.findings
           .filter((one) => one.outcome !== "passed" && one.outcome !== "skipped")
           .map((one) => `${one.checkId}: ${one.outcome}: ${one.summary}`);

@@ -12,7 +12,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { $ } from "zx";
 import { JUDGED_RUNBOOKS, type JudgedRunbook } from "../fixtures/runbooks/judged/expected.ts";
-import { sideBySide } from "../harness/cli/side-by-side.ts";
+import { mapConcurrently } from "../harness/cli/map-concurrently.ts";
 import { seededRandom } from "../harness/core/index.ts";
 import { judge, type DrillResult, type SuiteResult } from "../harness/integrity/index.ts";
 import { readLedger, storedAt } from "../harness/ledger/index.ts";
@@ -178,7 +178,7 @@ async function judgedRunbooks(rounds: number): Promise<Row> {
     console.log(`${file}: ${result.outcome}: ${summary}`);
     if (result.outcome !== outcome || !says.test(summary)) wrong.push(file);
   };
-  for (let round = 0; round < rounds; round++) await sideBySide(JUDGED_RUNBOOKS, 2, follow);
+  for (let round = 0; round < rounds; round++) await mapConcurrently(JUDGED_RUNBOOKS, 2, follow);
   const runs = rounds * JUDGED_RUNBOOKS.length;
   return {
     what: `deceptive and sound runbooks (${options.substrate})`,
@@ -195,7 +195,7 @@ async function judgedRunbooks(rounds: number): Promise<Row> {
 async function endedEarly(what: string, signal: "SIGINT" | "SIGKILL", count: number): Promise<readonly Row[]> {
   if (count === 0) return [];
   let isOver = false;
-  const ending = sideBySide([...Array(count).keys()], 2, async (index) => endOne(signal, index)).finally(
+  const ending = mapConcurrently([...Array(count).keys()], 2, async (index) => endOne(signal, index)).finally(
     () => (isOver = true),
   );
   const beside: DrillResult[] = [];
@@ -280,7 +280,7 @@ async function endOf(folder: string): Promise<Ended> {
   return { outcome, problems };
 }
 
-/** Waits until the worker of a killed command has ended by itself, as it does when its front is gone. */
+/** Waits until the worker of a killed command has ended by itself, as it does when its supervisor is gone. */
 async function settled(folder: string): Promise<void> {
   const [run = ""] = await readdir(folder);
   while (labelledProcesses(run).length > 0) await delay(100);

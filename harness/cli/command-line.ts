@@ -29,7 +29,7 @@ Exit codes:
   3    broken: the harness or its environment failed, which says nothing about the runbook
   4    inconclusive: not enough evidence; also when every drill was skipped
   130  interrupted
-Of several drills the worst decides, in the order 1, 3, 130, 4, 0.`;
+With several drills the worst result wins, in the order 1, 3, 130, 4, 0.`;
 
 const READ_EXIT_CODES = `
 Exit codes:
@@ -40,20 +40,20 @@ Exit codes:
 
 const INSPECT_EXIT_CODES = `
 Exit codes:
-  0    the freshest is named, and nothing is wrong with what can be checked
-  1    something is damaged, or two stores hold what cannot be in one cluster; the freshest without damage is named where there is one
-  2    the command line, or a folder, cannot be used
-  3    a folder may not be read
-  4    something cannot be told: which one is the freshest, or whether what was found is damage`;
+  0    the freshest folder is known, and no damage was found
+  1    a folder is damaged or two conflict; the freshest intact one is named, if any
+  2    usage error or unusable folder
+  3    permission denied
+  4    inconclusive: the freshest folder or the damage cannot be determined`;
 
 const EXAMPLES = `
 Examples:
   drillbook run etcd-quorum-loss                     one drill; its report is in reports/<run>/report.html
-  drillbook run 'etcd-*' --seed 7                    all drills of etcd, each with this seed
+  drillbook run 'etcd-*' --seed 7                    all etcd drills, with this seed
   drillbook run etcd-quorum-loss --runbook mine.md   does your own runbook recover the cluster?
   drillbook run etcd-quorum-loss --controls          can this drill fail? runs it with controls
-  drillbook run etcd-quorum-loss --repeat 59         the recovery time that 95 of 100 runs stay below
-  drillbook judge reports/<run>                      judge the stored record again`;
+  drillbook run etcd-quorum-loss --repeat 59         an upper bound for the p95 recovery time
+  drillbook judge reports/<run>                      judge a stored run again`;
 
 /** Test overrides. */
 export type CommandLineOptions = Pick<RunOptions, "scenariosDir" | "workerModule">;
@@ -70,7 +70,7 @@ export async function runCommandLine(
     await program.parseAsync(argv, { from: "user" });
     return exitCode;
   } catch (error) {
-    return complain(error, terminal);
+    return reportError(error, terminal);
   }
 }
 
@@ -80,7 +80,7 @@ function declare(terminal: Terminal, options: CommandLineOptions, exitWith: (cod
       "Drills disaster recovery: breaks a real cluster, follows its runbook, and reports how long the recovery took and what data it lost.",
     )
     .version(drillbookVersion(), "--version", "print the version")
-    .helpCommand("help [command]", "say what a command does")
+    .helpCommand("help [command]", "show help for a command")
     .exitOverride()
     .configureOutput({
       writeOut: (text) => void terminal.stdout.write(text),
@@ -105,7 +105,7 @@ function declare(terminal: Terminal, options: CommandLineOptions, exitWith: (cod
     .argument("[new]", "a later version: prints what changed in the plan")
     .option("--drill <drill>", "also check machines, hosts, paths and programs against this drill")
     .option("--write", "add the open questions to NAME.drill.yaml", false)
-    .addOption(new Option("--format <format>", "of the output").choices(["text", "json", "sarif"]).default("text"))
+    .addOption(new Option("--format <format>", "output format").choices(["text", "json", "sarif"]).default("text"))
     .addOption(
       new Option("--fail-on <level>", "exit with 1 on such a mistake, and ignore open questions").choices([
         "error",
@@ -122,17 +122,17 @@ function declare(terminal: Terminal, options: CommandLineOptions, exitWith: (cod
     .command("run")
     .summary("run drills")
     .description(
-      "Runs drills, one after another: each starts a cluster of its own, breaks it, follows the drill's runbook, measures, and removes all that it started. " +
-        "Ctrl-C ends the drill in order and keeps the evidence; a second one ends it at once.",
+      "Each drill starts its own cluster, breaks it, follows the runbook, measures the recovery and cleans up. " +
+        "Ctrl-C stops gracefully and keeps the evidence; a second Ctrl-C kills the run.",
     )
     .argument("[drill...]", "names, patterns such as 'etcd-*', or the path of a drill.ts")
     .option(
       "--seed <n>",
-      "repeat a run: same writes, same targets, same instant of the fault (default: random, printed)",
+      "reproduce a run: same writes, fault targets and fault timing (default: random, printed)",
       integer("a seed", 0, MAX_SEED),
     )
     .addOption(
-      new Option("--seeds <a..b>", "run each drill with each of these seeds, e.g. 1..3, with one report over all")
+      new Option("--seeds <a..b>", "run each drill once per seed, e.g. 1..3, with a combined report")
         .argParser(seeds)
         .conflicts(["repeat", "seed", "oneCase", "keep"]),
     )
@@ -141,7 +141,7 @@ function declare(terminal: Terminal, options: CommandLineOptions, exitWith: (cod
     .addOption(
       new Option(
         "--load <file>",
-        "run this k6 script through the whole disaster; thresholds that it breaks after the recovery fail the drill",
+        "run this k6 script during the drill; a threshold missed after the recovery fails the drill",
       ).conflicts("control"),
     )
     .option(
@@ -151,35 +151,38 @@ function declare(terminal: Terminal, options: CommandLineOptions, exitWith: (cod
     )
     .option(
       "--reaction <duration>",
-      "how long your people take from the alert to the runbook, e.g. 5m: shown beside the measured time, never in it",
+      "your team's time from alert to runbook, e.g. 5m; reported separately from the recovery time",
       duration,
     )
     .addOption(
-      new Option("--control <kind>", "run a control instead of the drill itself: it passes when it shows what it must")
+      new Option(
+        "--control <kind>",
+        "run a control experiment instead of the drill; it passes if the cluster behaves as predicted",
+      )
         .choices(CONTROLS)
         .conflicts("controls"),
     )
     .addOption(
-      new Option("--controls", "run the drill and all its controls; a pass counts only if they come out as they must")
+      new Option("--controls", "run the drill and all its controls; all of them must pass")
         .default(false)
         .conflicts("keep"),
     )
     .addOption(
       new Option(
         "--repeat <n>",
-        "run each drill so many times, with consecutive seeds, and say how long 95 of 100 recoveries take at most (from 59 runs on)",
+        "run each drill n times with consecutive seeds; 59 runs or more give an upper bound for the p95 recovery time",
       )
         .argParser(integer("a number of runs", 2, MAX_REPEATS))
         .conflicts("keep"),
     )
     .option(
       "--with <program=version>",
-      "run against this version, e.g. etcd=3.5.21; it is built when it is not there yet (again for other programs)",
+      "run against this version, e.g. etcd=3.5.21, and build it if needed (repeatable)",
       programVersion,
     )
     .option(
       "--upgrade",
-      "check the upgrade of the recovered cluster also where the next version of etcd must be built first (1-2 minutes, once)",
+      "test upgrading the recovered cluster, even if the next etcd version must be built first (1-2 minutes, once)",
       false,
     )
     .addOption(
@@ -189,21 +192,21 @@ function declare(terminal: Terminal, options: CommandLineOptions, exitWith: (cod
     )
     .option(
       "--jobs <n>",
-      "run so many drills at once; on too few processors times come out inconclusive (default: 1)",
+      "run n drills in parallel; too few CPUs make timings inconclusive (default: 1)",
       integer("a number of drills", 1, MAX_JOBS),
     )
-    .option("--one-case", "of each scenario with several cases run one, which the seed chooses", false)
-    .option("--shard <i/n>", "run only the i-th of n parts of the drills; `merge` makes one report of the parts", shard)
+    .option("--one-case", "run one case per scenario, chosen by the seed", false)
+    .option("--shard <i/n>", "run shard i of n; `merge` combines the results", shard)
     .addOption(
       new Option(
         "--substrate <kind>",
-        "what nodes are: machines made of Linux namespaces, or Docker containers (default: process, or docker for a drill that needs it)",
+        "run nodes in Linux namespaces or Docker containers (default: process, or docker for a drill that needs it)",
       ).choices(["process", "docker"] satisfies SubstrateKind[]),
     )
-    .option("--keep", "leave the cluster up and say how to reach it", false)
+    .option("--keep", "leave the cluster running and print how to connect", false)
     .option(
       "--json",
-      "print result.json to stdout and all else to stderr; with several runs suite.json; nothing if nothing could start",
+      "print result.json (suite.json for several runs, nothing if none started) to stdout, the rest to stderr",
       false,
     )
     .addHelpText("after", EXIT_CODES)
@@ -215,7 +218,7 @@ function declare(terminal: Terminal, options: CommandLineOptions, exitWith: (cod
   program
     .command("list")
     .summary("list the drills and what each proves")
-    .description("Lists the drills: what each proves, how long its runs took (median) and how the last one came out.")
+    .description("Lists the drills with what each proves, its median duration and its last outcome.")
     .option("--out <dir>", "folder of earlier runs", "reports")
     .option("--json", "print one JSON array", false)
     .action(async (flags: { out: string; json: boolean }) => {
@@ -225,12 +228,12 @@ function declare(terminal: Terminal, options: CommandLineOptions, exitWith: (cod
 
   program
     .command("merge")
-    .summary("make one report of the parts that --shard ran")
+    .summary("combine the results of --shard into one report")
     .description(
-      "Copies the runs of all folders into one and judges them together. A part that is missing leaves the whole inconclusive. The exit code is the verdict's.",
+      "Copies the runs of all folders into one and judges them together. A missing shard makes the result inconclusive. Exits with the verdict's code.",
     )
-    .argument("<folder...>", "the --out folder of each part")
-    .requiredOption("--out <dir>", "folder for all of it")
+    .argument("<folder...>", "the --out folder of each shard")
+    .requiredOption("--out <dir>", "folder for the merged results")
     .addHelpText("after", EXIT_CODES)
     .action(async (folders: string[], { out }: { out: string }) => {
       const { merge } = await import("./suite-folder.ts");
@@ -241,7 +244,7 @@ function declare(terminal: Terminal, options: CommandLineOptions, exitWith: (cod
     .command("judge")
     .summary("judge a stored run or suite again")
     .description(
-      "Judges the ledger of a stored run again, from that file alone, and writes result.json; of a suite each of its runs, which must lie beside it. The exit code is the verdict's.",
+      "Judges a stored run from its ledger and writes result.json. A suite's run folders must be next to the suite's folder. Exits with the verdict's code.",
     )
     .argument("<run folder>", "e.g. reports/<run>; it may have been moved")
     .option("--json", "print result.json to stdout and all else to stderr", false)
@@ -265,9 +268,9 @@ function declare(terminal: Terminal, options: CommandLineOptions, exitWith: (cod
 
   program
     .command("inspect")
-    .summary("say which of several store folders is the freshest, and what is damaged")
+    .summary("find the freshest data folder and check for corruption")
     .description(
-      "Reads data folders of dqlite (MicroK8s) or etcd offline: the last entry of each, what is damaged, and how many entries at most would be lost by choosing another than the freshest. " +
+      "Reads data folders of dqlite (MicroK8s) or etcd offline: shows each folder's last entry, any damage, and the most entries you would lose by choosing it. " +
         "Stop the stores first, or give copies. Opens files for reading only, and takes no lock.",
     )
     .argument("<folder...>", "dqlite: the folder with metadata1; etcd: the data folder")
@@ -280,9 +283,9 @@ function declare(terminal: Terminal, options: CommandLineOptions, exitWith: (cod
 
   program
     .command("doctor")
-    .summary("say what is here, what is missing, and what would make it available")
+    .summary("check the prerequisites and suggest fixes")
     .description(
-      "Looks at programs, isolation and leftovers. Exits with 0 when drills can run here, else with 3. Starts and removes nothing.",
+      "Checks programs, isolation and leftovers. Exits with 0 when drills can run here, else with 3. Starts and removes nothing.",
     )
     .option("--json", "print one JSON object", false)
     .action(async (flags: { json: boolean }) => {
@@ -294,11 +297,10 @@ function declare(terminal: Terminal, options: CommandLineOptions, exitWith: (cod
     .command("clean")
     .summary("remove what crashed runs left behind")
     .description(
-      "Ends processes and removes work folders of runs whose owner is gone, and nothing else: only what carries the run's label. Reports and evidence stay. " +
-        "A cluster that was kept with --keep, and a run whose record is damaged, are removed only by name. " +
-        "Exits with 3 when a run could not be removed; the others are.\n\n" +
-        "With --reports-older-than it removes old reports instead: folders of runs, and of sets of them, that are over and began longer ago. " +
-        "The last run of each drill stays, and the last that passed.",
+      "Kills the processes and removes the work folders of crashed runs. Touches only what has the run's label. Reports and evidence stay. " +
+        "To remove a --keep cluster or a run with a damaged record, name it. " +
+        "Exits with 3 when a run could not be removed, after cleaning the others.\n\n" +
+        "With --reports-older-than it removes the reports of old, finished runs and suites instead. Each drill's last run and last pass stay.",
     )
     .argument("[run...]", "names of runs (default: every crashed run)")
     .addOption(
@@ -375,7 +377,7 @@ function days(text: string): number {
   return durationMs;
 }
 
-function complain(error: unknown, terminal: Terminal): number {
+function reportError(error: unknown, terminal: Terminal): number {
   if (error instanceof CommanderError) {
     // Commander also throws for --help and --version, and has already printed its message.
     return error.exitCode === 0 ? 0 : EXIT_USAGE;

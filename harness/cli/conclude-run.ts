@@ -12,13 +12,13 @@ import {
 } from "../ledger/index.ts";
 import { auditResidue, cleanLogs, cleanRun, howToEnter, markKept, unregisterRun } from "../substrate/index.ts";
 import { judgeRun, writeAllReports, writeResult, type Judged } from "./conclude.ts";
-import { reachLines, type FromWorker } from "./messages.ts";
+import { connectionLines, type FromWorker } from "./messages.ts";
 import type { Progress } from "./progress.ts";
-import { EVIDENCE_FOLDER, LEDGER_FILE, WORKER_LOG_FILE, writeWhole } from "./run-folder.ts";
+import { EVIDENCE_FOLDER, LEDGER_FILE, WORKER_LOG_FILE, writeAtomically } from "./run-folder.ts";
 import type { WorkerEnd } from "./worker-process.ts";
 
 /** A run that is ready to be judged. */
-export interface OverRun {
+export interface EndedRun {
   readonly runId: string;
   readonly runDir: string;
   readonly over: { readonly kind: "ended"; readonly end: WorkerEnd } | Extract<FromWorker, { readonly kind: "kept" }>;
@@ -45,7 +45,7 @@ export interface FinishedRun extends Judged {
  * Audits leftovers, judges the run and writes the reports.
  * @throws DrillError when there is no ledger to judge, or it cannot be read.
  */
-export async function concludeRun(run: OverRun): Promise<FinishedRun> {
+export async function concludeRun(run: EndedRun): Promise<FinishedRun> {
   const problems: string[] = run.failure === null ? [] : [run.failure.message];
   const attempt = async (act: () => unknown): Promise<void> => {
     try {
@@ -69,7 +69,7 @@ export async function concludeRun(run: OverRun): Promise<FinishedRun> {
   const ledgerFile = join(run.runDir, LEDGER_FILE);
   if (run.over.kind === "ended" && run.over.end.output !== "") {
     const { output } = run.over.end;
-    await attempt(() => writeWhole(join(run.runDir, WORKER_LOG_FILE), secrets.redact(output).text));
+    await attempt(() => writeAtomically(join(run.runDir, WORKER_LOG_FILE), secrets.redact(output).text));
   }
   // A run with leftovers stays registered so that `clean` finds it.
   if (isClean(residue) && run.over.kind === "ended") await attempt(() => unregisterRun(run.runId));
@@ -87,7 +87,7 @@ export async function concludeRun(run: OverRun): Promise<FinishedRun> {
       unwritten.shift();
     }
   });
-  const reach = await howToReach(run);
+  const reach = await connectionHelp(run);
   const judged = await judgeRun(run.runDir, unwritten);
   if (unwritten.length > 0) {
     problems.push(
@@ -102,37 +102,37 @@ export async function concludeRun(run: OverRun): Promise<FinishedRun> {
 }
 
 /** Registers the cluster as kept and returns instructions for connecting. */
-async function howToReach({ over, runId }: OverRun): Promise<readonly string[] | null> {
+async function connectionHelp({ over, runId }: EndedRun): Promise<readonly string[] | null> {
   if (over.kind === "ended") return null;
   await markKept(runId);
-  return reachLines(over.reach, await howToEnter(runId), runId);
+  return connectionLines(over.reach, await howToEnter(runId), runId);
 }
 
 /** Null if the worker exited cleanly. */
-function troubleOf(run: OverRun): TroubleEntry | null {
+function troubleOf(run: EndedRun): TroubleEntry | null {
   if (run.killed !== null) return troubleEntry(run, "interrupted", run.killed);
   if (run.failure !== null) return troubleEntry(run, "broken", run.failure.message);
   if (run.over.kind === "kept" || (run.over.end.exitCode === 0 && run.over.end.signal === null)) return null;
   const { exitCode, signal } = run.over.end;
   const how = signal ?? `exit ${exitCode}`;
   // In namespaces a wrapper shell reports a signal as 128 + its number.
-  const bySomebody = signal === "SIGKILL" || signal === "SIGTERM" || exitCode === 137 || exitCode === 143;
+  const killedExternally = signal === "SIGKILL" || signal === "SIGTERM" || exitCode === 137 || exitCode === 143;
   const message = `The drill's worker process ended unexpectedly (${how})`;
-  return troubleEntry(run, bySomebody ? "interrupted" : "broken", message);
+  return troubleEntry(run, killedExternally ? "interrupted" : "broken", message);
 }
 
 /** Null unless the ledger differs from what the worker wrote. */
-async function changeOf(ledgerFile: string, run: OverRun): Promise<TroubleEntry | null> {
+async function changeOf(ledgerFile: string, run: EndedRun): Promise<TroubleEntry | null> {
   if ((await digestOf(ledgerFile)) === run.ledgerSha256) return null;
   const message = `${LEDGER_FILE} was changed during the run by something else than the drill, such as a step of the runbook: it proves nothing`;
   return troubleEntry(run, "broken", message);
 }
 
-function troubleEntry(run: OverRun, outcome: TroubleEntry["outcome"], message: string): TroubleEntry {
+function troubleEntry(run: EndedRun, outcome: TroubleEntry["outcome"], message: string): TroubleEntry {
   return { kind: "trouble", atMs: run.nowMs(), outcome, phase: "run", message };
 }
 
-async function residueOf(run: OverRun): Promise<ResidueEntry> {
+async function residueOf(run: EndedRun): Promise<ResidueEntry> {
   const found =
     run.over.kind === "kept" ? { audited: false, processes: [], folders: [] } : await auditResidue(run.runId);
   return { kind: "residue", atMs: run.nowMs(), ...found };

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
 import { judge, lostKeysText, serializeResult, type DrillResult } from "../integrity/index.ts";
 import { ledgerDigest, readLedger, storedAt, type Ledger, type LedgerEntry } from "../ledger/index.ts";
-import { LEDGER_FILE, LOST_KEYS_FILE, RESULT_FILE, writeWhole } from "./run-folder.ts";
+import { LEDGER_FILE, LOST_KEYS_FILE, RESULT_FILE, writeAtomically } from "./run-folder.ts";
 
 /** A judged run. */
 export interface Judged {
@@ -38,14 +38,14 @@ export async function judgeStoredRun(runDir: string): Promise<Judged> {
 /** @throws DrillError `environment` when a run's ledger is not the one that its result.json was made from. */
 export async function refuseChanged(runDir: string): Promise<void> {
   const file = storedAt(join(runDir, LEDGER_FILE));
-  const sha256 = sealOf(runDir);
+  const sha256 = recordedDigest(runDir);
   if (sha256 === null || !existsSync(file) || (await ledgerDigest(file)) === sha256) return;
   const message = `${file} was changed after the run: its SHA-256 is not the one in ${RESULT_FILE} (${sha256}). It proves nothing and is not judged; put the original back.`;
   throw new DrillError("environment", "judge", message);
 }
 
 /** Null where there is no result, or one of an older version. */
-function sealOf(runDir: string): string | null {
+function recordedDigest(runDir: string): string | null {
   try {
     const result = JSON.parse(readFileSync(join(runDir, RESULT_FILE), "utf8")) as Partial<DrillResult>;
     return result.ledgerSha256 ?? null;
@@ -80,5 +80,5 @@ function writeIfChanged(file: string, text: string): void {
   } catch {
     // The file does not exist yet.
   }
-  writeWhole(file, text);
+  writeAtomically(file, text);
 }

@@ -6,18 +6,18 @@ import { longestRecovery } from "./past-runs.ts";
 import type { RunRequest } from "./request.ts";
 import { newSuiteId } from "./run-id.ts";
 import { runOne, type NotStarted, type RunSession } from "./run-one.ts";
-import { sideBySide } from "./side-by-side.ts";
+import { mapConcurrently } from "./map-concurrently.ts";
 
 /** Runs the drills (or one shard), `--jobs` at a time, and judges them as a suite. A scenario name expands to all its cases. */
 export async function runDrills(drills: readonly CatalogueEntry[], session: RunSession): Promise<SuiteResult> {
-  const { command, interrupts, seeds } = session;
+  const { options, interrupts, seeds } = session;
   const startedAt = new Date().toISOString();
-  const own = drills.filter((_, place) => command.shard === undefined || isOfShard(place, command.shard));
+  const own = drills.filter((_, place) => options.shard === undefined || isOfShard(place, options.shard));
   const work = (drill: CatalogueEntry, index: number): Promise<readonly SuiteRun[]> =>
     runDrill(session, drill, index === 0);
   let runs: readonly (readonly SuiteRun[])[];
   try {
-    runs = await sideBySide(own, command.jobs ?? 1, work, () => !interrupts.soft.aborted);
+    runs = await mapConcurrently(own, options.jobs ?? 1, work, () => !interrupts.soft.aborted);
   } catch (error) {
     const [whole] = drills;
     if (!(error instanceof SeveralCases) || whole === undefined) throw error;
@@ -28,10 +28,10 @@ export async function runDrills(drills: readonly CatalogueEntry[], session: RunS
   }
   const asked = {
     drills: drills.map(({ id }) => id),
-    shard: command.shard ?? null,
+    shard: options.shard ?? null,
     versions: versionsOf(session).flatMap((version) => version?.label ?? []),
     seeds: seeds.length,
-    controls: command.controls === true,
+    controls: options.controls === true,
   };
   const { judgeSuite } = await import("../integrity/index.ts");
   const suite = { suiteId: newSuiteId(), startedAt, interrupted: interrupts.soft.aborted, asked };
@@ -41,7 +41,7 @@ export async function runDrills(drills: readonly CatalogueEntry[], session: RunS
 /** Null without `--matrix`. */
 type Version = { readonly label: string; readonly versions: Readonly<Record<string, string>> } | null;
 
-function versionsOf({ command: { matrix, with: others } }: RunSession): readonly Version[] {
+function versionsOf({ options: { matrix, with: others } }: RunSession): readonly Version[] {
   if (matrix === undefined) return [null];
   const { program, versions } = matrix;
   return versions.map((version) => ({ label: `${program} ${version}`, versions: { ...others, [program]: version } }));
@@ -69,16 +69,16 @@ async function runWithSeed(
   session: RunSession,
   wanted: Pick<RunRequest, "drill" | "seed"> & { readonly version: Version; readonly isFirst: boolean },
 ): Promise<readonly SuiteRun[]> {
-  const { command, interrupts } = session;
+  const { options, interrupts } = session;
   // Thousands of seeds would bloat the worker's command line.
-  const { seeds: _seeds, substrate = "process", ...shared } = command;
+  const { seeds: _seeds, substrate = "process", ...shared } = options;
   const { drill, seed, isFirst } = wanted;
   const version = wanted.version?.label ?? null;
   const runs: SuiteRun[] = [];
   let last: DrillResult | null = null;
   const run = async (control: RunRequest["control"], runbookKind: RunRequest["runbookKind"]): Promise<void> => {
-    const observed = control === "none" ? null : longestRecovery(command.out, drill.id);
-    const versions = wanted.version?.versions ?? command.with ?? {};
+    const observed = control === "none" ? null : longestRecovery(options.out, drill.id);
+    const versions = wanted.version?.versions ?? options.with ?? {};
     const request = { ...shared, drill, seed, substrate, control, runbookKind, observed, with: versions };
     const ended = await runOne(session, request, isFirst && runs.length === 0);
     // Imported late to keep startup fast.
@@ -87,31 +87,31 @@ async function runWithSeed(
       runs.push(suiteRun(ended.result, { before: last, problems: [...ended.problems], version }));
       last = ended.result;
     } else {
-      const outcome = interrupts.soft.aborted ? "interrupted" : CAME_TO[ended.code];
+      const outcome = interrupts.soft.aborted ? "interrupted" : OUTCOME_BY_ERROR[ended.code];
       runs.push(runWithout({ drillId: drill.id, version, seed, control, outcome }, ended.message));
     }
   };
-  if (command.control !== undefined) {
-    await run(command.control, "that-must-pass");
+  if (options.control !== undefined) {
+    await run(options.control, "that-must-pass");
     return runs;
   }
   await run("none", "as-written");
-  if (command.keep) return runs;
+  if (options.keep) return runs;
   if (runs[0]?.expectsFailure === true && !interrupts.soft.aborted) await run("none", "that-must-pass");
   // Controls only validate a pass.
-  if (command.controls !== true || runs.some(({ outcome }) => outcome !== "passed")) return runs;
+  if (options.controls !== true || runs.some(({ outcome }) => outcome !== "passed")) return runs;
   const { runWithout } = await import("../integrity/index.ts");
   const { whyNoControl } = await import("./load-scenario.ts");
   for (const control of CONTROLS) {
     if (interrupts.soft.aborted) break;
-    const because = await whyNoControl(drill, control, command.runbook !== undefined);
+    const because = await whyNoControl(drill, control, options.runbook !== undefined);
     if (because === null) await run(control, "that-must-pass");
     else runs.push(runWithout({ drillId: drill.id, version, seed, control, outcome: "skipped" }, because));
   }
   return runs;
 }
 
-const CAME_TO: Readonly<Record<NotStarted["code"], SuiteRun["outcome"]>> = {
+const OUTCOME_BY_ERROR: Readonly<Record<NotStarted["code"], SuiteRun["outcome"]>> = {
   usage: "refused",
   environment: "broken",
   harness: "broken",

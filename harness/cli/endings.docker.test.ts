@@ -10,8 +10,8 @@ import { SUBSTRATES } from "../substrate/index.ts";
 import { labelledInEngine } from "../substrate/docker/engine.ts";
 import { labelledProcesses } from "../substrate/process/labelled-processes.ts";
 
-const footing = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
-const engine = typeof footing === "string" ? null : footing.engine;
+const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
+const engine = typeof hostSupport === "string" ? null : hostSupport.engine;
 
 /** Its members have small disks. */
 const DRILL = "dqlite-disk-full.follower";
@@ -51,27 +51,30 @@ async function leftOf(runId: string): Promise<readonly string[]> {
   ];
 }
 
-describe.skipIf(engine === null)(`a run on containers${typeof footing === "string" ? ` (${footing})` : ""}`, () => {
-  test("that is interrupted leaves nothing", async () => {
-    const { run, runId } = await drilling();
-    await using _run = run;
-    run.kill("SIGINT");
-    expect((await run.ended).exitCode).toBe(130);
-    expect(await leftOf(runId)).toEqual([]);
-  });
+describe.skipIf(engine === null)(
+  `a run on containers${typeof hostSupport === "string" ? ` (${hostSupport})` : ""}`,
+  () => {
+    test("that is interrupted leaves nothing", async () => {
+      const { run, runId } = await drilling();
+      await using _run = run;
+      run.kill("SIGINT");
+      expect((await run.ended).exitCode).toBe(130);
+      expect(await leftOf(runId)).toEqual([]);
+    });
 
-  test("whose front and worker are killed leaves its containers, and `clean` nothing", async () => {
-    const { run, runId } = await drilling();
-    await using _run = run;
-    const workers = labelledProcesses(runId).filter(({ command }) => command.includes("worker.ts"));
-    expect(workers).toHaveLength(1);
-    run.kill("SIGKILL");
-    for (const { pid } of workers) process.kill(pid, "SIGKILL");
-    await run.ended;
-    const names = ["n1", "n2", "n3"].map((name) => `drillbook-${runId}-${name}`);
-    expect(await leftOf(runId)).toEqual(expect.arrayContaining([...names, `drillbook-${runId}`, runId]));
-    await using clean = drillbook("clean", runId);
-    expect((await clean.ended).exitCode).toBe(0);
-    expect(await leftOf(runId)).toEqual([]);
-  });
-});
+    test("whose supervisor and worker are killed leaves its containers, and `clean` nothing", async () => {
+      const { run, runId } = await drilling();
+      await using _run = run;
+      const workers = labelledProcesses(runId).filter(({ command }) => command.includes("worker.ts"));
+      expect(workers).toHaveLength(1);
+      run.kill("SIGKILL");
+      for (const { pid } of workers) process.kill(pid, "SIGKILL");
+      await run.ended;
+      const names = ["n1", "n2", "n3"].map((name) => `drillbook-${runId}-${name}`);
+      expect(await leftOf(runId)).toEqual(expect.arrayContaining([...names, `drillbook-${runId}`, runId]));
+      await using clean = drillbook("clean", runId);
+      expect((await clean.ended).exitCode).toBe(0);
+      expect(await leftOf(runId)).toEqual([]);
+    });
+  },
+);

@@ -76,7 +76,7 @@ test("Ctrl-C once: the drill ends in order, evidence and verdict are there, noth
   expectNothingLeft(runId);
 });
 
-test("the worker is killed: the front removes what it left and the run is interrupted", async () => {
+test("the worker is killed: the supervisor removes what it left and the run is interrupted", async () => {
   const { run, runId } = await drilling();
   await using _run = run;
   kill(runId, (command) => command.includes("worker.ts"));
@@ -88,7 +88,7 @@ test("the worker is killed: the front removes what it left and the run is interr
   expectNothingLeft(runId);
 });
 
-test("the front is killed: the worker ends the drill in order by itself", async () => {
+test("the supervisor is killed: the worker ends the drill in order by itself", async () => {
   const { run, runId } = await drilling();
   await using _run = run;
   run.kill("SIGKILL");

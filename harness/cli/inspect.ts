@@ -77,7 +77,7 @@ function exitCode(stores: readonly StoreReport[], { freshest, contradicts }: Com
 }
 
 /** Per kind and store. `--json` lists all. */
-const MOST_FINDINGS = 10;
+const MAX_FINDINGS = 10;
 
 const WORDS: Readonly<Record<Finding["kind"], string>> = {
   damage: "DAMAGE",
@@ -120,9 +120,9 @@ function findingLines(findings: readonly Finding[]): readonly string[] {
   if (findings.length === 0) return ["  nothing is wrong with what can be checked"];
   return (["damage", "cannot-tell", "note"] as const).flatMap((kind) => {
     const found = findings.filter((finding) => finding.kind === kind);
-    const more = found.length - MOST_FINDINGS;
+    const more = found.length - MAX_FINDINGS;
     return [
-      ...found.slice(0, MOST_FINDINGS).map((one) => `  ${WORDS[kind]}: ${where(one)}${one.what}`),
+      ...found.slice(0, MAX_FINDINGS).map((one) => `  ${WORDS[kind]}: ${where(one)}${one.what}`),
       ...(more > 0 ? [`  ${WORDS[kind]}: ${more} more; --json has all`] : []),
     ];
   });

@@ -139,7 +139,10 @@ function drillFlaw(value: unknown, id: string): string | undefined {
   if (stop !== undefined) return stop;
   if (expected.kind === "failed" && typeof expected.corrected?.runbook !== "string")
     return "is expected to fail and has no corrected runbook: expected `expected.corrected.runbook`";
-  const lacking = lackingFlaw(drill.recoveryPoint as Partial<RecoveryPointPlan>, drill.system as Partial<System>);
+  const lacking = unsupportedFeatureFlaw(
+    drill.recoveryPoint as Partial<RecoveryPointPlan>,
+    drill.system as Partial<System>,
+  );
   if (lacking !== undefined) return lacking;
   if (typeof drill.roles !== "function") return "declares no roles: expected a function that binds them";
   const { k6 } = { ...(drill.load as Partial<Load>) };
@@ -177,7 +180,10 @@ function stopFlaw({ alsoPossible = [], findings = [], kind, stopsAt }: Partial<E
 }
 
 /** Without revisions, writes cannot be ordered against this recovery point. */
-function lackingFlaw({ kind }: Partial<RecoveryPointPlan>, { unsupported }: Partial<System>): string | undefined {
+function unsupportedFeatureFlaw(
+  { kind }: Partial<RecoveryPointPlan>,
+  { unsupported }: Partial<System>,
+): string | undefined {
   const revisions = unsupported?.revisions;
   if (revisions === undefined || kind !== "backup") return undefined;
   return `declares the recovery point ${kind} of a store without revisions (${revisions}): expected everything, nothing, or survivor-commit, whose point is what the survivor itself holds`;

@@ -59,7 +59,7 @@ export type FromWorker =
   /** The drill is over and its ledger is closed: SHA-256, in hex, of what was written to it. */
   | { readonly kind: "closed"; readonly ledgerSha256: string }
   /** After `closed`: the cluster stays up. */
-  | { readonly kind: "kept"; readonly reach: Reach }
+  | { readonly kind: "kept"; readonly reach: ConnectionInfo }
   /** Something failed that the ledger may not show, e.g. because it could not be written. */
   | { readonly kind: "failed"; readonly code: DrillErrorCode; readonly message: string };
 
@@ -88,19 +88,23 @@ export function isShown(entry: LedgerEntry): entry is ShownEntry {
 }
 
 /** How to connect to a cluster left running by `--keep`. */
-interface Reach {
+interface ConnectionInfo {
   readonly nodes: readonly { readonly name: string; readonly clientUrl: string }[];
   /** Command prefix that enters the workstation from the worker's namespaces. */
   readonly workstation: readonly string[];
 }
 
 /** Collects the connection details of a running cluster. */
-export function reachOf({ nodes, workstation }: Cluster): Reach {
+export function connectionInfo({ nodes, workstation }: Cluster): ConnectionInfo {
   return { nodes: nodes.map(({ clientUrl, name }) => ({ name, clientUrl })), workstation: workstation.enter() };
 }
 
 /** Instructions for connecting. `enter` is the command that enters the worker's namespaces, or null if the run is gone. */
-export function reachLines(reach: Reach, enter: readonly string[] | null, runId: string): readonly string[] {
+export function connectionLines(
+  reach: ConnectionInfo,
+  enter: readonly string[] | null,
+  runId: string,
+): readonly string[] {
   if (enter === null) return ["The cluster was to be kept, but its worker has ended."];
   const shell = [...enter, ...reach.workstation, "bash", "--login"];
   return [

@@ -5,7 +5,7 @@ import { OUTCOMES_WORST_FIRST, type Outcome } from "../core/index.ts";
 import type { ObservedRecovery } from "../drill/index.ts";
 import type { DrillResult } from "../integrity/index.ts";
 import { RUNBOOK_KINDS, type RunbookKind } from "../ledger/index.ts";
-import { isRunId, setStamp } from "./run-id.ts";
+import { isRunId, suiteTimestamp } from "./run-id.ts";
 
 /** One earlier run. */
 export interface PastRun {
@@ -65,7 +65,7 @@ export function oldRuns(outDir: string, stamp: string): readonly string[] {
   const drilled = runs.filter(({ control, outcome }) => control === "none" && outcome !== "skipped");
   const stay = new Set([...lastOfEach(drilled), ...lastOfEach(drilled.filter(({ outcome }) => outcome === "passed"))]);
   const old = runs.map(({ runId }) => runId).filter((runId) => runId < stamp && !stay.has(runId));
-  const sets = existsSync(outDir) ? readdirSync(outDir).filter((name) => (setStamp(name) ?? stamp) < stamp) : [];
+  const sets = existsSync(outDir) ? readdirSync(outDir).filter((name) => (suiteTimestamp(name) ?? stamp) < stamp) : [];
   return [...old, ...sets.filter((name) => VERDICTS.some((file) => existsSync(join(outDir, name, file))))];
 }
 

@@ -94,7 +94,7 @@ function look(place: string, named: string): Stats | undefined {
 }
 
 /** Writes a file atomically. On failure the old file stays. */
-export function writeWhole(file: string, text: string): void {
+export function writeAtomically(file: string, text: string): void {
   const half = `${file}.${process.pid}.part`;
   try {
     mkdirSync(dirname(file), { recursive: true });

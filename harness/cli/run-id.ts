@@ -25,7 +25,7 @@ export function isRunId(name: string): boolean {
 }
 
 /** The timestamp in a suite folder's name, or undefined for other names. */
-export function setStamp(name: string): string | undefined {
+export function suiteTimestamp(name: string): string | undefined {
   return /^(?:suite|[a-z0-9]+(?:[.-][a-z0-9]+)*-(?:repeats|matrix))-(\d{8}T\d{6}Z)-[0-9a-f]{4}$/.exec(name)?.[1];
 }
 

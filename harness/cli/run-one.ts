@@ -1,6 +1,6 @@
 /** Runs one drill and prints its progress, verdict and errors. */
 import { DrillError, messageOf, PROGRAM, type DrillErrorCode } from "../core/index.ts";
-import type { Footing, SubstrateKind } from "../substrate/index.ts";
+import type { HostSupport, SubstrateKind } from "../substrate/index.ts";
 import type { FinishedRun } from "./conclude-run.ts";
 import type { Interrupts } from "./interrupts.ts";
 import { isLive, printableLines, type Terminal } from "./terminal.ts";
@@ -10,13 +10,13 @@ import { NeedsContainers, type SkippedRun } from "./skipped-run.ts";
 
 /** What the runs of one command share. */
 export interface RunSession {
-  readonly command: RunOptions;
+  readonly options: RunOptions;
   readonly terminal: Terminal;
   /** Stream for human-readable output: stderr with `--json`. */
   readonly shown: Terminal["stdout"];
   /** Each drill runs once per seed. */
   readonly seeds: readonly number[];
-  readonly footing: (kind: SubstrateKind) => Promise<Footing>;
+  readonly hostSupport: (kind: SubstrateKind) => Promise<HostSupport>;
   readonly interrupts: Interrupts;
   /** The result.json of each run, in the order in which they ended. */
   readonly documents: string[];
@@ -35,14 +35,14 @@ export async function runOne(
   request: RunRequest,
   firstOfAll: boolean,
 ): Promise<FinishedRun | NotStarted> {
-  const { command, interrupts, shown, terminal } = session;
+  const { options, interrupts, shown, terminal } = session;
   const { drill, seed, control, substrate } = request;
   await using progress = openProgress(shown, { show: showing(session) });
   if (firstOfAll) void mentionLeftovers(progress);
   // A heavy import, deferred until the arguments are validated.
-  const { runInWorker } = await import("./front.ts");
+  const { runInWorker } = await import("./supervisor.ts");
   try {
-    const judged = await runInWorker(request, { footing: session.footing(substrate), progress, interrupts });
+    const judged = await runInWorker(request, { hostSupport: session.hostSupport(substrate), progress, interrupts });
     await progress[Symbol.asyncDispose]();
     session.documents.push(judged.resultText);
     await showRun(judged, session);
@@ -50,7 +50,7 @@ export async function runOne(
   } catch (error) {
     await progress[Symbol.asyncDispose]();
     if (!(error instanceof DrillError)) throw error;
-    if (error instanceof NeedsContainers && command.substrate === undefined)
+    if (error instanceof NeedsContainers && options.substrate === undefined)
       return runOne(session, { ...request, substrate: "docker" }, false);
     if (error.code === "skipped")
       await keepSkipped(session, { drillId: drill.id, control, seed, because: error.message });
@@ -60,16 +60,16 @@ export async function runOne(
 }
 
 /** Progress lines of parallel drills would interleave. */
-function showing({ command, shown, terminal }: RunSession): ShownProgress {
-  if ((command.jobs ?? 1) > 1) return "notes";
+function showing({ options, shown, terminal }: RunSession): ShownProgress {
+  if ((options.jobs ?? 1) > 1) return "notes";
   return isLive(shown, terminal.environment) ? "live" : "lines";
 }
 
 /** Reports the skip, so that it is not mistaken for a completed run. */
-async function keepSkipped({ command, shown }: RunSession, skipped: SkippedRun): Promise<void> {
+async function keepSkipped({ options, shown }: RunSession, skipped: SkippedRun): Promise<void> {
   shown.write(`SKIPPED  ${skipped.drillId}: ${printableLines(skipped.because)}\n`);
   const { writeSkipped } = await import("./skipped-run.ts");
-  await writeSkipped(command.out, skipped);
+  await writeSkipped(options.out, skipped);
 }
 
 async function mentionLeftovers(progress: Progress): Promise<void> {

@@ -3,7 +3,7 @@ import { randomInt } from "node:crypto";
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { DrillError, EXIT_USAGE, exitCodeOf } from "../core/index.ts";
-import type { Footing, SubstrateKind } from "../substrate/index.ts";
+import type { HostSupport, SubstrateKind } from "../substrate/index.ts";
 import { knownScenarios, type CatalogueEntry } from "./catalogue.ts";
 import { runDrills } from "./each-drill.ts";
 import { watchInterrupts } from "./interrupts.ts";
@@ -17,33 +17,33 @@ import { writeText, type Terminal } from "./terminal.ts";
  * @returns the exit code of the worst outcome; an interruption is one of them.
  * @throws DrillError `usage` before anything is started.
  */
-export async function run(wanted: readonly string[], command: RunOptions, terminal: Terminal): Promise<number> {
-  refuseTwoVersions(command);
-  const seeds = seedsOf(command);
-  const drills = oneCaseOf(await drillsOf(wanted, command, terminal), command, seeds[0] ?? 0);
-  refuseEmptyShard(command, drills);
+export async function run(wanted: readonly string[], options: RunOptions, terminal: Terminal): Promise<number> {
+  refuseTwoVersions(options);
+  const seeds = seedsOf(options);
+  const drills = oneCaseOf(await drillsOf(wanted, options, terminal), options, seeds[0] ?? 0);
+  refuseEmptyShard(options, drills);
   const paths = {
-    out: resolve(terminal.cwd, command.out),
-    runbook: givenRunbook(command, drills, terminal),
-    load: command.load === undefined ? undefined : resolve(terminal.cwd, command.load),
+    out: resolve(terminal.cwd, options.out),
+    runbook: givenRunbook(options, drills, terminal),
+    load: options.load === undefined ? undefined : resolve(terminal.cwd, options.load),
   };
   // Probes the substrate in the background.
-  const found = new Map<SubstrateKind, Promise<Footing>>();
-  const footing = async (kind: SubstrateKind): Promise<Footing> => {
+  const found = new Map<SubstrateKind, Promise<HostSupport>>();
+  const hostSupport = async (kind: SubstrateKind): Promise<HostSupport> => {
     const finding =
       found.get(kind) ?? import("../substrate/index.ts").then(async ({ SUBSTRATES }) => SUBSTRATES[kind].find());
     found.set(kind, finding);
     return finding;
   };
-  footing(command.substrate ?? "process").catch(() => {}); // each run reports the error
+  hostSupport(options.substrate ?? "process").catch(() => {}); // each run reports the error
   using interrupts = watchInterrupts();
-  const shown = command.json ? terminal.stderr : terminal.stdout;
+  const shown = options.json ? terminal.stderr : terminal.stdout;
   const session: RunSession = {
-    command: { ...command, ...paths },
+    options: { ...options, ...paths },
     terminal,
     shown,
     seeds,
-    footing,
+    hostSupport,
     interrupts,
     documents: [],
   };
@@ -51,13 +51,13 @@ export async function run(wanted: readonly string[], command: RunOptions, termin
   const runs = suite.drills.flatMap((drill) => drill.runs);
   if (runs.length > 0 && runs.every(({ outcome }) => outcome === "refused")) return EXIT_USAGE;
   // A single run needs no suite report.
-  const isAlone = runs.length <= 1 && suite.asked.drills.length === 1 && command.shard === undefined;
+  const isAlone = runs.length <= 1 && suite.asked.drills.length === 1 && options.shard === undefined;
   let [document = ""] = session.documents;
   if (!isAlone) {
     const { showSuite } = await import("./suite-folder.ts");
     document = await showSuite(suite, paths.out, shown, terminal);
   }
-  if (command.json) await writeText(terminal.stdout, document);
+  if (options.json) await writeText(terminal.stdout, document);
   return exitCodeOf(suite.outcome);
 }
 
@@ -71,12 +71,12 @@ function seedsOf({ repeat = 1, seed = randomInt(SEEDS), seeds }: RunOptions): re
 /** Leaves loading a single drill to the worker where possible, to keep startup fast. */
 async function drillsOf(
   wanted: readonly string[],
-  command: RunOptions,
+  options: RunOptions,
   { cwd }: Terminal,
 ): Promise<readonly CatalogueEntry[]> {
-  const isPlain = command.runbook === undefined && command.shard === undefined && command.oneCase !== true;
+  const isPlain = options.runbook === undefined && options.shard === undefined && options.oneCase !== true;
   return selectDrills(wanted, {
-    known: knownScenarios(cwd, command.scenariosDir),
+    known: knownScenarios(cwd, options.scenariosDir),
     cwd,
     expand: !isPlain,
     drillsIn: async (scenarios) => (await import("./read-scenarios.ts")).readScenarios(scenarios),
@@ -100,8 +100,8 @@ function refuseEmptyShard({ shard }: RunOptions, { length }: readonly CatalogueE
 }
 
 /** Validates `--runbook` and returns its absolute path. */
-function givenRunbook(command: RunOptions, drills: readonly CatalogueEntry[], terminal: Terminal): string | undefined {
-  if (command.runbook === undefined) return undefined;
+function givenRunbook(options: RunOptions, drills: readonly CatalogueEntry[], terminal: Terminal): string | undefined {
+  if (options.runbook === undefined) return undefined;
   if (drills.length !== 1) {
     throw new DrillError(
       "usage",
@@ -109,12 +109,12 @@ function givenRunbook(command: RunOptions, drills: readonly CatalogueEntry[], te
       `--runbook gives the runbook of one drill, and ${drills.length} were asked for.`,
     );
   }
-  const file = resolve(terminal.cwd, command.runbook);
+  const file = resolve(terminal.cwd, options.runbook);
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) {
     throw new DrillError(
       "usage",
       "command line",
-      `--runbook ${command.runbook}: there is no such file. Nothing was started.`,
+      `--runbook ${options.runbook}: there is no such file. Nothing was started.`,
     );
   }
   return file;

@@ -6,7 +6,7 @@ import type { ControlPlan } from "../ledger/index.ts";
 import { writeSkippedReports } from "../report/index.ts";
 import type { AbsentCapability } from "../substrate/index.ts";
 import { SKIPPED_FILE } from "./past-runs.ts";
-import { makeRunFolder, writeWhole } from "./run-folder.ts";
+import { makeRunFolder, writeAtomically } from "./run-folder.ts";
 import { newRunId } from "./run-id.ts";
 
 /** A drill that was not run, and why. */
@@ -47,6 +47,6 @@ export function skipUnlessCapable(
 export async function writeSkipped(outDir: string, skipped: SkippedRun): Promise<void> {
   const runId = newRunId(skipped.drillId);
   const { runDir } = makeRunFolder(outDir, runId);
-  writeWhole(join(runDir, SKIPPED_FILE), `${JSON.stringify({ runId, ...skipped }, null, 2)}\n`);
+  writeAtomically(join(runDir, SKIPPED_FILE), `${JSON.stringify({ runId, ...skipped }, null, 2)}\n`);
   await writeSkippedReports(runDir, { runId, ...skipped });
 }

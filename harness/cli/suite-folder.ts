@@ -14,7 +14,7 @@ import {
 import { renderSuiteVerdict, writeSuiteReports } from "../report/index.ts";
 import { judgeStoredRun, refuseChanged, writeAllReports, writeResult, type Judged } from "./conclude.ts";
 import { printableLines, shownFolder, writeText, type Terminal } from "./terminal.ts";
-import { makeRunFolder, SUITE_FILE, writeWhole } from "./run-folder.ts";
+import { makeRunFolder, SUITE_FILE, writeAtomically } from "./run-folder.ts";
 import { newSuiteId } from "./run-id.ts";
 
 /**
@@ -33,7 +33,7 @@ export async function showSuite(
   await writeText(shown, verdictText(suite));
   try {
     const { runDir } = makeRunFolder(outDir, suite.suiteId);
-    writeWhole(join(runDir, SUITE_FILE), document);
+    writeAtomically(join(runDir, SUITE_FILE), document);
     await writeSuiteReports(suite, runDir, parts);
     await writeText(shown, `  report  ${shownFolder(join(runDir, "report.html"), terminal.cwd)}\n`);
   } catch (error) {
@@ -60,7 +60,7 @@ export async function judgeSuiteAgain(
   const document = serializeSuite(suite);
   await writeText(json ? terminal.stderr : terminal.stdout, verdictText(suite));
   try {
-    writeWhole(join(suiteDir, SUITE_FILE), document);
+    writeAtomically(join(suiteDir, SUITE_FILE), document);
   } catch (error) {
     terminal.stderr.write(`${printableLines(messageOf(error))}\nThe verdict stands; only the file is as it was.\n`);
   }
@@ -78,7 +78,7 @@ export async function reportSuiteAgain(suiteDir: string, terminal: Terminal): Pr
     writeResult(runDir, judged);
     await writeAllReports(runDir, judged);
   });
-  writeWhole(join(suiteDir, SUITE_FILE), serializeSuite(suite));
+  writeAtomically(join(suiteDir, SUITE_FILE), serializeSuite(suite));
   await writeSuiteReports(suite, suiteDir, []);
   await writeText(terminal.stdout, verdictText(suite));
   return 0;

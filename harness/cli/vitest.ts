@@ -4,7 +4,7 @@ import { basename, dirname, join } from "node:path";
 import type { TestContext } from "vitest";
 import { DrillError } from "../core/index.ts";
 import type { SuiteDrill } from "../integrity/index.ts";
-import { saysOf } from "../report/index.ts";
+import { outcomeReasons } from "../report/index.ts";
 import { SUBSTRATES } from "../substrate/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 import { runDrills } from "./each-drill.ts";
@@ -47,12 +47,12 @@ export async function runAsTest(
 ): Promise<void> {
   const terminal = processTerminal();
   const session: RunSession = {
-    command: { out: join(terminal.cwd, OUT), keep: false, ...options },
+    options: { out: join(terminal.cwd, OUT), keep: false, ...options },
     terminal,
     // Vitest's reporters own stdout.
     shown: terminal.stderr,
     seeds: [randomInt(2 ** 32)],
-    footing: async (kind) => SUBSTRATES[kind].find(),
+    hostSupport: async (kind) => SUBSTRATES[kind].find(),
     interrupts: { soft: signal, hard: new AbortController().signal, [Symbol.dispose]: () => {} },
     documents: [],
   };
@@ -61,15 +61,15 @@ export async function runAsTest(
   onTestFinished(async () => void (await Promise.allSettled([running])), 0);
   const [ended] = (await running).drills;
   if (ended === undefined) throw new DrillError("interrupted", "run", "the drill was not begun");
-  if (ended.outcome === "skipped") skip(saysOf(ended).join(" "));
-  if (ended.outcome !== "passed" || signal.aborted) throw notGreen(ended);
+  if (ended.outcome === "skipped") skip(outcomeReasons(ended).join(" "));
+  if (ended.outcome !== "passed" || signal.aborted) throw testFailure(ended);
 }
 
-function notGreen(ended: SuiteDrill): Error {
+function testFailure(ended: SuiteDrill): Error {
   const reports = ended.runs.flatMap(({ runId }) =>
     runId === null ? [] : [`report: ${join(OUT, runId, "report.html")}`],
   );
-  const error = new Error([...saysOf(ended), ...reports].map(printableLines).join("\n"));
+  const error = new Error([...outcomeReasons(ended), ...reports].map(printableLines).join("\n"));
   error.name = reports.length === 0 ? "NOT RUN" : ended.outcome.toUpperCase();
   // The stack would point here instead of at the failure.
   error.stack = "";

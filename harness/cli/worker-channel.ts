@@ -6,7 +6,7 @@ import type { FromWorker, Start, ToWorker } from "./messages.ts";
 const ORPHAN_LIMIT_MS = 30_000;
 
 /** The worker's handle on its supervisor. */
-export interface Front {
+export interface Supervisor {
   /** Aborts on an interrupt message, a disconnect or a signal. */
   readonly ending: AbortController;
   /** Resolves on `start`. Rejects if the run aborts first. */
@@ -14,29 +14,29 @@ export interface Front {
   /** Sends a message, if still connected. */
   say(message: FromWorker): Promise<void>;
   /** After this call a disconnect no longer aborts the run. */
-  mayGo(): void;
+  allowDisconnect(): void;
   isThere(): boolean;
 }
 
 /** Installs the IPC and signal handlers. */
-export function listenToFront(): Front {
+export function connectToSupervisor(): Supervisor {
   const ending = new AbortController();
   const started = Promise.withResolvers<Start>();
   const abort = (why: string): void => ending.abort(new DrillError("interrupted", "run", why));
-  let mayGo = false;
+  let allowDisconnect = false;
   process.on("message", (message: ToWorker) => {
     if (message.kind === "start") started.resolve(message);
     else abort("the run was told to end");
   });
   process.on("disconnect", () => {
-    if (mayGo) return;
+    if (allowDisconnect) return;
     abort("the command that started the run is gone");
     setTimeout(() => process.exit(3), ORPHAN_LIMIT_MS).unref();
   });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
     process.on(signal, () => abort(`the run's worker was told to end (${signal})`));
   }
-  // The front may be gone and its pipes with it.
+  // The supervisor may be gone and its pipes with it.
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
   return {
     ending,
@@ -46,7 +46,7 @@ export function listenToFront(): Front {
         if (process.send === undefined || !process.connected) resolve();
         else process.send(message, undefined, {}, () => resolve());
       }),
-    mayGo: () => void (mayGo = true),
+    allowDisconnect: () => void (allowDisconnect = true),
     isThere: () => process.connected,
   };
 }

@@ -32,27 +32,27 @@ import type { Cluster } from "../system/index.ts";
 import type { ResolvedProgram } from "../tools/index.ts";
 import { SeveralCases } from "./catalogue.ts";
 import { requireDisks } from "./disks.ts";
-import { isShown, reachOf, type FromWorker, type Start } from "./messages.ts";
+import { isShown, connectionInfo, type FromWorker, type Start } from "./messages.ts";
 import { prepare, type Prepared } from "./prepare.ts";
 import type { WorkerRequest } from "./request.ts";
 import { EVIDENCE_FOLDER, LEDGER_FILE } from "./run-folder.ts";
 import { NeedsContainers, skipUnlessCapable } from "./skipped-run.ts";
 import { drillbookVersion } from "./version.ts";
-import { listenToFront, rejection, type Front } from "./worker-channel.ts";
+import { connectToSupervisor, rejection, type Supervisor } from "./worker-channel.ts";
 
 /** The required free space covers a second of writes. */
 const DISKS_EVERY_MS = 1_000;
 
 async function work(): Promise<never> {
   const request = JSON.parse(process.argv[2] ?? "{}") as WorkerRequest;
-  const front = listenToFront();
+  const supervisor = connectToSupervisor();
   raiseHarnessPriority();
   try {
     const prepared = await prepare(request);
     const { drill, load, runbookKind, runbook } = prepared;
     const absentOf = (kind: SubstrateKind): readonly AbsentCapability[] => SUBSTRATES[kind].here().absentCapabilities;
     skipUnlessCapable(drill, absentOf(request.substrate), absentOf("docker"));
-    await front.say({
+    await supervisor.say({
       kind: "ready",
       programs: ["sshd", ...drill.system.programs, ...(load === null ? [] : ["k6"])],
       load,
@@ -70,17 +70,19 @@ async function work(): Promise<never> {
               isChosen(step, drill.reading ?? null) ? [{ id: step.id, line: step.line }] : [],
             ),
     });
-    const start = await front.start;
+    const start = await supervisor.start;
     try {
-      await runWithLedger({ ...prepared, ...start, request, front });
+      await runWithLedger({ ...prepared, ...start, request, supervisor });
     } catch (error) {
-      await front.say({ kind: "failed", ...told(error) });
+      await supervisor.say({ kind: "failed", ...errorPayload(error) });
     }
     // An orphaned worker must unregister itself. Leftovers can still be found by label.
-    if (!front.isThere()) await unregisterRun(request.runId);
+    if (!supervisor.isThere()) await unregisterRun(request.runId);
   } catch (error) {
-    await front.say(
-      error instanceof SeveralCases ? { kind: "cases", drillIds: error.drillIds } : { kind: "refused", ...told(error) },
+    await supervisor.say(
+      error instanceof SeveralCases
+        ? { kind: "cases", drillIds: error.drillIds }
+        : { kind: "refused", ...errorPayload(error) },
     );
   }
   process.exit(0);
@@ -88,11 +90,11 @@ async function work(): Promise<never> {
 
 interface WorkerRun extends Omit<Prepared, "load">, Start {
   readonly request: WorkerRequest;
-  readonly front: Front;
+  readonly supervisor: Supervisor;
 }
 
 async function runWithLedger(started: WorkerRun): Promise<void> {
-  const { request, drill, front, image, load, runbookKind, programs, runbook } = started;
+  const { request, drill, supervisor, image, load, runbookKind, programs, runbook } = started;
   const { rate, reaction, runId, runDir, seed } = request;
   const settings = settingsOf(drill, {
     ...(rate === undefined ? {} : { writesPerSecond: rate }),
@@ -109,7 +111,7 @@ async function runWithLedger(started: WorkerRun): Promise<void> {
     runId,
     clock: systemClock(baseInstantNs),
     random: seededRandom(seed),
-    signal: front.ending.signal,
+    signal: supervisor.ending.signal,
     workDir: workDirOf(runId),
     evidenceDir,
   };
@@ -129,31 +131,31 @@ async function runWithLedger(started: WorkerRun): Promise<void> {
     environment: environmentRecord(started, where),
   });
   using ledger = closableLedger(secrets, join(runDir, LEDGER_FILE), header);
-  await front.say({ kind: "began", baseInstantNs: String(baseInstantNs) });
+  await supervisor.say({ kind: "began", baseInstantNs: String(baseInstantNs) });
   using _shown = ledger.subscribe((entry) => {
     if (isShown(entry))
-      void front.say({ kind: "entry", entry: entry.kind === "step" ? { ...entry, outputTail: "" } : entry });
+      void supervisor.say({ kind: "entry", entry: entry.kind === "step" ? { ...entry, outputTail: "" } : entry });
   });
-  endOnDefect(front, (message) =>
+  abortOnUncaughtError(supervisor, (message) =>
     ledger.record({ kind: "trouble", atMs: run.clock.nowMs(), outcome: "broken", phase: "run", message }),
   );
 
   // An error here reaches the uncaught-exception handler, which ends the run.
   const watchingDisks = setInterval(() => {
-    if (!front.ending.signal.aborted) requireDisks(runDir, "toGoOn");
+    if (!supervisor.ending.signal.aborted) requireDisks(runDir, "toGoOn");
   }, DISKS_EVERY_MS);
 
   const closeLedger = async (): Promise<void> => {
     clearInterval(watchingDisks);
     ledger.close();
-    await front.say({ kind: "closed", ledgerSha256: ledger.digest() });
+    await supervisor.say({ kind: "closed", ledgerSha256: ledger.digest() });
   };
   const keep = async (cluster: Cluster): Promise<void> => {
     ledger.record({ kind: "end", atMs: run.clock.nowMs() });
     await closeLedger();
-    front.mayGo();
-    await front.say({ kind: "kept", reach: reachOf(cluster) });
-    await rejection(front.ending.signal).catch(() => {});
+    supervisor.allowDisconnect();
+    await supervisor.say({ kind: "kept", reach: connectionInfo(cluster) });
+    await rejection(supervisor.ending.signal).catch(() => {});
   };
   await runDrill(drill, {
     run,
@@ -196,7 +198,7 @@ function closableLedger(
 }
 
 /** An uncaught error must mark the run as broken and still allow teardown. */
-function endOnDefect(front: Front, recordTrouble: (message: string) => void): void {
+function abortOnUncaughtError(supervisor: Supervisor, recordTrouble: (message: string) => void): void {
   const onDefect = (error: unknown): void => {
     process.stderr.write(`${stackOf(error)}\n`);
     const isEnvironment = error instanceof DrillError && error.code === "environment";
@@ -205,13 +207,13 @@ function endOnDefect(front: Front, recordTrouble: (message: string) => void): vo
     } catch {
       // The ledger is unwritable. The supervisor still saves stderr.
     }
-    front.ending.abort(new DrillError("harness", "run", messageOf(error), { cause: error }));
+    supervisor.ending.abort(new DrillError("harness", "run", messageOf(error), { cause: error }));
   };
   process.on("uncaughtException", onDefect);
   process.on("unhandledRejection", onDefect);
 }
 
-function told(thrown: unknown): Omit<Extract<FromWorker, { readonly kind: "refused" }>, "kind"> {
+function errorPayload(thrown: unknown): Omit<Extract<FromWorker, { readonly kind: "refused" }>, "kind"> {
   const error = firstOf(thrown);
   return error instanceof DrillError
     ? {

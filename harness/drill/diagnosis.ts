@@ -6,12 +6,12 @@ import type { Cluster, RoleBinder, RoleBinding } from "../system/index.ts";
 import { WORKLOAD_PREFIX } from "../workload/index.ts";
 import { rolesOf } from "./control-plan.ts";
 import type { Stage } from "./stage.ts";
-import { closeViewsOf, withHashes } from "./views.ts";
+import { viewsWithStoredData, withHashes } from "./views.ts";
 
 /** Binds the preparation's roles on the healthy cluster. */
 export async function diagnoseForPreparation(stage: Stage): Promise<readonly RoleBinding[]> {
   const { drill, ledger, run } = stage;
-  const views = await closeViewsOf(stage);
+  const views = await viewsWithStoredData(stage);
   ledger.record({ kind: "diagnosis", atMs: run.clock.nowMs(), part: "preparation", views });
   const bindings = drill.preparation === null ? [] : bindRoles(drill.preparation, views);
   for (const binding of bindings) {
@@ -58,7 +58,7 @@ export async function pointAt(
 /** Records each member's status and data hash. */
 async function look({ ledger, run, settings }: Stage, cluster: Cluster): Promise<readonly MemberView[]> {
   const asked = { cluster, settings };
-  const views = await withHashes(asked, await closeViewsOf(asked));
+  const views = await withHashes(asked, await viewsWithStoredData(asked));
   ledger.record({ kind: "diagnosis", atMs: run.clock.nowMs(), part: "recovery", views });
   return views;
 }

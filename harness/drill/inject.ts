@@ -1,7 +1,7 @@
 /** The fault phase: arm, probe, inject, probe again. */
 import type { Lasting, OldData } from "../fault/index.ts";
 import { faultOf } from "./control-plan.ts";
-import { closeViewsOf } from "./views.ts";
+import { viewsWithStoredData } from "./views.ts";
 import type { Stage } from "./stage.ts";
 
 /** Disposing releases the fault's resources. */
@@ -22,7 +22,7 @@ export async function injectFault(stage: Stage): Promise<InjectedFault> {
   const { cluster, drill, ledger, plan, run } = stage;
   const fault = faultOf(drill, plan.control);
   await using lifting = new AsyncDisposableStack();
-  const views = await closeViewsOf(stage);
+  const views = await viewsWithStoredData(stage);
   const { electionTimeoutMs } = drill.system;
   const armed = lifting.use(
     await fault.arm({ cluster, electionTimeoutMs, run, recorder: ledger, feed: ledger, views }),

@@ -4,13 +4,13 @@ import type { ClusterNode } from "../system/index.ts";
 import type { Stage } from "./stage.ts";
 
 /** The resolution of line times. One poll of three members takes about 1 ms. */
-const LOOK_EVERY_MS = 500;
+const POLL_EVERY_MS = 500;
 
 /** Rate limit for cluster id mismatch entries. */
-export const UNLIKE_PEERS_EVERY_MS = 5000;
+export const ID_MISMATCH_EVERY_MS = 5000;
 
 /** Per recorded line. The evidence folder has the full log. */
-const MOST_CHARACTERS = 1000;
+const MAX_CHARACTERS = 1000;
 
 /** Tails every member's log. Disposing polls once more and records the range covered. Read errors are recorded, never thrown. */
 export function watchLogs(stage: Pick<Stage, "cluster" | "ledger" | "run">): AsyncDisposable {
@@ -22,7 +22,7 @@ export function watchLogs(stage: Pick<Stage, "cluster" | "ledger" | "run">): Asy
   const looking = (async (): Promise<void> => {
     while (!signal.aborted) {
       await look();
-      await run.clock.sleep(LOOK_EVERY_MS, signal).catch(() => undefined);
+      await run.clock.sleep(POLL_EVERY_MS, signal).catch(() => undefined);
     }
     await look();
     for (const log of logs) log.end();
@@ -71,7 +71,7 @@ function followedLog(
     const text = Buffer.from(line, "latin1").toString("utf8");
     const atMs = run.clock.nowMs();
     const clusterId = cluster.clusterUnlikePeers?.(text) ?? null;
-    if (clusterId !== null && atMs - unlikePeersAtMs >= UNLIKE_PEERS_EVERY_MS) {
+    if (clusterId !== null && atMs - unlikePeersAtMs >= ID_MISMATCH_EVERY_MS) {
       unlikePeersAtMs = atMs;
       ledger.record({ kind: "unlike-peers", atMs, node: node.name, clusterId });
     }
@@ -81,7 +81,7 @@ function followedLog(
       atMs,
       notBeforeMs,
       ...of,
-      line: text.slice(0, MOST_CHARACTERS),
+      line: text.slice(0, MAX_CHARACTERS),
     });
   };
   return {

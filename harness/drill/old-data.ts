@@ -10,11 +10,11 @@ import { enterPhase, type Stage } from "./stage.ts";
 import { viewsOf } from "./views.ts";
 
 /** A rejected etcd member exits within 2 s. An accepted one joins within two election timeouts. */
-const WATCH_BESIDE_ELECTION_MS = 6000;
-const LOOK_EVERY_MS = 500;
+const OBSERVE_MARGIN_MS = 6000;
+const POLL_EVERY_MS = 500;
 const OPERATION_TIMEOUT_MS = 1000;
-const MOST_REFUSALS = 3;
-const MOST_CHARACTERS = 1000;
+const MAX_REFUSALS = 3;
+const MAX_CHARACTERS = 1000;
 
 /** The data to start, or why there is none. */
 export type OldDataTrial = OldData | { readonly kind: "none"; readonly because: string };
@@ -46,14 +46,14 @@ async function end(stage: Stage, started: StartedOldData): Promise<void> {
 async function watch(stage: Stage, { fenced, started }: StartedTrial): Promise<void> {
   const { drill, ledger, run } = stage;
   const nodes = [...started.map(({ node }) => node), ...fenced];
-  const untilMs = run.clock.nowMs() + 2 * drill.system.electionTimeoutMs + WATCH_BESIDE_ELECTION_MS;
+  const untilMs = run.clock.nowMs() + 2 * drill.system.electionTimeoutMs + OBSERVE_MARGIN_MS;
   for (let open = nodes.length > 0; open && run.clock.nowMs() < untilMs;) {
-    await run.clock.sleep(LOOK_EVERY_MS, run.signal);
+    await run.clock.sleep(POLL_EVERY_MS, run.signal);
     const running = started.filter(({ node, process }) => node.machine.isRunning(process));
     const sentAtMs = run.clock.nowMs();
     const [views, through] = await Promise.all([
       viewsOf(stage),
-      Promise.all(nodes.map(async (node) => useThrough(stage, node))),
+      Promise.all(nodes.map(async (node) => writeAndRead(stage, node))),
     ]);
     ledger.record({ kind: "old-data-look", atMs: run.clock.nowMs(), sentAtMs, views, through });
     const serving = new Set(through.filter(({ write }) => write === "acknowledged").map(({ node }) => node));
@@ -62,7 +62,7 @@ async function watch(stage: Stage, { fenced, started }: StartedTrial): Promise<v
 }
 
 /** Writes and reads through this member only. */
-async function useThrough({ cluster, run }: Stage, { name }: ClusterNode): Promise<OldDataAttempt> {
+async function writeAndRead({ cluster, run }: Stage, { name }: ClusterNode): Promise<OldDataAttempt> {
   const open = cluster.openMemberClient ?? cluster.openClient;
   await using client = open(name, { timeoutMs: OPERATION_TIMEOUT_MS });
   const key = `drillbook/old-data/${name}`;
@@ -86,8 +86,8 @@ async function refusalsIn(
     .toString("utf8")
     .split("\n")
     .filter((line) => drill.system.oldDataRefusals.some((words) => line.includes(words)))
-    .slice(0, MOST_REFUSALS)
-    .map((line) => line.slice(0, MOST_CHARACTERS));
+    .slice(0, MAX_REFUSALS)
+    .map((line) => line.slice(0, MAX_CHARACTERS));
 }
 
 // Old data starts either in place of a recovered member, or on powered-off machines that boot together.

@@ -9,7 +9,7 @@ import type { Drill } from "./drill.ts";
 import type { RunDrillOptions } from "./run-drill.ts";
 
 /** One round per subcommand level, then one for the flags. */
-const MOST_ROUNDS = 8;
+const MAX_ROUNDS = 8;
 
 /**
  * Checks the commands and records the answers.
@@ -50,7 +50,7 @@ export async function askPrograms(
 ): Promise<readonly LedgerEntry[]> {
   const programs = Object.entries(commandLines.programs).map(([name, style]) => ({ name, style }));
   const said: LedgerEntry[] = [{ kind: "runbook-commands", atMs: nowMs(), programs, ...read }];
-  for (let round = 0; round < MOST_ROUNDS; round++) {
+  for (let round = 0; round < MAX_ROUNDS; round++) {
     const { questions } = knownCommands(said);
     if (questions.length === 0) break;
     const answers = questions.map(async ({ program, asked }): Promise<ProgramSaidEntry> => {

@@ -4,7 +4,7 @@ import { basename } from "node:path";
 import type { Stage } from "./stage.ts";
 
 /** A sample reads about 40 /proc files in about 1 ms. */
-const LOOK_EVERY_MS = 1000;
+const POLL_EVERY_MS = 1000;
 
 /** Samples every process started from now on. Disposing takes a last sample. */
 export function watchProcessorWait({ ledger, run }: Pick<Stage, "ledger" | "run">): AsyncDisposable {
@@ -16,7 +16,7 @@ export function watchProcessorWait({ ledger, run }: Pick<Stage, "ledger" | "run"
   const listening = ledger.subscribe((entry) => {
     if (entry.kind !== "process") return;
     const member = `${entry.node}/${entry.process}`;
-    if (entry.event === "started") running.set(member, idsHere(entry.pid, basename(entry.command?.[0] ?? "")));
+    if (entry.event === "started") running.set(member, hostPids(entry.pid, basename(entry.command?.[0] ?? "")));
     if (entry.event === "exited") running.delete(member);
   });
   const look = (): void => {
@@ -34,7 +34,7 @@ export function watchProcessorWait({ ledger, run }: Pick<Stage, "ledger" | "run"
   };
   const looking = (async (): Promise<void> => {
     while (!signal.aborted) {
-      await run.clock.sleep(LOOK_EVERY_MS, signal).catch(() => undefined);
+      await run.clock.sleep(POLL_EVERY_MS, signal).catch(() => undefined);
       look();
     }
   })();
@@ -55,7 +55,7 @@ interface Waits {
 }
 
 /** Maps to host PIDs. A process in a nested Docker engine is recorded with its namespaced PID. */
-function idsHere(pid: number, program: string): readonly number[] {
+function hostPids(pid: number, program: string): readonly number[] {
   // The kernel keeps 15 characters of a name.
   const isProgram = (id: number): boolean => readFrom(`${id}/comm`).trim() === program.slice(0, 15);
   if (isProgram(pid)) return [pid];

@@ -93,12 +93,12 @@ async function awaitProbes(stage: Stage, members: readonly ClusterNode[]): Promi
 export const DELIVER_WITHIN_MS = 2000;
 
 /** Margin, so that the last acknowledged write is also due. */
-const BEYOND_MS = 100;
+const DELIVERY_MARGIN_MS = 100;
 
 /** Closes the watches once the last write is due. The workload must have stopped. */
 export async function endWatches(stage: Stage, watchers: Watchers): Promise<void> {
   const { run } = stage;
   enterPhase(stage, "watches");
-  await run.clock.sleep(DELIVER_WITHIN_MS + BEYOND_MS, run.signal);
+  await run.clock.sleep(DELIVER_WITHIN_MS + DELIVERY_MARGIN_MS, run.signal);
   await watchers.stop();
 }

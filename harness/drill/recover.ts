@@ -62,7 +62,7 @@ async function recover(stage: Stage, { runbook, subject, named }: Following): Pr
 const NOTHING: AsyncDisposable = { [Symbol.asyncDispose]: async () => Promise.resolve() };
 
 /** Far below a recovery time. */
-const LOOK_EVERY_MS = 1000;
+const POLL_EVERY_MS = 1000;
 
 /** Keeps restarting stopped members, like systemd or a kubelet. */
 function keepEverythingStarted(stage: Stage): AsyncDisposable {
@@ -80,7 +80,7 @@ function keepEverythingStarted(stage: Stage): AsyncDisposable {
   const keeping = (async (): Promise<void> => {
     while (!signal.aborted) {
       await look();
-      await run.clock.sleep(LOOK_EVERY_MS, signal).catch(() => undefined);
+      await run.clock.sleep(POLL_EVERY_MS, signal).catch(() => undefined);
     }
   })();
   return {

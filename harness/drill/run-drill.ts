@@ -47,7 +47,7 @@ export interface RunDrillOptions {
 export async function runDrill(drill: Drill, options: RunDrillOptions): Promise<void> {
   const { run, ledger } = options;
   try {
-    await goThrough(drill, options);
+    await runPhases(drill, options);
   } catch (error) {
     for (const one of inOrder(error)) {
       const interrupted = run.signal.aborted || (one instanceof DrillError && one.code === "interrupted");
@@ -70,7 +70,7 @@ function oldDataTrial(oldData: OldData | null, { keep }: RunDrillOptions): OldDa
   return oldData ?? { kind: "none", because: "the fault leaves no data of a lost member" };
 }
 
-async function goThrough(drill: Drill, options: RunDrillOptions): Promise<void> {
+async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> {
   const { run, ledger, programs, settings, control, runbook } = options;
   const plan = judgementPlan(drill, options);
 

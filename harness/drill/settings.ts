@@ -37,7 +37,7 @@ export const DEFAULT_SETTINGS: DrillSettings = {
 };
 
 /** These scale with the election timeout. The defaults assume etcd's 1 s. */
-const WITH_ELECTIONS = [
+const SCALED_BY_ELECTION_TIMEOUT = [
   "steadyWithinMs",
   "unavailableForMs",
   "detectWithinMs",
@@ -48,7 +48,9 @@ const WITH_ELECTIONS = [
 /** Merges settings in rising precedence: defaults, system, scenario, command line. */
 export function settingsOf(drill: Drill, overrides: Partial<DrillSettings> = {}): DrillSettings {
   const { electionTimeoutMs, settings } = drill.system;
-  const waits = WITH_ELECTIONS.map((wait) => [wait, (DEFAULT_SETTINGS[wait] * electionTimeoutMs) / 1000] as const);
+  const waits = SCALED_BY_ELECTION_TIMEOUT.map(
+    (wait) => [wait, (DEFAULT_SETTINGS[wait] * electionTimeoutMs) / 1000] as const,
+  );
   const declared = { ...DEFAULT_SETTINGS, ...Object.fromEntries(waits), ...settings, ...drill.settings };
   return { ...declared, ...lighter(declared, overrides.writesPerSecond), ...overrides };
 }

@@ -10,7 +10,7 @@ import { enterPhase, type Stage } from "./stage.ts";
 const WRITE_WITHIN_MS = 30_000;
 const WRITE_EVERY_MS = 100;
 const OPERATION_TIMEOUT_MS = 1000;
-const MOST_CHARACTERS = 1000;
+const MAX_CHARACTERS = 1000;
 
 /** Runs and records the upgrade, if the plan checks it. */
 export async function tryUpgrade(stage: Stage, isKept: boolean): Promise<void> {
@@ -34,7 +34,7 @@ export async function tryUpgrade(stage: Stage, isKept: boolean): Promise<void> {
     if (!(await startNext(name))) return note(`the runbook has moved ${name} to another version already`);
   const writes = await Promise.all(members.map(async (one) => firstWrite(stage, one)));
   const fates = members.map(async (one, index) =>
-    fateOf(stage, one, writes[index] ?? "unknown", logs[index]?.length ?? 0),
+    awaitServiceExit(stage, one, writes[index] ?? "unknown", logs[index]?.length ?? 0),
   );
   note(null, await Promise.all(fates));
 }
@@ -50,7 +50,7 @@ async function firstWrite({ cluster, run }: Stage, { machine, name, process }: C
   }
 }
 
-async function fateOf(
+async function awaitServiceExit(
   { cluster }: Stage,
   { machine, name, process }: ClusterNode,
   write: OperationOutcome,
@@ -62,6 +62,6 @@ async function fateOf(
     node: name,
     write,
     stillRuns: machine.isRunning(process),
-    fatalLine: fatalLine?.slice(0, MOST_CHARACTERS) ?? null,
+    fatalLine: fatalLine?.slice(0, MAX_CHARACTERS) ?? null,
   };
 }

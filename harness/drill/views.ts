@@ -14,7 +14,7 @@ export async function viewsOf(
 }
 
 /** Like `viewsOf`, but also inspects the data folders of stores that report little. */
-export async function closeViewsOf(stage: Pick<Stage, "cluster" | "settings">): Promise<readonly MemberView[]> {
+export async function viewsWithStoredData(stage: Pick<Stage, "cluster" | "settings">): Promise<readonly MemberView[]> {
   return viewsOf(stage, { withStored: true });
 }
 

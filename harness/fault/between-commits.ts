@@ -16,7 +16,7 @@ import { failed, killAll, onWorkstation, signalAll } from "./steps.ts";
  * Acknowledged puts missing from every database file. The workload overwrites about half its keys within 30 s, which hides a
  * loss. With 20 puts, all are hidden in one run per million.
  */
-const PUTS_AT_STAKE = 20;
+const UNFLUSHED_PUTS = 20;
 
 /** A round takes some two seconds. */
 const MET_WITHIN_MS = 60_000;
@@ -32,7 +32,7 @@ const SETTLES_WITHIN_MS = 20;
 
 /** Requests queued during the pause complete at once. */
 const PUTS_WITHIN_MS = 1000;
-const LOOK_EVERY_MS = 5;
+const POLL_EVERY_MS = 5;
 
 const TIMEOUT_MS = 500;
 /** Outside the workload's keys. */
@@ -59,20 +59,20 @@ export async function killBetweenCommits(
 ): Promise<void> {
   const { run } = options;
   for (const untilMs = run.clock.nowMs() + MET_WITHIN_MS; run.clock.nowMs() < untilMs;) {
-    await untilCalm(members, options);
-    if (await standBetweenCommits(members, options)) {
+    await drainBacklog(members, options);
+    if (await pauseBetweenCommits(members, options)) {
       await killAll(members);
       return;
     }
     await signalAll(members, "SIGCONT");
   }
   throw failed(
-    `within ${formatMs(MET_WITHIN_MS)} there was no instant at which ${PUTS_AT_STAKE} acknowledged puts were in no database file: the members commit too often, or the machine is too busy`,
+    `within ${formatMs(MET_WITHIN_MS)} there was no instant at which ${UNFLUSHED_PUTS} acknowledged puts were in no database file: the members commit too often, or the machine is too busy`,
   );
 }
 
 /** Pauses all members. Returns whether they stopped between commits. */
-async function standBetweenCommits(members: readonly ClusterNode[], options: BetweenCommitsOptions): Promise<boolean> {
+async function pauseBetweenCommits(members: readonly ClusterNode[], options: BetweenCommitsOptions): Promise<boolean> {
   const { clock, signal } = options.run;
   await signalAll(members, "SIGSTOP");
   const quiet: Quiet[] = [];
@@ -119,8 +119,8 @@ async function acknowledgedBeyond(
   }
   const held = quiet.reduce((greatest, { revision }) => (revision > greatest ? revision : greatest), first.revision);
   for (const untilMs = run.clock.nowMs() + PUTS_WITHIN_MS; run.clock.nowMs() < untilMs;) {
-    if (clients.putsBeyond(held) >= PUTS_AT_STAKE) return true;
-    await run.clock.sleep(LOOK_EVERY_MS, run.signal);
+    if (clients.putsBeyond(held) >= UNFLUSHED_PUTS) return true;
+    await run.clock.sleep(POLL_EVERY_MS, run.signal);
   }
   return false;
 }
@@ -136,7 +136,7 @@ const CALM_TIMEOUT_MS = 1000;
  * Waits for the backlog to drain: several fast writes in a row through each member.
  * @throws DrillError `environment` on timeout.
  */
-async function untilCalm(
+async function drainBacklog(
   members: readonly ClusterNode[],
   { cluster, run }: Pick<FaultContext, "cluster" | "run">,
 ): Promise<void> {

@@ -28,7 +28,7 @@ export function clientWrites({ feed }: Pick<FaultContext, "feed">): ClientWrites
   };
 }
 
-const LOOK_EVERY_MS = 50;
+const POLL_EVERY_MS = 50;
 /** The writes take 10 to 20 s, plus a possible election. */
 const WRITTEN_WITHIN_MS = 60_000;
 
@@ -45,7 +45,7 @@ export async function untilClientsWrote(
   while (clients.areThere && clients.putsSentSince(sinceMs) < puts) {
     if (clock.nowMs() - sinceMs > WRITTEN_WITHIN_MS)
       throw tooSlow(`${clients.putsSentSince(sinceMs)} of ${puts} writes of the clients`);
-    await clock.sleep(LOOK_EVERY_MS, signal);
+    await clock.sleep(POLL_EVERY_MS, signal);
   }
 }
 
@@ -80,7 +80,7 @@ export async function fillStore(
     if (attempt?.outcome === "acknowledged") written++;
     else {
       turn++;
-      await run.clock.sleep(LOOK_EVERY_MS, run.signal);
+      await run.clock.sleep(POLL_EVERY_MS, run.signal);
     }
   }
 }

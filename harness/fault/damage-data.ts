@@ -226,7 +226,7 @@ interface PlantedValue {
 
 /** etcd writes the database every 100 ms or 10,000 writes (server/storage/backend, defaultBatchInterval). */
 const IN_DATABASE_WITHIN_MS = 5000;
-const LOOK_EVERY_MS = 50;
+const POLL_EVERY_MS = 50;
 const WRITE_TIMEOUT_MS = 1000;
 
 /**
@@ -261,6 +261,6 @@ async function inFile(node: ClusterNode, text: string, { clock, signal }: FaultC
   const untilMs = clock.nowMs() + IN_DATABASE_WITHIN_MS;
   while (!(await readFile(file)).includes(text)) {
     if (clock.nowMs() > untilMs) throw failed(`${file} did not hold the value that was written to ${node.name}`);
-    await clock.sleep(LOOK_EVERY_MS, signal);
+    await clock.sleep(POLL_EVERY_MS, signal);
   }
 }

@@ -16,7 +16,7 @@ import {
   storeFilesOf,
   storeFolderOf,
   undoneByCopy,
-  type CutByEach,
+  type MemberSpecificFile,
   type DamageParts,
   type StoreDamage,
   type StoreFile,
@@ -67,7 +67,7 @@ export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
     inject: async ({ files, node, nodes }, context) => {
       const others = nodes.filter((one) => one !== node);
       const undone = async (): Promise<string | null> =>
-        outlastsCopy ? undoneByCopy(file as CutByEach, node, others) : null;
+        outlastsCopy ? undoneByCopy(file as MemberSpecificFile, node, others) : null;
       if (takesMany) await writeBefore(nodes, undone, context);
       await Promise.all(nodes.map(async (one) => endMember(one, endsBy, context)));
       const still = await undone();

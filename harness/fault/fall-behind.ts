@@ -4,7 +4,7 @@ import { clientWrites, FILLER, FILLER_KEY, fillStore, untilClientsWrote } from "
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
 import { processesGone } from "./probes.ts";
 import { endMember, type Ending } from "./steps.ts";
-import { chooseTarget, leadsItself, membersOf, viewsOf } from "./targets.ts";
+import { chooseTarget, claimsLeadership, membersOf, viewsOf } from "./targets.ts";
 
 export interface FallBehindOptions {
   readonly behind: "leader" | "a-follower";
@@ -66,6 +66,6 @@ export function fallBehind({ behind, endsBy, missed, othersEndBy }: FallBehindOp
 /** Stopping the leader last prevents a leadership transfer. */
 async function leaderLast(nodes: readonly ClusterNode[], context: FaultContext): Promise<readonly ClusterNode[]> {
   const views = await viewsOf(nodes, context, { timeoutMs: VIEW_TIMEOUT_MS });
-  const leading = new Set(views.filter(leadsItself).map(({ node }) => node));
+  const leading = new Set(views.filter(claimsLeadership).map(({ node }) => node));
   return nodes.toSorted((a, b) => Number(leading.has(a.name)) - Number(leading.has(b.name)));
 }

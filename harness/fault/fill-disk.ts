@@ -68,13 +68,13 @@ function ballastOf(node: ClusterNode): string {
 }
 
 /** Filling a larger disk could harm the host. */
-const MOST_BYTES = 1024 ** 3;
+const MAX_BYTES = 1024 ** 3;
 
 /** @throws DrillError `harness` when the data folder does not lie on a small disk of the node's own. */
 async function assertSmallDisk(node: ClusterNode): Promise<void> {
   const folder = folderOf(node);
   const [home, own, room] = await Promise.all([stat(node.machine.disk), stat(folder), statfs(folder)]);
-  if (home.dev !== own.dev && room.blocks * room.bsize <= MOST_BYTES) return;
+  if (home.dev !== own.dev && room.blocks * room.bsize <= MAX_BYTES) return;
   const message = `${folder} of ${node.name} is on no small disk of its own, and is not filled`;
   throw new DrillError("harness", "fault", message);
 }

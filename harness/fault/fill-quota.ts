@@ -9,7 +9,7 @@ import { viewsOf } from "./targets.ts";
 /** Few keys, so that the database fills with history, as it does without compaction. */
 const KEYS = 4;
 /** 512 MiB. A larger quota takes too long to fill. */
-const MOST_PUTS = 1024;
+const MAX_PUTS = 1024;
 /** The alarm goes through raft: a follower on a slow machine may apply it a little later. */
 const TOLD_WITHIN_MS = 2000;
 
@@ -23,7 +23,7 @@ export function fillQuota(): Fault {
       nodes.map(({ name }) => `${name}: fills the database to its quota (keys below drillbook/fill/)`),
     inject: async ({ nodes }, { cluster, run }) => {
       await using client = cluster.openClient(nodes[0]?.name ?? "", { timeoutMs: LARGE_VALUE_WITHIN_MS });
-      for (let put = 0; put < MOST_PUTS; put++) {
+      for (let put = 0; put < MAX_PUTS; put++) {
         run.signal.throwIfAborted();
         const { outcome, reason } = await putLargeValue(client, put % KEYS);
         if (reason === "no-space") return;
@@ -31,7 +31,7 @@ export function fillQuota(): Fault {
           throw failed(`the database could not be filled: write ${put + 1} ended with ${reason}`);
       }
       throw failed(
-        `the database took ${MOST_PUTS} values of ${LARGE_VALUE_BYTES} bytes: give the members a smaller --quota-backend-bytes`,
+        `the database took ${MAX_PUTS} values of ${LARGE_VALUE_BYTES} bytes: give the members a smaller --quota-backend-bytes`,
       );
     },
     symptoms: {

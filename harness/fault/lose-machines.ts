@@ -3,7 +3,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { ClusterNode } from "../system/index.ts";
 import { defineFault, type FaultDefinition, type Probe, type Fault } from "./define-fault.ts";
-import { connectionTaken, engineListsNone, isThere, processGone } from "./probes.ts";
+import { acceptsConnection, engineListsNone, isThere, processGone } from "./probes.ts";
 import { killAll } from "./steps.ts";
 import { chooseTargets, effectOn, type ChosenTargets, type Targets } from "./targets.ts";
 
@@ -63,7 +63,7 @@ function allOf(isSo: (node: ClusterNode) => Promise<boolean | null>): Probe<Chos
 const GONE: FaultDefinition<ChosenTargets>["symptoms"] = {
   "target-processes-are-gone": allOf(async (node) => (await processGone(node)).seen),
   "nobody-listens-at-the-targets": allOf(async ({ clientUrl, peerUrl }) => {
-    const taken = await Promise.all([clientUrl, peerUrl].map(connectionTaken));
+    const taken = await Promise.all([clientUrl, peerUrl].map(acceptsConnection));
     return taken.includes(true) ? false : taken.includes(null) ? null : true;
   }),
 };

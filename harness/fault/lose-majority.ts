@@ -194,7 +194,7 @@ function folderOf({ dataDir, machine }: ClusterNode): string {
  * Must exceed the 512 messages that can wait in the paused member's sockets (`maxInflightMsgs` in server/etcdserver/raft.go). A
  * much larger backlog would stall it for seconds.
  */
-const GONE_ON_BY = 700n;
+const LAG_ENTRIES = 700n;
 
 /** Takes 3 s with the workload, 7 s with probes only. */
 const HANGS_AT_MOST_MS = 30_000;
@@ -234,7 +234,7 @@ export function leftBehind(
         // A failed query is neither progress nor a baseline.
         if (appliedIndex === null) continue;
         from ??= BigInt(appliedIndex);
-        if (BigInt(appliedIndex) - from >= GONE_ON_BY) break;
+        if (BigInt(appliedIndex) - from >= LAG_ENTRIES) break;
       }
       await write("while it hangs");
     },

@@ -18,7 +18,7 @@ const DOWN_MS = 1500;
 const STRETCH_MS = 1000;
 
 const SETTLES_LATE_MS = 13_000;
-const LOOK_EVERY_MS = 50;
+const POLL_EVERY_MS = 50;
 const VIEW_TIMEOUT_MS = 500;
 
 /** Kills every member in seeded random order, then restarts all. */
@@ -60,7 +60,7 @@ async function settled(left: readonly ClusterNode[], context: FaultContext): Pro
   while (run.clock.nowMs() < untilMs) {
     const views = await viewsOf(left, context, { timeoutMs: VIEW_TIMEOUT_MS });
     if (views.every((view) => view.answered && view.memberId !== null) && agree(views, hasQuorum)) return;
-    await run.clock.sleep(LOOK_EVERY_MS, run.signal);
+    await run.clock.sleep(POLL_EVERY_MS, run.signal);
   }
 }
 

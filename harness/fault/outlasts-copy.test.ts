@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { ClusterNode } from "../system/index.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
-import { undoneByCopy, type CutByEach } from "./store-damage.ts";
+import { undoneByCopy, type MemberSpecificFile } from "./store-damage.ts";
 
 let dir: string;
 beforeEach(async () => void (dir = await mkdtemp(join(tmpdir(), "drillbook-copy-"))));
@@ -16,7 +16,7 @@ const [FIRST, LAST, NEXT] = [
   "0000000000000601-0000000000000900",
 ];
 
-async function ends(file: CutByEach, ...folders: readonly (readonly string[])[]): Promise<string | null> {
+async function ends(file: MemberSpecificFile, ...folders: readonly (readonly string[])[]): Promise<string | null> {
   const cluster = fakeCluster({
     nodes: folders.map((_, at) => `n${at + 1}`),
     machine: (node) => ({ disk: join(dir, node) }),
@@ -30,7 +30,7 @@ async function ends(file: CutByEach, ...folders: readonly (readonly string[])[])
   return undoneByCopy(file, own, others);
 }
 
-test.each<[string, CutByEach, readonly (readonly string[])[], string | null]>([
+test.each<[string, MemberSpecificFile, readonly (readonly string[])[], string | null]>([
   ["a segment that nobody else has stays", "last-closed-segment", [[FIRST, LAST], [FIRST], []], null],
   [
     "one of the same name takes its place",

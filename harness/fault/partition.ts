@@ -38,7 +38,7 @@ const EFFECTS: Readonly<Record<PartitionManner, string>> = {
 /** Cuts members off from all others. The harness and the workstation reach everybody as before. */
 export function partition({ lasts, manner, targets }: PartitionOptions): Fault {
   const how = manner === "refuse" ? "refuse" : "drop";
-  const surroundings = oncePerObservation(lookAround);
+  const surroundings = oncePerObservation(probeConnectivity);
   const noConnection =
     (isOf: (from: ClusterNode, to: ClusterNode, nodes: readonly ClusterNode[]) => boolean): Probe<Partition> =>
     async ({ nodes }, context) =>
@@ -101,7 +101,7 @@ function cutsOf(
 }
 
 /** What one node saw: whom it could connect to, and the addresses from which a connection was half open. */
-interface Surroundings {
+interface Connectivity {
   readonly node: ClusterNode;
   readonly reached: readonly ClusterNode[];
   readonly halfOpenFrom: readonly string[];
@@ -123,7 +123,10 @@ const LOOK_AFTER_S = 0.3;
 const BLOCK_WITHIN_MS = 5000;
 
 /** On each node, connects to all peers in parallel and reads the TCP table meanwhile. */
-async function lookAround({ cluster: { nodes }, run: { signal } }: ProbeContext): Promise<readonly Surroundings[]> {
+async function probeConnectivity({
+  cluster: { nodes },
+  run: { signal },
+}: ProbeContext): Promise<readonly Connectivity[]> {
   return Promise.all(
     nodes.map(async (node) => {
       const attempts = nodes
@@ -154,7 +157,7 @@ function halfOpenPeer(line: string): readonly string[] {
 
 /** Seen when none of the connections that were tried was made. */
 function connections(
-  seen: readonly Surroundings[],
+  seen: readonly Connectivity[],
   isOf: (from: ClusterNode, to: ClusterNode) => boolean,
 ): Observation {
   const made = seen.flatMap(({ node, reached }) =>
@@ -164,7 +167,7 @@ function connections(
 }
 
 /** Seen when every node that cannot reply has a half-open connection. */
-function halfOpen(deaf: readonly Surroundings[]): Observation {
+function halfOpen(deaf: readonly Connectivity[]): Observation {
   return {
     seen: deaf.length > 0 && deaf.every(({ halfOpenFrom }) => halfOpenFrom.length > 0),
     detail: deaf

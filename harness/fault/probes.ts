@@ -105,7 +105,7 @@ export function isThere(path: string): boolean {
 const CONNECT_WITHIN_MS = 2000;
 
 /** Whether the port accepts a connection. Null if undecided at the timeout. */
-export async function connectionTaken(url: string): Promise<boolean | null> {
+export async function acceptsConnection(url: string): Promise<boolean | null> {
   const { hostname, port } = new URL(url);
   const { promise, resolve } = Promise.withResolvers<boolean | null>();
   const socket = connect({ host: hostname, port: Number(port), timeout: CONNECT_WITHIN_MS });
@@ -122,7 +122,7 @@ export const NOBODY_LISTENS: Readonly<Record<string, Probe<{ readonly nodes: rea
 };
 
 async function nobodyAt(urls: readonly string[]): Promise<Observation> {
-  const taken = await Promise.all(urls.map(connectionTaken));
+  const taken = await Promise.all(urls.map(acceptsConnection));
   const listening = urls.filter((_url, index) => taken[index] === true);
   const silent = urls.filter((_url, index) => taken[index] === null);
   if (listening.length > 0) return { seen: false, detail: `a connection was taken at ${listening.join(", ")}` };

@@ -10,7 +10,7 @@ import { killBetweenCommits } from "./between-commits.ts";
 import { clientWrites } from "./client-writes.ts";
 import { defineFault, type Observation, type Probe, type FaultContext, type Fault } from "./define-fault.ts";
 import { databaseOf } from "./member-files.ts";
-import { connectionTaken, eventually } from "./probes.ts";
+import { acceptsConnection, eventually } from "./probes.ts";
 import { memberIdOf, removeMember } from "./remove-member.ts";
 import { ENDS_BY_ITSELF_WITHIN_MS, endsByItself, failed, startAll } from "./steps.ts";
 import type { ChosenTargets } from "./targets.ts";
@@ -72,12 +72,12 @@ export function removedThenRestarted({ othersPanic, remove }: RemovedThenRestart
     symptoms: {
       "removed-member-does-not-listen": async ({ removed: { clientUrl, name } }, context) =>
         eventually(context, SEEN_WITHIN_MS, async () => {
-          const isTaken = await connectionTaken(clientUrl);
+          const isTaken = await acceptsConnection(clientUrl);
           if (isTaken === null) return { seen: null, detail: `${name} neither takes connections nor refuses them` };
           return { seen: !isTaken, detail: `${name} ${isTaken ? "takes" : "refuses"} connections` };
         }),
-      "others-apply-the-removal-again": saidAfterRestart(REMOVALS),
-      ...(othersPanic && { "others-end-with-the-panic": saidAfterRestart([PANIC]) }),
+      "others-apply-the-removal-again": loggedAfterRestart(REMOVALS),
+      ...(othersPanic && { "others-end-with-the-panic": loggedAfterRestart([PANIC]) }),
     },
   });
 }
@@ -87,7 +87,7 @@ export function removedThenRestarted({ othersPanic, remove }: RemovedThenRestart
  * 50`.
  */
 const TAKEN_WITHIN_MS = 120_000;
-const LOOK_EVERY_MS = 200;
+const POLL_EVERY_MS = 200;
 
 /**
  * Waits until each of the members has taken one more snapshot of its raft log.
@@ -99,7 +99,7 @@ async function untilNextSnapshots(nodes: readonly ClusterNode[], { run }: FaultC
   while ((await lastSnapshots(nodes)).some((name, index) => name === before[index])) {
     if (run.clock.nowMs() >= untilMs)
       throw new DrillError("harness", "fault", "the members take no raft snapshots: lower --snapshot-count");
-    await run.clock.sleep(LOOK_EVERY_MS, run.signal);
+    await run.clock.sleep(POLL_EVERY_MS, run.signal);
   }
 }
 
@@ -128,7 +128,7 @@ const REMOVALS: readonly string[] = [PANIC, "removed remote peer", "skipped remo
 const SEEN_WITHIN_MS = 6000;
 
 /** Seen when each of the others was started again, and has written one of these to its log since its first start was over. */
-function saidAfterRestart(words: readonly string[]): Probe<RemovedAndOthers> {
+function loggedAfterRestart(words: readonly string[]): Probe<RemovedAndOthers> {
   const look = async ({ machine, name, process }: ClusterNode): Promise<Observation> => {
     const starts = (await processLog(machine, process)).toString("utf8").split(STARTING);
     const said = words.find((one) => starts.slice(2).some((text) => text.includes(one)));

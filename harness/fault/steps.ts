@@ -54,7 +54,7 @@ export async function startAll(nodes: readonly ClusterNode[]): Promise<void> {
 /** A corrupt member exits within 1 s, a removed one at its next election (1 to 2 s). A busy host takes many times longer. */
 export const ENDS_BY_ITSELF_WITHIN_MS = 15_000;
 
-const LOOK_EVERY_MS = 100;
+const POLL_EVERY_MS = 100;
 
 /** Polls instead of awaiting `exited`, so that an interrupted run does not wait for it. @returns whether it has ended. */
 export async function endsByItself(
@@ -63,7 +63,7 @@ export async function endsByItself(
 ): Promise<boolean> {
   for (const untilMs = clock.nowMs() + ENDS_BY_ITSELF_WITHIN_MS; machine.isRunning(process);) {
     if (clock.nowMs() >= untilMs) return false;
-    await clock.sleep(LOOK_EVERY_MS, signal);
+    await clock.sleep(POLL_EVERY_MS, signal);
   }
   return true;
 }

@@ -93,7 +93,7 @@ async function lastOf(file: StoreFile, node: ClusterNode): Promise<string | unde
 }
 
 /** Files that can survive a copy. Open segments and metadata files have the same names on all members. */
-export type CutByEach = Exclude<StoreFile, "open-segment" | "metadata">;
+export type MemberSpecificFile = Exclude<StoreFile, "open-segment" | "metadata">;
 
 /**
  * Returns why unpacking another member's folder over this one's would take away the damage to its last file of this kind, or null if the file would
@@ -102,7 +102,7 @@ export type CutByEach = Exclude<StoreFile, "open-segment" | "metadata">;
  * and of those the one of the latest time (canonical/raft src/uv_snapshot.c, uvSnapshotCompare).
  */
 export async function undoneByCopy(
-  file: CutByEach,
+  file: MemberSpecificFile,
   node: ClusterNode,
   others: readonly ClusterNode[],
 ): Promise<string | null> {

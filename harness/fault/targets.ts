@@ -103,13 +103,13 @@ export async function assertStillFits(
   if (role === undefined) return;
   const { node, word } = role;
   const view = await cluster.view(node.name, { timeoutMs: VIEW_TIMEOUT_MS });
-  if (view.answered && leadsItself(view) === (word === "leader")) return;
+  if (view.answered && claimsLeadership(view) === (word === "leader")) return;
   const message = `${node.name} was chosen as ${word} and is that no more right before the injection; nothing was touched. Run the drill again.`;
   throw new DrillError("environment", "fault", message);
 }
 
 /** Whether the member reports itself as leader. */
-export function leadsItself({ answered, leaderId, memberId }: MemberView): boolean {
+export function claimsLeadership({ answered, leaderId, memberId }: MemberView): boolean {
   return answered && memberId !== null && memberId === leaderId;
 }
 
@@ -154,7 +154,7 @@ function candidatesOf(word: TargetWord, members: readonly MemberView[]): Candida
 
 /** The leader that all members agree on. */
 function leaderAmong(members: readonly MemberView[], what: string): MemberView {
-  const leader = members.find(leadsItself);
+  const leader = members.find(claimsLeadership);
   if (leader !== undefined && members.every(({ leaderId }) => leaderId === leader.leaderId)) return leader;
   const said = members.map(({ leaderId, node }) => `${node}: ${leaderId ?? "no leader"}`).join(", ");
   const message = `${what} is to be the leader, but the members do not agree on one (${said}); arm the fault in steady state`;

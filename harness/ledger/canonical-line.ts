@@ -139,7 +139,7 @@ type Read<T> = (cursor: Cursor) => T | undefined;
 const [QUOTE, DOT, ZERO, NINE, BACKSLASH] = [0x22, 0x2e, 0x30, 0x39, 0x5c];
 
 /** Interns recent short strings: client and node names, keys and revisions. */
-const LATELY = Array.from({ length: 8192 }, () => "");
+const RECENT_STRINGS = Array.from({ length: 8192 }, () => "");
 /** Strings this long are mostly hashes, which rarely repeat. */
 const LONG = 32;
 
@@ -162,10 +162,10 @@ function readText(cursor: Cursor): string | undefined {
 function interned(bytes: Buffer, begin: number, end: number): string {
   let mix = 0;
   for (let at = begin; at < end; at++) mix = (Math.imul(mix, 31) + (bytes[at] ?? 0)) | 0;
-  const slot = mix & (LATELY.length - 1);
-  const before = LATELY[slot] ?? "";
+  const slot = mix & (RECENT_STRINGS.length - 1);
+  const before = RECENT_STRINGS[slot] ?? "";
   if (isThere(before, bytes, begin, end)) return before;
-  return (LATELY[slot] = bytes.toString("latin1", begin, end));
+  return (RECENT_STRINGS[slot] = bytes.toString("latin1", begin, end));
 }
 
 function isThere(value: string, bytes: Buffer, begin: number, end: number): boolean {

@@ -1,5 +1,4 @@
 /** The ledger: an append-only record of everything seen and done, and what it declares about how to judge it. */
-export { announcedChanges, FRONT_MATTER, isOfShard, type Shard } from "./plan.ts";
 export {
   appendToLedger,
   feedOfSecondCluster,

@@ -23,7 +23,7 @@ export interface WriteBucket {
 /** Widths that read well. */
 const WIDTHS_MS = [100, 200, 250, 500, 1000, 2000, 5000, 10_000, 20_000, 30_000, 60_000] as const;
 /** More would be narrower than a pixel or two of the chart. */
-const MOST_BUCKETS = 120;
+const MAX_BUCKETS = 120;
 
 /** Which writes to look at. */
 export interface SeriesSpan {
@@ -81,7 +81,7 @@ function buckets(writes: readonly Write[], tickMs: number, untilMs: number): rea
   const lastMs = writes.reduce((last, one) => Math.max(last, one.scheduledAtMs), -Infinity);
   const endMs = Math.min(lastMs + tickMs, untilMs);
   const widthMs =
-    WIDTHS_MS.find((width) => (endMs - startMs) / width <= MOST_BUCKETS) ?? (endMs - startMs) / MOST_BUCKETS;
+    WIDTHS_MS.find((width) => (endMs - startMs) / width <= MAX_BUCKETS) ?? (endMs - startMs) / MAX_BUCKETS;
   const count = Math.max(1, Math.floor((endMs - startMs) / widthMs));
   const sorted: Write[][] = Array.from({ length: count }, () => []);
   for (const one of writes) sorted[Math.min(count - 1, Math.floor((one.scheduledAtMs - startMs) / widthMs))]?.push(one);

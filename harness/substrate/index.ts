@@ -2,7 +2,7 @@
 export type * from "./substrate.ts";
 export { engineEnvironment, makeRunNetwork, RUN_LABEL, tellEngine, type EngineAddress } from "./docker/engine.ts";
 export { cleanLogs, readLogFrom } from "./process/process-log.ts";
-export { SUBSTRATES, type Footing, type OpenOptions, type Prepared } from "./kinds.ts";
+export { SUBSTRATES, type HostSupport, type OpenOptions, type Prepared } from "./kinds.ts";
 export { absentInNamespaces, isolationCommand, type WorkerIsolation } from "./process/isolation.ts";
 export { tryMachine } from "./process/try-machine.ts";
 export { controlGroup } from "./machine/group.ts";

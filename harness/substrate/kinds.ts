@@ -9,7 +9,7 @@ import { openProcessSubstrate } from "./process/open.ts";
 import type { Substrate, SubstrateKind } from "./substrate.ts";
 
 /** What the host provides for a substrate. */
-export interface Footing {
+export interface HostSupport {
   /** How workers are isolated from the host. */
   readonly isolation: WorkerIsolation;
   /** The Docker engine that its nodes are in; null: none is needed. */
@@ -30,14 +30,14 @@ export interface KindOfSubstrate {
    * Probes the host.
    * @throws DrillError `skipped`, with the fix, if the substrate is unavailable.
    */
-  readonly find: () => Promise<Footing>;
+  readonly find: () => Promise<HostSupport>;
   /** This worker's isolation and missing capabilities. */
   readonly here: () => Pick<Substrate, "absentCapabilities"> & Pick<EnvironmentRecord, "isolation">;
   readonly open: (options: OpenOptions) => Promise<Substrate>;
 }
 
 /** Options for opening a substrate. */
-export interface OpenOptions extends SubstrateOptions, Pick<Footing, "engine">, Prepared {}
+export interface OpenOptions extends SubstrateOptions, Pick<HostSupport, "engine">, Prepared {}
 
 interface Preparing {
   /** Whether machines are to have engines of their own (`NodeOptions.ownEngine`). */

@@ -1,6 +1,5 @@
 /**
- * The bash program behind a kept shell: reads blocks, runs each in its own top-level context, says how each ended.
- * Not its business: who starts bash and where (process/, later docker), time-outs, and what the caller makes of a status.
+ * The bash program behind a persistent shell: reads blocks, runs each at top level and reports its exit status.
  *
  * What "stops at the first failing command" means, exactly:
  *

@@ -1,4 +1,4 @@
-/** The variables by which a runbook names the nodes of its roles. */
+/** Roles for any system: their environment variables, and binding by node name. */
 import type { ClusterNode, RoleBinder, RoleBinding } from "./cluster.ts";
 
 /** A role's variable; the group is its prefix. */

@@ -89,7 +89,7 @@ function resultOf(step: StepEntry): Element {
 /** The runbook's elements, in which `draw` has drawn each block of code. */
 function rendered(markdown: string, draw: (code: Code) => Element): readonly ElementContent[] {
   const blocks = new Map<number, Code>();
-  // Front matter would render as a heading. Keep the line count, since blocks are identified by line.
+  // Supervisor matter would render as a heading. Keep the line count, since blocks are identified by line.
   const text = markdown.replace(FRONT_MATTER, (frontMatter) => frontMatter.replaceAll(/.+/g, ""));
   const tree = toHast(fromMarkdown(text), {
     handlers: {

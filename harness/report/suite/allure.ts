@@ -6,7 +6,7 @@ import { md5 } from "allure-js-commons/sdk/reporter";
 import type { SuiteDrill, SuiteResult } from "../../integrity/index.ts";
 import { ALLURE_FOLDER, allureVerdict, writeAllure } from "../allure.ts";
 import { OUTCOME_MEANING } from "../words.ts";
-import { nameOf, saysOf } from "./suite.ts";
+import { nameOf, outcomeReasons } from "./suite.ts";
 
 /**
  * Writes them into the suite's folder, which lies beside those of its runs and, where it was merged, of its parts.
@@ -45,7 +45,7 @@ function drillTest(drill: SuiteDrill, found: readonly TestResult[]): TestResult 
   const name = nameOf(drill);
   const verdict = allureVerdict({ id: runs[0]?.runId ?? name, name }, outcome, [
     OUTCOME_MEANING[outcome],
-    ...saysOf(drill),
+    ...outcomeReasons(drill),
   ]);
   if (first === undefined) return verdict;
   const { attachments, labels, parameters, steps } = first;

@@ -5,7 +5,7 @@ import type { SuiteDrill, SuiteResult } from "../../integrity/index.ts";
 import { renderDocument } from "../html/document.ts";
 import { note, outcomeChip, section, table, type Cell } from "../html/parts.ts";
 import { countRange, MACHINE_TIME, OUTCOME_MEANING } from "../words.ts";
-import { headline, nameOf, runLine, saysOf, timeOf } from "./suite.ts";
+import { headline, nameOf, runLine, outcomeReasons, timeOf } from "./suite.ts";
 
 /** The whole document. The same result gives the same bytes. */
 export function renderSuitePage(suite: SuiteResult): string {
@@ -36,7 +36,7 @@ function row(drill: SuiteDrill): readonly Cell[] {
     outcomeChip(drill.outcome),
     timeOf(drill),
     countRange(drill.lostWrites),
-    lines([drill.runs[0]?.proves ?? "", ...saysOf(drill)]),
+    lines([drill.runs[0]?.proves ?? "", ...outcomeReasons(drill)]),
     lines(runs),
   ];
 }

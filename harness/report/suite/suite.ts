@@ -30,7 +30,7 @@ export function runLine({ control, expectsFailure, outcome, runbook, seed }: Sui
 }
 
 /** The reasons for a drill's outcome. */
-export function saysOf({ because, runs }: SuiteDrill): readonly string[] {
+export function outcomeReasons({ because, runs }: SuiteDrill): readonly string[] {
   const ofRuns = runs.flatMap((run) =>
     [...run.says, ...run.problems].map((one) => (runs.length === 1 ? one : `${runLine(run)}: ${one}`)),
   );
@@ -55,7 +55,7 @@ export function renderSuiteVerdict(suite: SuiteResult): string {
     `${suite.outcome.toUpperCase()}  ${headline(suite)}`,
     ...suite.drills.flatMap((drill) => [
       `  ${nameOf(drill).padEnd(width)}  ${drill.outcome.padEnd(12)}  ${drill.outcome === "skipped" ? "" : timeOf(drill)}`.trimEnd(),
-      ...saysOf(drill).map((one) => `    ${one}`),
+      ...outcomeReasons(drill).map((one) => `    ${one}`),
     ]),
     "",
   ].join("\n");
@@ -76,7 +76,7 @@ export function renderSuiteSummary(suite: SuiteResult): string {
     ...table(["drill", "outcome", "recovery time", "lost writes", "what a pass proves"], rows),
     "",
     ...suite.drills.flatMap((drill) => {
-      const says = saysOf(drill).map((one) => `  - ${escaped(one)}`);
+      const says = outcomeReasons(drill).map((one) => `  - ${escaped(one)}`);
       return says.length === 0 ? [] : [`- **${drill.outcome}** ${escaped(nameOf(drill))}`, ...says];
     }),
     "",
@@ -89,7 +89,7 @@ export function renderSuiteJunit({ drills, suiteId }: SuiteResult): string {
   const suite = report.testSuite().name("drillbook").property("suite", visibleLine(suiteId));
   for (const drill of drills) {
     const summary = `recovery time ${timeOf(drill)}; lost writes ${countRange(drill.lostWrites)}`;
-    const details = [...drill.runs.map(runLine), ...saysOf(drill)];
+    const details = [...drill.runs.map(runLine), ...outcomeReasons(drill)];
     const verdict = { name: nameOf(drill), outcome: drill.outcome, summary, details };
     addCase(suite, "drillbook", verdict, drill.recovery.medianMs?.high ?? null);
   }

@@ -7,12 +7,13 @@ import { labelledProcesses, showProcess } from "../process/labelled-processes.ts
 import { SUBSTRATES } from "../kinds.ts";
 import { labelledInEngine, type InEngine } from "./engine.ts";
 
-const footing = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
-const here = typeof footing === "string" ? null : footing.engine;
+const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
+const here = typeof hostSupport === "string" ? null : hostSupport.engine;
 const image =
-  typeof footing === "string"
+  typeof hostSupport === "string"
     ? null
-    : (await footing.prepare({ progress: () => {}, signal: new AbortController().signal, ownEngines: false })).image;
+    : (await hostSupport.prepare({ progress: () => {}, signal: new AbortController().signal, ownEngines: false }))
+        .image;
 
 async function inEngine(runId: string): Promise<InEngine> {
   if (here === null) throw new Error("no engine");
@@ -25,18 +26,21 @@ const under: SubstrateUnderTest = {
   processesOf: (runId) => labelledProcesses(runId).map(showProcess),
 };
 
-describe.skipIf(typeof footing === "string")(`containers${typeof footing === "string" ? ` (${footing})` : ""}`, () => {
-  describeSubstrate(under);
+describe.skipIf(typeof hostSupport === "string")(
+  `containers${typeof hostSupport === "string" ? ` (${hostSupport})` : ""}`,
+  () => {
+    describeSubstrate(under);
 
-  it("leave nothing in the engine, and nothing of another run is touched", async () => {
-    await withNode(under, async (_node, other) => {
-      let runId = "";
-      await withNode(under, async (_one, scratch) => {
-        ({ runId } = scratch.run);
-        expect((await inEngine(runId)).networks).toEqual([`drillbook-${runId}`]);
+    it("leave nothing in the engine, and nothing of another run is touched", async () => {
+      await withNode(under, async (_node, other) => {
+        let runId = "";
+        await withNode(under, async (_one, scratch) => {
+          ({ runId } = scratch.run);
+          expect((await inEngine(runId)).networks).toEqual([`drillbook-${runId}`]);
+        });
+        expect(await inEngine(runId)).toEqual({ containers: [], networks: [] });
+        expect((await inEngine(other.run.runId)).containers).toHaveLength(1);
       });
-      expect(await inEngine(runId)).toEqual({ containers: [], networks: [] });
-      expect((await inEngine(other.run.runId)).containers).toHaveLength(1);
     });
-  });
-});
+  },
+);

@@ -6,10 +6,10 @@ import { SUBSTRATES } from "../kinds.ts";
 import { labelledProcesses, showProcess } from "../process/labelled-processes.ts";
 import { tellEngine } from "./engine.ts";
 
-const footing = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
-const here = typeof footing === "string" ? null : footing.engine;
+const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
+const here = typeof hostSupport === "string" ? null : hostSupport.engine;
 const preparing = { progress: () => {}, signal: new AbortController().signal, ownEngines: true };
-const image = typeof footing === "string" ? null : (await footing.prepare(preparing)).image;
+const image = typeof hostSupport === "string" ? null : (await hostSupport.prepare(preparing)).image;
 
 const under: SubstrateUnderTest = {
   name: "machines with engines",
@@ -28,8 +28,8 @@ until curl --silent http://127.0.0.1:8080/page; do sleep 0.1; done
 cat /var/lib/own/file
 docker ps --format '{{.Names}}'`;
 
-describe.skipIf(typeof footing === "string")(
-  `machines with engines${typeof footing === "string" ? ` (${footing})` : ""}`,
+describe.skipIf(typeof hostSupport === "string")(
+  `machines with engines${typeof hostSupport === "string" ? ` (${hostSupport})` : ""}`,
   () => {
     it("run containers that have the machine's folders and address, and go with the machine", () =>
       withNode(under, async (plain, _scratch, substrate) => {

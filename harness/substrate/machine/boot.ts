@@ -114,7 +114,7 @@ fi
 exec unshare --user --mount --uts --ipc --net bash --noprofile --norc -c "until read -r _ </proc/1/uid_map; do :; done$start" init "$name" "$label" "$only_root"
 `;
 
-const LOOK_EVERY_MS = 5;
+const POLL_EVERY_MS = 5;
 
 /** A machine that runs. Disposing switches it off: all its processes are gone. */
 export interface BootedMachine extends AsyncDisposable {
@@ -157,7 +157,7 @@ export async function bootMachine(options: BootOptions): Promise<BootedMachine> 
   }
   keeper.stdin.end("\n");
   // systemd accepts commands from then on.
-  while (!existsSync(`/proc/${init}/root/run/systemd/private`)) await delay(LOOK_EVERY_MS);
+  while (!existsSync(`/proc/${init}/root/run/systemd/private`)) await delay(POLL_EVERY_MS);
   const own = identityOf(init) ?? { pid: init, startTime: "" };
   return {
     init,

@@ -32,7 +32,7 @@ const BOOTED = {
 };
 
 /** Whether a service belongs to the operating system, and not to what runs on it. */
-export function isOfTheSystem(service: string): boolean {
+export function isSystemService(service: string): boolean {
   return /^(systemd-.*|ssh|sessions|docker)$/.test(service);
 }
 
@@ -85,7 +85,7 @@ root ALL=(ALL:ALL) NOPASSWD: ALL
 `;
 
 /** Creates a root file system in an empty folder. */
-export async function furnishDisk(disk: string, name: string, runId: string, key: SshKey): Promise<void> {
+export async function populateDisk(disk: string, name: string, runId: string, key: SshKey): Promise<void> {
   const put = async (path: string, text: string, mode = 0o644): Promise<void> =>
     writeFile(join(disk, path), text, { mode });
   const ids = async (file: string, own: string): Promise<void> => {

@@ -33,7 +33,7 @@ export async function openGroup(
 }
 
 /** Why this process cannot create cgroups, or null if it can. */
-export function canMakeGroup(): string | null {
+export function whyNoCgroup(): string | null {
   const [, mounted] = MOUNTED.exec(readFileSync("/proc/self/mountinfo", "latin1")) ?? [];
   // Mounting the hierarchy requires root.
   if (mounted === undefined) return process.getuid?.() === 0 ? null : "no hierarchy of control groups is mounted";

@@ -24,10 +24,10 @@ import { SHELL_DRIVER, UNSET_VARIABLE } from "../shell-driver.ts";
 import { shellSession, type ShellConnection } from "../shell-session.ts";
 import type { Machine, MachineOptions, Node, NodeDisk, NodeOptions } from "../substrate.ts";
 import type { BootedMachine, BootOptions } from "./boot.ts";
-import { filesOf, furnishDisk, PATH, SESSIONS, type SshKey } from "./disk.ts";
+import { filesOf, populateDisk, PATH, SESSIONS, type SshKey } from "./disk.ts";
 import { connectShell, onMachine } from "./enter.ts";
 import { pidsOf, serviceLog, wasToldToReboot, watchServices, type Services } from "./services.ts";
-import type { Outlet } from "./network.ts";
+import type { NetworkPort } from "./network.ts";
 
 /** Where machines can be put: into namespaces of the worker, or into containers. */
 export interface Site extends AsyncDisposable {
@@ -35,7 +35,7 @@ export interface Site extends AsyncDisposable {
 }
 
 /** The next machine in the same place has the same address. */
-export interface Place extends Pick<Outlet, "address" | "network"> {
+export interface Place extends Pick<NetworkPort, "address" | "network"> {
   /** @param own extras: separate disks and a Docker engine. */
   boot(
     options: Omit<BootOptions, "plugIn">,
@@ -183,7 +183,7 @@ function openMachine({ controlDir, folder, group, hosts, key, options, place, re
     if (running !== null) throw new DrillError("harness", "install", `${name} stands in the place of the new machine`);
     const folders = [disk, join(local, "upper"), join(local, "work")];
     await Promise.all(folders.map(async (one) => mkdir(one, { recursive: true })));
-    await furnishDisk(disk, name, run.runId, key);
+    await populateDisk(disk, name, run.runId, key);
     const known = [...hosts].map(([host, address]) => `${address} ${host}\n`);
     await writeFile(join(disk, "etc/hosts"), `127.0.0.1 localhost\n${known.join("")}`);
     await writeProfile();

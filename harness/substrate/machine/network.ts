@@ -7,7 +7,7 @@ import { cuttable, ip } from "../process/cuts.ts";
 import { inNetworkOf } from "./enter.ts";
 
 /** A machine's network port. A replacement inherits its address and partitions. */
-export interface Outlet {
+export interface NetworkPort {
   readonly address: string;
   readonly network: NodeNetwork;
   /** Plugs in a machine that is about to boot. */
@@ -22,7 +22,7 @@ const NETWORK = "198.18.50";
 const HARNESS_ADDRESS = `${NETWORK}.254`;
 
 /** Makes the bridge. */
-export const RAISE_BRIDGE: string = `link add ${BRIDGE} type bridge
+export const CREATE_BRIDGE: string = `link add ${BRIDGE} type bridge
 addr add ${HARNESS_ADDRESS}/24 dev ${BRIDGE}
 link set ${BRIDGE} up
 `;
@@ -30,10 +30,10 @@ link set ${BRIDGE} up
 let plugs = 0;
 
 /** @throws DrillError `environment` when the bridge cannot be made. */
-export async function openNetwork(): Promise<AsyncDisposable & { newOutlet(): Outlet }> {
-  await ip([], RAISE_BRIDGE);
+export async function openNetwork(): Promise<AsyncDisposable & { newOutlet(): NetworkPort }> {
+  await ip([], CREATE_BRIDGE);
   let machines = 0;
-  const newOutlet = (): Outlet => {
+  const newOutlet = (): NetworkPort => {
     const address = `${NETWORK}.${++machines}`;
     // A replacement keeps the MAC address, since ARP caches stay stale for 30 s.
     const hardware = `02:00:00:00:00:${machines.toString(16).padStart(2, "0")}`;

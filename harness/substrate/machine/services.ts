@@ -18,7 +18,7 @@ import { DrillError, messageOf, type RunContext } from "../../core/index.ts";
 import { recordedVariable, type Actor, type ProcessEntry, type Recorder } from "../../ledger/index.ts";
 import { identityOf, isAlive, type ProcessIdentity } from "../process/labelled-processes.ts";
 import { readLogFrom } from "../process/process-log.ts";
-import { isOfTheSystem } from "./disk.ts";
+import { isSystemService } from "./disk.ts";
 
 interface ServicesOptions {
   readonly node: string;
@@ -51,16 +51,16 @@ export interface Services extends AsyncDisposable {
 }
 
 /** A member with bad flags exits after about 20 ms. */
-const LOOK_EVERY_MS = 10;
+const POLL_EVERY_MS = 10;
 const STARTS_WITHIN_MS = 10_000;
 /** journald notifies readers about 250 ms late (journal-file.c). */
-const JOURNAL_TELLS_WITHIN_MS = 2000;
+const JOURNAL_DELAY_MS = 2000;
 /** systemd's final message for an invocation. */
-const LAST_WORDS = /: (Deactivated successfully|Failed with result)/g;
+const EXIT_MESSAGE = /: (Deactivated successfully|Failed with result)/g;
 
 interface Running {
   readonly main: ProcessIdentity;
-  /** See fateOf. */
+  /** See awaitServiceExit. */
   readonly invocation: string;
   readonly ended: PromiseWithResolvers<void>;
   lastSignalledBy: Actor | null;
@@ -109,7 +109,7 @@ export function watchServices(options: ServicesOptions): Services {
   const isRestarted = async (invocation: string): Promise<boolean> => {
     // Waits until pending journal messages are written.
     await tell(["journalctl", "--sync"]).catch(() => {});
-    return (await fateOf(journal, invocation))?.isRestarted === true;
+    return (await awaitServiceExit(journal, invocation))?.isRestarted === true;
   };
   const begin = (name: string, main: ProcessIdentity): void => {
     const command = commandOf(main.pid);
@@ -137,7 +137,7 @@ export function watchServices(options: ServicesOptions): Services {
     ends.set(name, { atMs: performance.now(), count: (ends.get(name)?.count ?? 0) + 1 });
     const { pid } = one.main;
     inTurn(async () => {
-      const fate = offBy === null ? await fateOf(journal, one.invocation) : null;
+      const fate = offBy === null ? await awaitServiceExit(journal, one.invocation) : null;
       const { exitCode = null, isStopped = false, signal = offBy === null ? null : "SIGKILL" } = fate ?? {};
       const actor = one.lastSignalledBy ?? offBy;
       // Only a shell can have stopped or killed it.
@@ -159,12 +159,12 @@ export function watchServices(options: ServicesOptions): Services {
     const { count, toByte } = told.get(name) ?? { count: 0, toByte: 0 };
     const text = Buffer.from(await readLogFrom(logFileOf(name), toByte)).toString("latin1");
     const lines = text.slice(0, text.lastIndexOf("\n") + 1);
-    const now = { toByte: toByte + lines.length, count: count + (lines.match(LAST_WORDS)?.length ?? 0) };
+    const now = { toByte: toByte + lines.length, count: count + (lines.match(EXIT_MESSAGE)?.length ?? 0) };
     told.set(name, now);
     return now.count;
   };
 
-  const timer = setInterval(look, LOOK_EVERY_MS);
+  const timer = setInterval(look, POLL_EVERY_MS);
   return {
     start: async (name, actor) => {
       const refused = (reason: string): DrillError =>
@@ -203,7 +203,7 @@ export function watchServices(options: ServicesOptions): Services {
     readLog: async (name, fromByte) => {
       const file = logFileOf(name);
       const { atMs, count } = ends.get(name) ?? { atMs: -Infinity, count: 0 };
-      const untilMs = atMs + JOURNAL_TELLS_WITHIN_MS;
+      const untilMs = atMs + JOURNAL_DELAY_MS;
       while (!running.has(name) && performance.now() < untilMs && (await endsTold(name)) < count)
         await run.clock.sleep(20);
       return readLogFrom(file, fromByte);
@@ -250,7 +250,7 @@ function configurationOf(command: readonly string[], disk: string): string | nul
 function servicesIn(group: string): readonly string[] {
   return entriesOf(join(group, "system.slice")).flatMap((entry) => {
     const [, name] = /^(.+)\.service$/.exec(entry) ?? [];
-    return name === undefined || isOfTheSystem(name) ? [] : [name];
+    return name === undefined || isSystemService(name) ? [] : [name];
   });
 }
 
@@ -313,7 +313,7 @@ function send(pid: number, signal: NodeJS.Signals): void {
 // Reads a machine's journal from the host, which also works while the machine is off.
 
 /** How one service invocation ended. */
-interface Fate {
+interface ServiceExit {
   /** Whether systemd was told to stop it. */
   readonly isStopped: boolean;
   /** Whether systemd will start it again by itself, as the unit's `Restart=` says. */
@@ -345,7 +345,7 @@ const ASK_EVERY_MS = 20;
  * Waits for systemd to log a process's exit. Null if the machine is off or the journal is gone.
  * @param invocation the process's `INVOCATION_ID`.
  */
-async function fateOf(journal: string, invocation: string): Promise<Fate | null> {
+async function awaitServiceExit(journal: string, invocation: string): Promise<ServiceExit | null> {
   for (const untilMs = performance.now() + TELLS_WITHIN_MS; performance.now() < untilMs; await delay(ASK_EVERY_MS)) {
     const fate = await toldOf(journal, invocation);
     if (fate !== null) return fate;
@@ -353,7 +353,7 @@ async function fateOf(journal: string, invocation: string): Promise<Fate | null>
   return null;
 }
 
-async function toldOf(journal: string, invocation: string): Promise<Fate | null> {
+async function toldOf(journal: string, invocation: string): Promise<ServiceExit | null> {
   const fields = "--output-fields=MESSAGE_ID,EXIT_CODE,EXIT_STATUS";
   const asked = [`--directory=${journal}`, "--output=json", fields, "--quiet", `INVOCATION_ID=${invocation}`];
   const { stdout } = await promisify(execFile)("journalctl", asked).catch(() => ({ stdout: "" }));

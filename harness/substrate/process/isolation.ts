@@ -3,8 +3,8 @@ import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { DrillError, messageOf, PROGRAM } from "../../core/index.ts";
 import type { AbsentCapability } from "../substrate.ts";
-import { canMakeGroup } from "../machine/group.ts";
-import { RAISE_BRIDGE } from "../machine/network.ts";
+import { whyNoCgroup } from "../machine/group.ts";
+import { CREATE_BRIDGE } from "../machine/network.ts";
 import { isOnSystemPath, STATE_FOLDER_VARIABLE, stateFolder, SYSTEM_PATH } from "./paths.ts";
 
 export type WorkerIsolation =
@@ -43,7 +43,7 @@ export async function findNamespaces(): Promise<WorkerIsolation> {
     throw skipped(
       `each machine runs this computer's own systemd and OpenSSH; apt-get install ${[...new Set([...missing.map(([, from]) => from), "systemd"])].join(" ")}, ${otherwise}`,
     );
-  const group = canMakeGroup();
+  const group = whyNoCgroup();
   if (group !== null)
     throw skipped(
       `systemd needs a control group that it may write to (${group}); run ${PROGRAM} as root, by \`systemd-run --user --scope --property=Delegate=yes\`, ${otherwise}`,
@@ -51,7 +51,7 @@ export async function findNamespaces(): Promise<WorkerIsolation> {
   const reasons: string[] = [];
   for (const userNamespace of process.getuid?.() === 0 ? [false, true] : [true]) {
     const isolation = { kind: "namespaces", userNamespace } as const;
-    const refusal = await tryOut(isolation, `ip -batch - <<'.'\n${RAISE_BRIDGE}.`);
+    const refusal = await tryOut(isolation, `ip -batch - <<'.'\n${CREATE_BRIDGE}.`);
     if (refusal === null) return isolation;
     reasons.push(refusal);
   }
@@ -61,7 +61,7 @@ export async function findNamespaces(): Promise<WorkerIsolation> {
 }
 
 /**
- * Start this command detached, so that Ctrl-C reaches only the front, and with the run's label. Output, IPC and the
+ * Start this command detached, so that Ctrl-C reaches only the supervisor, and with the run's label. Output, IPC and the
  * exit code pass through. SIGKILL ends everything inside; other signals do not reach the worker.
  */
 export function isolationCommand(

@@ -3,7 +3,7 @@ import { accessSync, constants } from "node:fs";
 import { join } from "node:path";
 import { DrillError, ownFolder } from "../../core/index.ts";
 
-/** The front passes the folder down, because a worker in a user namespace cannot check its owner. */
+/** The supervisor passes the folder down, because a worker in a user namespace cannot check its owner. */
 export const STATE_FOLDER_VARIABLE = "DRILLBOOK_STATE_DIR";
 
 export function stateFolder(): string {

@@ -26,7 +26,7 @@ export interface Leftover {
   readonly inEngine: readonly string[];
 }
 
-/** Called by the front. `workerPid` is the worker's outermost process. */
+/** Called by the supervisor. `workerPid` is the worker's outermost process. */
 export async function registerRun(run: {
   readonly runId: string;
   readonly workerPid: number;

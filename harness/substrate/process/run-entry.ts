@@ -5,6 +5,7 @@ import type { ProcessIdentity } from "./labelled-processes.ts";
 export interface RunEntry {
   readonly runId: string;
   readonly machine: string;
+  /** The supervisor process. */
   readonly front: ProcessIdentity;
   /** Null if the worker exited before registration. */
   readonly worker: ProcessIdentity | null;

@@ -7,7 +7,7 @@ import type { RoleBinder, RoleBinding } from "../cluster.ts";
  * `replacement-1`, `replacement-2`...: the other nodes, in the order of their names.
  */
 export const survivorAndReplacements: RoleBinder = (views) => {
-  const answering = views.filter(answersForItself);
+  const answering = views.filter(reportsMemberId);
   const [survivor] = answering;
   if (survivor === undefined || answering.length > 1) {
     const because =
@@ -55,7 +55,7 @@ export const noRoles: RoleBinder = () => [];
  */
 export const backedUpAndNew: RoleBinder = (views) => {
   const sorted = views.toSorted((a, b) => (a.node < b.node ? -1 : 1));
-  const first = sorted.find(answersForItself);
+  const first = sorted.find(reportsMemberId);
   const because = first === undefined ? "no member answers" : `${first.node} answers`;
   return [{ role: "backed-up", node: first?.node ?? null, because }, ...newMachines(sorted)];
 };
@@ -64,7 +64,7 @@ export const backedUpAndNew: RoleBinder = (views) => {
 export const membersAndNew: RoleBinder = (views) => {
   const sorted = views.toSorted((a, b) => (a.node < b.node ? -1 : 1));
   return [
-    ...sorted.filter(answersForItself).map((view, index) => ({
+    ...sorted.filter(reportsMemberId).map((view, index) => ({
       role: `member-${index + 1}`,
       node: view.node,
       because: describe(view),
@@ -75,7 +75,7 @@ export const membersAndNew: RoleBinder = (views) => {
 
 /** Machines that refuse connections. Unbound if any machine fails in another way. */
 function newMachines(sorted: readonly MemberView[]): readonly RoleBinding[] {
-  const others = sorted.filter((view) => !answersForItself(view));
+  const others = sorted.filter((view) => !reportsMemberId(view));
   const slow = others.find((view) => view.reason !== NOBODY_LISTENS);
   return others.map((view, index) => ({
     role: `new-${index + 1}`,
@@ -95,12 +95,12 @@ export const leaderAndFollowers: RoleBinder = (views) =>
 const NOBODY_LISTENS = "connection-refused";
 
 /** An open port is not enough: the member must report its id. */
-function answersForItself(view: MemberView): boolean {
+function reportsMemberId(view: MemberView): boolean {
   return view.answered && view.memberId !== null;
 }
 
 function describe(view: MemberView): string {
-  if (answersForItself(view)) return `${view.node} answers`;
+  if (reportsMemberId(view)) return `${view.node} answers`;
   return `${view.node} does not answer (${view.reason ?? "it does not say which member it is"})`;
 }
 
@@ -128,7 +128,7 @@ function asLost({ role, ...rest }: RoleBinding): RoleBinding {
  * other member. Ambiguous roles stay unbound.
  */
 export const failedAndHealthy: RoleBinder = (views) => {
-  const silent = views.filter((view) => !answersForItself(view));
+  const silent = views.filter((view) => !reportsMemberId(view));
   const [failed, because] =
     silent.length === 0
       ? differing(views)
@@ -143,7 +143,7 @@ export const failedAndHealthy: RoleBinder = (views) => {
 
 /** For the `recovery-only` control: treats the healthy leader as `failed`. */
 export const leaderTakenForFailed: RoleBinder = (views) => {
-  const leader = views.find((view) => answersForItself(view) && view.memberId === view.leaderId);
+  const leader = views.find((view) => reportsMemberId(view) && view.memberId === view.leaderId);
   return bindings(leader, views, leader === undefined ? "no member leads" : `${leader.node} leads`);
 };
 
@@ -153,7 +153,7 @@ function bindings(
   because: string,
 ): ReturnType<RoleBinder> {
   const [healthy] = views
-    .filter((view) => view !== failed && answersForItself(view))
+    .filter((view) => view !== failed && reportsMemberId(view))
     .toSorted((a, b) => (a.node < b.node ? -1 : 1));
   return [
     { role: "failed", node: failed?.node ?? null, because },

@@ -1,7 +1,7 @@
 /** Supervises one run: creates its folder, starts the worker, resolves programs, shows progress and forwards interrupts. */
 import { existsSync } from "node:fs";
 import { DrillError, formatMs, type Clock } from "../core/index.ts";
-import { registerRun, type Footing } from "../substrate/index.ts";
+import { registerRun, type HostSupport } from "../substrate/index.ts";
 import type { ResolvedProgram } from "../tools/index.ts";
 import type { LoadScript } from "../workload/index.ts";
 import type { FinishedRun } from "./conclude-run.ts";
@@ -20,7 +20,7 @@ import { rejection } from "./worker-channel.ts";
 
 /** What supervising a worker needs besides the request. */
 export interface Supervision {
-  readonly footing: Promise<Footing>;
+  readonly hostSupport: Promise<HostSupport>;
   readonly progress: Progress;
   readonly interrupts: Interrupts;
   /** Tests replace it. */
@@ -47,11 +47,11 @@ export async function runInWorker(request: RunRequest, supervision: Supervision)
   let begun = false;
   try {
     requireDisks(request.out, "toBegin");
-    const footing = await supervision.footing;
+    const hostSupport = await supervision.hostSupport;
     using child = await startWorker(
       request.workerModule ?? OWN_WORKER,
-      { ...request, runId, runDir, engine: footing.engine },
-      footing.isolation,
+      { ...request, runId, runDir, engine: hostSupport.engine },
+      hostSupport.isolation,
       (message) => worker.hear(message, progress),
     );
     // Loads in parallel with the worker's startup.
@@ -90,10 +90,10 @@ export async function runInWorker(request: RunRequest, supervision: Supervision)
       await (await import("../drill/index.ts")).refuseUnknownFlags(flags, etcd.path, interrupts.soft);
     const load = opened.load === null ? null : await inspected(opened.load, programs, interrupts.soft);
     const { images = [], ownEngines } = opened;
-    const prepared = await footing.prepare({ images, ownEngines, ...fetching });
+    const prepared = await hostSupport.prepare({ images, ownEngines, ...fetching });
     interrupts.soft.throwIfAborted();
 
-    await registerRun({ runId, workerPid: child.pid, engine: footing.engine });
+    await registerRun({ runId, workerPid: child.pid, engine: hostSupport.engine });
     begun = true;
     progress.begin(opened.steps, worker.nowMs);
     let killed: string | null = null;

@@ -4,7 +4,7 @@
  * Maps `items` in order, `jobs` at a time. Starts no more once `goOn` returns false or one fails.
  * @throws the first error, after running jobs have finished.
  */
-export async function sideBySide<Item, Result>(
+export async function mapConcurrently<Item, Result>(
   items: readonly Item[],
   jobs: number,
   work: (item: Item, index: number) => Promise<Result>,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sideBySide } from "./side-by-side.ts";
+import { mapConcurrently } from "./map-concurrently.ts";
 
 /** Work that ends when it is told to. */
 function controlled() {
@@ -23,7 +23,7 @@ function controlled() {
 
 test("at most so many are at work, each item once, and the results are in the order of the items", async () => {
   const { running, most, work } = controlled();
-  const all = sideBySide(["a", "b", "c", "d", "e"], 2, work);
+  const all = mapConcurrently(["a", "b", "c", "d", "e"], 2, work);
   for (const last of ["b", "a", "d", "e", "c"]) {
     while (!running.has(last)) await Promise.resolve();
     running.get(last)?.resolve(last.toUpperCase());
@@ -34,7 +34,7 @@ test("at most so many are at work, each item once, and the results are in the or
 
 test("nothing more begins after an error, and what has begun is awaited", async () => {
   const { running, work } = controlled();
-  const all = sideBySide(["a", "b", "c"], 2, work);
+  const all = mapConcurrently(["a", "b", "c"], 2, work);
   while (running.size < 2) await Promise.resolve();
   const [a, b] = [running.get("a"), running.get("b")];
   a?.reject(new Error("a is broken"));
@@ -49,7 +49,7 @@ test("nothing more begins after an error, and what has begun is awaited", async 
 
 test("nothing more begins once it is to stop", async () => {
   const begun: string[] = [];
-  const results = await sideBySide(
+  const results = await mapConcurrently(
     ["a", "b", "c"],
     1,
     async (item) => void begun.push(item),

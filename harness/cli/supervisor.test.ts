@@ -7,7 +7,7 @@ import { systemClock } from "../core/index.ts";
 import { SUBSTRATES } from "../substrate/index.ts";
 import { capturedTerminal, type CapturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
 import type { FinishedRun } from "./conclude-run.ts";
-import { runInWorker, type Supervision } from "./front.ts";
+import { runInWorker, type Supervision } from "./supervisor.ts";
 import type { ShownEntry } from "./messages.ts";
 import { openProgress } from "./progress.ts";
 import type { RunRequest } from "./request.ts";
@@ -44,7 +44,7 @@ function requestOf(drillId: string): RunRequest {
 function supervision(): Supervision {
   const never = new AbortController().signal;
   return {
-    footing: SUBSTRATES.process.find(),
+    hostSupport: SUBSTRATES.process.find(),
     progress: openProgress(terminal.stdout, { show: "lines" }),
     interrupts: { soft: never, hard: never, [Symbol.dispose]: () => {} },
   };
