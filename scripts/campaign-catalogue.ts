@@ -55,7 +55,8 @@ const commit = (await $`git describe --always --dirty`).stdout.trim();
 const scratch = await mkdtemp(join(tmpdir(), "drillbook-catalogue-"));
 const reports = options.reports === "" ? join(scratch, "reports") : options.reports;
 const emptyRunbook = join(scratch, "empty.md");
-await writeFile(emptyRunbook, "");
+// One without any step would be refused before the drill starts.
+await writeFile(emptyRunbook, "```sh step=nothing on=workstation\ntrue\n```\n");
 try {
   const there = new Set(rowsOf(recordFile).map(keyOf));
   const wanted = (await wantedRuns()).filter((run) => !there.has(keyOf(run)));

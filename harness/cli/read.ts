@@ -69,7 +69,7 @@ export async function read(command: ReadCommand, terminal: Terminal): Promise<nu
       ? `Nothing is open. Run it: ${PROGRAM} run ${command.drill ?? "DRILL"} --runbook ${command.file}`
       : draft === null
         ? `To draft the answers: ${PROGRAM} read ${command.file}${inDrill} --write`
-        : `Replace each "${UNANSWERED}" in ${draft}, then: ${PROGRAM} read ${draft}${inDrill}`;
+        : `Replace each "${UNANSWERED}" in ${draft} and check the other answers, then: ${PROGRAM} read ${draft}${inDrill}`;
   const paragraphs = [
     changes === null ? [source.file, ...table(plan.rows)] : changes.length === 0 ? ["The plan is unchanged."] : changes,
     [
@@ -198,7 +198,7 @@ function writeDraft({ bindingFile, file, text }: Source, { questions }: Plan, si
     ? parseDocument(readFileSync(path, "utf8"), { schema: "failsafe" })
     : new Document({ runbook: basename(file) });
   if (!existsSync(path)) {
-    const headings = new Set(passagesOf(text, file).flatMap((one) => (one.commands.length > 0 ? one.headings : [])));
+    const headings = new Set(passagesOf(text, file).flatMap((one) => one.headings));
     const hints = [
       ...(site === null ? [] : [`Machines: ${machineNames(site, "recovery").join(", ")}.`]),
       "Values may use each machine's variables: $N1_NAME, $SURVIVOR_ADDRESS, $REPLACEMENT_1_PEER_URL, $N2_CLIENT_URL.",
@@ -207,12 +207,12 @@ function writeDraft({ bindingFile, file, text }: Source, { questions }: Plan, si
     ];
     draft.commentBefore = hints.map((hint) => ` ${hint}`).join("\n");
   }
-  for (const { answer, line, message } of questions) {
+  for (const { answer, line, message, suggestion = UNANSWERED } of questions) {
     if (answer === undefined || draft.hasIn(answer)) continue;
     if (isScalar(draft.get(answer[0], true))) draft.delete(answer[0]);
     draft.setIn(
       answer,
-      Object.assign(new Scalar(UNANSWERED), { comment: `${line === null ? "" : ` line ${line}:`} ${message}` }),
+      Object.assign(new Scalar(suggestion), { comment: `${line === null ? "" : ` line ${line}:`} ${message}` }),
     );
   }
   writeFileSync(path, draft.toString({ lineWidth: 0 }));

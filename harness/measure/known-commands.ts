@@ -1,6 +1,6 @@
 /**
  * Whether the programs know the commands of a runbook, by their own answers. The live part asks what `questions` says until
- * there are none left; the judge makes the same of the record. Pure. Not its business: reading the runbook (runbook/commands/).
+ * there are none left; the judge makes the same of the record. Pure.
  */
 import type {
   CommandLineStyle,

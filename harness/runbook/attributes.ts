@@ -1,7 +1,6 @@
 /**
  * The attributes on a fence's info string: ` ```sh step=restore on=survivor timeout=60s effect=none when=before if=target:cleared `.
  * Whatever stands there and is not understood is a problem: a step that silently turned into prose would never be run.
- * Not its business: finding fences (`parse.ts`).
  */
 import { parseDurationMs } from "../core/index.ts";
 import type { StepCondition } from "../ledger/index.ts";

@@ -15,6 +15,7 @@ export const DURATION = z
   .regex(/^\d+(?:\.\d+)?(?:ms|s|m|h)$/, "expected a duration such as 90s or 5m.") as z.ZodType<Duration>;
 
 const words = z.string().trim().min(1);
+const command = z.strictObject({ on: words, run: words });
 const sections = z.union([words, z.array(words)]);
 
 const BINDING = z
@@ -25,12 +26,14 @@ const BINDING = z
     follow: sections.describe(
       "The headings of the recovery, as `Heading` or `Heading > Tab`. Default: all but `before`.",
     ),
-    before: sections.describe("The headings of the backup. It runs before the fault and sets the recovery point."),
+    before: z
+      .union([sections, command])
+      .describe("The headings of the backup, or its command. It runs before the fault and sets the recovery point."),
     on: words.describe("The machine of blocks that name none."),
     machines: z.record(words, words).describe("The runbook's words for a machine, and the drill's."),
     values: z.record(words, z.string()).describe("A placeholder, variable or example text, and its value."),
     do: z
-      .record(words, z.union([words, z.strictObject({ on: words, run: words })]))
+      .record(words, z.union([words, command]))
       .describe("A quote of a command or a sentence, and the command that stands in for it."),
     skip: z.record(words, words).describe("A quote of a command or a sentence, and why it is left out."),
     promises: z

@@ -1,7 +1,6 @@
 /**
  * Follows a runbook: runs its steps one after the other in shells on the machines that its roles are bound to, and records
  * what came of each. It stops at the first step that failed, as an operator does; it retries nothing and judges nothing.
- * Not its business: the fault (law 8), how shells work (substrate/), whether the cluster is well.
  */
 import { basename, join, posix } from "node:path";
 import { DrillError, secretFinder, type RunContext, type SecretFinder } from "../core/index.ts";

@@ -54,6 +54,8 @@ export function machineIn(
       return new RegExp(`^${whole(words)}(?!${EXCEPT}|${AND}${HOST})${label}`, "i").test(sentence);
     });
     if (opening !== undefined) return opening;
+    const label = new RegExp(`^${HOST}(?:${AND}${HOST})*(?=:)`, "i").exec(sentence)?.[0];
+    if (label !== undefined) return resolve(label, sentence, known);
     if (/^(?:do not|don't|never)\b/i.test(sentence)) continue;
     const named = [...sentence.matchAll(SOME_MACHINE)].map(({ 1: phrase = "" }) => resolve(phrase, sentence, known));
     const after = (before: string): readonly Named[] =>
@@ -88,7 +90,16 @@ function resolve(phrase: string, sentence: string, known: readonly Named[]): Nam
   const each = list.map((one) => known.find(({ words }) => bare(words) === bare(one))?.on);
   if (each.includes(undefined) && ALL.test(phrase))
     return { words: phrase, on: known.find(({ words }) => ALL.test(words))?.on ?? null };
+  const stranger = list[each.indexOf(undefined)];
+  if (stranger !== undefined && list.every(isHost)) return { words: stranger, on: null };
   return { words: phrase, on: each.includes(undefined) ? null : each.join(", ") };
+}
+
+/** The machine for words that leave no doubt, as a suggestion. */
+export function obviousMachine(words: string): string | undefined {
+  if (ALL.test(words)) return "each member";
+  if (/^the surviv(?:or|ing \w+)$/i.test(words)) return "survivor";
+  return /^(?:the|your) (?:workstation|laptop|bastion)$/i.test(words) ? "workstation" : undefined;
 }
 
 /** Whether the words are a host's name or address, which commands may use too. */

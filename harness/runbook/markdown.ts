@@ -1,7 +1,4 @@
-/**
- * The code blocks of a Markdown text, by CommonMark (mdast-util-from-markdown; docs/decisions/README.md).
- * Not its business: what a block is for (`parse.ts`).
- */
+/** The code blocks of a Markdown text, by CommonMark (mdast-util-from-markdown; docs/decisions/README.md). */
 import { runInNewContext } from "node:vm";
 import { fromMarkdown } from "mdast-util-from-markdown";
 import type { Code, Nodes } from "mdast";

@@ -1,7 +1,4 @@
-/**
- * Markdown to a runbook: which of its code blocks are steps, which are prose, and what is wrong.
- * Not its business: opening files, binding roles, running anything.
- */
+/** Markdown to a runbook: which of its code blocks are steps, which are prose, and what is wrong. */
 import { createHash } from "node:crypto";
 import { basename } from "node:path";
 import { messageOf } from "../core/index.ts";

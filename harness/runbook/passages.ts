@@ -31,7 +31,11 @@ const TAB_END = /^(?:<\/Tab(?:Item)?>|\{\{[<%]\s*\/tab\b)/;
 /** A MyST directive whose body is Markdown. */
 const DIRECTIVE = /^(`{3,}|:{3,})\{(?!code|sourcecode|terminal)[\w-]+\}/;
 const MARKUP = /^(?::{3}|!!!|\?{3}|\{\{[<%]|<\/?(?!pre)[A-Za-z][^>]*>$|[-*_]{3,}$)/;
-const SAMPLE = /^(?:ya?ml|jsonc?|log|output|toml|ini|conf|systemd|mermaid|diff|python|go|ruby|sql|xml|hcl|promql)$/i;
+const SAMPLE =
+  /^(?:ya?ml|jsonc?|log|output|toml|ini|env|properties|conf|systemd|mermaid|diff|python|go|ruby|sql|xml|hcl|promql)$/i;
+/** etcd's environment file. As commands, these lines would do nothing. */
+const SETTINGS =
+  /^(?=[^]*ETCD_(?:INITIAL_CLUSTER_STATE|FORCE))(?:(?:ETCD_(?:INITIAL|FORCE|LISTEN|ADVERTISE|NAME|DATA_DIR)\w*=.*|#.*)(?:\n+|$))+$/;
 const SHELL = /^(?:(?:ba|z)?sh|shell)$/i;
 
 /** Reads Markdown, or, from a `.txt` file, text that was saved from a browser. */
@@ -133,7 +137,7 @@ function code(
   return {
     kind: "code",
     text,
-    commands: SAMPLE.test(language) ? [] : commandsOf(text, firstLine, SHELL.test(language)),
+    commands: SAMPLE.test(language) || SETTINGS.test(text) ? [] : commandsOf(text, firstLine, SHELL.test(language)),
   };
 }
 

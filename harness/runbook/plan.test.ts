@@ -229,6 +229,12 @@ test.each([
 
 test.each([
   [`**Never** run this:${sh("rm a")}`, "not for every recovery"],
+  [`1. Set these:\n   \`\`\`ini\n   A=1\n   \`\`\`\n   \`\`\`\n   sync\n   \`\`\``, "gives settings"],
+  [`The file must contain:${sh("ETCD_INITIAL_CLUSTER_STATE=existing")}`, "gives settings"],
+  [sh("etcdutl snapshot restore a.db"), "No step saves this snapshot"],
+  [sh("rm -rf /var/lib/etcd/prod"), "not in /var/lib/etcd/prod"],
+  [sh("h=n1; ssh $h.example.org ls"), "no domain"],
+  [`**db1:**${sh("ls")}`, 'meant by "db1"'],
   [`# Rollback${sh("rm a")}`, "would run too"],
   [sh("for h in db-1 db-2; do scp a $h:; done"), '"db-2"'],
   [sh("rm -rf /data/etcd/*"), "not in /data/etcd"],

@@ -3,11 +3,11 @@ import { distance } from "fastest-levenshtein";
 import type { RunbookPart, StepCondition } from "../ledger/index.ts";
 import type { Binding, Source } from "./binding.ts";
 import { commandsOf, type Command } from "./commands/split.ts";
-import { machineIn, MENTIONS_MACHINE, whole, type Named } from "./machines.ts";
+import { machineIn, MENTIONS_MACHINE, obviousMachine, whole, type Named } from "./machines.ts";
 import { parseRunbook } from "./parse.ts";
 import { passagesOf, plain, sentencesOf, type Passage } from "./passages.ts";
 import { stepsOf, WORKSTATION_ROLE } from "./runbook.ts";
-import { blockBelow, CHOICE, CONDITION, proseStep, quoteOf } from "./prose.ts";
+import { APPLY, applySettings, blockBelow, CHOICE, CONDITION, proseStep, quoteOf } from "./prose.ts";
 
 /** One command of the plan. */
 export interface Row {
@@ -35,6 +35,8 @@ export interface Question {
   readonly message: string;
   /** Where the answer goes in the binding, e.g. `["values", "<namespace>"]`. Left out: the binding does not fit the runbook. */
   readonly answer?: readonly [keyof Binding, string?];
+  /** The likely answer. A draft has it filled in. */
+  readonly suggestion?: string | undefined;
 }
 
 /** `file:line: question (where to answer it)`. */
@@ -68,8 +70,12 @@ const ASSIGNS = /^(?:export )?\w+=(?:"[^"(]*"|'[^']*'|[^\s(]*)$/;
 export function planOf(source: Source): Plan {
   const { binding, file, text } = source;
   if (hasAttributes(text)) return planOfAttributes(source);
+  const ownBackup = typeof binding.before === "object" && "run" in binding.before ? binding.before : null;
   const all = passagesOf(text, file);
-  const [before = [], follow = []] = [binding.before, binding.follow].map((paths) => [paths ?? []].flat());
+  const [before = [], follow = []] = [
+    ownBackup === null ? (binding.before as string | string[]) : [],
+    binding.follow,
+  ].map((paths) => [paths ?? []].flat());
   const lost = [...before, ...follow].filter((path) => !all.some((passage) => isUnder(path, passage)));
   if (lost.length > 0) {
     const headings = text.replaceAll(/^(?!#|\s*<Tab|\s*===).+/gm, "");
@@ -83,6 +89,19 @@ export function planOf(source: Source): Plan {
   const questions: Question[] = [];
   const exceptions = exceptionsOf(source, followed, questions);
   const rows: Row[] = [];
+  if (ownBackup !== null) {
+    const { on, run } = ownBackup;
+    rows.push({
+      line: 1,
+      block: 0,
+      part: "preparation",
+      on,
+      inside: [],
+      command: run,
+      how: "replaced",
+      quote: "before",
+    });
+  }
   const isAllRemote = followed.every(({ commands }) => commands.every((one) => REMOTE.test(one.text)));
   for (const section of Map.groupBy(followed, ({ headings }) => headings).values()) {
     const part = section.some((one) => backup.has(one)) ? "preparation" : "recovery";
@@ -177,6 +196,8 @@ function exceptionsOf({ binding, text }: Source, followed: readonly Passage[], q
       const exact = hits.filter((one) => plain(one.text).toLowerCase() === wanted);
       const [hit, second] = exact.length > 0 ? exact : hits;
       const { on, run } = typeof answer === "string" ? { on: null, run: answer } : answer;
+      const isLeftOutAnyway = hit === undefined && word === "skip" && plain(text).toLowerCase().includes(wanted);
+      if (isLeftOutAnyway) continue;
       if (hit === undefined)
         questions.push(
           misfit(`${word}: "${quote}" is not in the followed part of the runbook.${nearest(quote, text)}`),
@@ -308,9 +329,16 @@ function machineOfShell(
 }
 
 function whichMachine(line: number, words: string, isNamed: boolean): Question {
-  if (isNamed) return { line, message: `Which machine is meant by "${words}"?`, answer: ["machines", words] };
-  const own = words === "" ? "" : ` For this block alone, quote "${words}" under machines.`;
-  return { line, message: `The runbook names no machine.${own}`, answer: ["on"] };
+  if (isNamed)
+    return {
+      line,
+      message: `Which machine is meant by "${words}"?`,
+      answer: ["machines", words],
+      suggestion: obviousMachine(words),
+    };
+  // One answer for all unnamed blocks would put the replacements' commands on the survivor.
+  if (words === "") return { line, message: "The runbook names no machine.", answer: ["on"] };
+  return { line, message: `"${words}" names no machine. Where does it run?`, answer: ["machines", words] };
 }
 
 /** Steps that stand in a sentence only, choices, conditions, and blocks that are cut off. */
@@ -318,8 +346,14 @@ function proseQuestions(section: readonly Passage[], exceptions: Exceptions, fil
   const hasChosen = section.some((passage) =>
     [passage, ...passage.commands].some((one) => exceptions.get(one)?.[0]?.how === "skipped"),
   );
-  const ask = (line: number, words: string, what: string, word: "do" | "skip"): readonly Question[] => [
-    { line, message: `"${quoteOf(words)}" ${what}`, answer: [word, quoteOf(words)] },
+  const ask = (
+    line: number,
+    words: string,
+    what: string,
+    word: "do" | "skip",
+    suggestion?: string,
+  ): readonly Question[] => [
+    { line, message: `"${quoteOf(words)}" ${what}`, answer: [word, quoteOf(words)], suggestion },
   ];
   const choice = (line: number, words: string): readonly Question[] =>
     hasChosen ? [] : ask(line, words, "leaves a choice. Skip the way that you do not take.", "skip");
@@ -336,6 +370,21 @@ function proseQuestions(section: readonly Passage[], exceptions: Exceptions, fil
     if (condition !== undefined)
       return ask(line, condition, "is not for every recovery. Skip it, or say what a person runs here.", "skip");
     const step = proseStep(text, block, file.endsWith(".txt"));
+    const next = section[index + 1];
+    const lead = sentencesOf(text).at(-1) ?? "";
+    if (
+      next?.kind === "code" &&
+      block === "" &&
+      /^[\w-]+(?:=|:\s)/m.test(next.text) &&
+      (step !== null || APPLY.test(lead))
+    )
+      return ask(
+        line,
+        step?.quote ?? lead,
+        "gives settings, but no command. Say how a person applies them.",
+        "do",
+        applySettings(text, next.text),
+      );
     if (step === null) return [];
     const what =
       step.commands.length === 0
@@ -346,6 +395,7 @@ function proseQuestions(section: readonly Passage[], exceptions: Exceptions, fil
       step.quote,
       `${what}. Say what a person runs ${step.precedesBlock ? "before the block" : "here"}, or skip it.`,
       "do",
+      step.commands.length === 1 ? step.commands[0] : undefined,
     );
   });
 }

@@ -5,7 +5,7 @@ import { plain, sentencesOf, type Passage } from "./passages.ts";
 const LEAD_IN =
   "^(?:(?:then|next|now|first|finally|also|again|afterwards|you (?:must|should|need to)),? |(?:on|after|once|when|in) [^,]+, )*";
 const ORDER = new RegExp(
-  String.raw`${LEAD_IN}(?:edit|change|modify|open|add|remove|set|update|delete|increase|copy|move|stop|start|restart|reboot|repeat|(?:do the )?same|likewise|replace|restore|create|provision|wipe|wait)\b`,
+  String.raw`${LEAD_IN}(?:edit|change|modify|open|add|put|write|append|remove|set|update|delete|increase|copy|move|stop|start|restart|reboot|repeat|(?:do the )?same|likewise|replace|restore|create|provision|wipe|wait)\b`,
   "i",
 );
 const RUN = new RegExp(String.raw`${LEAD_IN}(?:run|execute|type)\b`, "i");
@@ -25,6 +25,19 @@ export const CHOICE: RegExp =
 export const CONDITION: RegExp =
   /^(?:(?:never|do not|don't) (?:run|do|use)\b[^.]*:$|only (?:if|when)\b|if\b.*\b(?:fails?|goes wrong)\b.*:$)/i;
 
+/** Words above a block of settings that a person must apply. */
+export const APPLY: RegExp =
+  /\b(?:set|add|put|edit|change|update|append|make sure|ensure|(?:must|should) (?:read|contain|have))\b.*:$/i;
+
+/** The commands that write a block of `ETCD_X=value` or `x: value` into the file that the paragraph names; undefined for any other. */
+export function applySettings(paragraph: string, block: string): string | undefined {
+  const file = /\/etc\/[\w./-]*\w/.exec(paragraph)?.[0];
+  const lines = block.split("\n").filter((line) => !/^\s*(?:#|$)/.test(line));
+  const keys = lines.flatMap((line) => /^(?:ETCD_\w+=|[a-z-]+:(?= \S))/.exec(line) ?? []);
+  if (file === undefined || keys.length === 0 || keys.length < lines.length) return undefined;
+  return `sed -i '${keys.map((key) => `/^${key}/d`).join("; ")}' ${file}\ncat >>${file} <<'END'\n${lines.join("\n")}\nEND`;
+}
+
 /** A step that no block stands for. */
 export interface ProseStep {
   readonly quote: string;
@@ -37,6 +50,7 @@ export interface ProseStep {
 /** The commands of the block that a paragraph introduces; empty when there is none. */
 export function blockBelow(section: readonly Passage[], index: number): string {
   const { text = "" } = section[index] ?? {};
+  if (section[index + 1]?.kind === "code" && section[index + 1]?.commands.length === 0) return "";
   const blocks = section.slice(index + 1).filter((one, at) => at === 0 || one.items.includes(text));
   return blocks.flatMap(({ commands }) => commands.map((one) => plain(one.text))).join("\n");
 }

@@ -1,7 +1,4 @@
-/**
- * What a runbook is once it has been read: its code blocks in order, each a step or prose, and what is wrong with it.
- * Not its business: reading Markdown (`parse.ts`), running anything (`follow.ts`).
- */
+/** What a runbook is once it has been read: its code blocks in order, each a step or prose, and what is wrong with it. */
 
 import type { RunbookPart, RunbookRecord, Reading, StepCondition } from "../ledger/index.ts";
 

@@ -2,7 +2,6 @@
  * Keeps what one step prints: the beginning in a file of the evidence, the end for the ledger, and the count of all of it.
  * Secrets are taken out before anything is written (core/secrets.ts).
  * It never holds up the command that prints (law 2: a step that waits for us is not the operator's step).
- * Not its business: what the output means.
  */
 import { createWriteStream, type WriteStream } from "node:fs";
 import { mkdir } from "node:fs/promises";

@@ -122,7 +122,11 @@ function acts(row: Row): boolean {
 
 /** `sudo systemctl stop etcd` is `systemctl-stop-etcd`. */
 function nameOf(command: string): string {
-  const words = command.split(/\s+/).filter((word) => /^[a-z][a-z-]{1,19}$/.test(word) && word !== "sudo");
+  const variable = /^(?:export )?(\w{1,40})=(?:\$\(|["']|\S*$)/.exec(command)?.[1];
+  if (variable !== undefined && !command.includes("; ")) return `set-${variable.toLowerCase().replaceAll("_", "-")}`;
+  const words = command
+    .split(/\s+/)
+    .filter((word) => /^[a-z][a-z-]{1,19}$/.test(word) && !/^(?:sudo|in|do|then)$/.test(word));
   return words.slice(0, 3).join("-") || "command";
 }
 

@@ -46,7 +46,17 @@ const INTERACTIVE =
 const PRESET =
   /^(?:HOME|PATH|USER|HOSTNAME|(?:OLD)?PWD|RANDOM|SECONDS|E?UID|IFS|REPLY|PIPESTATUS|BASH\w*|_|(?:CLIENT|PEER)_URL|NODE_(?:NAME|ADDRESS)|ETCDCTL_(?:ENDPOINTS|CACERT|CERT|KEY))$/;
 const HOSTS =
-  /\/\/([\w.-]+):23(?:79|80)|\bssh(?: -[iplJoF] \S+| -\w+)* (?:\w+@)?(\w[\w.-]*)(?=\s|$)|(?<=\b(?:scp|rsync) .*)(?<=[ @])([\w.-]+):|(?<=\bfor (?:\w+) in (?:\S+ )*)([a-z][\w.-]*)(?=(?: \S+)*(?:;|\n)\s*do\s+(?:ssh|scp|rsync) )/g;
+  /\/\/([\w.-]+):23(?:79|80)|\bssh(?: -[iplJoF] \S+| -\w+)* (?:\w+@)?(\w[\w.-]*)(?=\s|$)|(?<=\b(?:scp|rsync) .*)(?<=[ @])([\w.-]+):|(?<=\bfor (?:\w+) in (?:\S+ )*)([a-z][\w.-]*)(?=(?: \S+)*(?:;|\n)\s*do\s+(?:ssh|scp|rsync) )|member add (\w[\w.-]*)|(?<=[ ,="])([a-z][\w.-]*)(?==https?:\S+?:2380)/g;
+/** What the drill's machines have instead. */
+const USUAL = [
+  [/^http:\/\/$/, "https://"],
+  [/@$/, "root@"],
+  [/^\.\w/, ""],
+  [/^\/.*\bca\.(?:crt|pem)$/, "/etc/etcd/pki/ca.crt"],
+  [/^\/.*key(?:\.pem)?$/, "/etc/etcd/pki/client.key"],
+  [/^\/.*\.(?:crt|pem)$/, "/etc/etcd/pki/client.crt"],
+  [/^\/(?!etc\/)/, "/var/lib/etcd"],
+] as const;
 const FILES =
   /(?:--(?:cacert|cert|key)[= ]|ETCDCTL_(?:CACERT|CERT|KEY)=)["']?(\/[\w./-]+)|(?<![\w/])(\/etc\/[\w/.-]*etcd[\w.-]*)(?=["'\s]|$)/g;
 
@@ -74,7 +84,10 @@ export function filledPlan(source: Source, site: Site | null): Plan {
     }
     rows.push(row);
   }
-  if (questions.length === 0 && !rows.some(({ how, part }) => part === "recovery" && how !== "skipped"))
+  if (
+    (questions.length === 0 || rows.length > 0) &&
+    !rows.some(({ how, part }) => part === "recovery" && how !== "skipped")
+  )
     questions.push({ line: 1, message: "The runbook has no step: it cannot recover anything." });
   if (
     source.binding.before !== undefined &&
@@ -186,7 +199,12 @@ function questionsOf(row: Row, quote: string, above: readonly Row[], site: Site 
   const command = row.command.replace(/\s+# [^"'\n]*$/, "");
   const questions: Question[] = [];
   const ask = (message: string, ...answer: NonNullable<Question["answer"]>): number =>
-    questions.push({ line, message, answer });
+    questions.push({
+      line,
+      message,
+      answer,
+      suggestion: answer[0] === "values" ? USUAL.find(([key]) => key.test(answer[1] ?? ""))?.[1] : undefined,
+    });
   const prefixes = site === null ? null : [...site.roles[part], ...site.nodes].map(variablePrefix);
   const isOfRole = (name: string): boolean => prefixes?.includes(ROLE_VARIABLE.exec(name)?.[1] ?? "") === true;
 
@@ -234,6 +252,17 @@ function questionsOf(row: Row, quote: string, above: readonly Row[], site: Site 
   )?.[1];
   if (dataDir !== undefined && !/backup|snap/.test(dataDir) && !`${earlier}${command}`.includes("/var/lib/etcd"))
     ask(`The drill's members keep their data in /var/lib/etcd, not in ${dataDir}.`, "values", dataDir);
+  const below = /\b(?:rm|mv) (?:-\w+ )*(\/var\/lib\/etcd\/(?!member)\w[\w.-]*)/.exec(command)?.[1];
+  if (below !== undefined && !earlier.includes(below))
+    ask(`The drill's members keep their data in /var/lib/etcd, not in ${below}.`, "values", below);
+  for (const [domain] of command.matchAll(/(?<=(?:@|\/\/|\bssh )"?\$\{?\w+\}?)(?:\.[a-z][\w-]*)+/g))
+    ask(`The drill's machines have no domain such as ${domain}.`, "values", domain);
+  const hasBackup = above.some((one) => one.part === "preparation") || /snapshot save|snap\/db/.test(earlier + command);
+  if (/snapshot restore/.test(command) && !hasBackup && files.every((file) => file.startsWith("/etc/")))
+    ask(
+      "No step saves this snapshot. Name the heading of the backup, or give its command: { on: survivor, run: etcdctl snapshot save PATH }.",
+      "before",
+    );
   for (const program of programsIn(command).filter((one) => hasProgram?.(one) === false && !earlier.includes(one)))
     if (!command.includes(`${program}()`) && !INTERACTIVE.test(command))
       ask(

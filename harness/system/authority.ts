@@ -1,6 +1,4 @@
-/**
- * An authority of certificates, made for one run. Not its business: whose certificates a system takes, and where they are put.
- */
+/** An authority of certificates, made for one run. */
 // The library resolves its parts through decorators and needs this first (docs/decisions/README.md).
 import "reflect-metadata";
 import * as x509 from "@peculiar/x509";

@@ -211,7 +211,7 @@ describe("a drill whose ground did not hold accuses no runbook", () => {
     ["a fault that the witness contradicts", unreal, /contradicts/],
   ])("%s: broken, the accusations kept as words", (_what, spoil, why) => {
     const accused: readonly (readonly [Ledger, CheckId, RegExp])[] = [
-      [stepFails, "every-step-ran", /stopped at step \d of 7/],
+      [stepFails, "every-step-ran", /The runbook stopped: .* exited with/],
       [late, "recovery-time-within-objective", /The recovery took between/],
       [deaf(healthy, "n3", 21_000, 22_000), "converged", /did not recover/],
     ];

@@ -99,14 +99,10 @@ export const RUNBOOK: Checks<"commands-known" | "roles-bound" | "every-step-ran"
       const bad = steps.filter((step) => step.status !== "ran" || step.exitCode !== 0);
       const [first] = bad;
       if (first !== undefined)
-        return failed(
-          `The runbook stopped at step ${steps.indexOf(first) + 1} of ${steps.length}: ${fate(first)}.`,
-          bad.map(fate),
-          {
-            fromMs: first.startMs ?? first.atMs,
-            untilMs: first.atMs,
-          },
-        );
+        return failed(`The runbook stopped: ${fate(first)}.`, bad.map(fate), {
+          fromMs: first.startMs ?? first.atMs,
+          untilMs: first.atMs,
+        });
       const ended = all("runbook").find((entry) => entry.part === "recovery" && entry.event === "ended");
       if (ended === undefined) {
         const begun = all("runbook").some((entry) => entry.part === "recovery");

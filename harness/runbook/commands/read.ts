@@ -1,7 +1,4 @@
-/**
- * Reads which of a system's programs the runbook calls, and how. What cannot be read is said, and never left out in silence.
- * Not its business: whether the programs know the commands (measure/known-commands.ts).
- */
+/** Reads which of a system's programs the runbook calls, and how. What cannot be read is said, and never left out in silence. */
 import { posix } from "node:path";
 import { forEachChild, parse, type Command, type SyntaxNode } from "unbash";
 import type { RunbookCommand } from "../../ledger/index.ts";

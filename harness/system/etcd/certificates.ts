@@ -1,7 +1,4 @@
-/**
- * Certificates of one run: an authority, a certificate for each member, and one for the clients.
- * Not its business: where they are put (layout.ts).
- */
+/** Certificates of one run: an authority, a certificate for each member, and one for the clients. */
 import { makeAuthority, type KeyPair } from "../authority.ts";
 
 /** All certificates of a cluster. */

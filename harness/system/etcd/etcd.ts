@@ -1,4 +1,4 @@
-/** etcd as a system under recovery: what a scenario says of it, and what the harness knows of it. Not its business: making one (provision.ts). */
+/** etcd as a system under recovery: what a scenario says of it, and what the harness knows of it. */
 import { statSync } from "node:fs";
 import { badInput, unknownName } from "../../core/index.ts";
 import type { System } from "../cluster.ts";

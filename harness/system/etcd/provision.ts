@@ -1,7 +1,4 @@
-/**
- * Makes an etcd cluster, or two side by side: nodes, certificates, settings, first start.
- * Not its business: what is asked of a cluster afterwards (etcd-cluster.ts).
- */
+/** Makes an etcd cluster, or two side by side: nodes, certificates, settings, first start. */
 import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { cp, readFile } from "node:fs/promises";
