@@ -53,6 +53,10 @@ export function etcd(options: Partial<systems.EtcdOptions> = {}): systems.System
     authorityKey: z.enum(["with-members", "nowhere"]),
     version: text.regex(/^\d+\.\d+\.\d+/, "expected a whole version such as 3.5.21."),
     image: text,
+    dataDir: text.regex(
+      /^(?!\/(?:usr|run|proc|sys|dev|bin|sbin|lib\w*|var\/run)\b)(?:\/\w[\w.-]*)+$/,
+      "expected a path such as /data/etcd.",
+    ),
     environmentFile: text.startsWith("/etc/"),
     serversAtHand: z.array(text),
     flags,

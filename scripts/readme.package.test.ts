@@ -37,7 +37,7 @@ test("the README has no other examples than these, and the two commands that CI 
 });
 
 test("init drafts the binding, and nothing starts until it is filled in", async () => {
-  expect(installed).toEqual({ exitCode: 0, all: expect.stringContaining('Replace each "?" in restore.drill.yaml') });
+  expect(installed).toEqual({ exitCode: 0, all: expect.stringContaining("Check the answers in restore.drill.yaml") });
   expect(await shell(run)).toEqual({
     exitCode: 2,
     all: expect.stringContaining("restore.md:23: What is <own-peer-url>?"),

@@ -1,4 +1,5 @@
 /** `init`: a config file, one drill and its runbook. Overwrites nothing. */
+import { dataDirsIn } from "../runbook/index.ts";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, parse, relative, resolve } from "node:path";
 import { badInput, PROGRAM } from "../core/index.ts";
@@ -44,11 +45,13 @@ export async function init(runbook: string | undefined, terminal: Terminal): Pro
 
 function scenario(runbook: string, text: string): string {
   const variables = /\/etc\/(?:(?:default|sysconfig)\/etcd|(?:etcd\/)?etcd\.(?:env|conf))(?!\.?\w)/.exec(text)?.[0];
+  const own = Object.entries({ environmentFile: variables, dataDir: dataDirsIn(text)[0] });
+  const options = own.map(([name, path]) => (path === undefined ? "" : `, ${name}: "${path}"`)).join("");
   return `import { defineDrill, etcd, loseMajority } from "drillbook";
 
 export default defineDrill({
   title: "Two of three etcd members are lost",
-  cluster: etcd({ members: 3${variables === undefined ? "" : `, environmentFile: "${variables}"`} }),
+  cluster: etcd({ members: 3${options} }),
   fault: loseMajority({ survivor: "leader" }),
   runbook: ${JSON.stringify(runbook)},
   objectives: { rto: "2m", rpo: "0s" },

@@ -69,7 +69,7 @@ export async function read(command: ReadCommand, terminal: Terminal): Promise<nu
       ? `Nothing is open. Run it: ${PROGRAM} run ${command.drill ?? "DRILL"} --runbook ${command.file}`
       : draft === null
         ? `To draft the answers: ${PROGRAM} read ${command.file}${inDrill} --write`
-        : `Replace each "${UNANSWERED}" in ${draft} and check the other answers, then: ${PROGRAM} read ${draft}${inDrill}`;
+        : `Check the answers in ${draft} and replace any "${UNANSWERED}", then: ${PROGRAM} read ${draft}${inDrill}`;
   const paragraphs = [
     changes === null ? [source.file, ...table(plan.rows)] : changes.length === 0 ? ["The plan is unchanged."] : changes,
     [

@@ -22,7 +22,7 @@ const BUILTINS =
 
 /** @param hasHostsPrograms whether the machines have this computer's /usr, as they do without Docker. */
 export function siteOf({ fault, preparation, reading, roles, system }: Drill, hasHostsPrograms: boolean): Site {
-  const { files, memberNames: members, nodeNames: nodes, programs } = system;
+  const { dataDir, files, memberNames: members, nodeNames: nodes, programs } = system;
   // A binder names its roles even where it finds no node for them.
   const views = nodes.map((node) => viewOf(node, members.includes(node)));
   const prepared = preparation?.(views) ?? [];
@@ -41,6 +41,7 @@ export function siteOf({ fault, preparation, reading, roles, system }: Drill, ha
   return {
     nodes,
     members,
+    dataDir,
     files,
     hasProgram,
     reading,

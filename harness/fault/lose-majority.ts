@@ -51,7 +51,7 @@ export function loseMajority({ survivor: word }: LoseMajorityOptions): Fault {
     },
     touches: ({ behind, first, nodes, survivor }) => [
       ...nodes.map((node) => {
-        const then = node === first ? " (which comes back at the end of the drill)" : "";
+        const then = node === first ? " (a copy is kept, to check that old data cannot rejoin)" : "";
         return `${node.name}: kills ${node.process}, deletes /${node.dataDir}${then}`;
       }),
       ...(behind === null ? [] : [`${survivor.name}: stops ${survivor.process} (SIGSTOP) until the others are gone`]),

@@ -33,7 +33,7 @@ const BINDING = z
     machines: z.record(words, words).describe("The runbook's words for a machine, and the drill's."),
     values: z.record(words, z.string()).describe("A placeholder, variable or example text, and its value."),
     do: z
-      .record(words, z.union([words, command]))
+      .record(words, z.union([words, command, z.strictObject({ repeat: words, with: z.record(words, words) })]))
       .describe("A quote of a command or a sentence, and the command that stands in for it."),
     skip: z.record(words, words).describe("A quote of a command or a sentence, and why it is left out."),
     promises: z
@@ -101,7 +101,7 @@ export function readSource(path: string, shown: (path: string) => string): Sourc
   const { runbook, ...binding } = parseInput(shown(yaml), BINDING, written);
   const beside = (name: string): string => resolve(dirname(yaml), name);
   const called = Object.values(binding.do ?? {}).flatMap(
-    (one) => /^\.\/\S+/.exec(typeof one === "string" ? one : one.run) ?? [],
+    (one) => /^\.\/\S+/.exec(typeof one === "string" ? one : "run" in one ? one.run : "") ?? [],
   );
   const scripts = Object.fromEntries(
     called.filter((name) => existsSync(beside(name))).map((name) => [name, read(beside(name), String)]),

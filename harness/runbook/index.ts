@@ -13,7 +13,7 @@ export { etcdCalls, lint, type Lint } from "./lint.ts";
 export { passagesOf } from "./passages.ts";
 export { formatQuestion, type Plan, type Question, type Row } from "./plan.ts";
 export { runbookOf } from "./steps.ts";
-export { filledPlan, machineNames, type Site } from "./values.ts";
+export { dataDirsIn, filledPlan, machineNames, type Site } from "./values.ts";
 export { followRunbook, type FollowOptions, type Subject } from "./follow.ts";
 export { readCommands, readRunbookCommands } from "./commands/read.ts";
 export { parseRunbook } from "./parse.ts";

@@ -10,14 +10,14 @@ export interface Named {
 const AT = String.raw`\b(?:on|(?:log(?: ?in| ?on)?|ssh|connect|go|switch)(?: back)? (?:in|on)?to)`;
 const NOUN =
   "(?:nodes?|masters?|servers?|hosts?|machines?|members?|vms?|workstation|laptop|bastion|survivors?|leader|followers?|others|rest|replacements?)";
-const HOST = String.raw`(?!v\d|s3\b|k[38]s\b)(?:[a-z][\w.-]*\d(?:[\w.-]*\w)?|[a-z]+-[a-z]\b|\d+(?:\.\d+){3})`;
+const HOST = String.raw`(?!v\d|s3\b|k[38]s\b)(?:[a-z][\w.-]*\d(?:[\w.-]*\w)?|(?:[a-z]+-)+[a-z]\b|\d+(?:\.\d+){3})`;
 const AND = "(?:,? and(?: then)?(?: on)? |, | ?[&/+] ?)";
 const EXCEPT = String.raw`,? \(?(?:except|but|other than|apart from|besides)\b[^,:.)]*`;
 const PHRASE = String.raw`(?:${HOST}(?:${AND}${HOST})*|(?:[\w-]+ ){0,5}?${NOUN}(?: ${NOUN})?(?: (?:\d+|${HOST})(?:${AND}(?:\d+|${HOST}))*)?|(?:all|both|each)(?: three| of them)?)\b(?:${EXCEPT})?`;
 /** These mean the same, so one answer serves all. */
 const ALL = /^(?:all|each|every)(?: (?:of|the|three|3|etcd))* (?:node|member|server|host|machine)s?$/i;
 const SOME_MACHINE = new RegExp(
-  `(?<!(?:depend(?:s|ing)?|based|not|never) )(?:${AT}|^from|\\bfrom(?= any)) (${PHRASE})`,
+  `(?<!(?:depend(?:s|ing)?|based|not|never) )(?:${AT}|^from|(?<=\\b(?:run|do|promote|announce|add|check|verify) (?:\\S+ )?)from|\\bfrom(?= any)) (${PHRASE})`,
   "gi",
 );
 
@@ -54,7 +54,7 @@ export function machineIn(
       return new RegExp(`^${whole(words)}(?!${EXCEPT}|${AND}${HOST})${label}`, "i").test(sentence);
     });
     if (opening !== undefined) return opening;
-    const label = new RegExp(`^${HOST}(?:${AND}${HOST})*(?=:)`, "i").exec(sentence)?.[0];
+    const label = new RegExp(`^${HOST}(?:${AND}${HOST})*(?=:)`).exec(sentence)?.[0];
     if (label !== undefined) return resolve(label, sentence, known);
     if (/^(?:do not|don't|never)\b/i.test(sentence)) continue;
     const named = [...sentence.matchAll(SOME_MACHINE)].map(({ 1: phrase = "" }) => resolve(phrase, sentence, known));

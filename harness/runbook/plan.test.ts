@@ -254,6 +254,15 @@ test.each([sh('A="--a=1\n  --b=2"'), "a –take-it-all– step"])("no lint: %j",
   expect(lint(text, "r.md")).toEqual([]),
 );
 
+test("a section is repeated with other words, on the machine that they name", () => {
+  const text = `# Add\nOn etcd-1:${sh("add etcd-2")}On etcd-2:${sh("rm a")}# Next\nRepeat this for etcd-3.`;
+  const binding = { ...HOSTS, do: { "Repeat this": { repeat: "Add", with: { "etcd-2": "etcd-3" } } } };
+  expect([open(text, binding), rows(text, binding).slice(2)]).toEqual([
+    "",
+    ["survivor: add {{REPLACEMENT_2_NAME}}", "replacement-2: rm a"],
+  ]);
+});
+
 test("the published schema is that of the code", async () => {
   await expect(`${JSON.stringify(bindingJsonSchema(), null, 2)}\n`).toMatchFileSnapshot(
     "../../docs/binding.schema.json",

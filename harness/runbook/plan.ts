@@ -179,7 +179,11 @@ function isUnder(path: string, { headings }: Passage): boolean {
   return path.split(" > ").every((part) => headings.some((heading) => bare(heading) === bare(part)));
 }
 
-type Exception = Pick<Row, "command" | "how" | "on"> & { readonly quote: string };
+type Answer = Partial<Record<"on" | "repeat" | "run", string> & { with: Record<string, string> }>;
+type Exception = Pick<Row, "command" | "how" | "on"> & {
+  readonly quote: string;
+  readonly repeats?: { readonly again: readonly Passage[]; readonly instead: Readonly<Record<string, string>> };
+};
 type Exceptions = ReadonlyMap<Passage | Command, readonly Exception[]>;
 
 /** What `do` and `skip` quote. `Heading > quote` looks below that heading only. */
@@ -195,7 +199,22 @@ function exceptionsOf({ binding, text }: Source, followed: readonly Passage[], q
         .filter((one) => plain(one.text).toLowerCase().includes(wanted));
       const exact = hits.filter((one) => plain(one.text).toLowerCase() === wanted);
       const [hit, second] = exact.length > 0 ? exact : hits;
-      const { on, run } = typeof answer === "string" ? { on: null, run: answer } : answer;
+      const {
+        on = null,
+        run = "",
+        repeat = "",
+        with: instead = {},
+      }: Answer = typeof answer === "string" ? { run: answer } : answer;
+      const again = followed.filter(
+        (one) =>
+          repeat !== "" &&
+          one.line < (hit?.line ?? 0) &&
+          (isUnder(repeat, one) || [one.text, ...one.items].some((item) => plain(item).includes(repeat))),
+      );
+      if (hit !== undefined && repeat !== "" && !again.some(({ kind }) => kind === "code"))
+        questions.push(
+          misfit(`repeat: no heading or list item "${repeat}" with a block stands above it.${nearest(repeat, text)}`),
+        );
       const isLeftOutAnyway = hit === undefined && word === "skip" && plain(text).toLowerCase().includes(wanted);
       if (isLeftOutAnyway) continue;
       if (hit === undefined)
@@ -211,7 +230,13 @@ function exceptionsOf({ binding, text }: Source, followed: readonly Passage[], q
       else
         exceptions.set(hit, [
           ...(exceptions.get(hit) ?? []),
-          { quote, on, command: run, how: word === "do" ? "replaced" : "skipped" },
+          {
+            quote,
+            on,
+            command: run,
+            how: word === "do" ? "replaced" : "skipped",
+            ...(repeat !== "" && { repeats: { again, instead } }),
+          },
         ]);
     }
   }
@@ -245,6 +270,11 @@ function planSection(
     const { commands, headings, items, kind, line, text } = passage;
     if (kind === "text" && !text.startsWith("|")) paragraphs.unshift(text);
     const own = exceptions.get(passage) ?? [];
+    if (own[0]?.repeats !== undefined) {
+      rows.push(...repeated(rows, own[0].repeats, machines));
+      [current, shell, paragraphs] = [null, { on: null, inside: [] }, []];
+      continue;
+    }
     const next = section[index + 1];
     const coversNext =
       own.length > 0 &&
@@ -298,7 +328,9 @@ function planSection(
       const asWritten = { command: command.text, how: "as written", on: null } as const;
       for (const one of exceptions.get(kind === "text" ? passage : command) ?? [asWritten]) {
         const isElsewhere = one.how === "skipped" || one.on !== null;
-        const row: Row = { ...one, line: command.line, block, part, ...(isElsewhere ? { inside: [] } : place) };
+        // A command in a sentence that is answered with itself runs as written.
+        const how = one.how === "replaced" && text.includes(`\`${one.command}\``) ? "as written" : one.how;
+        const row: Row = { ...one, how, line: command.line, block, part, ...(isElsewhere ? { inside: [] } : place) };
         rows.push(row);
         if (isElsewhere) continue;
         if (row.on === null) questions.push(whichMachine(row.line, named?.words ?? label, named !== null));
@@ -309,6 +341,26 @@ function planSection(
       }
     }
   }
+}
+
+/** "Repeat step 4 for etcd-3": its rows once more, with other words, and on the machines that these stand for. */
+function repeated(
+  rows: readonly Row[],
+  { again, instead }: NonNullable<Exception["repeats"]>,
+  machines: Readonly<Record<string, string>>,
+): readonly Row[] {
+  const words = Object.keys(instead).sort((a, b) => b.length - a.length);
+  const swap = (text: string): string =>
+    text.replaceAll(new RegExp(words.map(whole).join("|"), "g"), (old) => instead[old] ?? old);
+  const moves = new Map(Object.entries(instead).map(([from, to]) => [machines[from] ?? from, machines[to] ?? to]));
+  return rows
+    .filter(({ block }) => again.some(({ line }) => line === block))
+    .map((row) => ({
+      ...row,
+      command: swap(row.command),
+      inside: row.inside.map(swap),
+      on: row.on && (moves.get(row.on) ?? row.on),
+    }));
 }
 
 /** The shells that are open after a row. */
@@ -386,6 +438,13 @@ function proseQuestions(section: readonly Passage[], exceptions: Exceptions, fil
         applySettings(text, next.text),
       );
     if (step === null) return [];
+    if (/\b(?:repeat|same (?:for|on)|likewise)\b/i.test(step.quote))
+      return ask(
+        line,
+        step.quote,
+        "has no command. To run a section again, write { repeat: HEADING, with: { OLD: NEW } }.",
+        "do",
+      );
     const what =
       step.commands.length === 0
         ? "has no command"

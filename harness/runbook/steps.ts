@@ -15,7 +15,7 @@ const LOOKS = new RegExp(
   "s",
 );
 /** On a machine that has lost its data, a person sees "No such file" and goes on. */
-const SETS_DATA_ASIDE = /^(?:sudo )?(?:mv|rm|cp)(?: -\w+)* (\/var\/lib\/etcd(?:\/member)?)(?:\/\*?)?(?: [^;&|\n]*)?$/;
+const SETS_ASIDE = /^(?:sudo )?(?:mv|rm|cp)(?: -\w+)* (\/[\w./-]*\w)(?:\/\*?)?(?: [^;&|\n]*)?$/;
 const STARTS_MEMBER = new RegExp(
   String.raw`(?<=${PREFIX}(?:.*&& (?:sudo )?)?systemctl )(?:(?:re)?start|enable --now)(?= etcd(?:\.service)?["']?(?:\s+#.*)?$)`,
 );
@@ -60,8 +60,8 @@ export function runbookOf(source: Source, plan: Plan, site: Site, timeoutMs: num
     if (!opensOrCloses && !acts(row) && (isDiagnosis || ASKS.test(command)))
       run = `{ ${run}\n} || { set -- $?; echo "exit $1, which does not stop a person"; [ $1 -lt 126 ]; }`;
     run = run.replace(/^((?:\[\[?|test) [^&|\n]*)&&([^|\n]*)$/, "if $1; then $2\nfi");
-    const data = SETS_DATA_ASIDE.exec(command)?.[1];
-    if (data !== undefined && part === "recovery")
+    const data = SETS_ASIDE.exec(command)?.[1];
+    if (data?.replace(/\/member$/, "") === (site.dataDir ?? "/var/lib/etcd") && part === "recovery")
       run = `if [ -e ${data} ]; then ${run}\nelse echo "${data} is gone already"; fi`;
     const name = nameOf(command);
     const count = counts.set(name, (counts.get(name) ?? 0) + 1).get(name);
@@ -125,6 +125,7 @@ function nameOf(command: string): string {
   const variable = /^(?:export )?(\w{1,40})=(?:\$\(|["']|\S*$)/.exec(command)?.[1];
   if (variable !== undefined && !command.includes("; ")) return `set-${variable.toLowerCase().replaceAll("_", "-")}`;
   const words = command
+    .replace(/^\S*\/([\w-]+)\S*/, "$1")
     .split(/\s+/)
     .filter((word) => /^[a-z][a-z-]{1,19}$/.test(word) && !/^(?:sudo|in|do|then)$/.test(word));
   return words.slice(0, 3).join("-") || "command";

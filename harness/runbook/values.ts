@@ -15,6 +15,8 @@ export interface Site {
   readonly nodes: readonly string[];
   readonly members: readonly string[];
   readonly roles: Readonly<Record<RunbookPart, readonly string[]>>;
+  /** Default: `/var/lib/etcd`. */
+  readonly dataDir?: string | undefined;
   readonly reading?: Reading | undefined;
   /** The paths of the cluster's own files on a machine. Left out: not known, and neither are its hosts. */
   readonly files?: readonly string[] | undefined;
@@ -55,7 +57,6 @@ const USUAL = [
   [/^\/.*\bca\.(?:crt|pem)$/, "/etc/etcd/pki/ca.crt"],
   [/^\/.*key(?:\.pem)?$/, "/etc/etcd/pki/client.key"],
   [/^\/.*\.(?:crt|pem)$/, "/etc/etcd/pki/client.crt"],
-  [/^\/(?!etc\/)/, "/var/lib/etcd"],
 ] as const;
 const FILES =
   /(?:--(?:cacert|cert|key)[= ]|ETCDCTL_(?:CACERT|CERT|KEY)=)["']?(\/[\w./-]+)|(?<![\w/])(\/etc\/[\w/.-]*etcd[\w.-]*)(?=["'\s]|$)/g;
@@ -95,6 +96,18 @@ export function filledPlan(source: Source, site: Site | null): Plan {
     !rows.some(({ on, part }) => part === "preparation" && on !== null)
   )
     questions.push({ line: null, message: "The backup has no command to run.", answer: ["before"] });
+  const own = dataDirsIn(
+    rows
+      .filter(({ how }) => how !== "skipped")
+      .map(({ command }) => command)
+      .join("\n"),
+  );
+  const [dataDir = "/var/lib/etcd", first] = [site?.dataDir, own[0]];
+  if (isBound && site?.files !== undefined && first !== undefined && !own.includes(dataDir)) {
+    const line = rows.find(({ command }) => command.includes(first))?.line ?? null;
+    const message = `The members keep their data in ${dataDir}, not in ${first}. Give the drill etcd({ dataDir }), or map the path.`;
+    questions.push({ line, message, answer: ["values", first], suggestion: dataDir });
+  }
   const once = Map.groupBy(questions, ({ answer, line, message }) =>
     answer === undefined ? `${line} ${message}` : message,
   );
@@ -103,6 +116,15 @@ export function filledPlan(source: Source, site: Site | null): Plan {
     rows,
     questions: [...once.values()].flatMap((same) => same.slice(0, 1)).sort((a, b) => (a.line ?? 0) - (b.line ?? 0)),
   };
+}
+
+/** The folders that commands treat as etcd's data, in order: they remove or move them. */
+export function dataDirsIn(commands: string): readonly string[] {
+  const paths = commands.matchAll(
+    /(?:\b(?:rm|mv) (?:-\w+ )*|DATA(?:_DIR)?=)"?(\/(?!etc\/|tmp\/)[\w./-]*etcd[\w./-]*)/g,
+  );
+  const folders = [...paths].map(([, path = ""]) => path.replace(/\/member\b.*|\/$/, ""));
+  return folders.filter((folder) => !/backup|snap|restore|[.-](?:old|new|bak|broken|db|tgz|gz)/.test(folder));
 }
 
 /** A value stands for a name, path or address. One that changes a program or a flag, or adds a command, replaces the step. */
@@ -247,14 +269,6 @@ function questionsOf(row: Row, quote: string, above: readonly Row[], site: Site 
       "do",
       quote,
     );
-  const dataDir = /(?:\b(?:rm|mv) (?:-\w+ )*)(\/(?!etc|tmp|var\/lib\/etcd)[\w/-]*\/etcd(?:-data)?)(?=[/\s]|$)/.exec(
-    command,
-  )?.[1];
-  if (dataDir !== undefined && !/backup|snap/.test(dataDir) && !`${earlier}${command}`.includes("/var/lib/etcd"))
-    ask(`The drill's members keep their data in /var/lib/etcd, not in ${dataDir}.`, "values", dataDir);
-  const below = /\b(?:rm|mv) (?:-\w+ )*(\/var\/lib\/etcd\/(?!member)\w[\w.-]*)/.exec(command)?.[1];
-  if (below !== undefined && !earlier.includes(below))
-    ask(`The drill's members keep their data in /var/lib/etcd, not in ${below}.`, "values", below);
   for (const [domain] of command.matchAll(/(?<=(?:@|\/\/|\bssh )"?\$\{?\w+\}?)(?:\.[a-z][\w-]*)+/g))
     ask(`The drill's machines have no domain such as ${domain}.`, "values", domain);
   const hasBackup = above.some((one) => one.part === "preparation") || /snapshot save|snap\/db/.test(earlier + command);

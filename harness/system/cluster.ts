@@ -30,6 +30,8 @@ export interface System {
    * none is.
    */
   readonly files?: readonly string[] | undefined;
+  /** The data folder, if the scenario has set one. */
+  readonly dataDir?: string | undefined;
   readonly commandLines: CommandLines;
   /** Required substrate capabilities. */
   readonly needs: readonly Capability[];

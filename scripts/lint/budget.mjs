@@ -3,8 +3,8 @@ import { globSync, readFileSync } from "node:fs";
 import process from "node:process";
 
 const BUDGET = [
-  { folders: ["harness"], lines: 40_700, files: 335 },
-  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 54_900, files: 592 },
+  { folders: ["harness"], lines: 40_500, files: 300 },
+  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 54_700, files: 557 },
 ];
 
 for (const { files: mostFiles, folders, lines: mostLines } of BUDGET) {

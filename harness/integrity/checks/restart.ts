@@ -199,7 +199,7 @@ function changesOf(start: ProcessEntry, evidence: Evidence): readonly Change[] |
     const then = CONSEQUENCES[`${setting} ${isOff ? "off" : "on"}`];
     const change =
       setting === "force-new-cluster" && !isOff
-        ? `\`--${setting}\` is still in ${start.node}'s ${start.configuration === undefined ? "start command" : "settings"}`
+        ? `\`--${setting}\` is still in ${start.node}'s ${start.command?.join(" ").includes(setting) === true ? "start command" : "settings"}`
         : `${start.node}: ${setting} was ${old ?? "not set"} and is ${now ?? "not set"}`;
     const text = change + placeOf(setting, start.node, evidence);
     return [{ setting, isHarmful: then !== undefined, text: then === undefined ? text : `${text}: ${then}` }];

@@ -177,7 +177,8 @@ export function watchServices(options: ServicesOptions): Services {
         STARTS_WITHIN_MS,
       );
       try {
-        await tell(["systemctl", "daemon-reload"]);
+        // systemd reads a unit by itself at its first start.
+        if (lastInvocation.has(name)) await tell(["systemctl", "daemon-reload"]);
         await tell(["systemctl", "start", "--no-block", name]);
         await seen.promise;
       } catch (error) {

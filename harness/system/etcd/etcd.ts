@@ -35,6 +35,8 @@ export interface EtcdOptions {
   readonly authority?: { readonly certificate: string; readonly key: string };
   /** Keeps the settings as `ETCD_*` variables in this file, as Debian does in `/etc/default/etcd`. Default: `/etc/etcd/etcd.conf.yml`, in YAML. */
   readonly environmentFile?: string;
+  /** Each member's data folder. Default: `/var/lib/etcd`. */
+  readonly dataDir?: string;
   /** Your own files for every machine, such as scripts or a systemd drop-in: the path there, and the file here. Default: none. */
   readonly files?: Readonly<Record<string, string>>;
   /** What the cluster holds at the start: a snapshot without authentication, generated values, or both. Default: nothing. */
@@ -80,6 +82,7 @@ export function etcd(options: EtcdOptions): System {
     programImages: options.image === undefined ? {} : { etcd: options.image },
     flags: [...new Set(nodeNames.flatMap(flagsOf))],
     files: [...files.map((path) => `/${path}`), ...Object.keys(options.files ?? {})],
+    dataDir: options.dataDir,
     commandLines: { programs: { etcd: "flags", etcdctl: "subcommands", etcdutl: "subcommands" } },
     needs: [],
     nodeNames,

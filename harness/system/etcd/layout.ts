@@ -44,7 +44,7 @@ export interface MemberAddress {
 }
 
 export interface ConfigurationOptions {
-  readonly member: MemberAddress;
+  readonly member: MemberAddress & { readonly dataDir?: string };
   /** The members of the new cluster, this one included. */
   readonly initialCluster: readonly MemberAddress[];
   /** Makes the new cluster's id differ from those of other runs. */
@@ -62,7 +62,7 @@ export function etcdConfiguration({ flags = [], initialCluster, member, token }:
   key-file: /${LAYOUT.memberKey}
 `;
   return `name: ${member.name}
-data-dir: /${LAYOUT.dataDir}
+data-dir: /${member.dataDir ?? LAYOUT.dataDir}
 listen-client-urls: ${member.clientUrl},https://127.0.0.1:2379
 advertise-client-urls: ${member.clientUrl}
 listen-peer-urls: ${member.peerUrl}

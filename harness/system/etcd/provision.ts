@@ -30,7 +30,10 @@ import {
 export interface ClusterToBe
   extends
     Pick<System, "nodeNames" | "memberNames">,
-    Pick<EtcdOptions, "authority" | "authorityKey" | "data" | "environmentFile" | "files" | "spareMachines"> {
+    Pick<
+      EtcdOptions,
+      "authority" | "authorityKey" | "data" | "dataDir" | "environmentFile" | "files" | "spareMachines"
+    > {
   readonly name: string;
   readonly flagsOf: (node: string) => readonly string[];
 }
@@ -42,10 +45,9 @@ export async function provisionEtcd(
   options: ProvisionOptions,
 ): Promise<Cluster> {
   const { programs, recorder, run, substrate } = options;
-  // Loaded only now: it costs more start-up time than everything else together.
-  const { makeCertificates } = await import("./certificates.ts");
   const ofSecondCluster = secondCluster === null ? recorder : recorderOfSecondCluster(recorder, secondCluster.name);
-  const nodes = await makeNodes(own, options);
+  // Slow to load, so it loads while the machines boot.
+  const [nodes, { makeCertificates }] = await Promise.all([makeNodes(own, options), import("./certificates.ts")]);
   const besides =
     secondCluster === null ? [] : await makeNodes(secondCluster, { ...options, recorder: ofSecondCluster });
   for (const node of nodes) recordNode(node, { ...options, recorder });
@@ -59,6 +61,17 @@ export async function provisionEtcd(
     },
     nodes: all.map(({ machine }) => machine),
   });
+  const start = async (cluster: ClusterToBe, there: readonly ClusterNode[], token: string): Promise<void> => {
+    const members = membersOf(there);
+    await Promise.all(there.map(async (node) => furnishNode(node, { cluster, members, token }, certificates)));
+    for (const { machine } of there) await copyFiles(cluster, machine);
+    if (cluster.data?.snapshot !== undefined) await restore(cluster.data.snapshot, members, token, options);
+    await Promise.all(members.map(async ({ machine }) => machine.start(ETCD_SERVICE, "harness")));
+  };
+  await start(own, nodes, run.runId);
+  // Another token, so that members of the two can never take each other for their own.
+  if (secondCluster !== null) await start(secondCluster, besides, `${run.runId}-${secondCluster.name}`);
+  // It boots while the members elect a leader.
   const workstation = await substrate.createWorkstation({ name: "workstation", programs });
   await writeCredentials(workstation, asClient(certificates));
   await copyFiles(own, workstation);
@@ -71,12 +84,7 @@ export async function provisionEtcd(
           ...severalClusters({ [own.name]: endpoints, [secondCluster.name]: besides.map((node) => node.clientUrl) }),
         },
   );
-  const start = async (cluster: ClusterToBe, there: readonly ClusterNode[], token: string): Promise<Cluster> => {
-    const members = membersOf(there);
-    await Promise.all(there.map(async (node) => furnishNode(node, { cluster, members, token }, certificates)));
-    for (const { machine } of there) await copyFiles(cluster, machine);
-    if (cluster.data?.snapshot !== undefined) await restore(cluster.data.snapshot, members, token, options);
-    await Promise.all(members.map(async ({ machine }) => machine.start(ETCD_SERVICE, "harness")));
+  const clusterOf = (cluster: ClusterToBe, there: readonly ClusterNode[]): Cluster => {
     const { authority, client } = certificates;
     return etcdCluster({
       name: cluster.name,
@@ -88,12 +96,9 @@ export async function provisionEtcd(
       hasNext: programs[NEXT_ETCD] !== undefined,
     });
   };
-  const cluster = await start(own, nodes, run.runId);
+  const cluster = clusterOf(own, nodes);
   await generate(cluster, own.data?.gigabytes ?? 0, run);
-  // Another token, so that members of the two can never take each other for their own.
-  const beside =
-    secondCluster === null ? null : await start(secondCluster, besides, `${run.runId}-${secondCluster.name}`);
-  return beside === null ? cluster : besideEachOther(cluster, beside);
+  return secondCluster === null ? cluster : besideEachOther(cluster, clusterOf(secondCluster, besides));
 }
 
 async function copyFiles({ files = {} }: ClusterToBe, { disk }: Machine): Promise<void> {
@@ -175,12 +180,13 @@ function membersOf(nodes: readonly ClusterNode[]): readonly ClusterNode[] {
 
 /** Makes the machines. Records nothing and starts nothing. */
 async function makeNodes(
-  { environmentFile, memberNames, nodeNames }: ClusterToBe,
+  { dataDir, environmentFile, memberNames, nodeNames }: ClusterToBe,
   { programs, recorder, run, substrate }: ProvisionOptions,
 ): Promise<readonly ClusterNode[]> {
   const machines = await Promise.all(nodeNames.map(async (name) => substrate.createNode({ name, programs, recorder })));
   return machines.map((machine) => ({
     ...clusterNode(machine, run, memberNames.includes(machine.name)),
+    ...(dataDir !== undefined && { dataDir: dataDir.slice(1) }),
     ...(environmentFile !== undefined && { configuration: environmentFile.slice(1) }),
   }));
 }
