@@ -179,7 +179,7 @@ function isUnder(path: string, { headings }: Passage): boolean {
   return path.split(" > ").every((part) => headings.some((heading) => bare(heading) === bare(part)));
 }
 
-type Answer = Partial<Record<"on" | "repeat" | "run", string> & { with: Record<string, string> }>;
+type Answer = Partial<{ on: string | null; run: string; repeat: string; with: Record<string, string> }>;
 type Exception = Pick<Row, "command" | "how" | "on"> & {
   readonly quote: string;
   readonly repeats?: { readonly again: readonly Passage[]; readonly instead: Readonly<Record<string, string>> };
