@@ -45,11 +45,11 @@ promises: { rpo: 1h }`,
 });
 
 test("a step that fails in an entered shell is named, with the member's last log line", async (context) => {
-  const drill = `cluster: etcd({ environmentFile: "/etc/default/etcd", dataDir: "/data/etcd" }), fault: kill({ targets: { nodes: ["n3"] }, lasts: null }), settings: { convergeWithinMs: 8000 }`;
+  const drill = `cluster: etcd({ environmentFile: "/etc/default/etcd", dataDir: "/data/etcd" }), fault: kill({ targets: "a-follower", lasts: null }), settings: { convergeWithinMs: 8000 }`;
   const verdict = await verdictOf(context, drill, {
-    "runbook.md": "```sh\nssh n2\nsystemctl stop etcd\nrm -r /data/etcd\nsystemctl start etcd\n```",
+    "runbook.md": "```sh\nssh $HEALTHY_NAME\nsystemctl stop etcd\nrm -r /data/etcd\nsystemctl start etcd\n```",
   });
   expect(verdict).toContain("Step systemctl-start-etcd failed on workstation: exit 1 (runbook.md:5).");
-  expect(verdict).toMatch(/etcd on n2 exited: .*has already been bootstrapped/);
+  expect(verdict).toMatch(/etcd on n\d exited: .*has already been bootstrapped/);
   expect(verdict).toMatch(/The runbook made it worse: .*systemctl-stop-etcd \(runbook.md:3\)|^INCONCLUSIVE/m);
 });

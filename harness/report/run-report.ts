@@ -156,9 +156,9 @@ function madeWorse({ entries, header }: Ledger, { outcome, timeline }: DrillResu
   const { periodMs, timeoutMs } = header.plan.serviceProbe;
   const steps = entries.filter((one) => one.kind === "step").filter(({ acts, part }) => acts && part === "recovery");
   // Probes cannot tell apart the steps within one of their periods.
-  const suspects = steps.filter(
-    ({ endMs, startMs }) => startMs !== null && startMs <= servedMs + periodMs && (endMs ?? 0) >= servedMs,
-  );
+  const suspects = steps
+    .filter(({ endMs }) => (endMs ?? 0) >= servedMs - periodMs)
+    .filter(({ startMs }, at) => startMs !== null && startMs <= servedMs + (at === 0 ? timeoutMs : periodMs));
   const isDown = entries.some(
     (one) => one.kind === "service-probe" && one.ok === false && one.sentAtMs > servedMs + timeoutMs,
   );

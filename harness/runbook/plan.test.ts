@@ -144,12 +144,13 @@ test("attributes and a binding give the same plan", () => {
   expect(filledPlan(source("```sh\nrm a\nrm b\n```", { on: "survivor" }), SITE)).toEqual(marked);
 });
 
-test("a block runs whole on one machine after another; only the last start waits for the quorum", () => {
+test("a block runs whole on one machine after another; the starts wait for the quorum together", () => {
   expect(steps(sh("rm a\nsystemctl start etcd"), { on: "each replacement" })).toEqual([
     "replacement-1: rm a",
     "replacement-1: systemctl start --no-block etcd",
     "replacement-2: rm a",
     "replacement-2: systemctl start etcd",
+    expect.stringMatching(/^replacement-1: while .* activating/),
   ]);
 });
 

@@ -16,6 +16,7 @@ const LOOKS = new RegExp(
 );
 /** On a machine that has lost its data, a person sees "No such file" and goes on. */
 const SETS_ASIDE = /^(?:sudo )?(?:mv|rm|cp)(?: -\w+)* (\/[\w./-]*\w)(?:\/\*?)?(?: [^;&|\n]*)?$/;
+const AWAIT_START = "while systemctl is-active etcd | grep -qx activating; do sleep 0.1; done";
 const STARTS_MEMBER = new RegExp(
   String.raw`(?<=${PREFIX}(?:.*&& (?:sudo )?)?systemctl )(?:(?:re)?start|enable --now)(?= etcd(?:\.service)?["']?(?:\s+#.*)?$)`,
 );
@@ -80,6 +81,14 @@ export function runbookOf(source: Source, plan: Plan, site: Site, timeoutMs: num
       onlyIf: null,
     };
   });
+  // Then the person waits until the other terminals are back, too.
+  const waits = steps
+    .filter(
+      (step, at) =>
+        step.text.includes("--no-block") && !/--no-block|\bssh /.test(`${step.command}${rows[at]?.inside.join()}`),
+    )
+    .map((step) => ({ ...step, id: `${step.id}-returns`, command: AWAIT_START, text: AWAIT_START, acts: false }));
+  steps.splice(lastStart + 1, 0, ...waits);
   const prose = [...plan.samples, ...plan.notFollowed].map((line) => ({ kind: "prose", line, text: "" }) as const);
   const exceptions = plan.rows.flatMap(({ command, how, line, quote = "" }) =>
     how === "as written" ? [] : [{ line, how, quote, answer: command }],
