@@ -113,6 +113,8 @@ export function watchServices(options: ServicesOptions): Services {
   };
   const begin = (name: string, main: ProcessIdentity): void => {
     const command = commandOf(main.pid);
+    // Empty during the exec of a wrapper script; the next look sees the program.
+    if (command.length === 0) return;
     const variables = wordsOf(main.pid, "environ");
     environments.push(Object.fromEntries(variables.map((one) => one.split("=", 2))));
     const expected = starting.get(name);
