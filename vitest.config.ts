@@ -11,6 +11,9 @@ const LIVE = "**/*.live.test.ts";
 const PACKAGE = "**/*.package.test.ts";
 const DOCKER = "**/*.docker.test.ts";
 
+/** Vitest polls for one second, which would assert a timing: journald alone takes 250 ms. */
+const PATIENT = { poll: { timeout: 15_000 } };
+
 /** Every drill as a test, in the files of their scenarios. `npm test` leaves this project out. */
 export function drills(options?: drillTests.DrillTestOptions): TestProjectInlineConfiguration {
   return {
@@ -68,6 +71,7 @@ const config: ViteUserConfig = defineConfig({
       {
         test: {
           name: "live-process",
+          expect: PATIENT,
           pool: machinePool,
           include: [`{harness,scenarios,fixtures,scripts}/${LIVE}`],
           retry: 0,
@@ -84,6 +88,7 @@ const config: ViteUserConfig = defineConfig({
       {
         test: {
           name: "live-docker",
+          expect: PATIENT,
           include: [`{harness,scenarios,fixtures,scripts}/${DOCKER}`],
           retry: 0,
           fileParallelism: false,
