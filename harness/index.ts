@@ -14,11 +14,11 @@ import * as network from "./fault/partition.ts";
 import * as processes from "./fault/process-fault.ts";
 import { TARGET_WORDS, type Targets } from "./fault/targets.ts";
 import { DURATION } from "./runbook/index.ts";
-import * as systems from "./system/index.ts";
+import * as systems from "./cluster/index.ts";
 
 export { defineDrill, k6, type DrillDefinition } from "./drill/index.ts";
 export { fillQuota } from "./fault/fill-quota.ts";
-export { failedAndHealthy, leaderAndFollowers, survivorAndReplacements } from "./system/index.ts";
+export { failedAndHealthy, leaderAndFollowers, survivorAndReplacements } from "./cluster/index.ts";
 
 type Shape<Options> = Readonly<Record<keyof Options, z.ZodType>>;
 

@@ -5,7 +5,7 @@ import { systemProgramsOrSkip } from "../fixtures/live/programs.ts";
 import { catalogue, folderOf } from "../harness/cli/catalogue.ts";
 import { loadDrill } from "../harness/cli/load-scenario.ts";
 import { messageOf } from "../harness/core/index.ts";
-import { SUBSTRATES } from "../harness/substrate/index.ts";
+import { SUBSTRATES } from "../harness/machine/index.ts";
 
 const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
 const none = typeof hostSupport === "string" ? hostSupport : null;

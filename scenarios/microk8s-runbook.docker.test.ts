@@ -4,11 +4,11 @@ import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
 import { programsOrSkip } from "../fixtures/live/programs.ts";
-import { run } from "../fixtures/substrate/contract/under-test.ts";
-import { scratchRun } from "../fixtures/substrate/scratch-run.ts";
+import { run } from "../fixtures/machine/contract/under-test.ts";
+import { scratchRun } from "../fixtures/machine/scratch-run.ts";
 import { messageOf } from "../harness/core/index.ts";
-import { SUBSTRATES } from "../harness/substrate/index.ts";
-import { dqlite, type ClusterNode } from "../harness/system/index.ts";
+import { SUBSTRATES } from "../harness/machine/index.ts";
+import { dqlite, type ClusterNode } from "../harness/cluster/index.ts";
 import { MICROK8S_COMMANDS } from "./microk8s-runbook.ts";
 
 const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));

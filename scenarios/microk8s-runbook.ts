@@ -1,7 +1,7 @@
 /** Shared by the drills of MicroK8s' runbook: all three nodes are down, and one store is good. */
 import { fileURLToPath } from "node:url";
 import type { DrillDefinition } from "../harness/drill/index.ts";
-import { dqlite } from "../harness/system/index.ts";
+import { dqlite } from "../harness/cluster/index.ts";
 
 /** Stand-ins for the `microk8s` and `snap` commands, covering only the datastore (docs/fidelity.md). */
 export const MICROK8S_COMMANDS: Readonly<Record<string, string>> = Object.fromEntries(

@@ -1,6 +1,6 @@
 /** Hosts and helper commands shared by the RKE drills. */
 import { fileURLToPath } from "node:url";
-import { rke, type RkeOptions, type System } from "../harness/system/index.ts";
+import { rke, type RkeOptions, type System } from "../harness/cluster/index.ts";
 
 const NODE_COMMANDS = Object.fromEntries(
   ["runlike", "restore-etcd-single.sh", "restore-etcd-single-sleeps.sh"].map((name) => [

@@ -1,7 +1,7 @@
 /** Fields that several scenarios share. */
 import type { Drill, DrillDefinition } from "../harness/drill/index.ts";
 import { loseMachines } from "../harness/fault/lose-machines.ts";
-import { dqlite, noRoles } from "../harness/system/index.ts";
+import { dqlite, noRoles } from "../harness/cluster/index.ts";
 
 /** Three dqlite members recover without a runbook. */
 export const DQLITE_HEALS = {

@@ -12,7 +12,7 @@ const dist = join(root, "dist");
 const ENTRIES = [
   "harness/index.ts",
   "harness/cli/main.ts",
-  "harness/substrate/process/try-machine.ts",
+  "harness/machine/process/try-machine.ts",
   ...globSync(["harness/**/*worker.ts", "scenarios/*/drill.ts"], { cwd: root }),
 ];
 

@@ -14,7 +14,7 @@ import { catalogue } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
 import { mapConcurrently } from "../harness/cli/map-concurrently.ts";
 import { drillName } from "../harness/drill/index.ts";
-import type { DrillResult, SuiteResult } from "../harness/integrity/index.ts";
+import type { DrillResult, SuiteResult } from "../harness/judge/index.ts";
 import { outcomeReasons } from "../harness/report/index.ts";
 import { catalogueTable, RUN_KINDS, readRow, type CatalogueRow } from "./record/catalogue-table.ts";
 import { writeTrackRecord } from "./record/track-record.ts";

@@ -15,10 +15,10 @@ import { $ } from "zx";
 import { JUDGED_RUNBOOKS, type JudgedRunbook } from "../fixtures/runbooks/judged/expected.ts";
 import { mapConcurrently } from "../harness/cli/map-concurrently.ts";
 import { seededRandom } from "../harness/core/index.ts";
-import { judge, type DrillResult, type SuiteResult } from "../harness/integrity/index.ts";
+import { judge, type DrillResult, type SuiteResult } from "../harness/judge/index.ts";
 import { readLedger, storedAt } from "../harness/ledger/index.ts";
 import { runReport } from "../harness/report/run-report.ts";
-import { labelledProcesses } from "../harness/substrate/process/labelled-processes.ts";
+import { labelledProcesses } from "../harness/machine/process/labelled-processes.ts";
 import { writeTrackRecord } from "./record/track-record.ts";
 import { scriptOptions } from "./script-options.ts";
 

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { registerRun } from "../substrate/index.ts";
+import { registerRun } from "../machine/index.ts";
 
 const LAUNCHER = fileURLToPath(new URL("drillbook.js", import.meta.url));
 const runs = ["run-a", "run-b"] as const;

@@ -2,7 +2,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { badInput, didYouMean, DrillError, exitCodeOf, messageOf, PROGRAM } from "../core/index.ts";
-import { cleanRun, leftovers, type Leftover } from "../substrate/index.ts";
+import { cleanRun, leftovers, type Leftover } from "../machine/index.ts";
 import { oldRuns } from "./past-runs.ts";
 import { printable, printableLines, type Terminal } from "./terminal.ts";
 import { stampOf } from "./run-folder.ts";

@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
 import { DrillError, EXIT_USAGE, exitCodeOf, parseDurationMs } from "../core/index.ts";
 import { CONTROLS, type Shard } from "../ledger/index.ts";
-import type { SubstrateKind } from "../substrate/index.ts";
+import type { SubstrateKind } from "../machine/index.ts";
 import type { ReadCommand } from "./read.ts";
 import type { EvidenceCommand } from "./evidence.ts";
 import type { CompareCommand, RtoCommand } from "./experiments.ts";

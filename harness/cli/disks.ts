@@ -2,7 +2,7 @@
 import { accessSync, constants, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError, messageOf, PROGRAM } from "../core/index.ts";
-import { stateFolder } from "../substrate/index.ts";
+import { stateFolder } from "../machine/index.ts";
 
 /**
  * Reports take 3 MB, two to five etcd machines 350 to 750 MB. A running drill needs space for its reports and one WAL segment

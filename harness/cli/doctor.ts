@@ -1,6 +1,6 @@
 /** `doctor`: checks the prerequisites and suggests fixes. Boots one machine and removes it again. */
 import { exitCodeOf, messageOf } from "../core/index.ts";
-import { absentInNamespaces, leftovers, tryMachine } from "../substrate/index.ts";
+import { absentInNamespaces, leftovers, tryMachine } from "../machine/index.ts";
 import { inspectDocker, inspectTools, type DockerReport, type ToolReport } from "../tools/index.ts";
 import { leftoverLine } from "./clean.ts";
 import { drillbookVersion, printable, writeText, type Terminal } from "./terminal.ts";

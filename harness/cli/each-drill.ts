@@ -1,8 +1,8 @@
 /** Expands a command into runs: drills, versions, seeds, corrected runbooks and controls. */
 import { DrillError, messageOf, PROGRAM, type DrillErrorCode } from "../core/index.ts";
-import type { DrillResult, SuiteResult, SuiteRun } from "../integrity/index.ts";
+import type { DrillResult, SuiteResult, SuiteRun } from "../judge/index.ts";
 import { CONTROLS, isOfShard } from "../ledger/index.ts";
-import type { HostSupport, SubstrateKind } from "../substrate/index.ts";
+import type { HostSupport, SubstrateKind } from "../machine/index.ts";
 import { historyDir, SeveralCases, type CatalogueEntry } from "./catalogue.ts";
 import type { FinishedRun } from "./supervisor.ts";
 import type { Interrupts } from "./interrupts.ts";
@@ -51,7 +51,7 @@ export async function runDrills(drills: readonly CatalogueEntry[], session: RunS
     seeds: seeds.length,
     controls: options.controls === true,
   };
-  const { judgeSuite } = await import("../integrity/index.ts");
+  const { judgeSuite } = await import("../judge/index.ts");
   const suite = { suiteId: newSuiteId(), startedAt, interrupted: interrupts.soft.aborted, asked: suiteRequest };
   return judgeSuite(suite, runs.flat());
 }
@@ -100,7 +100,7 @@ async function runWithSeed(
     const request = { ...sharedOptions, drill, seed, substrate, control, runbookKind, observed, with: versions };
     const runOrError = await runOne(session, request, isFirst && runs.length === 0);
     // Imported late to keep startup fast.
-    const { runWithout, suiteRun } = await import("../integrity/index.ts");
+    const { runWithout, suiteRun } = await import("../judge/index.ts");
     if ("result" in runOrError) {
       runs.push(suiteRun(runOrError.result, { before: previousResult, problems: [...runOrError.problems], version }));
       previousResult = runOrError.result;
@@ -118,7 +118,7 @@ async function runWithSeed(
   if (runs[0]?.expectsFailure === true && !interrupts.soft.aborted) await recordRun("none", "that-must-pass");
   // Control runs are needed only if the drill passed.
   if (options.controls !== true || runs.some(({ outcome }) => outcome !== "passed")) return runs;
-  const { runWithout } = await import("../integrity/index.ts");
+  const { runWithout } = await import("../judge/index.ts");
   const { whyNoControl } = await import("./load-scenario.ts");
   for (const control of CONTROLS) {
     if (interrupts.soft.aborted) break;
@@ -179,7 +179,7 @@ function progressMode({ options, shown, terminal }: RunSession): ShownProgress {
 
 async function mentionLeftovers(progress: Progress): Promise<void> {
   try {
-    const { leftovers } = await import("../substrate/index.ts");
+    const { leftovers } = await import("../machine/index.ts");
     const crashedRuns = (await leftovers()).filter(({ state }) => state === "crashed");
     if (crashedRuns.length === 0) return;
     const runs = crashedRuns.length === 1 ? "1 crashed run" : `${crashedRuns.length} crashed runs`;

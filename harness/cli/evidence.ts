@@ -13,7 +13,7 @@ import { basename, dirname, join, relative, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { badInput, digestOf, messageOf, parseInput, PROGRAM } from "../core/index.ts";
 import { auditRecord, MANIFEST, statementOf, type Manifest } from "../history/index.ts";
-import type { DrillResult } from "../integrity/index.ts";
+import type { DrillResult } from "../judge/index.ts";
 import { ledgerDigest, storedAt } from "../ledger/index.ts";
 import { judgeRun, judgeStoredRun } from "./stored-run.ts";
 import { readHistory } from "./history.ts";

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { capturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
 import { commandLine } from "../../fixtures/workers/command-line.ts";
 import { EXPECTED_FAILURE_DRILLS } from "../../fixtures/workers/expected-failure.ts";
-import { parseSuite, type SuiteDrill } from "../integrity/index.ts";
+import { parseSuite, type SuiteDrill } from "../judge/index.ts";
 import { runCommandLine } from "./command-line.ts";
 
 const { drillbook, reports, reportsOf, terminal } = commandLine(EXPECTED_FAILURE_DRILLS);

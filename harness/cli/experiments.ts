@@ -14,7 +14,7 @@ import {
   runsNeeded,
   type Pair,
 } from "../history/index.ts";
-import type { DrillResult } from "../integrity/index.ts";
+import type { DrillResult } from "../judge/index.ts";
 import { runReport } from "../report/index.ts";
 import { knownScenarios, selectDrills, type CatalogueEntry } from "./catalogue.ts";
 import { runOne, type RunSession } from "./each-drill.ts";

@@ -2,7 +2,7 @@
 import { PROGRAM, type DrillErrorCode } from "../core/index.ts";
 import type { LedgerEntry, RunbookKind } from "../ledger/index.ts";
 import type { Address } from "../runbook/index.ts";
-import type { Prepared } from "../substrate/index.ts";
+import type { Prepared } from "../machine/index.ts";
 import type { ResolvedProgram } from "../tools/index.ts";
 import type { LoadScript } from "../workload/index.ts";
 

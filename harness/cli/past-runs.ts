@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { OUTCOMES_WORST_FIRST, tryOr, type Outcome } from "../core/index.ts";
 import type { ObservedRecovery } from "../drill/index.ts";
-import type { DrillResult } from "../integrity/index.ts";
+import type { DrillResult } from "../judge/index.ts";
 import type { RunbookKind } from "../ledger/index.ts";
 import { isRunId, namesIn, RESULT_FILE, SUITE_FILE, suiteTimestamp } from "./run-folder.ts";
 

@@ -25,7 +25,7 @@ import {
   type Site,
   type Source,
 } from "../runbook/index.ts";
-import { etcd } from "../system/index.ts";
+import { etcd } from "../cluster/index.ts";
 import { installedPrograms } from "../tools/index.ts";
 import { knownScenarios, selectDrills, type CatalogueEntry } from "./catalogue.ts";
 import { followsRunbook, loadDrill } from "./load-scenario.ts";

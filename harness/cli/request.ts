@@ -1,7 +1,7 @@
 /** The options of `drillbook run`. One object carries them from the command line to the worker, under their flag names. */
 import type { ObservedRecovery, WantedRunbook } from "../drill/index.ts";
 import type { ControlKind, ControlPlan, Shard } from "../ledger/index.ts";
-import type { HostSupport, SubstrateKind } from "../substrate/index.ts";
+import type { HostSupport, SubstrateKind } from "../machine/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 
 /** The parsed flags. `run` makes the paths absolute. An omitted option leaves the drill's own setting in force. */

@@ -3,7 +3,7 @@ import { randomInt } from "node:crypto";
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { badInput, DrillError, EXIT_USAGE, exitCodeOf } from "../core/index.ts";
-import type { HostSupport, SubstrateKind } from "../substrate/index.ts";
+import type { HostSupport, SubstrateKind } from "../machine/index.ts";
 import { knownScenarios, selectDrills, type CatalogueEntry } from "./catalogue.ts";
 import { runDrills, type RunSession } from "./each-drill.ts";
 import { watchInterrupts } from "./interrupts.ts";
@@ -53,7 +53,7 @@ export function openSession(flags: RunOptions, seeds: readonly number[], termina
   };
   const supportByKind: Partial<Record<SubstrateKind, Promise<HostSupport>>> = {};
   const hostSupport = async (kind: SubstrateKind): Promise<HostSupport> =>
-    (supportByKind[kind] ??= import("../substrate/index.ts").then(async ({ SUBSTRATES }) => SUBSTRATES[kind].find()));
+    (supportByKind[kind] ??= import("../machine/index.ts").then(async ({ SUBSTRATES }) => SUBSTRATES[kind].find()));
   hostSupport(options.substrate ?? "process").catch(() => {}); // each run reports the error
   const interrupts = watchInterrupts();
   const textStream = options.json ? terminal.stderr : terminal.stdout;

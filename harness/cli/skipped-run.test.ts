@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { noFault } from "../fault/index.ts";
-import type { AbsentCapability } from "../substrate/index.ts";
+import type { AbsentCapability } from "../machine/index.ts";
 import { pastRuns } from "./past-runs.ts";
 import { NeedsContainers, skipUnlessCapable, writeSkipped } from "./skipped-run.ts";
 

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
 import type { Drill } from "../drill/index.ts";
 import type { ControlPlan } from "../ledger/index.ts";
-import type { AbsentCapability } from "../substrate/index.ts";
+import type { AbsentCapability } from "../machine/index.ts";
 import { SKIPPED_FILE } from "./past-runs.ts";
 import { makeRunFolder, newRunId, writeAtomically } from "./run-folder.ts";
 

@@ -2,7 +2,7 @@ import { cpSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { commandLine } from "../../fixtures/workers/command-line.ts";
-import { parseSuite, type SuiteResult } from "../integrity/index.ts";
+import { parseSuite, type SuiteResult } from "../judge/index.ts";
 
 const { drillbook, reports, reportsOf, terminal } = commandLine(["passes", "refuses", "is-killed"]);
 const suiteDir = (): string => reportsOf("suite-");

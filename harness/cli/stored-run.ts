@@ -13,7 +13,7 @@ import {
   type DrillResult,
   type SuiteResult,
   type SuiteRun,
-} from "../integrity/index.ts";
+} from "../judge/index.ts";
 import { ledgerDigest, readLedger, storedAt, type Ledger, type LedgerEntry } from "../ledger/index.ts";
 import { renderSuiteVerdict, renderVerdict, runReport, writeReports, writeSuiteReports } from "../report/index.ts";
 import { pastRuns } from "./past-runs.ts";

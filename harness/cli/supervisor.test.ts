@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { capturedTerminal, type CapturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
 import { systemClock } from "../core/index.ts";
-import { SUBSTRATES } from "../substrate/index.ts";
+import { SUBSTRATES } from "../machine/index.ts";
 import type { ShownEntry } from "./messages.ts";
 import { openProgress } from "./progress.ts";
 import type { RunRequest } from "./request.ts";

@@ -19,7 +19,7 @@ import {
   registerRun,
   unregisterRun,
   type HostSupport,
-} from "../substrate/index.ts";
+} from "../machine/index.ts";
 import { resolvePrograms } from "../tools/index.ts";
 import { SeveralCases } from "./catalogue.ts";
 import { requireDisks } from "./disks.ts";

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { DrillError, RUN_LABEL_VARIABLE } from "../core/index.ts";
-import { isolationCommand, type WorkerIsolation } from "../substrate/index.ts";
+import { isolationCommand, type WorkerIsolation } from "../machine/index.ts";
 import type { FromWorker, ShownEntry, ToWorker } from "./messages.ts";
 import type { WorkerRequest } from "./request.ts";
 

@@ -29,8 +29,8 @@ import {
   workDirOf,
   type AbsentCapability,
   type SubstrateKind,
-} from "../substrate/index.ts";
-import type { Cluster } from "../system/index.ts";
+} from "../machine/index.ts";
+import type { Cluster } from "../cluster/index.ts";
 import type { ResolvedProgram } from "../tools/index.ts";
 import { SeveralCases } from "./catalogue.ts";
 import { requireDisks } from "./disks.ts";

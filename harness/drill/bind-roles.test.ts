@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { survivorAndLost, survivorAndReplacements, type RoleBinder } from "../system/index.ts";
+import { survivorAndLost, survivorAndReplacements, type RoleBinder } from "../cluster/index.ts";
 import { healthyView, unreachableView } from "../../fixtures/in-memory/fake-cluster.ts";
 import { bindRoles } from "./diagnosis.ts";
 

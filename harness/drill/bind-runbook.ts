@@ -14,7 +14,7 @@ import {
   type Site,
   type Source,
 } from "../runbook/index.ts";
-import { variablePrefix, type RoleBinder } from "../system/index.ts";
+import { variablePrefix, type RoleBinder } from "../cluster/index.ts";
 import type { Drill } from "./drill.ts";
 
 const BUILTINS =

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/sound.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
 import type { ControlPlan, ExpectedHarm } from "../ledger/index.ts";
-import { leaderAndReplacements } from "../system/index.ts";
+import { leaderAndReplacements } from "../cluster/index.ts";
 import { controlPlan, type Drill } from "./index.ts";
 
 const OBSERVED = { runId: "run-1", highMs: 5000 };

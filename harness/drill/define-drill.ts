@@ -2,8 +2,8 @@
 import { z } from "zod";
 import { badInput, parseInput, unknownName } from "../core/index.ts";
 import { DURATION } from "../runbook/index.ts";
-import { CAPABILITIES } from "../substrate/index.ts";
-import { failedAndHealthy, noRoles, type System } from "../system/index.ts";
+import { CAPABILITIES } from "../machine/index.ts";
+import { failedAndHealthy, noRoles, type System } from "../cluster/index.ts";
 import type { Drill } from "./drill.ts";
 import { DEFAULT_SETTINGS } from "./settings.ts";
 

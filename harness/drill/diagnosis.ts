@@ -2,7 +2,7 @@
 import { DrillError } from "../core/index.ts";
 import type { MemberView, RecoveryPointEntry } from "../ledger/index.ts";
 import type { Subject } from "../runbook/index.ts";
-import type { RoleBinder, RoleBinding } from "../system/index.ts";
+import type { RoleBinder, RoleBinding } from "../cluster/index.ts";
 import { WORKLOAD_PREFIX } from "../workload/index.ts";
 import { rolesOf } from "./plan.ts";
 import { viewsOf, type Context } from "./stage.ts";

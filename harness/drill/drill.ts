@@ -10,8 +10,8 @@ import type {
   RecoveryPointPlan,
   RunbookKind,
 } from "../ledger/index.ts";
-import type { Capability } from "../substrate/index.ts";
-import type { RoleBinder, System, SystemSettings } from "../system/index.ts";
+import type { Capability } from "../machine/index.ts";
+import type { RoleBinder, System, SystemSettings } from "../cluster/index.ts";
 
 /** One disaster and its recovery, end to end. */
 export interface Drill {

@@ -1,7 +1,7 @@
 /** Tails the members' logs and records fatal lines. Each line is timed by when it was read, not by its own timestamp. */
 import { StringDecoder } from "node:string_decoder";
 import { messageOf } from "../core/index.ts";
-import type { ClusterNode } from "../system/index.ts";
+import type { ClusterNode } from "../cluster/index.ts";
 import { repeat, type Context } from "./stage.ts";
 
 /** Sets how precisely log lines are timed. One poll of three members takes about 1 ms. */

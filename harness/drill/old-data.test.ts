@@ -4,7 +4,7 @@ import { baselineDrill } from "../../fixtures/defects/sound.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
 import { majorityPoweredOff } from "../../fixtures/in-memory/faults.ts";
 import type { ControlPlan, Phase } from "../ledger/index.ts";
-import type { System } from "../system/index.ts";
+import type { System } from "../cluster/index.ts";
 import { controlPlan, type Drill } from "./index.ts";
 
 /** The survivor goes on alone, in the same cluster, and so refuses whoever it has removed. */

@@ -5,7 +5,7 @@
 import { messageOf } from "../core/index.ts";
 import type { OldData, SetAsideData } from "../fault/index.ts";
 import type { OldDataAttempt, OldDataEntry } from "../ledger/index.ts";
-import { processLog, stopMember, type ClusterNode } from "../system/index.ts";
+import { processLog, stopMember, type ClusterNode } from "../cluster/index.ts";
 import { enterPhase, viewsOf, type Context } from "./stage.ts";
 
 /** A rejected etcd member exits within 2 s. An accepted one joins within two election timeouts. */

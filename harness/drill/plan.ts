@@ -1,7 +1,7 @@
 /** Plans a drill or a control run. The plan goes into the ledger header, so that the ledger alone determines the verdict. */
 import { DrillError, formatMs, millisecondsOf, type SecretFinder } from "../core/index.ts";
 import { noFault, type Fault } from "../fault/index.ts";
-import { checksOf, type DrillSpec } from "../integrity/index.ts";
+import { checksOf, type DrillSpec } from "../judge/index.ts";
 import {
   LEDGER_SCHEMA_VERSION,
   recordedRunbook,
@@ -13,7 +13,7 @@ import {
   type RunbookKind,
   type RunbookRecord,
 } from "../ledger/index.ts";
-import type { RoleBinder } from "../system/index.ts";
+import type { RoleBinder } from "../cluster/index.ts";
 import type { LoadScript } from "../workload/index.ts";
 import { drillName, type Drill, type DrillSettings } from "./drill.ts";
 import { DELIVER_WITHIN_MS } from "./read-back.ts";

@@ -6,7 +6,7 @@ import { badInput, digestOf, DrillError } from "../core/index.ts";
 import type { LedgerEntry, RunbookCommandsEntry, ProgramOutputEntry } from "../ledger/index.ts";
 import { knownCommands, readThreshold } from "../measure/index.ts";
 import { readRunbookCommands, stepsOf } from "../runbook/index.ts";
-import { makeAuthority, type CommandLines } from "../system/index.ts";
+import { makeAuthority, type CommandLines } from "../cluster/index.ts";
 import { askProgram, inspectK6Script } from "../tools/index.ts";
 import { loadEnvironment, type LoadScript } from "../workload/index.ts";
 import type { Drill } from "./drill.ts";

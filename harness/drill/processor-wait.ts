@@ -1,4 +1,4 @@
-/** Measures the members' CPU run queue delay, for integrity/blame.ts. */
+/** Measures the members' CPU run queue delay, for judge/blame.ts. */
 import { readdirSync, readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { repeat, type Context } from "./stage.ts";

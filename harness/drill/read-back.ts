@@ -3,7 +3,7 @@
  * member is read at its own revision of the marker, which exposes diverged revisions.
  */
 import type { ReadBackPass } from "../ledger/index.ts";
-import { hashValue, type ClusterNode, type Marker } from "../system/index.ts";
+import { hashValue, type ClusterNode, type Marker } from "../cluster/index.ts";
 import { WORKLOAD_PREFIX, type Watchers } from "../workload/index.ts";
 import { awaitEntry, enterPhase, currentMembers, type Context } from "./stage.ts";
 

@@ -2,8 +2,8 @@
 import { DrillError, messageOf, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, LedgerFeed, Recorder } from "../ledger/index.ts";
 import type { Runbook } from "../runbook/index.ts";
-import type { Substrate } from "../substrate/index.ts";
-import { startProbes, type Cluster } from "../system/index.ts";
+import type { Substrate } from "../machine/index.ts";
+import { startProbes, type Cluster } from "../cluster/index.ts";
 import { startLoad, startWatchers, startWorkload } from "../workload/index.ts";
 import { assertSteadyBefore, awaitSteady } from "./convergence.ts";
 import type { Drill } from "./drill.ts";

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/sound.ts";
 import { runInMemory, type Build, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
 import type { ControlPlan, LedgerEntry } from "../ledger/index.ts";
-import { nodesByName } from "../system/index.ts";
+import { nodesByName } from "../cluster/index.ts";
 import type { Drill } from "./index.ts";
 
 const MACHINES = ["node-1", "node-2", "node-3"];

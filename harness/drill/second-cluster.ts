@@ -1,7 +1,7 @@
 /** Monitors a second cluster that the recovery must not harm, using a light workload, probes and a final read of all keys. */
 import { feedOfSecondCluster, recorderOfSecondCluster, type SecondClusterCheckPlan } from "../ledger/index.ts";
 import { secondClusterPlan } from "../measure/index.ts";
-import { startProbes, type System } from "../system/index.ts";
+import { startProbes, type System } from "../cluster/index.ts";
 import { startWorkload, type Workload } from "../workload/index.ts";
 import { assertSteadyBefore } from "./convergence.ts";
 import { readBack } from "./read-back.ts";

@@ -2,7 +2,7 @@
 import { DrillError, type RunContext } from "../core/index.ts";
 import type { JudgementPlan, LedgerEntry, LedgerFeed, MemberView, Phase, Recorder } from "../ledger/index.ts";
 import { memberNodes, startingNodes, type NodeInfo } from "../measure/index.ts";
-import type { Cluster, ClusterNode, ViewOptions } from "../system/index.ts";
+import type { Cluster, ClusterNode, ViewOptions } from "../cluster/index.ts";
 import type { Drill, DrillSettings } from "./drill.ts";
 
 /** The context of a running drill. */

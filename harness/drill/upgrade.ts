@@ -1,7 +1,7 @@
 /** Restarts the recovered members on the next minor version, which rejects the data of some recoveries (etcd-io/etcd#19557). */
 import { PROGRAM } from "../core/index.ts";
 import type { OperationOutcome, UpgradedMember } from "../ledger/index.ts";
-import { processLog, type ClusterNode } from "../system/index.ts";
+import { processLog, type ClusterNode } from "../cluster/index.ts";
 import { drillName } from "./drill.ts";
 import { enterPhase, currentMembers, type Context } from "./stage.ts";
 

@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import type { Impairment, Node } from "../substrate/index.ts";
+import type { Impairment, Node } from "../machine/index.ts";
 import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
 import { badNetwork, measurePacketLoss, measureBandwidth } from "./bad-network.ts";
 import type { ArmedFault } from "./define-fault.ts";

@@ -1,6 +1,6 @@
 /** Counts the workload's writes during a fault injection, and writes filler data. */
 import { formatMs, type DrillError, type RunContext } from "../core/index.ts";
-import type { Attempt, ClusterNode, StoreClient } from "../system/index.ts";
+import type { Attempt, ClusterNode, StoreClient } from "../cluster/index.ts";
 import type { ClusterRun, FaultContext } from "./define-fault.ts";
 import { failed, waitUntil } from "./steps.ts";
 import { membersOf, type ChosenTargets } from "./targets.ts";

@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import { readFile, rm, stat, truncate } from "node:fs/promises";
 import { DrillError } from "../core/index.ts";
-import type { ClusterNode } from "../system/index.ts";
+import type { ClusterNode } from "../cluster/index.ts";
 import {
   defineFault,
   type ClusterRun,

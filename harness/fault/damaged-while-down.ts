@@ -2,7 +2,7 @@
 import { readdir, readFile, rm, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { DrillError, formatMs } from "../core/index.ts";
-import type { ClusterNode } from "../system/index.ts";
+import type { ClusterNode } from "../cluster/index.ts";
 import { clientWrites, FILLER, FILLER_KEY, fillStore, waitForPuts } from "./client-writes.ts";
 import { defineFault, type Observation, type FaultContext, type Fault } from "./define-fault.ts";
 import { changeByte, writtenBytes } from "./member-files.ts";

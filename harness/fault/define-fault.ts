@@ -4,8 +4,8 @@
  */
 import { messageOf, type RunContext } from "../core/index.ts";
 import type { FaultEntry, LedgerFeed, MemberView, Recorder, RecoveryPointPlan } from "../ledger/index.ts";
-import type { Capability } from "../substrate/index.ts";
-import type { Cluster, RoleBinder } from "../system/index.ts";
+import type { Capability } from "../machine/index.ts";
+import type { Cluster, RoleBinder } from "../cluster/index.ts";
 import { assertRoleUnchanged, type ChosenTargets } from "./targets.ts";
 
 /** An injectable failure. */

@@ -1,5 +1,5 @@
 /** Stops one member, then the others after more writes, so the operator must find the freshest data folder. */
-import type { ClusterNode } from "../system/index.ts";
+import type { ClusterNode } from "../cluster/index.ts";
 import { clientWrites, FILLER, FILLER_KEY, fillStore, waitForPuts } from "./client-writes.ts";
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
 import { processesGone } from "./probes.ts";

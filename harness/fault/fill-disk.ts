@@ -4,7 +4,7 @@ import { open, rm, stat, statfs, writeFile, type FileHandle } from "node:fs/prom
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { DrillError } from "../core/index.ts";
-import type { ClusterNode } from "../system/index.ts";
+import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Fault, type FaultDefinition, type Observation } from "./define-fault.ts";
 import { putLargeValue } from "./client-writes.ts";
 import { onEveryNode } from "./probes.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import type { Machine } from "../substrate/index.ts";
+import type { Machine } from "../machine/index.ts";
 import { ACKNOWLEDGED, fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { fragment } from "./fragment.ts";
 

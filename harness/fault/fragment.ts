@@ -1,5 +1,5 @@
 /** Fragments the databases by writing, deleting and compacting. Causes no outage. */
-import type { Attempt } from "../system/index.ts";
+import type { Attempt } from "../cluster/index.ts";
 import { defineFault, type Fault } from "./define-fault.ts";
 import { allDatabases, LARGE_VALUE_BYTES, LARGE_VALUE_WITHIN_MS, largeKey, putLargeValue } from "./client-writes.ts";
 import { failed, onWorkstation } from "./steps.ts";

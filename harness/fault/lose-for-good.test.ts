@@ -5,8 +5,8 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, MemberView, Recorder } from "../ledger/index.ts";
-import type { Node } from "../substrate/index.ts";
-import type { Attempt, Cluster } from "../system/index.ts";
+import type { Node } from "../machine/index.ts";
+import type { Attempt, Cluster } from "../cluster/index.ts";
 import {
   ACKNOWLEDGED,
   fakeCluster,

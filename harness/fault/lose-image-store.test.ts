@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder, WitnessEntry } from "../ledger/index.ts";
-import type { EngineAddress, Node } from "../substrate/index.ts";
+import type { EngineAddress, Node } from "../machine/index.ts";
 import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { FaultContext } from "./define-fault.ts";
 import { loseImageStore } from "./lose-image-store.ts";

@@ -3,7 +3,7 @@
  * (https://github.com/rancher/docs/issues/75). Host folders stay.
  */
 import { DrillError } from "../core/index.ts";
-import { runDocker, type EngineAddress } from "../substrate/index.ts";
+import { runDocker, type EngineAddress } from "../machine/index.ts";
 import { defineFault, type Fault } from "./define-fault.ts";
 import { engineListsNone, PORTS_CLOSED } from "./probes.ts";
 import { endMember } from "./steps.ts";

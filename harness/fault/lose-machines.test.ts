@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder, WitnessEntry } from "../ledger/index.ts";
-import type { Node } from "../substrate/index.ts";
+import type { Node } from "../machine/index.ts";
 import { fakeCluster, healthyView, unreachableView } from "../../fixtures/in-memory/fake-cluster.ts";
 import { loseDisks, loseMachines } from "./lose-machines.ts";
 

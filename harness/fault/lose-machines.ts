@@ -1,7 +1,7 @@
 /** Permanent loss of disks or machines. A replacement machine has the old address and only the programs. */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { ClusterNode } from "../system/index.ts";
+import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Fault, type Observation } from "./define-fault.ts";
 import {
   dataFoldersGone,

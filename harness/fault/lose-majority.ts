@@ -1,6 +1,6 @@
 /** Sudden, permanent loss of a majority: either its data is gone or its machines stay off. */
 import { DrillError } from "../core/index.ts";
-import { leaderAndReplacements, survivorAndReplacements, type ClusterNode } from "../system/index.ts";
+import { leaderAndReplacements, survivorAndReplacements, type ClusterNode } from "../cluster/index.ts";
 import {
   defineFault,
   type ClusterRun,

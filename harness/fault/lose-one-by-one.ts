@@ -1,9 +1,9 @@
 /**
- * Kills the members one by one, measures the remaining service after each loss (integrity/checks/service.ts), then restarts
+ * Kills the members one by one, measures the remaining service after each loss (judge/checks/service.ts), then restarts
  * all.
  */
 import type { MemberView } from "../ledger/index.ts";
-import { startServiceReads, type ClusterNode } from "../system/index.ts";
+import { startServiceReads, type ClusterNode } from "../cluster/index.ts";
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
 import { PORTS_CLOSED } from "./probes.ts";
 import { killAll, startAll, waitUntil } from "./steps.ts";

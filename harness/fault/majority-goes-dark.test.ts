@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, MemberView, Recorder } from "../ledger/index.ts";
-import type { Attempt } from "../system/index.ts";
+import type { Attempt } from "../cluster/index.ts";
 import { ACKNOWLEDGED, fakeCluster, healthyView, unreachableView } from "../../fixtures/in-memory/fake-cluster.ts";
 import { powerOffMajority } from "./lose-majority.ts";
 

@@ -4,7 +4,7 @@
  */
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { ClusterNode } from "../system/index.ts";
+import type { ClusterNode } from "../cluster/index.ts";
 
 /** Absolute path of the member's database. */
 export function databaseOf({ dataDir, machine }: ClusterNode): string {

@@ -3,9 +3,9 @@ import { describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, MemberView } from "../ledger/index.ts";
-import type { Node } from "../substrate/index.ts";
+import type { Node } from "../machine/index.ts";
 import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
-import type { ClusterNode } from "../system/index.ts";
+import type { ClusterNode } from "../cluster/index.ts";
 import type { ArmedFault } from "./define-fault.ts";
 import { partition, type PartitionManner, type PartitionOptions } from "./partition.ts";
 

@@ -2,7 +2,7 @@
  * Network partitions between members. Clients still reach every member. The probes test connections and leadership, and never
  * read the injector's routes or neighbour tables.
  */
-import type { ClusterNode } from "../system/index.ts";
+import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Observation, type Probe, type ProbeContext, type Fault } from "./define-fault.ts";
 import { eventually } from "./probes.ts";
 import { runOn } from "./steps.ts";

@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
 import { driveToEnd, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
-import type { Attempt, Cluster, ClusterNode } from "../system/index.ts";
+import type { Attempt, Cluster, ClusterNode } from "../cluster/index.ts";
 import { ACKNOWLEDGED, fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { databaseOf } from "./member-files.ts";
 import { writeCanary } from "./damage-data.ts";

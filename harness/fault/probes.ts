@@ -6,7 +6,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { formatMs } from "../core/index.ts";
-import type { Attempt, ClusterNode } from "../system/index.ts";
+import type { Attempt, ClusterNode } from "../cluster/index.ts";
 import type { Observation, Probe, ProbeContext } from "./define-fault.ts";
 import { waitUntil } from "./steps.ts";
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder } from "../ledger/index.ts";
-import type { Node } from "../substrate/index.ts";
+import type { Node } from "../machine/index.ts";
 import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { ArmedFault, Fault } from "./define-fault.ts";
 import { kill, pause } from "./process-fault.ts";

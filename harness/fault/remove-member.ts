@@ -1,6 +1,6 @@
 /** Simulates an operator who removes a hung member, believing it dead. The member then resumes. */
 import { DrillError } from "../core/index.ts";
-import type { ClusterNode } from "../system/index.ts";
+import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
 import { processesGone } from "./probes.ts";
 import { waitForExit, onWorkstation } from "./steps.ts";

@@ -5,7 +5,7 @@
 import { copyFile, readdir, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { DrillError, formatMs } from "../core/index.ts";
-import { processLog, type ClusterNode } from "../system/index.ts";
+import { processLog, type ClusterNode } from "../cluster/index.ts";
 import { clientWrites, type ClientWrites } from "./client-writes.ts";
 import { defineFault, type ClusterRun, type Fault, type FaultContext, type Probe } from "./define-fault.ts";
 import { databaseOf } from "./member-files.ts";

@@ -1,7 +1,7 @@
 /** Shared injection steps: stopping members and running commands. */
 import { DrillError, formatMs, withTimeout, type RunContext } from "../core/index.ts";
-import type { Machine } from "../substrate/index.ts";
-import type { ClusterNode } from "../system/index.ts";
+import type { Machine } from "../machine/index.ts";
+import type { ClusterNode } from "../cluster/index.ts";
 import type { ClusterRun } from "./define-fault.ts";
 
 /** The error for a failed injection. A retry may succeed. */

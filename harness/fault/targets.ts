@@ -1,7 +1,7 @@
 /** Resolves selectors such as `leader` to nodes just before the injection. If several match, the run's seed picks one. */
 import { DrillError, formatMs, type Random, type RunContext } from "../core/index.ts";
 import type { MemberView } from "../ledger/index.ts";
-import type { Cluster, ClusterNode } from "../system/index.ts";
+import type { Cluster, ClusterNode } from "../cluster/index.ts";
 import type { FaultContext } from "./define-fault.ts";
 
 /**

@@ -1,7 +1,7 @@
 /** Simulates a crash in the middle of a WAL write, as in a power cut. SIGKILL alone rarely leaves a torn record. */
 import { existsSync } from "node:fs";
 import { open, readFile } from "node:fs/promises";
-import type { ClusterNode } from "../system/index.ts";
+import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Fault } from "./define-fault.ts";
 import { logRecords, logSegmentsOf } from "./member-files.ts";
 import { onEveryNode, processesGone } from "./probes.ts";

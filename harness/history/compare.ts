@@ -1,5 +1,5 @@
 /** Compares two versions of a runbook from pairs of runs with the same seed. */
-import type { DrillResult, StepResult } from "../integrity/index.ts";
+import type { DrillResult, StepResult } from "../judge/index.ts";
 import { count, escaped, markdownTable, seconds } from "../report/index.ts";
 import { isValid, recordOf } from "./history.ts";
 import { ALPHA, binomialCdf, estimate, type Estimate } from "./statistics.ts";

@@ -1,6 +1,6 @@
 /** The manifest of an evidence folder, and its in-toto statement. docs/nightly.md maps the fields to an auditor's questions. */
 import { z } from "zod";
-import type { DrillResult } from "../integrity/index.ts";
+import type { DrillResult } from "../judge/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";
 
 /** The manifest fields that `verify` needs. They must stay backward compatible. */

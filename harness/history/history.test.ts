@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { seededRandom, type Outcome } from "../core/index.ts";
-import { judge, type DrillResult } from "../integrity/index.ts";
+import { judge, type DrillResult } from "../judge/index.ts";
 import { readLedger } from "../ledger/index.ts";
 import { compareRuns, type Pair } from "./compare.ts";
 import { ALARM, changesIn, recordOf, trendsOf, type HistoryRecord } from "./history.ts";

@@ -1,7 +1,7 @@
 /** One small record per run, and the trend of each drill. */
 import { z } from "zod";
 import { OUTCOMES_WORST_FIRST } from "../core/index.ts";
-import { suiteRun, type DrillResult } from "../integrity/index.ts";
+import { suiteRun, type DrillResult } from "../judge/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";
 import { estimate, rankTest, type Estimate } from "./statistics.ts";
 

@@ -1,7 +1,7 @@
 /** Decides whether a share of all recoveries meets an objective, with an exact binomial test. */
 import { h } from "hastscript";
 import { formatMs } from "../core/index.ts";
-import type { DrillResult } from "../integrity/index.ts";
+import type { DrillResult } from "../judge/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";
 import { count, html, RECOVERY_TIME_CAVEAT, renderDocument, seconds } from "../report/index.ts";
 import { isValid, recordOf } from "./history.ts";

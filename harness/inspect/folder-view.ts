@@ -1,4 +1,4 @@
-/** Read-only access to a folder, implemented in harness/system/open-store-folder.ts. */
+/** Read-only access to a folder, implemented in harness/cluster/open-store-folder.ts. */
 import type { Finding, Unchecked } from "./report.ts";
 
 export interface ViewedFile {

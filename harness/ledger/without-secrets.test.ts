@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { secretFinder } from "../core/index.ts";
-import { judge } from "../integrity/index.ts";
+import { judge } from "../judge/index.ts";
 import type { LedgerEntry, ProcessEntry } from "./index.ts";
 import { recordedRunbook, withoutSecrets } from "./without-secrets.ts";
 

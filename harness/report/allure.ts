@@ -14,7 +14,7 @@ import {
 } from "allure-js-commons";
 import { createStepResult, createTestResult, FileSystemWriter, md5, type Writer } from "allure-js-commons/sdk/reporter";
 import { OUTCOMES_WORST_FIRST, type Outcome } from "../core/index.ts";
-import type { DrillResult } from "../integrity/index.ts";
+import type { DrillResult } from "../judge/index.ts";
 import type { EnvironmentRecord, Ledger, StepEntry } from "../ledger/index.ts";
 import { stepOutcome, ciOutcome, type RunReport } from "./run-report.ts";
 import { escaped } from "./summary.ts";

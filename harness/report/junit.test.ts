@@ -1,6 +1,6 @@
 import { XMLParser, XMLValidator } from "fast-xml-parser";
 import { expect, test } from "vitest";
-import type { DrillResult, Finding } from "../integrity/index.ts";
+import type { DrillResult, Finding } from "../judge/index.ts";
 import { renderJunit } from "./junit.ts";
 import { runReport } from "./run-report.ts";
 import { healthyLedger } from "../../fixtures/ledgers/build.ts";

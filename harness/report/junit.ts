@@ -3,7 +3,7 @@
  * is green; a check that was not made is `skipped` with its reason; everything else is a failure or an error.
  */
 import junitReportBuilder, { type Builder, type TestSuite } from "junit-report-builder";
-import type { Finding } from "../integrity/index.ts";
+import type { Finding } from "../judge/index.ts";
 import { ciOutcome, type RunReport } from "./run-report.ts";
 import { visible, visibleLine } from "./visible.ts";
 

@@ -9,7 +9,7 @@ import { XMLParser, XMLValidator } from "fast-xml-parser";
 import { expect, test } from "vitest";
 import { changed, healthyLedger, RUNBOOK_RECORD } from "../../fixtures/ledgers/build.ts";
 import { HOSTILE } from "../../fixtures/reports/hostile.ts";
-import { judge, lostKeysText } from "../integrity/index.ts";
+import { judge, lostKeysText } from "../judge/index.ts";
 import type { Ledger, LedgerEntry } from "../ledger/index.ts";
 import { HEADER } from "../ledger/plan.ts";
 import { parseEntry } from "../ledger/reader.ts";

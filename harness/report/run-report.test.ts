@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { AT, changed, healthyLedger, without } from "../../fixtures/ledgers/build.ts";
 import { loadedLedger } from "../../fixtures/ledgers/loaded.ts";
 import { handMadeResult } from "../../fixtures/reports/hand-made-result.ts";
-import { judge, type DrillResult, type Finding, type WriteAccount } from "../integrity/index.ts";
+import { judge, type DrillResult, type Finding, type WriteAccount } from "../judge/index.ts";
 import { readLedger, TOLERATED } from "../ledger/index.ts";
 import { count, recoveryTime, secondsNumber, sentence } from "./words.ts";
 import { runReport, stepOutcome } from "./run-report.ts";

@@ -15,7 +15,7 @@ import {
   type LoadPhase,
   type ObjectiveResult,
   type RecoveryPart,
-} from "../integrity/index.ts";
+} from "../judge/index.ts";
 import { count, NOT_KNOWN, offset, OUTCOME_MEANING, recoveryTime, seconds, sentence } from "./words.ts";
 import { lastPart, visibleOutput } from "./visible.ts";
 

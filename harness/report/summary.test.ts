@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { changed, healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { handMadeResult } from "../../fixtures/reports/hand-made-result.ts";
 import { HOSTILE, withHostileText } from "../../fixtures/reports/hostile.ts";
-import type { DrillResult } from "../integrity/index.ts";
+import type { DrillResult } from "../judge/index.ts";
 import { runReport } from "./run-report.ts";
 import { renderSummary } from "./summary.ts";
 

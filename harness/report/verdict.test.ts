@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { handMadeResult } from "../../fixtures/reports/hand-made-result.ts";
 import { HOSTILE, withHostileText } from "../../fixtures/reports/hostile.ts";
 import { changed, healthyLedger } from "../../fixtures/ledgers/build.ts";
-import type { DrillResult } from "../integrity/index.ts";
+import type { DrillResult } from "../judge/index.ts";
 import { runReport } from "./run-report.ts";
 import { renderVerdict, type VerdictOptions } from "./verdict.ts";
 

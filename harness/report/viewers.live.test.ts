@@ -7,7 +7,7 @@ import { execa } from "execa";
 import { chromium, type Browser, type Page } from "playwright-core";
 import { afterAll, expect, test, type TestContext } from "vitest";
 import { longLedger } from "../../fixtures/ledgers/long.ts";
-import { judge, judgeSuite, suiteRun, type DrillResult } from "../integrity/index.ts";
+import { judge, judgeSuite, suiteRun, type DrillResult } from "../judge/index.ts";
 import { readLedger } from "../ledger/index.ts";
 import { writeReports, writeSuiteReports } from "./index.ts";
 

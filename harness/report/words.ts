@@ -1,6 +1,6 @@
 /** Phrases and number formats that all reports share. */
 import type { Outcome, Rounding } from "../core/index.ts";
-import type { DrillResult, RecoveryTime, TimeSpent } from "../integrity/index.ts";
+import type { DrillResult, RecoveryTime, TimeSpent } from "../judge/index.ts";
 
 /** The caveat shown with every recovery time. */
 export const RECOVERY_TIME_CAVEAT = "Machine time: the time that people need to react is not included.";

@@ -2,7 +2,7 @@
 import { mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DrillError, messageOf, PROGRAM } from "../core/index.ts";
-import type { DrillResult } from "../integrity/index.ts";
+import type { DrillResult } from "../judge/index.ts";
 import type { Ledger } from "../ledger/index.ts";
 import { renderJunit, renderSkipped } from "./junit.ts";
 import { runReport } from "./run-report.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, StepEntry } from "../ledger/index.ts";
-import { openProcessSubstrate } from "../substrate/index.ts";
+import { openProcessSubstrate } from "../machine/index.ts";
 import { followRunbook } from "./follow.ts";
 import { filledPlan, parseRunbook, runbookOf, type Runbook } from "./index.ts";
 

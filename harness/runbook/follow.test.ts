@@ -5,9 +5,9 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { DrillError, seededRandom, type RunContext } from "../core/index.ts";
 import { manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, StepEntry } from "../ledger/index.ts";
-import type { BlockOptions, BlockResult, Node, ShellSession } from "../substrate/index.ts";
+import type { BlockOptions, BlockResult, Node, ShellSession } from "../machine/index.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
-import type { RoleBinding } from "../system/index.ts";
+import type { RoleBinding } from "../cluster/index.ts";
 import { followRunbook, type FollowOptions, type Subject } from "./follow.ts";
 import { parseRunbook } from "./parse.ts";
 

@@ -2,8 +2,8 @@
 import { basename, join, posix } from "node:path";
 import { DrillError, secretFinder, type RunContext, type SecretFinder } from "../core/index.ts";
 import type { RunbookPart, Reading, Recorder, StepEntry } from "../ledger/index.ts";
-import { UNSET_VARIABLE, type BlockResult, type Machine, type ShellSession } from "../substrate/index.ts";
-import type { Cluster, RoleBinding } from "../system/index.ts";
+import { UNSET_VARIABLE, type BlockResult, type Machine, type ShellSession } from "../machine/index.ts";
+import type { Cluster, RoleBinding } from "../cluster/index.ts";
 import { formatProblem, isChosen, stepsOf, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
 import { openStepOutput } from "./step-output.ts";
 

@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { seededRandom, systemClock } from "../core/index.ts";
 import type { LedgerEntry, StepEntry } from "../ledger/index.ts";
-import { openProcessSubstrate } from "../substrate/index.ts";
+import { openProcessSubstrate } from "../machine/index.ts";
 import { followRunbook } from "./follow.ts";
 import { parseRunbook } from "./parse.ts";
 import { MAX_OUTPUT_BYTES, TAIL_CHARACTERS } from "./step-output.ts";
@@ -83,7 +83,7 @@ test.each([
 });
 
 test("a program that asks at the terminal itself gets no answer from the operator's terminal", async () => {
-  const program = fileURLToPath(new URL("../../fixtures/substrate/ask-terminal.ts", import.meta.url));
+  const program = fileURLToPath(new URL("../../fixtures/machine/ask-terminal.ts", import.meta.url));
   const { stdout } = await promisify(execFile)("script", ["-qec", `'${process.execPath}' '${program}'`, "/dev/null"]);
   expect(stdout).toMatch(/\/dev\/tty: No such device or address/);
   expect(stdout).toContain('{"status":"ran","exitCode":1}');

@@ -1,7 +1,7 @@
 /** Turns a plan into the steps that a drill runs: one for each command on each of its machines. */
 import { TOLERATED } from "../ledger/index.ts";
 import { hash } from "node:crypto";
-import { UNSET_VARIABLE } from "../substrate/index.ts";
+import { UNSET_VARIABLE } from "../machine/index.ts";
 import type { Source } from "./binding.ts";
 import { parseRunbook } from "./parse.ts";
 import { hasAttributes, shellsAfter, type Plan, type Row } from "./plan.ts";

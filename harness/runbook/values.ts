@@ -1,7 +1,7 @@
 /** Substitutes a binding's values into a plan, and reports anything that the drill's environment cannot provide. */
 import { unknownName } from "../core/index.ts";
 import type { Reading, RunbookPart } from "../ledger/index.ts";
-import { ROLE_VARIABLE, variablePrefix } from "../system/index.ts";
+import { ROLE_VARIABLE, variablePrefix } from "../cluster/index.ts";
 import type { Source } from "./binding.ts";
 import { programsIn } from "./commands/read.ts";
 import { PLACEHOLDER, syntaxOf } from "./commands/split.ts";

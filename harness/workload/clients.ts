@@ -1,6 +1,6 @@
 import type { Random } from "../core/index.ts";
 import type { UnsupportedFeatures } from "../ledger/index.ts";
-import type { Attempt, Cluster, ClusterNode, Transaction } from "../system/index.ts";
+import type { Attempt, Cluster, ClusterNode, Transaction } from "../cluster/index.ts";
 
 /** A client uses its own member and fails over to the spares, like a client with an endpoint list. */
 export interface Endpoint {

@@ -5,7 +5,7 @@ import { apiOnEtcd, apiProgramsOrSkip } from "../../fixtures/live/api-on-etcd.ts
 import { provisionedEtcd, type TestCluster } from "../../fixtures/live/etcd-cluster.ts";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { etcd } from "../system/index.ts";
+import { etcd } from "../cluster/index.ts";
 import { startLoad } from "./load.ts";
 
 type Served = Pick<TestCluster, "cluster" | "run">;

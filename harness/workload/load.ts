@@ -15,8 +15,8 @@ import {
   type LoadSample,
   type Recorder,
 } from "../ledger/index.ts";
-import { atNormalPriority, inNewSession } from "../substrate/index.ts";
-import { startTasks, type Cluster, type SecureAccess, type Stoppable } from "../system/index.ts";
+import { atNormalPriority, inNewSession } from "../machine/index.ts";
+import { startTasks, type Cluster, type SecureAccess, type Stoppable } from "../cluster/index.ts";
 
 export interface LoadScript {
   readonly path: string;

@@ -4,7 +4,7 @@
  */
 import { sleepUnlessAborted } from "../core/index.ts";
 import type { WatchEvent } from "../ledger/index.ts";
-import { startTasks, type ClusterContext, type Stoppable, type Watches } from "../system/index.ts";
+import { startTasks, type ClusterContext, type Stoppable, type Watches } from "../cluster/index.ts";
 import { endpointOf, nodeNames, WORKLOAD_PREFIX } from "./clients.ts";
 
 /** etcd's client reopens a watch within 100 ms. This longer delay limits ledger entries during an outage. */

@@ -10,7 +10,7 @@ import {
   type Stoppable,
   type StoreClient,
   type TransactionAttempt,
-} from "../system/index.ts";
+} from "../cluster/index.ts";
 import { clientKeys, endpointOf, nodeNames, type ClientKeys, type Endpoint } from "./clients.ts";
 
 /** The size of a small object, with room to make every value unique. */

@@ -1,7 +1,7 @@
 /** The disk of one of three dqlite members fills up. The runbook frees space and restarts the member. */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { fillDisk } from "../../harness/fault/fill-disk.ts";
-import { dqlite, laggingAndHealthy } from "../../harness/system/index.ts";
+import { dqlite, laggingAndHealthy } from "../../harness/cluster/index.ts";
 import { NEEDS_FAILED_MEMBER } from "../shared.ts";
 
 /** Fits dqlite's three preallocated 8 MiB segments, the drill's writes and a snapshot. */

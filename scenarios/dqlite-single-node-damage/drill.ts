@@ -4,7 +4,7 @@
  */
 import { defineDrill, type Drill } from "../../harness/drill/index.ts";
 import { damagedWhileDown, type StoreDamage } from "../../harness/fault/damaged-while-down.ts";
-import { failedAndHealthy } from "../../harness/system/index.ts";
+import { failedAndHealthy } from "../../harness/cluster/index.ts";
 import { DQLITE_HEALS, NEEDS_FAILED_MEMBER } from "../shared.ts";
 
 /** Long enough for the probes. */

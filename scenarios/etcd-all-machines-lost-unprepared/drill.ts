@@ -1,6 +1,6 @@
 /** All etcd machines are deleted without a machine backup. Only a snapshot, the certificates and their keys remain. */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
-import { etcd, membersAndNew } from "../../harness/system/index.ts";
+import { etcd, membersAndNew } from "../../harness/cluster/index.ts";
 import { ALL_MACHINES_LOST } from "../shared.ts";
 
 const SHARED: Partial<DrillDefinition> = {

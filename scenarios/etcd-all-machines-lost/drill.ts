@@ -1,6 +1,6 @@
 /** All etcd machines are deleted. The cluster is rebuilt on new machines from one machine's backup. */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
-import { backedUpAndNew, etcd } from "../../harness/system/index.ts";
+import { backedUpAndNew, etcd } from "../../harness/cluster/index.ts";
 import { ALL_MACHINES_LOST } from "../shared.ts";
 
 const SHARED: Partial<DrillDefinition> = {

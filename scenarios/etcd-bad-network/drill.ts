@@ -1,7 +1,7 @@
 /** Temporarily degrades the network of two of three etcd members. No runbook is needed. Requires `--substrate docker`. */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { badNetwork } from "../../harness/fault/bad-network.ts";
-import { etcd } from "../../harness/system/index.ts";
+import { etcd } from "../../harness/cluster/index.ts";
 
 /** Several election timeouts (1 s by default), to allow repeated leader changes. */
 const lasts = { forMs: 8000 };

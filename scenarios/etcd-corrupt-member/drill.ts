@@ -1,7 +1,7 @@
 /** The data of one of three etcd members is damaged; the runbook removes the data and replaces the member. */
 import { defineDrill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { damageData, type DamageKind } from "../../harness/fault/damage-data.ts";
-import { etcd, leaderAsFailed } from "../../harness/system/index.ts";
+import { etcd, leaderAsFailed } from "../../harness/cluster/index.ts";
 
 function corrupt(name: string, how: DamageKind, what: string): DrillDefinition {
   return {

@@ -1,7 +1,7 @@
 /** Maintenance: defragments etcd's databases one member at a time. */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { fragment } from "../../harness/fault/fragment.ts";
-import { etcd, leaderAndFollowers } from "../../harness/system/index.ts";
+import { etcd, leaderAndFollowers } from "../../harness/cluster/index.ts";
 
 /** Large enough that defragmentation outlasts a probe period. Takes about 2 s to write. */
 const FREE_BYTES = 16 * 1024 * 1024;

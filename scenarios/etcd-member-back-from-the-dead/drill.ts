@@ -4,7 +4,7 @@
  */
 import { defineCases, type DrillDefinition, type ExpectedFailure } from "../../harness/drill/index.ts";
 import { powerOffMajority } from "../../harness/fault/lose-majority.ts";
-import { etcd, leaderAndLost, spareMachines, survivorAndLost } from "../../harness/system/index.ts";
+import { etcd, leaderAndLost, spareMachines, survivorAndLost } from "../../harness/cluster/index.ts";
 
 const SHARED: Partial<DrillDefinition> = {
   fault: powerOffMajority({ survivor: "leader" }),

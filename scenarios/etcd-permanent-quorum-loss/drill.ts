@@ -1,7 +1,7 @@
 /** A majority or all of the disks are lost. The runbook wipes the rest and rebuilds the cluster from one member. */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { loseDisks } from "../../harness/fault/lose-machines.ts";
-import { etcd, nodesByName } from "../../harness/system/index.ts";
+import { etcd, nodesByName } from "../../harness/cluster/index.ts";
 
 const SHARED: Partial<DrillDefinition> = {
   cluster: etcd({ members: 3 }),

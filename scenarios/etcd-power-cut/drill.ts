@@ -1,7 +1,7 @@
 /** All members crash at once in the middle of a WAL write, and restart. No runbook should be needed. */
 import { defineDrill } from "../../harness/drill/index.ts";
 import { tornWrite } from "../../harness/fault/torn-write.ts";
-import { etcd } from "../../harness/system/index.ts";
+import { etcd } from "../../harness/cluster/index.ts";
 
 export default defineDrill({
   title: "all etcd members crash in the middle of a write, as in a power cut",

@@ -4,7 +4,7 @@
  */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { loseMajority } from "../../harness/fault/lose-majority.ts";
-import { etcd, leaderAndReplacements } from "../../harness/system/index.ts";
+import { etcd, leaderAndReplacements } from "../../harness/cluster/index.ts";
 
 const SHARED: Partial<DrillDefinition> = {
   cluster: etcd({ members: 3 }),

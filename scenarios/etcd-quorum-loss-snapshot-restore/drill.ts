@@ -1,7 +1,7 @@
 /** etcd loses quorum and all members are restored from a snapshot. The cases cover three snapshot sources. */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { loseMajority } from "../../harness/fault/lose-majority.ts";
-import { etcd, leaderAndReplacements } from "../../harness/system/index.ts";
+import { etcd, leaderAndReplacements } from "../../harness/cluster/index.ts";
 
 const SHARED: Partial<DrillDefinition> = {
   cluster: etcd({ members: 3 }),

@@ -1,7 +1,7 @@
 /** A three-member etcd cluster loses its majority for good; the runbook brings it back from the one survivor. */
 import { defineDrill } from "../../harness/drill/index.ts";
 import { loseMajority } from "../../harness/fault/lose-majority.ts";
-import { etcd, leaderAndReplacements } from "../../harness/system/index.ts";
+import { etcd, leaderAndReplacements } from "../../harness/cluster/index.ts";
 
 export default defineDrill({
   title: "etcd loses its majority for good and is recovered from the one survivor",

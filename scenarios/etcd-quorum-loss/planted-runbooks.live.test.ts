@@ -9,7 +9,7 @@ import { startDrillbook } from "../../fixtures/live/drillbook-process.ts";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
 import { PLANTED_RUNBOOKS } from "../../fixtures/runbooks/etcd-quorum-loss/expected.ts";
 import { exitCodeOf } from "../../harness/core/index.ts";
-import { parseResult, type DrillResult } from "../../harness/integrity/index.ts";
+import { parseResult, type DrillResult } from "../../harness/judge/index.ts";
 
 const PROJECT = fileURLToPath(new URL("../../", import.meta.url));
 const RUNBOOKS = join(PROJECT, "fixtures/runbooks/etcd-quorum-loss");

@@ -5,7 +5,7 @@
 import { defineDrill } from "../../harness/drill/index.ts";
 import { loseOneByOne } from "../../harness/fault/lose-one-by-one.ts";
 import type { PromisedService } from "../../harness/ledger/index.ts";
-import { etcd } from "../../harness/system/index.ts";
+import { etcd } from "../../harness/cluster/index.ts";
 
 /** The runbook's table: how many members a cluster of each size may lose. An even size adds nothing. */
 const FAILURE_TOLERANCE = { 1: 0, 2: 0, 3: 1, 4: 1, 5: 2, 6: 2, 7: 3, 8: 3, 9: 4 };

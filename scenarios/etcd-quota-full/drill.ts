@@ -1,7 +1,7 @@
 /** etcd exceeds its space quota and rejects writes. */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { fillQuota } from "../../harness/fault/fill-quota.ts";
-import { etcd, leaderAndFollowers } from "../../harness/system/index.ts";
+import { etcd, leaderAndFollowers } from "../../harness/cluster/index.ts";
 
 /** Fills within 2 s, but is well above the workload's total of about 3 MB. */
 const QUOTA_BYTES = 12 * 1024 * 1024;

@@ -1,7 +1,7 @@
 /** One of three etcd members is removed from the cluster while it hangs; the runbook adds it again with empty data. */
 import { defineDrill } from "../../harness/drill/index.ts";
 import { removePausedMember } from "../../harness/fault/remove-member.ts";
-import { etcd, leaderAsFailed } from "../../harness/system/index.ts";
+import { etcd, leaderAsFailed } from "../../harness/cluster/index.ts";
 
 export default defineDrill({
   cluster: etcd({ members: 3 }),

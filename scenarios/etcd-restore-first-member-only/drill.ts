@@ -4,7 +4,7 @@
  */
 import { defineDrill } from "../../harness/drill/index.ts";
 import { loseMajority } from "../../harness/fault/lose-majority.ts";
-import { etcd } from "../../harness/system/index.ts";
+import { etcd } from "../../harness/cluster/index.ts";
 import { restoreRoles, healthyClusterRoles, type StartOrder } from "./roles.ts";
 
 const ORDERS: Readonly<Record<string, StartOrder>> = {

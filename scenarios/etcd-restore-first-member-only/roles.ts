@@ -1,5 +1,5 @@
 /** Roles for the snapshot source, the member ordinals and the start order. */
-import { leaderAndReplacements, survivorAndReplacements, type RoleBinder } from "../../harness/system/index.ts";
+import { leaderAndReplacements, survivorAndReplacements, type RoleBinder } from "../../harness/cluster/index.ts";
 
 /** Members sorted by name, like StatefulSet ordinals. */
 const ORDINALS = ["first", "second", "third"] as const;

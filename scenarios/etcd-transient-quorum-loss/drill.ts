@@ -2,7 +2,7 @@
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { partition } from "../../harness/fault/partition.ts";
 import { kill, pause } from "../../harness/fault/process-fault.ts";
-import { etcd } from "../../harness/system/index.ts";
+import { etcd } from "../../harness/cluster/index.ts";
 
 /** Longer than the election timeout (1 s) and the alert threshold. A longer outage would behave the same. */
 const DOWNTIME_MS = 5000;

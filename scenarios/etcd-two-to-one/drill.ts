@@ -1,7 +1,7 @@
 /** A two-member cluster loses one machine and its quorum. The runbook forces a new cluster from the other. */
 import { defineDrill } from "../../harness/drill/index.ts";
 import { loseMajority } from "../../harness/fault/lose-majority.ts";
-import { etcd, leaderAndReplacements } from "../../harness/system/index.ts";
+import { etcd, leaderAndReplacements } from "../../harness/cluster/index.ts";
 
 export default defineDrill({
   title: "etcd loses one of two machines and takes no writes; the one that is left becomes the cluster",

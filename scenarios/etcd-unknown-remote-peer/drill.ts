@@ -4,7 +4,7 @@
  */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { removedThenRestarted } from "../../harness/fault/removed-then-restarted.ts";
-import { etcd, nodesByName } from "../../harness/system/index.ts";
+import { etcd, nodesByName } from "../../harness/cluster/index.ts";
 
 /** A version with the bug, and a fixed one that can read its data. */
 const WITH_DEFECT = "3.5.0";

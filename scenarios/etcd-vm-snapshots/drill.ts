@@ -1,6 +1,6 @@
 /** All etcd machines are deleted, then restored from VM snapshots taken at different times. */
 import { defineCases, type Drill, type DrillDefinition } from "../../harness/drill/index.ts";
-import { etcd, nodesByName } from "../../harness/system/index.ts";
+import { etcd, nodesByName } from "../../harness/cluster/index.ts";
 import { ALL_MACHINES_LOST } from "../shared.ts";
 
 /** Whether the leader, and so the term, changes between the second and third snapshot. */

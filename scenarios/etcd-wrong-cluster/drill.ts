@@ -4,7 +4,7 @@
  */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { loseDisks } from "../../harness/fault/lose-machines.ts";
-import { etcd, nodesByName } from "../../harness/system/index.ts";
+import { etcd, nodesByName } from "../../harness/cluster/index.ts";
 
 const SHARED: Partial<DrillDefinition> = {
   cluster: etcd({ name: "main", members: 3, secondCluster: { name: "events", members: 3 } }),

@@ -1,7 +1,7 @@
 /** One etcd member of a HyperShift hosted control plane crash-loops; its volume and pod are deleted, and it joins anew. */
 import { defineDrill } from "../../harness/drill/index.ts";
 import { crashLoop } from "../../harness/fault/crash-loop.ts";
-import { hypershift, leaderAsFailed } from "../../harness/system/index.ts";
+import { hypershift, leaderAsFailed } from "../../harness/cluster/index.ts";
 
 export default defineDrill({
   membership: { clusterId: "kept" },

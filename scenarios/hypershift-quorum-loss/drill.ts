@@ -4,7 +4,7 @@
  */
 import { defineDrill } from "../../harness/drill/index.ts";
 import { crashLoop } from "../../harness/fault/crash-loop.ts";
-import { hypershift, leaderAndReplacements, survivorAndReplacements } from "../../harness/system/index.ts";
+import { hypershift, leaderAndReplacements, survivorAndReplacements } from "../../harness/cluster/index.ts";
 
 export default defineDrill({
   title: "two of three etcd members of a hosted control plane have a corrupt database and crash-loop",

@@ -4,7 +4,7 @@
  */
 import { allReadings, caseOfReading, defineDrill, type Drill } from "../../harness/drill/index.ts";
 import { loseMachines } from "../../harness/fault/lose-machines.ts";
-import { goodAndNew, nodesByName } from "../../harness/system/index.ts";
+import { goodAndNew, nodesByName } from "../../harness/cluster/index.ts";
 import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
 
 const CHOICES = {

@@ -4,7 +4,7 @@
  */
 import { caseOfReading, defineDrill, pairwiseReadings, type Drill } from "../../harness/drill/index.ts";
 import { damagedWhileDown } from "../../harness/fault/damaged-while-down.ts";
-import { goodAndBehind } from "../../harness/system/index.ts";
+import { goodAndBehind } from "../../harness/cluster/index.ts";
 import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
 
 /** Variants of the fault and of the runbook. */

@@ -1,7 +1,7 @@
 /** The MicroK8s runbook is interrupted halfway and restarted from the top, as it recommends. */
 import { allReadings, caseOfReading, defineDrill, type Drill } from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
-import { goodAndBehind } from "../../harness/system/index.ts";
+import { goodAndBehind } from "../../harness/cluster/index.ts";
 import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
 
 const CHOICES = {

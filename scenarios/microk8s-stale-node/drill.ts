@@ -10,7 +10,7 @@ import {
   type DrillDefinition,
 } from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
-import { goodAndBehind } from "../../harness/system/index.ts";
+import { goodAndBehind } from "../../harness/cluster/index.ts";
 import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
 
 /** The runbook's choices, and variants of the disaster. */

@@ -1,7 +1,7 @@
 /** MicroK8s is down, and the operator mistakenly restores from the stale node. */
 import { allReadings, caseOfReading, defineDrill, type Drill } from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
-import { goodAndBehind } from "../../harness/system/index.ts";
+import { goodAndBehind } from "../../harness/cluster/index.ts";
 import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
 
 /** Whether the destination folders are emptied before the copy. */

@@ -3,7 +3,7 @@
  * from another cluster of the same version.
  */
 import { defineDrill, type Drill, type DrillDefinition } from "../../harness/drill/index.ts";
-import { membersAndNew, type RkeOptions } from "../../harness/system/index.ts";
+import { membersAndNew, type RkeOptions } from "../../harness/cluster/index.ts";
 import { RANCHEROS_PREFIX, rkeHosts } from "../rke-hosts.ts";
 import { ALL_MACHINES_LOST } from "../shared.ts";
 

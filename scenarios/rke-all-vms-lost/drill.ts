@@ -1,6 +1,6 @@
 /** All VMs of an RKE cluster are deleted. One host is restored from backup, and the others join it. */
 import { defineDrill, type Drill, type DrillDefinition } from "../../harness/drill/index.ts";
-import { backedUpAndNew, type RkeOptions } from "../../harness/system/index.ts";
+import { backedUpAndNew, type RkeOptions } from "../../harness/cluster/index.ts";
 import { RANCHEROS_PREFIX, rkeHosts } from "../rke-hosts.ts";
 import { ALL_MACHINES_LOST } from "../shared.ts";
 

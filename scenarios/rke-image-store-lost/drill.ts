@@ -1,7 +1,7 @@
 /** One of three RKE hosts loses its containers and images. The runbook copies images from a peer and recreates the containers. */
 import { defineDrill } from "../../harness/drill/index.ts";
 import { loseImageStore } from "../../harness/fault/lose-image-store.ts";
-import { leaderAsFailed, rke } from "../../harness/system/index.ts";
+import { leaderAsFailed, rke } from "../../harness/cluster/index.ts";
 
 export default defineDrill({
   membership: { clusterId: "kept" },

@@ -6,7 +6,7 @@ import { readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { execa } from "execa";
 import { parseRunbook, stepsOf } from "../../harness/runbook/index.ts";
-import { etcdctlEnvironment, LAYOUT, type MemberAddress } from "../../harness/system/etcd/layout.ts";
+import { etcdctlEnvironment, LAYOUT, type MemberAddress } from "../../harness/cluster/etcd/layout.ts";
 import { resolvePrograms } from "../../harness/tools/index.ts";
 import { connect, ETCD_ARGUMENT, layOutMembers, NETWORK, withRelativePaths } from "./member-folder.ts";
 

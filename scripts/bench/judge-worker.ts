@@ -1,5 +1,5 @@
 /** `node judge-worker.ts LEDGER`: judges a ledger as `drillbook judge` does, and prints the time and peak memory. */
-import { judge, lostKeysText, serializeResult } from "../../harness/integrity/index.ts";
+import { judge, lostKeysText, serializeResult } from "../../harness/judge/index.ts";
 import { readLedger } from "../../harness/ledger/index.ts";
 
 export type JudgeReport = typeof report;

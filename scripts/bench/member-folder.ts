@@ -3,10 +3,10 @@ import { readFileSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { createSecureContext } from "node:tls";
-import { makeCertificates } from "../../harness/system/etcd/certificates.ts";
-import { openChannel } from "../../harness/system/etcd/channel.ts";
-import { etcdClient } from "../../harness/system/etcd/client.ts";
-import { etcdConfiguration, LAYOUT, type MemberAddress } from "../../harness/system/etcd/layout.ts";
+import { makeCertificates } from "../../harness/cluster/etcd/certificates.ts";
+import { openChannel } from "../../harness/cluster/etcd/channel.ts";
+import { etcdClient } from "../../harness/cluster/etcd/client.ts";
+import { etcdConfiguration, LAYOUT, type MemberAddress } from "../../harness/cluster/etcd/layout.ts";
 
 /** Starts etcd from a member's folder. */
 export const ETCD_ARGUMENT: string = `--config-file=${LAYOUT.configuration}`;

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { execa } from "execa";
-import { LAYOUT } from "../../harness/system/etcd/layout.ts";
+import { LAYOUT } from "../../harness/cluster/etcd/layout.ts";
 import { resolvePrograms } from "../../harness/tools/index.ts";
 import { resultRow, repeat, sum } from "./figures.ts";
 import { connect, ETCD_ARGUMENT, FIRST_URL, layOutMembers } from "./member-folder.ts";

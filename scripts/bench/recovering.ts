@@ -1,7 +1,7 @@
 /** The harness's overhead on a recovery: the drill against a bash script that runs the same runbook. */
 import { join } from "node:path";
 import { execa } from "execa";
-import { parseResult } from "../../harness/integrity/index.ts";
+import { parseResult } from "../../harness/judge/index.ts";
 import { bareCluster } from "./bare-cluster.ts";
 import { resultRow, median, sum } from "./figures.ts";
 

@@ -6,8 +6,8 @@ import { cpSync, mkdirSync, mkdtempDisposableSync, mkdtempSync, writeFileSync } 
 import { basename, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { ETCD_IMAGE } from "../../harness/system/hypershift/hypershift.ts";
-import { KIND_NODE_IMAGE } from "../../harness/system/kind/kind.ts";
+import { ETCD_IMAGE } from "../../harness/cluster/hypershift/hypershift.ts";
+import { KIND_NODE_IMAGE } from "../../harness/cluster/kind/kind.ts";
 import { runCommand, type CommandResult } from "../../harness/tools/command.ts";
 import { unpackPackages } from "../../harness/tools/debian-packages.ts";
 import { dockerCommand, imageId, type DockerEngine } from "../../harness/tools/docker.ts";

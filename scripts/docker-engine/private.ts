@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { identityOf, isAlive, type ProcessIdentity } from "../../harness/substrate/process/labelled-processes.ts";
+import { identityOf, isAlive, type ProcessIdentity } from "../../harness/machine/process/labelled-processes.ts";
 import { runCommand } from "../../harness/tools/command.ts";
 import { dockerCommand, findEngine, PRIVATE_HOST, type DockerEngine } from "../../harness/tools/docker.ts";
 import { thisMachine } from "../../harness/tools/program.ts";

@@ -9,25 +9,25 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   core: [],
   ledger: ["core"],
   tools: ["core", "ledger"],
-  substrate: ["core", "ledger", "tools"],
+  machine: ["core", "ledger", "tools"],
   // Needs inspect/ to read dqlite's data folders.
-  system: ["core", "inspect", "ledger", "tools", "substrate"],
-  workload: ["core", "ledger", "tools", "substrate", "system"],
-  fault: ["core", "ledger", "tools", "substrate", "system"],
-  runbook: ["core", "ledger", "tools", "substrate", "system"],
+  cluster: ["core", "inspect", "ledger", "tools", "machine"],
+  workload: ["core", "ledger", "tools", "machine", "cluster"],
+  fault: ["core", "ledger", "tools", "machine", "cluster"],
+  runbook: ["core", "ledger", "tools", "machine", "cluster"],
   measure: ["core", "ledger"],
-  integrity: ["core", "ledger", "measure"],
-  report: ["core", "ledger", "measure", "integrity"],
-  history: ["core", "ledger", "integrity", "report"],
-  // Needs measure/ to wait by the same rules as the verdict, and integrity/ to select the checks.
-  drill: ["core", "ledger", "tools", "substrate", "system", "workload", "fault", "runbook", "measure", "integrity"],
+  judge: ["core", "ledger", "measure"],
+  report: ["core", "ledger", "measure", "judge"],
+  history: ["core", "ledger", "judge", "report"],
+  // Needs measure/ to wait by the same rules as the verdict, and judge/ to select the checks.
+  drill: ["core", "ledger", "tools", "machine", "cluster", "workload", "fault", "runbook", "measure", "judge"],
   // A standalone tool that shares nothing with the drills.
   inspect: [],
   cli: "everything",
 };
 
 /** Folders whose functions depend on their arguments only. `report` is not among them: it writes files. */
-const PURE_FOLDERS: ReadonlySet<string> = new Set(["measure", "integrity", "history", "inspect"]);
+const PURE_FOLDERS: ReadonlySet<string> = new Set(["measure", "judge", "history", "inspect"]);
 
 /** The Node modules that pure code may import. */
 const PURE_NODE_MODULES: ReadonlySet<string> = new Set(["node:crypto", "node:buffer", "node:util"]);

@@ -13,8 +13,8 @@ import { ALLOWED_IMPORTS } from "./allowed-imports.ts";
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
 // The architecture's own words (docs/architecture.md), not the table that the rule reads: both must say the same.
-const LIVE = [["core"], ["ledger"], ["tools"], ["substrate"], ["system"], ["workload", "fault", "runbook"], ["drill"]];
-const PURE = [["core"], ["ledger"], ["measure"], ["integrity"], ["report"], ["history"]];
+const LIVE = [["core"], ["ledger"], ["tools"], ["machine"], ["cluster"], ["workload", "fault", "runbook"], ["drill"]];
+const PURE = [["core"], ["ledger"], ["measure"], ["judge"], ["report"], ["history"]];
 const APART = ["inspect"];
 const FOLDERS = [...new Set([...LIVE, ...PURE, APART, ["cli"]].flat())];
 
@@ -22,8 +22,8 @@ function isAllowed(from: string, to: string): boolean {
   if (from === "history" && to === "measure") return false;
   if (
     from === "cli" ||
-    (from === "drill" && ["measure", "integrity"].includes(to)) ||
-    (from === "system" && to === "inspect")
+    (from === "drill" && ["measure", "judge"].includes(to)) ||
+    (from === "cluster" && to === "inspect")
   )
     return true;
   return [LIVE, PURE].some((chain) => {
@@ -58,22 +58,22 @@ const forms: readonly Planted[] = [
   { file: "harness/runbook/star.ts", source: `export * from "../fault/index.ts";\n` },
   { file: "harness/runbook/named.ts", source: `export { loseMajority } from "../fault/index.ts";\n` },
   { file: "harness/runbook/detour.ts", source: `export * from "../../harness/fault/index.ts";\n` },
-  { file: "harness/system/etcd/deep.ts", source: `export * from "../../fault/index.ts";\n` },
+  { file: "harness/cluster/etcd/deep.ts", source: `export * from "../../fault/index.ts";\n` },
   { file: "harness/drill/inside.ts", source: `export * from "../fault/lose-for-good.ts";\n` },
-  { file: "harness/drill/below.ts", source: `export * from "../system/etcd/index.ts";\n` },
+  { file: "harness/drill/below.ts", source: `export * from "../cluster/etcd/index.ts";\n` },
   { file: "harness/drill/scenario.ts", source: `export * from "../../scenarios/one/drill.ts";\n` },
   { file: "harness/tools/script.ts", source: `export * from "../../scripts/setup.ts";\n` },
   { file: "scenarios/one/inside.ts", source: `export * from "../../harness/drill/inject.ts";\n` },
   { file: "harness/measure/disk.ts", source: `export * from "node:fs";\n` },
-  { file: "harness/integrity/network.ts", source: `export * from "node:net";\n` },
+  { file: "harness/judge/network.ts", source: `export * from "node:net";\n` },
   { file: "harness/inspect/etcd/disk.ts", source: `export * from "node:fs";\n` },
 ].map((planted) => ({ ...planted, refused: true }));
 
 const fine: readonly Planted[] = [
   { file: "harness/drill/whole.ts", source: `export * from "../fault/index.ts";\n` },
   { file: "harness/cli/computed.ts", source: `export const late = (name: string) => import(name);\n` },
-  { file: "harness/system/etcd/own.ts", source: `export * from "../cluster.ts";\n` },
-  { file: "harness/integrity/digest.ts", source: `export * from "node:crypto";\n` },
+  { file: "harness/cluster/etcd/own.ts", source: `export * from "../cluster.ts";\n` },
+  { file: "harness/judge/digest.ts", source: `export * from "node:crypto";\n` },
   { file: "harness/runbook/anything.test.ts", source: `export * from "../fault/lose-for-good.ts";\n` },
   { file: "scripts/bench.ts", source: `export * from "../harness/fault/lose-for-good.ts";\n` },
   { file: "scenarios/one/drill.ts", source: `export * from "../../harness/drill/index.ts";\n` },

@@ -1,13 +1,13 @@
 /** Generates docs/invariants.md, which lists every check and its rationale. A test keeps the file up to date. */
-import { CHECKS } from "../../harness/integrity/index.ts";
+import { CHECKS } from "../../harness/judge/index.ts";
 
 const HEAD = `# Invariants
 
-What every drill is judged by. Each is a pure function of the ledger in \`harness/integrity/checks/\`, rests on a public
+What every drill is judged by. Each is a pure function of the ledger in \`harness/judge/checks/\`, rests on a public
 document or issue (or, where it concerns the harness's own honesty, on one of its laws), and has a mutant that breaks it:
 see the mutants in [track-record.md](track-record.md). Without its data a check is inconclusive, never passed.
 
-This page is made from the code: \`npx vitest run harness/integrity/checks/invariants.test.ts -u\`.
+This page is made from the code: \`npx vitest run harness/judge/checks/invariants.test.ts -u\`.
 
 | invariant | a pass proves | because |
 |---|---|---|

@@ -4,7 +4,7 @@ import { fromHtml } from "hast-util-from-html";
 import { describe, expect, test } from "vitest";
 import { AT, changed, cutAt, healthyLedger, RUNBOOK_RECORD, without } from "../../../fixtures/ledgers/build.ts";
 import { loadedLedger } from "../../../fixtures/ledgers/loaded.ts";
-import { judge } from "../../integrity/index.ts";
+import { judge } from "../../judge/index.ts";
 import type { Ledger, StepEntry } from "../../ledger/index.ts";
 import { handMadeResult } from "../../../fixtures/reports/hand-made-result.ts";
 import { HOSTILE, withHostileText } from "../../../fixtures/reports/hostile.ts";

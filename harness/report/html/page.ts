@@ -1,7 +1,7 @@
 /** `report.html`: failures come first, and passing sections are collapsed. */
 import type { Element } from "hast";
 import { h } from "hastscript";
-import type { DrillResult, Finding } from "../../integrity/index.ts";
+import type { DrillResult, Finding } from "../../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { memberEvent, runReport, type RunReport } from "../run-report.ts";
 import { firstItems } from "../visible.ts";

@@ -1,7 +1,7 @@
 /** One picture of the outage: service, throughput, logs and steps on one time axis. */
 import type { Element } from "hast";
 import { h, s } from "hastscript";
-import type { DrillResult } from "../../integrity/index.ts";
+import type { DrillResult } from "../../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { memberEvent, stepOutcome } from "../run-report.ts";
 import { requestBuckets, serviceSpans, writeBuckets, type Span, type WriteBucket } from "../series.ts";

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } 
 import { dirname, join } from "node:path";
 import type { TestResult } from "allure-js-commons";
 import { md5 } from "allure-js-commons/sdk/reporter";
-import type { SuiteDrill, SuiteResult } from "../../integrity/index.ts";
+import type { SuiteDrill, SuiteResult } from "../../judge/index.ts";
 import { ALLURE_FOLDER, allureVerdict, writeAllure } from "../allure.ts";
 import { OUTCOME_MEANING } from "../words.ts";
 import { nameOf, outcomeReasons } from "./suite.ts";

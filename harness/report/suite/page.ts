@@ -1,7 +1,7 @@
 /** `report.html` of several runs: the verdict, then each drill with links to its runs, failures first. */
 import type { Element } from "hast";
 import { h } from "hastscript";
-import type { SuiteDrill, SuiteResult } from "../../integrity/index.ts";
+import type { SuiteDrill, SuiteResult } from "../../judge/index.ts";
 import { renderDocument } from "../html/document.ts";
 import { banner, foldedSection, list, note, outcomeChip } from "../html/parts.ts";
 import { countRange, RECOVERY_TIME_CAVEAT } from "../words.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { handMadeResult } from "../../../fixtures/reports/hand-made-result.ts";
-import { judgeSuite, runWithout, suiteRun, type SuiteResult } from "../../integrity/index.ts";
+import { judgeSuite, runWithout, suiteRun, type SuiteResult } from "../../judge/index.ts";
 import { renderSuitePage } from "./page.ts";
 import { renderSuiteJunit, renderSuiteSummary, renderSuiteVerdict } from "./suite.ts";
 

@@ -1,6 +1,6 @@
 /** Renders the combined report of several runs as terminal text, Markdown and JUnit XML. All numbers come from suite.json. */
 import { OUTCOMES_WORST_FIRST } from "../../core/index.ts";
-import type { SuiteDrill, SuiteResult, SuiteRun } from "../../integrity/index.ts";
+import type { SuiteDrill, SuiteResult, SuiteRun } from "../../judge/index.ts";
 import { addCase, newReport } from "../junit.ts";
 import { count, NOT_KNOWN, recoveryTime, seconds } from "../words.ts";
 import { blocks, escaped, table } from "../summary.ts";

@@ -1,0 +1,253 @@
+/** The interface of a system under test. Methods never retry, and never throw for an unreachable member. */
+import type { RunContext } from "../core/index.ts";
+import type {
+  CommandLineStyle,
+  StoredKey,
+  MemberView,
+  OperationOutcome,
+  Recorder,
+  RoleEntry,
+  StateHash,
+  UnsupportedFeatures,
+} from "../ledger/index.ts";
+import type { Capability, Machine, Node, Substrate } from "../machine/index.ts";
+import type { Watches } from "./watches.ts";
+
+/** Describes and provisions one kind of cluster. */
+export interface System {
+  /** E.g. `etcd`. */
+  readonly id: string;
+  /** Required programs (see tools/). `NAME@next` enables the upgrade check (`Cluster.startNext`). */
+  readonly programs: readonly string[];
+  /** Pinned versions by program family, e.g. `{ etcd: "3.5.0" }`. */
+  readonly versions: Readonly<Record<string, string>>;
+  /** The container image to take programs from, by program family (e.g. `etcd`). */
+  readonly programImages?: Readonly<Record<string, string>>;
+  /** Server flags from the scenario, validated against `--help` before the start. */
+  readonly flags?: readonly string[];
+  /** Configuration, certificate and script paths on a member. If set, a runbook's paths are checked against them. */
+  readonly files?: readonly string[] | undefined;
+  /** The data folder, if the scenario has set one. */
+  readonly dataDir?: string | undefined;
+  readonly commandLines: CommandLines;
+  /** Required substrate capabilities. */
+  readonly needs: readonly Capability[];
+  /** Container images to pull if they are missing. Default: none. */
+  readonly images?: readonly string[];
+  /** The names of all nodes, including spares. */
+  readonly nodeNames: readonly string[];
+  /** The nodes that have a member at the start. */
+  readonly memberNames: readonly string[];
+  /** The election timeout, but at least 1 s (etcd's default), because other timeouts are derived from it. */
+  readonly electionTimeoutMs: number;
+  /** A second cluster that no fault touches, or null. */
+  readonly secondCluster: (Pick<System, "memberNames"> & Pick<Cluster, "name">) | null;
+  /** Messages that a member logs when its peers reject it as removed or as part of another cluster. */
+  readonly rejectionMessages: readonly string[];
+  /** Features that the store does not support, each with the reason. */
+  readonly unsupported: UnsupportedFeatures;
+  /** Overrides of the default settings. */
+  readonly settings: Readonly<Partial<SystemSettings>>;
+  /** Makes nodes on the substrate, and starts a member on each. Does not wait for steady state. */
+  provision(options: ProvisionOptions): Promise<Cluster>;
+}
+
+/** The drill settings whose defaults depend on the system. */
+export interface SystemSettings {
+  readonly writesPerSecond: number;
+  readonly readsPerSecond: number;
+  readonly operationTimeoutMs: number;
+  readonly serviceProbePeriodMs: number;
+  readonly serviceProbeTimeoutMs: number;
+  readonly clusterProbePeriodMs: number;
+  readonly clusterProbeTimeoutMs: number;
+  /** Timeout for reaching steady state before the fault. */
+  readonly steadyWithinMs: number;
+  /** How long the cluster must be unavailable or unsteady before the fault counts as detected. */
+  readonly unavailableForMs: number;
+  readonly holdForMs: number;
+  /** Timeout for convergence after the runbook ends. */
+  readonly convergeWithinMs: number;
+  /** Timeout for steady state after each member's restart. */
+  readonly restartWithinMs: number;
+}
+
+/** How each program takes its arguments, for checking a runbook before it runs. */
+export interface CommandLines {
+  readonly programs: Readonly<Record<string, CommandLineStyle>>;
+}
+
+export interface ProvisionOptions {
+  readonly substrate: Substrate;
+  readonly run: RunContext;
+  readonly recorder: Recorder;
+  /** Paths of the required programs, by name. */
+  readonly programs: Readonly<Record<string, string>>;
+}
+
+/** A running cluster. The substrate owns its processes and folders; disposing the cluster closes clients only. */
+export interface Cluster extends AsyncDisposable {
+  /** E.g. `main`. */
+  readonly name: string;
+  /** An optional second cluster that shares the workstation. Disposed with this one. */
+  readonly secondCluster: Cluster | null;
+  readonly nodes: readonly ClusterNode[];
+  /** The operator's machine, with the system's tools and credentials. */
+  readonly workstation: Machine;
+  /** Opens a client with its own connections to one member, or to the API server on that member's host. */
+  openClient(node: string, options: { readonly timeoutMs: number }): StoreClient;
+  /** Opens a client that bypasses the API server. Null if `openClient` already connects directly to the member. */
+  readonly openMemberClient: ((node: string, options: { readonly timeoutMs: number }) => StoreClient) | null;
+  /** Connection details for the probe thread. Null for an in-memory cluster. */
+  probeAccess(node: string): ProbeAccess | null;
+  /** Null: the system has no watches. */
+  readonly watches: Watches | null;
+  /** A member's status, plus its data hash if `hashAtRevision` is set. */
+  view(node: string, options: ViewOptions): Promise<MemberView>;
+  /**
+   * Reads all keys under `prefix` from this member only, in pages. etcd uses serializable ranges at the marker's revision.
+   * Stores without `revisions` are polled until they have the marker or time out.
+   */
+  scan(node: string, options: ScanOptions): AsyncGenerator<readonly StoredKey[], ScanResult>;
+  /** Restarts the member gracefully. Does not wait until it serves. */
+  restart(node: string): Promise<void>;
+  /**
+   * Starts a stopped member with the next minor version, without waiting for it. Omitted if that is unavailable.
+   * @returns false, without starting it, if the member runs another version than the drill's.
+   */
+  startNext?: ((node: string) => Promise<boolean>) | undefined;
+  /** Whether a log line is a fatal error or a panic. */
+  isFatalLogLine(line: string): boolean;
+  /** Extracts the member's cluster id from a mismatch log line, else null. Omitted for systems without cluster ids. */
+  mismatchedClusterId?: ((line: string) => string | null) | undefined;
+  /** Environment variables for the runbook's shells, e.g. `SURVIVOR_CLIENT_URL`. */
+  roleEnvironment(bindings: readonly RoleBinding[]): Readonly<Record<string, string>>;
+}
+
+/** Connection details for the probe thread. Must be structured-cloneable. */
+export type ProbeAccess =
+  | ({ readonly kind: "etcd" } & SecureAccess)
+  /** Probes go through the Kubernetes API server on the member's host. */
+  | ({ readonly kind: "kubernetes" } & SecureAccess)
+  | {
+      readonly kind: "dqlite";
+      readonly clientUrl: string;
+      /** Serializes writers across threads. */
+      readonly lock: SharedArrayBuffer;
+    };
+
+/** A TLS endpoint and client credentials. */
+export interface SecureAccess {
+  readonly clientUrl: string;
+  /** CA certificate, client certificate and private key, as PEM. */
+  readonly authority: string;
+  readonly certificate: string;
+  readonly privateKey: string;
+}
+
+/** One node of the cluster. */
+export interface ClusterNode {
+  readonly name: string;
+  readonly clientUrl: string;
+  readonly peerUrl: string;
+  /** A spare has the programs installed but runs no member at first. */
+  readonly startsAs: "member" | "spare";
+  /** The data directory, relative to the machine's root. */
+  readonly dataDir: string;
+  /** The configuration file, relative to the machine's root. */
+  readonly configuration: string;
+  /** The name of the service that runs the member. */
+  readonly process: string;
+  /** A unique argument or cgroup by which probes find the process in /proc. */
+  readonly processTag: string;
+  readonly machine: Node;
+}
+
+export interface ViewOptions {
+  readonly timeoutMs: number;
+  readonly hashAtRevision?: string;
+  /** Also inspects the data folder (`MemberView.stored`). Default: false. */
+  readonly withStored?: boolean;
+}
+
+export interface ScanOptions {
+  readonly prefix: string;
+  /** The write that the member must have before the scan. May be null only for stores without revisions. */
+  readonly marker: Marker | null;
+  /** Timeout per call. For stores without revisions, it covers the whole read. */
+  readonly timeoutMs: number;
+}
+
+/** A write acknowledged after all the writes to be verified. */
+export interface Marker {
+  readonly key: string;
+  readonly value: string;
+  /** Null if the store has no revisions. A diverged member may have the marker at another revision. */
+  readonly revision: string | null;
+}
+
+/** The result of reading all keys from a member. */
+export interface ScanResult {
+  /** Whether every key below the prefix was read. */
+  readonly complete: boolean;
+  /** The revision at which the keys were read. Null if the marker write is missing or the store has no revisions. */
+  readonly revision: string | null;
+  /** The hash of this member's value for the marker key; null if the key is absent. */
+  readonly markerValueHash: string | null;
+  readonly reason: string | null;
+  readonly stateHash: StateHash | null;
+}
+
+/** A client of the store, pinned to one member. It never retries an operation. */
+export interface StoreClient extends AsyncDisposable {
+  put(key: string, value: string): Promise<Attempt>;
+  /** Only for stores that support deletes. Deleting a missing key is acknowledged, or refused as `not-there`. */
+  delete(key: string): Promise<Attempt>;
+  /** A linearizable read. */
+  get(key: string): Promise<Attempt>;
+  /** A local, possibly stale read (serializable in etcd). Same as `get` if the store has no local reads. */
+  getLocal(key: string): Promise<Attempt>;
+  /** Writes several keys atomically, at one revision. Only for stores that support transactions. */
+  transact(transaction: Transaction): Promise<TransactionAttempt>;
+}
+
+/** Atomic writes to distinct keys. */
+export interface Transaction {
+  readonly writes: readonly StoreWrite[];
+  /** Writes only if this key has this mod revision (`0`: absent). Null: unconditional. */
+  readonly onlyIf: { readonly key: string; readonly revision: string } | null;
+}
+
+/** One write of a transaction; a null value deletes. */
+export interface StoreWrite {
+  readonly key: string;
+  readonly value: string | null;
+}
+
+/** A transaction's result. */
+export interface TransactionAttempt {
+  /** The shared outcome of all writes: `refused` with reason `compare-failed` if the condition was false. */
+  readonly attempt: Attempt;
+  /** The compared key's state if the condition failed, else null. */
+  readonly found: Attempt | null;
+}
+
+/** An operation's result. */
+export interface Attempt {
+  readonly outcome: OperationOutcome;
+  /** The write's revision, or the read key's mod revision. Null for a missing key or a store without revisions. */
+  readonly revision: string | null;
+  /** The value that was read. Null for a write or a missing key. */
+  readonly value: string | null;
+  /** The failure reason, e.g. `deadline`. Null when acknowledged. */
+  readonly reason: string | null;
+}
+
+/** A runbook role such as `survivor`, and the node assigned to it, if any. */
+export type RoleBinding = Pick<RoleEntry, "role" | "node" | "because">;
+
+/** Assigns a runbook's roles to nodes from member status and earlier assignments, without knowing the fault. */
+export type RoleBinder = (
+  views: readonly MemberView[],
+  earlierBindings?: readonly RoleBinding[],
+) => readonly RoleBinding[];

@@ -1,0 +1,96 @@
+import { join } from "node:path";
+import type { RunContext } from "../../core/index.ts";
+import type { ListedMember, MemberView } from "../../ledger/index.ts";
+import type { Machine } from "../../machine/index.ts";
+import type { Attempt, Cluster, ClusterNode } from "../cluster.ts";
+import { EMPTY_VIEW, nodeNamed, restartMember, roleEnvironment } from "../members.ts";
+import { dqliteClient, writeLock } from "./client.ts";
+import { scanKeys, readLocal, type DumpTarget } from "./held.ts";
+import { openInspectorThread } from "./stored-thread.ts";
+import {
+  LEADER_REQUEST,
+  MEMBERS_REQUEST,
+  callNode,
+  parseLeader,
+  parseMembers,
+  wireFailure,
+  type WireMember,
+  type WireReply,
+} from "./wire.ts";
+
+/** A stopping member spends up to a minute looking for a leader (go-dqlite app/app.go, Handover). */
+const GRACEFUL_STOP_MS = 75_000;
+
+export function dqliteCluster(nodes: readonly ClusterNode[], workstation: Machine, run: RunContext): Cluster {
+  const lock = writeLock();
+  const inspector = openInspectorThread();
+  const nodeOf = (name: string): ClusterNode => nodeNamed(nodes, name);
+  const targetOf = (node: string): DumpTarget => ({ ...peerAddress(nodeOf(node)), folder: join(run.workDir, "dumps") });
+  return {
+    name: "dqlite",
+    secondCluster: null,
+    nodes,
+    workstation,
+    openClient: (node, { timeoutMs }) => {
+      const getLocal = async (key: string): Promise<Attempt> => readLocal(targetOf(node), key, timeoutMs);
+      return dqliteClient({ clientUrl: nodeOf(node).clientUrl, timeoutMs, lock, local: getLocal });
+    },
+    openMemberClient: null,
+    probeAccess: (node) => ({ kind: "dqlite", clientUrl: nodeOf(node).clientUrl, lock: lock.shared }),
+    watches: null,
+    view: async (name, { timeoutMs, withStored = false }) => {
+      const node = nodeOf(name);
+      const inspection = withStored ? inspector.inspectFolder(join(node.machine.disk, node.dataDir)) : null;
+      const [view, stored] = await Promise.all([viewMember(node, timeoutMs), inspection]);
+      return { ...view, stored };
+    },
+    scan: (node, options) => scanKeys(targetOf(node), options, run),
+    restart: async (node) => restartMember(nodeOf(node), run, GRACEFUL_STOP_MS),
+    isFatalLogLine,
+    roleEnvironment: (bindings) => roleEnvironment(bindings, nodes),
+    [Symbol.asyncDispose]: inspector[Symbol.asyncDispose],
+  };
+}
+
+type Peer = Pick<ClusterNode, "name" | "peerUrl">;
+
+/** dqlite uses plain `host:port`; the ledger needs URLs. */
+export const peerUrlOf = (address: string): string => `dqlite://${address}`;
+
+function peerAddress({ peerUrl }: Peer): { readonly host: string; readonly port: number } {
+  const { hostname, port } = new URL(peerUrl);
+  return { host: hostname, port: Number(port) };
+}
+
+/** Reads a member's status over the wire protocol; the `dqlite` shell would ask the leader instead. Never throws. */
+export async function viewMember(node: Peer, timeoutMs: number): Promise<MemberView> {
+  return parseView(await callNode(peerAddress(node), [LEADER_REQUEST, MEMBERS_REQUEST], timeoutMs), node);
+}
+
+export function parseView(reply: WireReply, node: Peer): MemberView {
+  const bodies = reply.kind === "answers" ? reply.bodies : [];
+  const leader = parseLeader(bodies[0]);
+  const members = parseMembers(bodies[1]);
+  const answered = leader !== null || members !== null;
+  return {
+    ...EMPTY_VIEW,
+    node: node.name,
+    answered,
+    reason: answered ? null : wireFailure(reply).reason,
+    memberId: members?.find(({ address }) => peerUrlOf(address) === node.peerUrl)?.id ?? null,
+    leaderId: leader?.id ?? null,
+    members: members?.map(toListedMember) ?? null,
+  };
+}
+
+/** dqlite lists neither names nor client URLs. */
+function toListedMember({ address, id, role }: WireMember): ListedMember {
+  return { memberId: id, name: "", peerUrls: [peerUrlOf(address)], clientUrls: [], isLearner: role !== "voter" };
+}
+
+/** Go panics, signals, C assertions, and cobra's exit message. */
+const FATAL = [/^(panic|fatal error): /, /^SIG(ABRT|SEGV|BUS|ILL|FPE): /, /: Assertion `.*' failed\.$/, /^Error: /];
+
+export function isFatalLogLine(line: string): boolean {
+  return FATAL.some((pattern) => pattern.test(line));
+}

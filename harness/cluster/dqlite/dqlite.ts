@@ -1,0 +1,180 @@
+/** Members run `dqlite-demo`, built on the same go-dqlite `app` as MicroK8s's k8s-dqlite (docs/fidelity.md). */
+import { mkdir, symlink } from "node:fs/promises";
+import { join, relative } from "node:path";
+import { DrillError, formatMs, type RunContext } from "../../core/index.ts";
+import type { UnsupportedFeatures } from "../../ledger/index.ts";
+import { controlGroup, type Node } from "../../machine/index.ts";
+import type { Cluster, ClusterNode, ProvisionOptions, System, SystemSettings } from "../cluster.ts";
+import { recordNode } from "../members.ts";
+import { dqliteCluster, peerUrlOf } from "./dqlite-cluster.ts";
+import { openHttp } from "./http.ts";
+
+export interface DqliteOptions {
+  /** The number of members. They are named n1, n2, ... */
+  readonly members: number;
+  /** Extra machines with a unit file but no member. Default: 0. */
+  readonly spares?: number;
+  /** Gives each member a separate disk of this size; needs `own-disks`. */
+  readonly diskBytes?: number;
+  /** Extra commands on every node, such as `microk8s`: name to path. */
+  readonly nodeCommands?: Readonly<Record<string, string>>;
+}
+
+const UNSUPPORTED_FEATURES: UnsupportedFeatures = {
+  revisions: "dqlite replicates SQLite's pages and returns no revision for a write",
+  deletes: "dqlite-demo puts and gets keys, and has no call to delete one",
+  transactions: "dqlite-demo writes one key a call",
+  watches: "dqlite has no watch API",
+  "cluster-id": "no dqlite cluster has an id",
+  "member-names": "dqlite lists its members by id and address, without names and without the addresses for clients",
+  alarms: "no dqlite member raises alarms",
+  quota: "dqlite has no limit for its database",
+  "state-hash": "no dqlite member hashes its data",
+};
+
+const SETTINGS: Partial<SystemSettings> = {
+  // Writes are serial and take up to 160 ms on a shared disk. 40 per second plus probes overloaded dqlite.
+  writesPerSecond: 15,
+  readsPerSecond: 10,
+  // A long period, because probes add to the write load.
+  serviceProbePeriodMs: 300,
+  // Leader discovery backs off (go-dqlite internal/protocol/connector.go).
+  convergeWithinMs: 60_000,
+  restartWithinMs: 60_000,
+};
+
+/** A dqlite cluster. It runs without TLS, because Debian's `dqlite-demo` does not support it. */
+export function dqlite(options: DqliteOptions): System {
+  const { members, spares = 0 } = options;
+  const nodeNames = Array.from({ length: members + spares }, (_, index) => `n${index + 1}`);
+  return {
+    id: "dqlite",
+    programs: ["dqlite-demo", "dqlite"],
+    versions: {},
+    commandLines: { programs: { dqlite: "posix-flags" } },
+    needs: [],
+    nodeNames,
+    // dqlite's default (src/server.c).
+    electionTimeoutMs: 3000,
+    memberNames: nodeNames.slice(0, members),
+    secondCluster: null,
+    // dqlite logs no rejection of a former member.
+    rejectionMessages: [],
+    unsupported: UNSUPPORTED_FEATURES,
+    settings: SETTINGS,
+    provision: async (context) => provisionDqlite(nodeNames, options, context),
+  };
+}
+
+async function provisionDqlite(
+  nodeNames: readonly string[],
+  { diskBytes, members: memberCount, nodeCommands }: DqliteOptions,
+  { programs, recorder, run, substrate }: ProvisionOptions,
+): Promise<Cluster> {
+  const disk = diskBytes === undefined ? {} : { disk: { path: LAYOUT.disk, sizeBytes: diskBytes } };
+  const nodeOptions = { programs: { ...programs, ...nodeCommands }, recorder, ...disk };
+  const machines = await Promise.all(nodeNames.map(async (name) => substrate.createNode({ name, ...nodeOptions })));
+  const nodes = machines.map((machine, index) => clusterNode(machine, run, index < memberCount));
+  for (const node of nodes) recordNode(node, { recorder, run });
+  const workstation = await substrate.createWorkstation({ name: "workstation", programs });
+  const members = nodes.filter(({ startsAs }) => startsAs === "member");
+  await workstation.export({ DQLITE_SERVERS: members.map(({ machine }) => addressOf(machine).db).join(",") });
+  const [firstMember] = members;
+  for (const node of nodes)
+    await installMemberFiles(node, firstMember === undefined || node === firstMember ? [] : [firstMember]);
+  for (const node of members) {
+    await node.machine.start(DQLITE_SERVICE, "harness");
+    // Each member creates the table at startup and exits if another is writing (`database is locked`).
+    if (node === firstMember) await waitUntilReady(node, run);
+  }
+  return dqliteCluster(nodes, workstation, run);
+}
+
+function clusterNode(machine: Node, { runId }: Pick<RunContext, "runId">, isMember: boolean): ClusterNode {
+  const { api, db } = addressOf(machine);
+  return {
+    name: machine.name,
+    clientUrl: `http://${api}`,
+    peerUrl: peerUrlOf(db),
+    startsAs: isMember ? "member" : "spare",
+    dataDir: LAYOUT.dataDir,
+    process: DQLITE_SERVICE,
+    configuration: LAYOUT.unit,
+    processTag: controlGroup(runId, machine.name, DQLITE_SERVICE),
+    machine,
+  };
+}
+
+/** Uses the ports from dqlite's examples. */
+function addressOf({ address }: Node): MemberAddress {
+  return { api: `${address}:8001`, db: `${address}:9001` };
+}
+
+async function installMemberFiles({ machine }: ClusterNode, joinTargets: readonly ClusterNode[]): Promise<void> {
+  const member = addressOf(machine);
+  await machine.export({ CLIENT_URL: `http://${member.api}`, DB_ADDRESS: member.db });
+  const symlinkDir = join(machine.disk, LAYOUT.addresses);
+  const dataDir = join(machine.disk, LAYOUT.dataDir);
+  await mkdir(dataDir, { recursive: true });
+  await mkdir(symlinkDir, { recursive: true });
+  await symlink(relative(symlinkDir, dataDir), join(symlinkDir, member.db));
+  const joinAddresses = joinTargets.map((node) => addressOf(node.machine));
+  await machine.writeFile(LAYOUT.unit, dqliteUnit(member, joinAddresses));
+}
+
+/** A first start takes a second on an idle machine. */
+const START_TIMEOUT_MS = 30_000;
+const POLL_INTERVAL_MS = 20;
+const REQUEST_TIMEOUT_MS = 500;
+
+/** Waits for a member's HTTP port, which opens only after the member has found a leader and created its table. */
+export async function waitUntilReady(
+  { clientUrl, name }: Pick<ClusterNode, "clientUrl" | "name">,
+  { clock, signal }: Pick<RunContext, "clock" | "signal">,
+): Promise<void> {
+  using http = openHttp(clientUrl);
+  const deadlineMs = clock.nowMs() + START_TIMEOUT_MS;
+  // Any reply will do.
+  while ((await http.exchange("/", REQUEST_TIMEOUT_MS)).kind !== "whole") {
+    if (clock.nowMs() >= deadlineMs) {
+      const message = `${name} does not listen for clients ${formatMs(START_TIMEOUT_MS)} after its start; see its log in the run's evidence`;
+      throw new DrillError("environment", "provision", message);
+    }
+    await clock.sleep(POLL_INTERVAL_MS, signal);
+  }
+}
+
+/** The member's service, as MicroK8s calls it. */
+export const DQLITE_SERVICE = "snap.microk8s.daemon-k8s-dqlite";
+
+/** Relative to the machine's root. */
+const LAYOUT = {
+  dataDir: "var/snap/microk8s/current/var/kubernetes/backend",
+  /** The mount point of the optional disk. It is above the data folder, so that other files can fill the disk. */
+  disk: "var/snap/microk8s/current/var/kubernetes",
+  /** The `--dir` of `dqlite-demo`, which stores data in DIR/<address>. That path is a symlink to `dataDir`. */
+  addresses: "var/lib/dqlite",
+  unit: `etc/systemd/system/${DQLITE_SERVICE}.service`,
+};
+
+export interface MemberAddress {
+  /** `host:port` of the server for clients. */
+  readonly api: string;
+  /** `host:port` for replication. */
+  readonly db: string;
+}
+
+/** The member's systemd unit. A member without data joins `joinTargets`, or bootstraps a cluster if that is empty. */
+export function dqliteUnit(member: MemberAddress, joinTargets: readonly MemberAddress[]): string {
+  const flags = joinTargets.map(({ db }) => ` --join=${db}`);
+  return `[Unit]
+Description=Service for snap application microk8s.daemon-k8s-dqlite
+
+[Service]
+ExecStart=/usr/local/bin/dqlite-demo --api=${member.api} --db=${member.db} --dir=/${LAYOUT.addresses}${flags.join("")}
+TimeoutStopSec=30
+
+[Install]
+WantedBy=multi-user.target
+`;
+}

@@ -1,0 +1,118 @@
+/** What a member itself holds, from files that it hands out. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { afterAll, describe, expect, test } from "vitest";
+import { REPLIES, fakeDqliteNode } from "../../../fixtures/cluster/dqlite-node.ts";
+import { systemClock } from "../../core/index.ts";
+import type { StoredKey } from "../../ledger/index.ts";
+import type { ScanResult } from "../cluster.ts";
+import { hashValue } from "../members.ts";
+import { scanKeys, readLocal, type DumpTarget } from "./held.ts";
+import type { WireMessage } from "./wire.ts";
+
+const folder = mkdtempSync(join(tmpdir(), "drillbook-dqlite-held-"));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const MARKER = { key: "drillbook/marker/1", value: "run", revision: null };
+const DUMP = 15;
+
+/** A dump as a member hands it out: a database, and a WAL that holds its latest changes. */
+function dumped(rows: Readonly<Record<string, string>>): WireMessage {
+  const own = mkdtempSync(join(folder, "made-"));
+  const database = new DatabaseSync(join(own, "demo"));
+  database.exec("PRAGMA journal_mode = WAL; CREATE TABLE model (key TEXT, value TEXT, UNIQUE(key))");
+  const insert = database.prepare("INSERT OR REPLACE INTO model(key, value) VALUES(?, ?)");
+  for (const [key, value] of Object.entries(rows)) insert.run(key, value);
+  const files = ["demo", "demo-wal"].map((name) => {
+    const bytes = readFileSync(join(own, name));
+    return [name, Buffer.concat([bytes, Buffer.alloc((8 - (bytes.length % 8)) % 8)])] as const;
+  });
+  database.close();
+  return REPLIES.dump(files);
+}
+
+async function readAllKeys(
+  place: Omit<DumpTarget, "folder">,
+  timeoutMs: number,
+): Promise<{ readonly keys: readonly StoredKey[]; readonly end: ScanResult }> {
+  const run = { clock: systemClock(), signal: new AbortController().signal };
+  const parts = scanKeys(
+    { host: place.host, port: place.port, folder },
+    { prefix: "w/", marker: MARKER, timeoutMs },
+    run,
+  );
+  const keys: StoredKey[] = [];
+  for (;;) {
+    const part = await parts.next();
+    if (part.done === true) return { keys, end: part.value };
+    keys.push(...part.value);
+  }
+}
+
+describe("a member", () => {
+  test("that holds the marker is read whole: what is below the prefix, with the latest value", async () => {
+    await using node = await fakeDqliteNode({
+      [DUMP]: dumped({ "w/1": "old", "w/2": "b", "other/1": "c", [MARKER.key]: MARKER.value, "w/1 ": "d" }),
+    });
+    const { end, keys } = await readAllKeys(node, 5000);
+    expect(keys.toSorted((a, b) => (a.key < b.key ? -1 : 1))).toEqual([
+      { key: "w/1", valueHash: hashValue("old"), revision: null, version: null },
+      { key: "w/1 ", valueHash: hashValue("d"), revision: null, version: null },
+      { key: "w/2", valueHash: hashValue("b"), revision: null, version: null },
+    ]);
+    expect(end).toEqual({
+      complete: true,
+      reason: null,
+      revision: null,
+      markerValueHash: hashValue(MARKER.value),
+      stateHash: null,
+    });
+    expect(readdirSync(folder).filter((name) => name.startsWith("dump-"))).toEqual([]);
+  });
+
+  test("that gets the marker later is waited for", async () => {
+    const answers: Record<number, WireMessage> = { [DUMP]: dumped({ "w/1": "a" }) };
+    await using node = await fakeDqliteNode(answers);
+    const reading = readAllKeys(node, 20_000);
+    setImmediate(() => (answers[DUMP] = dumped({ "w/1": "a", "w/2": "b", [MARKER.key]: MARKER.value })));
+    expect((await reading).keys).toHaveLength(2);
+  });
+
+  test("that never gets it is not read: nothing of it may be taken for lost", async () => {
+    await using node = await fakeDqliteNode({ [DUMP]: dumped({ "w/1": "a", [MARKER.key]: "of another pass" }) });
+    expect(await readAllKeys(node, 250)).toEqual({
+      keys: [],
+      end: {
+        complete: false,
+        reason: "it does not hold the marker",
+        revision: null,
+        markerValueHash: hashValue("of another pass"),
+        stateHash: null,
+      },
+    });
+  });
+
+  test("that hands out no database, or nothing", async () => {
+    await using broken = await fakeDqliteNode({ [DUMP]: REPLIES.dump([["demo", Buffer.alloc(4096, 7)]]) });
+    expect((await readAllKeys(broken, 150)).end).toMatchObject({
+      complete: false,
+      reason: "the dump is not a valid database",
+    });
+    await using silent = await fakeDqliteNode({});
+    expect((await readAllKeys(silent, 150)).end).toMatchObject({
+      complete: false,
+      reason: "deadline",
+      revision: null,
+      markerValueHash: null,
+    });
+  });
+
+  test("is read for one key", async () => {
+    await using node = await fakeDqliteNode({ [DUMP]: dumped({ "w/1": "a" }) });
+    const place = { host: node.host, port: node.port, folder };
+    expect(await readLocal(place, "w/1", 5000)).toMatchObject({ outcome: "acknowledged", value: "a" });
+    expect(await readLocal(place, "w/2", 5000)).toMatchObject({ outcome: "acknowledged", value: null });
+  });
+});

@@ -1,0 +1,111 @@
+import { createSecureContext } from "node:tls";
+import { tryOr, type RunContext } from "../../core/index.ts";
+import type { Machine } from "../../machine/index.ts";
+import type { KeyPair } from "../authority.ts";
+import type { Cluster, ClusterNode } from "../cluster.ts";
+import { nodeNamed, restartMember, roleEnvironment } from "../members.ts";
+import { openChannel, type Channel } from "./channel.ts";
+import { etcdClient } from "./client.ts";
+import { ETCD_SERVICE, LAYOUT } from "./layout.ts";
+import { scanKeys, viewMember } from "./view.ts";
+import { openWatch } from "./watch.ts";
+
+export interface EtcdClusterOptions {
+  readonly name: string;
+  readonly nodes: readonly ClusterNode[];
+  readonly workstation: Machine;
+  /** CA certificate, PEM. */
+  readonly authority: string;
+  readonly client: KeyPair;
+  readonly run: RunContext;
+  /** Overrides a client URL that the harness cannot reach. */
+  readonly dial?: (node: ClusterNode) => string;
+  /** Whether every node has the next minor version installed as `etcd-next`. */
+  readonly hasNext?: boolean;
+}
+
+export const NEXT_ETCD = "etcd-next";
+
+/** Settings that 3.6 or 3.7 removed (https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/). None affects recovery. */
+const REMOVED_SETTINGS = /^(?:experimental-|enable-v2|proxy).*\n/gm;
+
+/** etcd's own longest wait during shutdown is 7 s. */
+const GRACEFUL_STOP_MS = 30_000;
+
+export function etcdCluster(options: EtcdClusterOptions): Cluster {
+  const { authority, dial = ({ clientUrl }) => clientUrl, hasNext = false, nodes, run, workstation } = options;
+  const { certificate, key: privateKey } = options.client;
+  const credentials = createSecureContext({ ca: authority, cert: certificate, key: privateKey });
+  const nodeOf = (name: string): ClusterNode => nodeNamed(nodes, name);
+  const openChannels: Channel[] = [];
+  const channelTo = (name: string): Channel => {
+    const channel = openChannel({ clientUrl: dial(nodeOf(name)), credentials });
+    openChannels.push(channel);
+    return channel;
+  };
+  /** Separate connections, so that a stalled client cannot delay cluster probes. */
+  const statusChannels = new Map(nodes.map((node) => [node.name, channelTo(node.name)]));
+
+  return {
+    name: options.name,
+    secondCluster: null,
+    nodes,
+    workstation,
+    openClient: (node, { timeoutMs }) => etcdClient(channelTo(node), timeoutMs),
+    openMemberClient: null,
+    probeAccess: (node) => ({ kind: "etcd", clientUrl: dial(nodeOf(node)), authority, certificate, privateKey }),
+    watches: { open: (node, watch) => openWatch({ clientUrl: dial(nodeOf(node)), credentials }, watch) },
+    view: async (node, viewOptions) => {
+      const view = await viewMember(statusChannels.get(node) ?? channelTo(node), node, viewOptions);
+      // A runbook may add a member by its host name.
+      const resolvePeerUrl = (url: string): string =>
+        nodes.find(({ name }) => url === `https://${name}:2380`)?.peerUrl ?? url;
+      const members =
+        view.members?.map((member) => ({ ...member, peerUrls: member.peerUrls.map(resolvePeerUrl) })) ?? null;
+      return { ...view, members };
+    },
+    scan: async function* (node, scanOptions) {
+      using channel = channelTo(node);
+      return yield* scanKeys(channel, scanOptions);
+    },
+    restart: async (name) => restartMember(nodeOf(name), run, GRACEFUL_STOP_MS),
+    startNext: hasNext ? async (name) => startNextVersion(nodeOf(name)) : undefined,
+    isFatalLogLine,
+    mismatchedClusterId,
+    roleEnvironment: (bindings) => roleEnvironment(bindings, nodes),
+    [Symbol.asyncDispose]: async () => {
+      for (const channel of openChannels) channel[Symbol.dispose]();
+    },
+  };
+}
+
+async function startNextVersion({ configuration: file, machine }: ClusterNode): Promise<boolean> {
+  const [unit, configuration] = [await machine.readFile(LAYOUT.unit), await machine.readFile(file)];
+  const upgradedUnit = unit.replace(/^(ExecStart=.*\/etcd)(?= |$)/m, "$1-next");
+  if (upgradedUnit === unit) return false;
+  await machine.writeFile(LAYOUT.unit, upgradedUnit);
+  await machine.writeFile(file, configuration.replaceAll(REMOVED_SETTINGS, ""));
+  await machine.start(ETCD_SERVICE, "harness");
+  return true;
+}
+
+/** zap levels that end the process. */
+const FATAL_LEVELS: ReadonlySet<unknown> = new Set(["fatal", "panic", "dpanic"]);
+
+/** etcd logs JSON lines (https://etcd.io/docs/v3.6/dev-internal/logging/); Go panics are plain text. */
+export function isFatalLogLine(line: string): boolean {
+  if (/^(panic|fatal error): /.test(line)) return true;
+  // etcd exits after a bad flag or configuration file, but logs no fatal level (etcdmain/etcd.go).
+  if (/^flag provided but not defined: |^invalid .*value ".* for (flag )?-|"msg":"failed to verify flags"/.test(line))
+    return true;
+  // This cheap test avoids parsing most lines as JSON.
+  if (!line.startsWith("{") || !/"level":\s*"(fatal|panic|dpanic)"/.test(line)) return false;
+  // A dying process can leave a truncated line.
+  const hasFatalPrefix = /^\{"level":\s*"(fatal|panic|dpanic)"/.test(line);
+  return tryOr(() => FATAL_LEVELS.has((JSON.parse(line) as { level?: unknown }).level), hasFatalPrefix);
+}
+
+/** Returns the local cluster id from a mismatch line (rafthttp, `errClusterIDMismatch`), else null. */
+export function mismatchedClusterId(line: string): string | null {
+  return line.includes("cluster ID mismatch") ? (/"local-member-cluster-id":"([^"]+)"/.exec(line)?.[1] ?? null) : null;
+}

@@ -1,0 +1,140 @@
+/** A member's files: its systemd unit, configuration and certificates. */
+import { parseDurationMs } from "../../core/index.ts";
+import type { Machine } from "../../machine/index.ts";
+import type { KeyPair } from "../authority.ts";
+
+/** The name of etcd's systemd service. */
+export const ETCD_SERVICE = "etcd";
+
+/** Paths relative to a machine's root. */
+export const LAYOUT = {
+  dataDir: "var/lib/etcd",
+  configuration: "etc/etcd/etcd.conf.yml",
+  unit: "etc/systemd/system/etcd.service",
+  authority: "etc/etcd/pki/ca.crt",
+  authorityKey: "etc/etcd/pki/ca.key",
+  memberCertificate: "etc/etcd/pki/member.crt",
+  memberKey: "etc/etcd/pki/member.key",
+  clientCertificate: "etc/etcd/pki/client.crt",
+  clientKey: "etc/etcd/pki/client.key",
+} as const;
+
+/**
+ * With `Type=notify`, as in etcd's own unit (contrib/systemd), `systemctl start` returns when the member has joined,
+ * which can take forever without quorum. There is no `Restart=`, so that the drill controls how long a member is down.
+ */
+export const ETCD_UNIT: string = `[Unit]
+Description=etcd key-value store
+Documentation=https://etcd.io
+
+[Service]
+Type=notify
+ExecStart=/usr/local/bin/etcd --config-file=/${LAYOUT.configuration}
+LimitNOFILE=40000
+TimeoutStartSec=infinity
+
+[Install]
+WantedBy=multi-user.target
+`;
+
+/** An entry of `initial-cluster`. */
+export interface MemberAddress {
+  readonly name: string;
+  readonly clientUrl: string;
+  readonly peerUrl: string;
+}
+
+export interface ConfigurationOptions {
+  readonly member: MemberAddress & { readonly dataDir?: string };
+  /** The members of the new cluster, this one included. */
+  readonly initialCluster: readonly MemberAddress[];
+  /** Makes the new cluster's id differ from those of other runs. */
+  readonly token: string;
+  /** More settings, as flags, e.g. `--snapshot-count=100`; default: none. */
+  readonly flags?: readonly string[];
+}
+
+/** Generates `etcd.conf.yml` for a member of a new cluster. Other settings keep etcd's defaults. */
+export function etcdConfiguration({ flags = [], initialCluster, member, token }: ConfigurationOptions): string {
+  const extraSettings = flags.map(flagToYaml);
+  const tlsSettings = `  client-cert-auth: true
+  trusted-ca-file: /${LAYOUT.authority}
+  cert-file: /${LAYOUT.memberCertificate}
+  key-file: /${LAYOUT.memberKey}
+`;
+  return `name: ${member.name}
+data-dir: /${member.dataDir ?? LAYOUT.dataDir}
+listen-client-urls: ${member.clientUrl},https://127.0.0.1:2379
+advertise-client-urls: ${member.clientUrl}
+listen-peer-urls: ${member.peerUrl}
+initial-advertise-peer-urls: ${member.peerUrl}
+initial-cluster: ${initialCluster.map((peer) => `${peer.name}=${peer.peerUrl}`).join(",")}
+initial-cluster-state: new
+initial-cluster-token: ${token}
+${extraSettings.join("")}client-transport-security:
+${tlsSettings}peer-transport-security:
+${tlsSettings}`;
+}
+
+/** The same settings as `ETCD_*` variables, for systemd's `EnvironmentFile=`. */
+export function etcdVariables({ flags = [], ...options }: ConfigurationOptions): string {
+  const [mainYaml = "", peerYaml = ""] = etcdConfiguration(options).split("peer-transport-security:\n");
+  const baseSettings = [...(mainYaml + peerYaml.replaceAll("  ", "peer-")).matchAll(/([\w-]+): (.+)/g)];
+  const settings = [...baseSettings, ...flags.map((flag) => FLAG.exec(flag) ?? [])];
+  return settings
+    .map(([, name = "", value = "true"]) => `ETCD_${name.toUpperCase().replaceAll("-", "_")}="${value}"\n`)
+    .join("");
+}
+
+/** The systemd unit for configuration through an environment file. */
+export function unitWithVariables(file: string): string {
+  return ETCD_UNIT.replace(/ --config-file=.*/, `\nEnvironmentFile=${file}`);
+}
+
+const FLAG = /^--([\w-]+)(?:=(.*))?$/;
+
+/** Converts a flag to YAML. Durations must be in nanoseconds (etcd, server/embed/config.go). */
+function flagToYaml(flag: string): string {
+  const [, name = "", value = "true"] = FLAG.exec(flag) ?? [];
+  const durationMs = name === "auto-compaction-retention" ? undefined : parseDurationMs(value);
+  if (durationMs !== undefined) return `${name}: ${durationMs * 1e6}\n`;
+  return ["cipher-suites", "log-outputs"].includes(name) ? `${name}: [${value}]\n` : `${name}: ${value}\n`;
+}
+
+/** The endpoints and credentials for etcdctl. */
+export function etcdctlEnvironment(endpoints: readonly string[]): Readonly<Record<string, string>> {
+  return { ETCDCTL_ENDPOINTS: endpoints.join(","), ...CREDENTIALS };
+}
+
+/** etcdctl's TLS variables. They omit the endpoints, which each call must name if there are several clusters. */
+export const CREDENTIALS: Readonly<Record<string, string>> = {
+  ETCDCTL_CACERT: `/${LAYOUT.authority}`,
+  ETCDCTL_CERT: `/${LAYOUT.clientCertificate}`,
+  ETCDCTL_KEY: `/${LAYOUT.clientKey}`,
+};
+
+/** Workstation variables for multiple clusters: `CLUSTERS`, and each one's endpoints, e.g. `EVENTS_ENDPOINTS`. */
+export function multiClusterEnv(
+  endpointsOf: Readonly<Record<string, readonly string[]>>,
+): Readonly<Record<string, string>> {
+  const clusters = Object.entries(endpointsOf);
+  return {
+    CLUSTERS: clusters.map(([name]) => name).join(" "),
+    ...Object.fromEntries(
+      clusters.map(([name, urls]) => [`${name.toUpperCase().replaceAll("-", "_")}_ENDPOINTS`, urls.join(",")]),
+    ),
+  };
+}
+
+/** Writes the client's credentials to the paths in `CREDENTIALS`. */
+export async function writeCredentials(
+  machine: Machine,
+  { authority, client }: { readonly authority: string; readonly client: KeyPair },
+): Promise<void> {
+  await machine.writeFile(LAYOUT.authority, authority);
+  await machine.writeFile(LAYOUT.clientCertificate, client.certificate);
+  await machine.writeFile(LAYOUT.clientKey, client.key, SECRET_MODE);
+}
+
+/** Only its owner may read a private key. */
+export const SECRET_MODE = 0o600;

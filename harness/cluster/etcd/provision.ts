@@ -1,0 +1,264 @@
+/** Provisions one or two etcd clusters: nodes, certificates, configuration and first start. */
+import { execFile } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { cp, readFile } from "node:fs/promises";
+import { join, normalize } from "node:path";
+import { promisify } from "node:util";
+import { DrillError, type RunContext } from "../../core/index.ts";
+import { recorderOfSecondCluster } from "../../ledger/index.ts";
+import { controlGroup, type Machine, type Node } from "../../machine/index.ts";
+import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
+import { recordNode } from "../members.ts";
+import type { Certificates } from "./certificates.ts";
+import { etcdCluster, NEXT_ETCD } from "./etcd-cluster.ts";
+import type { EtcdOptions } from "./etcd.ts";
+import {
+  CREDENTIALS,
+  ETCD_SERVICE,
+  ETCD_UNIT,
+  etcdConfiguration,
+  etcdctlEnvironment,
+  etcdVariables,
+  LAYOUT,
+  SECRET_MODE,
+  multiClusterEnv,
+  unitWithVariables,
+  writeCredentials,
+} from "./layout.ts";
+
+/** The specification of a cluster to provision. */
+export interface ClusterSpec
+  extends
+    Pick<System, "nodeNames" | "memberNames">,
+    Pick<
+      EtcdOptions,
+      "authority" | "authorityKey" | "data" | "dataDir" | "environmentFile" | "files" | "spareMachines"
+    > {
+  readonly name: string;
+  readonly flagsOf: (node: string) => readonly string[];
+}
+
+/** Provisions the cluster and the optional second one, and starts their members. */
+export async function provisionEtcd(
+  primary: ClusterSpec,
+  secondCluster: ClusterSpec | null,
+  options: ProvisionOptions,
+): Promise<Cluster> {
+  const { programs, recorder, run, substrate } = options;
+  const secondRecorder = secondCluster === null ? recorder : recorderOfSecondCluster(recorder, secondCluster.name);
+  // The certificate library is slow to import, so load it while the machines boot.
+  const [nodes, { makeCertificates }] = await Promise.all([makeNodes(primary, options), import("./certificates.ts")]);
+  const otherNodes =
+    secondCluster === null ? [] : await makeNodes(secondCluster, { ...options, recorder: secondRecorder });
+  for (const node of nodes) recordNode(node, { ...options, recorder });
+  for (const node of otherNodes) recordNode(node, { ...options, recorder: secondRecorder });
+  // The workstation boots while the members start. After an error, wait for that boot before the teardown begins.
+  const workstationBoot = substrate.createWorkstation({ name: "workstation", programs });
+  const bootResult = Promise.allSettled([workstationBoot]);
+  await using _bootGuard = { [Symbol.asyncDispose]: async () => void (await bootResult) };
+  const allNodes = [...nodes, ...otherNodes];
+  const certificates = await makeCertificates({
+    runId: run.runId,
+    authority: primary.authority && {
+      certificate: await readFile(primary.authority.certificate, "utf8"),
+      key: await readFile(primary.authority.key, "utf8"),
+    },
+    nodes: allNodes.map(({ machine }) => machine),
+  });
+  const startMembers = async (cluster: ClusterSpec, hosts: readonly ClusterNode[], token: string): Promise<void> => {
+    const members = membersOf(hosts);
+    await Promise.all(hosts.map(async (node) => configureNode(node, { cluster, members, token }, certificates)));
+    for (const { machine } of hosts) await copyFiles(cluster, machine);
+    if (cluster.data?.snapshot !== undefined) await restoreSnapshot(cluster.data.snapshot, members, token, options);
+    // Wait for each member's WAL before starting the next. New members that query each other at once stall for 1 s.
+    for (const { dataDir, machine } of members) {
+      await machine.start(ETCD_SERVICE, "harness");
+      const deadlineMs = machine === members.at(-1)?.machine ? 0 : run.clock.nowMs() + 1000;
+      while (run.clock.nowMs() < deadlineMs && !(await machine.exists(`${dataDir}/member/wal`)))
+        await run.clock.sleep(5);
+    }
+  };
+  await startMembers(primary, nodes, run.runId);
+  // A different cluster token keeps the two clusters apart.
+  if (secondCluster !== null) await startMembers(secondCluster, otherNodes, `${run.runId}-${secondCluster.name}`);
+  const workstation = await workstationBoot;
+  await writeCredentials(workstation, clientCredentials(certificates));
+  await copyFiles(primary, workstation);
+  const endpoints = membersOf(nodes).map((node) => node.clientUrl);
+  await workstation.export(
+    secondCluster === null
+      ? etcdctlEnvironment(endpoints)
+      : {
+          ...CREDENTIALS,
+          ...multiClusterEnv({
+            [primary.name]: endpoints,
+            [secondCluster.name]: otherNodes.map((node) => node.clientUrl),
+          }),
+        },
+  );
+  const clusterOf = (cluster: ClusterSpec, hosts: readonly ClusterNode[]): Cluster => {
+    const { authority, client } = certificates;
+    return etcdCluster({
+      name: cluster.name,
+      nodes: hosts,
+      workstation,
+      authority: authority.certificate,
+      client,
+      run,
+      hasNext: programs[NEXT_ETCD] !== undefined,
+    });
+  };
+  const cluster = clusterOf(primary, nodes);
+  await generateData(cluster, primary.data?.gigabytes ?? 0, run);
+  return secondCluster === null ? cluster : pairClusters(cluster, clusterOf(secondCluster, otherNodes));
+}
+
+async function copyFiles({ files = {} }: ClusterSpec, { disk }: Machine): Promise<void> {
+  for (const [path, file] of Object.entries(files))
+    await cp(file, join(disk, normalize(path)), { recursive: true, dereference: true });
+}
+
+async function restoreSnapshot(
+  snapshot: string,
+  members: readonly ClusterNode[],
+  token: string,
+  { programs, run }: ProvisionOptions,
+): Promise<void> {
+  const peers = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
+  for (const { dataDir, machine, name, peerUrl } of members) {
+    const memberFlags = [
+      "--name",
+      name,
+      "--data-dir",
+      join(machine.disk, dataDir),
+      "--initial-advertise-peer-urls",
+      peerUrl,
+    ];
+    const args = [
+      "snapshot",
+      "restore",
+      snapshot,
+      ...memberFlags,
+      "--initial-cluster",
+      peers,
+      "--initial-cluster-token",
+      token,
+    ];
+    await promisify(execFile)(programs["etcdutl"] ?? "etcdutl", args, { env: {}, signal: run.signal });
+  }
+}
+
+/** Half of etcd's default request size limit. */
+const VALUE_BYTES = 750_000;
+const WRITE_TIMEOUT_MS = 30_000;
+
+async function generateData(cluster: Cluster, gigabytes: number, { clock, signal }: RunContext): Promise<void> {
+  if (gigabytes === 0) return;
+  await using client = cluster.openClient(cluster.nodes[0]?.name ?? "", { timeoutMs: WRITE_TIMEOUT_MS });
+  for (let keyIndex = 0, lastAckMs = clock.nowMs(); keyIndex * VALUE_BYTES < gigabytes * 1e9; signal.throwIfAborted()) {
+    const { outcome, reason } = await client.put(
+      `drillbook/start/${keyIndex}`,
+      randomBytes(VALUE_BYTES * 0.75).toString("base64"),
+    );
+    if (outcome === "acknowledged") [keyIndex, lastAckMs] = [keyIndex + 1, clock.nowMs()];
+    else if (clock.nowMs() - lastAckMs < WRITE_TIMEOUT_MS) await clock.sleep(100, signal);
+    else throw new DrillError("environment", "provision", `the start data cannot be written: ${reason}`);
+  }
+}
+
+/** Attaches the second cluster, and adds `CLUSTER` and `CLUSTER_ENDPOINTS` to each one's runbook variables. */
+function pairClusters(cluster: Cluster, secondCluster: Cluster): Cluster {
+  const withClusterEnv = (target: Cluster): Pick<Cluster, "roleEnvironment"> => ({
+    roleEnvironment: (bindings) => ({
+      ...target.roleEnvironment(bindings),
+      CLUSTER: target.name,
+      CLUSTER_ENDPOINTS: target.nodes.map((node) => node.clientUrl).join(","),
+    }),
+  });
+  return {
+    ...cluster,
+    ...withClusterEnv(cluster),
+    secondCluster: { ...secondCluster, ...withClusterEnv(secondCluster) },
+    [Symbol.asyncDispose]: async () => {
+      await secondCluster[Symbol.asyncDispose]();
+      await cluster[Symbol.asyncDispose]();
+    },
+  };
+}
+
+function membersOf(nodes: readonly ClusterNode[]): readonly ClusterNode[] {
+  return nodes.filter((node) => node.startsAs === "member");
+}
+
+/** Creates the machines, without recording them in the ledger or starting etcd. */
+async function makeNodes(
+  { dataDir, environmentFile, memberNames, nodeNames }: ClusterSpec,
+  { programs, recorder, run, substrate }: ProvisionOptions,
+): Promise<readonly ClusterNode[]> {
+  const machines = await Promise.all(nodeNames.map(async (name) => substrate.createNode({ name, programs, recorder })));
+  return machines.map((machine) => ({
+    ...clusterNode(machine, run, memberNames.includes(machine.name)),
+    ...(dataDir !== undefined && { dataDir: dataDir.slice(1) }),
+    ...(environmentFile !== undefined && { configuration: environmentFile.slice(1) }),
+  }));
+}
+
+function clusterNode(machine: Node, { runId }: Pick<RunContext, "runId">, isMember: boolean): ClusterNode {
+  return {
+    name: machine.name,
+    clientUrl: `https://${machine.address}:2379`,
+    peerUrl: `https://${machine.address}:2380`,
+    startsAs: isMember ? "member" : "spare",
+    dataDir: LAYOUT.dataDir,
+    configuration: LAYOUT.configuration,
+    process: ETCD_SERVICE,
+    processTag: controlGroup(runId, machine.name, ETCD_SERVICE),
+    machine,
+  };
+}
+
+interface NodeSetup {
+  readonly cluster: ClusterSpec;
+  readonly members: readonly ClusterNode[];
+  readonly token: string;
+}
+
+/** Installs the unit, certificates and configuration for `systemctl start etcd`. A bare spare gets only the unit. */
+async function configureNode(
+  node: ClusterNode,
+  { cluster, members, token }: NodeSetup,
+  certificates: Certificates,
+): Promise<void> {
+  const { clientUrl, machine, name, peerUrl, startsAs } = node;
+  await machine.export({
+    ...etcdctlEnvironment([clientUrl]),
+    NODE_NAME: name,
+    NODE_ADDRESS: machine.address,
+    CLIENT_URL: clientUrl,
+    PEER_URL: peerUrl,
+  });
+  const { environmentFile } = cluster;
+  await machine.writeFile(LAYOUT.unit, environmentFile === undefined ? ETCD_UNIT : unitWithVariables(environmentFile));
+  if (startsAs === "spare" && cluster.spareMachines === "bare") return;
+  const keyPair = certificates.members[name];
+  if (keyPair === undefined) throw new RangeError(`no certificate was made for ${name}`);
+  await machine.writeFile(LAYOUT.memberCertificate, keyPair.certificate);
+  await machine.writeFile(LAYOUT.memberKey, keyPair.key, SECRET_MODE);
+  await writeCredentials(machine, clientCredentials(certificates));
+  const flags = cluster.flagsOf(name);
+  await machine.writeFile(
+    node.configuration,
+    (environmentFile === undefined ? etcdConfiguration : etcdVariables)({
+      initialCluster: members,
+      token,
+      flags,
+      member: node,
+    }),
+  );
+  if (startsAs === "member" && cluster.authorityKey === "with-members")
+    await machine.writeFile(LAYOUT.authorityKey, certificates.authority.key, SECRET_MODE);
+}
+
+function clientCredentials({ authority, client }: Certificates): Parameters<typeof writeCredentials>[1] {
+  return { authority: authority.certificate, client };
+}

@@ -1,0 +1,170 @@
+/** Presents a pod as a node. It has no shell or network control and cannot be replaced. */
+import { spawn } from "node:child_process";
+import { existsSync, readdirSync, statSync } from "node:fs";
+import { readFile, rm, writeFile } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { DrillError, type RunContext } from "../../core/index.ts";
+import { recordedVariable, type Actor, type Recorder } from "../../ledger/index.ts";
+import {
+  logStart,
+  processIds,
+  readLogFrom,
+  readProc,
+  readProcList,
+  serviceLog,
+  trackProcess,
+  type Node,
+  type TrackedProcess,
+} from "../../machine/index.ts";
+import type { KindCluster } from "./kind.ts";
+
+export interface PodNodeOptions {
+  readonly name: string;
+  readonly cluster: Pick<KindCluster, "address" | "rootDir">;
+  /** The end of the volume's folder name: `<namespace>_<PVC name>`. */
+  readonly volume: string;
+  readonly processes: PodProcesses;
+}
+
+/** Where kind's default storage class keeps volumes (local-path-provisioner). */
+const VOLUMES = "var/local-path-provisioner";
+
+/** Presents a pod as a node whose disk is the pod's volume. The disk's path changes when the claim is recreated. */
+export function podNode({ cluster, name, processes, volume }: PodNodeOptions): Node {
+  const volumes = join(cluster.rootDir, VOLUMES);
+  const currentVolume = (): string => {
+    const ctimeOf = (folder: string): number =>
+      statSync(join(volumes, folder), { throwIfNoEntry: false })?.ctimeMs ?? 0;
+    const folders = readdirSync(volumes).filter((folder) => folder.endsWith(`_${volume}`));
+    const [newestFolder] = folders.toSorted((a, b) => ctimeOf(b) - ctimeOf(a));
+    return join(volumes, newestFolder ?? `none_${volume}`);
+  };
+  const hostPath = (path: string): string => join(currentVolume(), path);
+  const rejectCall = async (): Promise<never> => {
+    throw new DrillError("harness", "pod", `${name} is a pod and no machine: use kubectl on the workstation`);
+  };
+  return {
+    name,
+    address: cluster.address,
+    network: { harnessAddress: "", cut: rejectCall, heal: rejectCall, impair: rejectCall },
+    get disk() {
+      return currentVolume();
+    },
+    engine: () => null,
+    readFile: async (path) => readFile(hostPath(path), "utf8"),
+    writeFile: async (path, content) => writeFile(hostPath(path), content),
+    exists: async (path) => existsSync(hostPath(path)),
+    remove: async (path) => rm(hostPath(path), { recursive: true, force: true }),
+    // Nothing to do: the kubelet starts the container.
+    start: async () => Promise.resolve(),
+    signal: async (_process, signal, actor) => Promise.resolve(processes.signal(name, signal, actor)),
+    isRunning: () => processes.pidOf(name) !== null,
+    exited: async () => processes.exited(name),
+    readLog: async (_process, fromByte) => readLogFrom(processes.logFileOf(name), fromByte),
+    environment: {},
+    enter: () => [],
+    export: rejectCall,
+    openSession: rejectCall,
+    setAside: rejectCall,
+    moveBack: rejectCall,
+    deleteMachine: rejectCall,
+    installMachine: rejectCall,
+  };
+}
+
+export interface PodProcessesOptions {
+  readonly cluster: Pick<KindCluster, "containerId" | "rootDir">;
+  readonly namespace: string;
+  /** The pods to watch. In each, `process` is the name of both the container and its program. */
+  readonly pods: readonly string[];
+  readonly process: string;
+  readonly run: RunContext;
+  readonly recorder: Recorder;
+}
+
+/** Tracks pod processes through the host's /proc, which also works while the cluster is down. */
+export interface PodProcesses extends Disposable {
+  pidOf(pod: string): number | null;
+  exited(pod: string): Promise<void>;
+  signal(pod: string, signal: NodeJS.Signals, actor: Actor): void;
+  /** Call before deleting the pod, to record who caused the exit. */
+  markDeleted(pod: string, actor: Actor): void;
+  logFileOf(pod: string): string;
+}
+
+/** Shorter than a container restart, so that no restart is missed. */
+const POLL_INTERVAL_MS = 100;
+/** A container starts as a shell and execs its program within milliseconds. */
+const EXEC_WITHIN_MS = 3000;
+
+export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
+  const { cluster, namespace, pods, process: name, recorder, run } = options;
+  const processByPod = new Map<string, TrackedProcess>();
+  const lastPodUid = new Map<string, string>();
+  const deletedBy = new Map<string, Actor>();
+  const firstSeenMs = new Map<number, number>();
+
+  const onStart = (pid: number): void => {
+    const command = readProcList(pid, "cmdline");
+    const variables = readProcList(pid, "environ");
+    const pod = pods.find((podName) => variables.includes(`HOSTNAME=${podName}`));
+    // The IP changes with each pod, so record it as `$(POD_IP)`.
+    const address = variables.find((variable) => variable.startsWith("POD_IP="))?.slice("POD_IP=".length) ?? "";
+    if (pod === undefined || processByPod.has(pod)) return;
+    const uid = /pod([\da-f][\da-f_-]{35})/.exec(readProc(pid, "cgroup"))?.[1]?.replaceAll("_", "-") ?? "";
+    // The kubelet restarts containers by itself. A new pod means that the old one was deleted.
+    const isRestart = lastPodUid.get(pod) === uid;
+    const actor = lastPodUid.has(pod) ? (isRestart ? null : (deletedBy.get(pod) ?? "runbook")) : "harness";
+    if (!isRestart) deletedBy.delete(pod);
+    lastPodUid.set(pod, uid);
+    const podProcess = trackProcess({ node: pod, recorder, run }, name, pid);
+    processByPod.set(pod, podProcess);
+    const stableVariables =
+      address === "" ? variables : variables.map((variable) => variable.replaceAll(address, "$(POD_IP)"));
+    podProcess.record("started", { actor, command, variables: stableVariables.map(recordedVariable) });
+    copyLog(pod, pid, join(cluster.rootDir, "var/log/pods", `${namespace}_${pod}_${uid}`, name));
+  };
+  /** Copies a container's log as it grows, because the kubelet deletes the log with the pod. */
+  const copyLog = (pod: string, pid: number, folder: string): void => {
+    const [file] = readdirSync(folder).toSorted((a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10));
+    using log = logStart({ node: pod, recorder, run }, name);
+    // containerd prefixes each line with the time, the stream and a partial-line flag.
+    const stripPrefix = String.raw`sed --unbuffered --regexp-extended 's/^\S+ std(out|err) [FP] //'`;
+    const tailCommand = `tail --bytes=+1 --follow=descriptor --pid=${pid} --sleep-interval=0.2 "$0" | ${stripPrefix}`;
+    spawn("sh", ["-c", tailCommand, join(folder, file ?? "0.log")], { stdio: ["ignore", log.fd, "ignore"] }).unref();
+  };
+  const poll = (): void => {
+    for (const [pod, { killedBy, pid, record }] of processByPod) {
+      if (basename(readProc(pid, "cmdline").split("\0")[0] ?? "") === name) continue;
+      processByPod.delete(pod);
+      record("exited", { actor: killedBy() });
+    }
+    const nowMs = run.clock.nowMs();
+    const watchedPids = new Set([...processByPod.values()].map(({ pid }) => pid));
+    const pids = processIds();
+    for (const pid of firstSeenMs.keys()) if (!pids.includes(pid)) firstSeenMs.delete(pid);
+    for (const pid of pids) {
+      const seenAtMs = firstSeenMs.get(pid) ?? nowMs;
+      if (watchedPids.has(pid) || nowMs - seenAtMs > EXEC_WITHIN_MS) continue;
+      firstSeenMs.set(pid, seenAtMs);
+      if (readProc(pid, "comm").trim() === name && readProc(pid, "cgroup").includes(cluster.containerId)) onStart(pid);
+    }
+  };
+
+  const timer = setInterval(poll, POLL_INTERVAL_MS);
+  return {
+    pidOf: (pod) => processByPod.get(pod)?.pid ?? null,
+    exited: async (pod) => processByPod.get(pod)?.exited,
+    signal: (pod, signal, actor) => {
+      const podProcess = processByPod.get(pod);
+      podProcess?.record("signalled", { actor, signal });
+      if (podProcess !== undefined) process.kill(podProcess.pid, signal);
+    },
+    markDeleted: (pod, actor) => {
+      deletedBy.set(pod, actor);
+      processByPod.get(pod)?.record("signalled", { actor, signal: "SIGTERM" });
+    },
+    logFileOf: (pod) => serviceLog(run, pod, name),
+    [Symbol.dispose]: () => clearInterval(timer),
+  };
+}

@@ -1,0 +1,113 @@
+/** Member and cluster operations that all systems share. */
+import { hash } from "node:crypto";
+import { DrillError, formatMs, type RunContext } from "../core/index.ts";
+import type { MemberView } from "../ledger/index.ts";
+import type { Node } from "../machine/index.ts";
+import type { ClusterNode, ScanResult, ProvisionOptions, RoleBinder, RoleBinding } from "./cluster.ts";
+
+export function nodeNamed(nodes: readonly ClusterNode[], name: string): ClusterNode {
+  const node = nodes.find((candidate) => candidate.name === name);
+  if (node === undefined) throw new DrillError("harness", "cluster", `this cluster has no node ${name}`);
+  return node;
+}
+
+/** The status of a member that reports nothing. */
+export const EMPTY_VIEW: Omit<MemberView, "node" | "answered" | "reason"> = {
+  clusterId: null,
+  memberId: null,
+  leaderId: null,
+  term: null,
+  appliedIndex: null,
+  revision: null,
+  alarms: null,
+  members: null,
+  quotaBytes: null,
+  stateHash: null,
+  stored: null,
+};
+
+/** Keys per page of a scan. A page of this size takes less than a second on a slow host. */
+export const PAGE_KEYS = 1000;
+
+export function incompleteRead(reason: string, markerValueHash: string | null = null): ScanResult {
+  return { complete: false, revision: null, markerValueHash, reason, stateHash: null };
+}
+
+/** The hash by which written values are compared with the values read back. */
+export function hashValue(value: string | Uint8Array): string {
+  return hash("sha256", value, "hex").slice(0, 32);
+}
+
+export async function restartMember(node: ClusterNode, run: RunContext, stopTimeoutMs: number): Promise<void> {
+  const { machine, name, process } = node;
+  if (!machine.isRunning(process)) {
+    const message = `${name}: ${process} does not run as its service, so there is nothing to restart`;
+    throw new DrillError("environment", "rolling-restart", `${message}. It exited, or the runbook started it by hand.`);
+  }
+  await stopMember(node, run, stopTimeoutMs);
+  await machine.start(process, "harness");
+}
+
+/** Sends SIGTERM and waits for the member to exit. Does nothing if the member is not running. */
+export async function stopMember(node: ClusterNode, run: RunContext, timeoutMs: number): Promise<void> {
+  const { machine, name, process } = node;
+  await machine.signal(process, "SIGTERM", "harness");
+  const timer = new AbortController();
+  const timeout = run.clock.sleep(timeoutMs, AbortSignal.any([timer.signal, run.signal])).then(() => true);
+  const stillRuns = await Promise.race([machine.exited(process).then(() => false), timeout]);
+  timer.abort();
+  const message = `${name}: ${process} still runs ${formatMs(timeoutMs)} after SIGTERM; see its log in the run's evidence`;
+  if (stillRuns) throw new DrillError("environment", "stop", message);
+}
+
+export function recordNode(
+  { clientUrl, machine, name, peerUrl, startsAs }: ClusterNode,
+  { recorder, run }: Pick<ProvisionOptions, "recorder" | "run">,
+): void {
+  const { address } = machine;
+  recorder.record({ kind: "node", atMs: run.clock.nowMs(), node: name, address, clientUrl, peerUrl, startsAs });
+}
+
+/** Reads the process's log, across restarts. */
+export async function processLog(machine: Pick<Node, "readLog">, process: string, fromByte = 0): Promise<Buffer> {
+  const parts: Uint8Array[] = [];
+  for (let offset = fromByte; ;) {
+    const part = await machine.readLog(process, offset);
+    if (part.length === 0) return Buffer.concat(parts);
+    parts.push(part);
+    offset += part.length;
+  }
+}
+
+/** Matches a role variable such as `SURVIVOR_NAME` and captures its prefix. */
+export const ROLE_VARIABLE: RegExp = /^([A-Z][A-Z\d_]*?)_(?:NAME|ADDRESS|CLIENT_URL|PEER_URL)$/;
+
+/** Converts a role to its variable prefix, e.g. `replacement-1` to `REPLACEMENT_1`. */
+export function variablePrefix(role: string): string {
+  return role.toUpperCase().replaceAll("-", "_");
+}
+
+/** Variables such as `SURVIVOR_NAME=n2`. A role without a node gets none, so a runbook that needs it fails. */
+export function roleEnvironment(
+  bindings: readonly RoleBinding[],
+  nodes: readonly Pick<ClusterNode, "name" | "clientUrl" | "peerUrl">[],
+): Readonly<Record<string, string>> {
+  const variables: Record<string, string> = {};
+  for (const { node: name, role } of bindings) {
+    const node = nodes.find((candidate) => candidate.name === name);
+    if (node === undefined) continue;
+    const prefix = variablePrefix(role);
+    variables[`${prefix}_NAME`] = node.name;
+    variables[`${prefix}_ADDRESS`] = URL.parse(node.clientUrl)?.hostname ?? node.name;
+    variables[`${prefix}_CLIENT_URL`] = node.clientUrl;
+    variables[`${prefix}_PEER_URL`] = node.peerUrl;
+  }
+  return variables;
+}
+
+/** Assigns the roles `node-1`, `node-2`, ... in name order, including to nodes that do not respond. */
+export const nodesByName: RoleBinder = (views) =>
+  views
+    .map(({ node }) => node)
+    .sort()
+    .map((node, index) => ({ role: `node-${index + 1}`, node, because: `it is number ${index + 1} by name` }));

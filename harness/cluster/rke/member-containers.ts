@@ -1,0 +1,157 @@
+/** Records etcd's containers on one machine from Docker events. It never restarts one on its own. */
+import { spawn, type ChildProcess } from "node:child_process";
+import { createInterface } from "node:readline";
+import { recordedVariable, type Actor } from "../../ledger/index.ts";
+import {
+  engineEnvironment,
+  logStart,
+  runDocker,
+  trackProcess,
+  type EngineAddress,
+  type NodeContext,
+  type TrackedProcess,
+} from "../../machine/index.ts";
+import { ETCD_SERVICE, NAME_LABEL } from "./services.ts";
+
+/** Disposing leaves the containers running. */
+export interface MemberContainers extends AsyncDisposable {
+  start(name: string, actor: Actor): Promise<void>;
+  /** Creates and starts a container with these `docker` arguments. */
+  make(name: string, args: readonly string[], actor: Actor): Promise<void>;
+  signal(name: string, signal: NodeJS.Signals, actor: Actor): Promise<void>;
+  isRunning(name: string): boolean;
+  exited(name: string): Promise<void>;
+  /** Records the exit of every container. Call after the machine was deleted. */
+  gone(actor: Actor): void;
+}
+
+/** https://docs.docker.com/reference/cli/docker/system/events */
+interface EngineEvent {
+  readonly Action: string;
+  readonly Actor: { readonly ID: string; readonly Attributes: Readonly<Record<string, string>> };
+  readonly timeNano: number;
+}
+
+const INSPECT_FORMAT =
+  "[{{.RestartCount}}, {{.State.Restarting}}, {{.State.Pid}}, {{json .Path}}, {{json .Args}}, {{json .Config.Env}}]";
+type StringList = readonly string[] | null;
+type Inspection = readonly [number, boolean, number, path: string | null, args: StringList, environment: StringList];
+const EMPTY_INSPECTION = "[0, false, 0, null, null, null]";
+
+/** Only tracks containers that start after this call. */
+export function watchMemberContainers(options: NodeContext & { readonly engine: EngineAddress }): MemberContainers {
+  const { engine } = options;
+  /** Keyed by container id. Each process's name comes from RKE's label, which survives `docker rename`. */
+  const runningContainers = new Map<string, TrackedProcess>();
+  /** Who requested each start, by container name. Unlisted starts come from the runbook or the restart policy. */
+  const pendingStarts = new Map<string, Actor>();
+  const restarts = policyRestarts();
+  const followers = new Set<ChildProcess>();
+
+  const spawnDocker = (args: readonly string[], output: number | "pipe"): ChildProcess => {
+    const env = { ...process.env, ...engineEnvironment(engine) };
+    const child = spawn(engine.client, args, { env, stdio: ["ignore", output, output === "pipe" ? "ignore" : output] });
+    child.on("error", () => {}); // `exit` follows, or nothing was started
+    followers.add(child);
+    child.once("exit", () => followers.delete(child));
+    return child;
+  };
+
+  const recordStart = async (id: string, name: string, atNano: number): Promise<void> => {
+    const inspectionJson = await runDocker(engine, ["inspect", "--format", INSPECT_FORMAT, id]).catch(
+      () => EMPTY_INSPECTION,
+    );
+    const [restartCount, isRestarting, pid, path, args, environment] = JSON.parse(inspectionJson) as Inspection;
+    const isAutomatic = restarts.isAutomatic(id, { restarts: restartCount, isRestarting });
+    const actor = isAutomatic ? null : (pendingStarts.get(name) ?? "runbook");
+    if (!isAutomatic) pendingStarts.delete(name);
+    const command = [path, ...(args ?? [])].filter((word) => word !== null);
+    const variables = (environment ?? []).map(recordedVariable);
+    const entry = trackProcess(options, name, pid);
+    runningContainers.set(id, entry);
+    entry.record("started", { actor, command, variables });
+    using log = logStart(options, name, command);
+    spawnDocker(["logs", "--follow", "--since", formatSeconds(atNano), id], log.fd);
+  };
+  const recordExit = (id: string, exitCode: number | null, actor: Actor | null): void => {
+    const entry = runningContainers.get(id);
+    runningContainers.delete(id);
+    entry?.record("exited", { actor: actor ?? entry.killedBy(), exitCode });
+  };
+  const onEvent = async ({ Action, Actor: { Attributes, ID }, timeNano }: EngineEvent): Promise<void> => {
+    const name = Attributes[NAME_LABEL] ?? "";
+    if (Action === "start") await recordStart(ID, name, timeNano);
+    if (Action === "die") recordExit(ID, Number(Attributes["exitCode"]), null);
+  };
+
+  const eventArgs = ["events", "--filter", "type=container", "--filter", `label=${NAME_LABEL}=${ETCD_SERVICE}`];
+  const events = spawnDocker([...eventArgs, "--format", "{{json .}}"], "pipe");
+  /** Keeps events in order. */
+  let queue = Promise.resolve();
+  if (events.stdout !== null)
+    createInterface({ input: events.stdout }).on("line", (line) => {
+      queue = queue.then(async () => onEvent(JSON.parse(line) as EngineEvent));
+    });
+
+  const findContainer = (name: string): readonly [string, TrackedProcess] | undefined =>
+    [...runningContainers].find(([, container]) => container.name === name);
+  const startAs = async (name: string, args: readonly string[], actor: Actor): Promise<void> => {
+    pendingStarts.set(name, actor);
+    try {
+      await runDocker(engine, args);
+    } catch (error) {
+      pendingStarts.delete(name); // Do not attribute a later start to this actor.
+      throw error;
+    }
+  };
+  return {
+    start: async (name, actor) => startAs(name, ["start", name], actor),
+    make: startAs,
+    signal: async (name, signal, actor) => {
+      const match = findContainer(name);
+      if (match === undefined) return;
+      const [id, entry] = match;
+      entry.record("signalled", { actor, signal });
+      await runDocker(engine, ["kill", `--signal=${signal}`, id]);
+    },
+    isRunning: (name) => findContainer(name) !== undefined,
+    exited: async (name) => findContainer(name)?.[1].exited,
+    gone: (actor) => {
+      for (const id of runningContainers.keys()) recordExit(id, null, actor);
+    },
+    [Symbol.asyncDispose]: async () => {
+      for (const child of followers) child.kill("SIGKILL");
+      await queue.catch(() => {});
+    },
+  };
+}
+
+/** Formats a time for `docker logs --since`. Rounding loses less than a microsecond. */
+function formatSeconds(unixNs: number): string {
+  const digits = BigInt(unixNs).toString().padStart(10, "0");
+  return `${digits.slice(0, -9)}.${digits.slice(-9)}`;
+}
+
+// Docker events do not mark policy restarts, but RestartCount does: it grows before each such exit is reported, and a
+// manual start resets it (Docker 26: daemon/monitor.go; container/container.go, `ResetRestartManager`).
+
+export interface RestartState {
+  /** `.RestartCount` from `docker inspect`. */
+  readonly restarts: number;
+  /** `.State.Restarting`: the count already includes the next restart. */
+  readonly isRestarting: boolean;
+}
+
+/** Detects starts caused by Docker's restart policy. Call `isAutomatic` for every start, in order. */
+export function policyRestarts(): { isAutomatic(id: string, state: RestartState): boolean } {
+  /** Count restarts here, because a delayed `docker inspect` can include later ones. */
+  const restartCounts = new Map<string, number>();
+  return {
+    isAutomatic: (id, { isRestarting, restarts }) => {
+      const previousCount = restartCounts.get(id);
+      const isAutomatic = previousCount !== undefined && restarts - (isRestarting ? 1 : 0) > previousCount;
+      restartCounts.set(id, isAutomatic ? previousCount + 1 : 0);
+      return isAutomatic;
+    },
+  };
+}

@@ -1,0 +1,188 @@
+/** Checks the runbook itself: its commands exist, each role matches one node, and every step ran. */
+import type { EntryOf, MemberView, Reading, RunbookPart, StepCondition, StepEntry } from "../../ledger/index.ts";
+import { knownCommands, viewOf, type CommandNote } from "../../measure/index.ts";
+import { broken, failed, inconclusive, passed, proven, skipped, type Checks, type Judged } from "../check.ts";
+import type { Evidence } from "../evidence.ts";
+
+export const RUNBOOK = {
+  /** Uses help output collected before provisioning. Unparsable commands are reported but do not fail the check. */
+  "commands-known": {
+    proves:
+      "The programs that ran know every subcommand and flag that could be read in the runbook, according to their --help.",
+    because:
+      "Each minor version adds and takes away flags of the server and subcommands of its tools: what worked with the one before may be an error now.",
+    source: "https://etcd.io/docs/v3.6/upgrades/upgrade_3_6/",
+    judges: ["none", "recovery-only"],
+    parameters: ({ hasRunbook }) => (hasRunbook ? {} : null),
+    judge: ({ all, ledger }) => {
+      const { runbook, questions, unknown, deprecated, open: unparsed } = knownCommands(ledger.entries);
+      if (unknown.length > 0) {
+        const errors = unknown.map(formatNote);
+        const countText = `The programs do not know ${unknown.length} of the runbook's commands`;
+        return proven(`${countText}; ${unknown.length === 1 ? "it is on" : "the first is on"} ${errors[0]}.`, errors);
+      }
+      if (runbook === null) return inconclusive("The runbook's commands were not read.");
+      const missingHelp = questions.map((question) => [question.program, ...question.asked].join(" "));
+      if (missingHelp.length > 0) return inconclusive("The help output for some commands is missing.", missingHelp);
+      const failedCalls = all("program-said")
+        .filter(({ exitCode }) => exitCode === null)
+        .map(({ asked, output, program }) => `${program} ${asked.join(" ")}: ${output}`);
+      if (failedCalls.length > 0) return inconclusive("A program did not print its help.", failedCalls);
+      const parsedCount = runbook.commands.filter(({ program }) => program !== null).length;
+      if (parsedCount + unparsed.length === 0)
+        return skipped("The runbook calls no program whose --help can be checked.");
+      const notes = [
+        ...(deprecated.length === 0 ? [] : [`; ${deprecated.length} out of date`]),
+        ...(unparsed.length === 0 ? [] : [`; ${unparsed.length} not read whole`]),
+      ];
+      return passed(`All ${parsedCount} commands match their program's --help${notes.join("")}.`, [
+        ...deprecated.map((note) => `out of date: ${formatNote(note)}`),
+        ...unparsed.map(formatNote),
+      ]);
+    },
+  },
+
+  /** A role without a node fails only if every member's state is known, since a slow member might have matched. */
+  "roles-bound": {
+    proves: "Every role that the runbook names was bound to one node from the members' own status.",
+    because: "On-call engineers see only member status, so that alone must identify one node per role.",
+    source: "docs/architecture.md#the-laws-that-keep-a-verdict-true",
+    parameters: ({ hasRunbook }) => (hasRunbook ? {} : null),
+    judge: (evidence) => {
+      const roles = [...rolesOf("preparation", evidence), ...rolesOf("recovery", evidence)];
+      const steps = evidence.all("step").filter(({ node }) => node !== null);
+      if (roles.length === 0 && steps.length > 0 && steps.every(({ node, role }) => node === role))
+        return skipped("The runbook names its machines, and uses no role.");
+      if (roles.length === 0) return inconclusive("No role was bound.");
+      return (
+        judgePart("preparation", evidence) ??
+        judgePart("recovery", evidence) ??
+        passed(`${roles.map((entry) => `${entry.role} is ${entry.node}`).join(", ")}.`)
+      );
+    },
+  },
+
+  /** Also fails if a code block is neither a step nor prose. A step missing from the ledger is a harness bug. */
+  "every-step-ran": {
+    proves:
+      "Every block of the runbook is a step or prose, and every step, of the preparation too, ran and exited with 0, but for those of another reading of the runbook.",
+    because: "An unclassified block or a skipped step leaves part of the runbook untested.",
+    source: "docs/architecture.md#the-laws-that-keep-a-verdict-true",
+    parameters: ({ hasRunbook }) => (hasRunbook ? {} : null),
+    causes: [
+      "converged",
+      "every-member-writes",
+      "recovery-time-within-objective",
+      "membership-as-promised",
+      "configuration-kept",
+    ],
+    judge: ({ all, plan }) => {
+      const recordedSteps = all("step");
+      const conflicts = recordedSteps
+        .filter((step) => isInVariant(step, plan.reading) !== (step.status !== "not-chosen"))
+        .map(({ id, line, onlyIf, status }) => `${id} (line ${line}, ${conditionOf(onlyIf)}) is recorded as ${status}`);
+      if (conflicts.length > 0)
+        return broken(
+          `${conflicts.length} of ${recordedSteps.length} steps are recorded in conflict with the chosen reading of the runbook.`,
+          conflicts,
+        );
+      const steps = recordedSteps.filter(({ status }) => status !== "not-chosen");
+      const failedSteps = steps.filter((step) => step.status !== "ran" || step.exitCode !== 0);
+      const [failedStep] = failedSteps;
+      if (failedStep !== undefined)
+        return failed(`The runbook stopped: ${describeStep(failedStep)}.`, failedSteps.map(describeStep), {
+          fromMs: failedStep.startMs ?? failedStep.atMs,
+          untilMs: failedStep.atMs,
+        });
+      const runbookEnd = all("runbook").find((entry) => entry.part === "recovery" && entry.event === "ended");
+      if (runbookEnd === undefined) {
+        const hasStarted = all("runbook").some((entry) => entry.part === "recovery");
+        return inconclusive(hasStarted ? "The runbook was not followed to its end." : "The runbook was not followed.");
+      }
+      if (runbookEnd.steps === 0) return failed("The runbook has no step: it cannot recover anything.");
+      const { blocks, preparationSteps, proseBlocks } = runbookEnd;
+      if (blocks !== preparationSteps + runbookEnd.steps + proseBlocks)
+        return failed(
+          `The runbook has ${blocks} blocks: ${preparationSteps} steps before the disaster, ${runbookEnd.steps} after it and ${proseBlocks} of prose do not add up.`,
+        );
+      const stepCount = preparationSteps + runbookEnd.steps;
+      if (recordedSteps.length === 0) return inconclusive(`The runbook has ${stepCount} steps, and none is recorded.`);
+      const prepCount = recordedSteps.filter((step) => step.part === "preparation").length;
+      const ids = new Set(recordedSteps.map((step) => step.id));
+      if (recordedSteps.length !== stepCount || prepCount !== preparationSteps || ids.size !== recordedSteps.length)
+        return broken(`The runbook has ${stepCount} steps, and ${recordedSteps.length} are recorded.`);
+      if (!steps.some(({ part }) => part === "recovery"))
+        return failed("In this reading the runbook has no step: it cannot recover anything.");
+      const variantNote = stepCount === steps.length ? "" : ` ${stepCount - steps.length} are of other readings;`;
+      return passed(
+        `All ${steps.length} steps ran and exited with 0;${variantNote} ${proseBlocks} code blocks are not steps.`,
+      );
+    },
+  },
+} satisfies Partial<Checks>;
+
+function formatNote({ command, text }: CommandNote): string {
+  return `line ${command.line} (${command.step}): ${text}; ${command.text}`;
+}
+
+function rolesOf(part: RunbookPart, { all, inRecovery }: Evidence): readonly EntryOf<"role">[] {
+  return (part === "recovery" ? inRecovery : all)("role").filter((entry) => entry.part === part);
+}
+
+/** Checks the roles of the preparation or the recovery. Returns null if there is no problem. */
+function judgePart(part: RunbookPart, evidence: Evidence): Judged | null {
+  const roles = rolesOf(part, evidence);
+  const unboundRoles = roles.filter((entry) => entry.node === null);
+  const diagnosis = evidence.all("diagnosis").findLast((entry) => entry.part === part);
+  if (unboundRoles.length > 0) {
+    const summary = `${unboundRoles.length} of ${roles.length} roles could not be bound`;
+    const details = unboundRoles.map((entry) => `${entry.role}: ${entry.because}`);
+    if (diagnosis === undefined) return inconclusive(`${summary}, and no diagnosis is recorded.`, details);
+    const uncertainties = evidence.startingNodes.flatMap((node) =>
+      uncertainty(node, viewOf(diagnosis, node), evidence),
+    );
+    return uncertainties.length === 0
+      ? failed(`${summary}.`, details)
+      : inconclusive(`${summary}, and diagnosis did not see every member for certain.`, [...details, ...uncertainties]);
+  }
+  return roles.length > 0 && diagnosis === undefined
+    ? inconclusive("Roles were bound, but no diagnosis is recorded that they could follow from.")
+    : null;
+}
+
+/** Timeouts and our own disconnects (harness/cluster/etcd/client.ts) do not prove that a member is down. */
+const AMBIGUOUS_ERRORS: ReadonlySet<string> = new Set(["deadline", "server-deadline", "client-closed"]);
+
+/** Why the node's state is uncertain; empty if it is certain. */
+function uncertainty(node: string, view: MemberView | undefined, { unsupported }: Evidence): readonly string[] {
+  if (view === undefined) return [`${node} was not asked`];
+  if (!view.answered) {
+    return view.reason === null || AMBIGUOUS_ERRORS.has(view.reason)
+      ? [`${node} did not answer (${view.reason ?? "no reason is recorded"}), which does not prove that it is down`]
+      : [];
+  }
+  // A member reports these fields even without a leader, so a missing field means that a request failed.
+  const isPartial =
+    view.memberId === null || (view.revision === null && unsupported.revisions === undefined) || view.members === null;
+  return isPartial ? [`${node} answered in part only`] : [];
+}
+
+/** Whether the step applies to the selected runbook variant. Unconditional steps always apply. */
+function isInVariant({ onlyIf }: StepEntry, variant: Reading | null): boolean {
+  return onlyIf === null || onlyIf.values.includes(variant?.[onlyIf.choice] ?? "");
+}
+
+function conditionOf(onlyIf: StepCondition | null): string {
+  return onlyIf === null ? "for every reading" : `only if ${onlyIf.choice} is ${onlyIf.values.join(" or ")}`;
+}
+
+function describeStep(step: StepEntry): string {
+  const description = {
+    ran: `exited with ${step.exitCode}`,
+    "timed-out": "timed out",
+    skipped: "was skipped",
+    "not-chosen": "is of another reading",
+    "session-ended": "ended its own shell",
+  }[step.status];
+  return `${step.id} (line ${step.line}${step.node === null ? "" : `, on ${step.node}`}) ${description}`;
+}

@@ -1,0 +1,245 @@
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
+import { handMadeResult } from "../../fixtures/reports/hand-made-result.ts";
+import { schemaErrors } from "../../fixtures/reports/published-schema.ts";
+import { OUTCOMES_WORST_FIRST, type Outcome } from "../core/index.ts";
+import { CONTROLS, isOfShard, type CheckId } from "../ledger/index.ts";
+import type { ExpectedResult, DrillResult, Finding, RecoveryTime } from "./result.ts";
+import {
+  judgeSuite,
+  parseSuite,
+  runWithout,
+  serializeSuite,
+  suiteJsonSchema,
+  suiteRun,
+  type SuiteResult,
+  type SuiteRun,
+} from "./suite.ts";
+
+const A = handMadeResult().drillId;
+const NOW = { suiteId: "suite-1", startedAt: "2026-01-02T03:04:05.000Z", interrupted: false };
+const ONE = { drills: [A], shard: null, versions: [], seeds: 1, controls: false };
+
+const ran = (result: Partial<DrillResult> = {}, more: Partial<Parameters<typeof suiteRun>[1]> = {}): SuiteRun =>
+  suiteRun(handMadeResult(result), { before: null, problems: [], version: null, ...more });
+const judged = (runs: readonly SuiteRun[], asked: Partial<SuiteResult["asked"]> = {}): SuiteResult =>
+  judgeSuite({ ...NOW, asked: { ...ONE, ...asked } }, runs);
+const because = ({ drills }: SuiteResult): string =>
+  drills.flatMap((drill) => [...drill.because, ...drill.runs.flatMap(({ says }) => says)]).join(" ");
+
+describe("several drills", () => {
+  const ids = ["a", "b", "c"];
+  const each = (change: Partial<Record<string, Outcome>> = {}): readonly SuiteRun[] =>
+    ids.map((drillId) => ran({ drillId, outcome: change[drillId] ?? "passed" }));
+
+  test.each(OUTCOMES_WORST_FIRST)("are %s when the worst of them is", (outcome) => {
+    expect(judged(each({ b: outcome }), { drills: ids }).outcome).toBe(outcome);
+  });
+
+  test("do not pass without each of them, and nothing is no pass", () => {
+    expect(judged(each().slice(1), { drills: ids })).toMatchObject({
+      outcome: "inconclusive",
+      drills: [{ drillId: "a", because: ["It was not run."] }, {}, {}],
+    });
+    expect(judged([], { drills: [] }).outcome).toBe("inconclusive");
+  });
+
+  test("that were interrupted are so, unless something worse was proven before", () => {
+    const interrupted = { ...NOW, interrupted: true, asked: { ...ONE, drills: ids } };
+    expect(judgeSuite(interrupted, each().slice(1)).outcome).toBe("interrupted");
+    expect(judgeSuite(interrupted, each({ b: "failed" })).outcome).toBe("failed");
+  });
+
+  test.each([
+    ["skipped", "passed", "skipped"],
+    ["refused", "broken", "broken"],
+    ["broken", "broken", "broken"],
+  ] as const)("one that was not started, %s: all are %s", (outcome, all, own) => {
+    const not = runWithout({ drillId: "a", version: null, seed: 7, control: "none", outcome }, "no bridge");
+    const suite = judged([not, ...each().slice(1)], { drills: ids, seeds: 1 });
+    expect(suite).toMatchObject({ outcome: all, drills: [{ outcome: own }, {}, {}] });
+    // It is not tried with other seeds, and alone it is no pass.
+    expect(judged([not], { drills: ["a"], seeds: 3 }).drills[0]).toMatchObject({ outcome: own, because: [] });
+    expect(judged([not], { drills: ["a"] }).outcome).not.toBe("passed");
+  });
+
+  test("a shard is judged by its own drills alone, and all shards have each drill once", () => {
+    const [a, b, c] = each();
+    if (a === undefined || b === undefined || c === undefined) throw new Error("no runs");
+    expect(judged([a, c], { drills: ids, shard: { index: 1, of: 2 } }).outcome).toBe("passed");
+    expect(judged([b], { drills: ids, shard: { index: 1, of: 2 } }).outcome).toBe("inconclusive");
+    fc.assert(
+      fc.property(fc.uniqueArray(fc.string()), fc.integer({ min: 1, max: 9 }), (drills, of) => {
+        const all = Array.from({ length: of }, (_, index) =>
+          drills.filter((_drill, place) => isOfShard(place, { index: index + 1, of })),
+        ).flat();
+        expect(all.toSorted()).toEqual(drills.toSorted());
+      }),
+    );
+  });
+});
+
+describe("several versions", () => {
+  const versions = ["etcd 3.5.21", "etcd 3.6.14"];
+  const of = (version: string, ranWith = version): SuiteRun => {
+    const [name = "", number = ""] = ranWith.split(" ");
+    const programs = [
+      { name, version: number, source: "cache", sha256: "ab" },
+      { name: "etcd-next", version: "3.6.14", source: "cache", sha256: "cd" },
+    ];
+    return ran({ environment: { ...handMadeResult().environment, programs } }, { version });
+  };
+
+  test.each<readonly [string, readonly SuiteRun[], Outcome]>([
+    ["each ran", versions.map((one) => of(one)), "passed"],
+    ["one did not run", [of("etcd 3.5.21")], "inconclusive"],
+    ["another one ran", [of("etcd 3.5.21"), of("etcd 3.6.14", "etcd 3.5.21")], "broken"],
+  ])("%s", (_, runs, outcome) => {
+    const suite = judged(runs, { versions });
+    expect(suite.outcome).toBe(outcome);
+    expect(suite.drills.map(({ version }) => version)).toEqual(versions);
+  });
+});
+
+describe("a drill with its controls", () => {
+  const runs = (outcomes: Partial<Record<SuiteRun["control"], Outcome>> = {}): readonly SuiteRun[] =>
+    (["none", ...CONTROLS] as const).map((control) => ran({ control, outcome: outcomes[control] ?? "passed" }));
+
+  test.each<readonly [string, Parameters<typeof runs>[0], Outcome, boolean]>([
+    ["all show what they must", {}, "passed", false],
+    ["one that fails makes it void", { "no-recovery": "failed" }, "failed", true],
+    ["whatever else there is", { "no-fault": "broken", "restart-only": "failed" }, "failed", true],
+    ["the drill itself fails: not void", { none: "failed" }, "failed", false],
+    ["one that is undecided is no pass", { "restart-only": "inconclusive" }, "inconclusive", false],
+  ])("%s", (_, outcomes, outcome, isVoid) => {
+    const suite = judged(runs(outcomes), { controls: true });
+    expect(suite.outcome).toBe(outcome);
+    expect(because(suite).includes("Void: ")).toBe(isVoid);
+  });
+
+  test.each(CONTROLS)("without %s it is no pass, unless the scenario says why", (control) => {
+    const rest = runs().filter((run) => run.control !== control);
+    expect(judged(rest, { controls: true }).outcome).toBe("inconclusive");
+    const not = runWithout({ drillId: A, version: null, seed: 7, control, outcome: "skipped" }, "it heals by itself");
+    expect(judged([...rest, not], { controls: true }).outcome).toBe("passed");
+  });
+});
+
+describe("a runbook that is expected to fail", () => {
+  const DECLARED: ExpectedResult = {
+    findings: ["converged"],
+    because: "It cannot.",
+    story: "A story",
+    asExpected: true,
+    countsAs: "passed",
+    leftOpen: [],
+    why: ["Exactly what is expected failed: converged."],
+  };
+  const first = (expected: Partial<ExpectedResult> = {}, outcome: Outcome = "failed"): DrillResult =>
+    handMadeResult({ outcome, expected: { ...DECLARED, ...expected } });
+  const both = (before: DrillResult, corrected: Partial<DrillResult> | null, problems: string[] = []): SuiteResult =>
+    judged([
+      suiteRun(before, { before: null, problems: [], version: null }),
+      ...(corrected === null ? [] : [ran({ runbookKind: "corrected", ...corrected }, { before, problems })]),
+    ]);
+  const withOutcome = (checkId: CheckId, outcome: Finding["outcome"]): readonly Finding[] =>
+    handMadeResult().findings.map((one) => (one.checkId === checkId ? { ...one, outcome } : one));
+
+  test("passes when it failed exactly so, and the corrected one passed", () => {
+    expect(both(first(), {})).toMatchObject({ outcome: "passed", drills: [{ recovery: { runs: 1 }, because: [] }] });
+  });
+
+  const not = { asExpected: false, countsAs: "failed", why: ["no-alarm failed, which is not expected"] } as const;
+  const open = { asExpected: null, countsAs: "interrupted", why: ["The ledger is incomplete"] } as const;
+  test.each<readonly [string, SuiteResult, Outcome, string]>([
+    ["it fails for another reason", both(first(not), {}), "failed", "no-alarm failed"],
+    ["it is not decided", both(first(open, "interrupted"), {}), "interrupted", "ledger is incomplete"],
+    [
+      "the corrected one fails",
+      both(first(), { outcome: "failed", findings: withOutcome("converged", "failed") }),
+      "failed",
+      "failed converged",
+    ],
+    ["the corrected one never ran", both(first(), null), "inconclusive", "was not followed"],
+    [
+      "the corrected one skipped what failed",
+      both(first(), { findings: withOutcome("converged", "skipped") }),
+      "inconclusive",
+      "does not show that converged is fixed",
+    ],
+    ["the corrected one did not judge it", both(first(), { findings: [] }), "inconclusive", "is fixed"],
+    ["the disk was full", both(first(), {}, ["no space"]), "broken", ""],
+  ])("is never green when %s", (_, suite, outcome, said) => {
+    expect(suite.outcome).toBe(outcome);
+    expect(because(suite)).toContain(said);
+  });
+});
+
+describe("the recovery time of several runs", () => {
+  const took = (highS: number | null): RecoveryTime =>
+    highS === null
+      ? { low: 90_000, high: null, censored: true }
+      : { low: highS * 1000 - 500, high: highS * 1000, censored: false };
+  const repeated = (times: readonly (RecoveryTime | null)[], seeds = times.length): SuiteResult["drills"][number] => {
+    const run = ran();
+    const runs = times.map((recoveryTimeMs, seed) => ({ ...run, seed, recoveryTimeMs }));
+    const [drill] = judged(runs, { seeds }).drills;
+    if (drill === undefined) throw new Error("no drill");
+    return drill;
+  };
+
+  test("is the median, and one that never recovered is longer than all others", () => {
+    expect(repeated([took(30), took(10), took(20)]).recovery.medianMs?.high).toBe(20_000);
+    expect(repeated([took(null), took(10), took(20)]).recovery.medianMs?.high).toBe(20_000);
+    expect(repeated([took(null), took(10), took(null)]).recovery.medianMs).toEqual(took(null));
+    expect(repeated([null, took(10), null]).recovery.medianMs).toBeNull();
+  });
+
+  test("59 runs bound 95 of 100 recoveries, 58 do not (Wilks 1941)", () => {
+    const bound = (runs: number) =>
+      repeated(Array.from({ length: runs }, (_, index) => took(index + 1))).recovery.bound;
+    expect(bound(58)?.share).toBeLessThan(0.95);
+    expect(bound(59)).toMatchObject({ atMostMs: 59_000 });
+    expect(bound(59)?.share).toBeGreaterThan(0.95);
+  });
+
+  test("has no bound where a run has no time, or the number of runs was not fixed before", () => {
+    expect(repeated([took(10), took(null)]).recovery.bound).toBeNull();
+    expect(repeated([took(10), null]).recovery.bound).toBeNull();
+    expect(repeated([took(10), took(10)], 3)).toMatchObject({ outcome: "inconclusive", recovery: { bound: null } });
+  });
+
+  test("counts only where it can be trusted", () => {
+    expect(ran().recoveryTimeMs).not.toBeNull();
+    expect(ran({ notes: ["The ledger is incomplete"] }).recoveryTimeMs).toBeNull();
+    expect(ran({}, { problems: ["no space"] }).recoveryTimeMs).toBeNull();
+    const lagged = handMadeResult().findings.filter(({ checkId }) => checkId !== "time-trustworthy");
+    expect(ran({ findings: lagged }).recoveryTimeMs).toBeNull();
+  });
+
+  test("runs with different runbooks say nothing together", () => {
+    const { runbook } = handMadeResult();
+    if (runbook === null) throw new Error("no runbook");
+    const edited = ran({ seed: 8, runbook: { ...runbook, sha256: "0" } });
+    expect(judged([ran(), edited], { seeds: 2 }).outcome).toBe("broken");
+  });
+});
+
+describe("suite.json", () => {
+  // `npx vitest run harness/judge/suite -u` writes it anew after a wanted change.
+  test("has the published JSON Schema of the code", async () => {
+    await expect(`${JSON.stringify(suiteJsonSchema(), undefined, 2)}\n`).toMatchFileSnapshot(
+      "../../docs/suite.schema.json",
+    );
+  });
+
+  test("fits it, and is read back", () => {
+    const not = runWithout({ drillId: "b", version: null, seed: 7, control: "none", outcome: "refused" }, "no on=");
+    const suite = judged([ran(), not], { drills: [A, "b"], shard: { index: 1, of: 1 } });
+    const json = serializeSuite(suite);
+    expect(schemaErrors("suite", json)).toBeNull();
+    expect(parseSuite(json)).toEqual(suite);
+    expect(schemaErrors("suite", json.replace('"broken"', '"splendid"'))).not.toBeNull();
+    expect(() => parseSuite(json.replace('"schemaVersion": 4', '"schemaVersion": 3'))).toThrow();
+  });
+});

@@ -1,0 +1,155 @@
+/** The Docker substrate: each machine takes /usr from an image and its address from a container. */
+import { symlink, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { GenericContainer, getContainerRuntimeClient, PullPolicy } from "testcontainers";
+import { DrillError, messageOf } from "../../core/index.ts";
+import { absentInContainers } from "../capabilities.ts";
+import { bootMachine } from "../namespaces/boot.ts";
+import type { Slot } from "../namespaces/machines.ts";
+import { ip, networkPort } from "../namespaces/network.ts";
+import { createSubstrate, type SubstrateOptions } from "../namespaces/substrate-on.ts";
+import { runOnHost } from "../process/paths.ts";
+import type { Substrate } from "../substrate.ts";
+import {
+  makeRunNetwork,
+  removeContainer,
+  removeFromEngine,
+  RUN_LABEL,
+  runDocker,
+  type EngineAddress,
+  type RunNetwork,
+} from "./engine.ts";
+
+export interface DockerSubstrateOptions extends SubstrateOptions {
+  readonly engine: EngineAddress;
+  readonly image: string;
+}
+
+/** Disposing removes the run's containers, networks and work folder. `evidenceDir` stays. */
+export async function openDockerSubstrate(options: DockerSubstrateOptions): Promise<Substrate> {
+  const { engine, run } = options;
+  return createSubstrate({ engine, absentCapabilities: absentInContainers() }, options, async () => {
+    const network = await makeRunNetwork(engine, run.runId, { name: `drillbook-${run.runId}`, isInternal: true });
+    let machineCount = 0;
+    return {
+      newSlot: () => containerSlot(options, network, network.address(++machineCount)),
+      [Symbol.asyncDispose]: async () => void (await removeFromEngine(engine, run.runId)),
+    };
+  });
+}
+
+function containerSlot({ engine, image, run }: DockerSubstrateOptions, network: RunNetwork, address: string): Slot {
+  const port = networkPort(address, network.harnessAddress, { canImpair: true });
+  const boot: Slot["boot"] = async (options, { mounted, hasDocker }) => {
+    const name = `drillbook-${run.runId}-${options.name}`;
+    const container = new MachineContainer(image, network.name, address, [dirname(options.disk), ...options.libraries]);
+    const pid = await startContainer(engine, name, container.withLabels({ [RUN_LABEL]: run.runId }));
+    for (const folder of mounted)
+      await runOnHost(`cannot mount ${folder} in a container`, ["perl", "-e", SHARE_MOUNT, folder, String(pid)]);
+    if (hasDocker) await installEngine(options.disk);
+    const machine = await bootMachine({
+      ...options,
+      isPrivileged: hasDocker,
+      inside: ["nsenter", `--target=${pid}`, "--mount", "--"],
+      attach: async (initPid) => {
+        await ip(["nsenter", `--target=${pid}`, "--net", "--"], `link set eth0 netns ${initPid}`);
+        await port.attach(initPid);
+      },
+    });
+    return {
+      ...machine,
+      ...(hasDocker ? { engine: await waitForEngine(machine.init, engine) } : {}),
+      [Symbol.asyncDispose]: async () => {
+        await machine[Symbol.asyncDispose]();
+        await removeContainer(engine, name);
+      },
+    };
+  };
+  return { address, network: port.network, boot };
+}
+
+/** Returns the host pid of the container's init. testcontainers' reaper is off, because it needs another image. */
+async function startContainer(engine: EngineAddress, name: string, container: GenericContainer): Promise<number> {
+  // testcontainers selects its engine only through DOCKER_HOST. A worker never uses more than one engine.
+  if (engine.host !== null) process.env["DOCKER_HOST"] = engine.host;
+  try {
+    const startedContainer = await container
+      .withName(name)
+      .withAutoCleanup(false)
+      .withPullPolicy(PullPolicy.neverPull())
+      .start();
+    const client = await getContainerRuntimeClient();
+    return (await client.container.inspect(client.container.getById(startedContainer.getId()))).State.Pid;
+  } catch (cause) {
+    throw new DrillError("environment", "docker", `cannot start the container ${name}: ${messageOf(cause)}`, { cause });
+  }
+}
+
+class MachineContainer extends GenericContainer {
+  /** `folders` are bind-mounted at the same paths. */
+  constructor(image: string, network: string, address: string, folders: readonly string[]) {
+    super(image);
+    this.withPrivilegedMode().withNetworkMode(network).withCommand(["sleep", "infinity"]);
+    // testcontainers has no API for these settings.
+    this.hostConfig.Init = true;
+    this.hostConfig.Mounts = folders.map((folder) => ({ Type: "bind", Source: folder, Target: folder }));
+    this.createOpts.NetworkingConfig = { EndpointsConfig: { [network]: { IPAMConfig: { IPv4Address: address } } } };
+  }
+}
+
+/**
+ * Docker cannot see mounts in the worker's namespace, so this copies one into the container with open_tree(2) and
+ * move_mount(2) (Linux 5.2; the numbers are the same on all architectures).
+ */
+const SHARE_MOUNT = String.raw`
+my ($folder, $holder) = @ARGV;
+my $tree = syscall(428, -100, $folder, 1); # open_tree, AT_FDCWD, OPEN_TREE_CLONE
+die "open_tree: $!\n" if $tree < 0;
+my $move = q{my $none = ""; syscall(429, $ARGV[0] + 0, $none, -100, $ARGV[1], 4) == 0 or die "move_mount: $!\n"}; # MOVE_MOUNT_F_EMPTY_PATH
+# In the container's mounts, with this computer's files as its root: its own perl is not needed.
+exec "nsenter", "--mount=/proc/$holder/ns/mnt", "--root=/", "perl", "-e", $move, $tree, "/proc/$holder/root$folder" or die "nsenter: $!\n";
+`;
+
+/** The systemd unit for Docker inside a machine. `rshared` propagates later mounts to containers. */
+const DOCKER_UNIT = `[Unit]
+Description=Docker Application Container Engine
+
+[Service]
+Type=notify
+ExecStartPre=/bin/mount --make-rshared /
+ExecStart=/usr/sbin/dockerd --host=unix:///run/docker.sock --exec-opt native.cgroupdriver=cgroupfs
+Delegate=yes
+KillMode=process
+Restart=always
+LimitNOFILE=infinity
+
+[Install]
+WantedBy=multi-user.target
+`;
+
+/** dockerd usually starts in 2 s. */
+const REPLY_TIMEOUT_MS = 60_000;
+const POLL_INTERVAL_MS = 100;
+
+async function installEngine(disk: string): Promise<void> {
+  const unitFolder = join(disk, "etc/systemd/system");
+  await writeFile(join(unitFolder, "docker.service"), DOCKER_UNIT);
+  await symlink("/etc/systemd/system/docker.service", join(unitFolder, "multi-user.target.wants/docker.service"));
+}
+
+/** Waits for the machine's Docker engine and returns its address on the host. */
+async function waitForEngine(initPid: number, { client }: EngineAddress): Promise<EngineAddress> {
+  const engine = { client, host: `unix:///proc/${initPid}/root/run/docker.sock` };
+  const deadlineMs = performance.now() + REPLY_TIMEOUT_MS;
+  for (;;) {
+    try {
+      await runDocker(engine, ["version"]);
+      return engine;
+    } catch (error) {
+      if (performance.now() > deadlineMs)
+        throw new DrillError("environment", "provision", `a machine's engine does not answer: ${messageOf(error)}`);
+      await delay(POLL_INTERVAL_MS);
+    }
+  }
+}

@@ -1,0 +1,92 @@
+/** Detects and opens the two machine backends (substrates): host processes and Docker. */
+import { DrillError } from "../core/index.ts";
+import type { EnvironmentRecord, ProgramRecord } from "../ledger/index.ts";
+import { absentInContainers, absentInNamespaces } from "./capabilities.ts";
+import type { EngineAddress } from "./containers/engine.ts";
+import type { SubstrateOptions } from "./namespaces/substrate-on.ts";
+import { findNamespaces, skipped, type WorkerIsolation } from "./process/isolation.ts";
+import type { Substrate, SubstrateKind } from "./substrate.ts";
+
+/** What the host provides for a substrate. */
+export interface HostSupport {
+  /** How workers are isolated from the host. */
+  readonly isolation: WorkerIsolation;
+  /** The Docker engine that runs the nodes; null without Docker. */
+  readonly engine: EngineAddress | null;
+  /** Does the slow first-time setup and reports progress. */
+  prepare(options: PrepareOptions): Promise<Prepared>;
+}
+
+/** The result of `HostSupport.prepare`. */
+export interface Prepared {
+  /** The nodes' container image; null without Docker. */
+  readonly image: ProgramRecord | null;
+}
+
+/** A machine backend. The parent CLI process calls `find`, and the drill's worker calls the rest. */
+export interface SubstrateDriver {
+  /**
+   * Probes the host.
+   * @throws DrillError `skipped`, with the fix, if the substrate is unavailable.
+   */
+  readonly find: () => Promise<HostSupport>;
+  /** This worker's isolation and missing capabilities. */
+  readonly here: () => Pick<Substrate, "absentCapabilities"> & Pick<EnvironmentRecord, "isolation">;
+  readonly open: (options: OpenOptions) => Promise<Substrate>;
+}
+
+/** Options for opening a substrate. */
+export interface OpenOptions extends SubstrateOptions, Pick<HostSupport, "engine">, Prepared {}
+
+interface PrepareOptions {
+  /** Whether each machine runs a Docker engine (`NodeOptions.hasDocker`). */
+  readonly ownEngines: boolean;
+  /** Extra images to pull. Default: none. */
+  readonly images?: readonly string[];
+  readonly progress: (line: string) => void;
+  readonly signal: AbortSignal;
+}
+
+/** The substrates by kind. */
+export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
+  process: {
+    find: async () => ({ isolation: await findNamespaces(), engine: null, prepare: async () => ({ image: null }) }),
+    here: () => ({ isolation: "namespaces", absentCapabilities: absentInNamespaces() }),
+    open: openProcessSubstrate,
+  },
+  docker: {
+    find: async () => {
+      if (process.platform !== "linux" || process.getuid?.() !== 0) throw skipped(NEEDS_ROOT_MESSAGE);
+      const { dockerImage, findEngine, requireImage } = await import("../tools/index.ts");
+      const engine = await findEngine();
+      if (!("version" in engine))
+        throw skipped(`no Docker engine answers: ${engine.reason}. To have one: ${engine.remedy}`);
+      return {
+        // The worker keeps the host's network, because it must reach the containers.
+        isolation: { kind: "mounts" },
+        engine: { client: engine.client, host: engine.host },
+        prepare: async ({ images = [], ownEngines, ...options }) => {
+          for (const image of images) await requireImage(engine, image, options);
+          // The Dockerfiles of both images are in fixtures/images/.
+          const { id, reference } = await dockerImage(engine, ownEngines ? "vm" : "node", options);
+          const [name = "", version = ""] = reference.split(":");
+          return { image: { name, version, source: "docker", sha256: id.replace("sha256:", "") } };
+        },
+      };
+    },
+    here: () => ({ isolation: "containers", absentCapabilities: absentInContainers() }),
+    open: async ({ engine, image, ...options }) => {
+      if (engine === null || image === null)
+        throw new DrillError("harness", "docker", "containers need an engine and an image, and none was named");
+      const { openDockerSubstrate } = await import("./containers/containers.ts");
+      return openDockerSubstrate({ ...options, engine, image: `${image.name}:${image.version}` });
+    },
+  },
+};
+
+const NEEDS_ROOT_MESSAGE = "the docker substrate needs root on the engine's Linux host, to reach files and processes";
+
+/** Loads the substrate lazily, to keep the command's startup fast. */
+export async function openProcessSubstrate(options: SubstrateOptions): Promise<Substrate> {
+  return (await import("./namespaces/substrate-on.ts")).processSubstrate(options);
+}

@@ -1,0 +1,171 @@
+/** Boots systemd in its own mount, PID, network, UTS and user namespaces. The machine's root cannot affect the host. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { setTimeout as delay } from "node:timers/promises";
+import { DrillError, RUN_LABEL_VARIABLE } from "../../core/index.ts";
+import type { EngineAddress } from "../containers/engine.ts";
+import { childrenOf, identityOf, isAlive } from "../process/labelled-processes.ts";
+import { atNormalPriority } from "../process/own-session.ts";
+import { PATH } from "./disk.ts";
+
+export interface BootOptions {
+  readonly name: string;
+  readonly runId: string;
+  /** Absolute path of the machine's root folder on the host (disk.ts). */
+  readonly disk: string;
+  /** The host folder to mount at /usr/local. Writes go to an overlay in `local`. */
+  readonly programs: string;
+  readonly local: string;
+  /** Host folders with shared libraries, mounted at the same paths. */
+  readonly libraries: readonly string[];
+  /** The machine's cgroup. */
+  readonly group: string;
+  /** Command prefix that provides the machine's /usr. Default: the host's /usr. */
+  readonly inside?: readonly string[];
+  /** Grants host root privileges, which a nested Docker engine needs. Default: false. */
+  readonly isPrivileged?: boolean;
+  /** Attaches the network before any program runs. */
+  readonly attach: (init: number) => Promise<void>;
+}
+
+/**
+ * This script mounts the file systems before it enters the user namespace, so that the machine's root cannot unmount or
+ * remount them. It then starts systemd as PID 1, with uids and gids mapped one to one.
+ */
+const BOOT = String.raw`
+set -eu
+disk=$1 name=$2 programs=$3 local=$4 label=$5 privileged=$6
+shift 6
+read_only() {
+  local at
+  while read -r _ _ _ _ at _; do case $at/ in "$disk/$1/"*) mount -o remount,bind,ro "$at" ;; esac; done <<<"$(</proc/self/mountinfo)"
+}
+mount --rbind "$disk" "$disk"
+cd "$disk"
+mount --rbind /usr usr
+# What belongs to it, and nothing else of /etc. Not every system has all of these.
+if [ ! -e etc/os-release ]; then
+  (cd /etc && cp --archive --parents alternatives bash.bashrc ld.so.* localtime login.defs os-release profile protocols services \
+    ssl/certs/ca-certificates.crt ssl/openssl.cnf "$disk/etc" 2>/dev/null) || true
+fi
+# The units that this computer starts are not the machine's.
+for wants in usr/lib/systemd/system/*.target.wants; do mount --bind mnt "$wants"; done
+read_only usr
+if ! mount -t overlay -o "userxattr,lowerdir=$programs,upperdir=$local/upper,workdir=$local/work" local usr/local 2>/dev/null; then
+  cp -a "$programs/." "$local/upper/"
+  mount --bind "$local/upper" usr/local
+fi
+for folder; do
+  mkdir -p ".$folder"
+  mount --rbind "$folder" ".$folder"
+  read_only "${"$"}{folder#/}"
+done
+mount -t tmpfs -o mode=755,size=64k dev dev
+for device in null zero full random urandom tty; do
+  : >dev/$device
+  mount --bind /dev/$device dev/$device
+  mount -o remount,bind,ro dev/$device # can be written to all the same, but its mode is this computer's
+done
+mkdir dev/pts dev/shm
+ln -s /proc/self/fd dev/fd
+ln -s fd/0 dev/stdin; ln -s fd/1 dev/stdout; ln -s fd/2 dev/stderr; ln -s pts/ptmx dev/ptmx
+mount -t devpts -o newinstance,ptmxmode=666,mode=620 devpts dev/pts
+mount -t tmpfs -o mode=1777 shm dev/shm
+mount -t tmpfs -o mode=755 run run
+mkdir run/lock
+mount -t proc -o nosuid,nodev,noexec proc proc
+if [ -z "$privileged" ]; then
+  for path in sys sysrq-trigger irq bus fs; do
+    if [ -e proc/$path ]; then mount --bind proc/$path proc/$path; mount -o remount,bind,ro,nosuid,nodev,noexec proc/$path; fi
+  done
+fi
+mount -t sysfs -o ro,nosuid,nodev,noexec sysfs sys
+mount -t cgroup2 -o nosuid,nodev,noexec cgroup2 sys/fs/cgroup
+pivot_root . .
+umount -l .
+cd /
+start='
+  hostname "$1"
+  echo up
+  read -r _
+  only_root=()
+  if [ -n "$3" ]; then only_root=(perl -e "$3"); fi
+  exec "${"$"}{only_root[@]}" env -i "$2" container=drillbook /lib/systemd/systemd --system --show-status=no --unit=multi-user.target </dev/null >/var/log/boot 2>&1'
+if [ -n "$privileged" ]; then exec unshare --mount --uts --ipc --net bash --noprofile --norc -c "$start" init "$name" "$label"; fi
+ids=0
+while read -r _ _ count; do ids=$((ids + count)); done </proc/self/uid_map
+outside=$(readlink /proc/self/ns/user)
+{
+  until [ "$(readlink /proc/1/ns/user)" != "$outside" ]; do :; done
+  echo "0 0 $ids" >/proc/1/gid_map
+  echo "0 0 $ids" >/proc/1/uid_map
+} &
+# A machine of an ordinary user has no other user than root, and may set no groups. sshd insists, and is told that it did: a filter
+# of system calls (seccomp(2)) answers setgroups with 0.
+only_root=
+if [ "$ids" = 1 ]; then
+  sed -i 's/^sshd:x:[0-9]*:[0-9]*/sshd:x:0:0/' etc/passwd
+  only_root='my ($setgroups, $seccomp) = qx(uname -m) =~ /aarch64/ ? (159, 277) : (116, 317);
+    my $filter = pack "(SCCL)4", 0x20, 0, 0, 0, 0x15, 0, 1, $setgroups, 6, 0, 0, 0x50000, 6, 0, 0, 0x7fff0000;
+    syscall($seccomp, 1, 0, pack "S x6 P", 4, $filter) == 0 or die "seccomp: $!";
+    exec @ARGV'
+fi
+exec unshare --user --mount --uts --ipc --net bash --noprofile --norc -c "until read -r _ </proc/1/uid_map; do :; done$start" init "$name" "$label" "$only_root"
+`;
+
+const POLL_EVERY_MS = 5;
+
+/** A running machine. Disposing kills all its processes. */
+export interface BootedMachine extends AsyncDisposable {
+  /** The pid of the machine's init, in the worker's namespace. */
+  readonly init: number;
+  /** Resolves when init exits. */
+  readonly ended: Promise<void>;
+  /** The machine's Docker engine, if any. */
+  readonly engine?: EngineAddress;
+}
+
+/** Boots a machine. @throws DrillError `environment` if a mount or namespace cannot be created. */
+export async function bootMachine(options: BootOptions): Promise<BootedMachine> {
+  const { disk, group, inside = [], isPrivileged = false, libraries, local, name, attach, programs, runId } = options;
+  const script = 'echo 0 >"$1/cgroup.procs"; shift; exec "$@"';
+  const unshare = ["unshare", "--cgroup", "--mount-proc", "--pid", "--propagation=private", "--fork", "--kill-child"];
+  // With a socket as stdin, bash assumes ssh and reads ~/.bashrc.
+  const opts = ["--norc", "-c"];
+  const label = `${RUN_LABEL_VARIABLE}=${runId}`;
+  const args = [disk, name, programs, local, label, isPrivileged ? "yes" : "", ...libraries];
+  const child = atNormalPriority(() =>
+    spawn("bash", [...opts, script, "boot", group, ...inside, ...unshare, "bash", ...opts, BOOT, "boot", ...args], {
+      env: { PATH, [RUN_LABEL_VARIABLE]: runId },
+      stdio: ["pipe", "pipe", "pipe"],
+    }),
+  );
+  const ended = once(child, "exit").then(() => {});
+  let stderr = "";
+  child.stderr.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
+  const isUp = await Promise.race([once(child.stdout, "data").then(() => true), ended.then(() => false)]);
+  const [init] = child.pid === undefined ? [] : childrenOf(child.pid);
+  if (!isUp || init === undefined)
+    throw new DrillError("environment", "provision", `the machine ${name} could not be booted: ${stderr.trim()}`);
+  try {
+    await attach(init);
+  } catch (error) {
+    process.kill(init, "SIGKILL");
+    await ended;
+    throw error;
+  }
+  child.stdin.end("\n");
+  // systemd accepts commands once this socket exists.
+  while (!existsSync(`/proc/${init}/root/run/systemd/private`)) await delay(POLL_EVERY_MS);
+  const identity = identityOf(init) ?? { pid: init, startTime: "" };
+  return {
+    init,
+    ended,
+    [Symbol.asyncDispose]: async () => {
+      // The child has entered a user namespace, so it does not die with its parent.
+      if (isAlive(identity)) process.kill(init, "SIGKILL");
+      await ended;
+    },
+  };
+}

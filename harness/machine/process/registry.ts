@@ -1,0 +1,198 @@
+/** Registers runs, so that `clean` can find the leftovers of a crash. */
+import { existsSync, lstatSync, readlinkSync } from "node:fs";
+import { mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { z } from "zod";
+import { DrillError, messageOf, tryOr } from "../../core/index.ts";
+import type { ResidueEntry } from "../../ledger/index.ts";
+import { listRunResources, removeFromEngine, type EngineAddress } from "../containers/engine.ts";
+import { groupsOfRun, removeGroup } from "../namespaces/group.ts";
+import {
+  childrenOf,
+  identityOf,
+  isAlive,
+  killLabelled,
+  labelledProcesses,
+  readProcList,
+  showProcess,
+} from "./labelled-processes.ts";
+import { isRunId, removeTree, runFolder, runsFolder, workDirOf } from "./paths.ts";
+
+const ENTRY_FILE = "run.json";
+const KILL_TIMEOUT_MS = 5_000;
+
+const IDENTITY = z.object({ pid: z.int().positive(), startTime: z.string() });
+
+/** The schema of run.json. The file is validated on reading, because a crash can corrupt it. */
+const RUN_ENTRY = z.object({
+  runId: z.string(),
+  machine: z.string(),
+  /** The supervisor process. */
+  front: IDENTITY,
+  /** Null if the worker exited before registration. */
+  worker: IDENTITY.nullable(),
+  kept: z.boolean(),
+  /** Null without Docker. `host` is as in DOCKER_HOST. */
+  engine: z.object({ host: z.string().nullable() }).nullable(),
+});
+type RunEntry = z.infer<typeof RUN_ENTRY>;
+
+export interface Leftover {
+  readonly runId: string;
+  /** `kept`: left by `--keep`. A run that is `damaged` (bad run.json) or `elsewhere` (other host) may be active. */
+  readonly state: "crashed" | "kept" | "damaged" | "elsewhere";
+  /** `PID COMMAND` of each living process with the run's label. */
+  readonly processes: readonly string[];
+  readonly folder: string;
+  readonly bytes: number;
+  /** The run's Docker containers and networks, or why they cannot be listed. */
+  readonly inEngine: readonly string[];
+}
+
+/** Creates the run's folder and run.json. The supervisor calls this with the worker's outermost pid. */
+export async function registerRun(run: {
+  readonly runId: string;
+  readonly workerPid: number;
+  readonly engine: EngineAddress | null;
+}): Promise<void> {
+  const { runId, workerPid } = run;
+  const front = identityOf(process.pid);
+  if (front === null) throw new DrillError("environment", "registry", "this process cannot find itself in /proc");
+  const folder = runFolder(runId);
+  await mkdir(runsFolder(), { recursive: true, mode: 0o700 });
+  await mkdir(folder, { mode: 0o700 }).catch((cause: unknown) => {
+    throw new DrillError("harness", "registry", `cannot register run ${runId}: ${messageOf(cause)}`, { cause });
+  });
+  const engine = run.engine && { host: run.engine.host };
+  await writeEntry({ runId, machine: hostIdentity(), front, worker: identityOf(workerPid), kept: false, engine });
+}
+
+export async function unregisterRun(runId: string): Promise<void> {
+  const folder = runFolder(runId);
+  // Remove the entry last, so that `clean` can retry after a failure.
+  for (const name of existsSync(folder) ? await readdir(folder) : [])
+    if (name !== ENTRY_FILE) await removeTree(join(folder, name));
+  await removeTree(folder);
+}
+
+export async function markKept(runId: string): Promise<void> {
+  const entry = await readEntry(runId);
+  if (entry !== null) await writeEntry({ ...entry, kept: true });
+}
+
+export async function readEntry(runId: string): Promise<RunEntry | null> {
+  try {
+    const text = await readFile(join(runFolder(runId), ENTRY_FILE), "utf8");
+    const entry = RUN_ENTRY.parse(JSON.parse(text));
+    return entry.runId === runId ? entry : null;
+  } catch {
+    return null;
+  }
+}
+
+export async function leftovers(): Promise<readonly Leftover[]> {
+  const runs: Leftover[] = [];
+  const names = existsSync(runsFolder()) ? await readdir(runsFolder()) : [];
+  for (const runId of names.filter(isRunId).toSorted()) {
+    const state = stateOf(await readEntry(runId));
+    if (state === "going on") continue;
+    const folder = runFolder(runId);
+    const processes = labelledProcesses(runId).map(showProcess);
+    runs.push({ runId, state, processes, folder, bytes: await diskUsage(folder), inEngine: await inEngine(runId) });
+  }
+  return runs;
+}
+
+function stateOf(entry: RunEntry | null): Leftover["state"] | "going on" {
+  if (entry === null) return "damaged";
+  if (entry.machine !== hostIdentity()) return "elsewhere";
+  if (isAlive(entry.front)) return "going on";
+  return entry.kept && entry.worker !== null && isAlive(entry.worker) ? "kept" : "crashed";
+}
+
+/** Identifies this host and pid namespace. A stored pid is meaningless anywhere else. */
+function hostIdentity(): string {
+  return [hostname(), process.platform === "linux" ? readlinkSync("/proc/self/ns/pid") : ""].join(" ");
+}
+
+/** Removes everything but the run's reports and returns one line per item. On failure the run stays registered. */
+export async function cleanRun(runId: string): Promise<readonly string[]> {
+  const folder = runFolder(runId);
+  if (!existsSync(folder)) throw new DrillError("usage", "clean", `there is no run ${runId} on record`);
+  const entry = await readEntry(runId);
+  if (entry !== null && entry.front.pid !== process.pid && stateOf(entry) === "going on") {
+    throw new DrillError("usage", "clean", `run ${runId} is still going on; end its process ${entry.front.pid}`);
+  }
+  const processes = labelledProcesses(runId);
+  const survivors = (await killLabelled(runId, KILL_TIMEOUT_MS)).map(showProcess).join(", ");
+  if (survivors !== "")
+    throw new DrillError("environment", "clean", `cannot kill processes of run ${runId}: ${survivors}`);
+  const removedItems = processes.map((process) => `process ${showProcess(process)}`);
+  for (const group of groupsOfRun(runId)) {
+    await removeGroup(group);
+    removedItems.push(`control group ${group}`);
+  }
+  const engine = await engineOf(runId);
+  if (engine !== null) removedItems.push(...(await removeFromEngine(engine, runId)));
+  await unregisterRun(runId).catch((cause: unknown) => {
+    throw new DrillError("environment", "clean", `${folder} cannot be removed: ${messageOf(cause)}`, { cause });
+  });
+  return [...removedItems, `folder ${folder}`];
+}
+
+/** The nsenter command to enter a run left by `--keep`. Empty if none is needed; null if the run is gone. */
+export async function howToEnter(runId: string): Promise<readonly string[] | null> {
+  const entry = await readEntry(runId);
+  const worker = entry?.worker ?? null;
+  if (worker === null || !isAlive(worker)) return null;
+  if (readProcList(worker.pid, "cmdline")[0] !== "unshare") return [];
+  const [initPid] = childrenOf(worker.pid);
+  if (initPid === undefined) return null;
+  const userFlags = process.getuid?.() === 0 ? [] : ["--user", "--preserve-credentials"];
+  return ["nsenter", "--target", String(initPid), ...userFlags, "--pid", "--net", "--mount"];
+}
+
+async function inEngine(runId: string): Promise<readonly string[]> {
+  const engine = await engineOf(runId);
+  if (engine === null) return [];
+  try {
+    const { containers, networks } = await listRunResources(engine, runId);
+    return [...containers.map((name) => `container ${name}`), ...networks.map((name) => `network ${name}`)];
+  } catch (error) {
+    return [`containers may be left: ${messageOf(error)}`];
+  }
+}
+
+/** The run's Docker engine. The client's path is looked up again, so that a state file cannot choose what runs. */
+async function engineOf(runId: string): Promise<EngineAddress | null> {
+  const entry = await readEntry(runId);
+  if (entry?.engine === null || !existsSync(runFolder(runId))) return null;
+  const { dockerClient, findEngine } = await import("../../tools/index.ts");
+  if (entry !== null) return { client: dockerClient() ?? "docker", host: entry.engine.host };
+  const engine = await findEngine();
+  return "version" in engine ? { client: engine.client, host: engine.host } : null;
+}
+
+async function writeEntry(entry: RunEntry): Promise<void> {
+  const file = join(runFolder(entry.runId), ENTRY_FILE);
+  const tempFile = `${file}.${process.pid}`;
+  await writeFile(tempFile, `${JSON.stringify(entry, null, 2)}\n`, { mode: 0o600 });
+  await rename(tempFile, file);
+}
+
+async function diskUsage(folder: string): Promise<number> {
+  const entries = await readdir(folder, { recursive: true, withFileTypes: true }).catch(() => []);
+  const files = entries.filter((entry) => entry.isFile()).map(({ name, parentPath }) => join(parentPath, name));
+  // A file may vanish meanwhile.
+  return files.reduce((sum, file) => sum + tryOr(() => lstatSync(file).blocks * 512, 0), 0);
+}
+
+/** Lists what a run left behind. Call after the worker has exited and before the run is unregistered. */
+export async function auditResidue(runId: string): Promise<Omit<ResidueEntry, "kind" | "atMs">> {
+  return {
+    audited: true,
+    processes: [...labelledProcesses(runId).map(showProcess), ...(await inEngine(runId))],
+    folders: [workDirOf(runId), ...groupsOfRun(runId)].filter((path) => existsSync(path)),
+  };
+}

@@ -1,0 +1,44 @@
+/** Boots a test machine for `drillbook doctor`. This file runs itself as a child process to do so. */
+import { execFile } from "node:child_process";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { RUN_LABEL_VARIABLE, seededRandom, systemClock } from "../../core/index.ts";
+import { findNamespaces, isolationCommand } from "./isolation.ts";
+
+const BOOT_TIMEOUT_MS = 30_000;
+
+/** Returns the boot time in milliseconds. Throws `skipped` if this user cannot create machines. */
+export async function tryMachine(): Promise<number> {
+  const file = fileURLToPath(import.meta.url);
+  const [program, ...args] = isolationCommand(await findNamespaces(), [process.execPath, file, "boot"]);
+  const { stdout } = await promisify(execFile)(program, args, { timeout: BOOT_TIMEOUT_MS, killSignal: "SIGKILL" });
+  return Number(stdout);
+}
+
+async function boot(): Promise<void> {
+  const { processSubstrate } = await import("../namespaces/substrate-on.ts");
+  const runId = `doctor-${crypto.randomUUID()}`;
+  process.env[RUN_LABEL_VARIABLE] = runId;
+  const folder = await mkdtemp(join(tmpdir(), "drillbook-doctor-"));
+  const run = {
+    runId,
+    clock: systemClock(),
+    random: seededRandom(1),
+    signal: new AbortController().signal,
+    workDir: join(folder, "work"),
+    evidenceDir: join(folder, "evidence"),
+  };
+  try {
+    await using substrate = await processSubstrate({ run, recorder: { record: () => {}, flush: () => {} } });
+    const startMs = performance.now();
+    await substrate.createNode({ name: "n1", programs: {} });
+    process.stdout.write(String(Math.round(performance.now() - startMs)));
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url) && process.argv[2] === "boot") await boot();

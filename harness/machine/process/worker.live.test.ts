@@ -1,0 +1,87 @@
+/** A worker in namespaces, ended in order and killed, and what is found and removed afterwards. */
+import { spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { PROGRAMS } from "../../../fixtures/machine/contract/under-test.ts";
+import { RUN_LABEL_VARIABLE } from "../../core/index.ts";
+import { findNamespaces, isolationCommand } from "./isolation.ts";
+import { labelledProcesses } from "./labelled-processes.ts";
+import { auditResidue, cleanRun, howToEnter, leftovers, markKept, readEntry, registerRun } from "./registry.ts";
+import { runFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./paths.ts";
+
+const WORKER = join(import.meta.dirname, "../../../fixtures/machine/worker.ts");
+const isolation = await findNamespaces();
+const NOTHING = { audited: true, processes: [], folders: [] };
+
+let scratch: string;
+let runId: string;
+let worker: ChildProcess;
+
+beforeEach(async () => {
+  scratch = await mkdtemp(join(tmpdir(), "drillbook-test-"));
+  process.env[STATE_FOLDER_VARIABLE] = join(scratch, "state");
+  runId = `run-${scratch.slice(-6)}`;
+  const [program, ...args] = isolationCommand(isolation, [
+    process.execPath,
+    WORKER,
+    runId,
+    scratch,
+    JSON.stringify(PROGRAMS),
+  ]);
+  const env = { ...process.env, [RUN_LABEL_VARIABLE]: runId };
+  worker = spawn(program, args, { detached: true, stdio: ["ignore", "inherit", "inherit", "ipc"], env });
+  await registerRun({ runId, workerPid: worker.pid ?? 0, engine: null });
+  await once(worker, "message");
+});
+afterEach(async () => {
+  worker.kill("SIGKILL");
+  if (existsSync(runFolder(runId))) await frontHasCrashed();
+  if (existsSync(runFolder(runId))) await cleanRun(runId);
+  delete process.env[STATE_FOLDER_VARIABLE];
+  await rm(scratch, { recursive: true });
+});
+
+async function frontHasCrashed(): Promise<void> {
+  const entry = { ...(await readEntry(runId)), front: { pid: 2 ** 22 - 1, startTime: "0" } };
+  await writeFile(join(runFolder(runId), "run.json"), JSON.stringify(entry));
+}
+
+test("ends in order with its own exit code, and leaves nothing", async () => {
+  expect((await auditResidue(runId)).folders).toHaveLength(2);
+  expect(await leftovers()).toEqual([]); // its front, this process, is alive
+  const exited = once(worker, "exit");
+  worker.send("end");
+  expect(await exited).toEqual([7, null]);
+  expect(await auditResidue(runId)).toEqual(NOTHING);
+});
+
+test("that is killed leaves what `clean` finds and removes, and nothing else", async () => {
+  using other = spawn("sleep", ["100000"], { env: { ...process.env, [RUN_LABEL_VARIABLE]: `${runId}-other` } });
+  worker.kill("SIGKILL");
+  await expect.poll(() => labelledProcesses(runId)).toEqual([]);
+  const { folders } = await auditResidue(runId);
+  expect(folders).toEqual([workDirOf(runId), expect.stringContaining(`drillbook-${runId}`)]);
+  await frontHasCrashed();
+  expect(await leftovers()).toMatchObject([{ runId, state: "crashed", folder: runFolder(runId) }]);
+  expect(await cleanRun(runId)).toEqual([`control group ${folders[1]}`, `folder ${runFolder(runId)}`]);
+  expect(await leftovers()).toEqual([]);
+  expect(await auditResidue(runId)).toEqual(NOTHING);
+  expect(other.exitCode).toBeNull();
+});
+
+test("that is kept can be entered, and is taken down by its name", async () => {
+  await markKept(runId);
+  await frontHasCrashed();
+  expect(await leftovers()).toMatchObject([{ runId, state: "kept" }]);
+  const [program = "", ...args] = (await howToEnter(runId)) ?? [];
+  const inside = spawn(program, [...args, "bash", "-c", "exec 3<>/dev/tcp/198.18.50.1/22 && echo connected"]);
+  const [[said]] = await Promise.all([once(inside.stdout, "data"), once(inside, "exit")]);
+  expect(String(said)).toBe("connected\n");
+  await cleanRun(runId);
+  expect(await howToEnter(runId)).toBeNull();
+  expect(labelledProcesses(runId)).toEqual([]);
+});

@@ -1,0 +1,156 @@
+/** The substrate interface: machines with addresses, files, services and shells. */
+import type { Actor, Recorder } from "../ledger/index.ts";
+import type { AbsentCapability } from "./capabilities.ts";
+import type { EngineAddress } from "./containers/engine.ts";
+
+/** Whether nodes run as host processes or in Docker containers. */
+export type SubstrateKind = "process" | "docker";
+
+/** Creates machines. Disposing stops and removes all of them, even after a partial failure. */
+export interface Substrate extends AsyncDisposable {
+  /** The Docker engine, for systems that create their own containers. Null on the process substrate. */
+  readonly engine: EngineAddress | null;
+  readonly absentCapabilities: readonly AbsentCapability[];
+  /** A new machine. Nothing runs on it yet. */
+  createNode(options: NodeOptions): Promise<Node>;
+  /** Creates the operator's machine, which has client tools but no member. */
+  createWorkstation(options: MachineOptions): Promise<Machine>;
+  /** Lists processes that were started from a shell and are still running, as `NODE: PID COMMAND`. */
+  leftRunning(): readonly string[];
+}
+
+export interface MachineOptions {
+  readonly name: string;
+  /** Programs to install in /usr/local/bin: name to host path. */
+  readonly programs: Readonly<Record<string, string>>;
+}
+
+export interface NodeOptions extends MachineOptions {
+  /** Mounts a small separate disk (capability `own-disks`). The machine then cannot be deleted. Default: none. */
+  readonly disk?: NodeDisk;
+  /** Whether the machine runs its own Docker engine (capability `own-engines`). Default: false. */
+  readonly hasDocker?: boolean;
+  /** Records this node's process events. Default: the run's ledger. */
+  readonly recorder?: Recorder;
+}
+
+/** A separate, size-limited file system. */
+export interface NodeDisk {
+  /** The mount point, without the leading slash. */
+  readonly path: string;
+  readonly sizeBytes: number;
+}
+
+/** A machine with its own disk, users, processes, address, systemd and sshd. Root can `ssh` to the others by name. */
+export interface Machine {
+  readonly name: string;
+  /** The IP address; the same for a new machine that replaces this one. */
+  readonly address: string;
+  /** Host path of the root file system, for faults and probes. Never follow its symlinks: they resolve against the host. */
+  readonly disk: string;
+  /** Environment variables of every shell on this machine. */
+  readonly environment: Readonly<Record<string, string>>;
+  /** Adds variables. They also apply to ssh sessions and to a replacement machine. */
+  export(variables: Readonly<Record<string, string>>): Promise<void>;
+  /**
+   * The command prefix that enters this machine.
+   * @throws DrillError `harness` when it is switched off.
+   */
+  enter(): readonly string[];
+  /** A root shell that keeps its working directory and variables between blocks. */
+  openSession(environment: Readonly<Record<string, string>>): Promise<ShellSession>;
+  /**
+   * Writes a file and creates its parents.
+   * @param mode default: 0644.
+   * @throws DrillError `harness` if the path contains a symlink.
+   */
+  writeFile(path: string, content: string, mode?: number): Promise<void>;
+}
+
+/** A cluster machine. Paths are relative to its root. */
+export interface Node extends Machine {
+  readonly network: NodeNetwork;
+  /** Host access to the machine's Docker engine. Null if it has none or is deleted. */
+  engine(): EngineAddress | null;
+  readFile(path: string): Promise<string>;
+  exists(path: string): Promise<boolean>;
+  /** Removes a file, or a folder and its contents. */
+  remove(path: string): Promise<void>;
+  /** Moves a file or folder off the machine and stores it under the given name until the run ends. */
+  setAside(path: string, name: string): Promise<void>;
+  /** Restores an item stored by `setAside`. The path must not exist. */
+  moveBack(name: string, path: string): Promise<void>;
+  /** Powers the machine off immediately and deletes its disk. A replacement can then take its address. */
+  deleteMachine(actor: Actor): Promise<void>;
+  /**
+   * Replaces a deleted machine with an empty one that has the same name, address and programs. Throws a `harness` error
+   * if the machine is still running.
+   */
+  installMachine(): Promise<void>;
+  /**
+   * Starts a systemd service and records the start. Does not wait for readiness. Throws a `harness` error if the
+   * service is already running or fails to start.
+   */
+  start(service: string, actor: Actor): Promise<void>;
+  /** Signals all processes of a running service and records the signal. The unit's restart policy applies. */
+  signal(service: string, signal: "SIGCONT" | "SIGKILL" | "SIGSTOP" | "SIGTERM", actor: Actor): Promise<void>;
+  /** Until disposed, service starts and stops from a shell are recorded as caused by `actor`, not by the runbook. */
+  attributeShellsTo?(actor: Actor): AsyncDisposable;
+  isRunning(service: string): boolean;
+  /** Reads the next chunk of a service's log from a byte offset; empty at the end. A `===` line marks each start. */
+  readLog(service: string, fromByte: number): Promise<Uint8Array>;
+  /** Resolves when the service exits, or immediately if it is not running. */
+  exited(service: string): Promise<void>;
+}
+
+/**
+ * `refuse` fails new connections with "no route to host"; `drop` discards packets silently. Open connections stall and may
+ * resume after healing.
+ */
+export type PartitionMode = "refuse" | "drop";
+
+/** `lossy` drops a random share (0 to 1) of inbound packets. `slow` limits outbound bits per second. */
+export type Impairment =
+  | { readonly kind: "lossy"; readonly share: number }
+  | { readonly kind: "slow"; readonly bitsPerSecond: number };
+
+/** A node's network. Partitions and impairments persist when its machine is replaced. */
+export interface NodeNetwork {
+  /** The source address of harness and workstation clients. */
+  readonly harnessAddress: string;
+  /**
+   * Blocks outbound packets to an address, replacing any earlier rule. Inbound packets still arrive, but TCP cannot connect
+   * either way.
+   */
+  cut(address: string, mode: PartitionMode): Promise<void>;
+  /** Unblocks an address. Idempotent. */
+  heal(address: string): Promise<void>;
+  /**
+   * Replaces the current impairment; null clears it. Throws an `environment` error if the substrate lacks the
+   * `packet-loss` or `bandwidth` capability.
+   */
+  impair(impairment: Impairment | null): Promise<void>;
+}
+
+/** A persistent shell on one machine. */
+export interface ShellSession extends AsyncDisposable {
+  /**
+   * Runs one block of commands and stops at the first command that fails. Standard input is empty. A failing block is
+   * reported in the result and does not throw.
+   */
+  run(block: string, options: BlockOptions): Promise<BlockResult>;
+}
+
+export interface BlockOptions {
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+  /** Receives stdout and stderr, interleaved in their original order. */
+  readonly output: (chunk: Uint8Array) => void;
+}
+
+export interface BlockResult {
+  /** `session-ended`: the block ended the shell itself, e.g. by `exit`. After `timed-out` the session is gone too. */
+  readonly status: "ran" | "timed-out" | "session-ended";
+  /** The exit code of the first failed command, or 0. Null unless the status is `ran`. */
+  readonly exitCode: number | null;
+}
