@@ -12,7 +12,7 @@ const LIVE = "**/*.live.test.ts";
 const PACKAGE = "**/*.package.test.ts";
 const DOCKER = "**/*.docker.test.ts";
 
-/** Vitest's default of 1 s would be flaky: journald alone takes 250 ms. */
+/** A longer timeout for `expect.poll`. The default of 1 s would be flaky, since journald alone takes 250 ms. */
 const SLOW_POLL = { poll: { timeout: 15_000 } };
 
 /** Runs each drill as a test. `npm test` excludes this project. */
@@ -23,7 +23,7 @@ export function drills(options?: drillTests.DrillTestOptions): TestProjectInline
         name: "drills-as-tests",
         load: async (id) => {
           if (!id.endsWith("/drill.ts")) return undefined;
-          // Import by URL, or it would be bundled with this file and slow down every Vitest start.
+          // Import the module by URL. Otherwise Vite would bundle it with this file and slow down every Vitest start.
           const { href } = new URL("harness/cli/vitest.ts", import.meta.url);
           const { testFileOf } = (await import(href)) as typeof drillTests;
           return testFileOf(id, options);
@@ -34,12 +34,12 @@ export function drills(options?: drillTests.DrillTestOptions): TestProjectInline
       name: "drills",
       include: ["scenarios/*/drill.ts"],
       fileParallelism: false,
-      // Each drill already runs in a separate process.
+      // Skip Vitest's isolation, because each drill already runs in a separate process.
       isolate: false,
       sequence: { groupOrder: 5 },
-      // Disabled, because drills enforce their own timeouts.
+      // Disable Vitest's timeout, because drills enforce their own.
       testTimeout: 0,
-      // Externalized, so that harness changes do not rerun drills in watch mode.
+      // Keep the harness external, so that changing it does not rerun the drills in watch mode.
       server: { deps: { external: [/\/harness\/cli\/vitest\.ts$/] } },
     },
   };
@@ -57,14 +57,14 @@ const config: ViteUserConfig = defineConfig({
           maxWorkers: "100%",
           // Reuse workers, since module loading took a quarter of the time. Tests must restore any global state.
           isolate: false,
-          // Tests of the command line start about a hundred Node processes, which would each strip and compile the same TypeScript.
+          // Share a compile cache, because the CLI tests start about a hundred Node processes with the same code.
           env: { NODE_COMPILE_CACHE: fileURLToPath(new URL("node_modules/.cache/drillbook", import.meta.url)) },
           setupFiles: ["fixtures/property-seed.ts"],
           include: ["{harness,scenarios,fixtures,scripts}/**/*.test.ts"],
           exclude: [...configDefaults.exclude, LIVE, DOCKER, PACKAGE],
-          // Explicit: with the default (0) Vitest puts a project that has one worker after all others.
+          // Set the order explicitly. By default, Vitest runs a project with one worker after all the others.
           sequence: { groupOrder: 1 },
-          // Only catches hangs, so it allows for a loaded two-core host.
+          // The timeout is only meant to catch hangs, so it is long enough for a loaded two-core host.
           testTimeout: 60_000,
           hookTimeout: 60_000,
         },
@@ -76,7 +76,7 @@ const config: ViteUserConfig = defineConfig({
           pool: machinePool,
           include: [`{harness,scenarios,fixtures,scripts}/${LIVE}`],
           fileParallelism: false,
-          // For concurrent tests. Clusters are mostly idle, so two fit on two cores.
+          // Run two concurrent tests at a time. Their clusters are mostly idle, so two fit on two cores.
           maxConcurrency: 2,
           // Runs after the unit tests, whose CPU load would distort timings.
           sequence: { groupOrder: 2 },

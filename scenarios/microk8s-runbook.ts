@@ -11,7 +11,7 @@ export const MICROK8S_COMMANDS: Readonly<Record<string, string>> = Object.fromEn
 export const MICROK8S_RUNBOOK: Omit<DrillDefinition, "case" | "title" | "proves" | "fault" | "roles" | "expected"> = {
   cluster: dqlite({ members: 3, nodeCommands: MICROK8S_COMMANDS }),
   detection: { kind: "no-member-serves" },
-  // The runbook states up to ten minutes.
+  // The RTO comes from the runbook, which says that the recovery takes up to ten minutes.
   objectives: { rto: "10m", rpo: "0s" },
   membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },
   controls: {
@@ -23,7 +23,7 @@ export const MICROK8S_RUNBOOK: Omit<DrillDefinition, "case" | "title" | "proves"
   settings: {
     // All nodes are down, so the alert need not wait for an election.
     unavailableForMs: 3000,
-    // Leaves time for `holdForMs` of steady state before the fault, even if a write hits the database lock.
+    // A long warm-up, so that the cluster is steady before the fault even if a write hits dqlite's database lock.
     warmUpMs: 9000,
   },
 };

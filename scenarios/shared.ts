@@ -16,7 +16,7 @@ export const NEEDS_FAILED_MEMBER: Drill["controls"] = {
   recoveryOnly: { kind: "not-applicable", because: "a healthy cluster has no failed member to run the runbook on" },
 };
 
-/** Every machine is deleted. No member can be queried, so the runbook has only the preparation's roles. */
+/** Fields for drills in which every machine is deleted. The runbook can use only roles assigned before the fault. */
 export const ALL_MACHINES_LOST = {
   fault: loseMachines({ targets: "all" }),
   roles: noRoles,

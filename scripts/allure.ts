@@ -33,7 +33,7 @@ const site = join(dirname(results), "allure-report");
 const earlier = newestFirst(join(dirname(dirname(results)), "*/allure-report")).filter((path) => path !== site);
 // Disables Allure's analytics. The value must be exactly "true".
 const env = { ...process.env, ALLURE_NO_ANALYTICS: "true" };
-// One file opens without a web server.
+// --single-file makes a report that opens without a web server.
 const args = ["generate", "--clean", "--single-file", "-o", site, results, ...earlier.slice(0, 1)];
 const result = await $({ env, nothrow: true, preferLocal: true })`allure ${args}`;
 if (result.exitCode !== 0) fail(result.text());

@@ -19,7 +19,7 @@ const BENCHMARKS: Readonly<Record<string, (folder: string, rounds: number) => Pr
   recovery: benchRecovery,
   start: benchStart,
 };
-/** The minimum for `--write`. */
+/** The fewest rounds that `--write` accepts. */
 const MIN_ROUNDS = 5;
 
 const USAGE = `Usage: npm run bench -- [--only ${Object.keys(BENCHMARKS).join(",")}] [--rounds 10] [--write]`;

@@ -42,7 +42,7 @@ const moduleUrlPlugin = {
   },
 };
 
-/** The native addons of ssh2 and cpu-features are optional. */
+/** Leave out the native addons of ssh2 and cpu-features, which are optional. */
 const stubNativeAddons = {
   name: "without-native-parts",
   load: {
@@ -80,7 +80,7 @@ await build({
   input: Object.fromEntries(ENTRIES.map((path) => [path.replace(/\.ts$/, ""), path])),
   platform: "node",
   plugins: [moduleUrlPlugin, stubNativeAddons, notices],
-  // Testcontainers' dependencies are CommonJS, and read these when they load.
+  // Define `__dirname` and `__filename`, which the CommonJS dependencies of Testcontainers need.
   transform: { target: "node24", define: { __dirname: "import.meta.dirname", __filename: "import.meta.filename" } },
   logLevel: "warn",
   output: {

@@ -1,9 +1,9 @@
 /**
- * `npm run campaign`: long repetitions, run by hand before a piece of work is called done. Many seeds, kills at random
- * instants, two runs at once; the summary goes into docs/track-record.md between the campaign's markers.
+ * `npm run campaign`: a long manual test of the harness with many seeds, kills at random times and parallel runs. It
+ * writes a summary to docs/track-record.md.
  *
- * Parts can be run by themselves: --save FILE keeps the rows, and --from FILE,FILE puts kept rows before the new ones.
- * The records of runs that ended early and came out otherwise than expected are kept in --keep FOLDER.
+ * To run it in parts, use `--save FILE` to store the results and `--from FILE,FILE` to include earlier ones. `--keep
+ * FOLDER` keeps the reports of interrupted runs that had an unexpected outcome.
  */
 import { existsSync, readdirSync } from "node:fs";
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -25,10 +25,10 @@ import { scriptOptions } from "./script-options.ts";
 const DRILL = "etcd-quorum-loss";
 const CLI = ["harness/cli/drillbook.js"];
 
-/** Three runs at once leave room on two processors with few writes only. */
+/** A low write rate, so that three parallel runs fit on two cores. */
 const LIGHT = ["--rate", "20"];
 
-/** What a busy machine may leave open. */
+/** The checks that may be inconclusive on a busy host. */
 const TIME_CHECKS: ReadonlySet<string> = new Set(["time-trustworthy", "recovery-time-within-objective"]);
 
 interface Row {
@@ -88,7 +88,7 @@ try {
   await rm(out, { recursive: true, force: true });
 }
 
-/** So many seeds from the first on: each must pass. */
+/** Runs the drill with `count` consecutive seeds. Each run must pass. */
 async function manySeeds(first: number, count: number): Promise<Row> {
   const highs: number[] = [];
   let passed = 0;
@@ -115,7 +115,7 @@ async function manySeeds(first: number, count: number): Promise<Row> {
   };
 }
 
-/** The drill with all its controls, so many times: one row for each course. */
+/** Runs the drill with all its control runs, `rounds` times. Returns one row for each kind of run. */
 async function withControls(rounds: number): Promise<readonly Row[]> {
   const rows = new Map<string, { asExpected: number; shows: string }>();
   for (let seed = 1; seed <= rounds; seed++) {
@@ -138,8 +138,8 @@ async function withControls(rounds: number): Promise<readonly Row[]> {
 }
 
 /**
- * Two runs side by side, on the same addresses in namespaces of their own: neither may notice the other. On two
- * processors the times of one may come out inconclusive for lag; nothing else may.
+ * Runs two drills in parallel, with the same addresses in separate namespaces. They must not affect each other. On two
+ * cores, only the timing checks may be inconclusive.
  */
 async function twoAtOnce(pairs: number): Promise<Row> {
   let sound = 0;
@@ -162,7 +162,7 @@ async function twoAtOnce(pairs: number): Promise<Row> {
   };
 }
 
-/** Runbooks that deceive, and others that are sound though they are not the drill's own: each must come out as its list says. */
+/** Runs the faulty and the alternative runbooks in fixtures/runbooks/judged. Each must get its expected verdict. */
 async function judgedRunbooks(rounds: number): Promise<Row> {
   const wrong: string[] = [];
   const follow = async ({ drillId, file, outcome, says }: JudgedRunbook): Promise<void> => {
@@ -187,8 +187,8 @@ async function judgedRunbooks(rounds: number): Promise<Row> {
 }
 
 /**
- * Runs that are ended by a signal, two at a time, beside whole runs that must not notice it. One that was ended must never be judged
- * wrongly, its record must be readable, and `clean` must leave nothing of it.
+ * Ends runs with a signal, two at a time, while normal runs go on in parallel and must still pass. An ended run must
+ * have a readable ledger and a correct verdict, and `clean` must remove all its leftovers.
  */
 async function endedEarly(what: string, signal: "SIGINT" | "SIGKILL", count: number): Promise<readonly Row[]> {
   if (count === 0) return [];
@@ -251,19 +251,19 @@ async function endOne(signal: "SIGINT" | "SIGKILL", index: number, drillMs: numb
   return ended;
 }
 
-/** Ends the command, and with a folder of runs every process of the run in it, as when the machine's memory is short. */
+/** Signals the command and, if `folder` is given, all processes of the runs in it, as the OOM killer might. */
 function end(pid: number, signal: "SIGINT" | "SIGKILL", folder: string | null): void {
   const runs = folder === null ? [] : readdirSync(folder);
   for (const one of [pid, ...runs.flatMap((run) => labelledProcesses(run).map((found) => found.pid))]) {
     try {
       process.kill(one, signal);
     } catch {
-      // It went with another one.
+      // The process has already exited.
     }
   }
 }
 
-/** How a run that was ended was judged, and what is wrong about that. */
+/** Returns the verdict of a run that was ended by a signal, and any problems with that verdict. */
 async function endOf(folder: string): Promise<Ended> {
   const [run] = await readdir(folder);
   // Killed before the record began: there is nothing to judge, and nothing was started.
@@ -274,11 +274,11 @@ async function endOf(folder: string): Promise<Ended> {
   const problems = left.length > 0 ? [`left running: ${left.join(", ")}`] : [];
   if (judged.stdout === "") return { outcome: "not judged", problems: [...problems, judged.stderr] };
   const { findings, outcome } = JSON.parse(judged.stdout) as DrillResult;
-  // With its audit on record the drill was over; only its reports may have been cut short.
+  // A `residue` entry means that the drill had finished, so the signal can only have interrupted its reports.
   const over = (await readLedger(join(folder, run, "ledger.ndjson"))).entries.some(({ kind }) => kind === "residue");
   if (outcome === "passed" && !over) problems.push("passed without its audit");
   if (outcome === "failed") problems.push("accuses a cluster that was only interrupted");
-  // A machine that is too busy for three members breaks a run by itself. What a run leaves behind does not.
+  // An overloaded host can fail `steady-before-fault`. Any other broken check, such as leftovers, is a problem.
   for (const { checkId, summary } of findings.filter((one) => one.outcome === "broken"))
     if (checkId !== "steady-before-fault") problems.push(`${checkId}: ${summary}`);
   return { outcome, problems };

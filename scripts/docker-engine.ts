@@ -15,7 +15,7 @@ import { whyUnavailable } from "./docker-engine/programs.ts";
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
 const interruption = new AbortController();
-// Not `once`: execa exits the process if its signal listener is the only one left.
+// Keep the listeners (`on`, not `once`), because execa exits the process if its own listener is the only one.
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => interruption.abort());
 const options = { progress: log, signal: interruption.signal };
 

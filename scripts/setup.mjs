@@ -17,7 +17,7 @@ if (manifest === undefined || lock === undefined) {
   fail("package.json or package-lock.json is missing: this is not a whole clone of Drillbook.");
 }
 
-// Compare the full text, which is faster than loading node:crypto for a hash.
+// Compare the files' full text with the last install's copy. That is faster than loading node:crypto for a hash.
 const wanted = `${manifest}\n${lock}`;
 if (read(stampFile) !== wanted || !existsSync(node24)) await install();
 

@@ -13,9 +13,9 @@ export interface CatalogueEntry {
   readonly id: string;
   /** Absolute path of the scenario's module. */
   readonly file: string;
-  /** The error message, if the scenario is known to fail when it is loaded. */
+  /** The error message, if the scenario failed to load. */
   readonly flaw?: string;
-  /** True if the scenario failed to load because its declaration is invalid, false if it crashed. */
+  /** True if loading failed because the scenario is invalid, false if the scenario crashed. */
   readonly isBadInput?: boolean;
 }
 
@@ -38,7 +38,7 @@ const CONFIG = z.strictObject({
   builtIn: z.boolean().default(true),
 });
 
-/** The folder of the project's history: `DRILL/RUN.json`. */
+/** Returns the folder of the project's history. Each run is stored there as `DRILL/RUN.json`. */
 export function historyDir(cwd: string): string {
   return join(cwd, "drill-history");
 }

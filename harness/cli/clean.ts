@@ -10,7 +10,8 @@ import { stampOf } from "./run-folder.ts";
 const MAX_DESCRIPTION_CHARS = 140;
 
 /**
- * Cleans the named runs, or all crashed ones. Kept or possibly active runs must be named. Active runs are never removed.
+ * Cleans up the named runs, or else all crashed runs. A run that used `--keep` or may still be active is only cleaned
+ * if named. A run that is known to be active is never cleaned.
  * @returns 0, or 3 if a run could not be removed. The others are still cleaned.
  * @throws DrillError `usage`, before removing anything, if a named run has no leftovers.
  */
@@ -36,8 +37,8 @@ export async function clean(runIds: readonly string[], terminal: Terminal): Prom
 }
 
 /**
- * Removes old run folders (see `oldRuns`), except those of runs with leftovers. Only on request, because reports are evidence.
- * @throws DrillError `environment` when one cannot be removed.
+ * Removes old run folders (see `oldRuns`), except those of runs that left processes or files behind.
+ * @throws DrillError `environment` if a folder cannot be removed.
  */
 export async function cleanReports(outDir: string, olderThanMs: number, terminal: Terminal): Promise<number> {
   const runIdsInUse = new Set((await leftovers()).map(({ runId }) => runId));

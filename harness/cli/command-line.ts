@@ -412,7 +412,7 @@ function withRunOptions(command: Command): Command {
 }
 
 function parseDate(text: string): string {
-  // Date rolls 02-30 over into March.
+  // `Date` turns February 30 into a day in March, so check that the date is unchanged after parsing.
   if (new Date(text).toJSON()?.slice(0, 10) !== text)
     throw new InvalidArgumentError("Expected a date such as 2026-12-31.");
   return text;

@@ -5,8 +5,8 @@ import { DrillError, messageOf, PROGRAM } from "../core/index.ts";
 import { stateFolder } from "../machine/index.ts";
 
 /**
- * Reports take 3 MB, two to five etcd machines 350 to 750 MB. A running drill needs space for its reports and one WAL segment
- * (64 MB), or etcd panics.
+ * The free disk space that a run needs. Reports take 3 MB, and two to five etcd machines 350 to 750 MB. During the run,
+ * etcd panics unless there is room for one more WAL segment (64 MB).
  */
 const NEEDED_MB = { atStart: { reports: 16, machines: 256 }, whileRunning: { reports: 4, machines: 70 } } as const;
 

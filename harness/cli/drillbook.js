@@ -4,7 +4,7 @@
  * since it must print a clear error under a Node that is too old.
  */
 import { existsSync, statSync } from "node:fs";
-// A named import would crash an old Node before the version check.
+// Uses a default import, because a missing named export would crash an old Node before the version check.
 import module from "node:module";
 import { dirname, join } from "node:path";
 import process from "node:process";
@@ -14,15 +14,15 @@ import { fileURLToPath } from "node:url";
 const NEEDED_MAJOR = 24;
 /** The npm package with the Node binary, available for Linux x64 and arm64. */
 const NODE_PACKAGE = `node-${process.platform}-${process.arch}`;
-/** Set on re-exec, to prevent an endless loop if the packaged Node is too old. */
+/** Set when the command restarts itself with the bundled Node. Prevents a loop if that Node is too old. */
 const RELAUNCH_VARIABLE = "DRILLBOOK_LAUNCHED";
 
 const scriptDir = dirname(fileURLToPath(import.meta.url));
 
 if (Number(process.versions.node.split(".")[0]) >= NEEDED_MAJOR) {
   delete process.env[RELAUNCH_VARIABLE];
-  // Store the compile cache next to the code, and only for its owner: in the shared temporary folder another user
-  // could inject code. The worker inherits the variable.
+  // Keep the compile cache next to the code, and use it only if the current user owns the code. In the shared temporary
+  // folder, another user could inject code. The worker process inherits the variable.
   if (statSync(scriptDir).uid === process.getuid?.()) {
     process.env["NODE_COMPILE_CACHE"] ||= join(scriptDir, "../../node_modules/.cache/drillbook");
     module.enableCompileCache();

@@ -1,4 +1,4 @@
-/** Expands a command into runs: drills, versions, seeds, corrected runbooks and controls. */
+/** Expands a `run` command into single runs: one per drill, version, seed, corrected runbook and control. */
 import { DrillError, messageOf, PROGRAM, type DrillErrorCode } from "../core/index.ts";
 import type { DrillResult, SuiteResult, SuiteRun } from "../judge/index.ts";
 import { CONTROLS, isOfShard } from "../ledger/index.ts";
@@ -80,15 +80,15 @@ async function runDrill(session: RunSession, drill: CatalogueEntry, isFirst: boo
 }
 
 /**
- * Runs the drill, the corrected runbook of an expected failure, and the controls. One seed gives them the same fault and
- * timing.
+ * Runs the drill, then its corrected runbook (if the drill is expected to fail), then its control runs. All use the
+ * same seed, so that they get the same fault and timing.
  */
 async function runWithSeed(
   session: RunSession,
   runSpec: Pick<RunRequest, "drill" | "seed"> & { readonly version: MatrixVersion; readonly isFirst: boolean },
 ): Promise<readonly SuiteRun[]> {
   const { options, interrupts } = session;
-  // Thousands of seeds would bloat the worker's command line.
+  // Leave out the list of seeds, which can be too long for the worker's command line.
   const { seeds: _seeds, substrate = "process", ...sharedOptions } = options;
   const { drill, seed, isFirst } = runSpec;
   const version = runSpec.version?.label ?? null;
@@ -148,7 +148,7 @@ export async function runOne(
   const usualMs = usualDurationMs(drill.id, options.out, historyDir(terminal.cwd));
   await using progress = openProgress(shown, { show: progressMode(session), drillId: drill.id, usualMs });
   if (isFirst) void mentionLeftovers(progress);
-  // A heavy import, deferred until the arguments are validated.
+  // This module is slow to load, so import it only after the arguments are validated.
   const { runInWorker } = await import("./supervisor.ts");
   try {
     const run = await runInWorker(request, { hostSupport: session.hostSupport(substrate), progress, interrupts });

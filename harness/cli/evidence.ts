@@ -1,4 +1,4 @@
-/** `evidence` and `verify`: the runs of a period as a folder that can be signed, and checked elsewhere. */
+/** `evidence` copies the runs of a period into a folder for auditors. `verify` checks such a folder. */
 import {
   cpSync,
   existsSync,
@@ -108,7 +108,7 @@ async function digestsIn(dir: string): Promise<Record<string, string>> {
   return digests;
 }
 
-/** Verifies the digests from the statement down to each ledger. Read-only. @returns 0, 1 for a mismatch, or 4 if a verdict cannot be reproduced. */
+/** Checks an evidence folder's digests and verdicts. @returns 0, 1 for a mismatch, or 4 if a verdict is not reproducible. */
 export async function verify(folder: string, { cwd, stdout }: Terminal, version = drillbookVersion()): Promise<number> {
   const dir = resolve(cwd, folder);
   if (!existsSync(join(dir, MANIFEST_FILE)))

@@ -36,7 +36,8 @@ export interface CompareCommand extends RunOptions {
 }
 
 /**
- * Runs both runbook versions with the same seeds in the working tree's drill. Retrying invalid pairs at most doubles the runs.
+ * Runs the drill with both versions of the runbook, in pairs that share a seed. Invalid pairs are replaced, up to twice
+ * the planned number of runs.
  * @returns 0; with `failOn`, 1 for worse and 4 for inconclusive.
  */
 export async function compare(name: string | undefined, command: CompareCommand, terminal: Terminal): Promise<number> {
@@ -128,7 +129,7 @@ export async function rto(name: string, command: RtoCommand, terminal: Terminal)
   }
 }
 
-/** The named drill, or else the one that follows the runbook. */
+/** Returns the named drill or, without a name, the drill that uses the given runbook. */
 async function selectOneDrill(
   name: string | undefined,
   { runbook = "", scenariosDir }: RunOptions,

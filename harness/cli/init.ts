@@ -1,4 +1,4 @@
-/** `init`: a config file, one drill and its runbook. Overwrites nothing. */
+/** `init`: creates a config file, a drill and its runbook. Never overwrites a file. */
 import { dataDirsIn } from "../runbook/index.ts";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, parse, relative, resolve } from "node:path";
@@ -20,7 +20,7 @@ export type CiSystem = keyof typeof CI_SYSTEMS;
 /** Each CI shard repeats the whole installation, so more shards save little time. */
 const MAX_SHARDS = 4;
 
-/** @param runbook an existing runbook. If omitted, writes an example, unless only adding CI to existing drills. */
+/** Creates a drill for `runbook`, or an example. With `ci` and existing drills, it only adds the CI job. */
 export async function init(runbook: string | undefined, ci: CiSystem | undefined, terminal: Terminal): Promise<number> {
   const { cwd, stdout } = terminal;
   if (runbook !== undefined && !existsSync(resolve(cwd, runbook))) throw badInput(`There is no runbook ${runbook}.`);

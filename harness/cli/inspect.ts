@@ -74,7 +74,7 @@ function exitCode(stores: readonly StoreReport[], { freshest, contradicts }: Com
   return freshest.length === 0 || isUnclear ? exitCodeOf("inconclusive") : exitCodeOf("passed");
 }
 
-/** The limit per finding kind and store. `--json` lists all findings. */
+/** How many findings of one kind are printed per store. `--json` lists all findings. */
 const MAX_FINDINGS = 10;
 
 const LABELS: Readonly<Record<Finding["kind"], string>> = {

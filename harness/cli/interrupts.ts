@@ -41,7 +41,7 @@ export function watchInterrupts(
   };
 }
 
-/** Rejects with the signal's reason when it aborts. Meant for races: it never causes an unhandled rejection. */
+/** Returns a promise for `Promise.race` that rejects when the signal aborts. The rejection is marked as handled. */
 export function rejection(signal: AbortSignal): Promise<never> {
   const { promise, reject } = Promise.withResolvers<never>();
   if (signal.aborted) reject(signal.reason);

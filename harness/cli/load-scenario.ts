@@ -1,4 +1,4 @@
-/** Loads and validates scenarios and their runbooks. Its imports are heavy, so keep it off the supervisor's startup path. */
+/** Loads and validates scenarios and runbooks. This module is slow to load, so the supervisor imports it late. */
 import { statSync } from "node:fs";
 import { registerHooks, type ModuleHooks, type ResolveHookSync } from "node:module";
 import { dirname, join, relative, resolve } from "node:path";
@@ -135,7 +135,7 @@ function* expectationProblems({ expected }: Drill): Generator<string> {
   if (expected.kind !== "failed") return;
   const { alsoPossible = [], corrected, findings = [], stopsAt } = expected as Partial<ExpectedFailure>;
   if (findings.length === 0) yield "is expected to fail without saying how: list the checks in `expected.findings`";
-  // An expected failure only matches if the runbook stops at a declared step.
+  // A drill that expects its runbook to stop early must name the steps at which it may stop.
   const mayStopEarly = mayStop({ alsoPossible, findings });
   if (mayStopEarly && !(Array.isArray(stopsAt) && stopsAt.length > 0))
     yield "declares every-step-ran without saying where the runbook stops: list the steps in `expected.stopsAt`";

@@ -15,7 +15,7 @@ export interface Start extends Prepared {
 
 /** A message from the supervisor to the worker. */
 export type ToWorker =
-  /** Starts the drill with the programs requested in `ready`. */
+  /** Starts the drill. Carries the programs that the worker requested in its `ready` message. */
   | ({ readonly kind: "start" } & Start)
   /** Shut down gracefully. */
   | { readonly kind: "interrupt" };
@@ -50,9 +50,9 @@ export type FromWorker =
       /** A runbook that is not cached yet. The supervisor downloads it and starts a new worker. */
       readonly download?: Address;
     }
-  /** The scenario has several drills, and none was named: nothing has been started. */
+  /** The scenario has several drills, and the request names none of them. Nothing has started. */
   | { readonly kind: "cases"; readonly drillIds: readonly string[] }
-  /** The ledger exists. `baseInstantNs` is the zero of the run's clock on the machine's monotonic clock (`process.hrtime`). */
+  /** The ledger is open. `baseInstantNs` is the value of `process.hrtime` at the start of the run. */
   | { readonly kind: "began"; readonly baseInstantNs: string }
   | { readonly kind: "entry"; readonly entry: ShownEntry }
   /** The drill has ended and its ledger is closed. Carries the ledger's hex SHA-256. */
@@ -62,7 +62,7 @@ export type FromWorker =
   /** The worker hit an error that may be missing from the ledger, e.g. because the ledger could not be written. */
   | { readonly kind: "failed"; readonly code: DrillErrorCode; readonly message: string };
 
-/** An existing k6 script. */
+/** The location of a k6 script that is known to exist. */
 export interface LoadFile {
   /** Absolute path. */
   readonly path: string;

@@ -23,7 +23,7 @@ export interface PastRun {
   readonly durationMs: number | null;
 }
 
-/** Replaces result.json in the folder of a skipped drill. */
+/** The file that a skipped drill writes instead of result.json. */
 export const SKIPPED_FILE = "skipped.json";
 
 /** The runs below `outDir` that have a result or were skipped, oldest first. */
@@ -60,8 +60,8 @@ export function longestRecovery(outDir: string, drillId: string): ObservedRecove
 }
 
 /**
- * Finished runs and suites that started before `stamp`, except each drill's last run and last pass. Never returns other
- * folders.
+ * Lists the folders of finished runs and suites that started before `stamp`. Leaves out each drill's latest run and
+ * latest passing run.
  */
 export function oldRuns(outDir: string, stamp: string): readonly string[] {
   const runs = pastRuns(outDir);

@@ -1,4 +1,4 @@
-/** Progress display: one line per event, and a status line that a terminal redraws and a log repeats. */
+/** Shows progress: one line per event, plus a status line (redrawn on a terminal, repeated in a log). */
 import { formatMs } from "../core/index.ts";
 import { toleratedExit, type Phase, type StepEntry } from "../ledger/index.ts";
 import type { ShownEntry, StepName } from "./messages.ts";
@@ -13,7 +13,7 @@ export interface Progress extends AsyncDisposable {
   entry(entry: ShownEntry): void;
 }
 
-/** `live` is for a terminal and `lines` for a log. `notes` omits the events, which would interleave between parallel drills. */
+/** `live` suits a terminal and `lines` a log. `notes` prints no events, because those of parallel drills would mix. */
 export type ShownProgress = "live" | "lines" | "notes";
 
 const STATUS_EVERY_MS = { live: 200, lines: 10_000, notes: 30_000 };

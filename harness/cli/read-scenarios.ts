@@ -13,7 +13,7 @@ export interface KnownDrill extends CatalogueEntry {
   readonly expected?: "passed" | "failed";
 }
 
-/** Loading takes half a second, and twenty times as long next to forty busy processes. */
+/** Loading normally takes half a second, but up to 10 s on a heavily loaded host. */
 const LOAD_TIMEOUT_MS = 60_000;
 
 /** A clock that sleeps in 10 ms steps, so that a timeout takes longer on a CPU-starved host. */

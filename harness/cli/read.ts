@@ -61,14 +61,14 @@ export async function read(command: ReadCommand, terminal: Terminal): Promise<nu
   const draftPath = command.write ? writeDraft(initialSource, questionsWithSuggestion, site, cwd) : null;
   const source = draftPath === null ? initialSource : await loadSource(command.file, cwd);
   const plan = buildPlan(source);
-  // Add the remaining questions only now, because the suggested answers settle some questions and raise others.
+  // Write the open questions last, because the suggested answers can settle them or raise new ones.
   if (draftPath !== null) writeDraft(source, plan.questions, site, cwd);
   const suggestionLines = questionsWithSuggestion.map(
     ({ answer = [], suggestion }) =>
       `  ${answer.join(": ")} -> ${[suggestion].flat().join("\n").replaceAll("\n", "\n      ")}`,
   );
   const oldSource = command.old === undefined ? null : await loadSource(command.old, cwd);
-  // A version exported from git has no binding file.
+  // If the old version has no binding file (e.g. it was exported from git), use the current binding.
   const changes =
     oldSource &&
     diffPlans(buildPlan(oldSource.bindingFile === null ? { ...source, text: oldSource.text } : oldSource), plan);
@@ -183,7 +183,7 @@ function planSummary({ notFollowed, rows, samples }: Plan): string {
   return `Commands: ${countRows("as written")} as written, ${countRows("replaced")} replaced, ${countRows("skipped")} skipped. Other blocks: ${samples.length} of output or settings${lines}, ${notFollowed.length} in sections that are not followed.`;
 }
 
-/** Removed (`-`) and added (`+`) rows. Ignores changed line numbers. */
+/** Lists the plan's removed (`-`) and added (`+`) commands. Ignores changed line numbers. */
 function diffPlans(oldPlan: Plan, newPlan: Plan): readonly string[] {
   const rowKeys = ({ rows }: Plan): string[] =>
     rows.map((row) => `${machineOf(row)}: ${row.command.replaceAll(/\s*\\\n\s*/g, " ")}`);
@@ -196,7 +196,7 @@ function diffPlans(oldPlan: Plan, newPlan: Plan): readonly string[] {
   });
 }
 
-/** https://docs.oasis-open.org/sarif/sarif/v2.1.0/ */
+/** Converts lint findings to SARIF (https://docs.oasis-open.org/sarif/sarif/v2.1.0/). */
 function toSarif({ file }: Source, findings: readonly Lint[]): object {
   const results = findings.map(({ level, line, message, rule }) => ({
     ruleId: rule,

@@ -25,7 +25,7 @@ export interface RunOptions {
   readonly substrate?: SubstrateKind;
   /** Leaves the cluster running. */
   readonly keep: boolean;
-  /** Runs this control instead of the drill. */
+  /** Runs this control (a variant that tests the drill itself) instead of the drill. */
   readonly control?: ControlKind;
   /** Runs the drill and all its controls. */
   readonly controls?: boolean;
@@ -45,7 +45,7 @@ export interface RunOptions {
   readonly scenariosDir?: string;
 }
 
-/** The options, narrowed to one run. */
+/** The options for a single run of one drill. */
 export interface RunRequest extends Omit<RunOptions, "control" | "seeds"> {
   readonly drill: CatalogueEntry;
   readonly seed: number;
@@ -53,7 +53,7 @@ export interface RunRequest extends Omit<RunOptions, "control" | "seeds"> {
   /** The kind of control run, or `none` for a normal run. */
   readonly control: ControlPlan["kind"];
   readonly runbookKind: WantedRunbook;
-  /** The drill's longest known recovery, if any. A control waits at least this long. */
+  /** The drill's longest recovery in earlier runs, if any. A control run waits at least this long. */
   readonly observed: ObservedRecovery | null;
 }
 

@@ -10,7 +10,7 @@ export const LOST_KEYS_FILE = "lost-keys.txt";
 export const EVIDENCE_FOLDER = "evidence";
 /** The file with the combined verdict of several runs. Its folder is next to the run folders. */
 export const SUITE_FILE = "suite.json";
-/** The worker's stdout and stderr. Absent if empty, as in a normal run. */
+/** The file with the worker's stdout and stderr. It exists only if the worker printed something. */
 export const WORKER_LOG_FILE = "evidence/worker.log";
 
 /**
@@ -37,7 +37,7 @@ function removeRunFolder(runDir: string, createdOutDir: string | null): void {
   try {
     rmdirSync(createdOutDir);
   } catch {
-    // The folder is not empty, so it stays.
+    // The folder is not empty, so leave it.
   }
 }
 
@@ -83,7 +83,7 @@ export function suiteTimestamp(name: string): string | undefined {
   return /^suite-(\d{8}T\d{6}Z)-[0-9a-f]{4}$/.exec(name)?.[1];
 }
 
-/** The id prefix of a run started `agoMs` ago. */
+/** Returns the timestamp that the id of a run would start with if the run had started `agoMs` ago. */
 export function stampOf(agoMs: number): string {
   return formatTimestamp(new Date(Date.now() - agoMs));
 }

@@ -42,7 +42,7 @@ export async function run(selectors: readonly string[], options: RunOptions, ter
   return exitCodeOf(suite.outcome);
 }
 
-/** Makes the paths absolute, watches for Ctrl-C until disposed, and probes the substrate in the background. */
+/** Sets up a `run` command: resolves paths, handles Ctrl-C, and starts checking what the host supports. */
 export function openSession(flags: RunOptions, seeds: readonly number[], terminal: Terminal): RunSession & Disposable {
   const toAbsolutePath = (path: string | undefined): string | undefined => path && resolve(terminal.cwd, path);
   const options = {
@@ -54,7 +54,7 @@ export function openSession(flags: RunOptions, seeds: readonly number[], termina
   const supportByKind: Partial<Record<SubstrateKind, Promise<HostSupport>>> = {};
   const hostSupport = async (kind: SubstrateKind): Promise<HostSupport> =>
     (supportByKind[kind] ??= import("../machine/index.ts").then(async ({ SUBSTRATES }) => SUBSTRATES[kind].find()));
-  hostSupport(options.substrate ?? "process").catch(() => {}); // each run reports the error
+  hostSupport(options.substrate ?? "process").catch(() => {}); // each run reports this error later
   const interrupts = watchInterrupts();
   const textStream = options.json ? terminal.stderr : terminal.stdout;
   return {

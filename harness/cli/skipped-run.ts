@@ -16,7 +16,7 @@ export interface SkippedRun {
   readonly because: string;
 }
 
-/** The drill needs the Docker substrate. */
+/** Signals that the drill cannot run without Docker. */
 export class NeedsContainers extends DrillError {}
 
 /**

@@ -1,4 +1,4 @@
-/** Judges runs and suites on disk from their ledgers alone, and writes their reports: `judge`, `report` and `merge`. */
+/** `judge`, `report` and `merge`: judge stored runs and suites from their ledgers, and write their reports. */
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { badInput, didYouMean, DrillError, exitCodeOf, messageOf } from "../core/index.ts";
@@ -138,7 +138,7 @@ export async function judgeStoredRun(runDir: string): Promise<Judged> {
   return judgeRun(runDir);
 }
 
-/** @throws DrillError `environment` if the ledger's digest differs from the one in result.json. */
+/** Checks the ledger against the digest in result.json. @throws DrillError `environment` if they differ. */
 export async function assertLedgerUnchanged(runDir: string): Promise<void> {
   const file = storedAt(join(runDir, LEDGER_FILE));
   const sha256 = recordedDigest(runDir);

@@ -126,7 +126,7 @@ async function installPrograms(
   try {
     if (drillInfo.usesSudo === true) programs.push(...(await resolvePrograms(["sudo"], fetchOptions)));
   } catch (error) {
-    // When run as root without Debian's sudo package, machines use the host's sudo.
+    // If Debian's sudo package is unavailable, root can continue, because the machines can use the host's sudo.
     if (request.substrate !== "process" || process.getuid?.() !== 0 || !existsSync("/usr/bin/sudo")) throw error;
   }
   const { flags = [] } = drillInfo;
@@ -140,7 +140,7 @@ async function installPrograms(
   return { programs, load, ...(await (await hostSupport).prepare({ images, ownEngines, ...fetchOptions })) };
 }
 
-/** A judged run, with any errors from wrapping it up. */
+/** A judged run, plus any errors that occurred during cleanup or reporting. */
 export interface FinishedRun extends Judged {
   readonly runDir: string;
   /** Instructions for connecting to a cluster left running by `--keep`, else null. */
@@ -150,8 +150,8 @@ export interface FinishedRun extends Judged {
 }
 
 /**
- * Cleans up after a crash, audits leftovers, judges the run and writes the reports.
- * @throws DrillError when there is no ledger to judge, or it cannot be read.
+ * Cleans up if the worker crashed, looks for leftover processes and files, judges the run and writes the reports.
+ * @throws DrillError if the ledger is missing or unreadable.
  */
 async function concludeRun(
   { runId, runDir }: WorkerRequest,
@@ -221,7 +221,7 @@ function crashOf({
   if (killReason !== null) return { outcome: "interrupted", message: killReason };
   if (received.failed) return { outcome: "broken", message: received.failed.message };
   if (received.kept || exitStatus === "exit 0") return null;
-  // In namespaces a wrapper shell reports a signal as 128 + its number.
+  // A worker in namespaces runs under a shell, which reports a fatal signal as exit code 128 + the signal number.
   const outcome = ["SIGKILL", "SIGTERM", "exit 137", "exit 143"].includes(exitStatus) ? "interrupted" : "broken";
   return { outcome, message: `The drill's worker process ended unexpectedly (${exitStatus})` };
 }

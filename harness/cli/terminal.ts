@@ -40,7 +40,7 @@ export function displayFolder(runDir: string, cwd: string): string {
   return relativePath.startsWith("..") ? runDir : relativePath || ".";
 }
 
-/** Makes untrusted text one safe line: escapes control, ANSI, bidirectional and zero-width characters and line separators. */
+/** Makes untrusted text safe to print on one line, by escaping control characters and invisible characters. */
 export function printable(text: string): string {
   return text
     .replaceAll("\n", "\\n")

@@ -56,7 +56,7 @@ export async function runAsTest(
     documents: [],
   };
   const pendingSuite = runDrills([drill], session);
-  // Vitest abandons a cancelled test and ends the process, so wait for teardown first.
+  // When a test is cancelled, Vitest exits without waiting for it. This hook makes it wait for the teardown.
   onTestFinished(async () => void (await Promise.allSettled([pendingSuite])), 0);
   const [drillResult] = (await pendingSuite).drills;
   if (drillResult === undefined) throw new DrillError("interrupted", "run", "the drill was not begun");
@@ -70,7 +70,7 @@ function testFailure(drillResult: SuiteDrill): Error {
   );
   const error = new Error([...outcomeReasons(drillResult), ...reports].map(printableLines).join("\n"));
   error.name = reports.length === 0 ? "NOT RUN" : drillResult.outcome.toUpperCase();
-  // The stack would point here instead of at the failure.
+  // Drop the stack trace, which would point to this function and not to the cause of the failure.
   error.stack = "";
   return error;
 }

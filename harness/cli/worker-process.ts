@@ -41,7 +41,7 @@ export class WorkerProcess implements Disposable {
         if (message.kind === "kept") resolve();
       });
       child.on("close", () => resolve());
-      // Orphans may keep the pipes open, so watch the worker's own exit.
+      // The worker's children may keep its pipes open, so do not rely on the `close` event alone.
       child.on("exit", () => setTimeout(resolve, OUTPUT_DRAIN_MS).unref());
     });
     this.loaded = new Promise((resolve, reject) => {

@@ -42,10 +42,10 @@ import { EVIDENCE_FOLDER, LEDGER_FILE } from "./run-folder.ts";
 import { NeedsContainers, skipUnlessCapable } from "./skipped-run.ts";
 import { drillbookVersion } from "./terminal.ts";
 
-/** The free space that the disk check requires lasts for one second of writes. */
+/** Check every second, because the required free space only covers about one second of writes. */
 const DISK_CHECK_INTERVAL_MS = 1_000;
 
-/** Teardown takes about a second. An orphaned worker that hangs must exit on its own. */
+/** If the supervisor is gone and teardown (normally a second) hangs this long, the worker exits on its own. */
 const ORPHAN_LIMIT_MS = 30_000;
 
 const request = JSON.parse(process.argv[2] ?? "{}") as WorkerRequest;
@@ -98,7 +98,7 @@ async function runWorker(): Promise<never> {
     });
     const payload = await Promise.race([startMessage.promise, rejection(stopController.signal)]);
     await runWithLedger(runInputs, payload).catch((error: unknown) => send({ kind: "failed", ...errorPayload(error) }));
-    // An orphaned worker must unregister itself. Leftovers can still be found by label.
+    // The supervisor normally unregisters the run. If the supervisor is gone, the worker does it.
     if (!process.connected) await unregisterRun(request.runId);
   } catch (error) {
     if (error instanceof SeveralCases) await send({ kind: "cases", drillIds: error.drillIds });
@@ -129,7 +129,7 @@ async function runWithLedger({ drill, runbook, runbookKind }: Prepared, payload:
     workDir: workDirOf(runId),
     evidenceDir,
   };
-  // The environment may hold CI tokens.
+  // The environment may hold CI tokens, which must not reach the ledger.
   const secrets = secretFinder(process.env);
   const plan = { settings, control, runbookKind, load, runbook };
   const header = ledgerHeader(drill, {
@@ -186,7 +186,7 @@ async function runWithLedger({ drill, runbook, runbookKind }: Prepared, payload:
   await closeLedger();
 }
 
-/** Opens a ledger that redacts secrets. It ignores entries after `close`, because `--keep` delays teardown until then. */
+/** Opens a ledger that redacts secrets and ignores entries after `close`. With `--keep`, teardown comes after `close`. */
 function closableLedger(
   secrets: SecretFinder,
   ...args: Parameters<typeof openLedger>
@@ -219,7 +219,7 @@ function abortOnUncaughtError(recordFailure: (message: string) => void): void {
     try {
       recordFailure(isEnvironment ? error.message : `a defect of Drillbook: ${messageOf(error)}`);
     } catch {
-      // The ledger is unwritable. The supervisor still saves stderr.
+      // The ledger is not writable. The error is already on stderr, which the supervisor saves.
     }
     stopController.abort(new DrillError("harness", "run", messageOf(error), { cause: error }));
   };
@@ -228,7 +228,7 @@ function abortOnUncaughtError(recordFailure: (message: string) => void): void {
 }
 
 function errorPayload(error: unknown): Omit<Extract<FromWorker, { readonly kind: "refused" }>, "kind"> {
-  // Reports the first error if disposal threw another.
+  // If cleanup threw a second error, report the original one.
   if (error instanceof SuppressedError) return errorPayload(error.suppressed);
   if (!(error instanceof DrillError)) return { code: "harness", message: stackOf(error) };
   const payload = { code: error.code, message: error.message, needsContainers: error instanceof NeedsContainers };
@@ -253,7 +253,7 @@ function environmentRecord(
     cpus: availableParallelism(),
     memoryBytes: totalmem(),
     ...isolationInfo,
-    // Keeps host paths out of the ledger.
+    // The records have no paths, so that the host's paths stay out of the ledger.
     programs: [...programRecords(programs), ...(image === null ? [] : [image])],
   };
 }

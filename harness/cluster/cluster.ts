@@ -15,9 +15,9 @@ import type { Watches } from "./watches.ts";
 
 /** Describes and provisions one kind of cluster. */
 export interface System {
-  /** E.g. `etcd`. */
+  /** The system's name, e.g. `etcd`. */
   readonly id: string;
-  /** Required programs (see tools/). `NAME@next` enables the upgrade check (`Cluster.startNext`). */
+  /** The required programs (see tools/). `NAME@next` is the next minor version, for the upgrade check. */
   readonly programs: readonly string[];
   /** Pinned versions by program family, e.g. `{ etcd: "3.5.0" }`. */
   readonly versions: Readonly<Record<string, string>>;
@@ -25,7 +25,7 @@ export interface System {
   readonly programImages?: Readonly<Record<string, string>>;
   /** Server flags from the scenario, validated against `--help` before the start. */
   readonly flags?: readonly string[];
-  /** Configuration, certificate and script paths on a member. If set, a runbook's paths are checked against them. */
+  /** The paths of configuration files, certificates and scripts on a member. Runbook paths are checked against them. */
   readonly files?: readonly string[] | undefined;
   /** The data folder, if the scenario has set one. */
   readonly dataDir?: string | undefined;
@@ -38,7 +38,7 @@ export interface System {
   readonly nodeNames: readonly string[];
   /** The nodes that have a member at the start. */
   readonly memberNames: readonly string[];
-  /** The election timeout, but at least 1 s (etcd's default), because other timeouts are derived from it. */
+  /** The election timeout, from which other timeouts are derived. It is at least 1 s, which is etcd's default. */
   readonly electionTimeoutMs: number;
   /** A second cluster that no fault touches, or null. */
   readonly secondCluster: (Pick<System, "memberNames"> & Pick<Cluster, "name">) | null;
@@ -72,7 +72,7 @@ export interface SystemSettings {
   readonly restartWithinMs: number;
 }
 
-/** How each program takes its arguments, for checking a runbook before it runs. */
+/** Describes the command-line syntax of each program, so that a runbook can be checked before it runs. */
 export interface CommandLines {
   readonly programs: Readonly<Record<string, CommandLineStyle>>;
 }
@@ -85,9 +85,9 @@ export interface ProvisionOptions {
   readonly programs: Readonly<Record<string, string>>;
 }
 
-/** A running cluster. The substrate owns its processes and folders; disposing the cluster closes clients only. */
+/** A running cluster. Disposing it only closes its clients; the substrate removes the processes and folders. */
 export interface Cluster extends AsyncDisposable {
-  /** E.g. `main`. */
+  /** The cluster's name, e.g. `main`. */
   readonly name: string;
   /** An optional second cluster that shares the workstation. Disposed with this one. */
   readonly secondCluster: Cluster | null;
@@ -100,20 +100,20 @@ export interface Cluster extends AsyncDisposable {
   readonly openMemberClient: ((node: string, options: { readonly timeoutMs: number }) => StoreClient) | null;
   /** Connection details for the probe thread. Null for an in-memory cluster. */
   probeAccess(node: string): ProbeAccess | null;
-  /** Null: the system has no watches. */
+  /** The watch API, or null if the system has none. */
   readonly watches: Watches | null;
   /** A member's status, plus its data hash if `hashAtRevision` is set. */
   view(node: string, options: ViewOptions): Promise<MemberView>;
   /**
-   * Reads all keys under `prefix` from this member only, in pages. etcd uses serializable ranges at the marker's revision.
-   * Stores without `revisions` are polled until they have the marker or time out.
+   * Reads all keys under `prefix` from this member only, in pages. For etcd, reads at the revision of the marker write.
+   * A store without revisions is polled until it has the marker write or the timeout expires.
    */
   scan(node: string, options: ScanOptions): AsyncGenerator<readonly StoredKey[], ScanResult>;
   /** Restarts the member gracefully. Does not wait until it serves. */
   restart(node: string): Promise<void>;
   /**
-   * Starts a stopped member with the next minor version, without waiting for it. Omitted if that is unavailable.
-   * @returns false, without starting it, if the member runs another version than the drill's.
+   * Starts a stopped member with the next minor version, and does not wait. Undefined if that version is unavailable.
+   * @returns false, and starts nothing, if the member no longer runs the drill's original version.
    */
   startNext?: ((node: string) => Promise<boolean>) | undefined;
   /** Whether a log line is a fatal error or a panic. */
@@ -132,7 +132,7 @@ export type ProbeAccess =
   | {
       readonly kind: "dqlite";
       readonly clientUrl: string;
-      /** Serializes writers across threads. */
+      /** A lock that allows only one thread to write at a time. */
       readonly lock: SharedArrayBuffer;
     };
 
@@ -172,13 +172,13 @@ export interface ViewOptions {
 
 export interface ScanOptions {
   readonly prefix: string;
-  /** The write that the member must have before the scan. May be null only for stores without revisions. */
+  /** The scan waits until the member has this write. May be null only for stores without revisions. */
   readonly marker: Marker | null;
   /** Timeout per call. For stores without revisions, it covers the whole read. */
   readonly timeoutMs: number;
 }
 
-/** A write acknowledged after all the writes to be verified. */
+/** A final write, made after all other writes. A member that has it should have all earlier writes too. */
 export interface Marker {
   readonly key: string;
   readonly value: string;
@@ -201,7 +201,7 @@ export interface ScanResult {
 /** A client of the store, pinned to one member. It never retries an operation. */
 export interface StoreClient extends AsyncDisposable {
   put(key: string, value: string): Promise<Attempt>;
-  /** Only for stores that support deletes. Deleting a missing key is acknowledged, or refused as `not-there`. */
+  /** Deletes a key, if the store supports that. Deleting a missing key is acknowledged, or refused as `not-there`. */
   delete(key: string): Promise<Attempt>;
   /** A linearizable read. */
   get(key: string): Promise<Attempt>;
@@ -214,7 +214,7 @@ export interface StoreClient extends AsyncDisposable {
 /** Atomic writes to distinct keys. */
 export interface Transaction {
   readonly writes: readonly StoreWrite[];
-  /** Writes only if this key has this mod revision (`0`: absent). Null: unconditional. */
+  /** If set, the transaction writes only if this key has this mod revision (`0` means that the key is absent). */
   readonly onlyIf: { readonly key: string; readonly revision: string } | null;
 }
 
@@ -246,7 +246,7 @@ export interface Attempt {
 /** A runbook role such as `survivor`, and the node assigned to it, if any. */
 export type RoleBinding = Pick<RoleEntry, "role" | "node" | "because">;
 
-/** Assigns a runbook's roles to nodes from member status and earlier assignments, without knowing the fault. */
+/** Assigns the runbook's roles (e.g. `survivor`) to nodes. It sees member status, but not which fault was injected. */
 export type RoleBinder = (
   views: readonly MemberView[],
   earlierBindings?: readonly RoleBinding[],

@@ -13,6 +13,6 @@ export { hashValue, nodesByName, processLog, ROLE_VARIABLE, stopMember, variable
 export * from "./probes.ts";
 export type * from "./watches.ts";
 
-/** Imported on demand: the X.509 library takes 150 ms to load. */
+/** Creates a certificate authority. Loads the X.509 library only when called, because that takes 150 ms. */
 export const makeAuthority: typeof authority.makeAuthority = async (...args) =>
   (await import("./authority.ts")).makeAuthority(...args);

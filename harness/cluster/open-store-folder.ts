@@ -10,11 +10,11 @@ const MAX_DEPTH = 3;
 export interface OpenedFolder extends FolderView, Disposable {
   /** The newest modification time; null for an empty folder. */
   readonly writtenAtUnixMs: number | null;
-  /** Names a file that changed since opening, which means that the store is in use. */
+  /** Returns a file that has changed since the folder was opened, which shows that the store is in use. */
   change(): string | undefined;
 }
 
-/** `label` is the path as the user typed it. */
+/** Opens the data folder at `path`. Messages use `label`, the path as the user typed it. */
 export function openStoreFolder(path: string, label: string): OpenedFolder {
   const oldFiles = listFiles(path, label);
   const descriptors = new Map<string, number>();

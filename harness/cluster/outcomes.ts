@@ -1,11 +1,11 @@
 /**
- * Classifies failed writes. Only known-safe errors count as `refused`: a wrong `refused` would corrupt the verdict,
- * while a wrong `unknown` only stops further writes to that key.
+ * Classifies a failed write as `refused` (certainly not applied) or `unknown` (possibly applied). When in doubt it
+ * chooses `unknown`, because a wrong `refused` could lead to a wrong verdict.
  */
 import type { OperationOutcome } from "../ledger/index.ts";
 import type { Attempt } from "./cluster.ts";
 
-/** How far a call got. Before `sent`, no request bytes were transmitted, because Node sends no TLS early data. */
+/** How far a call got. The server can only have received the request in the stage `sent`. */
 export type CallStage = "connecting" | "handshake" | "sent";
 
 /** A call that got no complete reply. Clients return this instead of throwing. */
@@ -67,7 +67,7 @@ export const TRANSPORT_FAILURES: readonly OutcomeRow<AnyReply>[] = [
   unknown("connection-lost", failedAt("sent")),
 ];
 
-/** A timeout that polls I/O once more before it fires, in case the reply arrived during an event-loop stall. */
+/** Sets a timeout that handles pending I/O before it fires, in case the reply arrived while the event loop was blocked. */
 export function setDeadline(timeoutMs: number, onExpiry: () => void): Disposable {
   return setTimeout(() => setImmediate(onExpiry), timeoutMs);
 }

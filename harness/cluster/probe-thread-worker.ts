@@ -29,7 +29,7 @@ async function openClient(access: ProbeAccess, timeoutMs: number): Promise<Store
   }
   const credentials = createSecureContext({ ca: access.authority, cert: access.certificate, key: access.privateKey });
   if (access.kind === "etcd") return etcdClient(openChannel({ clientUrl, credentials }), timeoutMs);
-  // Loaded on demand: the Kubernetes client has a thousand files.
+  // Import the Kubernetes client only when needed, because it is slow to load.
   const { openApi } = await import("./kubernetes/api.ts");
   const { objectClient } = await import("./kubernetes/client.ts");
   return objectClient(openApi({ clientUrl, credentials }), timeoutMs);

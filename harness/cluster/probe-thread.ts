@@ -15,12 +15,12 @@ export interface ProbeThreadTask {
 
 export type FromProbeThread = ServiceProbeEntry | LoopLagEntry;
 
-/** Shutdown grace period, on top of the last probe's timeout. */
+/** How long the thread may take to stop, in addition to the last probe's timeout. */
 const STOP_GRACE_MS = 5000;
 
 const WORKER_URL = new URL(`./probe-thread-worker${extname(import.meta.url)}`, import.meta.url);
 
-/** Runs until aborted. Throws if `record` throws, or if the thread fails or hangs. */
+/** Runs the probes in a thread until the signal aborts. Throws if `record` throws, or if the thread fails or hangs. */
 export async function runProbeThread(options: ProbeThreadTask & Omit<ProbeContext, "clock">): Promise<void> {
   const { baseInstantNs, grid, members, record, signal } = options;
   const thread = new Worker(WORKER_URL, { workerData: { members, grid, baseInstantNs }, name: "probes" });

@@ -21,7 +21,7 @@ import {
   type ProbeContext,
 } from "./service-probes.ts";
 
-/** What probes, watchers and the workload run against. */
+/** The cluster, run and recorder that probes, watchers and the workload share. */
 export interface ClusterContext {
   readonly cluster: Cluster;
   readonly run: RunContext;
@@ -48,7 +48,7 @@ export function startTasks(parent: AbortSignal | null, start: (signal: AbortSign
     stopController.abort();
     await completion;
   };
-  // If `stop` was already called, disposal does not throw its error again: a SuppressedError would hide it.
+  // If `stop` has already thrown the error, do not throw it again on disposal. It would become a SuppressedError.
   return { stop, [Symbol.asyncDispose]: async () => (stopController.signal.aborted ? silentCompletion : stop()) };
 }
 
@@ -77,7 +77,7 @@ async function runClusterProbes(options: ProbeOptions, context: ProbeContext, { 
   const { cluster, plan, recorder, run } = options;
   const { timeoutMs } = plan.clusterProbe;
   const { unsupported } = plan.store;
-  /** Marks an incomplete status as caused by a harness stall, so that it does not count against the member. */
+  /** If the harness itself stalled during the probe, mark an incomplete status so that the member is not blamed. */
   const markStalled = (view: MemberView): MemberView => {
     const { alarms, answered, clusterId, leaderId, memberId, members } = view;
     const fields = [leaderId, memberId, members, unsupported.alarms ?? alarms, unsupported["cluster-id"] ?? clusterId];
@@ -96,7 +96,7 @@ async function runClusterProbes(options: ProbeOptions, context: ProbeContext, { 
   });
 }
 
-/** This schedule gives several reads in each one-second measurement. */
+/** The period and timeout of the read probes. Each one-second measurement gets several reads. */
 const READ_SCHEDULE: GridPlan = { periodMs: 200, timeoutMs: 900 };
 
 /** Sends local and linearizable reads to every node until disposed. */

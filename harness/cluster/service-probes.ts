@@ -1,9 +1,9 @@
-/** Probes on a fixed schedule, and the event-loop monitor that validates them. */
+/** Sends probes on a fixed schedule, and detects event-loop stalls that would distort their results. */
 import { DrillError, formatMs, sleepUnlessAborted, withTimeout, type Clock } from "../core/index.ts";
 import { HARNESS_STALLED, type GridPlan, type LoopLagEntry, type ServiceProbeEntry } from "../ledger/index.ts";
 import type { StoreClient } from "./cluster.ts";
 
-/** Probe keys are excluded from the data loss checks. */
+/** The prefix of the keys that probes write. The data loss checks ignore these keys. */
 export const PROBE_PREFIX = "drillbook/probe/";
 
 export interface ProbedMember {
@@ -62,8 +62,9 @@ export async function runServiceProbes(
 const GRACE_MS = 5000;
 
 /**
- * Ticks until aborted, then waits for ticks in flight. Missed ticks are skipped, since a burst would hide the gap.
- * @param onTick must finish within the timeout. It never delays the next tick.
+ * Calls `onTick` once per period until the signal aborts, then waits for the calls in flight. It skips missed calls
+ * instead of catching up, so that a gap stays visible.
+ * @param onTick must finish within the timeout. It never delays the next call.
  */
 export async function runPeriodic(
   label: string,
@@ -91,16 +92,16 @@ export async function runPeriodic(
   throw new DrillError("harness", "probes", message);
 }
 
-/** Shorter than any probe period. Stalls are underestimated by up to this much. */
+/** How often the event loop's lag is sampled. A stall can be underestimated by up to this much. */
 const SAMPLE_EVERY_MS = 10;
 
 const RECORD_EVERY_MS = 1000;
 
-/** Even an idle loop fires timers about a millisecond late. */
+/** Lag up to this much is ignored, because even an idle event loop fires timers slightly late. */
 const JITTER_MS = 5;
 
 export interface LoopWatch {
-  /** Total event-loop stall so far. */
+  /** How long the event loop has been blocked so far, in total. */
   stalledMs(): number;
   /** Resolves after the last entry is recorded. */
   readonly ended: Promise<void>;

@@ -34,7 +34,7 @@ export type WatchItem = WatchMessage | Extract<WatchEnd, { kind: "lost" | "cance
 /** How one system requests a watch and decodes the response. */
 interface WatchProtocol {
   readonly request: LinkRequest;
-  /** Called again for trailers. */
+  /** Called with the response headers, and again with the trailers. */
   readonly onHeaders?: (headers: IncomingHttpHeaders) => WatchItem;
   readonly onData: (chunk: Buffer) => readonly WatchItem[];
   readonly endReason?: (trailers: IncomingHttpHeaders) => string | undefined;

@@ -14,7 +14,7 @@ export interface Clock {
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
 }
 
-/** Uses `process.hrtime`, which all threads share; `performance.now` counts from the start of each thread. */
+/** Returns the real clock. It uses `process.hrtime`, which, unlike `performance.now`, is the same in all threads. */
 export function systemClock(baseInstantNs: bigint = process.hrtime.bigint()): Clock {
   return {
     baseInstantNs,
@@ -46,7 +46,7 @@ export function millisecondsOf(duration: Duration): number {
   return parseMs(duration);
 }
 
-/** Round lower bounds down and upper bounds up, so that the printed value is still a bound. */
+/** The direction of rounding. Use `down` for lower bounds and `up` for upper bounds, so that they remain bounds. */
 export type Rounding = "nearest" | "down" | "up";
 
 const ROUND = { nearest: Math.round, down: Math.floor, up: Math.ceil } as const;

@@ -1,4 +1,4 @@
-/** Drillbook's errors. An unreachable member throws none: probes and clients record the failed request instead. */
+/** Drillbook's error type. An unreachable member is not an error: probes and clients record it as a failed request. */
 
 /**
  * The error category, which determines the exit code.
@@ -10,7 +10,7 @@
  */
 export type DrillErrorCode = "usage" | "environment" | "harness" | "interrupted" | "skipped";
 
-/** The message should say what failed and what to do next. */
+/** An error with a category. Its message should say what failed and what to do next. */
 export class DrillError extends Error {
   override readonly name: string = "DrillError";
   readonly code: DrillErrorCode;
@@ -24,7 +24,7 @@ export class DrillError extends Error {
   }
 }
 
-/** Without `--no-install`, npx would download whatever package the registry has under this name. */
+/** The command to show in messages. `--no-install` stops npx from downloading an unrelated package of the same name. */
 export const PROGRAM = "npx --no-install drillbook";
 
 export function messageOf(thrown: unknown): string {

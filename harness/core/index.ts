@@ -8,7 +8,7 @@ export * from "./own-folder.ts";
 export * from "./run-context.ts";
 export * from "./secrets.ts";
 
-/** Caches a pure function for as long as its argument lives. The argument must not change. */
+/** Caches a pure function's result per argument object, in a WeakMap. Callers must not modify the argument. */
 export function memoize<K extends object, V>(compute: (key: K) => V): (key: K) => V {
   const cache = new WeakMap<K, V>();
   return (key) => {

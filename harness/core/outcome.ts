@@ -1,6 +1,6 @@
 export const OUTCOMES_WORST_FIRST = ["failed", "broken", "interrupted", "inconclusive", "passed"] as const;
 
-/** `failed`: a proven violation or a missed objective. `broken`: the harness or its environment failed. */
+/** A run's outcome. `failed` means a proven violation or a missed objective; `broken`, that the harness itself failed. */
 export type Outcome = (typeof OUTCOMES_WORST_FIRST)[number];
 
 /** Returns the worst of the outcomes, or `inconclusive` if there are none. */

@@ -38,7 +38,7 @@ export function ownFolder(kind: keyof typeof XDG_FOLDERS, environment: NodeJS.Pr
   return realPath;
 }
 
-/** HOME may be another user's: sudo can keep it, and GitHub's container jobs set it. */
+/** Returns the user's home folder. HOME can point to another user's, e.g. under sudo or in GitHub's container jobs. */
 function ownHome(): string {
   const home = homedir();
   if (isOwnedByUser(home)) return home;
@@ -67,7 +67,7 @@ function canOthersWrite(path: string, isAncestor: boolean): boolean {
   const { gid, mode } = statSync(path);
   // In a sticky folder such as /tmp, users cannot replace each other's files.
   if (isAncestor && (mode & 0o1000) !== 0) return false;
-  // A user's private group has write access by default (umask 002).
+  // Allow write access for the user's private group, which is the default with umask 002.
   return (mode & 0o002) !== 0 || ((mode & 0o020) !== 0 && gid !== process.getuid?.());
 }
 

@@ -16,13 +16,13 @@ export interface RunContext {
 /** The environment variable that marks a run's processes, so that cleanup leaves other processes alone. */
 export const RUN_LABEL_VARIABLE = "DRILLBOOK_RUN";
 
-/** The same seed gives the same schedule, keys and injection times. */
+/** A seeded random generator. The same seed gives the same schedule, keys and injection times. */
 export interface Random {
   /** A number in [0, 1). */
   next(): number;
   /** Returns an integer in [0, limit). */
   integer(limit: number): number;
-  /** An independent stream, so that a new consumer does not change the numbers of the others. */
+  /** Returns an independent generator. Drawing numbers from it does not affect this one. */
   fork(name: string): Random;
 }
 

@@ -9,7 +9,7 @@ export interface Redacted {
 }
 
 interface SecretSpan {
-  /** Start of the context that identifies the secret, such as its name. */
+  /** The offset of the text that marks the value as secret, such as the name in `password=...`. */
   readonly from: number;
   readonly start: number;
   readonly end: number;
@@ -40,8 +40,8 @@ const QUOTE = String.raw`(?:\\?["'])?`;
 const PEM_KEY = "[A-Z0-9 ]{0,40}PRIVATE KEY[A-Z ]{0,10}-----";
 
 /**
- * The secret is the final group, or the whole match. Do not use lookbehind for required context: a stream may have
- * flushed it already.
+ * Patterns that find secrets. The secret is the last capture group, or else the whole match. Required context must be
+ * part of the match and not a lookbehind, because a stream may already have written out the earlier text.
  */
 const SECRET_PATTERNS: readonly { readonly what: string; readonly pattern: RegExp }[] = (
   [
@@ -56,9 +56,9 @@ const SECRET_PATTERNS: readonly { readonly what: string; readonly pattern: RegEx
       "i",
     ],
 
-    // Also matches a truncated key.
+    // This pattern also matches a private key whose END line is missing.
     ["private key", `-----BEGIN ${PEM_KEY}(?:.{0,16384}?-----END ${PEM_KEY}|.{0,16384})`, "s"],
-    // A kubeconfig holds keys and certificates in base64: "-----BEGIN", but neither " CERT" nor " PUBL".
+    // A base64-encoded PEM block, as in a kubeconfig, unless it is a certificate or a public key.
     ["private key", "LS0tLS1CRUdJTi(?!BDRVJU|BQVUJM)[A-Za-z0-9+/]{20,22000}={0,2}"],
 
     ["token", String.raw`K10[0-9a-f]{64}::[^\s"'\\]{1,512}`], // https://docs.k3s.io/cli/token
@@ -67,7 +67,7 @@ const SECRET_PATTERNS: readonly { readonly what: string; readonly pattern: RegEx
     ["token", String.raw`(?<![A-Za-z0-9.])[a-z0-9]{6}\.[a-z0-9]{16}(?!\.?[A-Za-z0-9])`],
     ["certificate key", String.raw`certificate key:\r?\n?[ \t]{0,8}([0-9a-f]{64})`],
     ["token", String.raw`(?<![\w-])eyJ[\w-]{8,4096}\.[\w-]{8,8192}(?:\.[\w-]{1,4096})?`],
-    // OpenShift, AWS, Google, npm, age.
+    // Key formats of OpenShift, AWS, Google, npm and age.
     [
       "key",
       String.raw`(?<!\w)(?:sha256~[\w-]{43}|A[KS]IA[A-Z0-9]{16}|AIza[\w-]{35}|npm_\w{36}|AGE-SECRET-KEY-1[A-Z0-9]{58})(?!\w)`,
@@ -84,7 +84,7 @@ const SECRET_PATTERNS: readonly { readonly what: string; readonly pattern: RegEx
     ["signature", String.raw`[?&](?:sig|[\w-]{0,32}signature)=([^\s"'&\\[]{1,4096})`, "i"],
 
     ["password", String.raw`://[^\s/:@]{0,256}:([^\s/@["'\\]{1,512})(?=@)`],
-    // curl and etcdctl take user:password; other programs take uid:gid.
+    // Matches user:password, as curl and etcdctl take it, but not a numeric uid:gid.
     [
       "password",
       String.raw`(?<![\w-])(?:--(?:proxy-)?user|ETCDCTL_USER|user add|-[A-Za-z]{0,8}[uU])[= \t]{1,8}["']?[\w.@-]{1,64}:(?!\d{1,10}\b)${VALUE}`,
@@ -158,7 +158,7 @@ export function secretFinder(...environments: readonly Environment[]): SecretFin
   };
 }
 
-/** The spans must be sorted and must not overlap. */
+/** Replaces each span of the text with its placeholder. The spans must be sorted and must not overlap. */
 function replaceSpans(text: string, spans: readonly SecretSpan[]): Redacted {
   let offset = 0;
   const parts: string[] = [];
@@ -207,7 +207,7 @@ export interface SecretStream {
   redactionCount(): number;
 }
 
-/** Scanning every chunk would be slow for commands that print byte by byte. */
+/** Scan only after this many new bytes, because some commands print one byte at a time. */
 const SCAN_EVERY_BYTES = 8192;
 
 export function secretStream(finder: SecretFinder): SecretStream {
@@ -239,7 +239,7 @@ export function secretStream(finder: SecretFinder): SecretStream {
   };
 }
 
-/** Holds back the last full line, since a name and its value can be on separate lines. */
+/** Returns how much text is safe to write out. The last full line is held back, in case it names a secret on the next. */
 function safeFlushOffset(text: string): number {
   const lastNewline = text.lastIndexOf("\n");
   const previousNewline = lastNewline <= 0 ? -1 : text.lastIndexOf("\n", lastNewline - 1);

@@ -65,7 +65,7 @@ function placeholderView(node: string, answered: boolean): MemberView {
   };
 }
 
-/** Plans the runbook's steps for this drill, and lists the problems that prevent it from running. */
+/** Builds the runbook's plan for this drill, and lists the problems that prevent the runbook from running. */
 export function planIn(drill: Drill, source: Source, site: Site): Plan {
   const plan = filledPlan(source, site);
   const { before, promises } = source.binding;

@@ -11,7 +11,7 @@ export interface SteadyWait {
 }
 
 /**
- * Waits until steady state has held for `holdForMs`, counting only probes sent from now on.
+ * Waits until the cluster has been steady (healthy and stable) for `holdForMs`. Only probes sent from now on count.
  * @param options `voters` overrides the expected number of voting members.
  * @returns whether the cluster became steady within `withinMs`, and the problems if not.
  */
@@ -26,7 +26,7 @@ export async function awaitSteady(
   });
   const steady = await awaitEntry(ctx, options.withinMs, (entry) => {
     tracker.observe(entry);
-    // Only probe results affect steady state, and checking after every operation is expensive.
+    // Re-evaluate only after a probe result. Other entries cannot change the answer, and evaluating is expensive.
     return (entry.kind === "service-probe" || entry.kind === "cluster-probe") && tracker.status().holdComplete;
   });
   return { steady, wrong: steady ? [] : tracker.status().wrong };
@@ -53,5 +53,5 @@ export async function awaitSteadyBefore(ctx: Context, holdForMs: number): Promis
   return awaitSteady(ctx, { withinMs: ctx.settings.steadyWithinMs, holdForMs, voters });
 }
 
-/** Long enough for every member to respond twice. After the recovery, the longer `holdForMs` applies. */
+/** How long a new cluster must stay steady. This is long enough for every member to respond twice. */
 const INITIAL_STEADY_MS = 500;

@@ -1,4 +1,4 @@
-/** Fills in what most drills have in common, so that a scenario states only what is special about it. */
+/** `defineDrill`: validates a drill's definition and fills in the defaults. */
 import { z } from "zod";
 import { badInput, parseInput, unknownName } from "../core/index.ts";
 import { DURATION } from "../runbook/index.ts";
@@ -14,11 +14,11 @@ export interface DrillDefinition
     Partial<Omit<Drill, "controls" | "fault" | "id" | "membership" | "objectives" | "system" | "title">> {
   /** The cluster that is started, e.g. `etcd({ members: 3 })`. */
   readonly cluster: System;
-  /** Default: `{ rto: "5m", rpo: "0s" }`, about ten times a typical etcd recovery, with no data loss. */
+  /** The recovery time and recovery point objectives. Default: `{ rto: "5m", rpo: "0s" }`. */
   readonly objectives?: Partial<Drill["objectives"]>;
-  /** Default: as many members as before, any cluster id, and revisions that do not go back. */
+  /** The expected membership after recovery. Default: the same member count, any cluster id, and no revision rollback. */
   readonly membership?: Partial<Drill["membership"]>;
-  /** Expectations for runs that omit the fault or the recovery. Default: self-healing if there is no runbook. */
+  /** What to expect of the control runs, which omit the fault or the recovery. */
   readonly controls?: Partial<Drill["controls"]>;
 }
 

@@ -62,7 +62,7 @@ async function recordViews(ctx: Context): Promise<Views> {
   return views;
 }
 
-/** Assigns and records the recovery roles. `why` is appended to each role's explanation. */
+/** Assigns the runbook's roles to nodes and records them. `why` is appended to each role's explanation. */
 function recordRoles(
   { cluster, drill, ledger, plan, run }: Context,
   prepared: Roles,
@@ -90,8 +90,8 @@ function recordRoles(
 }
 
 /**
- * Assigns the remaining roles. To verify that they depend only on member status, it repeats the assignment with renamed and
- * reordered nodes.
+ * Assigns the runbook's roles to nodes. It then repeats the assignment with renamed and reordered nodes, to verify that
+ * the result depends only on member status.
  * @throws DrillError `harness` if the results differ.
  */
 export function bindRoles(bind: RoleBinder, views: Views, prepared: Roles = []): Roles {

@@ -31,20 +31,20 @@ export interface Drill {
   /** Decisions that the runbook leaves to the operator, each with its possible values. Default: none. */
   readonly choices?: Choices;
   /**
-   * The selected value for each of `choices`, including choices that only affect the fault or roles. A step marked
-   * `if=CHOICE:VALUE` runs only if that value is selected.
+   * The value selected for each of the `choices`. A runbook step marked `if=CHOICE:VALUE` runs only if that value is
+   * selected.
    */
   readonly reading?: Reading;
   /**
-   * Assigns nodes to the roles of `when=before` steps. These roles also apply during recovery. Null if there are no such steps,
-   * or they all run on the workstation.
+   * Assigns nodes to the roles of the steps that run before the fault (`when=before`). These roles also apply during
+   * recovery. Null if there are no such steps, or they all run on the workstation.
    */
   readonly preparation: RoleBinder | null;
   /** Assigns nodes to the roles of the recovery steps. Default: set by the fault, else `failed` and `healthy`. */
   readonly roles: RoleBinder;
   /**
-   * The cluster that the operator believes is broken, to model human error. Ignored if the runbook identifies it
-   * (`names=cluster`). Default: the drilled cluster.
+   * The cluster that the operator believes is broken. Set it to simulate recovering the wrong cluster. Ignored if a
+   * runbook step selects the cluster (`names=cluster`). Default: the cluster that gets the fault.
    */
   readonly takenForIll?: string;
   /** The alert that starts the runbook. Default: set by the fault, else `not-steady`. */
@@ -65,12 +65,12 @@ export interface Drill {
     readonly voters: number;
     readonly clusterId: "kept" | "changed" | "any";
     readonly revisionMayGoBack: boolean;
-    /** The backend quota after recovery. Default: unchanged. */
+    /** Whether the recovery should leave etcd's backend quota unchanged or raise it. Default: `kept`. */
     readonly quota?: "kept" | "raised";
   };
   /** The expected outcome. */
   readonly expected: Expected;
-  /** The required service level after each loss in `loseOneByOne`. Default: none. */
+  /** For the fault `loseOneByOne`: which requests must still succeed after each member is lost. Default: none. */
   readonly service?: readonly PromisedService[];
   /** The user's own load, which runs through the whole disaster, e.g. `k6("checkout.ts")`. Default: none. */
   readonly load?: Load;
@@ -101,8 +101,8 @@ export interface DeclaredControls {
   /** Why the fault ends by itself, so that the cluster converges without a runbook; null when it does not. */
   readonly selfHealing: string | null;
   /**
-   * The harm that the runbook is expected to do to a healthy cluster, or why it cannot run on one. `roles` assigns the
-   * nodes for that run (default: the drill's `roles`).
+   * What to expect when the runbook runs on a healthy cluster, or why it cannot run on one. `roles` assigns the nodes
+   * for that run (default: the drill's `roles`).
    */
   readonly recoveryOnly:
     | (ExpectedHarm & { readonly roles?: RoleBinder })
@@ -112,7 +112,7 @@ export interface DeclaredControls {
 /** Rates and timeouts, in milliseconds unless named otherwise. */
 export interface DrillSettings extends SystemSettings {
   readonly clients: number;
-  /** The workload runs this long, plus one election timeout, before the preparation, so that a backup has data. */
+  /** The workload runs for this long, plus one election timeout, before the backup steps, so that the backup has data. */
   readonly beforePreparationMs: number;
   /**
    * Minimum workload time before the fault is injected. The drill also waits for steady state, and then for a random
@@ -148,7 +148,7 @@ type Corrected = { readonly runbook: string } & Partial<
   Omit<Drill, "id" | "case" | "system" | "fault" | "expected" | "runbook">
 >;
 
-/** Selects the original runbook or, after an expected failure, the corrected one. */
+/** Which runbook to run: the original, or the corrected version of a runbook that is expected to fail. */
 export type WantedRunbook = "as-written" | "that-must-pass";
 
 /** Selects the runbook to run. A runbook that the user passed on the command line takes precedence. */
@@ -157,7 +157,7 @@ export function runbookKindOf({ expected }: Drill, selection: WantedRunbook, isU
   return selection === "that-must-pass" && expected.kind === "failed" ? "corrected" : "as-written";
 }
 
-/** Adapts the drill to a corrected or user-supplied runbook, which must pass with the overrides in `expected.corrected`. */
+/** Adapts a drill that expects a failure to a corrected or user-supplied runbook, which is expected to pass. */
 export function drillWithRunbook(drill: Drill, runbookKind: RunbookKind): Drill {
   if (runbookKind === "as-written" || drill.expected.kind === "passed") return drill;
   return { ...drill, ...drill.expected.corrected, expected: { kind: "passed" } };

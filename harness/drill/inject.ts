@@ -7,8 +7,8 @@ import { viewsOf, type Context } from "./stage.ts";
 export interface InjectedFault extends AsyncDisposable {
   readonly oldData: OldData | null;
   /**
-   * Resolves when a temporary fault is lifted, or at once for a permanent one. Steady state only counts after that.
-   * @throws any error from lifting the fault, or the run's abort reason.
+   * Resolves when a temporary fault has ended, or at once if the fault is permanent.
+   * @throws any error from ending the fault, or the run's abort reason.
    */
   ended(): Promise<void>;
 }
@@ -41,7 +41,7 @@ export async function injectFault(ctx: Context): Promise<InjectedFault> {
   const liftSettled = liftDone?.catch(() => undefined);
   cleanup.defer(async () => liftSettled);
   cleanup.defer(() => liftTimer.abort());
-  // Without an alert to wait for, the runbook could start before the probes finish.
+  // Wait for the symptom probes if the runbook could otherwise start before they have confirmed the fault.
   if ((plan.detection.kind === "none" || fault.hasSlowSymptoms === true) && drill.runbook !== null) await probesDone;
   return Object.assign(cleanup.move(), { oldData: armedFault.oldData, ended: async () => liftDone });
 }

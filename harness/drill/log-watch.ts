@@ -4,7 +4,7 @@ import { messageOf } from "../core/index.ts";
 import type { ClusterNode } from "../cluster/index.ts";
 import { repeat, type Context } from "./stage.ts";
 
-/** Sets how precisely log lines are timed. One poll of three members takes about 1 ms. */
+/** How often the logs are read, which limits the precision of their times. Reading three logs takes about 1 ms. */
 const POLL_EVERY_MS = 500;
 
 /** A member's cluster id mismatch is recorded at most once in this interval. */
@@ -13,7 +13,7 @@ export const ID_MISMATCH_EVERY_MS = 5000;
 /** Maximum length of a recorded line. The evidence folder has the full log. */
 const MAX_LINE_LENGTH = 1000;
 
-/** Tails every member's log. Disposing polls once more and records the range covered. Read errors are recorded, never thrown. */
+/** Tails every member's log until disposed, then records which period was covered. Read errors are recorded, not thrown. */
 export function watchLogs(ctx: Pick<Context, "cluster" | "ledger" | "run">): AsyncDisposable {
   const logs = ctx.cluster.nodes.map((node) => tailLog(ctx, node));
   const poll = async (): Promise<unknown> => Promise.all(logs.map(async (log) => log.poll()));

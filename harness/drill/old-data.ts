@@ -23,13 +23,13 @@ interface RevivedMember {
   readonly node: ClusterNode;
   /** The log's size before this start. Null if the member could not start because its configuration is gone. */
   readonly logFromByte: number | null;
-  /** The recovered member's files that were moved aside. */
+  /** The files of the node's current member, which were moved aside to make room for the old data. */
   readonly displacedPaths: readonly string[];
 }
 
 /**
- * Starts members on old data, records cluster status and client results for a while, then kills them. A recovered
- * member that was stopped to make room is not restarted.
+ * Starts lost members on their old data, records cluster status and client results for a while, then kills them. If a
+ * current member has to be stopped to free its machine, it is not started again.
  */
 export async function tryOldData(ctx: Context, oldData: OldData | null, keepCluster: boolean): Promise<void> {
   enterPhase(ctx, "old-data");
@@ -45,7 +45,7 @@ export async function tryOldData(ctx: Context, oldData: OldData | null, keepClus
       return await (oldData.kind === "set-aside" ? swapInOldData(ctx, node, oldData) : powerOn(ctx, node));
     } catch (error) {
       ctx.run.signal.throwIfAborted();
-      // Record a setup error, so that it is not mistaken for the cluster rejecting the member.
+      // Record the error, so that a member that failed to start is not mistaken for one that the cluster rejected.
       record(ctx, node, { event: "failed", detail: messageOf(error) });
       return null;
     }
@@ -126,7 +126,7 @@ async function writeAndRead({ cluster, run }: Context, { name }: ClusterNode): P
   return { node: name, write: write.outcome, writeReason: write.reason, read: read.outcome, readReason: read.reason };
 }
 
-/** Records the rejections in the member's log, kills it, and restores the files of the member that it displaced. */
+/** Records any rejection messages from the old member's log, kills it, and puts back the files that were moved aside. */
 async function stop(ctx: Context, { logFromByte, node, displacedPaths }: RevivedMember): Promise<void> {
   if (logFromByte === null) return;
   const { machine, process } = node;

@@ -1,4 +1,4 @@
-/** Plans a drill or a control run. The plan goes into the ledger header, so that the ledger alone determines the verdict. */
+/** Builds the plan of a run: its checks and thresholds. The plan is stored in the ledger, so judging needs no other file. */
 import { DrillError, formatMs, millisecondsOf, type SecretFinder } from "../core/index.ts";
 import { noFault, type Fault } from "../fault/index.ts";
 import { checksOf, type DrillSpec } from "../judge/index.ts";
@@ -78,7 +78,7 @@ function specOf(drill: Drill, control: ControlPlan, load: DrillSpec["load"]): Dr
   };
 }
 
-/** Returns the expected outcome without the corrected runbook, which is not serializable. Control runs must pass. */
+/** Returns the expected outcome for the ledger, without the corrected runbook. A control run is always expected to pass. */
 function expectedOutcome({ expected }: Drill, control: ControlPlan): ExpectedPlan {
   if (control.kind !== "none" || expected.kind === "passed") return { kind: "passed" };
   const { findings, alsoPossible = [], stopsAt = null, because, story } = expected;
@@ -139,8 +139,8 @@ export interface ObservedRecovery {
 }
 
 /**
- * Plans a control run, which omits the fault or the recovery. To show that the cluster does not recover, it waits for the
- * longest observed recovery time, or else the RTO.
+ * Plans a control run, which omits the fault or the recovery. A run without recovery must show that the cluster stays
+ * down, so it waits as long as the slowest earlier recovery took, or else for the RTO.
  * @throws DrillError `usage` if the control does not apply.
  */
 export function controlPlan(drill: Drill, kind: ControlPlan["kind"], observed: ObservedRecovery | null): ControlPlan {
@@ -178,7 +178,7 @@ export function rolesOf(drill: Drill, control: ControlPlan): RoleBinder {
   return recoveryOnly.roles ?? drill.roles;
 }
 
-/** The convergence timeout. A control run that must not recover waits for the measured recovery time plus `holdForMs`. */
+/** Returns how long to wait for the cluster to recover. A control run waits at least as long as a real recovery takes. */
 export function convergeWithinMs(settings: DrillSettings, control: ControlPlan): number {
   if (!("waitMs" in control)) return settings.convergeWithinMs;
   return Math.max(settings.convergeWithinMs, control.waitMs + settings.holdForMs);

@@ -35,7 +35,7 @@ export async function validateCommands(
   return knownCommands(entries).unknown.length === 0;
 }
 
-/** Validates flags, since etcd ignores unknown configuration keys. @throws DrillError `usage` with suggestions. */
+/** Checks etcd's flags against its `--help`, since etcd ignores unknown settings in a file. @throws DrillError `usage`. */
 export async function refuseUnknownFlags(flags: readonly string[], etcd: string, signal: AbortSignal): Promise<void> {
   const commands = [{ step: "", line: 1, text: "", program: "etcd", words: flags, unread: null }];
   const entries = await askPrograms(

@@ -8,8 +8,8 @@ import { diagnoseForPreparation } from "./diagnosis.ts";
 import { awaitEntry, enterPhase, type Context } from "./stage.ts";
 
 /**
- * Runs the preparation steps, also in control runs, then warms up and waits for steady state.
- * @returns the bound roles, or null if a step failed. The fault must not be injected then.
+ * Runs the steps before the fault (e.g. a backup), then lets the workload run and waits for steady state.
+ * @returns the assigned roles, or null if a step failed. The caller must not inject the fault in that case.
  * @throws DrillError `environment` if the cluster does not become steady.
  */
 export async function prepare(ctx: Context, runbook: Runbook | null): Promise<readonly RoleBinding[] | null> {
@@ -49,9 +49,8 @@ async function warmUp(ctx: Context): Promise<SteadyWait> {
 /** Tracks the workload's write rate until disposed. */
 interface WriteRate extends Disposable {
   /**
-   * Waits up to `withinMs` for the write rate required before injection, since a healthy store can stall briefly
-   * (dqlite's write lock: 0.8 s). It does not also wait for a fresh write, because that would hide gaps in the
-   * workload.
+   * Waits up to `withinMs` until the workload reaches the write rate that is required before the fault. The wait is
+   * needed because even a healthy store can stall briefly (dqlite for 0.8 s).
    * @throws the run's abort reason.
    */
   reached(withinMs: number): Promise<void>;

@@ -1,9 +1,9 @@
-/** Measures the members' CPU run queue delay, for judge/blame.ts. */
+/** Measures how long the members wait for a CPU, so that an overloaded host is not blamed on the runbook. */
 import { readdirSync, readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { repeat, type Context } from "./stage.ts";
 
-/** A sample reads about 40 /proc files in about 1 ms. */
+/** How often to sample. One sample reads about 40 files in /proc and takes about 1 ms. */
 const POLL_EVERY_MS = 1000;
 
 /** Samples the run queue delay of every process started from now on. Disposing the result takes a last sample. */

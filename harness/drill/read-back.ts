@@ -1,6 +1,6 @@
 /**
- * Reads all keys from each member after the workload stops. A final marker write proves that a member has caught up. Each
- * member is read at its own revision of the marker, which exposes diverged revisions.
+ * Reads all keys from each member after the workload stops. A final write, the marker, shows when a member has caught
+ * up. Each member is read at the revision that the marker has there, which can differ if members have diverged.
  */
 import type { ReadBackPass } from "../ledger/index.ts";
 import { hashValue, type ClusterNode, type Marker } from "../cluster/index.ts";
@@ -79,7 +79,7 @@ async function awaitProbes(ctx: Context, members: readonly ClusterNode[]): Promi
   });
 }
 
-/** Watch events arrive within a few hundred milliseconds even under load, so a longer delay counts as a stall. */
+/** A watch event that takes longer than this counts as stalled. Even under load, events take well under a second. */
 export const DELIVER_WITHIN_MS = 2000;
 
 /** Extra time, so that the last write's delivery deadline has passed. */

@@ -11,7 +11,8 @@ export function allReadings(choices: Choices): readonly Reading[] {
 }
 
 /**
- * A deterministic, greedy pairwise cover of the choices. Most bugs depend on one or two parameters (NIST SP 800-142).
+ * Picks a small set of combinations in which every pair of choice values occurs at least once (pairwise testing, NIST
+ * SP 800-142). The result is deterministic.
  * @param choices keep them few, since all combinations are enumerated.
  * @param isPossible excludes combinations. Default: all are possible.
  */

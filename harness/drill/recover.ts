@@ -61,7 +61,7 @@ async function waitForAlert(ctx: Context): Promise<boolean> {
   const { ledger, plan, run, settings } = ctx;
   // Maintenance drills and `recovery-only` runs start without an alert.
   if (plan.control.kind === "recovery-only" || plan.detection.kind === "none") return true;
-  // The alert ignores probe replies that arrived between the injection and now.
+  // Count only probe replies that arrive from now on.
   const rule = alertRule(plan, nodeRecords(ctx), { notBeforeMs: run.clock.nowMs() });
   const hasFired = await awaitEntry(ctx, settings.detectWithinMs, (entry) => {
     rule.observe(entry);

@@ -89,7 +89,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   await using workload = startWorkload({ ...clientOptions, plan: plan.workload, store: plan.store });
   await using load = options.load ? startLoad({ ...clientOptions, programs, script: options.load }) : null;
   const preparationRoles = await prepare(ctx, runbook);
-  // Never inject after a failed preparation. The failure is already recorded.
+  // If a step before the fault failed, stop without injecting. The failure is already in the ledger.
   if (preparationRoles === null) return;
   await run.clock.sleep(run.random.fork("injection").next() * settings.injectionJitterMs, run.signal);
   await writeRate.reached(settings.steadyWithinMs);

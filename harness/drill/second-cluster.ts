@@ -8,7 +8,7 @@ import { readBack } from "./read-back.ts";
 import { minimumWorkload } from "./settings.ts";
 import type { Context } from "./stage.ts";
 
-/** A tenth of the main workload's rate is enough to detect lost writes, and saves CPU. */
+/** The second cluster's workload. A tenth of the main rate is enough to detect lost writes, and saves CPU. */
 const WORKLOAD: SecondClusterCheckPlan["workload"] = {
   writesPerSecond: 20,
   readsPerSecond: 5,
@@ -59,7 +59,7 @@ export function watchSecondCluster(ctx: Context): SecondCluster | null {
     steady: async () => assertSteadyBefore(secondCtx),
     begin: () => {
       const { plan, run, ledger: recorder } = secondCtx;
-      // A separate run id gives this cluster its own values, so that data leaked from the main cluster can be detected.
+      // Values are derived from the run id. A separate id makes data that leaked from the main cluster detectable.
       const secondRun = { ...run, runId: `${run.runId}-${cluster.name}`, random: run.random.fork(cluster.name) };
       workload = cleanup.use(
         startWorkload({ cluster, plan: plan.workload, store: plan.store, run: secondRun, recorder }),

@@ -4,20 +4,20 @@ import type { Drill, DrillSettings } from "./drill.ts";
 
 /** The default rates and timeouts. A scenario can override each one. */
 export const DEFAULT_SETTINGS: DrillSettings = {
-  // This rate detects the loss of 5 ms of writes. Three members on two cores can handle about 600 writes/s.
+  // At this rate, losing even 5 ms of writes is detected. Three members on two cores handle about 600 writes/s.
   writesPerSecond: 200,
   readsPerSecond: 50,
   // Two per member, so that a member still gets traffic if one connection fails.
   clients: 6,
   // Longer than healthy latency and shorter than an election, so that an outage causes timeouts.
   operationTimeoutMs: 1000,
-  // The resolution of the recovery time. Three members on two cores served these 150 writes/s plus the workload's 200 at 2 ms
-  // (p50) and 8 ms (p99).
+  // The probe period sets the resolution of the recovery time. It adds 150 writes/s to the workload's 200, which three
+  // members on two cores serve with a p99 latency of 8 ms.
   serviceProbePeriodMs: 20,
-  // Far above healthy latency (up to 40 ms) and below an election (1 to 2 s), so that an outage causes timeouts. The 50
-  // probes pending on a dead member share one connection.
+  // Far above healthy latency (up to 40 ms) and below the length of an election (1 to 2 s), so that an outage causes
+  // timeouts.
   serviceProbeTimeoutMs: 1000,
-  // Each probe costs every member four calls and a hash.
+  // Cluster probes are less frequent, because each costs every member four calls and a hash of its data.
   clusterProbePeriodMs: 250,
   clusterProbeTimeoutMs: 1000,
   steadyWithinMs: 30_000,
@@ -69,9 +69,9 @@ function scaledToRate(
   };
 }
 
-/** The minimum workload before the injection; see WorkloadPlan. */
+/** Returns the minimum workload that must run before the fault for the drill to be conclusive. */
 export function minimumWorkload(writesPerSecond: number): JudgementPlan["workload"]["adequacy"] {
-  // Allow ten write intervals: at least 50 ms for a slow disk, at most 250 ms so that clients are still active.
+  // The last write before the fault may be up to ten write intervals old, within a range of 50 to 250 ms.
   const lastWriteWithinMs = Math.min(250, Math.max(50, 10_000 / writesPerSecond));
   return { windowMs: 5000, acknowledgedShare: 0.9, lastWriteWithinMs };
 }

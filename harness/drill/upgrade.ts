@@ -1,11 +1,11 @@
-/** Restarts the recovered members on the next minor version, which rejects the data of some recoveries (etcd-io/etcd#19557). */
+/** Checks that the next minor version starts on the recovered data. After some recoveries it does not (etcd-io/etcd#19557). */
 import { PROGRAM } from "../core/index.ts";
 import type { OperationOutcome, UpgradedMember } from "../ledger/index.ts";
 import { processLog, type ClusterNode } from "../cluster/index.ts";
 import { drillName } from "./drill.ts";
 import { enterPhase, currentMembers, type Context } from "./stage.ts";
 
-/** A member with incompatible data exits within a second. Healthy members need an election first. */
+/** How long an upgraded member may take to accept a write. This includes a leader election. */
 const WRITE_WITHIN_MS = 30_000;
 const WRITE_EVERY_MS = 100;
 const OPERATION_TIMEOUT_MS = 1000;
@@ -25,7 +25,7 @@ export async function tryUpgrade(ctx: Context, keepCluster: boolean): Promise<vo
       `the next minor version is not here. \`${PROGRAM} run ${drillName(drill)} --upgrade\` gets it, once for all drills`,
     );
   const members = await currentMembers(ctx);
-  // A graceful stop would spend 7 s on leadership transfer. Acknowledged writes are on disk either way.
+  // Kill the members, since a graceful stop spends 7 s on leadership transfer. Acknowledged writes are already on disk.
   await Promise.all(members.map(async ({ machine, process }) => machine.signal(process, "SIGKILL", "harness")));
   await Promise.all(members.map(async ({ machine, process }) => machine.exited(process)));
   const logs = await Promise.all(members.map(async ({ machine, process }) => processLog(machine, process)));

@@ -44,7 +44,7 @@ export function badNetwork({ how: impairment, lasts, targets }: BadNetworkOption
   });
 }
 
-/** Half the configured impairment counts as detected, since chance and the initial burst make the link look better. */
+/** The fault is confirmed if at least half of the configured loss or slowdown is measured, since measurements vary. */
 const THRESHOLD = 1 / 2;
 /** The minimum transfer size, large enough that the rate limiter's initial burst is negligible. */
 const MIN_BYTES = 64 * 1024;
@@ -62,14 +62,14 @@ async function measure(link: Link & Pick<ClusterNode, "machine">, impairment: Im
   return { seen: rate <= impairment.bitsPerSecond / THRESHOLD, detail: `${Math.round(rate / 1000)} kbit/s` };
 }
 
-// The machine to measure. Probes work end to end and never read the injector's tc or iptables rules.
+// The machine whose network is measured. The probes send real traffic and do not read the fault's tc or iptables rules.
 
 interface Link {
   readonly machine: Pick<Node, "address" | "name" | "openSession">;
   readonly signal: AbortSignal;
 }
 
-/** The discard port (RFC 863). Nothing listens, so the kernel counts each datagram. */
+/** The discard port (RFC 863). Nothing listens there, so the kernel counts each arriving datagram under `NoPorts`. */
 const DISCARD_PORT = 9;
 const DATAGRAMS = 200;
 /** Datagrams sent between two pauses; few enough that no queue overflows. */
@@ -88,8 +88,8 @@ interface Transfer {
 }
 
 /**
- * Packet loss (0 to 1) over 200 datagrams.
- * @throws Error if the counter is unreadable.
+ * Sends 200 datagrams to the machine and returns the fraction that was lost.
+ * @throws Error if the machine's counter is unreadable.
  */
 export async function measurePacketLoss({ machine, signal }: Link): Promise<number> {
   const initialCount = await countDatagrams(machine, signal);
@@ -139,18 +139,17 @@ export async function measureBandwidth(
     timeoutMs: COMMAND_TIMEOUT_MS,
   });
   try {
-    // Shell startup time must not count against the link.
+    // Start the time limit when the connection opens, so that the shell's startup time does not count.
     const timeLimit = connectionOpened.promise.then(async () => delay(withinMs, undefined, { signal }));
     await Promise.race([transferDone.promise, timeLimit, sender.then(async () => transferDone.promise)]);
     if (receivedBytes === 0) throw new Error(`nothing came from ${machine.name}`);
-    // If the transfer is incomplete, include the time spent waiting. Otherwise the initial burst would overstate the
-    // rate.
+    // If the transfer is incomplete, count the time until now. Otherwise the initial burst would overstate the rate.
     const endMs = receivedBytes < bytes ? performance.now() : lastByteMs;
     return (receivedBytes * 8) / (Math.max(1, endMs - firstByteMs) / 1000);
   } finally {
     for (const socket of sockets) socket.destroy();
     server.close();
-    // The sender may still be running.
+    // The sender may still be running. Ignore any later error from it.
     await sender.catch(() => {});
   }
 }

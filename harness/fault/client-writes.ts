@@ -29,7 +29,7 @@ export function clientWrites({ feed }: Pick<FaultContext, "feed">): ClientWrites
 }
 
 const POLL_EVERY_MS = 50;
-/** The writes take 10 to 20 s, plus a possible election. */
+/** The timeout for the writes, which normally take 10 to 20 s plus a possible election. */
 const WRITTEN_WITHIN_MS = 60_000;
 
 /**
@@ -43,7 +43,7 @@ export async function waitForPuts(putCount: number, clients: ClientWrites, run: 
   throw tooSlow(`${clients.putsSentSince(sinceMs)} of ${putCount} writes of the clients`);
 }
 
-/** Enough to rotate dqlite's files: above the snapshot threshold of 1024 entries (dqlite src/server.c) and one 8 MiB segment. */
+/** Enough data for dqlite to take a snapshot (every 1024 entries, src/server.c) and to close one 8 MiB log segment. */
 export const FILLER = { writes: 1200, valueBytes: 10_000 } as const;
 
 /** The key prefix for filler data. The workload does not use it. */
@@ -84,7 +84,7 @@ function tooSlow(progress: string): DrillError {
   return failed(`${progress} were acknowledged within ${timeLimit}; the members must serve for this disaster`);
 }
 
-/** Below etcd's default `--max-request-bytes` (1.5 MiB), even in base64. */
+/** The size of a large value. It stays below etcd's default `--max-request-bytes` (1.5 MiB), even in base64. */
 export const LARGE_VALUE_BYTES: number = 512 * 1024;
 /** A large write can take seconds on a shared disk. */
 export const LARGE_VALUE_WITHIN_MS = 30_000;

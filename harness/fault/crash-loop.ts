@@ -9,7 +9,7 @@ import { chooseTargets } from "./targets.ts";
 
 const GARBAGE_BYTES = 2 ** 20;
 
-/** The kubelet reports CrashLoopBackOff after the second crash (measured: 3 to 6 s). */
+/** The timeout for CrashLoopBackOff, which the kubelet reports after the second crash, normally within 3 to 6 s. */
 const CRASH_LOOP_TIMEOUT_MS = 12_000;
 const RESPONSE_TIMEOUT_MS = 10_000;
 

@@ -48,7 +48,7 @@ export function damageData({ how, target }: DamageOptions): Fault {
       await killAll(nodes);
       await damage(how, node, canary?.value ?? "");
       await node.machine.start(node.process, "fault");
-      // A changed value does not crash the member. For other damage, the probes report a member that keeps running.
+      // Wait for the member to crash, except after `changed-value`, which it survives. The probes report a timeout.
       if (canary === null) await waitForExit(node, context.run);
     },
     symptoms,
@@ -56,7 +56,7 @@ export function damageData({ how, target }: DamageOptions): Fault {
 }
 
 interface DamageTarget extends ChosenTarget {
-  /** Null unless the damage is `changed-value`. */
+  /** The value to corrupt. Null unless the damage is `changed-value`. */
   readonly canary: CanaryValue | null;
   /** The state of the files before the injection. */
   readonly baseline: FileBaseline;
@@ -161,7 +161,7 @@ async function changeRecord(node: ClusterNode): Promise<void> {
 interface FileBaseline {
   readonly databaseBytes: number;
   readonly segments: readonly string[];
-  /** The first half of the last segment's data, which etcd never rewrites. */
+  /** A hash of the first half of the last WAL segment's data. etcd never rewrites that part. */
   readonly closed: { readonly path: string; readonly bytes: number; readonly hash: string | null };
 }
 
@@ -179,7 +179,7 @@ async function hashPrefix(path: string, bytes: number): Promise<string | null> {
   return content === null || content.length < bytes ? null : hash("sha256", content.subarray(0, bytes));
 }
 
-/** A member serves 1 to 3 s after starting. The runbook starts 3 s after the member goes down. */
+/** How long to wait for the restarted member to serve, which takes 1 to 3 s. */
 const READY_TIMEOUT_MS = 4000;
 
 function onceServing(probe: (canary: CanaryValue, context: ProbeContext) => Promise<Observation>): Probe<DamageTarget> {
@@ -198,7 +198,7 @@ async function valueDiffers({ key, node, value }: CanaryValue, { cluster }: Prob
   return { seen, detail: `${node} serves ${seen ? "another value" : "the value"} of ${key}` };
 }
 
-/** Checks that only the target's hash differs at the value's revision. */
+/** Checks that the target's data hash differs from that of all other members, at the corrupted value's revision. */
 async function hashDiffers({ node: target, revision }: CanaryValue, context: ProbeContext): Promise<Observation> {
   const views = await viewsOf(context.cluster.nodes, context, { hashAtRevision: revision });
   const hashes = views.flatMap(({ node, stateHash }) =>
@@ -221,15 +221,15 @@ interface CanaryValue {
   readonly revision: string;
 }
 
-/** etcd writes the database every 100 ms or 10,000 writes (server/storage/backend, defaultBatchInterval). */
+/** The timeout for a write to reach the database file. etcd commits every 100 ms (server/storage/backend). */
 const COMMIT_TIMEOUT_MS = 5000;
 const WRITE_TIMEOUT_MS = 1000;
 
 /**
- * Writes a key outside the workload and waits until it is committed to the database file. bbolt writes the meta page last
- * (tx.go, Commit), so finding the value is not enough: a kill could roll it back. A second key in the file proves the first
- * commit.
- * @throws DrillError `environment` when it cannot be written, or is not in the file in time.
+ * Writes the value that will be corrupted, and waits until it is committed to the database file. Finding the value in
+ * the file does not prove that, because bbolt writes the meta page last (tx.go, Commit). So this also writes a second
+ * key and waits until that appears in the file.
+ * @throws DrillError `environment` if a write fails or does not reach the file in time.
  */
 export async function writeCanary(node: ClusterNode, { cluster, run }: ClusterRun): Promise<CanaryValue> {
   const key = "drillbook/damage/value";

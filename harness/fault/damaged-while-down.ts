@@ -35,7 +35,7 @@ const SYMPTOMS = {
 export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
   const { damage, stopMode, lasts = null, survivesCopy = false, target } = options;
   const { file, how } = parseDamage(damage);
-  // Closed segments and snapshots only exist after many writes.
+  // Closed segments and snapshots only exist after many writes, so those kinds of damage need filler data first.
   const needsFiller = file !== "open-segment" && file !== "metadata";
   const copyNote = survivesCopy ? ", in a file that a copy of another member's would neither replace nor outrank" : "";
   const restartNote = lasts === null ? "" : `; after ${formatMs(lasts.forMs)} all are started`;
@@ -71,14 +71,14 @@ export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
   });
 }
 
-/** The number of workload writes to wait for after the filler, so that the log ends with workload data. */
+/** How many workload writes to wait for after the filler data, so that the log ends with workload data. */
 const CLIENT_WRITES = 40;
-/** Filler writes per extra round. They fill less than half of an 8 MiB segment. */
+/** How many filler writes each extra round makes. They fill less than half of an 8 MiB segment. */
 const EXTRA_WRITES = 300;
-/** Enough rounds for about five more snapshots. Each time, the target has a 50% chance of having the newest one. */
+/** The limit on extra rounds of writes. It allows for about five more snapshots, each with a 50% chance of success. */
 const EXTRA_ROUNDS = 16;
 
-/** Writes data until `repairReason` returns null, which means that copying a peer's folder would not repair the damage. */
+/** Writes data until the damage could no longer be repaired by copying another member's folder over the target's. */
 async function writeInitialData(
   members: readonly ClusterNode[],
   repairReason: () => Promise<string | null>,
@@ -88,7 +88,7 @@ async function writeInitialData(
   for (let round = 0; ; round++) {
     await fillStore(round === 0 ? FILLER.writes : EXTRA_WRITES, members, context);
     let reason = await repairReason();
-    // Waiting for client writes lets the other members finish their pending files.
+    // Check again after some more workload writes, because the other members may still be writing their files.
     if (reason === null) {
       await waitForPuts(CLIENT_WRITES, clients, context.run);
       reason = await repairReason();
@@ -122,7 +122,7 @@ export function comparedFiles(damage: StoreDamage, node: ClusterNode): ComparedF
   return {
     takeBaseline: async () => void (baseline = await readAll()),
     observe: async () => {
-      // Before the injection, compares two consecutive reads to catch unrelated changes.
+      // Before the injection there is no baseline, so compare two consecutive reads. They must show no such damage.
       const originalFiles = baseline ?? (await readAll());
       const currentFiles = await readAll();
       const matches = [...originalFiles].flatMap(([name, original]) =>
@@ -158,7 +158,7 @@ const FILES: Readonly<Record<StoreFile, { readonly names: RegExp; readonly label
   metadata: { names: /^metadata[12]$/, label: "the two files with its term and vote" },
 };
 
-/** A parsed StoreDamage. */
+/** A StoreDamage, split into the file and the kind of damage. */
 export interface DamageParts {
   readonly file: StoreFile;
   readonly how: "byte" | "missing" | "truncated";
@@ -229,9 +229,9 @@ async function fileToDamage(file: StoreFile, node: ClusterNode): Promise<string 
 export type MemberSpecificFile = Exclude<StoreFile, "open-segment" | "metadata">;
 
 /**
- * Returns why unpacking another member's folder over this one would repair the damaged file, or null if the file would survive.
- * A segment is overwritten by one of the same name, and is not needed if it begins before the newest snapshot. dqlite reads the
- * snapshot with the highest index, then the latest time (canonical/raft src/uv_snapshot.c, uvSnapshotCompare).
+ * Returns why unpacking another member's folder over this one would repair the damaged file, or null if it would not. A
+ * damaged segment is repaired if the copy has one of the same name, or if a newer snapshot makes it unnecessary. A
+ * damaged snapshot is repaired if the copy has a newer one (canonical/raft src/uv_snapshot.c, uvSnapshotCompare).
  */
 export async function whyCopyRepairs(
   file: MemberSpecificFile,

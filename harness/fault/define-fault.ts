@@ -1,6 +1,6 @@
 /**
- * Builds a fault from its targets, injection and symptoms, and adds recording and probing. runbook/ must not import this
- * folder, because a runbook must not know the fault.
+ * `defineFault`: builds a fault from its targets, injection and symptoms. runbook/ must not import this folder, so that
+ * a runbook cannot know which fault was injected.
  */
 import { messageOf, type RunContext } from "../core/index.ts";
 import type { FaultEntry, LedgerFeed, MemberView, Recorder, RecoveryPointPlan } from "../ledger/index.ts";
@@ -17,11 +17,11 @@ export interface Fault {
   readonly symptoms: readonly string[];
   /** The capabilities that the test environment must have, or else the drill is skipped. Default: none. */
   readonly needs?: readonly Capability[];
-  /** Set to the reason if the stopped members cannot be restarted. The `restart-only` control run is then skipped. */
+  /** Why the stopped members cannot simply be restarted, if so. The control run that only restarts them is then skipped. */
   readonly whyNoRestart?: string;
   /** Explicit target node names, validated before the cluster starts. */
   readonly nodes?: readonly string[];
-  /** Delays the runbook until the symptoms are confirmed, for symptoms that can appear after the alert. */
+  /** If true, the runbook waits until the fault is confirmed. Set it if the symptoms can appear later than the alert. */
   readonly hasSlowSymptoms?: boolean;
   /** Defaults for drills that use this fault. */
   readonly drillDefaults?: {
@@ -29,7 +29,7 @@ export interface Fault {
     readonly detection: { readonly kind: "no-member-serves" };
     readonly recoveryPoint: RecoveryPointPlan;
   };
-  /** Predicts the nodes' roles after the fault, so that a backup runs on the right node. Omitted for random targets. */
+  /** Predicts roles such as `survivor` before the fault, so that a backup runs on the right node. */
   readonly predictedRoles?: RoleBinder;
   /**
    * Resolves the targets from the current cluster state. Changes nothing.
@@ -53,26 +53,26 @@ export interface FaultContext {
 
 export type ClusterRun = Pick<FaultContext, "cluster" | "run">;
 
-/** A fault ready to inject. Disposing reverts anything that would outlive the drill. */
+/** A fault with chosen targets, ready to inject. Disposing it undoes changes that would outlive the drill. */
 export interface ArmedFault extends AsyncDisposable {
   readonly targets: readonly string[];
   /** Affected resources, one per line, printed before the injection. */
   readonly blastRadius: readonly string[];
-  /** Data of lost members to restart in the last phase, if any. */
+  /** The data of lost members, if any. The drill's last phase starts them on it, to check that they are rejected. */
   readonly oldData: OldData | null;
   /** Null for a permanent fault. */
   readonly lasts: TemporaryFault | null;
-  /** Records `injecting` (flushed) before the first change and `injected` after the last. */
+  /** Injects the fault. Records `injecting` in the ledger before the first change, and `injected` after the last. */
   inject(): Promise<void>;
   /** Probes each symptom once and records the result. Probe errors are recorded, not thrown. */
   observe(when: "before" | "after"): Promise<void>;
 }
 
-/** A fault that ends after a set time. Ending it does not count as the harness helping the recovery. */
+/** A fault that ends after a set time. */
 export interface TemporaryFault {
   /** Duration, measured from the end of the injection. */
   readonly forMs: number;
-  /** Ends the fault; call it once. Records `lifting` (flushed) before the first change and `lifted` after the last. */
+  /** Ends the fault. Call it once. Records `lifting` before the first change, and `lifted` after the last. */
   lift(): Promise<void>;
 }
 
@@ -83,7 +83,7 @@ export type OldData = SetAsideData | DataInPlace;
 export interface SetAsideData {
   readonly kind: "set-aside";
   readonly node: string;
-  /** The name passed to `Node.setAside`. */
+  /** The name under which the data was moved aside (see `Node.setAside`). */
   readonly setAsideAs: string;
   /** The member's configuration before the fault. */
   readonly configuration: string;
@@ -109,14 +109,14 @@ export interface ProbeContext extends FaultContext {
 export type Probe<T = Pick<ChosenTargets, "nodes">> = (targets: T, context: ProbeContext) => Promise<Observation>;
 
 export interface FaultDefinition<T extends ChosenTargets> extends Omit<Fault, "arm" | "symptoms"> {
-  /** Chooses the nodes that are hit, plus any state that the injection and the probes need. Breaks nothing. */
+  /** Chooses the target nodes, and gathers any state that the injection and the probes need. Must not break anything. */
   readonly choose: (context: FaultContext) => T | Promise<T>;
   /** Affected resources, one per line, printed before the injection. */
   readonly blastRadius: (targets: T) => readonly string[];
   /** Waits for the right moment to inject. Default: no wait. */
   readonly ready?: (targets: T, context: FaultContext) => Promise<unknown>;
   readonly inject: (targets: T, context: FaultContext) => Promise<unknown>;
-  /** Time until `lift` is called. Default: permanent. */
+  /** How long the fault lasts before `lift` ends it. Default: the fault is permanent. */
   readonly lasts?: { readonly forMs: number } | null;
   readonly lift?: (targets: T) => Promise<unknown>;
   /** If true, teardown also calls `lift`. Needed for changes that would outlive the machines. */

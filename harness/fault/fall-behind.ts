@@ -8,14 +8,14 @@ import { chooseTarget, claimsLeadership, membersOf, viewsOf } from "./targets.ts
 
 export interface FallBehindOptions {
   readonly behind: "leader" | "a-follower";
-  /** How the stale member and the others stop. */
+  /** How the members are stopped. */
   readonly stopMode: StopMode;
   readonly othersStopMode: StopMode;
   /** How many writes the stale member misses. `many` is enough to rotate the store's files. */
   readonly missed: "few" | "many";
 }
 
-/** The stale member misses at least this many writes, so that their loss shows even if some keys are overwritten later. */
+/** The stale member misses at least this many writes, so that some stay visible even if later writes overwrite keys. */
 const CLIENT_WRITES = 40;
 const VIEW_TIMEOUT_MS = 5000;
 
@@ -64,7 +64,7 @@ export function fallBehind({ behind, stopMode, missed, othersStopMode }: FallBeh
   });
 }
 
-/** Stopping the leader last prevents a leadership transfer. */
+/** Sorts the leader last, so that stopping the members in this order causes no leadership transfer. */
 async function leaderLast(nodes: readonly ClusterNode[], context: FaultContext): Promise<readonly ClusterNode[]> {
   const views = await viewsOf(nodes, context, { timeoutMs: VIEW_TIMEOUT_MS });
   const leaderNames = new Set(views.filter(claimsLeadership).map(({ node }) => node));

@@ -19,7 +19,7 @@ export interface FillDiskOptions {
 
 /** Few keys suffice, since only the log must grow. */
 const KEY_COUNT = 4;
-/** Long enough for a large write on a busy host. */
+/** The timeout for one large write, even on a busy host. */
 const OPERATION_TIMEOUT_MS = 5000;
 
 /** Fills the targets' dedicated data disks, and writes through another member. */
@@ -64,10 +64,10 @@ function dataDiskPath({ dataDir, machine }: ClusterNode): string {
   return join(machine.disk, dirname(dataDir));
 }
 
-/** Filling a larger disk could harm the host. */
+/** The largest disk that this fault fills. A larger one may be the host's own. */
 const MAX_DISK_BYTES = 1024 ** 3;
 
-/** @throws DrillError `harness` when the data folder is not on a small dedicated disk. */
+/** Checks that the data folder is on a small dedicated disk. @throws DrillError `harness` if it is not. */
 async function assertSmallDisk(node: ClusterNode): Promise<void> {
   const folder = dataDiskPath(node);
   const [root, data, usage] = await Promise.all([stat(node.machine.disk), stat(folder), statfs(folder)]);
@@ -79,7 +79,7 @@ async function assertSmallDisk(node: ClusterNode): Promise<void> {
 const CHUNK = Buffer.alloc(256 * 1024, "x");
 /** A smaller chunk, to fill the space in which a whole CHUNK no longer fits. */
 const LAST_CHUNK = CHUNK.subarray(0, 4096);
-/** An active store occasionally frees space, so fill repeatedly. */
+/** How many times to try filling the disk, since a running store occasionally frees space. */
 const ROUNDS = 100;
 
 /**
@@ -110,7 +110,7 @@ function isNoSpace(error: unknown): boolean {
   return error instanceof Error && "code" in error && error.code === "ENOSPC";
 }
 
-/** A disk with less free space counts as full. A store needs far more (dqlite: 8 MiB), and frees far less during a probe. */
+/** A disk with less free space than this counts as full. A store needs far more to work (dqlite: 8 MiB). */
 const MIN_FREE_BYTES = 256 * 1024;
 
 async function isFull(node: ClusterNode): Promise<Observation> {

@@ -6,7 +6,7 @@ import { failed } from "./steps.ts";
 
 /** Overwriting a few keys fills the database with old revisions, as happens when compaction is off. */
 const KEY_COUNT = 4;
-/** These puts add up to 512 MiB. A larger quota would take too long to fill. */
+/** The limit on puts. They add up to 512 MiB; a larger quota would take too long to fill. */
 const MAX_PUTS = 1024;
 /** The alarm goes through raft: a follower on a slow machine may apply it a little later. */
 const ALARM_WITHIN_MS = 2000;

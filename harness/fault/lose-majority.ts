@@ -24,8 +24,8 @@ import { chooseTarget, electedWithinMs, membersOf, type ChosenTargets } from "./
 
 export interface LoseMajorityOptions {
   /**
-   * The surviving member, by its role when the fault is armed. `stalest` is a follower that is paused first and misses some
-   * writes.
+   * Which member survives: the current leader, a follower, or (`stalest`) a follower that is paused first so that it
+   * misses some writes.
    */
   readonly survivor: "leader" | "a-follower" | "stalest";
 }
@@ -138,12 +138,12 @@ function chooseMajority(selector: "leader" | "a-follower", context: FaultContext
 }
 
 /**
- * A leader checks its quorum once per election timeout, so it steps down within two (go.etcd.io/raft v3.6.0, raft.go,
- * tickHeartbeat and MsgCheckQuorum). The wait must end before the alert fires at three timeouts, because the runbook
- * stops the survivor.
+ * Extra time for the surviving leader to step down, on top of two election timeouts (go.etcd.io/raft v3.6.0, raft.go,
+ * MsgCheckQuorum). It must be short, because the alert fires after three election timeouts, and then the runbook stops
+ * the survivor.
  */
 const STEP_DOWN_MARGIN_MS = 400;
-/** A survivor that was paused must process its backlog first. Drills that pause it delay the alert to allow for that. */
+/** Extra time to step down for a survivor that was paused and must process its backlog first. */
 const PAUSED_STEP_DOWN_MARGIN_MS = 2400;
 const VIEW_TIMEOUT_MS = 500;
 
@@ -168,22 +168,22 @@ async function probeNoLeader({ name }: ClusterNode, { cluster }: ProbeContext): 
 }
 
 /**
- * The lag must exceed the 512 messages that can wait in the paused member's sockets (`maxInflightMsgs` in
- * server/etcdserver/raft.go). A much larger backlog would stall the member for seconds.
+ * How many entries the paused survivor must fall behind. This is more than the 512 messages that can wait in its
+ * sockets (`maxInflightMsgs` in server/etcdserver/raft.go), but not so many that it stalls for seconds.
  */
 const LAG_ENTRIES = 700n;
 
-/** Building up the lag takes 3 s with the workload, or 7 s with probes only. */
+/** The longest pause. The survivor falls far enough behind in 3 s with the workload, or 7 s without it. */
 const MAX_PAUSE_MS = 30_000;
 
-/** The workload does not use this key. */
+/** The key that shows whether the survivor is behind. The workload does not use it. */
 const KEY = "drillbook/witness/left-behind";
 
 interface StaleSurvivor {
   /** Pauses the survivor until it lags far enough. */
   pause(): Promise<void>;
   resume(): Promise<void>;
-  /** Checks whether the survivor lacks a write. `before` tests a new write; `after` tests the write made during the pause. */
+  /** Checks whether the survivor is missing a write: before the fault a new one, afterwards one made during the pause. */
   observe(when: "before" | "after"): Promise<Observation>;
 }
 

@@ -14,7 +14,7 @@ const FAULT_ID = "lose-one-by-one";
 /** How long all members stay down. This leaves time for the symptom probes, which take milliseconds. */
 const DOWN_MS = 1500;
 
-/** Service is measured this long after each kill: time for 50 writes and 5 reads of each kind per member, or a timeout. */
+/** How long service is measured after each kill. This is enough for 50 writes and 5 reads of each kind per member. */
 const MEASURE_FOR_MS = 1000;
 
 const ELECTION_MARGIN_MS = 13_000;

@@ -28,9 +28,9 @@ const FRAME_BYTES = 8;
 const LENGTH_BITS = 56n;
 
 /**
- * Parses a segment's complete records. Each has an 8-byte little-endian frame: the low 56 bits are the length and, if
- * the top bit is set, the next 3 bits are the padding (server/storage/wal/decoder.go, decodeFrameSize). Zeros follow
- * the last record.
+ * Parses the complete records of a WAL segment. Each record starts with 8 little-endian bytes: the low 56 bits are its
+ * length and, if the top bit is set, the next 3 bits are its padding (server/storage/wal/decoder.go, decodeFrameSize).
+ * Zeros follow the last record.
  */
 export function logRecords(segment: Buffer): readonly LogRecord[] {
   const records: LogRecord[] = [];

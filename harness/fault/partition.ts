@@ -104,7 +104,7 @@ interface Connectivity {
   readonly halfOpenFrom: readonly string[];
 }
 
-/** Connecting takes about 1 ms. Stay below the 1 s SYN retransmission timeout (tcp(7)). */
+/** The connect timeout. Connecting takes about 1 ms, and this stays below the 1 s SYN retransmission timeout (tcp(7)). */
 const CONNECT_WITHIN_S = 0.8;
 const READ_TABLE_AFTER_S = 0.3;
 const COMMAND_TIMEOUT_MS = 5000;

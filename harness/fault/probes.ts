@@ -10,7 +10,7 @@ import type { Attempt, ClusterNode } from "../cluster/index.ts";
 import type { Observation, Probe, ProbeContext } from "./define-fault.ts";
 import { waitUntil } from "./steps.ts";
 
-/** After the injection, retries the probe until the symptom appears or time runs out. Before the injection, probes once. */
+/** Runs a probe once before the injection. After the injection, repeats it until the symptom appears or time runs out. */
 export async function eventually(
   { run, when }: ProbeContext,
   withinMs: number,
@@ -36,7 +36,7 @@ export function onEveryNode(probe: (node: ClusterNode, context: ProbeContext) =>
 /** The key that probes write. It is separate from the workload's keys, because a write without quorum may commit later. */
 export const PROBE_KEY = "drillbook/witness/write";
 
-/** A healthy member answers within some milliseconds. */
+/** The timeout for a probe's request. A healthy member answers within milliseconds. */
 export const REPLY_TIMEOUT_MS = 1000;
 
 /** Checks that the member is reachable but does not acknowledge a write. */
@@ -74,7 +74,7 @@ async function processState({ processTag }: ClusterNode): Promise<string | null>
     );
     if (command?.split("\0").includes(processTag) !== true && cgroup?.trimEnd().endsWith(processTag) !== true) continue;
     const stat = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => null);
-    // The parenthesized program name may contain any character.
+    // The state follows the last `)`, since the program name in parentheses may contain any character.
     const state = stat?.slice(stat.lastIndexOf(")") + 2, stat.lastIndexOf(")") + 3) ?? null;
     if (state !== null && state !== "Z") return state;
   }
@@ -108,7 +108,7 @@ export const dataFoldersGone = onEveryNode(async (node) => {
   return { seen: !exists, detail: `/${node.dataDir} ${exists ? "exists" : "is gone"}` };
 });
 
-/** 500 ms was too short for a new container on a loaded host. */
+/** The connect timeout. A new container on a loaded host can need more than 500 ms. */
 const CONNECT_WITHIN_MS = 2000;
 
 /** Whether the port accepts a connection. Null on a timeout or any error other than ECONNREFUSED. */
@@ -137,10 +137,10 @@ export const PORTS_CLOSED = {
   "nobody-listens-for-peers": refusesConnections("peerUrl"),
 };
 
-/** Includes stopped containers and intermediate images (https://docs.docker.com/reference/api/engine). */
+/** Docker API paths that list all containers and all images (https://docs.docker.com/reference/api/engine). */
 const PATHS = { containers: "/containers/json?all=true", images: "/images/json?all=true" } as const;
 
-/** Generous: even a busy Docker engine responds in tens of milliseconds. */
+/** The timeout for a Docker API call. Even a busy engine responds in tens of milliseconds. */
 const LIST_TIMEOUT_MS = 5000;
 
 /**

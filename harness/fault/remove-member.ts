@@ -22,7 +22,7 @@ export function removePausedMember({ target }: { readonly target: SingleTarget }
       await node.machine.signal(node.process, "SIGSTOP", "fault");
       await removeMember(node, memberId, context);
       await node.machine.signal(node.process, "SIGCONT", "fault");
-      // No error on timeout: the symptom probe reports a member that keeps running.
+      // Ignore a timeout here, because a symptom probe reports it if the member keeps running.
       await waitForExit(node, context.run);
     },
     symptoms: {
@@ -40,19 +40,19 @@ export function removePausedMember({ target }: { readonly target: SingleTarget }
   });
 }
 
-/** @throws DrillError `harness` when the node reports no member id. */
+/** Returns the node's member id. @throws DrillError `harness` if the node reports none. */
 export function memberIdOf(node: string, { views }: Pick<FaultContext, "views">): string {
   const memberId = views.find((view) => view.node === node)?.memberId ?? null;
   if (memberId !== null) return memberId;
   throw new DrillError("harness", "fault", `${node} has no member to remove; arm the fault in steady state`);
 }
 
-/** etcd rejects the removal until the remaining members have been connected for 5 s. */
+/** How long to retry the removal. etcd rejects it until the remaining members have been connected for 5 s. */
 const REMOVE_WITHIN_MS = 15_000;
 
 /**
- * Runs `etcdctl member remove` on the workstation, retrying while etcd considers the young cluster unhealthy. etcdctl takes the
- * id in hex.
+ * Runs `etcdctl member remove` on the workstation. Retries while etcd reports the cluster as unhealthy, which it does
+ * for the first seconds after a start.
  * @throws DrillError `environment` on timeout or any other error.
  */
 export async function removeMember(node: ClusterNode, memberId: string, context: FaultContext): Promise<void> {

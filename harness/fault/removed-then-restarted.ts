@@ -37,11 +37,10 @@ interface RemovedAndOthers extends ChosenTargets {
 }
 
 /**
- * Removes one member with etcdctl, as an administrator does, then kills the others (SIGKILL) between two commits of their
- * databases, and starts them again.
+ * Removes one member with etcdctl, then kills the others (SIGKILL) between two backend commits and restarts them.
  *
- * A start replays the log from the last snapshot, so the injection begins right after one and must end before the next. The
- * removal must also have reached the database, since the replay skips the entries that are in it.
+ * At startup, etcd replays the log from the last snapshot. So that the removal is replayed, the injection begins right
+ * after a snapshot and must end before the next one. The removal must also be in the database file by then.
  */
 export function removedThenRestarted({ othersPanic, remove: nodeToRemove }: RemovedThenRestartedOptions): Fault {
   return defineFault<RemovedAndOthers>({
@@ -63,7 +62,7 @@ export function removedThenRestarted({ othersPanic, remove: nodeToRemove }: Remo
       using clients = clientWrites(context);
       const oldSnapshots = await lastSnapshots(others);
       await removeMember(removed, memberId, context);
-      // The member only learns of its removal while the others are running.
+      // Wait for the removed member to exit first. It can only learn of its removal while the others are running.
       if (!(await waitForExit(removed, context.run))) {
         const timeLimit = formatMs(EXIT_TIMEOUT_MS);
         throw failed(`the member of ${nodeToRemove} was removed and has not ended within ${timeLimit}`);
@@ -91,15 +90,15 @@ export function removedThenRestarted({ othersPanic, remove: nodeToRemove }: Remo
 }
 
 /**
- * Snapshots are a few thousand entries apart (`--snapshot-count`). A drill writes a few hundred per second, or 80 with `--rate
- * 50`.
+ * The timeout for the next snapshot. etcd takes one every `--snapshot-count` entries (here a few thousand), and a drill
+ * writes 80 to a few hundred entries per second.
  */
 const SNAPSHOT_TIMEOUT_MS = 120_000;
 const POLL_EVERY_MS = 200;
 
 /**
- * Waits until each of the members has taken one more snapshot of its raft log.
- * @throws DrillError `harness` when one does not: its `--snapshot-count` is too high for this.
+ * Waits until each member has taken another snapshot.
+ * @throws DrillError `harness` on timeout, which means that `--snapshot-count` is too high.
  */
 async function waitForNextSnapshots(nodes: readonly ClusterNode[], { run }: FaultContext): Promise<void> {
   const oldSnapshots = await lastSnapshots(nodes);
@@ -115,17 +114,17 @@ async function lastSnapshots(nodes: readonly ClusterNode[]): Promise<readonly (s
   return folders.map((names) => names.toSorted().findLast((name) => name.endsWith(".snap")));
 }
 
-/** Logged once per start, from 3.5.0 to 3.7.3 (server/embed/etcd.go, StartEtcd). */
+/** etcd 3.5.0 to 3.7.3 logs this message once per start (server/embed/etcd.go, StartEtcd). */
 const STARTUP_MESSAGE = "starting an etcd server";
 /** etcd's panic message, from removePeer in server/etcdserver/api/rafthttp/transport.go. */
 const PANIC = "unexpected removal of unknown remote peer";
 /**
- * Log messages for a replayed removal: peer missing (3.5.0), restored from the snapshot (3.5.21), or not needed (3.6.14,
- * 3.7.3).
+ * What etcd logs when it replays a member removal: a panic in 3.5.0, the second message in 3.5.21, and the third in
+ * 3.6.14 and 3.7.3.
  */
 const REMOVALS: readonly string[] = [PANIC, "removed remote peer", "skipped removing already removed peer"];
 
-/** Replaying the WAL takes a few seconds on a busy host. */
+/** How long to wait for the log messages. Replaying the WAL takes a few seconds on a busy host. */
 const SYMPTOM_TIMEOUT_MS = 6000;
 
 /** Checks that each remaining member logged one of these messages after a restart. */
@@ -148,28 +147,28 @@ const UNFLUSHED_PUTS = 20;
 /** The time limit for all attempts to kill the members between commits. Each attempt takes about 2 s. */
 const KILL_WITHIN_MS = 60_000;
 
-/** With its peers paused, a member applies its backlog in milliseconds and commits the backend within 100 ms. */
+/** How long a member runs alone in order to commit. It applies its backlog in milliseconds and commits within 100 ms. */
 const COMMITS_WITHIN_MS = 130;
 /** A member counts as idle if it commits nothing for this long. The wait is short, since clients time out after 1 s. */
 const QUIET_MS = 50;
-/** If a member is paused for this long, its next backend commit comes 100 ms after it resumes. */
+/** The minimum pause. After a pause this long, a member's next backend commit comes a full 100 ms after it resumes. */
 const NEXT_COMMIT_MS = 110;
 /** How long to wait after SIGSTOP, because a disk write in progress still completes. */
 const SETTLES_WITHIN_MS = 20;
 
-/** A short wait is enough, because requests that queued up during the pause complete as soon as the members resume. */
+/** How long to wait for the puts. Requests that queued up during the pause complete as soon as the members resume. */
 const PUTS_WITHIN_MS = 1000;
 const COUNT_PUTS_EVERY_MS = 5;
 
 const TIMEOUT_MS = 500;
-/** The workload does not use this key. */
+/** The key that this fault writes. The workload does not use it. */
 const KEY = "drillbook/fault/between-commits";
 
 export interface KillContext extends ClusterRun {
   readonly clients: ClientWrites;
 }
 
-/** A member with a fully committed backend, and the database file's mtime. */
+/** A member that has committed all its writes to the database file, with the file's mtime at that point. */
 interface FlushedMember {
   readonly member: ClusterNode;
   readonly revision: bigint;
@@ -177,10 +176,10 @@ interface FlushedMember {
 }
 
 /**
- * Kills members between two backend commits, so that some acknowledged writes are in the WAL but in no database file. On a busy
- * host a random instant would not guarantee that. Each member first commits alone, while idle: in 3.5.0 to 3.5.2 a commit
- * during a write can store the index without the data (etcd-io/etcd#13766), which is a different disaster.
- * Each attempt pauses them for about 0.5 s.
+ * Kills the members between two backend commits, so that some acknowledged writes are in the WAL but in no database
+ * file. A random instant would not guarantee that on a busy host. First, each member commits while the others are
+ * paused. This avoids a different bug in 3.5.0 to 3.5.2, where a commit during a write can store the index without the
+ * data (etcd-io/etcd#13766).
  * @throws DrillError `environment` on timeout.
  */
 export async function killBetweenCommits(members: readonly ClusterNode[], options: KillContext): Promise<void> {
@@ -245,7 +244,7 @@ async function awaitUnflushedPuts(
   return waitUntil(run, PUTS_WITHIN_MS, () => clients.putsAfter(maxRevision) >= UNFLUSHED_PUTS, COUNT_PUTS_EVERY_MS);
 }
 
-/** Writes take tens of milliseconds at most, unless there is a backlog. */
+/** A write that is slower than this indicates a backlog. Normal writes take tens of milliseconds at most. */
 const FAST_WRITE_MS = 200;
 const REQUIRED_STREAK = 5;
 const DRAIN_WITHIN_MS = 30_000;
@@ -276,15 +275,15 @@ async function drainBacklog(members: readonly ClusterNode[], { cluster, run }: C
 }
 
 /**
- * The database's mtime. etcd commits every 100 ms (`batchInterval` in server/storage/backend/backend.go; up to 3.5
- * server/mvcc/backend).
+ * Returns the database file's mtime, which changes with each backend commit (every 100 ms, see `batchInterval` in
+ * server/storage/backend/backend.go).
  */
 async function dbMtimeNs(node: ClusterNode): Promise<bigint> {
   const { mtimeNs } = await stat(databaseOf(node), { bigint: true });
   return mtimeNs;
 }
 
-/** Reading a few megabytes takes a second on a busy host. */
+/** The timeout for reading the database's revision, which takes about a second on a busy host. */
 const READ_WITHIN_MS = 30_000;
 
 /**

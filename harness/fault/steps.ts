@@ -27,7 +27,7 @@ export async function waitUntil(
 /** SIGKILL, or a graceful stop by SIGTERM. */
 export type StopMode = "killed" | "stopped";
 
-/** On a graceful stop, a dqlite member hands over its role and may look for a leader for a minute (go-dqlite app/app.go). */
+/** The stop timeout. On SIGTERM, a dqlite member may look for a leader for a minute (go-dqlite app/app.go). */
 const STOP_TIMEOUT_MS = 75_000;
 
 /**
@@ -66,7 +66,7 @@ export async function startAll(nodes: readonly ClusterNode[]): Promise<void> {
   );
 }
 
-/** A corrupt member exits within 1 s, a removed one at its next election (1 to 2 s). A busy host takes many times longer. */
+/** How long to wait for a corrupt or removed member to exit. That takes 1 to 2 s, but much longer on a busy host. */
 export const EXIT_TIMEOUT_MS = 15_000;
 
 /** Waits for the member's process to exit. It polls, so that an interrupt can end the wait. @returns false on timeout. */

@@ -23,7 +23,7 @@ export interface ChosenTargets {
   readonly nodes: readonly ClusterNode[];
   /** How the nodes were chosen, for the ledger. */
   readonly chosen: string;
-  /** Set if the choice depended on leadership, which is checked again before the injection. */
+  /** Set if the target was chosen as leader or follower. That role is checked again just before the injection. */
   readonly role?: { readonly node: ClusterNode; readonly selector: "leader" | "a-follower" } | undefined;
 }
 
@@ -75,7 +75,7 @@ export function chooseTargets(targets: Targets, { cluster: { nodes }, run, views
   return hasRole ? { ...selection, role: { node, selector: targets } } : selection;
 }
 
-/** @throws DrillError `harness` unless exactly one node matches. */
+/** Resolves a selector to a single node. @throws DrillError `harness` unless exactly one node matches. */
 export function chooseTarget(target: SingleTarget, context: TargetContext): ChosenTarget {
   const selection = chooseTargets(target, context);
   const [node] = selection.nodes;
@@ -95,7 +95,7 @@ export async function viewsOf(
   return Promise.all(nodes.map(async ({ name }) => cluster.view(name, { timeoutMs: VIEW_TIMEOUT_MS, ...options })));
 }
 
-/** @throws DrillError `environment` when the leader has changed since the targets were chosen. */
+/** Checks that the target is still the leader, or still a follower. @throws DrillError `environment` if not. */
 export async function assertRoleUnchanged({ role }: ChosenTargets, { cluster }: FaultContext): Promise<void> {
   if (role === undefined) return;
   const { node, selector } = role;
@@ -111,8 +111,8 @@ export function claimsLeadership({ answered, leaderId, memberId }: MemberView): 
 }
 
 /**
- * Elections and step-downs finish within two election timeouts.
- * @param marginMs margin for a slow host.
+ * Returns how long an election or a leader's step-down may take: two election timeouts, plus `marginMs` for a slow
+ * host.
  */
 export function electedWithinMs({ electionTimeoutMs = 1000 }: FaultContext, marginMs: number): number {
   return 2 * electionTimeoutMs + marginMs;

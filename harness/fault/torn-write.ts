@@ -42,7 +42,7 @@ async function lastRecord(node: ClusterNode): Promise<{ path: string; data: Buff
 
 async function appendHalfRecord(node: ClusterNode): Promise<void> {
   const { endByte, path } = await lastRecord(node);
-  // A frame is 8-byte aligned and starts with its length.
+  // A WAL record starts with its length. Declare twice the length that is written, so that half is missing.
   const halfRecord = Buffer.alloc(2 * SECTOR_BYTES, "x");
   halfRecord.writeBigUInt64LE(BigInt(2 * halfRecord.length));
   await using file = await open(path, "r+");

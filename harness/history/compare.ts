@@ -15,13 +15,13 @@ interface Run {
 /** One run of each runbook version, with the same fault and seed. */
 export type Pair = Readonly<Record<"base" | "head", Run>>;
 
-/** In order of precedence: the first verdict that any metric gets wins. */
+/** The possible verdicts, in order of precedence. The overall verdict is the first of these that any metric has. */
 const VERDICTS = ["worse", "inconclusive", "better", "no difference"] as const;
 type Verdict = (typeof VERDICTS)[number];
 
 /** A difference counts only if its whole confidence interval exceeds this fraction of the baseline. */
 const TOLERANCE = 0.05;
-/** A difference of this fraction is too large to dismiss, even if it is not significant. */
+/** If a difference of this fraction of the baseline cannot be ruled out, the comparison is inconclusive. */
 const INCONCLUSIVE_THRESHOLD = 0.25;
 
 interface Difference {

@@ -7,7 +7,7 @@ import { ALARM, dayOf, type HistoryRecord, type Trend } from "./history.ts";
 
 const METHOD_NOTE = `Changes: the last ${ALARM.recentNights} nights are tested against the ${ALARM.recentNights} to ${ALARM.baselineNights} before, with at most 1 false alarm in ${count(1 / ALARM.falseAlarms)} nights per drill.`;
 
-/** Three months of nightly runs, to keep the page small. */
+/** How many runs the page shows per drill: three months of nightly runs. */
 const RUNS_SHOWN = 90;
 
 function nameOf({ drillId, runbook, substrate, version }: HistoryRecord): string {
@@ -111,7 +111,7 @@ const METRICS: Readonly<Record<string, readonly [help: string, samples: (trend: 
   ],
 };
 
-/** Renders Prometheus metrics. Omits a trend that ended over a week before its drill's latest run, so its alerts clear. */
+/** Renders Prometheus metrics. Omits a trend that ended a week before its drill's latest run, so that its alerts clear. */
 export function renderMetrics(trends: readonly Trend[]): string {
   const isRetired = ({ drillId, startedAt }: HistoryRecord): boolean =>
     trends.some(

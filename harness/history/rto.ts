@@ -1,4 +1,4 @@
-/** Decides whether a share of all recoveries meets an objective, with an exact binomial test. */
+/** Uses an exact binomial test to decide whether a given percentage of recoveries meets a recovery time objective. */
 import { h } from "hastscript";
 import { formatMs } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
@@ -17,7 +17,7 @@ interface Claim {
 
 interface Decision {
   readonly outcome: "passed" | "failed" | "inconclusive";
-  /** Whether more runs would change nothing. */
+  /** True if further runs cannot change the decision. */
   readonly isFinal: boolean;
   readonly statement: string;
   readonly facts: readonly (readonly [string, string])[];
@@ -36,9 +36,9 @@ function recoveryMs({ assumedReactionMs, findings, measurements: { recoveryTimeM
   return hasFailed ? Infinity : (recoveryTimeMs.high ?? Infinity) + (assumedReactionMs ?? 0);
 }
 
-/** Tests the objective. Invalid runs are repeated, but slow ones count against a pass, so repeats cannot hide a miss. */
+/** Tests the objective. An inconclusive run is repeated but, if it was too slow, also counts against a pass. */
 export function decideRto(results: readonly DrillResult[], { objectiveMs, percentile, runs }: Claim): Decision {
-  // A step that hit its own, shorter timeout might have met the objective.
+  // A step that timed out before the objective was reached might still have finished within the objective.
   const isCutShort = ({ runbook }: DrillResult): boolean =>
     runbook?.steps.some(
       ({ endMs, startMs, status }) => status === "timed-out" && (endMs ?? 0) - (startMs ?? 0) < objectiveMs,

@@ -1,4 +1,4 @@
-/** Exact, distribution-free methods. Elections and retries make recovery times multimodal, so a normal model would understate errors. */
+/** Statistics that assume no particular distribution, because elections and retries make recovery times far from normal. */
 
 /** The error rate of every interval and decision: 95 % confidence. */
 export const ALPHA = 0.05;
@@ -11,7 +11,7 @@ export interface Estimate {
   readonly high: number;
 }
 
-/** The chance of at most `hits` in `trials`, each with the chance `p`. */
+/** Returns the probability of at most `hits` successes in `trials` trials with success probability `p`. */
 export function binomialCdf(hits: number, trials: number, p: number): number {
   let sum = 0;
   // Compute the terms as logarithms, because the first ones underflow at about a thousand trials.

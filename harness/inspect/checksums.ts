@@ -1,6 +1,6 @@
 /**
- * dqlite: CRC-32 with the polynomial 0x04c11db7, the highest bit first, beginning with 0 and ending without inversion
- * (canonical/raft src/byte.c, byteCrc32; the table is that of libiberty's crc32.c). It is not the CRC-32 of zip.
+ * dqlite's CRC-32: polynomial 0x04c11db7, most significant bit first, initial value 0 and no final inversion
+ * (canonical/raft src/byte.c, byteCrc32). This differs from the CRC-32 that zip uses.
  */
 export function crc32HighestBitFirst(bytes: Uint8Array, initialCrc = 0): number {
   let crc = initialCrc;
@@ -15,7 +15,7 @@ export function crc32c(bytes: Uint8Array, initialCrc = 0): number {
   return ~crc >>> 0;
 }
 
-/** bbolt: 64-bit FNV-1a over the meta page (bbolt internal/common/meta.go, Sum64; offsets of the hash: draft-eastlake-fnv). */
+/** The 64-bit FNV-1a hash, which bbolt uses for its meta page (bbolt internal/common/meta.go, Sum64). */
 export function fnv1a64(bytes: Uint8Array): bigint {
   let hash = 0xcbf29ce484222325n;
   for (const byte of bytes) hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n);

@@ -82,7 +82,7 @@ function* obstaclesOf(stores: readonly StoreReport[]): Generator<string> {
     const names = `${a.folder} and ${b.folder}`;
     const ids = [a, b].map(({ identity }) => identity.clusterId?.toString(16)).join(" and ");
     if (clusterIdsDiffer(a, b)) yield `${names} belong to two clusters (${ids}), so their logs cannot be compared`;
-    // dqlite has no cluster id; a shared entry or member suggests one cluster.
+    // dqlite has no cluster id. Assume that two stores belong to one cluster if they share a log entry or a member.
     const shareMember = a.servers.some((x) => b.servers.some((y) => x.id === y.id && x.address === y.address));
     if (a.store === "dqlite" && a.last && b.last && !shareMember && matchIndex(a, b) === 0n)
       yield `${names} share no entry and no member: they may belong to two clusters`;
@@ -100,7 +100,7 @@ function clusterIdsDiffer({ identity: a }: StoreReport, { identity: b }: StoreRe
 interface SameName {
   readonly file: string;
   readonly folders: readonly [string, string];
-  /** Whether the raft entries differ, and not just their batching. Null if a file is unreadable or has no entries. */
+  /** Whether the files hold different raft entries, as opposed to the same entries in other batches. Null if unknown. */
   readonly entriesDiffer: boolean | null;
 }
 
@@ -157,7 +157,7 @@ function contradictionOf(a: StoreReport, b: StoreReport): string | null {
 export interface Loss {
   readonly atMost: bigint;
   readonly atLeast: bigint;
-  /** The part of `atLeast` that is known to be committed. */
+  /** How many of the `atLeast` entries are known to be committed. */
   readonly knownCommitted: bigint;
   readonly fromIndex: bigint | null;
   readonly toIndex: bigint | null;
@@ -187,7 +187,7 @@ function lossOf(chosenStore: StoreReport, other: StoreReport, otherEnd: Position
 function lastCommonIndex(chosenStore: StoreReport, other: StoreReport): readonly [index: bigint, because: string] {
   const match = matchIndex(chosenStore, other);
   const stalerStore = chosenStore.last === null || isAhead(chosenStore.last, other.last) ? other : chosenStore;
-  // A forced reconfiguration bypasses the election, so the fresher store may then lack committed entries.
+  // That guarantee rests on elections, so it does not hold if either store's membership was changed by force.
   const isElected = chosenStore.reconfiguredAt === null && other.reconfiguredAt === null;
   const commitIndex = isElected ? min(stalerStore.committedAtLeast ?? 0n, stalerStore.last?.index ?? 0n) : 0n;
   if (commitIndex > match) return [commitIndex, `entry ${commitIndex} was committed, and the logs share no later one`];

@@ -11,7 +11,7 @@ export interface FolderView {
   readonly path: string;
   /** All regular files in the folder and its subfolders, sorted by name. */
   readonly files: readonly ViewedFile[];
-  /** Returns fewer bytes at the end of the file. Throws system errors such as `EIO`. */
+  /** Reads a byte range, or less if the file ends first. Throws system errors such as `EIO`. */
   read(name: string, fromByte: number, lengthBytes: number): Buffer;
 }
 

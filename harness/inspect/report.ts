@@ -7,7 +7,7 @@ export interface Position {
   readonly index: bigint;
 }
 
-/** `damage` is proven. `cannot-tell` can come from damage or from an ordinary crash. `note` is harmless. */
+/** `damage`: certainly corrupt. `cannot-tell`: either corruption or an ordinary crash. `note`: harmless. */
 export type FindingKind = "damage" | "cannot-tell" | "note";
 
 export interface Finding {

@@ -16,21 +16,21 @@ import { readBacks, type MemberReadBack } from "./read-backs.ts";
 import { objectionsToRollback, pointOf, type Point } from "./recovery-point.ts";
 import type { WriteAccount } from "./result.ts";
 
-/** What happened to all writes. Covers each fully read member, even if other members could not be read. */
+/** What happened to each write, according to all members whose keys could be read completely. */
 export interface Account extends Omit<Examination, "lost"> {
   readonly totals: WriteAccount;
   readonly histories: Histories;
   readonly lost: readonly LostWrite[];
   readonly readFaults: readonly ReadFault[];
-  /** Unanswered writes that may have been applied after the first read-back. */
+  /** Writes that got no reply and may have been applied after the keys were first read back. */
   readonly late: ReadonlySet<WriteEntry>;
-  /** Rules that the workload itself broke. If there are any, losses are not counted and no data check fails. */
+  /** Rules that the workload itself broke, which means a harness bug. If there are any, no data check can fail. */
   readonly violations: readonly string[];
   readonly complete: boolean;
-  /** Why read-backs are incomplete. */
+  /** The reasons why some members' keys could not be read completely. */
   readonly gaps: readonly Gap[];
   readonly readBacks: readonly MemberReadBack[];
-  /** Null if the revision is unknown; undefined if the drill recorded no recovery point. */
+  /** The revision up to which writes must survive. Null if unknown; undefined if the drill recorded none. */
   readonly recoveryPointRevision: string | null | undefined;
 }
 
@@ -125,7 +125,7 @@ function gapsOfReadBacks(ledger: Ledger, members: readonly MemberReadBack[]): re
   return requiredReadBacks.length > 0 ? requiredReadBacks.flatMap(({ gap }) => gap ?? []) : ["unexplained"];
 }
 
-/** A write that is answered after the first marker may legitimately be missing from the read-back. */
+/** Lists writes that were answered after the final marker write. The read-back may legitimately lack them. */
 function writesAfterTheMarker(ledger: Ledger): readonly string[] {
   const markerMs = entriesOf(ledger, "marker")[0]?.atMs ?? Infinity;
   return entriesOf(ledger, "operation")
@@ -151,7 +151,7 @@ export interface ReadFault {
 
 function faultOf(read: OperationEntry, rules: Rules, isLostByDesign: (write: WriteEntry) => boolean): ReadFault | null {
   const { key, valueHash } = read;
-  // Treat a write that overlaps the read as unanswered. Equal timestamps count as overlap, to avoid false failures.
+  // A write that overlaps the read may or may not be visible, so treat it as unanswered. Equal times count as overlap.
   const writes = (rules.histories.byKey.get(key)?.writes ?? [])
     .filter((write) => write.sentAtMs <= read.atMs)
     .map((write): WriteEntry =>

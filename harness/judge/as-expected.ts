@@ -1,4 +1,4 @@
-/** Compares a run with its expected failure. The run's own outcome does not change. */
+/** Checks whether a run that is expected to fail has failed in the expected way. */
 import { worstOutcome, type Outcome } from "../core/index.ts";
 import type { ExpectedPlan, StepEntry } from "../ledger/index.ts";
 import { CHECKS } from "./checks/index.ts";
@@ -6,7 +6,7 @@ import type { Gap } from "./gaps.ts";
 import type { ExpectedResult, Finding } from "./result.ts";
 import { couldNotRun, type Stop } from "./evidence.ts";
 
-/** A problem outside the checks that downgrades the outcome. */
+/** A problem that no check covers, such as a harness error, and the outcome that it causes. */
 export interface Reason {
   readonly outcome: Outcome;
   readonly text: string;
@@ -15,14 +15,14 @@ export interface Reason {
 export interface JudgedRun {
   readonly findings: readonly Finding[];
   readonly gapsOf: (finding: Finding) => readonly Gap[];
-  /** Problems outside the checks. With any such problem, the run cannot count as having failed as expected. */
+  /** Problems that no check covers. If there are any, the run does not count as having failed as expected. */
   readonly reasons: readonly Reason[];
   readonly stop: Stop;
 }
 
 /**
- * Returns null if the drill is expected to pass. In the result, `asExpected: null` means undecided: an inconclusive
- * check or an unknown stopping step could hide another failure.
+ * Compares a run's failed checks with those that the drill expects to fail. Returns null if the drill should pass. The
+ * result's `asExpected` is null if missing evidence could hide an unexpected failure.
  */
 export function asExpected(
   expected: ExpectedPlan,
@@ -67,7 +67,7 @@ export function asExpected(
       .map((id) => `${id} is expected to fail, and was not judged.`),
   ];
   const didStopEarly = failures.some(({ checkId }) => checkId === "every-step-ran");
-  // A runbook that stops early without `stopsAt` is already listed as an unexpected failure.
+  // If the drill names the steps at which the runbook may stop, check that it stopped at one of them.
   if (isRunValid && didStopEarly && expected.stopsAt !== null) {
     const expectedStop = `and the scenario says that it stops at ${expected.stopsAt.join(" or ")}.`;
     if (!stop.known) uncertainties.unshift(stop.because);

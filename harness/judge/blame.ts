@@ -6,8 +6,8 @@ import type { Evidence } from "./evidence.ts";
 import type { FaultProof } from "./result.ts";
 
 /**
- * Limit for the mean run-queue wait in any second. Measured on two cores: up to 3 ms under load that did not slow the
- * drill; 8 to 35 ms when only one write in 25 was answered in time.
+ * The host counts as overloaded if members wait longer than this for a CPU, on average over any second. Measured on two
+ * cores: up to 3 ms under harmless load, and 8 to 35 ms when most writes timed out.
  */
 export const MAX_CPU_WAIT_MS = 5;
 
@@ -68,8 +68,8 @@ export function faultProof(evidence: Evidence): FaultProof {
 }
 
 /**
- * An "after" observation must end before the runbook starts and before the fault heals, since both change the symptoms.
- * The last usable observation counts.
+ * Decides whether the probes confirm the fault, using the last observation of each symptom. An observation counts only
+ * if it ended before the runbook started and before the fault was lifted, since both change the symptoms.
  */
 export function proveFault({ all, timeline }: Evidence, symptoms: readonly string[]): ProvenFault {
   const { injectedAtMs, runbookStartedAtMs } = timeline;

@@ -8,7 +8,7 @@ import type { Finding } from "./result.ts";
 export type Judged = Omit<Finding, "checkId"> & {
   /** The kinds of missing data that made the check inconclusive, if known. */
   readonly gaps?: readonly Gap[];
-  /** CPU starvation in this span makes the failure inconclusive. */
+  /** The period in which the failure occurred. If the host was overloaded then, the result becomes inconclusive. */
   readonly during?: Span;
   /** Set if the failure counts even on an overloaded host or after a failed precondition. */
   readonly isProven?: true;
@@ -22,11 +22,11 @@ export interface Others {
   apply(plan: CheckPlan, evidence: Evidence): Judged;
 }
 
-/** `none` is a normal run. `harm` checks the runbook's effect on a healthy cluster. */
+/** The kinds of run. `none` is a normal run, and `harm` is a run of the runbook on a healthy cluster. */
 export type RunKind = ControlPlan["kind"] | "harm";
 
 export const EVERY_RUN: readonly RunKind[] = ["none", "no-fault", "no-recovery", "restart-only", "recovery-only"];
-/** Runs that end with a check of the cluster and its data. */
+/** The kinds of run that end by checking the cluster and its data. */
 export const FULL_RUNS: readonly RunKind[] = ["none", "no-fault", "harm"];
 
 /** The drill's settings that checks depend on. */
@@ -61,17 +61,17 @@ export interface Check<K extends CheckId = CheckId> {
   readonly source: string;
   /** The kinds of run that the check applies to. Default: normal runs only, no control runs. */
   readonly judges?: readonly RunKind[];
-  /** Returns null if the check does not apply. Default: always applies, without parameters. */
+  /** Returns the check's parameters for a drill, or null if the check does not apply. Default: always applies. */
   parameters?(settings: DrillSpec, checksOf: (runKind: RunKind) => readonly CheckPlan[]): Omit<PlanOf<K>, "id"> | null;
   /** The check is skipped if the store lacks this feature. */
   readonly needs?: StoreFeature;
-  /** The kinds of missing data in other checks that a failure of this check explains. */
+  /** If this check fails, other checks are expected to lack data for these reasons. */
   readonly explains?: readonly Gap[];
   /** Checks that fail as a consequence of this check. Reports show them nested below their cause. */
   readonly causes?: readonly CheckId[];
-  /** The check sees only acknowledged writes, so a pass does not rule out harm while any write is unanswered. */
+  /** Set if the check looks only at acknowledged writes, so that it can miss harm to writes that got no reply. */
   readonly needsReplies?: true;
-  /** Must return inconclusive when data is missing. */
+  /** Evaluates the check. It must return `inconclusive`, and not pass, when data is missing. */
   judge(evidence: Evidence, plan: PlanOf<K>, others: Others): Judged;
 }
 
@@ -81,12 +81,12 @@ export function passed(summary: string, details: readonly string[] = [], during?
   return makeResult("passed", summary, details, during);
 }
 
-/** A failure that blame.ts can downgrade. Pass `during` if a slow host could have caused it. */
+/** A failure. It becomes inconclusive if a precondition failed, or if the host was overloaded in the span `during`. */
 export function failed(summary: string, details: readonly string[] = [], during?: Span): Judged {
   return makeResult("failed", summary, details, during);
 }
 
-/** A failure that is never downgraded, because stored data or program output proves it. */
+/** A failure that counts even on an overloaded host, because stored data or program output proves it. */
 export function proven(summary: string, details: readonly string[] = []): Judged {
   return { ...makeResult("failed", summary, details), isProven: true };
 }

@@ -65,7 +65,7 @@ export const evidenceOf = memoize((ledger: Ledger): Evidence => {
   };
 });
 
-/** The first failed recovery step, null if all succeeded, or why that is unknown. */
+/** Where the runbook stopped: at its first failed step, or nowhere (`at: null`), or the reason why that is unknown. */
 export type Stop =
   | { readonly known: true; readonly at: StepEntry | null }
   | { readonly known: false; readonly because: string };
@@ -117,7 +117,7 @@ export function printable(name: string): string {
   return /^[\x21-\x7e]+$/.test(name) ? name : escapeNonAscii(JSON.stringify(name));
 }
 
-/** JSON.stringify does not escape C1 controls or bidi overrides. */
+/** Escapes all non-ASCII characters, since JSON.stringify lets C1 controls and bidi overrides through. */
 function escapeNonAscii(text: string): string {
   return text.replace(/[^\x20-\x7e]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }

@@ -23,7 +23,7 @@ export interface Anomaly {
    */
   readonly kind: "resurrected" | "phantom" | "ambiguous" | "refused" | "duplicated";
   readonly key: string;
-  /** E.g. `n2 after-convergence holds an old value`. */
+  /** The description, e.g. `n2 after-convergence holds an old value`. */
   readonly text: string;
 }
 
@@ -34,17 +34,17 @@ export interface Examination {
   readonly unknownLost: Set<WriteEntry>;
   readonly anomalies: Anomaly[];
   readonly torn: (TornTransaction & { readonly on: string })[];
-  /** Whether a duplicate would be detectable on any key. */
+  /** Whether at least one key has the revision or version needed to detect a write that was applied twice. */
   showsDuplicates: boolean;
 }
 
 export interface Rules {
   readonly histories: Histories;
-  /** Whether the write may get a new revision: it precedes a runbook that is allowed to reset revisions. */
+  /** Whether the write may have a new revision now, because it came before a runbook that may reset revisions. */
   readonly isExempt: (write: WriteEntry) => boolean;
   readonly isAfterPoint: (write: WriteEntry) => boolean;
   readonly late: ReadonlySet<WriteEntry>;
-  /** Infinity if the runbook never started. */
+  /** When the runbook started, or Infinity if it never did. */
   readonly runbookBeganAtMs: number;
 }
 
@@ -85,7 +85,7 @@ function explainAll(keys: Keys, rules: Rules, disprovedDeletes: readonly WriteEn
   const duplicates = new Map<string, string>();
   let showsDuplicates = false;
   let unexplainedKeys = keys.size;
-  // A store that rolled back too far also lacks all later writes up to the runbook's start.
+  // When the newest write that survived from before the runbook was sent.
   let keptUntilMs = 0;
   for (const [key, history] of histories.byKey) {
     const storedKey = keys.get(key) ?? null;
@@ -106,15 +106,15 @@ function explainAll(keys: Keys, rules: Rules, disprovedDeletes: readonly WriteEn
   const mayBeLost = (write: WriteEntry): boolean =>
     isAfterPoint(write) || (write.atMs > keptUntilMs && write.atMs < runbookBeganAtMs);
   const historyOf = (key: string): KeyHistory => histories.byKey.get(key) ?? { key, writes: [] };
-  // An overwritten write is neither present nor missing.
+  // A write that was later overwritten counts as neither present nor missing.
   const isPresent = (write: WriteEntry): boolean => isApplied(write, keys, histories, mayBeLost);
   const isMissing = (write: WriteEntry, ignoredWrites?: ReadonlySet<WriteEntry>): boolean => {
     const history = historyOf(write.key);
     return explainKey(history, keys.get(write.key) ?? null, ignoredWrites).index < history.writes.indexOf(write);
   };
 
-  // If part of a transaction is missing and none is present, its deletes cannot explain a missing key.
-  // Repeat, because one missing transaction can prove another one missing.
+  // If a transaction was lost, its deletes never happened, so the keys that they deleted must still exist. Repeat the
+  // analysis without those deletes, because that can reveal more lost transactions.
   for (let newVerdicts = verdicts; newVerdicts.size > 0;) {
     const deletes = affectedTransactions(newVerdicts.values(), histories)
       .filter(({ parts }) => !parts.some((part) => !ignoredDeletes.has(part) && isPresent(part)))
@@ -139,8 +139,8 @@ function explainAll(keys: Keys, rules: Rules, disprovedDeletes: readonly WriteEn
 }
 
 /**
- * Detects a put that was applied twice. Compares the key's version with all puts sent, including refused puts and those
- * before a delete, since any put may have been applied and the delete may be lost.
+ * Detects a put that was applied twice, by comparing the key's version with the number of puts sent. To avoid false
+ * alarms, it also counts refused puts and puts before a delete.
  */
 export function duplicateOf(
   { writes }: KeyHistory,
@@ -179,7 +179,7 @@ function canDetectDuplicate(
 interface TornTransaction {
   readonly id: number;
   readonly present: readonly WriteEntry[];
-  /** Empty if all writes are present, but at different revisions. */
+  /** The transaction's missing writes. Empty if all writes are present but have different revisions. */
   readonly missing: readonly WriteEntry[];
 }
 
@@ -191,7 +191,7 @@ function affectedTransactions(verdicts: Iterable<KeyVerdict>, { transactions }: 
     .filter(({ parts }) => parts.length > 1 && parts[0]?.outcome !== "refused");
 }
 
-/** The deletes that cannot explain why a key vanished between the two read-backs, because they finished earlier. */
+/** Lists the deletes that finished before the first read-back, and so cannot explain why a key vanished after it. */
 function deletesBeforeFirstPass(firstRead: Keys, secondRead: Keys, { histories, late }: Rules): readonly WriteEntry[] {
   return [...firstRead.keys()]
     .flatMap((key) => (secondRead.has(key) ? [] : (histories.byKey.get(key)?.writes ?? [])))

@@ -1,4 +1,4 @@
-/** Why a check lacks data. as-expected.ts decides whether an expected failure explains the gap. */
+/** The reasons why a check can lack data. An expected failure may account for some of them (see as-expected.ts). */
 import { entriesOf, type Ledger, type ReadBackPass } from "../ledger/index.ts";
 import type { Span } from "../measure/index.ts";
 
@@ -24,7 +24,7 @@ export function gapOfRestart(ledger: Ledger): Gap {
   return result === "not-steady" || result === "failed" ? "restart-not-survived" : "unexplained";
 }
 
-/** Explains why a whole read-back is missing. Before the rolling restart, only the harness can be the cause. */
+/** Returns why a whole read-back is missing. If the first one is missing, only the harness can be the cause. */
 export function gapOfPass(ledger: Ledger, pass: ReadBackPass): Gap {
   return pass === "after-restart" ? gapOfRestart(ledger) : "unexplained";
 }
@@ -35,7 +35,7 @@ export function gapOfMember(ledger: Ledger, pass: ReadBackPass, isUnhealthy: boo
   return restartGap === "restart-not-survived" && !isUnhealthy ? "unexplained" : restartGap;
 }
 
-/** True if the span has usable probes through the node and none succeeded. */
+/** Whether the node failed all its write probes in this period. False if there are no usable probes. */
 export function ackedNoWrite(ledger: Ledger, node: string, { fromMs, untilMs }: Span): boolean {
   const { periodMs, timeoutMs } = ledger.header.plan.serviceProbe;
   const probes = entriesOf(ledger, "service-probe").filter(

@@ -114,7 +114,7 @@ function reasonsAgainstPass(evidence: Evidence, outcomes: readonly Outcome[]): r
   return reasons;
 }
 
-/** The worst lag of both event loops during the recovery; null if it was not measured. */
+/** The longest event-loop lag of the harness's two threads during the recovery, or null if it was not measured. */
 function longestLagMs({ all, timeline }: Evidence): number | null {
   const span = { fromMs: timeline.injectedAtMs ?? Infinity, untilMs: timeline.steadyAgainSinceMs ?? Infinity };
   const lags = (["drill", "probes"] as const).flatMap((loop) => loopLag(all("loop-lag"), loop, span).maxMs ?? []);

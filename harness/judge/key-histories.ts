@@ -38,7 +38,7 @@ export function keyHistories(entries: readonly LedgerEntry[]): Histories {
   return { byKey, writes, transactions, violations };
 }
 
-/** Only a harness bug can make the entries of one transaction differ. */
+/** Whether all writes of a transaction have the same recorded reply. If not, the harness has a bug. */
 function isSameReply([firstWrite, ...otherWrites]: readonly WriteEntry[]): boolean {
   const replyFields = ["client", "sentAtMs", "atMs", "outcome", "revision"] as const;
   return otherWrites.every((write) => replyFields.every((field) => write[field] === firstWrite?.[field]));
@@ -73,8 +73,8 @@ export function missingOperations(ledger: Ledger): readonly string[] {
 }
 
 /**
- * Unanswered writes that a running process could still apply after the workload stopped. A node without process entries
- * counts as running.
+ * Finds the writes that got no reply and that a member could still have applied after the workload stopped. A node
+ * without recorded process events is assumed to be running.
  */
 export function lateWrites(ledger: Ledger, writes: readonly WriteEntry[]): ReadonlySet<WriteEntry> {
   const stoppedMs = ledger.entries.find((entry) => entry.kind === "workload-stopped" || entry.kind === "marker")?.atMs;
@@ -97,9 +97,9 @@ export function lateWrites(ledger: Ledger, writes: readonly WriteEntry[]): Reado
 }
 
 export interface KeyVerdict {
-  /** Index of the write that explains the stored state; -1 means before the first write. */
+  /** The index of the write that produced the stored state, or -1 if the key is as it was before the first write. */
   readonly index: number;
-  /** Acknowledged writes after `index`. */
+  /** The acknowledged writes after `index`, which are therefore lost. */
   readonly lost: readonly WriteEntry[];
   /** The member holds a value that a later acknowledged write had replaced or deleted. */
   readonly resurrected: boolean;
@@ -114,8 +114,8 @@ export interface KeyVerdict {
 }
 
 /**
- * Finds the latest write that is consistent with the stored value, so that the reported loss is minimal. `storedKey` is
- * null for a missing key. `ignoredDeletes` are known not to be the reason why a key is missing.
+ * Finds the latest write that matches the key's stored value, so that as few writes as possible count as lost.
+ * `storedKey` is null for a missing key. `ignoredDeletes` are deletes that are known not to have removed the key.
  */
 export function explainKey(
   history: KeyHistory,
@@ -154,7 +154,7 @@ export function explainKey(
   };
 }
 
-/** True if the verdict only says that all acknowledged writes are present. */
+/** Whether the key has nothing to report: no lost, unexpected or unanswered write. */
 export function isPlain({ lost, phantom, visibleRefusal, rewritten, unknown }: KeyVerdict): boolean {
   return lost.length === 0 && !phantom && visibleRefusal === null && rewritten === null && unknown === null;
 }

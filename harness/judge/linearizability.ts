@@ -11,7 +11,7 @@ export type Linearizability = "linearizable" | "not-linearizable" | "undecided";
 
 /** The search limit. A key with one writer needs far fewer steps; reaching the limit takes under 0.1 s. */
 const MAX_STEPS = 20_000;
-/** Unanswered operations must fit in a bit mask. */
+/** The limit on operations without a reply, because the search tracks them in a bit mask. */
 const MAX_UNANSWERED_OPS = 30;
 
 /** The current value of each key. A key has no entry while its value is unknown. */
@@ -109,7 +109,7 @@ function withOperation(order: PartialOrder, index: number): PartialOrder {
 /** Returns the next state, or null if the operation cannot come here. */
 function stateAfter(state: State, { act }: RegisterOperation, writtenValues: ReadonlySet<string>): State | null {
   if (act.kind === "write") return act.writes.reduce((copy, { key, value }) => copy.set(key, value), new Map(state));
-  // The first read sets an unknown initial value, unless a write in this history produces that value.
+  // If the key's initial value is unknown, the first read defines it, unless a write in this history produces it.
   if (state.has(act.key) || (act.value !== null && writtenValues.has(idOf(act)))) return null;
   return new Map(state).set(act.key, act.value);
 }
@@ -149,10 +149,10 @@ export function idOf({ key, value }: RegisterWrite): string {
   return JSON.stringify([key, value]);
 }
 
-/** Longer histories are only truncated, not minimized. */
+/** Counterexamples with more operations than this are truncated but not minimized. */
 const MAX_OPS_TO_MINIMIZE = 100;
 
-/** Minimizes a counterexample. Removes only reads and unread writes, which cannot create a false violation. */
+/** Shrinks a non-linearizable history by removing reads and unread writes. Removing those cannot create a violation. */
 export function minimalCounterexample(history: RegisterHistory): readonly RegisterOperation[] {
   const isViolation = (operations: readonly RegisterOperation[]): boolean =>
     linearizability({ ...history, operations }) === "not-linearizable";
@@ -198,7 +198,7 @@ export interface Epoch {
   readonly knownFromMs: number;
 }
 
-/** Builds the history of these keys in one epoch. Omitting other keys cannot create a false violation. */
+/** Builds the history of these keys for one period of the drill. Leaving out other keys cannot create a violation. */
 export function historyOf(
   keys: readonly string[],
   reads: ReadonlyMap<string, readonly OperationEntry[]>,
@@ -213,7 +213,7 @@ export function historyOf(
     for (const write of histories.byKey.get(key)?.writes ?? []) {
       if (write.sentAtMs >= epoch.untilMs) continue;
       if (write.outcome === "acknowledged" && write.atMs < epoch.fromMs) {
-        // This write replaces the earlier value.
+        // A write that finished before this period sets the key's initial value, unless a restore may have dropped it.
         initial.delete(key);
         if (write.sentAtMs >= epoch.knownFromMs) initial.set(key, write.valueHash);
         continue;
@@ -225,7 +225,7 @@ export function historyOf(
   }
   const operations = [...requests.values()].flatMap(({ write, writes }): RegisterOperation[] => {
     const isAcked = write.outcome === "acknowledged" && write.atMs < epoch.untilMs;
-    // An unanswered write that was never read can be dropped. Another check reports visible refused puts.
+    // Leave out a write that got no reply and was never read, because it may never have been applied.
     const isRelevant = isAcked || writes.some((isRead ??= valuesRead(readOps)));
     if (!isRelevant || (write.outcome === "refused" && write.op === "delete")) return [];
     const returnMs = isAcked ? write.atMs : Infinity;

@@ -5,13 +5,13 @@ export interface LostWrite {
   readonly write: WriteEntry;
   /** The read-backs that lack the write, e.g. `n2 after-convergence`. */
   readonly missingOn: readonly string[];
-  /** The rollback to the recovery point explains this loss (recovery-point.ts). */
+  /** Whether the write came after the recovery point, so that rolling back to that point explains its loss. */
   readonly afterRecoveryPoint: boolean;
   /** For a write after the recovery point: why the rollback does not explain its loss. Otherwise null. */
   readonly objection: string | null;
 }
 
-/** The possible positions of a write relative to the recovery point. */
+/** Whether a write may lie before the recovery point (`guaranteed`), after it, or both if that is uncertain. */
 export interface Sides {
   readonly guaranteed: boolean;
   readonly afterRecoveryPoint: boolean;
@@ -47,8 +47,8 @@ export function lossRanges({ lost, unknown, sidesOf, pointIsKnown }: MissingWrit
 }
 
 /**
- * The measure for the RPO: from the oldest lost write that was not overwritten until the fault, or until the last lost
- * write if that is later. Any loss gives more than 0, so that an RPO of 0 allows none.
+ * Computes the time span that is compared with the RPO: from the oldest lost write that was not overwritten until the
+ * fault, or until the last lost write if that is later. Any loss gives a result above 0.
  */
 export function lostTimeMs(lost: readonly LostWrite[], injectedAtMs: number | null): number {
   if (lost.length === 0) return 0;

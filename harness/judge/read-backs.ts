@@ -54,7 +54,7 @@ export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly Me
 
     // A store with revisions never returns a key twice or without a revision. A corrupt SQL table can return it twice.
     const isImpossible = hasRevisions(ledger) && (keys.duplicateKeys.length > 0 || keys.lacksRevision);
-    // The marker's two revisions need not be equal: diverged members can store it at different revisions.
+    // Do not require the marker's stored and acknowledged revisions to be equal, because members may have diverged.
     const isInconsistent = isImpossible || end?.keys !== keys.rows || (storedAt === null) !== (acknowledgedAt === null);
     const contradiction = otherEnds.length > 0 || (end?.complete === true && isInconsistent);
     const reason = contradiction
@@ -111,13 +111,13 @@ function whyIncomplete(ledger: Ledger, end?: EntryOf<"read-back-end">, marker?: 
   if (!end.complete) return end.reason ?? "it was read in part only";
   if (marker?.acknowledged !== true || (hasRevisions(ledger) && marker.revision === null))
     return "there was no marker write before the read-back";
-  // The revision alone is not enough: it can belong to another write on this member.
+  // Compare the marker's value too, because on a diverged member its revision can belong to another write.
   return marker.valueHash !== null && end.markerValueHash === marker.valueHash
     ? null
     : "it does not hold the marker write, so it was read too early";
 }
 
-/** Null if the member reported no revision in the span. */
+/** Whether the member reached this revision in the given period. Null if it reported no revision then. */
 function reachedRevision(ledger: Ledger, node: string, revision: string, { fromMs, untilMs }: Span): boolean | null {
   const revisions = entriesOf(ledger, "cluster-probe")
     .filter(({ atMs }) => atMs >= fromMs && atMs <= untilMs)

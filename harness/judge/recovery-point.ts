@@ -9,7 +9,7 @@ import { revisionOf, type Revision } from "./revision.ts";
 import { hasRevisions } from "./unsupported-features.ts";
 
 export interface Point {
-  /** Null if the revision is unknown; undefined if the drill recorded no recovery point. */
+  /** The revision up to which writes must survive. Null if unknown; undefined if the drill recorded none. */
   readonly revision: string | null | undefined;
   readonly isKnown: boolean;
   /** Whether an acknowledged write came after the recovery point. */
@@ -51,8 +51,8 @@ export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histor
 }
 
 /**
- * A backup must contain all writes acknowledged one election timeout before it began, since these have reached every
- * healthy member.
+ * Returns the lowest revision that the backup must contain. It covers all writes acknowledged at least one election
+ * timeout before the backup began, since those have reached every healthy member.
  */
 function minBackupRevision(ledger: Ledger, step: string, { writes }: Histories): string | null {
   const steps = entriesOf(ledger, "step").filter(({ part, startMs }) => part === "preparation" && startMs !== null);
@@ -68,7 +68,7 @@ function minBackupRevision(ledger: Ledger, step: string, { writes }: Histories):
   return String(maxRevision);
 }
 
-/** Null if the recovery point is unknown. */
+/** Returns a function that tells whether a write came after the recovery point, or null if that point is unknown. */
 function afterPointPredicate(ledger: Ledger, point: RecoveryPointEntry, { byKey }: Histories): Point["isAfter"] | null {
   if (hasRevisions(ledger)) {
     if (point.revision === null) return null;
@@ -77,7 +77,7 @@ function afterPointPredicate(ledger: Ledger, point: RecoveryPointEntry, { byKey 
   }
   // If any data loss is allowed, every write counts as after the recovery point.
   if (ledger.header.plan.recoveryPoint.kind === "nothing") return () => true;
-  // Without revisions, the survivor's value of each key is the recovery point, provided that a client wrote that value.
+  // If the store has no revisions, the recovery point is defined by the values that the surviving member had.
   const { values } = point;
   if (values === null) return null;
   const items = entriesOf(ledger, "recovery-point-held").flatMap((entry) =>
@@ -101,8 +101,8 @@ export interface Objections {
 }
 
 /**
- * A restore rolls the store back, so it loses all writes after some point. Any other pattern of loss is a failure, even
- * after the recovery point.
+ * Finds losses that a restore cannot explain. A restore rolls the store back, so it loses all writes after some point.
+ * Any other pattern of loss is a failure, even after the recovery point.
  */
 export function objectionsToRollback(
   ledger: Ledger,
@@ -117,7 +117,7 @@ export function objectionsToRollback(
   // Without revisions, client timestamps order the writes.
   const position = (write: WriteEntry, time: "sentAtMs" | "atMs"): Revision =>
     hasRevisions(ledger) ? revisionOf(write.revision ?? "0") : write[time];
-  /** The newest surviving put from before the runbook: the store cannot have rolled back further. */
+  /** Find the newest put from before the runbook that survived. The store cannot have rolled back further than that. */
   const newestPut = memoize((storedKeys: MemberReadBack["held"]) => {
     let newestWrite: WriteEntry | null = null;
     for (const write of histories.writes) {

@@ -25,7 +25,7 @@ const expected = z.strictObject({
   /** The checks that are expected to fail. */
   findings: z.array(checkId),
   because: text,
-  /** The heading in docs/findings.md. */
+  /** The heading in docs/findings.md that explains the failure. */
   story: text,
   /** True if only the expected checks failed; false if another failed or an expected one passed; null if undecided. */
   asExpected: z.boolean().nullable(),
@@ -52,22 +52,22 @@ const writeAccount = z.strictObject({
   refused: count,
   unknown: count,
   /**
-   * Null unless every member was fully read back, after convergence and after any rolling restart. A write counts as
-   * lost if any member lacks it.
+   * The number of acknowledged writes that all members have. Null unless every member's keys were read completely, both
+   * after the recovery and after any rolling restart.
    */
   kept: count.nullable(),
   lost: lossRange.nullable(),
   /**
    * Lost writes that had to survive: those up to the recovery point, or acknowledged after the runbook began. Null if
-   * an acknowledged write is lost and the point is unknown. An unanswered write that may be on either side of the
-   * point counts in both upper bounds.
+   * writes were lost and the recovery point is unknown. A write without a reply that may lie on either side of the
+   * point counts in the upper bound of both this field and the next.
    */
   lostToBeKept: lossRange.nullable(),
   /** Writes after the declared recovery point, which are lost by design. */
   lostAfterRecoveryPoint: lossRange.nullable(),
   /** Keys with a lost write. */
   lostKeys: lossRange.nullable(),
-  /** Age, at the fault, of the oldest lost acknowledged write that was not overwritten. 0 without loss. */
+  /** How long before the fault the oldest lost write was acknowledged, ignoring overwritten ones. 0 without loss. */
   lostTimeMs: ms.nullable(),
   /** Keys that hold a value which a later acknowledged write had replaced or deleted. */
   resurrected: count.nullable(),
@@ -77,8 +77,8 @@ const writeAccount = z.strictObject({
   unknownLost: count.nullable(),
 });
 /**
- * The account of writes (puts and deletes). attempted = acknowledged + refused + unknown; when read back,
- * acknowledged = kept + lost.low, unknown = unknownKept + unknownLost, and lost.high = lost.low + unknownLost.
+ * Counts of all writes (puts and deletes) by result. attempted = acknowledged + refused + unknown. After a complete
+ * read-back, also: acknowledged = kept + lost.low, and unknown = unknownKept + unknownLost.
  */
 export type WriteAccount = Infer<typeof writeAccount>;
 
@@ -98,7 +98,7 @@ export type RunbookResult = Infer<typeof runbook>;
 
 const finding = z.strictObject({
   checkId,
-  /** `skipped` does not count in the drill's outcome and is always shown with its reason. */
+  /** The check's outcome. A `skipped` check does not affect the drill's outcome. */
   outcome: z.enum([...OUTCOMES_WORST_FIRST, "skipped"]),
   /** A one-sentence summary, with figures. */
   summary: text,
@@ -110,7 +110,7 @@ export type Finding = Infer<typeof finding>;
 
 const objective = z.strictObject({
   id: z.enum(["rto", "rpo"]),
-  /** Null if any data loss is allowed. */
+  /** The objective. For the RPO, null means that any data loss is allowed. */
   limit: ms.nullable(),
   /** The upper bound of the recovery time (RTO), or `lostTimeMs` (RPO). Null if it could not be measured. */
   measured: ms.nullable(),
@@ -148,7 +148,7 @@ const RESULT = z.strictObject({
   timeline: TIMELINE,
   measurements: z.strictObject({
     recoveryTimeMs: RECOVERY_TIME,
-    /** The parts of the recovery time in order; their sum is `recoveryTimeMs.high`, to the microsecond. Empty when there is no recovery. */
+    /** The consecutive parts of the recovery time, which add up to `recoveryTimeMs.high`. Empty without a recovery. */
     parts: z.array(RECOVERY_PART),
     writes: writeAccount,
     relapses: count,
@@ -169,7 +169,7 @@ const RESULT = z.strictObject({
   assumedReactionMs: ms.nullable(),
   environment,
 });
-/** The judged drill. Times are milliseconds on the run's clock; null is "did not happen" or "not known". */
+/** The result of one run. Times are milliseconds since the run began. Null means "did not happen" or "unknown". */
 export type DrillResult = Infer<typeof RESULT>;
 
 /**

@@ -1,6 +1,6 @@
 /** Parses and indexes revisions. Speed matters, because a ledger can hold a million of them. */
 
-/** A number if it fits exactly, else a slower bigint. Each revision has only one form, so `===` works. */
+/** A revision: a number if it fits exactly, else a bigint. Each value has only one form, so `===` works. */
 export type Revision = number | bigint;
 
 const EXACT_DIGITS = 15;
@@ -14,7 +14,7 @@ export function revisionOf(digits: string): Revision {
 
 /** A set of (revision, key) pairs. Several keys can share a revision in a transaction or after a restore. */
 export interface KeysByRevision {
-  /** Returns whether the change was already present. */
+  /** Adds a pair, and returns whether it was already present. */
   add(revision: Revision, key: string): boolean;
   has(revision: Revision, key: string): boolean;
 }

@@ -21,9 +21,9 @@ const RUN = z.strictObject({
   seed: z.int(),
   /** The kind of control run, or `none` for a normal run. */
   control: z.enum(["none", ...CONTROLS]),
-  /** Null if the run did not start; `says` has the reason. */
+  /** The run's id. Null if the run did not start; the field `says` then has the reason. */
   runId: text.nullable(),
-  /** An expected failure counts as `passed`. `refused`: the runbook is invalid. */
+  /** The run's outcome. An expected failure counts as `passed`, and `refused` means that the runbook is invalid. */
   outcome: z.enum([...outcome.options, "refused"]),
   expectsFailure: z.boolean(),
   says: z.array(text),
@@ -46,7 +46,7 @@ const DRILL = z.strictObject({
     runs: count,
     /** The median recovery time. A run without a recovery time counts as the slowest. */
     medianMs: timeRange.nullable(),
-    /** With 95 % confidence, this share of recoveries takes at most this long. Null if any run or time is missing. */
+    /** With 95 % confidence, at least `share` of all recoveries take at most `atMostMs`. Null if any time is missing. */
     bound: z.strictObject({ atMostMs: ms, share: z.number() }).nullable(),
   }),
   /** The most writes lost in any run, without control runs and expected failures. Null if unknown. */
@@ -76,7 +76,7 @@ const SUITE = z.strictObject({
 
 export type SuiteRun = z.infer<typeof RUN>;
 export type SuiteDrill = z.infer<typeof DRILL>;
-/** `suite.json`. */
+/** The content of `suite.json`. */
 export type SuiteResult = z.infer<typeof SUITE>;
 
 type Reason = readonly [Outcome, string];
@@ -247,8 +247,8 @@ function changedRunbook(runs: readonly SuiteRun[]): readonly Reason[] {
 }
 
 /**
- * A distribution-free tolerance bound (Wilks, Ann. Math. Stat. 12 (1941) 91). It assumes independent, identically
- * distributed runs whose number was fixed in advance.
+ * Computes the median recovery time and an upper bound (a distribution-free tolerance bound: Wilks, Ann. Math. Stat. 12
+ * (1941) 91). It assumes independent runs whose number was fixed in advance.
  */
 function recoveryOf(runs: readonly SuiteRun[], seeds: number): SuiteDrill["recovery"] {
   const upperBoundMs = (range: RecoveryTime | null): number =>

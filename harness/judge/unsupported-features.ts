@@ -1,4 +1,4 @@
-/** A feature counts as unsupported only if the ledger does not show it in use. */
+/** Verifies a store's list of unsupported features. A feature that the ledger shows in use counts as supported. */
 import { memoize } from "../core/index.ts";
 import type { Ledger, LedgerEntry, StoreFeature } from "../ledger/index.ts";
 

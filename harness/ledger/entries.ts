@@ -25,13 +25,13 @@ export const PHASES = [
 ] as const;
 export type Phase = (typeof PHASES)[number];
 
-/** Reason for a probe that is invalid because the harness stalled. */
+/** The `reason` of a probe whose result is unusable because the harness itself stalled. */
 export const HARNESS_STALLED = "harness-stood-still";
-/** Reason for a write whose transaction condition was false. The store did serve it. */
+/** The `reason` of a write whose transaction condition was false. This still counts as a served request. */
 export const COMPARE_FAILED = "compare-failed";
-/** Reason for a delete of a missing key. The store did serve it. */
+/** The `reason` of a delete whose key did not exist. This still counts as a served request. */
 export const KEY_NOT_FOUND = "not-there";
-/** Reason for not reading a member that responded but lacks the marker write. */
+/** The `reason` for skipping the read-back of a member that responds but lacks the final marker write. */
 export const MARKER_MISSING = "it does not hold the marker";
 /** The k6 metrics used in reports, named as in k6 thresholds. */
 export const REQUEST_FAILED = "http_req_failed";
@@ -44,8 +44,8 @@ export function checkMetric(name: string): string {
 
 const actor = z.enum(["harness", "fault", "runbook", "control"]);
 /**
- * Who started or stopped a process. Between injection and convergence, only `fault` and `runbook` are allowed, plus
- * `control` in the restart-only control run.
+ * Who started or stopped a process. During the recovery only the fault and the runbook may do that, or `control` in the
+ * control run that only restarts the members.
  */
 export type Actor = Infer<typeof actor>;
 
@@ -54,11 +54,11 @@ const outcome = z.enum(["acknowledged", "refused", "unknown"]);
 export type OperationOutcome = Infer<typeof outcome>;
 
 const pass = z.enum(["after-convergence", "after-restart"]);
-/** Read-back happens after convergence, and again after every member was restarted. */
+/** Which of the two read-backs of all keys: the one after the recovery, or the one after the rolling restart. */
 export type ReadBackPass = Infer<typeof pass>;
 
 const part = z.enum(["preparation", "recovery"]);
-/** The preparation (`when=before` on the code fence) or the recovery. */
+/** A part of the runbook: the preparation (steps marked `when=before`, such as a backup) or the recovery. */
 export type RunbookPart = Infer<typeof part>;
 
 const storedKey = z.strictObject({
@@ -78,8 +78,8 @@ export type WatchEvent = Infer<typeof watchEvent>;
 
 const style = z.enum(["subcommands", "posix-flags", "flags"]);
 /**
- * A program's argument syntax: cobra with `subcommands` (`etcdctl member list`), cobra with `posix-flags` and
- * positional arguments (`dqlite -s n1:9001 demo .cluster`), or Go's standard `flags`.
+ * A program's argument syntax. `subcommands`: like `etcdctl member list`. `posix-flags`: flags and positional
+ * arguments, like `dqlite -s n1:9001 demo .cluster`. `flags`: Go's standard flag package.
  */
 export type CommandLineStyle = Infer<typeof style>;
 
@@ -100,7 +100,7 @@ const runbookCommand = z.strictObject({
 export type RunbookCommand = Infer<typeof runbookCommand>;
 
 const stepCondition = z.strictObject({ choice: text, values: z.array(text).min(1) });
-/** The step runs only if the choice has one of these values. */
+/** A condition for a step: it runs only if the runbook choice has one of these values. */
 export type StepCondition = Infer<typeof stepCondition>;
 
 const loadMetric = z.enum(["counter", "gauge", "rate", "trend"]);
@@ -108,7 +108,7 @@ const loadMetric = z.enum(["counter", "gauge", "rate", "trend"]);
 export type LoadMetricType = Infer<typeof loadMetric>;
 
 const loadSample = z.tuple([atMs, atMs, z.number()]);
-/** Iteration start, sample time and value. Durations are in milliseconds; rates are 0 or 1. */
+/** One k6 sample: the iteration's start, the sample's time, and the value (milliseconds, or 0 or 1 for a rate). */
 export type LoadSample = Infer<typeof loadSample>;
 
 const oldDataAttempt = z.strictObject({
@@ -121,7 +121,7 @@ const oldDataAttempt = z.strictObject({
   /** Why the read was not answered; null when it was. */
   readReason: text.nullable(),
 });
-/** Client results from a node running on old data. */
+/** The results of a write and a read through a member that was restarted on its old data. */
 export type OldDataAttempt = Infer<typeof oldDataAttempt>;
 
 const upgradedMember = z.strictObject({
@@ -147,15 +147,15 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
     process: text,
     pid: id,
     /**
-     * Who caused the event; for `exited`, the sender of the last signal. Null for a spontaneous exit, or a start by
-     * the container's restart policy.
+     * Who caused the event. For `exited`, this is the sender of the last signal. Null if the process exited by itself,
+     * or if Docker's restart policy started it.
      */
     actor: actor.nullable(),
     /** The start command as it ran, for `started`; else null. */
     command: z.array(text).nullable(),
     /**
-     * The environment for `started`, else null. etcd settings are `NAME=value`. Other values are omitted, since they may be
-     * secret.
+     * For `started`, the process's environment; otherwise null. etcd's variables are recorded as `NAME=value`, and all
+     * others by name only, since their values may be secret.
      */
     variables: z.array(text).nullable(),
     /** The process's configuration file at startup. Omitted if the command names none. */
@@ -165,7 +165,7 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
   },
   /** One workload operation, recorded on reply or timeout. */
   operation: {
-    /** Counts from 0 in the order of sending, over all clients. */
+    /** The operation's sequence number across all clients, starting at 0. */
     id,
     /**
      * The id of the transaction's first operation, or null outside a transaction. Its writes share one outcome and
@@ -179,7 +179,7 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
     key: text,
     /** sha256 (first 32 hex digits) of the value written or read; null for a delete, and for a read of nothing. */
     valueHash: text.nullable(),
-    /** Scheduled send time (open-loop load). */
+    /** When the operation was due to be sent. The schedule does not wait for earlier replies. */
     scheduledAtMs: atMs,
     sentAtMs: atMs,
     outcome,
@@ -223,13 +223,13 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
     revision: decimal.nullable(),
     reason: text.nullable(),
   },
-  /** One page of a member's keys, at the marker's revision or, without revisions, after the marker. */
+  /** One page of a member's keys, read after the member had received the marker write. */
   "read-back": { pass, node: text, items: z.array(storedKey) },
   /** Ends one member's read-back. An unlisted key counts as absent only if `complete` is true. */
   "read-back-end": {
     pass,
     node: text,
-    /** The revision of the read: the marker's revision on this member. Null without the marker or without revisions. */
+    /** The revision of the read. Null if the member lacks the marker write or the store has no revisions. */
     revision: decimal.nullable(),
     /** Hash of the member's value for the marker key, which proves that it had caught up. Null if absent. */
     markerValueHash: text.nullable(),
@@ -250,10 +250,10 @@ export const ENTRIES = {
     "processor-wait": {
       sinceMs: atMs,
       waitedMs: z.number().nonnegative(),
-      /** Number of timeslices. */
+      /** How many times the threads were scheduled on a CPU. */
       turns: id,
     },
-    /** Fault lifecycle. `injecting` and `lifting` are flushed before the action starts. */
+    /** A stage of the fault. `injecting` and `lifting` are written to disk before the action starts. */
     fault: {
       event: z.enum(["armed", "injecting", "injected", "lifting", "lifted"]),
       fault: text,
@@ -268,7 +268,7 @@ export const ENTRIES = {
     witness: {
       sentAtMs: atMs,
       when: z.enum(["before", "after"]),
-      /** E.g. `survivor-has-no-leader`. */
+      /** The symptom's name, e.g. `survivor-has-no-leader`. */
       symptom: text,
       /** True: the symptom is there. False: it is not. Null: it could not be observed. */
       seen: z.boolean().nullable(),
@@ -289,16 +289,16 @@ export const ENTRIES = {
     },
     /** The recovery point: the state up to which all writes must survive the recovery. */
     "recovery-point": {
-      /** The node whose keys define the point, and the number of keys recorded. Null if a revision defines it or it is unknown. */
+      /** For a store without revisions: the node whose keys define the point, and how many keys it had. Otherwise null. */
       values: z.strictObject({ node: text, keys: id }).nullable(),
       revision: decimal.nullable(),
       because: text,
     },
-    /** One page of the survivor's keys at diagnosis. Defines the recovery point for a store without revisions. */
+    /** One page of the surviving member's keys before the recovery. Only recorded for a store without revisions. */
     "recovery-point-held": { node: text, items: z.array(storedKey) },
     /** All runbook commands that call one of the system's programs, as written. */
     "runbook-commands": {
-      /** The program names searched for. */
+      /** The programs whose commands were extracted from the runbook. */
       programs: z.array(z.strictObject({ name: text, style })),
       /** The number of steps that were parsed. */
       steps: id,
@@ -318,14 +318,14 @@ export const ENTRIES = {
     runbook: {
       part,
       event: z.enum(["started", "ended"]),
-      /** The number of code blocks. Must equal all steps plus prose blocks. */
+      /** The number of code blocks in the runbook. Each must be either a step or marked as prose. */
       blocks: id,
       preparationSteps: id,
       /** The number of recovery steps. */
       steps: id,
       proseBlocks: id,
     },
-    /** Processes that steps started outside systemd and that still ran after the convergence wait: `NODE: PID COMMAND`. */
+    /** Processes that the runbook started outside systemd and left running, each as `NODE: PID COMMAND`. */
     "left-running": { processes: z.array(text) },
     /** A runbook step that finished, was skipped after a failure, or was not selected. */
     step: {
@@ -333,7 +333,7 @@ export const ENTRIES = {
       id: text,
       /** The line of the runbook on which its block begins, from 1. */
       line: z.int().positive(),
-      /** The step's command, for runbooks without fence attributes. `line` then refers to this command. */
+      /** The step's command, if the step came from a plain Markdown runbook. `line` is then the line of this command. */
       command: text.exactOptional(),
       /** The role that the runbook names. */
       role: text,
@@ -396,7 +396,7 @@ export const ENTRIES = {
       watcher: text,
       /** The node that the watcher is pinned to. */
       node: text,
-      /** Counts from 1 for each watcher. */
+      /** The number of this attempt, counted from 1 for each watcher. */
       attempt: id,
       /** The requested start revision. Null means the current one. */
       fromRevision: decimal.nullable(),
@@ -424,7 +424,7 @@ export const ENTRIES = {
     "watcher-stopped": { watcher: text, node: text, attempts: id, events: id },
     /** The system under recovery has no watches; recorded once, before the fault. */
     "no-watches": { reason: text },
-    /** A measurement window between two member kills, once leadership has settled. `lost` lists the killed nodes. */
+    /** The start or end of a measurement between two member kills. `lost` lists the nodes killed so far. */
     stretch: { event: z.enum(["begins", "ends"]), lost: z.array(text) },
     /** One read through one member during a measurement window. */
     "service-read": {
@@ -439,16 +439,16 @@ export const ENTRIES = {
     },
     /** About one second of samples of one k6 metric. */
     load: {
-      /** As k6's thresholds write it, e.g. `http_req_duration{name:login}`. Each check is `checks{check:<its name>}`. */
+      /** The metric's name as in a k6 threshold, e.g. `http_req_duration{name:login}` or `checks{check:NAME}`. */
       metric: text,
       type: loadMetric,
       samples: z.array(loadSample),
     },
-    /** k6 exited: it finished (and is restarted), failed or was stopped. */
+    /** k6 exited, because its script finished (it is then restarted), it failed, or the harness stopped it. */
     "load-ended": {
       /** Null if k6 was killed or could not be started. */
       exitCode: z.int().nullable(),
-      /** Tail of stderr. */
+      /** The end of k6's stderr. */
       said: text,
     },
     /** The start or end of a test that restarts a lost member on its old data. */
@@ -476,7 +476,7 @@ export const ENTRIES = {
     upgrade: { notTried: text.nullable(), members: z.array(upgradedMember) },
     /** Wraps an entry of the second cluster, to keep it apart from the drilled cluster's. */
     "second-cluster": { cluster: text, entry: z.union(Object.values(PER_CLUSTER_ENTRIES)) },
-    /** The harness or its environment failed; with such an entry the run is at best `broken`. */
+    /** The harness or its environment failed, or the run was interrupted. A run with this entry cannot pass. */
     trouble: { outcome: z.enum(["broken", "interrupted"]), phase: text, message: text },
     /** The run ended and teardown was requested. A ledger without this entry is truncated. */
     end: {},
@@ -542,10 +542,10 @@ export type TroubleEntry = EntryByKind["trouble"];
 export type UpgradeEntry = EntryByKind["upgrade"];
 export type WitnessEntry = EntryByKind["witness"];
 
-/** Ends the output of a step whose command failed but may do so. The step itself then exits with 0. */
+/** The note that ends a step's output if its command failed but was allowed to. The step then counts as successful. */
 export const TOLERATED = "(tolerated: a status check)";
 
-/** `exit 1 (tolerated: ...)`, or undefined if the step's command did not fail in this way. */
+/** Extracts `exit N (tolerated: ...)` from a step's output. Returns undefined if the output has no such note. */
 export function toleratedExit(outputTail: string): string | undefined {
   return new RegExp(String.raw`exit \d+ ${RegExp.escape(TOLERATED)}(?=\s*$)`).exec(outputTail)?.[0];
 }

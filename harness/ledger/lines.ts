@@ -12,7 +12,7 @@ const CHUNK_BYTES = 256 * 1024;
 /** Far above any real line. Keeps a file without newlines from exhausting memory. */
 export const MAX_LINE_BYTES: number = 64 * 1024 * 1024;
 
-/** The next line exceeds `MAX_LINE_BYTES`. */
+/** Thrown if a line exceeds `MAX_LINE_BYTES`. */
 export class LineTooLong extends Error {}
 
 /** Resolves to the plain or compressed ledger file. Returns `path` if neither exists. */

@@ -34,7 +34,7 @@ export const text = z.string();
 export const atMs = z.number();
 /** A non-negative integer. */
 export const id = z.int().nonnegative();
-/** A 64-bit revision, id or hash, which can exceed 2^53. */
+/** A 64-bit revision, id or hash as a decimal string, because it can exceed 2^53. */
 export const decimal = z.string().regex(/^\d+$/, "must be a decimal number in a string");
 
 export const stateHash = z.strictObject({
@@ -61,7 +61,7 @@ const storedLog = z.strictObject({
   /** The Raft term of the last log entry. Null if unknown. */
   lastTerm: decimal.nullable(),
   lastIndex: decimal.nullable(),
-  /** The highest index in any file name, as `ls` would show. Null if there is none. */
+  /** The highest raft index in any file name in the folder. Null if no name has one. */
   namedIndex: decimal.nullable(),
   /** Newest mtime in the folder, in fractional Unix milliseconds. */
   writtenAtUnixMs: z.number().nullable(),
@@ -74,7 +74,7 @@ export type StoredLog = Infer<typeof storedLog>;
 export const memberView = z.strictObject({
   node: text,
   answered: z.boolean(),
-  /** Why the status request failed or, for `harness-stood-still`, is incomplete. Null on success. */
+  /** Why the status request failed or is incomplete. Null on success. */
   reason: text.nullable(),
   clusterId: text.nullable(),
   memberId: text.nullable(),

@@ -10,11 +10,11 @@ export const LEDGER_SCHEMA_VERSION = 8;
 const durationMs = z.number().positive();
 
 const probeSchedule = z.strictObject({ periodMs: durationMs, timeoutMs: durationMs });
-/** Open-loop probes at a fixed rate, each with its own deadline. */
+/** A probe schedule: probes are sent at a fixed rate, without waiting for replies, and each has its own timeout. */
 export type GridPlan = Infer<typeof probeSchedule>;
 
 const workload = z.strictObject({
-  /** Open-loop write rate per second, across all clients. */
+  /** Writes per second across all clients. They are sent on schedule, without waiting for replies. */
   writesPerSecond: z.number().nonnegative(),
   readsPerSecond: z.number().nonnegative(),
   /** Deadline of one operation. */
@@ -59,7 +59,7 @@ const PARAMETERS = tagged("id")({
   "watches-told": {
     /** The deadline for an open watch to deliver an acknowledged write. */
     deliverWithinMs: durationMs,
-    /** The runbook declares that revisions go back. Stale watchers are then reported but do not fail the check. */
+    /** Whether the runbook is allowed to roll revisions back. Stale watches are then reported but do not fail the check. */
     mayGoBack: z.boolean(),
   },
   /** The required service levels as members are killed one by one. */
@@ -101,13 +101,13 @@ export const checkId = z.enum(CHECK_IDS);
 const stopsAt = text.nullable();
 const expectedHarm = z.union([
   z.strictObject({ kind: z.literal("harmless"), stopsAt }),
-  /** Each of these checks fails, and no other does. */
+  /** The runbook harms a healthy cluster: exactly the checks in `findings` fail. */
   z.strictObject({ kind: z.literal("harmful"), findings: z.array(checkId), because: text.min(1), stopsAt }),
 ]);
 /** The runbook's declared effect on a healthy cluster. */
 export type ExpectedHarm = Infer<typeof expectedHarm>;
 
-/** A check with nested checks. The type is recursive, so it cannot be inferred. */
+/** The check `harm-as-expected`, which contains other checks. Its type is recursive, so zod cannot infer it. */
 export interface HarmCheckPlan {
   readonly id: "harm-as-expected";
   readonly expected: ExpectedHarm;
@@ -160,7 +160,7 @@ export type RunbookKind = (typeof RUNBOOK_KINDS)[number];
 const expectedFailure = z
   .strictObject({
     kind: z.literal("failed"),
-    /** Each of these checks fails. */
+    /** The checks that must fail. */
     findings: z.array(checkId).min(1),
     /** Checks that may or may not fail because of the same defect. Any other failure is unexpected. */
     alsoPossible: z.array(checkId),
@@ -168,7 +168,7 @@ const expectedFailure = z
     stopsAt: z.array(text.min(1)).min(1).nullable(),
     /** Why the runbook fails, in one sentence. */
     because: text.min(1),
-    /** The heading in docs/findings.md. */
+    /** The heading in docs/findings.md that explains the failure. */
     story: text.min(1),
   })
   .refine((failure) => mayStop(failure) === (failure.stopsAt !== null), "stopsAt goes with every-step-ran");
@@ -208,7 +208,7 @@ export const STORE_FEATURES = [
 ] as const;
 export type StoreFeature = (typeof STORE_FEATURES)[number];
 
-/** The store's declared capabilities. */
+/** The features that the store does not support, each with the reason. */
 export const store = z.strictObject({ unsupported: z.partialRecord(z.enum(STORE_FEATURES), text.min(1)) });
 export type StorePlan = Infer<typeof store>;
 /** Each unsupported feature, with a one-sentence reason for the report. */
@@ -258,14 +258,14 @@ const plan = z.strictObject({
   recoveryPoint,
   /** The Raft election timeout. Also used as the longest that a healthy member can lag behind. */
   electionTimeoutMs: durationMs,
-  /** The targets (RTO and RPO), as opposed to measurements. */
+  /** The recovery time objective (RTO) and the recovery point objective (RPO). */
   objectives: z.strictObject({
     /** The longest allowed time from the fault injection until the cluster is steady again. */
     rtoMs: durationMs,
     /** The maximum age, at the fault, of lost acknowledged writes. 0 allows no loss; null allows any loss. */
     rpoMs: z.number().nonnegative().nullable(),
   }),
-  /** A steady cluster has exactly this many started voters and no learners. Service probes write through each. */
+  /** The cluster is steady only if it has exactly this many started voting members, and no learners. */
   steadyState: z.strictObject({ voters: id }),
   /** Assumed time from the alert to the runbook, or null. Only shown in reports; never waited for or judged. */
   assumedReactionMs: durationMs.nullable(),
@@ -315,13 +315,13 @@ const runbook = z.strictObject({
   text,
   /** How many secrets were replaced in `text`. */
   redactions: id,
-  /** The settings that the binding file declares as changed. */
+  /** The server settings that the runbook changes on purpose, according to its `.drill.yaml`. */
   changes: z.array(text).exactOptional(),
-  /** For runbooks without fence attributes: the command count, and the commands that were replaced or skipped. */
+  /** For a plain Markdown runbook: its number of commands, and those that its `.drill.yaml` replaces or skips. */
   binding: z
     .strictObject({
       file: text.nullable(),
-      /** Digest of the binding's answers and scripts. */
+      /** The digest of the `.drill.yaml` file's answers and of the scripts that it uses. */
       sha256: text.exactOptional(),
       commands: id,
       exceptions: z.array(
@@ -375,7 +375,7 @@ export interface Shard {
   readonly of: number;
 }
 
-/** Assigns drills to shards round-robin by 0-based position, which spreads a scenario's similar cases evenly. */
+/** Whether the drill at this 0-based position belongs to the shard. Drills are assigned to shards round-robin. */
 export function isOfShard(position: number, { index, of }: Shard): boolean {
   return position % of === index - 1;
 }

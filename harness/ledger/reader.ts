@@ -75,8 +75,8 @@ function readHeader(path: string, value: unknown): LedgerHeader {
 const LONG_LINE_BYTES = 1024;
 
 /**
- * Members with the same data return the same read-back pages and watch events, which make up most of a ledger. Each
- * list is parsed and stored once. Undefined unless the line is long and ends in such a list.
+ * Parses a line that ends in a long list of keys or watch events, and reuses the list if it was seen before. This saves
+ * memory, since all members return the same lists. Returns undefined for any other line.
  */
 function parseSharingLists(line: Buffer, listCache: Map<string, unknown>): object | undefined {
   if (line.length < LONG_LINE_BYTES || line.toString("latin1", line.length - 1) !== "}") return undefined;
@@ -89,7 +89,7 @@ function parseSharingLists(line: Buffer, listCache: Map<string, unknown>): objec
   return otherFields && listCache.get(digest) ? { ...otherFields, [field]: listCache.get(digest) } : undefined;
 }
 
-/** Undefined for invalid JSON, and for invalid UTF-8, since lenient decoding would hide corruption. */
+/** Parses JSON. Returns undefined if it is invalid, including invalid UTF-8, which lenient decoding would hide. */
 function parseJson(bytes: Buffer): unknown {
   try {
     return isUtf8(bytes) ? JSON.parse(bytes.toString()) : undefined;
@@ -125,7 +125,7 @@ export function parseEntry(value: unknown): LedgerEntry | string {
   if (typeof kind !== "string") return "it names no kind";
   if (!Object.hasOwn(ENTRIES, kind)) return `its kind ${JSON.stringify(kind)} is not known`;
   const schema = ENTRIES[kind as EntryKind];
-  // Unlike parsing, validating makes no copy.
+  // Try `validate` first, because unlike parsing it does not copy the entry.
   if (z.validate(compileSchema(schema), value)) return value as LedgerEntry;
   const result = schema.safeParse(value);
   return result.success ? result.data : formatIssues(result.error);

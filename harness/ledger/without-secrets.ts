@@ -3,7 +3,7 @@ import type { SecretFinder } from "../core/index.ts";
 import type { LedgerEntry } from "./entries.ts";
 import type { RunbookRecord } from "./plan.ts";
 
-/** Only these entries can hold external text. Skipping the rest saves time. */
+/** The kinds of entries that can contain text from other programs. Only these are scanned for secrets. */
 const KINDS_WITH_EXTERNAL_TEXT: ReadonlySet<LedgerEntry["kind"]> = new Set<LedgerEntry["kind"]>([
   "process",
   "left-running",

@@ -38,7 +38,7 @@ export type WriteBytes = (descriptor: number, bytes: Uint8Array, offset: number)
 
 /** The flush interval, which bounds the entries lost in a crash. */
 const FLUSH_AFTER_MS = 20;
-/** Limits buffering during a burst. */
+/** Flush early when this much text is buffered. */
 const FLUSH_AT_CHARACTERS = 64 * 1024;
 
 /**
@@ -70,7 +70,7 @@ export function openLedger(path: string, header: LedgerHeader, options: { write?
       for (let offset = 0; offset < bytes.length;) offset += write(descriptor, bytes, offset);
       contentHash.update(bytes);
     } catch (error) {
-      // Part of a line may be in the file now. Nothing is ever written after it, so it can only be a torn tail.
+      // The file may now end in a partial line. Write nothing more, so that the reader can simply drop that line.
       failure = cannotWrite(path, error);
     }
   };

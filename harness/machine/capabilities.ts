@@ -30,7 +30,7 @@ export interface AbsentCapability {
   readonly reason: string;
 }
 
-/** Lists the capabilities that have a reason for being absent. `false` means that the capability is available. */
+/** Converts a map of reasons to a list of missing capabilities. `false` means that the capability is available. */
 function listAbsent(reasons: Partial<Record<Capability, string | false>>): readonly AbsentCapability[] {
   const entries = Object.entries(reasons) as [Capability, string | false][];
   return entries.flatMap(([capability, reason]) => (reason === false ? [] : [{ capability, reason }]));
@@ -47,7 +47,7 @@ export function absentInNamespaces(): readonly AbsentCapability[] {
   });
 }
 
-/** The capabilities missing under Docker. Tests override `host`. */
+/** Lists the capabilities that are missing when the machines run in Docker. Tests override `host`. */
 export function absentInContainers(
   host = { command: isOnSystemPath, kernel: kernelConfiguration() },
 ): readonly AbsentCapability[] {

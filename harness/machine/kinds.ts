@@ -30,7 +30,7 @@ export interface SubstrateDriver {
    * @throws DrillError `skipped`, with the fix, if the substrate is unavailable.
    */
   readonly find: () => Promise<HostSupport>;
-  /** This worker's isolation and missing capabilities. */
+  /** Reports how the current worker process is isolated, and which capabilities it lacks. */
   readonly here: () => Pick<Substrate, "absentCapabilities"> & Pick<EnvironmentRecord, "isolation">;
   readonly open: (options: OpenOptions) => Promise<Substrate>;
 }

@@ -16,7 +16,7 @@
 /** This environment variable lists the variables to unset in a shell and its ssh sessions. */
 export const UNSET_VARIABLE = "DRILLBOOK_UNSET";
 
-/** Delimits the end marker. A control byte, so that printing a shell variable cannot forge the marker. */
+/** The byte that encloses the marker at the end of a block's output. It is a control character, so it is hard to forge. */
 export const MARKER_FRAME = 0x1e;
 
 /**

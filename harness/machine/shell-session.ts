@@ -21,12 +21,11 @@ export interface ShellConnection {
 
 /** What a background process prints between two blocks is kept for the next block, up to this size. */
 const LATE_OUTPUT_LIMIT_BYTES = 64 * 1024;
-/** Limits the wait for bash's last output: a background process may keep the pipe open forever. */
+/** How long to wait for bash's last output. A background process may keep the pipe open forever. */
 const LAST_OUTPUT_MS = 200;
 /** How long bash may take to end after it was killed, or after its input was closed (an EXIT trap may run). */
 const EXIT_TIMEOUT_MS = 1_000;
 
-/** Receives the shell's output. */
 type Sink = (chunk: Buffer) => void;
 
 /** Wraps a newly started bash process in a session. */
@@ -39,7 +38,7 @@ export function shellSession(connection: ShellConnection): ShellSession {
     hasEnded = true;
   });
   const outputClosed = new Promise<void>((resolve) => connection.output.once("close", resolve));
-  connection.requests.on("error", () => {}); // Bash has exited, which is handled above.
+  connection.requests.on("error", () => {}); // a write fails if bash has exited; see above
   connection.output.on("error", () => {});
   connection.output.on("data", (chunk: Buffer) => sink(chunk));
 
@@ -103,7 +102,7 @@ export function shellSession(connection: ShellConnection): ShellSession {
       return runBlock(block, options);
     },
     [Symbol.asyncDispose]: async () => {
-      // Like a logout: bash exits and background jobs keep running.
+      // Close stdin, as in a logout: bash exits, and its background jobs keep running.
       connection.requests.end();
       await Promise.race([shellExit, delay(EXIT_TIMEOUT_MS, undefined, { ref: false })]);
       if (!hasEnded) await killShell();
@@ -167,7 +166,7 @@ export function endMarkerFinder(token: string): (chunk: Buffer) => MarkedOutput 
       }
       if (PARTIAL_STATUS.test(statusText)) return bufferFrom(start);
     }
-    // The chunk may end in a partial marker, which starts at the last frame byte.
+    // Hold back the end of the chunk if it could be the start of a marker.
     const frame = bytes.lastIndexOf(MARKER_FRAME);
     return bufferFrom(frame >= 0 && markerPrefix.indexOf(bytes.subarray(frame)) === 0 ? frame : bytes.length);
 

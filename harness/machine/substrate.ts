@@ -1,4 +1,4 @@
-/** The substrate interface: machines with addresses, files, services and shells. */
+/** The interface of a substrate, the backend that provides a drill's machines (Linux namespaces or Docker). */
 import type { Actor, Recorder } from "../ledger/index.ts";
 import type { AbsentCapability } from "./capabilities.ts";
 import type { EngineAddress } from "./containers/engine.ts";
@@ -8,7 +8,7 @@ export type SubstrateKind = "process" | "docker";
 
 /** Creates machines. Disposing stops and removes all of them, even after a partial failure. */
 export interface Substrate extends AsyncDisposable {
-  /** The Docker engine, for systems that create their own containers. Null on the process substrate. */
+  /** The Docker engine, for systems that create their own containers. Null if the drill runs without Docker. */
   readonly engine: EngineAddress | null;
   readonly absentCapabilities: readonly AbsentCapability[];
   /** A new machine. Nothing runs on it yet. */
@@ -46,7 +46,7 @@ export interface Machine {
   readonly name: string;
   /** The IP address; the same for a new machine that replaces this one. */
   readonly address: string;
-  /** Host path of the root file system, for faults and probes. Never follow its symlinks: they resolve against the host. */
+  /** The host path of the machine's root folder. Never follow symlinks in it, because they would resolve on the host. */
   readonly disk: string;
   /** Environment variables of every shell on this machine. */
   readonly environment: Readonly<Record<string, string>>;

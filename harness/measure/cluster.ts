@@ -73,7 +73,7 @@ export function viewOf(probe: Pick<ClusterProbeEntry, "views"> | undefined, node
 function viewProblems(view: MemberView, { unsupported, voters }: ClusterExpectation): readonly string[] {
   const { node, members } = view;
   const problems: string[] = [];
-  // The leader comes in the same reply as the ids. If those are missing too, the leader is merely unknown.
+  // A member reports its leader together with its ids. If the ids are missing too, the status is just incomplete.
   const hasId = view.clusterId !== null || unsupported["cluster-id"] !== undefined;
   if (view.leaderId === null && hasId && view.memberId !== null) problems.push(`${node} has no leader`);
   if (view.alarms !== null && view.alarms.length > 0) problems.push(`${node} has alarms: ${view.alarms.join(", ")}`);
@@ -177,10 +177,10 @@ export interface Span {
   readonly untilMs: number;
 }
 
-/** The longest gap between probes, minus their period. */
+/** The longest delay between two probes, beyond their normal period. */
 export interface ProbeGap {
   readonly longestMs: number;
-  /** Null for cluster probes. */
+  /** The node whose write probes had the gap, or null if the cluster probes had it. */
   readonly node: string | null;
 }
 

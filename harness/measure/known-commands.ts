@@ -1,12 +1,12 @@
 /**
- * Checks a runbook's commands against the `--help` output of their programs. The drill makes the help calls listed in
- * `questions` until none are left; the check then uses the recorded output.
+ * Checks a runbook's commands against the `--help` output of their programs. The code is pure: it lists the help calls
+ * that it still needs in `questions`, and the drill runs them and records their output.
  */
 import { unique } from "../core/index.ts";
 import type { CommandLineStyle, EntryOf, LedgerEntry, RunbookCommand } from "../ledger/index.ts";
 import { similarFlags, graduatedFlag, readHelp, type FlagHelp, type ProgramHelp } from "./program-help.ts";
 
-/** A call that is safe to make, since its arguments include `--help`. */
+/** A program call that prints help. It is safe to run, since its arguments include `--help`. */
 export type HelpQuery = Pick<EntryOf<"program-said">, "program" | "asked">;
 
 /** A note on one command of the runbook. */
@@ -43,7 +43,7 @@ function keyOf({ program, asked }: HelpQuery): string {
   return [program, ...asked].join("\0");
 }
 
-/** Stands for a shell expansion in a word. */
+/** The character that replaces a shell expansion, such as `$NAME`, in a parsed argument. */
 const ELLIPSIS = "…";
 
 function checkCommand(
@@ -63,7 +63,7 @@ function checkCommand(
     if (/^-./.test(word)) checkFlag(flagNameOf(word, style), commandHelp);
   }
 
-  /** Null if output is missing or the subcommand does not exist. */
+  /** Returns the help of the command's subcommand, or null if it is not recorded yet or the subcommand is unknown. */
   function subcommandHelp(): ProgramHelp | null {
     const path: string[] = [];
     let help = helpOf(path);
@@ -112,7 +112,7 @@ function checkCommand(
     const listedFlag = help.flags.get(flag);
     if (listedFlag !== undefined) return listedFlag;
     if (flag.includes(ELLIPSIS)) return { takesValue: false, deprecated: null };
-    // Go's flag package parses in order, so `=` keeps it from taking --help as the value. cobra parses all flags first.
+    // With Go's flag package, append `=` so that the flag does not take `--help` as its value.
     const output = outputOf({ program, asked: style === "flags" ? [`${flag}=`, "--help"] : [...path, "--help", flag] });
     if (output === null) return null;
     if (/unknown (shorthand )?flag|flag provided but not defined/.test(output)) return "unknown";

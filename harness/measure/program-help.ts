@@ -1,7 +1,7 @@
 /** Parses `--help` output in three formats: cobra, etcdctl up to 3.6, and etcd's hand-written text. */
 
 export interface ProgramHelp {
-  /** The subcommand; null if the text is not help. */
+  /** The subcommand that this help describes, e.g. `["member", "add"]`. Null if the text is not a help text. */
   readonly path: readonly string[] | null;
   readonly isGroup: boolean;
   /** The subcommands that the help lists, e.g. `member add` or `restore`. */
@@ -18,7 +18,7 @@ export interface FlagHelp {
 }
 
 const DEPRECATED = /\b(deprecated|decommissioned)\b/i;
-/** A command's deprecation notice is within these first lines of its help. Later notices concern flags. */
+/** How many lines at the top of a help text are searched for a deprecation notice. Later notices concern flags. */
 const TITLE_LINES = 12;
 
 export function readHelp(program: string, text: string): ProgramHelp {
@@ -60,7 +60,7 @@ function linesUnderHeading(lines: readonly string[], heading: RegExp): readonly 
   });
 }
 
-/** `-w, --write-out string`, `--debug[=false]`, `--cacert=""`, and `--name 'default'` with its text on the next line. */
+/** Matches a flag in a help text, such as `-w, --write-out string`, `--debug[=false]` or `--name 'default'`. */
 const FLAG = /^\s+(?:(-\w), )?--?([A-Za-z][\w-]*)(\[=[^\]]*\]|=\S*| '[^']*'| [a-zA-Z]\w*| \d\S*)?(?:\t|\s{2,}|$)(.*)$/;
 
 function flagsOf(lines: readonly string[]): ReadonlyMap<string, FlagHelp> {
@@ -83,7 +83,7 @@ function flagsOf(lines: readonly string[]): ReadonlyMap<string, FlagHelp> {
 
 const MAX_SUGGESTIONS = 3;
 
-/** etcd 3.7 replaced `--experimental-*` flags with plain flags and feature gates. */
+/** Finds the replacement for an `--experimental-*` flag, which etcd 3.7 turned into a plain flag or a feature gate. */
 export function graduatedFlag(flag: string, { flags, features }: ProgramHelp): string | null {
   const stableFlag = flag.replace(/^--experimental-/, "--");
   if (stableFlag === flag) return null;

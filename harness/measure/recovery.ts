@@ -19,16 +19,16 @@ const ms = z.number();
 
 export const TIMELINE = z.strictObject({
   injectedAtMs: ms.nullable(),
-  /** Send time of the first operation or probe sent after the injection that was not acknowledged. */
+  /** When the first request that failed after the fault was sent. */
   firstFailureAtMs: ms.nullable(),
   detectedAtMs: ms.nullable(),
-  /** Null unless the fault healed by itself. */
+  /** When a temporary fault ended. Null for a permanent fault. */
   faultEndedAtMs: ms.nullable(),
   runbookStartedAtMs: ms.nullable(),
   runbookEndedAtMs: ms.nullable(),
   /** When the first write after the outage was acknowledged. */
   firstServiceAtMs: ms.nullable(),
-  /** When lasting steady state began: the upper bound of the recovery. */
+  /** When the cluster became steady and stayed so. This is the upper bound of the recovery. */
   steadyAgainSinceMs: ms.nullable(),
 });
 export type Timeline = Infer<typeof TIMELINE>;
@@ -49,13 +49,13 @@ export const RECOVERY_TIME = z.strictObject({
   /** The cluster did not converge, so only `low` is known. */
   censored: z.boolean(),
 });
-/** An interval that holds the recovery time: [last seen down, first seen up], from injection. */
+/** The recovery time, counted from the fault, as an interval: from last seen down to first seen up. */
 export type RecoveryTime = Infer<typeof RECOVERY_TIME>;
 
 export interface Recovery {
   readonly timeline: Timeline;
   readonly recoveryTimeMs: RecoveryTime;
-  /** The parts of the recovery time in order; their sum is `recoveryTimeMs.high`. Empty when there is no recovery. */
+  /** The consecutive parts of the recovery time, which add up to `recoveryTimeMs.high`. Empty without a recovery. */
   readonly parts: readonly RecoveryPart[];
   readonly relapses: number;
   /** The cluster's status when the wait for recovery ended. Null if no fault was injected. */
@@ -86,7 +86,7 @@ export function measureRecovery(ledger: Ledger): Recovery {
   const runbook = entriesOf(ledger, "runbook").filter(({ part }) => part === "recovery");
   const runbookStartedAtMs = runbook.find(({ event }) => event === "started")?.atMs ?? null;
   const runbookEndedAtMs = runbook.find(({ event }) => event === "ended")?.atMs ?? null;
-  // Convergence cannot begin while the runbook or a healing fault may still act.
+  // The cluster cannot count as recovered while the runbook is still running or the fault is still being lifted.
   const runbookIsOver = runbookStartedAtMs === null || runbookEndedAtMs !== null;
   const isHealing = waitEntries.findLast((entry) => entry.kind === "fault")?.event === "lifting";
   const steadySince = status?.holdComplete === true && runbookIsOver && !isHealing ? status.since : null;
@@ -122,7 +122,7 @@ export function measureRecovery(ledger: Ledger): Recovery {
   };
 }
 
-/** Recovery time is measured from this entry. */
+/** Whether this entry marks the start of the fault, from which the recovery time is measured. */
 function isInjecting(entry: LedgerEntry): boolean {
   return entry.kind === "fault" && entry.event === "injecting";
 }
@@ -208,7 +208,7 @@ export function recoveryParts(timeline: Timeline, steps: readonly StepEntry[] = 
 
 export interface SteadyWindow {
   readonly status: SteadyStatus;
-  /** Steady state lasted for the required period at least once. */
+  /** Whether the cluster stayed steady for the required period at least once. */
   readonly wasSteady: boolean;
   readonly endProblems: ProblemsAtEnd;
 }
@@ -258,14 +258,14 @@ function replayProbes(ledger: Ledger, endIndex: number, notBeforeMs: number, vot
 
 export const TIME_SPENT = z.strictObject({
   runbook: ms,
-  /** Elections, starts, catching up and graceful stops. */
+  /** Time spent waiting for the cluster: elections, starts, catching up and graceful stops. */
   cluster: ms,
-  /** Planned waits: warm-up, alert delay, fault duration, stability periods and watch delivery. */
+  /** Time spent in planned waits, such as the warm-up, the alert delay and the fault's duration. */
   waits: ms,
-  /** Provisioning, injection, read-backs and teardown. */
+  /** Time spent in the harness: provisioning, injecting the fault, reading back keys and teardown. */
   harness: ms,
 });
-/** Milliseconds that add up to the run's duration. For the report only. */
+/** A breakdown of the run's duration, in milliseconds. Only the report uses it. */
 export type TimeSpent = Infer<typeof TIME_SPENT>;
 
 const WAITS_FOR_THE_CLUSTER: ReadonlySet<Phase> = new Set([

@@ -19,7 +19,7 @@ export function secondClusterPlan(
 /** Entry kinds that apply to both clusters. */
 const SHARED_KINDS: ReadonlySet<LedgerEntry["kind"]> = new Set(["phase", "end", "processor-wait"]);
 
-/** Builds the second cluster's ledger. Omits runbook actions, since each would discard the earlier failed probes. */
+/** Builds a ledger with only the second cluster's entries. Runbook steps are left out, so that all failed probes count. */
 export function secondClusterLedger({ entries, header, tornTail }: Ledger, check: SecondClusterCheckPlan): Ledger {
   return {
     header: { ...header, plan: secondClusterPlan(header.plan, check) },

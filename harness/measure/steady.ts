@@ -16,7 +16,7 @@ export type SteadyPlan = Pick<JudgementPlan, "store" | "steadyState" | "holdForM
 export interface SteadyStatus {
   readonly steady: boolean;
   readonly since: { readonly lowMs: number; readonly highMs: number } | null;
-  /** The send time of the last bad sample, or `notBeforeMs`. */
+  /** The earliest time at which steady state can have begun: when the last failed probe was sent, or `notBeforeMs`. */
   readonly notSteadyBeforeMs: number;
   readonly holdComplete: boolean;
   /** Why the cluster does not count as steady yet, for display. Empty once it has been steady long enough. */
@@ -29,9 +29,9 @@ export interface SteadyStatus {
 
 /** The probe failures at the end of a wait. Omits probes that had stopped reporting results. */
 export interface ProblemsAtEnd {
-  /** Problems from probe streams whose last sample failed. */
+  /** The problems of the nodes (and of the cluster probe) whose last probe failed. */
   readonly standing: readonly string[];
-  /** Problems from probe streams that failed too recently to be steady. Includes `standing`. */
+  /** Like `standing`, plus problems that ended too recently for the cluster to count as steady. */
   readonly late: readonly string[];
 }
 
@@ -42,7 +42,7 @@ export interface SteadyTracker {
   endProblems(endMs: number): ProblemsAtEnd;
 }
 
-/** Ignores samples sent before `notBeforeMs`. Each runbook action and the end of a fault move that time forward. */
+/** Creates a tracker that ignores probes sent before `notBeforeMs`, the last runbook action or the end of the fault. */
 export function steadyTracker(
   plan: SteadyPlan,
   nodeInfos: readonly NodeInfo[],
@@ -62,7 +62,7 @@ export function steadyTracker(
     return [...nodes.flatMap((node) => serviceStreams.get(node) ?? []), clusterStream];
   }
 
-  /** The latest sample time, since the tracker has no clock. */
+  /** The tracker has no clock, so it takes the time of the latest probe as the current time. */
   const nowMs = (): number => Math.max(...streams.map((stream) => stream.lastSeenMs ?? notBeforeMs));
   const isSilent = (stream: SampleStream): boolean =>
     nowMs() - (stream.lastSeenMs ?? notBeforeMs) > stream.silentAfterMs;
@@ -91,7 +91,7 @@ export function steadyTracker(
 
   return {
     observe: (entry) => {
-      // A probe during a harness stall counts as not sent.
+      // Ignore a probe that the harness's own stall made unreliable.
       if (entry.kind === "operation" || isInconclusiveProbe(entry)) return;
       if (entry.kind === "service-probe") {
         const { atMs, node, ok, reason, sentAtMs } = entry;
@@ -127,7 +127,7 @@ export function steadyTracker(
       const problems = streams.flatMap((stream) =>
         isSilent(stream) ? [`${stream.name}: no probe result for too long`] : stream.problems(holdEndMs),
       );
-      // Without hashes, only the read-back shows whether members agree.
+      // Require a probe with matching hashes. If the store has no hashes, the later read-back compares the members.
       const hashesAgree =
         unsupported["state-hash"] !== undefined || clusterStream.streak.some((sample) => sample.provesAgreement);
       if (problems.length === 0 && !hashesAgree) problems.push("the hashes of the members could not be compared yet");
@@ -147,7 +147,7 @@ export function steadyTracker(
         const last = stream.lastBad;
         const lastReplyMs = stream.lastSeenMs ?? notBeforeMs;
         if (last === null || endMs - lastReplyMs > stream.silentAfterMs) return [];
-        // An incomplete sample after the last bad one may have been good.
+        // The failure may be over if a later probe was incomplete, because that probe may have been healthy.
         const ongoing = stream.streak.length === 0 && last.sentAtMs > sentAt(stream.lastIncomplete);
         return [
           { last, stands: ongoing, late: ongoing || endMs - last.sentAtMs <= plan.holdForMs + stream.settledAfterMs },
@@ -169,12 +169,12 @@ interface Sample {
   readonly sentAtMs: number;
   readonly atMs: number;
   readonly flaws: readonly string[];
-  /** Missing fields, which make the sample neither good nor bad. */
+  /** The fields that members did not report. With any missing, the probe counts as neither healthy nor unhealthy. */
   readonly missing: readonly string[];
   readonly provesAgreement: boolean;
 }
 
-/** How many probes in a row may be missing, to tolerate jitter. The time-trustworthy check has its own limit. */
+/** How many probes in a row may be missing without interrupting steady state. This allows for timer jitter. */
 const MAX_MISSED_PERIODS = 3;
 
 /** The probe results of one node or of the cluster. Results can arrive in another order than the probes were sent. */
@@ -227,7 +227,7 @@ class SampleStream {
   }
 }
 
-// The drill raises its alert by the rule below, and a check replays the same rule to detect a premature alert.
+// The alert rule. The drill uses it to start the runbook, and a check replays it to verify that the alert was due.
 
 export type AlertPlan = SteadyPlan & Pick<JudgementPlan, "detection">;
 
@@ -246,7 +246,7 @@ export function alertRule(
 ): AlertRule {
   const { detection } = plan;
   if (detection.kind === "none") return { observe: () => undefined, firedAtMs: () => null, words: detection.because };
-  // The alert expects the members from before the runbook.
+  // The alert compares the cluster with its original membership, since the runbook has not run yet.
   const steadyState = { voters: startingNodes(nodeInfos).length };
   const tracker = steadyTracker({ ...plan, steadyState }, nodeInfos, { notBeforeMs });
   const isOutage = detection.kind === "no-member-serves";
@@ -265,7 +265,7 @@ export function alertRule(
         if (entry.kind !== "service-probe" && entry.kind !== "cluster-probe") return;
         // Only failed probes raise this alert; missing or incomplete ones do not.
         if (tracker.endProblems(entry.atMs).standing.length === 0) problemSinceMs = Infinity;
-        // Entries of the probe thread may be recorded after later ones.
+        // Keep the earliest time, because the probe thread's entries can reach the ledger out of order.
         else problemSinceMs = Math.min(problemSinceMs, entry.atMs);
       }
       if (entry.atMs - problemSinceMs >= detection.unavailableForMs) firedAtMs ??= entry.atMs;

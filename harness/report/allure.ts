@@ -98,7 +98,7 @@ function allureTest({ logs, problems, remarks, result, summary }: RunReport): Te
     start: toEpochMs(result, startMs),
     stop: toEpochMs(result, high === null ? runEndedMs : startMs + high),
     labels: [{ name: LabelName.SUITE, value: visibleLine(system) }],
-    // Values that vary between runs stay out of the history id.
+    // Exclude the seed and the versions from Allure's history id, so that all runs of a drill share one history.
     parameters: [
       { name: "seed", value: String(seed), excluded: true },
       { name: "versions", value: visibleLine(versions), excluded: true },
@@ -106,7 +106,7 @@ function allureTest({ logs, problems, remarks, result, summary }: RunReport): Te
   };
 }
 
-/** Builds an Allure test whose history id depends only on its name. The message starts with the outcome for categories.json. */
+/** Builds an Allure test. Its message starts with the outcome, which the categories in categories.json match on. */
 export function allureVerdict(
   test: { readonly id: string; readonly name: string },
   outcome: Outcome | "skipped",

@@ -1,6 +1,6 @@
 /**
- * `junit.xml` for CI systems: one suite for the drill, one case for its verdict and one for each check. Only `passed`
- * is green; a check that was not made is `skipped` with its reason; everything else is a failure or an error.
+ * Renders `junit.xml`: one test suite per drill, with one case for the verdict and one for each check. A check that did
+ * not apply is `skipped`. Any other outcome except `passed` is a failure or an error.
  */
 import junitReportBuilder, { type Builder, type TestSuite } from "junit-report-builder";
 import type { Finding } from "../judge/index.ts";
@@ -72,8 +72,8 @@ export function addCase(suite: TestSuite, className: string, verdict: Verdict, t
 }
 
 /**
- * Text for a CDATA section. The builder's XML writer splits only the first `]]>` of it
- * (xmlbuilder 15, XMLStringifier.cdata), so the later ones are split here.
+ * Escapes text for a CDATA section. xmlbuilder 15 escapes only the first `]]>` (XMLStringifier.cdata), so this function
+ * escapes the later ones.
  */
 function escapeCdata(text: string): string {
   const [first = "", ...rest] = visible(text).split("]]>");

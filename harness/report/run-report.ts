@@ -37,7 +37,7 @@ export interface RunReport {
   /** The end of each step's output, by step id. */
   readonly stepOutputs: ReadonlyMap<string, string>;
   readonly facts: readonly (readonly [label: string, value: string])[];
-  /** The checks that decided the outcome, without their consequences. */
+  /** The checks that decided the outcome. Checks that failed only as a result of these are in `consequences`. */
   readonly problems: readonly Finding[];
   /** The checks that failed as a result of another failed check. */
   readonly consequences: readonly Finding[];
@@ -95,7 +95,7 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
   };
 }
 
-/** Returns the outcome for JUnit and Allure. An expected failure shows as skipped, because the suite gives its verdict. */
+/** Returns the outcome for JUnit and Allure. An expected failure shows as skipped, so that it does not fail the CI job. */
 export function ciOutcome({ expected }: DrillResult, finding: Pick<Finding, "outcome">): Outcome | "skipped" {
   return expected?.asExpected === true && finding.outcome !== "passed" ? "skipped" : finding.outcome;
 }
@@ -205,7 +205,7 @@ function lastErrors({ entries }: Ledger, { timeline }: DrillResult): readonly st
   const lastWriteMs = new Map<string, number>();
   let expectsErrors = false;
   for (const entry of entries) {
-    // Starting members on old data and tearing the cluster down cause errors on purpose.
+    // Ignore errors during the old-data test and the teardown, which both cause errors on purpose.
     if (entry.kind === "phase") expectsErrors = entry.phase === "old-data" || entry.phase === "teardown";
     const event = expectsErrors ? null : memberEvent(entry);
     // The key includes the entry's kind, so that an exit code does not replace the log line that explains the exit.
@@ -226,7 +226,7 @@ function harmfulStepNote({ entries, header }: Ledger, { outcome, timeline }: Dri
   const steps = entries
     .filter((entry) => entry.kind === "step")
     .filter(({ acts, part }) => acts && part === "recovery");
-  // Steps within one probe interval cannot be distinguished.
+  // List every step that ran within one probe interval of the last write, since the probes cannot tell them apart.
   const suspects = steps
     .filter(({ endMs }) => (endMs ?? 0) >= lastWriteMs - periodMs)
     .filter(({ startMs }, index) => startMs !== null && startMs <= lastWriteMs + (index === 0 ? timeoutMs : periodMs));
@@ -322,7 +322,7 @@ function expectedNote({ expected, runbookKind }: DrillResult): string | null {
   return `${verdict} ${why.join(" ")} Expected: ${cause}`;
 }
 
-/** A restart or `member add` may take the service down again, so the first write alone would understate the downtime. */
+/** Describes outages after writes first resumed, e.g. from a restart or `member add`. Null if there were none. */
 function laterOutagesNote(ledger: Ledger, { outcome, timeline }: DrillResult): string | null {
   if (outcome !== "passed" && outcome !== "failed") return null;
   const { firstServiceAtMs, injectedAtMs, steadyAgainSinceMs } = timeline;

@@ -24,14 +24,13 @@ export interface WriteBucket extends Span {
   readonly latencyMs: { readonly p50: number; readonly p99: number; readonly max: number } | null;
 }
 
-/** The bucket widths to choose from. */
 const WIDTHS_MS = [100, 200, 250, 500, 1000, 2000, 5000, 10_000, 20_000, 30_000, 60_000] as const;
-/** With more buckets, each bar would be only a pixel or two wide. */
+/** The limit on buckets. With more, each bar would be only a pixel or two wide. */
 const MAX_BUCKETS = 120;
 
 /**
- * Buckets the puts and deletes scheduled in [fromMs, toMs). Ends at the last write, because trailing zeros would look
- * like an outage. The last bucket absorbs the remainder.
+ * Groups the writes scheduled in [fromMs, toMs) into time buckets. The buckets end at the last write, because empty
+ * ones after it would look like an outage.
  */
 export function writeBuckets(
   entries: readonly LedgerEntry[],
@@ -69,7 +68,7 @@ export function requestBuckets(entries: readonly LedgerEntry[], { fromMs, toMs }
 
 type Write = Pick<OperationEntry, "atMs" | "outcome" | "scheduledAtMs">;
 
-/** @param tickMs how far the last bucket extends past the last write. The bucket never ends after `maxEndMs`. */
+/** Groups writes into time buckets. The last bucket ends `tickMs` after the last write, or at `maxEndMs` if earlier. */
 function splitIntoBuckets(writes: readonly Write[], tickMs: number, maxEndMs: number): readonly WriteBucket[] {
   if (writes.length === 0) return [];
   const startMs = writes.reduce((earliestMs, write) => Math.min(earliestMs, write.scheduledAtMs), Infinity);
@@ -128,7 +127,7 @@ export function serviceSpans(
       spans.push({ state: "not-probed", fromMs: coveredUntilMs, toMs });
   };
   for (const { ok, sentAtMs } of probes.toSorted((a, b) => a.sentAtMs - b.sentAtMs)) {
-    // A probe during a harness stall counts as not sent.
+    // Ignore a probe that the harness's own stall made unreliable.
     if (ok === null || sentAtMs < range.fromMs || sentAtMs > range.toMs) continue;
     addGapUntil(sentAtMs);
     coveredUntilMs = Math.min(range.toMs, sentAtMs + periodMs);

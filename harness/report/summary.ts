@@ -1,6 +1,6 @@
 /**
- * `summary.md` for the summary page of a CI job: what went wrong, then the numbers; the rest is folded.
- * Untrusted text is escaped, so it cannot create links, HTML elements or table cells.
+ * Renders `summary.md` for a CI job's summary page: the failures, then the numbers, then collapsed details. Untrusted
+ * text is escaped, so it cannot create links, HTML elements or table cells.
  */
 import { secondsOr } from "./words.ts";
 import { stepDurationMs, stepOutcome, type RunReport } from "./run-report.ts";

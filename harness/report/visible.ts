@@ -2,8 +2,8 @@
 import { stripVTControlCharacters } from "node:util";
 
 /**
- * C0 and C1 controls except tab and line feed, bidirectional controls (a file name that reads backwards), zero-width
- * characters, the byte order mark, line and paragraph separators, lone surrogates and non-characters.
+ * Matches characters that are invisible or can disguise text: controls (except tab and line feed), bidirectional and
+ * zero-width characters, line separators, lone surrogates and non-characters.
  */
 const INVISIBLE =
   // eslint-disable-next-line no-control-regex -- finding such characters is the purpose

@@ -6,10 +6,10 @@ import { parseDurationMs } from "../core/index.ts";
 import type { StepCondition } from "../ledger/index.ts";
 import { WORKSTATION_ROLE, type RunbookProblemCode, type RunbookStep } from "./runbook.ts";
 
-/** An operator would investigate after a minute. Commands in known procedures finish or time out much sooner (etcdctl: 5 s). */
+/** The default step timeout. Typical runbook commands finish or time out much sooner (etcdctl after 5 s). */
 export const DEFAULT_STEP_TIMEOUT_MS = 60_000;
 
-/** One day. Node's timers overflow at 24.8 days and then fire immediately. */
+/** The longest allowed step timeout: one day. Node's timers overflow at 24.8 days and then fire immediately. */
 export const MAX_STEP_TIMEOUT_MS = 86_400_000;
 
 /** The result of parsing a code fence's info string. */
@@ -37,7 +37,7 @@ const GRAMMAR =
 const NAME = /^[a-z0-9](?:[a-z0-9-]{0,62}[a-z0-9])?$/;
 const NAME_RULE = "1 to 64 of a-z, 0-9 and -, not beginning or ending with -";
 
-/** Reads the language and the rest of an info string. */
+/** Parses a code fence's language and attributes. */
 export function readFence(language: string, meta: string): ParsedFence {
   const words = meta.split(/\s+/).filter((word) => word !== "");
   // If the fence names no language, Markdown parses the first attribute as the language.

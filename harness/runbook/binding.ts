@@ -97,7 +97,7 @@ export function readSource(path: string, formatPath: (path: string) => string): 
   const bindingPath = /\.ya?ml$/.test(path) ? path : defaultBindingPath(path);
   if (bindingPath !== path && !existsSync(bindingPath))
     return { file: formatPath(path), text: loadFile(path, String), binding: {}, bindingFile: null, scripts: {} };
-  // All scalars stay text: 0700 and 3.10 are not the numbers 700 and 3.1.
+  // Parse all YAML scalars as strings, so that 0700 and 3.10 do not become the numbers 700 and 3.1.
   const rawBinding = loadFile(bindingPath, (text): unknown =>
     parse(text, (_key, value) => (value === UNANSWERED ? undefined : value), { schema: "failsafe" }),
   );

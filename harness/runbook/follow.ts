@@ -11,7 +11,7 @@ import { openStepOutput } from "./step-output.ts";
 export interface Subject {
   /** Maps roles to nodes. A role without a node is unbound. */
   readonly bindings: readonly RoleBinding[];
-  /** Used only to run steps: nothing but the runbook may change the cluster. */
+  /** The cluster's machines. They are only used to run steps, since nothing but the runbook may change the cluster. */
   readonly cluster: Pick<Cluster, "nodes" | "workstation" | "roleEnvironment">;
 }
 
@@ -27,12 +27,11 @@ export interface FollowOptions extends Subject {
 }
 
 /**
- * Runs one part of the runbook and records its start, each step and its end. After a failure (non-zero exit, timeout,
- * dead shell, unbound role or unknown cluster), the remaining steps are recorded as skipped. Steps of other variants
- * are recorded as not chosen. Each machine reuses one shell until a step selects a cluster. A failing step never
- * throws.
- * @returns whether every step ran and exited with 0.
- * @throws the run's abort reason, without recording the interrupted step or `ended`.
+ * Runs the runbook's preparation or recovery steps, and records each. After a step fails, the remaining ones are
+ * recorded as skipped. Steps of other runbook variants are recorded as not chosen. Each machine keeps one shell for all
+ * its steps, until a step selects another cluster.
+ * @returns whether every step ran and exited with 0. A failing step does not throw.
+ * @throws the run's abort reason, without recording the interrupted step.
  * @throws DrillError `usage`, before running anything, if the runbook is invalid.
  */
 export async function followRunbook(options: FollowOptions): Promise<boolean> {

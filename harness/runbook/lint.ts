@@ -1,10 +1,10 @@
-/** Finds mistakes in a runbook without running it. Each rule comes from a published runbook (docs/your-runbook.md). Pure. */
+/** Finds mistakes in a runbook without running it. Each rule is based on a mistake in a published runbook. */
 import { distance } from "fastest-levenshtein";
 import { PLACEHOLDER, type Command } from "./commands/split.ts";
 import { readMarkdown } from "./markdown.ts";
 import { passagesOf, type Passage } from "./passages.ts";
 
-/** A lint finding. A `note` may be a false positive. */
+/** A lint finding. One of level `note` may be a false positive. */
 export interface Lint {
   readonly line: number;
   readonly rule: string;
@@ -147,7 +147,7 @@ export function lint(source: string, file: string): readonly Lint[] {
   );
 }
 
-/** Calls to etcd's programs, to validate against `--help`. Calls in containers or prose may target another version. */
+/** Lists the calls to etcd's programs, for checking against `--help`. Calls in containers or prose only get a note. */
 export function etcdCalls(
   source: string,
   file: string,

@@ -1,4 +1,4 @@
-/** Infers the target machine from a runbook's prose. Ambiguity is reported, since a wrong guess could wipe the survivor. */
+/** Infers from a runbook's prose which machine runs a command. If that is ambiguous, it asks instead of guessing. */
 import { stripMarkup, sentencesOf } from "./passages.ts";
 
 /** A phrase that names a machine, and the machine that the binding maps it to, or null. */
@@ -24,7 +24,7 @@ const MACHINE_PHRASE = new RegExp(
 /** An opening phrase that always names a machine: "On ctl:", "Then, on the box that is left, ...". */
 const OPENING = /^(?:(?:then|now|next|back|first|finally|still),? )*on (?!success|failure|error)([^,:]+)(?=[,:])/i;
 
-/** A remark on timing or cause after "On HOST". Hosts in it are not targets. */
+/** Matches a remark in parentheses after "On HOST", such as "(once etcd-2 is up)". Hosts in it are not targets. */
 const ASIDE = new RegExp(
   String.raw`(?<=\bon \W*${HOST}\W*) \((?![^)]*\b(?:on|also|then|too|same|repeat)\b|and |or )[^)]*\b(?:until|once|after|because|while|when)\b[^)]*\)`,
   "gi",
@@ -42,8 +42,8 @@ export function wholeWord(phrase: string): string {
 }
 
 /**
- * The machine named in the first matching text, or null. Searches each text from its last sentence.
- * @param machines the binding's `machines`.
+ * Finds the machine that the prose names, or returns null. Searches the texts in order, each from its last sentence.
+ * @param machines the `machines` of the runbook's `.drill.yaml`.
  * @param confirmMentions whether a mere mention ("Now wipe etcd-2") needs the user's confirmation.
  */
 export function machineIn(
@@ -120,7 +120,7 @@ export function isHost(phrase: string): boolean {
   return /^[\w.-]+$/.test(phrase) && /[\d.-]/.test(phrase);
 }
 
-/** The host name of each address, from table rows and list items that have exactly one of each. */
+/** Maps IP addresses to host names, using the runbook's table rows and list items that have exactly one of each. */
 export function hostTable(text: string): ReadonlyMap<string, string> {
   const pairs = (text.match(/^\s*(?:\||[-*] ).*/gm) ?? []).flatMap((row) => {
     const cells = row

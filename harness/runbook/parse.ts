@@ -93,8 +93,8 @@ function isEmpty(commands: string): boolean {
 const STEP_FENCE = /^[ \t>]*(?:(?:[-+*]|\d+[.)])[ \t]+)*(`{3,}|~{3,})(?:.*[\s`~])?step\s*=/;
 
 /**
- * Finds step fences that Markdown ignores: over-indented, inside HTML, or inside an unclosed block. Examples are
- * allowed in a non-step block with a longer or different fence.
+ * Finds steps that Markdown does not parse as code blocks, because they are indented too far, inside HTML, or inside an
+ * unclosed block. Examples inside a block with a longer or different fence are allowed.
  */
 function hiddenSteps(text: string, blocks: readonly CodeBlock[]): readonly number[] {
   const lines = text.split(/\r\n|\r|\n/);

@@ -1,6 +1,6 @@
 /**
- * Splits a runbook into paragraphs and code blocks. It goes by lines, because MDX, MkDocs and MyST allow fences at any depth, where CommonMark
- * sees text.
+ * Splits a runbook into paragraphs and code blocks. It parses line by line instead of using CommonMark, because MDX,
+ * MkDocs and MyST allow code fences at any indentation.
  */
 import { FRONT_MATTER } from "../ledger/index.ts";
 import { commandsOf, isUnfinished, STARTS_WITH_PROGRAM, type Command } from "./commands/split.ts";
@@ -11,7 +11,7 @@ export interface Passage {
   /** The first line (1-based), including any opening fence. */
   readonly line: number;
   readonly text: string;
-  /** The headings above the passage, outermost first. A tab counts as a heading. Passages of one section share the array. */
+  /** The headings and tab titles above the passage, outermost first. Passages of one section share this array. */
   readonly headings: readonly string[];
   readonly tab: string | null;
   /** The list items that contain the passage, outermost first. */
@@ -173,7 +173,7 @@ function splitPlainText(lines: readonly string[]): readonly Passage[] {
       continue;
     }
     const body = [text];
-    // A loop that was flattened to one line parses as unfinished and would swallow the rest of the file.
+    // Append lines until the command is complete. Stop at ` done`, because a loop flattened to one line never parses.
     while (!text.endsWith(" done") && index + 1 < lines.length && isUnfinished(body.join("\n")))
       body.push(lines[++index] ?? "");
     passages.push({ ...context, ...codePassage(body, line, "sh"), line });

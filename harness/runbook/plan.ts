@@ -1,4 +1,4 @@
-/** Builds a plan from a runbook and its binding: the commands, their machines and any open questions. Pure. */
+/** Builds a plan from a runbook and its `.drill.yaml`: the commands, their machines and any open questions. */
 import { distance } from "fastest-levenshtein";
 import type { RunbookPart, StepCondition } from "../ledger/index.ts";
 import type { Binding, Source } from "./binding.ts";
@@ -22,7 +22,7 @@ export interface Row {
   /** The command before substitution or, if skipped, the reason. */
   readonly command: string;
   readonly how: "as written" | "replaced" | "skipped";
-  /** The key in the binding that replaces or skips this command. */
+  /** The key under `do` or `skip` in the `.drill.yaml` that replaces or skips this command. */
   readonly quote?: string;
   /** Set if the step runs only in some runbook variants. */
   readonly onlyIf?: StepCondition;
@@ -33,7 +33,7 @@ export interface Question {
   /** Null if the question concerns the binding file. */
   readonly line: number | null;
   readonly message: string;
-  /** The answer's path in the binding, e.g. `["values", "<namespace>"]`. Omitted if the binding does not match the runbook. */
+  /** Where the answer belongs in the `.drill.yaml`, e.g. `["values", "<namespace>"]`. Omitted for errors in that file. */
   readonly answer?: readonly [keyof Binding, string?];
   /** The suggested answer, prefilled in a draft binding. */
   readonly suggestion?: string | readonly string[] | undefined;
@@ -70,7 +70,7 @@ const EVERYTHING_ON =
 const REMOTE = /^(?:\w+=\$\(|cat <<.*\| *)?(?:sudo )?(?:kubectl|oc|d8 k|helm|talosctl|ssh) /;
 const ASSIGNMENT = /^(?:export )?\w+=(?:"[^"(]*"|'[^']*'|[^\s(]*)$/;
 
-/** Never throws. Errors and missing values are returned in `questions`. */
+/** Builds the runbook's plan. Never throws: errors and missing values are returned in `questions`. */
 export function planOf(source: Source): Plan {
   const { binding, file, text } = source;
   if (hasAttributes(text)) return planOfAttributes(source);
@@ -147,7 +147,7 @@ export function planOf(source: Source): Plan {
   };
 }
 
-/** A rollback or troubleshooting section is not part of the recovery. Suggests all other headings. */
+/** If the runbook has a rollback or troubleshooting section, asks which sections to run and suggests all the others. */
 function optionalSections(passages: readonly Passage[]): readonly Question[] {
   const optionalPassages = passages.filter(
     ({ commands, headings }) => commands.length > 0 && OPTIONAL_HEADING.test(headings.at(-1) ?? ""),
@@ -205,7 +205,7 @@ function isUnder(path: string, { headings }: Passage): boolean {
   return path.split(" > ").every((part) => headings.some((heading) => normalize(heading) === normalize(part)));
 }
 
-/** An answer under `do:` that writes the runbook's current block of settings, so that later edits are drilled too. */
+/** A special value under `do:` that writes the settings in the runbook's next code block to their file. */
 const APPLY_SETTINGS = "apply these settings";
 
 type Answer = Partial<{ on: string | null; run: string; repeat: string; with: Record<string, string> }>;
@@ -292,7 +292,7 @@ interface PlanContext {
   readonly questions: Question[];
 }
 
-/** Within a section, commands use the same machine and shell until the runbook names another. */
+/** Plans one section's commands. Each runs on the same machine as the previous one, until the prose names another. */
 function planSection(
   section: readonly Passage[],
   { binding, exceptions, isAllRemote, part, questions, rows }: PlanContext,
@@ -394,7 +394,8 @@ function planSection(
         if (row.on === null) questions.push(machineQuestion(row.line, ref?.words ?? label, ref !== null));
         shell = { on: row.on, inside: shellsAfter(row) };
         currentRef = ref;
-        // The phrase named the login target, which need not be the next command's machine.
+        // After an ssh command, forget the machine from the prose: it was the login target, not the next command's
+        // machine.
         if (shell.inside.length !== row.inside.length) currentRef = ref = row.command.startsWith("ssh ") ? null : ref;
       }
     }
@@ -423,7 +424,7 @@ function repeatRows(
     }));
 }
 
-/** The shells that are open after a row. */
+/** Returns the nested shells (e.g. from `ssh n2`) that are open after this command. */
 export function shellsAfter({ command, inside }: Pick<Row, "command" | "inside">): readonly string[] {
   if (/^(?:exit|logout)$/.test(command)) return inside.slice(0, -1);
   return OPENS_SHELL.test(command.replaceAll(/<[^<>]+>/g, "x")) ? [...inside, command] : inside;
@@ -448,7 +449,7 @@ function machineQuestion(line: number, words: string, isNamed: boolean): Questio
       answer: ["machines", words],
       suggestion: obviousMachine(words),
     };
-  // A single default machine could send the replacement nodes' commands to the survivor.
+  // Suggest no answer here, because a single default machine could send the replacements' commands to the survivor.
   if (words === "") return { line, message: "The runbook names no machine.", answer: ["on"] };
   return { line, message: `"${words}" names no machine. Where does it run?`, answer: ["machines", words] };
 }

@@ -47,7 +47,7 @@ export interface ProseStep {
   readonly precedesBlock: boolean;
 }
 
-/** The commands of the block that a paragraph introduces; empty when there is none. */
+/** Returns the commands of the code block that follows a paragraph, or an empty string if there is none. */
 export function blockBelow(section: readonly Passage[], index: number): string {
   const { text = "" } = section[index] ?? {};
   if (section[index + 1]?.kind === "code" && section[index + 1]?.commands.length === 0) return "";
@@ -85,7 +85,7 @@ export function quoteOf(text: string): string {
     .replace(/[:.]$/, "");
 }
 
-/** A paragraph's inline command, with the pause that the paragraph asks for. Undefined if it waits for anything but a stated time. */
+/** Adds a `sleep` to an inline command if its paragraph asks for a timed pause. Undefined for any other kind of wait. */
 export function withPause(paragraph: string, command: string): string | undefined {
   const [before, after] = stripMarkup(paragraph)
     .split(command)

@@ -1,6 +1,6 @@
 /**
- * Captures a step's output: the head in an evidence file, and the tail and size in the ledger. Redacts secrets first
- * (core/secrets.ts). Never blocks the command, which would distort its timing.
+ * Captures a step's output, with secrets redacted. The beginning goes to an evidence file, and the end and the size go
+ * to the ledger. It never blocks the command, which would distort its timing.
  */
 import { createWriteStream, type WriteStream } from "node:fs";
 import { mkdir } from "node:fs/promises";
@@ -14,7 +14,7 @@ export const MAX_OUTPUT_BYTES = 10_000_000;
 /** The maximum length of `StepEntry.outputTail`, in UTF-16 units. */
 export const TAIL_CHARACTERS = 4_000;
 
-/** The buffer is much larger than the reported tail, so that a secret that starts before the tail is still detected. */
+/** How much of the output's end is buffered. It exceeds the recorded part, so that a secret is not cut in two. */
 const TAIL_BYTES = 64 * 1024;
 
 /** The output of one step while it runs. */
@@ -28,7 +28,7 @@ export interface StepOutput {
 export interface CapturedOutput {
   readonly bytes: number;
   readonly tail: string;
-  /** The number of secrets redacted in the file and in any tail beyond it. */
+  /** The number of secrets that were redacted. */
   readonly redactions: number;
   /** The write error, or null. Truncation at the size limit is not an error. */
   readonly trouble: string | null;
@@ -71,7 +71,7 @@ export async function openStepOutput(
       if (remainingBytes > 0 && writeError === null) file?.write(redactor.write(copy.subarray(0, remainingBytes)));
       tailChunks.push(copy);
       tailBytes += copy.length;
-      // Compacting on every chunk would copy byte-by-byte output 16,000 times.
+      // Trim the buffer only occasionally, because trimming copies it and some commands print one byte at a time.
       if (tailBytes > 16 * TAIL_BYTES) compactTail();
     },
     close: async () => {

@@ -1,4 +1,4 @@
-/** Turns a plan into the steps that a drill runs: one for each command on each of its machines. */
+/** Turns a plan into executable steps, one for each command on each machine that runs it. */
 import { TOLERATED } from "../ledger/index.ts";
 import { hash } from "node:crypto";
 import { UNSET_VARIABLE } from "../machine/index.ts";
@@ -17,7 +17,7 @@ const READ_ONLY_COMMAND = new RegExp(
   String.raw`${PREFIX}(?:ls|df|du|cd|curl\b.*/health|(?:kubectl|oc) (?:get|describe|logs)|etcdctl\b.* (?:endpoint \w+|member list|alarm list|get))\b|^(?:export )?(?:\w+=\S* *)+$`,
   "s",
 );
-/** Matches mv, rm or cp of a path. If the data folder is already gone, an operator would ignore "No such file". */
+/** Matches mv, rm or cp of a path. For the data folder, the step is skipped if the fault already removed it. */
 const MOVES_DATA = /^(?:sudo )?(?:mv|rm|cp)(?: -\w+)* (\/[\w./-]*\w)(?:\/\*?)?(?: [^;&|\n]*)?$/;
 const AWAIT_START = "while systemctl is-active etcd | grep -qx activating; do sleep 0.1; done";
 const STARTS_MEMBER = new RegExp(
@@ -51,12 +51,12 @@ export function runbookOf(source: Source, plan: Plan, site: Site, timeoutMs: num
       .replace(/^\.\/\S+/, (name) =>
         row.how === "replaced" && name in scripts ? `bash -ec ${shellQuote(scripts[name] ?? "")} ${name}` : name,
       )
-      // Steps have no terminal, and docker refuses -t without one.
+      // Remove -t from `exec` and `run`, because steps have no terminal and docker would fail.
       .replace(
         /(?<=\b(?:kubectl|oc|d8|docker|podman|crictl|nerdctl)\b.* (?:exec|run)\b(?:(?! -- ).)*) -(?:it|ti|i -t|t -i)\b/,
         " -i",
       );
-    // `systemctl start etcd` blocks until there is a quorum, so an operator would continue in another terminal.
+    // `systemctl start etcd` blocks until there is a quorum. Add --no-block, as if the operator used another terminal.
     if (index < lastStart && part === "recovery" && !growsOneByOne)
       script = script.replace(STARTS_MEMBER, "$& --no-block");
     const changesShell = shellsAfter(row).length !== row.inside.length;
@@ -114,7 +114,7 @@ export function runbookOf(source: Source, plan: Plan, site: Site, timeoutMs: num
   };
 }
 
-/** A multi-machine block runs in full on each machine in turn. A command that reads `$?` joins the previous step. */
+/** Repeats each code block for each of its machines in turn. A command that reads `$?` joins the previous step. */
 function expandPerMachine(rows: readonly Row[], site: Site): readonly Row[] {
   const blocks: Row[][] = [];
   for (const row of rows.filter(({ how }) => how !== "skipped")) {
@@ -165,20 +165,20 @@ const SEND_FUNCTION = `__drillbook_type() {
 /** Runs a step in a nested shell. Bash stops at the first failure; other shells return the last command's status. */
 const STEP_FUNCTION = `__drillbook_step() { [ -z "\${BASH-}" ] || trap 'return $? 2>/dev/null' ERR; eval "$1"; }`;
 
-/** A nested shell, such as `ssh n2`, runs in the background and reads commands from a pipe until that is closed. */
+/** Wraps a command so that it runs in the open nested shell (e.g. `ssh n2`), which reads its commands from a pipe. */
 function wrapForShell(row: Row, command: string): string {
   const [depthBefore, depthAfter] = [row.inside.length, shellsAfter(row).length];
   const sendToShell = (text: string): string => `__drillbook_type ${shellQuote(text)}`;
   const echoStatus = `echo ${EXIT_MARKER} $?`;
   if (depthAfter < depthBefore) return sendToShell("exit 0");
-  // Outside a nested shell, `exit` means logging out of the machine named in the prose.
+  // Outside a nested shell, `exit` means logging out of the machine. Make it a no-op, so that the session survives.
   if (depthAfter === 0) return /^(?:exit|logout)$/.test(command) ? ":" : command;
   if (depthAfter === depthBefore)
     return sendToShell(`${STEP_FUNCTION}; __drillbook_step ${shellQuote(command)} </dev/null; ${echoStatus}`);
   const enterCommand = `{ ${command}\n} && ${echoStatus} || ${echoStatus}`;
   const greeting = `"unset _ \${${UNSET_VARIABLE}-}; echo ${EXIT_MARKER} 0"`;
   if (depthBefore > 0) return `${sendToShell(`${enterCommand}\n`)}${greeting}`;
-  // Reopen the pipes: ssh makes its descriptors non-blocking, which would break reads on a shared one.
+  // Open the pipes separately for the shell, because ssh makes its descriptors non-blocking, which would break ours.
   return `${SEND_FUNCTION}
 __drillbook_pipes=$(mktemp -d)
 mkfifo "$__drillbook_pipes"/{in,out}

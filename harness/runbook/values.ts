@@ -18,7 +18,7 @@ export interface Site {
   /** The members' data folder. Defaults to `/var/lib/etcd`. */
   readonly dataDir?: string | undefined;
   readonly reading?: Reading | undefined;
-  /** Paths of the cluster's files on a machine. If omitted, paths and hosts are unknown. */
+  /** The paths of the cluster's files on a machine. If omitted, the runbook's paths and hosts are not checked. */
   readonly files?: readonly string[] | undefined;
   /** Tells whether the drill's machines have a program. If omitted, programs are not checked. */
   readonly hasProgram?: ((name: string) => boolean) | undefined;
@@ -34,7 +34,7 @@ export function machinesOf(target: string, { members, roles }: Site): readonly s
   });
 }
 
-/** The valid values of `on`. */
+/** Lists the machine names that a step can run on. */
 export function machineNames({ nodes, roles }: Site, part: RunbookPart): readonly string[] {
   const groups = roles[part].flatMap((role) => (role.endsWith("-1") ? [`each ${role.slice(0, -2)}`] : []));
   return [...new Set([WORKSTATION_ROLE, ...roles[part], ...groups, "each member", ...nodes])];
@@ -62,9 +62,9 @@ const FILES =
   /(?:--(?:cacert|cert|key)[= ]|ETCDCTL_(?:CACERT|CERT|KEY)=)["']?(\/[\w./-]+)|(?<![\w/])(\/etc\/[\w/.-]*etcd[\w.-]*)(?=["'\s]|$)/g;
 
 /**
- * Substitutes values and collects all open questions. Role variables become `{{NAME}}`, which the drill expands even
- * in single quotes and over ssh.
- * @param site null skips the checks that depend on the drill.
+ * Substitutes the values from the `.drill.yaml` into the plan, and collects all open questions. Role variables become
+ * `{{NAME}}`, which the drill expands even in single quotes and over ssh.
+ * @param site the drill's environment. If null, the checks that depend on it are skipped.
  */
 export function filledPlan(originalSource: Source, site: Site | null): Plan {
   const hostNames = hostTable(originalSource.text);
@@ -150,7 +150,7 @@ export function dataDirsIn(commands: string): readonly string[] {
   return folders.filter((folder) => !/backup|snap|restore|[.-](?:old|new|bak|broken|db|tgz|gz)/.test(folder));
 }
 
-/** Values should be names, paths or addresses. Changing a program or flag, or adding a command, marks the step as replaced. */
+/** Marks a command as replaced if a substituted value changes a program or a flag, and not just a name or a path. */
 function markReplaced({ command, how }: Row, { binding, text }: Source): Partial<Row> {
   const [quote] =
     Object.entries(binding.values ?? {}).find(([key, value]) => {
@@ -208,7 +208,7 @@ function fillValues({ command, how }: Row, source: Source): string {
   );
 }
 
-/** Sets the variables that the binding has a value for and the runbook does not set. */
+/** Prepends assignments for shell variables that the runbook uses but never sets, with values from the `.drill.yaml`. */
 function withVariables(row: Row, previousRows: readonly Row[], source: Source): Row {
   const { values = {} } = source.binding;
   const boundNames = findUnsetVariables(

@@ -31,7 +31,7 @@ import type {
 
 const STAMPS_FILE = "programs.json";
 const TEMP_PREFIX = ".unfinished-";
-/** No build takes this long, so an older temporary folder was left by a killed run. */
+/** A temporary folder older than this was left by a killed run, since no build takes that long. */
 const TEMP_MAX_AGE_MS = 6 * 3_600_000;
 
 export interface ProgramStamp extends Pick<ResolvedProgram, "name" | "version" | "sha256"> {
@@ -74,7 +74,7 @@ export async function stampProgram(
   return { name, version, sha256, dataBytes: stat.size, modifiedAtMs: stat.mtimeMs, libraries };
 }
 
-/** Returns the cached metadata, or undefined if a program changed. A new mtime alone (a restored CI cache) is no change. */
+/** Returns the cached metadata, or undefined if a program's content has changed. A new mtime alone does not count. */
 export async function validStamps(
   file: string,
   programs: Readonly<Record<string, string>>,

@@ -58,7 +58,7 @@ export function outputOf(commandLabel: string, { ok, stdout, trouble }: CommandR
 }
 
 const RESPONSE_TIMEOUT_MS = 10_000;
-/** etcd's help text has about 25,000 characters. */
+/** The limit on a program's help output. etcd's has about 25,000 characters. */
 const MAX_CHARACTERS = 100_000;
 
 export interface ProgramAnswer {

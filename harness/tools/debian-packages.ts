@@ -79,7 +79,7 @@ function isDebianMirror({ components, signedBy, suites, uri }: SourceEntry): boo
   return isRelease && isSigned && /\bmain\b/.test(components);
 }
 
-/** `deb [options] URI SUITE COMPONENTS...` */
+/** Parses a sources.list line: `deb [options] URI SUITE COMPONENTS...`. */
 function readLine(line: string): SourceEntry {
   const [, options = "", uri = "", suites = "", components = ""] =
     /^\s*deb\s+(?:\[([^\]]*)\]\s+)?(\S+)\s+(\S+)\s+(.*)/.exec(line) ?? [];
@@ -109,9 +109,9 @@ function writeAptConfiguration(stateDir: string, mirror: string, release: string
     "Dir::State::lists": join(stateDir, "lists"),
     "Dir::State::status": join(stateDir, "status"),
     "Dir::Cache": join(stateDir, "cache"),
-    // Archived mirrors serve expired release files. The signature is still checked.
+    // Accept expired release files, which archived mirrors serve. The signature is still checked.
     "Acquire::Check-Valid-Until": "false",
-    // The _apt user cannot write to a private folder.
+    // Download as root, because apt's default user `_apt` cannot write to our private folder.
     "APT::Sandbox::User": "root",
   };
   const file = join(stateDir, "apt.conf");

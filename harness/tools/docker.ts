@@ -74,7 +74,7 @@ export interface DockerImage {
   readonly id: string;
 }
 
-/** Builds the image if it is missing. The Dockerfile copies no files, so its digest alone can be the tag. */
+/** Builds the image if it is missing. Its tag is the Dockerfile's digest, which is the build's only input. */
 export async function dockerImage(
   engine: DockerEngine,
   name: string,

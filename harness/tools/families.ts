@@ -57,7 +57,7 @@ export const KUBERNETES: ProgramFamily = {
     kubernetesProgram("kubectl", ["version", "--client"], /^Client Version: v(\S+)$/m),
   ],
   minimum: { version: "1.34", because: "only what is pinned here was tried" },
-  // Debian and PATH usually have only kubectl.
+  // PATH and Debian are not searched, because they usually have only kubectl.
   places: ["conda", "cache"],
   isOptional: true,
   conda: {
@@ -130,12 +130,12 @@ const OPENSSH: ProgramFamily = {
   },
 };
 
-/** sudo, for runbooks that use it. This copy only works inside a drill's machines, so it is not run to get its version. */
+/** sudo, for runbooks that use it. Its version comes from its package, because it only runs inside a drill's machines. */
 const SUDO: ProgramFamily = {
   name: "sudo",
   programs: [{ name: "sudo", versionArguments: [] }],
   minimum: { version: "1.9", because: "older ones have no audit plugin" },
-  // The host's sudo is owned by root and fails in rootless machines.
+  // Always use Debian's package, because the host's sudo does not work in rootless machines.
   places: ["debian"],
   isOptional: true,
   debian: {

@@ -34,7 +34,7 @@ async function inspectFamily(family: ProgramFamily, machine: ToolMachine) {
     /** `obtainable` means that the next run builds or downloads the programs first. */
     state: firstUsableLookup?.kind ?? ("missing" as const),
     resolved: firstUsableLookup?.kind === "ready" ? firstUsableLookup.programs : [],
-    /** Built or pinned versions for `--with`. */
+    /** The built or pinned versions that `--with` can select. */
     versions: knownVersions(family, machine),
     buildsUnpinned: family.go?.buildsUnpinned === true,
     places,

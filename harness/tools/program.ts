@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { ownFolder, tryOr } from "../core/index.ts";
 import type { ProgramRecord } from "../ledger/index.ts";
 
-/** Where a program comes from. `cache` means built from Go modules; see `SOURCES` for the others. */
+/** Where a program comes from. `cache` means that it was built from Go modules. */
 export type ProgramSourceId = "conda" | "cache" | "path" | "debian" | "image";
 
 export interface ResolvedProgram extends ProgramRecord {
@@ -34,9 +34,9 @@ export interface ObtainOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Programs that must come from the same source. */
+/** A group of programs that must come from the same source, such as etcd, etcdctl and etcdutl. */
 export interface ProgramFamily {
-  /** E.g. `etcd`; also the name of its folder below fixtures/programs/. */
+  /** The family's name, e.g. `etcd`. It is also the name of its folder in fixtures/programs/. */
   readonly name: string;
   readonly programs: readonly ProgramKind[];
   /** The lowest version that a drill can use, e.g. `3.5`, and the reason. */
@@ -86,7 +86,7 @@ export interface ProgramKind {
 export interface ToolMachine {
   readonly searchPath: readonly string[];
   readonly cacheDir: string;
-  /** Holds `<family>/go.mod` and `go.sum`, and in `<family>/<version>/` those of other versions. */
+  /** The folder with the pinned Go modules: `<family>/go.mod`, and `<family>/<version>/go.mod` for other versions. */
   readonly pinsDir: string;
   readonly imagesDir: string;
   readonly aptDir: string;
@@ -95,7 +95,7 @@ export interface ToolMachine {
 
 export function thisMachine(environment: NodeJS.ProcessEnv = process.env): ToolMachine {
   return {
-    // Relative entries would depend on the working directory.
+    // Ignore relative PATH entries, which depend on the working directory.
     searchPath: (environment["PATH"] ?? "").split(delimiter).filter((folder) => isAbsolute(folder)),
     cacheDir: ownFolder("cache", environment),
     pinsDir: fileURLToPath(new URL("../../fixtures/programs", import.meta.url)),

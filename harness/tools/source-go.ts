@@ -142,7 +142,7 @@ async function build(target: Build, folder: string, { progress, signal }: Obtain
   const flags = [...buildFlags(family, version)];
   if (pins === undefined) {
     await assertPublished(target, signal);
-    // Go resolves the other modules deterministically, and writes go.sum next to the programs.
+    // Require only the family's own modules. Go resolves their dependencies and writes go.sum.
     const requireLines = packages.map((name) => `\t${name} v${version}\n`).toSorted();
     const manifest = `module drillbook.invalid/programs/${family.name}\n\ngo 1.25.0\n\nrequire (\n${requireLines.join("")})\n`;
     writeFileSync(join(folder, "go.mod"), manifest);
@@ -165,7 +165,7 @@ async function build(target: Build, folder: string, { progress, signal }: Obtain
   });
   outputOf(`go build of ${names}`, result);
   for (const { name, goPackage = name } of family.programs) {
-    // `go build` names a program after the last part of its package that is not a major version.
+    // Rename the binary, because `go build` names it after its package (e.g. `server` for etcd).
     const binaryPath = join(folder, basename(goPackage.replace(/\/v\d+$/, "")));
     if (existsSync(binaryPath)) renameSync(binaryPath, join(folder, name));
   }

@@ -192,7 +192,7 @@ function moveLibraries(packageDir: string, targetDir: string): readonly string[]
     });
 }
 
-/** Binary locations in the etcd, Kubernetes, OpenShift and Bitnami images. */
+/** The folders that hold the binaries in the images of etcd, Kubernetes, OpenShift and Bitnami. */
 const IMAGE_FOLDERS = ["/usr/local/bin", "/usr/bin", "/opt/bitnami/etcd/bin"];
 
 /**

@@ -2,7 +2,7 @@ import type { Random } from "../core/index.ts";
 import type { UnsupportedFeatures } from "../ledger/index.ts";
 import type { Attempt, Cluster, ClusterNode, Transaction } from "../cluster/index.ts";
 
-/** A client uses its own member and fails over to the spares, like a client with an endpoint list. */
+/** The nodes that a client connects to: its own member first, and the spare machines if that fails. */
 export interface Endpoint {
   readonly nodes: readonly string[];
   current(): string;
@@ -26,18 +26,18 @@ export function endpointOf(cluster: Cluster, member: string): Endpoint {
 /** Only keys with this prefix are checked for data loss. */
 export const WORKLOAD_PREFIX = "drillbook/key/";
 
-/** Most writes create keys, because a missing key is the clearest evidence of data loss. */
+/** The share of writes that overwrite a key. Most writes create keys, since a missing key shows data loss best. */
 const OVERWRITE_SHARE = 0.3;
 const DELETE_SHARE = 0.1;
 
-/** High enough that the last second before a fault includes both transactions and conditional writes. */
+/** The share of writes that are transactions. It is high enough that several occur in the last second before a fault. */
 const TRANSACTION_SHARE = 0.1;
 const CONDITIONAL_SHARE = 0.05;
 /** A transaction has at least two writes, so that a partly applied one is detectable. */
 const MIN_WRITES = 2;
 const MAX_WRITES = 3;
 
-/** The share of other clients' reads that pick the newest key, where a stale read is most likely. */
+/** The share of reads by other clients that pick this client's newest key, where a stale read is most likely. */
 const NEWEST_SHARE = 0.5;
 
 export interface PlannedWrite {
@@ -54,9 +54,9 @@ export interface ClientKeys {
   /** Picks the keys for the next write and reserves them until `settle` is called. */
   planWrite(): PlannedRequest;
   planRead(): string | null;
-  /** A key for other clients to read, even while it is being written. */
+  /** Picks one of this client's keys for another client to read. The key may have a write in flight. */
   planForeignRead(): string | null;
-  /** Releases the keys for further writes, unless the outcome is unknown. A failed compare supplies `comparedKey`. */
+  /** Records a request's outcome and releases its keys. After an unknown outcome, they are never written again. */
   settle(request: PlannedRequest, attempt: Pick<Attempt, "outcome" | "revision">, comparedKey: Attempt | null): void;
 }
 

@@ -32,7 +32,7 @@ export interface LoadOptions {
 }
 
 const RECORD_EVERY_MS = 1000;
-/** Avoids a busy loop when the script's setup fails during the outage. */
+/** The pause before k6 is restarted. It avoids a busy loop if the script's setup fails during the outage. */
 const RESTART_DELAY_MS = 1000;
 /** Time for the script's teardown before SIGKILL. */
 const EXIT_TIMEOUT_MS = 5000;
@@ -54,7 +54,7 @@ export function startLoad({ cluster, programs, recorder, run, script }: LoadOpti
           recorder.record({ kind: "load", atMs: run.clock.nowMs(), ...batch, samples: keptSamples });
       }
     };
-    // The drill judges thresholds itself, because k6 could abort during the outage.
+    // Pass --no-thresholds, or k6 could abort during the outage. The drill evaluates the thresholds itself.
     const args = ["run", "--quiet", "--no-usage-report", "--no-thresholds", "--no-color", "--log-format=raw"];
     args.push("--address=", `--system-tags=${SYSTEM_TAGS}`, "--out=json=-", script.path);
     const env = { ...process.env, ...environment, K6_NO_SUMMARY: "true" };
@@ -62,7 +62,7 @@ export function startLoad({ cluster, programs, recorder, run, script }: LoadOpti
     child.stdin.end();
     let lastError = "";
     createInterface(child.stdout).on("line", (line) => samples.read(line));
-    // Indented lines are stack traces.
+    // Remember the last error line. Skip indented lines, which belong to stack traces.
     createInterface(child.stderr).on("line", (line) => (lastError = /^\S/.test(line) ? line : lastError));
     using timers = new DisposableStack();
     timers.use(setInterval(record, RECORD_EVERY_MS));
@@ -91,8 +91,8 @@ export function startLoad({ cluster, programs, recorder, run, script }: LoadOpti
 }
 
 /**
- * The script's `__ENV`: `ENDPOINTS` (members, then spares), `ENDPOINT` (the first) and, with TLS, `CERT_FILE`,
- * `KEY_FILE` and `CA_FILE`, which are written to `folder`.
+ * Builds the k6 script's `__ENV`: `ENDPOINTS` (members, then spares) and `ENDPOINT` (the first of them). With TLS, it
+ * also sets `CERT_FILE`, `KEY_FILE` and `CA_FILE`, and writes those files to `folder`.
  */
 export async function loadEnvironment(
   folder: string,
@@ -108,7 +108,7 @@ export async function loadEnvironment(
   const environment: Record<string, string> = {
     ENDPOINT: firstEndpoint?.clientUrl ?? "",
     ENDPOINTS: endpoints.map(({ clientUrl }) => clientUrl).join(","),
-    // The run's network cannot reach the host's proxy.
+    // Bypass the host's proxy, which the run's network cannot reach.
     NO_PROXY: "*",
     // Otherwise k6 may download another build of itself.
     K6_AUTO_EXTENSION_RESOLUTION: "false",
@@ -147,7 +147,7 @@ type OutputLine =
 
 type PendingSample = readonly [metric: string, type: LoadMetricType, atMs: number, value: number];
 
-/** `startedAtMs` and `unixMs` are the same instant on the run's clock and on the wall clock, which k6 uses. */
+/** Creates a parser for k6's output. It converts k6's wall-clock times, given that `unixMs` equals `startedAtMs`. */
 export function loadSamples(
   thresholds: readonly string[],
   startedAtMs: number,

@@ -1,22 +1,22 @@
 /**
- * One watcher per member. Like etcd's client (client/v3/watch.go), it resumes after the last revision that it saw.
- * After a compaction it restarts from now.
+ * Runs one watcher per member. Like etcd's client (client/v3/watch.go), a watcher resumes after the last revision that
+ * it saw. If that revision was compacted, it resumes at the current revision.
  */
 import { sleepUnlessAborted } from "../core/index.ts";
 import type { WatchEvent } from "../ledger/index.ts";
 import { startTasks, type ClusterContext, type Stoppable, type Watches } from "../cluster/index.ts";
 import { endpointOf, nodeNames, WORKLOAD_PREFIX } from "./clients.ts";
 
-/** etcd's client reopens a watch within 100 ms. This longer delay limits ledger entries during an outage. */
+/** The pause before a watch is reopened. It is longer than in etcd's client (100 ms), to keep the ledger small. */
 const REOPEN_AFTER_MS = 250;
 
-/** A stuck member must not block the watcher forever. */
+/** The timeout for opening a watch, so that a stuck member cannot block the watcher forever. */
 const OPEN_TIMEOUT_MS = 2000;
 
 /** Events within this window share a ledger entry. */
 const BATCH_MS = 100;
 
-/** Stopping records how many events each watcher received. */
+/** The running watchers. Stopping them records how many events each has received. */
 export type Watchers = Stoppable;
 
 export function startWatchers(context: ClusterContext): Watchers {
@@ -53,7 +53,7 @@ async function runWatch(context: ClusterContext, watches: Watches, member: strin
   const receive = (newEvents: readonly WatchEvent[], atMs: number): void => {
     const lastEvent = newEvents.at(-1);
     if (lastEvent === undefined) return;
-    // etcd delivers all events of one revision in one message.
+    // It is safe to resume at the next revision, because etcd delivers all events of a revision in one message.
     fromRevision = String(BigInt(lastEvent.revision) + 1n);
     events += newEvents.length;
     if (batch !== null && atMs - batch.sinceMs >= BATCH_MS) flush();

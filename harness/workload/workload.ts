@@ -1,4 +1,4 @@
-/** An open-loop workload: a stalled server neither slows the schedule nor hides its latency. Nothing is retried. */
+/** The workload sends requests at a fixed rate, even if the server stalls, and never retries. */
 import { once } from "node:events";
 import { DrillError, formatMs, sleepUnlessAborted, withTimeout, type Random } from "../core/index.ts";
 import { wasServed, type OperationEntry, type StorePlan, type WorkloadPlan } from "../ledger/index.ts";
@@ -13,7 +13,7 @@ import {
 } from "../cluster/index.ts";
 import { clientKeys, endpointOf, nodeNames, type ClientKeys, type Endpoint } from "./clients.ts";
 
-/** The size of a small object, with room to make every value unique. */
+/** The size of each value: small, but large enough to make every value unique. */
 const VALUE_BYTES = 128;
 
 /** With this many operations in flight, further ones are skipped and counted. */
@@ -27,7 +27,7 @@ export interface WorkloadOptions extends ClusterContext {
   readonly store: StorePlan;
 }
 
-/** Stopping drains operations and records their count. It throws if an operation or a connection hangs. */
+/** The running workload. Stopping it waits for operations in flight, and throws if any of them hangs. */
 export type Workload = Stoppable;
 
 interface WorkloadClient {
@@ -155,7 +155,7 @@ function openClients({ cluster, plan, store }: WorkloadOptions, random: Random):
   });
 }
 
-/** Only reads of keys written through another member can reveal stale data. */
+/** The share of reads that target another client's keys. Only those can reveal stale data on a member. */
 const FOREIGN_READ_SHARE = 0.6;
 
 function keyToRead(client: WorkloadClient, clients: readonly WorkloadClient[], random: Random): string | null {

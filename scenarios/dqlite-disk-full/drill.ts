@@ -4,15 +4,15 @@ import { fillDisk } from "../../harness/fault/fill-disk.ts";
 import { dqlite, laggingAndHealthy } from "../../harness/cluster/index.ts";
 import { NEEDS_FAILED_MEMBER } from "../shared.ts";
 
-/** Fits dqlite's three preallocated 8 MiB segments, the drill's writes and a snapshot. */
+/** The disk's size. It fits dqlite's three preallocated 8 MiB segments, the drill's writes and a snapshot. */
 const DISK_BYTES = 128 * 1024 * 1024;
-/** 32 MiB in total, more than dqlite preallocates. */
+/** How many large values to write after the disk is full: 32 MiB in total, more than dqlite preallocates. */
 const WRITES = 64;
 
 const SHARED: Partial<DrillDefinition> = {
   membership: { clusterId: "kept" },
   cluster: dqlite({ members: 3, diskBytes: DISK_BYTES }),
-  // Four times the measured time of an election, the alert and the start of a member.
+  // The RTO is four times the measured time for an election, the alert and a member's start.
   objectives: { rto: "2m", rpo: "0s" },
   controls: NEEDS_FAILED_MEMBER,
 };

@@ -3,9 +3,9 @@ import { defineCases } from "../../harness/drill/index.ts";
 import { kill, pause } from "../../harness/fault/process-fault.ts";
 import { DQLITE_HEALS } from "../shared.ts";
 
-/** Longer than the others take to elect a leader, and their clients to find it (4 to 7 s). */
+/** How long the leader stays down. The others need 4 to 7 s to elect a new one and serve clients again. */
 const DOWNTIME_MS = 10_000;
-/** Longer than clients were observed to wait for a hung leader. */
+/** How long the leader hangs. This is longer than clients were seen to wait for a hung leader. */
 const HANGS_FOR_MS = 30_000;
 
 export default defineCases(DQLITE_HEALS, {
@@ -14,7 +14,7 @@ export default defineCases(DQLITE_HEALS, {
     proves:
       "that dqlite heals by itself when its leader is lost and comes back, with every acknowledged write, and how fast",
     fault: kill({ targets: "leader", lasts: { forMs: DOWNTIME_MS } }),
-    // The downtime, plus four times the measured election and startup time.
+    // The RTO is the downtime plus four times the measured time for an election and a start.
     objectives: { rto: "40s", rpo: "0s" },
     controls: { selfHealing: "the machine starts its member again" },
   },

@@ -3,7 +3,7 @@ import { defineDrill } from "../../harness/drill/index.ts";
 import { kill } from "../../harness/fault/process-fault.ts";
 import { DQLITE_HEALS } from "../shared.ts";
 
-/** Long enough to miss a hundred or more writes. */
+/** How long the follower stays down. It misses at least a hundred writes in this time. */
 const DOWNTIME_MS = 8000;
 
 export default defineDrill({
@@ -12,7 +12,7 @@ export default defineDrill({
   proves:
     "that dqlite serves on through the members that are left, and that the one that comes back gets what it missed",
   fault: kill({ targets: "a-follower", lasts: { forMs: DOWNTIME_MS } }),
-  // The downtime, plus four times the measured startup time.
+  // The RTO is the downtime plus four times the measured startup time.
   objectives: { rto: "30s", rpo: "0s" },
   controls: { selfHealing: "the machine starts its member again" },
 });

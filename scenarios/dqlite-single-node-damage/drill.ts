@@ -7,10 +7,10 @@ import { damagedWhileDown, type StoreDamage } from "../../harness/fault/damaged-
 import { failedAndHealthy } from "../../harness/cluster/index.ts";
 import { DQLITE_HEALS, NEEDS_FAILED_MEMBER } from "../shared.ts";
 
-/** Long enough for the probes. */
+/** How long all members stay down. This is enough for the probes to confirm the fault. */
 const DOWN_FOR_MS = 5000;
 
-/** The member stays down until an operator replaces it. */
+/** The expected failure if the damaged member cannot start: it stays down until an operator replaces it. */
 const FAILS_TO_START: Drill["expected"] = {
   kind: "failed",
   findings: ["converged", "every-member-writes"],
@@ -21,7 +21,7 @@ const FAILS_TO_START: Drill["expected"] = {
     roles: failedAndHealthy,
     detection: { kind: "not-steady" },
     controls: NEEDS_FAILED_MEMBER,
-    // The alert must outlast the downtime and the election.
+    // Delay the alert until the downtime and the following election are over.
     settings: { unavailableForMs: 20_000, detectWithinMs: 40_000 },
   },
 };
@@ -32,7 +32,7 @@ interface DamageCase {
   readonly reaction: string | null;
 }
 
-/** docs/inspect.md covers a single member. Here two others have the missing entries. */
+/** The kinds of damage, and how the damaged member reacts. The two other members still have all entries. */
 const CASES: readonly DamageCase[] = [
   { damage: "open-segment-byte", reaction: "cuts its log off there" },
   { damage: "open-segment-missing", reaction: "goes on without it" },
@@ -51,7 +51,7 @@ export default CASES.map(({ damage, reaction }) =>
         ? "that the member does not start, that the two others serve on, and that a runbook brings a third voter back without loss"
         : `that the member ${reaction} and gets the rest from the others, so that nothing is lost and nobody needs to act`,
     fault: damagedWhileDown({ target: "a-follower", damage, stopMode: "killed", lasts: { forMs: DOWN_FOR_MS } }),
-    // Includes the filler writes, which can take a minute on a busy host.
+    // The RTO includes the fault's filler writes, which can take a minute on a busy host.
     objectives: { rto: "2m", rpo: "0s" },
     expected: reaction === null ? FAILS_TO_START : { kind: "passed" },
     controls: { selfHealing: "the machines start their members again" },

@@ -7,7 +7,7 @@ const SHARED: Partial<DrillDefinition> = {
   ...ALL_MACHINES_LOST,
   preparation: membersAndNew,
   recoveryPoint: { kind: "backup", step: "save-snapshot", description: "the snapshot from before the fault" },
-  // Several times the recovery time measured on two cores, with replacement machines ready.
+  // The RTO is several times the recovery time measured on two cores, with the replacement machines ready.
   objectives: { rto: "1m", rpo: "1m" },
   membership: { voters: 3, clusterId: "changed", revisionMayGoBack: true },
 };

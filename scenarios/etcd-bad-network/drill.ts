@@ -3,18 +3,18 @@ import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts"
 import { badNetwork } from "../../harness/fault/bad-network.ts";
 import { etcd } from "../../harness/cluster/index.ts";
 
-/** Several election timeouts (1 s by default), to allow repeated leader changes. */
+/** The fault lasts several election timeouts (1 s each), so that the leader can change repeatedly. */
 const lasts = { forMs: 8000 };
 /** At this loss rate, TCP still makes slow progress. */
 const LOST_SHARE = 0.4;
-/** A fraction of the peer traffic under the drill's writes. */
+/** The bandwidth limit. It is a fraction of what the members need to replicate the drill's writes. */
 const BITS_PER_SECOND = 256_000;
 
 const SHARED: Partial<DrillDefinition> = {
   runbook: null,
   membership: { clusterId: "kept" },
   cluster: etcd({ members: 3 }),
-  // The fault, plus the retransmission timeout, which doubles each time (tcp(7)).
+  // The RTO covers the fault plus TCP's retransmission timeout, which doubles with each retry (tcp(7)).
   objectives: { rto: "40s", rpo: "0s" },
   controls: { selfHealing: "the network recovers" },
 };

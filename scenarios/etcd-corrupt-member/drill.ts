@@ -6,7 +6,7 @@ import { etcd, leaderAsFailed } from "../../harness/cluster/index.ts";
 function corrupt(name: string, how: DamageKind, what: string): DrillDefinition {
   return {
     cluster: etcd({ members: 3 }),
-    // Four times the time measured on two busy processors.
+    // The RTO is four times the recovery time measured on two busy cores.
     objectives: { rto: "90s", rpo: "0s" },
     membership: { clusterId: "kept" },
     case: name,

@@ -3,14 +3,14 @@ import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts"
 import { fragment } from "../../harness/fault/fragment.ts";
 import { etcd, leaderAndFollowers } from "../../harness/cluster/index.ts";
 
-/** Large enough that defragmentation outlasts a probe period. Takes about 2 s to write. */
+/** The free space to create in each database. It is enough for the probes to notice each defragmentation. */
 const FREE_BYTES = 16 * 1024 * 1024;
 
 const SHARED: Partial<DrillDefinition> = {
   fault: fragment({ freeBytes: FREE_BYTES }),
   roles: leaderAndFollowers,
   detection: { kind: "none", because: "it is maintenance: the operator begins when it suits" },
-  // Ten times the time measured on two processors.
+  // The RTO is ten times the duration measured on two cores.
   objectives: { rto: "30s", rpo: "0s" },
   controls: {
     selfHealing:

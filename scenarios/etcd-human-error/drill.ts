@@ -38,7 +38,7 @@ export default [
     proves: "that the runbook renews the certificates, and no acknowledged write is lost",
     cluster: etcd({ authorityKey: "with-members" }),
     needs: ["openssl"],
-    // Open connections outlive their certificates, so the outage begins with a restart.
+    // Restart the members too, because connections that are already open keep working with an expired certificate.
     fault: commands({
       effect: "the certificate has expired, and the member is restarted",
       targets: "all",

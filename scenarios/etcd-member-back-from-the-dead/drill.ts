@@ -36,7 +36,7 @@ export default defineCases(SHARED, {
       "that old members which come back are refused by the survivor of a forced recovery, as long as that is there, though nobody fenced them",
     cluster: etcd({ members: 3, spares: 2 }),
     runbook: "forced.md",
-    // About three times the time measured on two cores, including two graceful stops and two joins at 7 s each.
+    // The RTO is about three times the recovery time measured on two cores.
     objectives: { rto: "2m", rpo: "0s" },
     membership: SAME_CLUSTER,
   },

@@ -11,7 +11,7 @@ const SHARED: Partial<DrillDefinition> = {
   membership: { voters: 3, clusterId: "changed", revisionMayGoBack: true },
 };
 
-/** Four times the time measured on two cores, including two joins and a graceful stop with open watches. */
+/** Four times the recovery time measured on two cores, which includes two joins and a graceful stop. */
 const RTO = "160s";
 
 const MAJORITY = loseDisks({ targets: "majority" });

@@ -9,7 +9,7 @@ export default defineDrill({
   cluster: etcd({ members: 3 }),
   fault: tornWrite({ targets: "all", lasts: { forMs: 3000 } }),
   runbook: null,
-  // Each member copies its 64 MB WAL segment before repairing it, which takes seconds on a busy disk.
+  // The RTO allows for each member copying its 64 MB WAL segment before the repair, which is slow on a busy disk.
   objectives: { rto: "40s", rpo: "0s" },
   membership: { clusterId: "kept" },
 });

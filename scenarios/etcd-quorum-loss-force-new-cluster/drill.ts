@@ -11,7 +11,7 @@ const SHARED: Partial<DrillDefinition> = {
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndReplacements } },
 };
 
-/** Twice the time measured on two cores, including two graceful stops and two joins at 7 s each (docs/findings.md). */
+/** Twice the recovery time measured on two cores, which includes two graceful stops and two joins (docs/findings.md). */
 const RTO = "2m";
 
 export default defineCases(SHARED, {
@@ -31,7 +31,7 @@ export default defineCases(SHARED, {
       kind: "survivor-commit",
       description: "what the follower knew to be committed when it was diagnosed",
     },
-    // A follower learns the commit index one message late, and a write can commit without it.
+    // The RPO allows a small loss, because a surviving follower can lack the last committed writes.
     objectives: { rto: RTO, rpo: "1s" },
     membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },
   },
@@ -44,10 +44,10 @@ export default defineCases(SHARED, {
       kind: "survivor-commit",
       description: "what the member that had hung knew to be committed when it was diagnosed",
     },
-    // The survivor was paused for 700 log entries, or 3 to 7 s of writes.
+    // The RPO allows for the writes that the survivor missed while it was paused: 700 log entries, or 3 to 7 s.
     objectives: { rto: RTO, rpo: "10s" },
     membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },
-    // The paused member must drain its backlog and answer the probes before the runbook stops it.
+    // Delay the alert, so that the resumed member can catch up and answer the probes before the runbook stops it.
     settings: { unavailableForMs: 6000 },
   },
 });

@@ -9,7 +9,7 @@ const SHARED: Partial<DrillDefinition> = {
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndReplacements } },
 };
 
-/** Four times the time measured on two cores, including 7 s for a graceful stop with open watches (docs/findings.md). */
+/** Four times the recovery time measured on two cores, which includes 7 s for a graceful stop (docs/findings.md). */
 const RTO = "80s";
 
 /** Restores the survivor's data, so no acknowledged write may be lost. */

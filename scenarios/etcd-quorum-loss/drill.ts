@@ -9,7 +9,7 @@ export default defineDrill({
     "that the runbook rebuilds a three-member cluster from the surviving leader without losing an acknowledged write",
   cluster: etcd({ members: 3 }),
   fault: loseMajority({ survivor: "leader" }),
-  // Four times the time measured on two processors: etcd's own waits alone are up to 30 s (docs/findings.md).
+  // The RTO is four times the recovery time measured on two cores (docs/findings.md).
   objectives: { rto: "2m", rpo: "0s" },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndReplacements } },
   membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },

@@ -7,7 +7,7 @@ import { loseOneByOne } from "../../harness/fault/lose-one-by-one.ts";
 import type { PromisedService } from "../../harness/ledger/index.ts";
 import { etcd } from "../../harness/cluster/index.ts";
 
-/** The runbook's table: how many members a cluster of each size may lose. An even size adds nothing. */
+/** The runbook's table of how many members a cluster of each size can lose without losing quorum. */
 const FAILURE_TOLERANCE = { 1: 0, 2: 0, 3: 1, 4: 1, 5: 2, 6: 2, 7: 3, 8: 3, 9: 4 };
 
 export default Object.entries(FAILURE_TOLERANCE).map(([size, tolerance]) => {
@@ -20,12 +20,12 @@ export default Object.entries(FAILURE_TOLERANCE).map(([size, tolerance]) => {
     fault: loseOneByOne(),
     runbook: null,
     detection: { kind: "none", because: "nobody acts: the members are started again at the end of the fault" },
-    // Up to nine measurements of a second each, with elections between them.
+    // The RTO allows for up to nine one-second measurements, with an election after each.
     objectives: { rto: "2m", rpo: "0s" },
     membership: { clusterId: "kept", revisionMayGoBack: false },
     service: expectedService(members, tolerance),
     controls: { selfHealing: "all members are started again at the end of the fault" },
-    // Nine members on two processors: fewer writes and probes leave them enough CPU.
+    // Lower the write and probe rates, so that nine members have enough CPU on two cores.
     settings: { writesPerSecond: 50, readsPerSecond: 20, serviceProbePeriodMs: 100, clusterProbePeriodMs: 500 },
   });
 });

@@ -3,7 +3,7 @@ import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts"
 import { fillQuota } from "../../harness/fault/fill-quota.ts";
 import { etcd, leaderAndFollowers } from "../../harness/cluster/index.ts";
 
-/** Fills within 2 s, but is well above the workload's total of about 3 MB. */
+/** A small quota, which the fault fills within 2 s. It is still well above the workload's total of about 3 MB. */
 const QUOTA_BYTES = 12 * 1024 * 1024;
 
 const quota = (bytes: number): readonly string[] => [`--quota-backend-bytes=${bytes}`];
@@ -12,7 +12,7 @@ const SHARED: Partial<DrillDefinition> = {
   fault: fillQuota(),
   roles: leaderAndFollowers,
   detection: { kind: "no-member-serves" },
-  // Four times the measured time of three restarts in a row on two processors, with the seven seconds of each graceful stop.
+  // The RTO is four times the measured time for three restarts in a row, each with a graceful stop of 7 s.
   objectives: { rto: "2m", rpo: "0s" },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-alarm" } },
 };

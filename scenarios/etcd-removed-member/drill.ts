@@ -5,7 +5,7 @@ import { etcd, leaderAsFailed } from "../../harness/cluster/index.ts";
 
 export default defineDrill({
   cluster: etcd({ members: 3 }),
-  // Four times the time measured on two busy processors.
+  // The RTO is four times the recovery time measured on two busy cores.
   objectives: { rto: "90s", rpo: "0s" },
   membership: { clusterId: "kept" },
   title: "one of three etcd members is removed from the cluster while it hangs",

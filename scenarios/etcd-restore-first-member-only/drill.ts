@@ -45,7 +45,7 @@ export default Object.entries(ORDERS).map(([name, order]) =>
         settings: {},
       },
     },
-    // Diverged members never converge, so a short wait suffices.
+    // Use a short timeout, because members that have diverged never converge.
     settings: { convergeWithinMs: 12_000 },
     objectives: { rto: "1m", rpo: "0s" },
     controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: healthyClusterRoles(order) } },

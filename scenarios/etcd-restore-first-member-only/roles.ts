@@ -8,7 +8,7 @@ type Ordinal = (typeof ORDINALS)[number];
 /** In which order the three are started. */
 export type StartOrder = readonly [Ordinal, Ordinal, Ordinal];
 
-/** `survivor` is the only responding member. `first` to `third` go by name, `starts-1` to `starts-3` by start order. */
+/** Assigns `survivor` to the only responding member, `first` to `third` by name, and `starts-N` by start order. */
 export function restoreRoles(order: StartOrder): RoleBinder {
   return withOrdinals(survivorAndReplacements, order);
 }

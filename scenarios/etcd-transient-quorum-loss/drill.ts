@@ -4,14 +4,14 @@ import { partition } from "../../harness/fault/partition.ts";
 import { kill, pause } from "../../harness/fault/process-fault.ts";
 import { etcd } from "../../harness/cluster/index.ts";
 
-/** Longer than the election timeout (1 s) and the alert threshold. A longer outage would behave the same. */
+/** How long the members are unavailable. This exceeds the election timeout (1 s) and the alert's threshold. */
 const DOWNTIME_MS = 5000;
 
 const SHARED: Partial<DrillDefinition> = {
   runbook: null,
   membership: { clusterId: "kept" },
   cluster: etcd({ members: 3 }),
-  // The downtime, plus four times the measured time for two elections and two restarts.
+  // The RTO is the downtime plus four times the measured time for two elections and two restarts.
   objectives: { rto: "20s", rpo: "0s" },
 };
 

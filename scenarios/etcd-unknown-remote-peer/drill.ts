@@ -11,8 +11,8 @@ const WITH_DEFECT = "3.5.0";
 const WITHOUT_DEFECT = "3.6.14";
 
 /**
- * The panic needs a raft snapshot before the removal and none between the removal and the restart. That window lasts up to 10 s at about
- * 350 entries/s, so 3,000 was too low. The default in 3.5.0 is 100,000.
+ * Makes etcd take raft snapshots often (the default is 100,000). The panic needs a snapshot before the removal, but
+ * none between the removal and the restart, which can be 3,500 entries apart.
  */
 const SNAPSHOTS_OFTEN = ["--snapshot-count=6000"];
 
@@ -44,7 +44,7 @@ export default defineCases(SHARED, {
       },
     },
   },
-  // The same fault on an unpinned version. A version with the bug fails to converge.
+  // The same fault on the default version of etcd. The drill fails if that version has the bug.
   "newer-version": {
     title: "etcd of a version without the defect is killed and started again after a member was removed",
     proves: `that members of this version apply the removal again and come back by themselves, with every acknowledged write, where those of ${WITH_DEFECT} panic`,

@@ -7,19 +7,19 @@ import { ALL_MACHINES_LOST } from "../shared.ts";
 const CHOICES = { leader: ["stays", "changes"] } as const satisfies Drill["choices"];
 
 const SHARED: Partial<DrillDefinition> = {
-  // Keeps as many entries in memory as 3.5. With the 5,000 of 3.6 (etcd-io/etcd#18825), a snapshot would
-  // sometimes repair the stuck member within the runbook's 30 s.
+  // Keep as many log entries in memory as 3.5 does. With 3.6's default of 5,000 (etcd-io/etcd#18825), the leader would
+  // sometimes send a snapshot, which repairs the stuck member by chance.
   cluster: etcd({ members: 3, flags: ["--snapshot-count=100000", "--snapshot-catchup-entries=100000"] }),
   choices: CHOICES,
   reading: { leader: "stays" },
   ...ALL_MACHINES_LOST,
   preparation: nodesByName,
-  // Above the convergence timeout, so that a failure is not blamed on the RTO.
+  // The RTO exceeds the convergence timeout, so that a stuck cluster is not also reported as a missed RTO.
   objectives: { rto: "160s", rpo: "1m" },
   membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },
 };
 
-/** The snapshots are made in the order of the machines' names. */
+/** The snapshots are taken in name order, so that of node-1 is the oldest. */
 const OLDEST = { kind: "backup", step: "snapshot-node-1", description: "what the oldest snapshot holds" } as const;
 const NEWEST = { kind: "backup", step: "snapshot-node-3", description: "what the newest snapshot holds" } as const;
 
@@ -55,7 +55,8 @@ export default defineCases(SHARED, {
       findings: [
         "converged",
         "acknowledged-writes-kept",
-        // The newest member misses a few hundred writes. About a quarter were overwrites, so old values reappear.
+        // The member with the newest snapshot misses a few hundred writes. Some were overwrites, so old values
+        // reappear.
         "nothing-resurrected",
         "nothing-duplicated",
         "members-agree",
@@ -63,7 +64,8 @@ export default defineCases(SHARED, {
         "revision-not-back",
         "watches-told",
       ],
-      // If the newest member misses a transaction that deletes keys, and one of them is absent anyway.
+      // This fails if the diverged member misses a transaction that deletes keys, and one of those keys is absent
+      // anyway.
       alsoPossible: ["transactions-whole"],
       because:
         "two leaders had the same term, so the newest member mistakes its own entries for the leader's and diverges",

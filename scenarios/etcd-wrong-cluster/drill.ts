@@ -14,7 +14,7 @@ const SHARED: Partial<DrillDefinition> = {
   takenForIll: "events",
   detection: { kind: "no-member-serves" },
   recoveryPoint: { kind: "backup", step: "save-backups", description: "the backup of main from before the fault" },
-  // Same as etcd-permanent-quorum-loss: two joins and a graceful stop with open watches.
+  // The RTO is the same as in etcd-permanent-quorum-loss, whose recovery has the same steps.
   objectives: { rto: "160s", rpo: "1m" },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "identify" } },
   membership: { voters: 3, clusterId: "changed", revisionMayGoBack: true },
@@ -32,12 +32,12 @@ export default defineCases(SHARED, {
     proves:
       "that a runbook without a diagnosis step loses writes of the healthy cluster, and one with that step does not",
     runbook: "as-written.md",
-    // The untouched cluster cannot recover, so a short wait suffices.
+    // Use a short timeout, because the runbook never touches the broken cluster, so it cannot recover.
     settings: { convergeWithinMs: 12_000 },
     expected: {
       kind: "failed",
       findings: ["converged", "second-cluster-unharmed"],
-      // The survivor of main may still answer, with the old cluster id and without quorum.
+      // These may fail too, because the survivor of `main` can still answer, with the old cluster id and no quorum.
       alsoPossible: ["cluster-id-as-promised", "every-member-writes"],
       because: "the runbook wipes the members that the operator names, without checking that their cluster is broken",
       story: "The runbook on the wrong one of two clusters",

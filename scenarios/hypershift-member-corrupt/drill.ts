@@ -1,4 +1,4 @@
-/** One etcd member of a HyperShift hosted control plane crash-loops; its volume and pod are deleted, and it joins anew. */
+/** One etcd member of a HyperShift control plane crash-loops. The runbook deletes its volume and pod, and it rejoins. */
 import { defineDrill } from "../../harness/drill/index.ts";
 import { crashLoop } from "../../harness/fault/crash-loop.ts";
 import { hypershift, leaderAsFailed } from "../../harness/cluster/index.ts";

@@ -29,7 +29,7 @@ export default allReadings(CHOICES).map((reading) => {
     title: "two of three MicroK8s machines are gone for good, and new ones stand at their addresses",
     proves:
       "that the runbook makes a cluster of three again from the one node that is left, with every acknowledged write",
-    // The surviving leader has every acknowledged write.
+    // Destroy the followers, so that the leader survives with every acknowledged write.
     fault: loseMachines({ targets: "followers" }),
     choices: CHOICES,
     reading,

@@ -23,7 +23,6 @@ const CHOICES = {
   order: ["second", "last"],
 } as const satisfies Drill["choices"];
 
-/** One combination of choices. */
 type CorruptNode = { readonly [C in keyof typeof CHOICES]: (typeof CHOICES)[C][number] };
 
 function isOpenSegment({ damage }: CorruptNode): boolean {
@@ -64,11 +63,11 @@ export default readings.map((reading) =>
     title: "a MicroK8s store is down, and a file of one of three nodes is damaged",
     proves: "that the runbook brings back every acknowledged write from a good node, read in this way",
     fault: damagedWhileDown({
-      // The leader usually has unique segment boundaries, and a follower the latest snapshot.
+      // Pick the member whose file a copy is least likely to replace: the leader for segments, else a follower.
       target: reading.damage.startsWith("last-closed") ? "leader" : "a-follower",
       damage: reading.damage,
       stopMode: "killed",
-      // Otherwise the copy could repair the damage by chance.
+      // Make sure that copying the good node's data does not repair the damage by chance.
       survivesCopy: reading.leftovers === "stay" && !isOpenSegment(reading),
     }),
     runbook: "../microk8s-stale-node/runbook.md",

@@ -7,7 +7,7 @@ import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
 const CHOICES = {
   /** Where the first attempt is interrupted. */
   off: ["copy", "unpacked", "started"],
-  /** Which archive the second pass copies. */
+  /** Whether the second attempt reuses the first attempt's archive or creates a new one. */
   archive: ["first", "anew"],
 } as const satisfies Drill["choices"];
 

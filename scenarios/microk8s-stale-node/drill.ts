@@ -28,18 +28,17 @@ const CHOICES = {
   order: ["second", "last"],
 } as const satisfies Drill["choices"];
 
-/** One combination of choices. */
 type StaleNode = { readonly [C in keyof typeof CHOICES]: (typeof CHOICES)[C][number] };
 
 /**
- * Excludes a killed node that keeps its old segments after missing many writes. The two logs then mix differently
- * in every run; see docs/findings.md.
+ * Whether a case always has the same outcome. It does not if a killed node keeps its old segments after missing many
+ * writes, because the two logs then mix differently in every run (docs/findings.md).
  */
 function isDeterministic({ behind, leftovers, missed }: StaleNode): boolean {
   return !(behind === "killed" && missed === "many" && leftovers !== "emptied");
 }
 
-/** File names mislead if only the stale node closed its segments. */
+/** Whether the operator picks the stale node, whose file names look newest if only that node closed its segments. */
 function picksStaleNode({ behind, missed, others, source }: StaleNode): boolean {
   return source === "names" && behind === "stopped" && others === "crashed" && missed === "few";
 }
@@ -67,7 +66,7 @@ function expectedOf(reading: StaleNode): Drill["expected"] {
       story: "The numbers in the names do not say how far a log goes",
     };
   }
-  // After many missed writes a snapshot covers the old segment, so it does not overlap.
+  // The old segment only overlaps the copy if few writes were missed. Otherwise a newer snapshot supersedes it.
   if (behind === "stopped" && leftovers === "stay" && missed === "few")
     return {
       ...EXPECTED_FAILURE,
@@ -76,12 +75,13 @@ function expectedOf(reading: StaleNode): Drill["expected"] {
       because: "the closed segments of two nodes overlap, and the node behind does not start from both",
       story: "Closed segments of two nodes do not go together",
     };
-  // Needs both conditions: a crashed source would overwrite the old open segments, and a node started last would follow a newer leader.
+  // Stale entries win only if the source stopped cleanly, so that the copy leaves the old open segments in place, and
+  // the stale node starts before a leader is elected.
   if (behind === "killed" && leftovers !== "emptied" && others === "halted" && order === "second")
     return {
       ...DATA_LOSS,
       findings: ["acknowledged-writes-kept", "nothing-resurrected"],
-      // In half the runs the database also stayed locked and could not be read fully. In the rest the loss was silent.
+      // These fail in about half of the runs, in which the database stays locked and cannot be read completely.
       alsoPossible: ["every-step-ran", "converged", "every-member-writes", "loss-within-objective", "linearizable"],
       // Any step that waits for a node after quorum returns can hit the locked database.
       stopsAt: ["start-behind-second", "start-other", "verify-good", "verify-other", "verify-behind"],

@@ -20,7 +20,7 @@ export default allReadings(CHOICES).map((reading) =>
     expected: {
       kind: "failed",
       findings: ["acknowledged-writes-kept", "loss-within-objective"],
-      // Possible if a lost write was an overwrite.
+      // These also fail if one of the lost writes overwrote an older value.
       alsoPossible: ["nothing-resurrected", "linearizable"],
       because:
         "the runbook has no step that would show that the source is behind: what it compares is the copy with its own original",

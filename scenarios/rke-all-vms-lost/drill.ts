@@ -7,7 +7,7 @@ import { ALL_MACHINES_LOST } from "../shared.ts";
 const CHOICES = {
   /** Where RKE keeps its folders: on most systems, or on RancherOS. */
   folders: ["usual", "rancheros"],
-  /** The script that forces a new cluster: one that checks its result, or an older one, that sleeps. */
+  /** Which script forces a new cluster: one that checks its result, or an older one that only sleeps. */
   script: ["looks", "sleeps"],
   /** The etcd image name: the current one, or the former one that the older script expects. */
   image: ["today", "former"],

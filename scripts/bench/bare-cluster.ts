@@ -11,7 +11,7 @@ import { resolvePrograms } from "../../harness/tools/index.ts";
 import { connect, ETCD_ARGUMENT, layOutMembers, NETWORK, withRelativePaths } from "./member-folder.ts";
 
 const RUNBOOK = "scenarios/etcd-quorum-loss/runbook.md";
-/** 200 a second for 6 s, plus the probes. */
+/** About as many writes as a drill makes before its fault: 200 per second for 6 s, plus the probes. */
 const WRITES_BEFORE_THE_FAULT = 1500;
 
 /** Runs the script in a new `folder`. Returns each step's duration by id and the elapsed `total`, in milliseconds. */
@@ -32,7 +32,7 @@ export async function bareCluster(folder: string): Promise<Record<string, number
   return times;
 }
 
-/** `systemctl` in plain bash. The log line replaces etcd's readiness notification to systemd. */
+/** A stand-in for `systemctl` in plain bash. It waits for etcd's "ready" log line instead of a systemd notification. */
 const SYSTEMCTL = `#!/usr/bin/env bash
 runs() { grep -qs '^State:[[:space:]]*[^Z]' "/proc/$(cat etcd.pid 2>/dev/null)/status"; }
 start() {

@@ -8,10 +8,10 @@ import { openChannel } from "../../harness/cluster/etcd/channel.ts";
 import { etcdClient } from "../../harness/cluster/etcd/client.ts";
 import { etcdConfiguration, LAYOUT, type MemberAddress } from "../../harness/cluster/etcd/layout.ts";
 
-/** Starts etcd from a member's folder. */
+/** The flag that starts etcd with the configuration in a member's folder. */
 export const ETCD_ARGUMENT: string = `--config-file=${LAYOUT.configuration}`;
 
-/** Does not overlap the addresses that drills use. */
+/** A loopback subnet that drills do not use. */
 export const NETWORK = "127.0.77";
 
 /** The URL of member n1. */

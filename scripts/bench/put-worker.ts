@@ -13,7 +13,7 @@ export interface PutOptions {
   readonly folder: string;
   readonly connections: number;
   readonly durationMs: number;
-  /** The run is cut into this many time slices, and every second one records nothing. Default: 1. */
+  /** Splits the run into this many time slices, which alternate between recording and not recording. Default: 1. */
   readonly slices?: number;
   /** Extra entries to append, in bursts of 1,000. Default: none. */
   readonly burstEntries?: number;

@@ -9,7 +9,7 @@ import { resultRow, repeat, sum } from "./figures.ts";
 import { connect, ETCD_ARGUMENT, FIRST_URL, layOutMembers } from "./member-folder.ts";
 import type { PutOptions, PutReport } from "./put-worker.ts";
 
-/** Enough to saturate one etcd member on a small host. */
+/** The number of connections, enough to saturate one etcd member on a small host. */
 const CONNECTIONS = 16;
 const WORKER = fileURLToPath(new URL("put-worker.ts", import.meta.url));
 const K6_SCRIPT = fileURLToPath(new URL("../../fixtures/k6/puts.js", import.meta.url));
@@ -42,7 +42,7 @@ export async function benchK6(folder: string, rounds: number): Promise<readonly 
     CONNECTIONS: String(CONNECTIONS),
     DURATION: "5s",
     SUMMARY: "stdout",
-    // With HTTP/2 k6 is slower here.
+    // Make k6 use HTTP/1.1, which is faster for it than HTTP/2 in this benchmark.
     GODEBUG: "http2client=0",
   };
   const { cpu, rate } = await repeat(rounds, async () => {

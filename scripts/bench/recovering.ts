@@ -11,8 +11,8 @@ const ELECTION_MS = 2500;
 type StepTimes = Record<string, number>;
 
 /**
- * Runs the script and the drill in turn, and sums each step's medians. Per step it compares either the rounds with an
- * election or those without, whichever both sides have more of. The figure is unknown if they have neither in common.
+ * Runs the bash script and the drill alternately, and sums the median duration of each step. Elections slow a step at
+ * random, so each step is compared either in rounds with an election or in rounds without one.
  */
 export async function benchRecovery(out: string, rounds: number): Promise<readonly string[]> {
   const bare: StepTimes[] = [];
@@ -37,12 +37,12 @@ export async function benchRecovery(out: string, rounds: number): Promise<readon
   return [resultRow("recovery in a drill / by a bash script", [drillMs / bareMs], "times", { atMost: 1.02 }, note)];
 }
 
-/** The time between the steps counts, too. */
+/** Adds the time between the steps as an extra step named `gaps`. */
 function withGaps({ total = NaN, ...steps }: StepTimes): StepTimes {
   return { ...steps, gaps: total - sum(Object.values(steps)) };
 }
 
-/** Throws unless the drill passes. */
+/** Runs the drill and returns the duration of each step. Throws unless the drill passes. */
 async function timedDrill(out: string, seed: number): Promise<StepTimes> {
   const args = ["harness/cli/drillbook.js", "run", "etcd-quorum-loss", `--seed=${seed}`, `--out=${out}`, "--json"];
   const { runbook, timeline } = parseResult((await execa(process.execPath, args)).stdout);

@@ -5,16 +5,16 @@ import { runCommand } from "../../harness/tools/command.ts";
 import { mirrorOf, unpackPackages } from "../../harness/tools/debian-packages.ts";
 import { dockerCommand, imageId, type DockerEngine } from "../../harness/tools/docker.ts";
 
-/** Enough to pull 30 MB. The debootstrap fallback takes about half as long. */
+/** The timeout for pulling the 30 MB image, after which debootstrap builds it instead. */
 const PULL_WITHIN_MS = 60_000;
-/** debootstrap usually takes 30 to 70 s. */
+/** The timeout for debootstrap, which usually takes 30 to 70 s. */
 const BUILD_TIMEOUT_MS = 600_000;
 
-/** Also excluded from Debian's official slim images. */
+/** Documentation to leave out, as in Debian's official slim images. */
 const EXCLUDED_DOCS = ["doc/*", "man/*", "info/*", "locale/*"].map((name) => `./usr/share/${name}`);
 const APT_CACHES = ["./var/lib/apt/lists/*_*", "./var/cache/apt/*.bin", "./var/cache/apt/*.deb"];
 
-/** Archived mirrors serve expired release files. The signature is still checked. */
+/** Accept expired release files, which archived mirrors serve. The signature is still checked. */
 const APT_SETTINGS = 'Acquire::Check-Valid-Until "false";\nAcquire::Languages "none";\n';
 
 /** Pulls or builds `debian:<release>-slim` if it is missing. @throws if both fail, or on abort. */
@@ -47,7 +47,7 @@ export async function ensureBaseImage(
   const program = join(folder, "usr/sbin/debootstrap");
   await run(
     "unshare",
-    // Separate namespaces clean up its mounts and processes, even after a crash.
+    // Run debootstrap in its own namespaces, so that its mounts and processes go away even after a crash.
     ...["--mount", "--pid", "--fork", "--kill-child"],
     ...[program, "--variant=minbase", "--force-check-gpg", release, root, mirrorOf(machine)],
   );

@@ -12,11 +12,11 @@ export type Run = (file: string, ...args: readonly string[]) => Promise<CommandR
 /** The default network's bridge. Interface names are limited to 15 characters. */
 export const BRIDGE = "drillbook0";
 
-/** Reserved for benchmarks (RFC 2544). Drills use the lower half. */
+/** The address range that RFC 2544 reserves for benchmarks. Drills use its lower half. */
 const BENCHMARK_RANGE = "198.18.0.0/15";
 const BRIDGE_RANGE = "198.19.0.0/24";
 const BRIDGE_ADDRESS = "198.19.0.1/24";
-/** For networks created without `--subnet`. */
+/** The address pool for Docker networks that are created without `--subnet`. */
 export const ADDRESS_POOL = { base: "198.19.128.0/17", size: 24 };
 
 /** Identifies our iptables rule. */

@@ -11,10 +11,10 @@ import { CONTAINERS_GROUP, KERNEL, killGroup, makeGroup, processesOf, removeGrou
 import { ADDRESS_POOL, BRIDGE, tearDownNetwork, setUpNetwork, type Run } from "./network.ts";
 import { environmentOf, fetchPrograms } from "./programs.ts";
 
-/** Startup usually takes up to 6 s, longer on a busy host. */
+/** The timeout for the engine's start, which usually takes up to 6 s. */
 const READY_WITHIN_MS = 60_000;
 const EXIT_TIMEOUT_MS = 15_000;
-/** If `docker rm` hangs, the remaining processes are killed through the cgroup. */
+/** The timeout for `docker rm`. After it, the remaining processes are killed through the cgroup. */
 const DELETE_WITHIN_MS = 30_000;
 const POLL_MS = 200;
 
@@ -33,7 +33,7 @@ interface State extends ProcessIdentity {
   readonly dataFolder: string;
 }
 
-/** `starting`: another process is starting the engine. `left`: it died and needs cleanup. */
+/** The engine's status. `starting`: another process is starting it. `left`: it died and needs cleanup. */
 export type Status =
   | { readonly kind: "stopped" | "starting" }
   | { readonly kind: "running" | "left"; readonly state: State | undefined };
@@ -153,7 +153,7 @@ export async function stop(): Promise<void> {
   if (left.length > 0) {
     throw new Error(`The private engine left behind: ${left.join(", ")}. Run stop again.`);
   }
-  // Otherwise the next start would recreate the old bridges.
+  // Delete Docker's network database, or the next start would recreate the old bridges.
   rmSync(join(dataFolder, "network"), { recursive: true, force: true });
   rmSync(runFolder, { recursive: true, force: true });
   // Fails harmlessly if another containerd uses the folder.
@@ -165,7 +165,7 @@ function defaultDataRoot(): string {
   return join(thisMachine().cacheDir, "docker-engine", "data");
 }
 
-/** Prefers the bundled iptables if it is already cached. */
+/** Returns a function that runs commands. It prefers the downloaded iptables to the host's. */
 function runner(): Run {
   const machine = thisMachine();
   const environment = environmentOf(machine);

@@ -10,7 +10,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   ledger: ["core"],
   tools: ["core", "ledger"],
   machine: ["core", "ledger", "tools"],
-  // Needs inspect/ to read dqlite's data folders.
+  // cluster/ needs inspect/ to read dqlite's data folders.
   cluster: ["core", "inspect", "ledger", "tools", "machine"],
   workload: ["core", "ledger", "tools", "machine", "cluster"],
   fault: ["core", "ledger", "tools", "machine", "cluster"],
@@ -19,9 +19,9 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   judge: ["core", "ledger", "measure"],
   report: ["core", "ledger", "measure", "judge"],
   history: ["core", "ledger", "judge", "report"],
-  // Needs measure/ to wait by the same rules as the verdict, and judge/ to select the checks.
+  // drill/ needs measure/ to detect steady state as the verdict does, and judge/ to select the checks.
   drill: ["core", "ledger", "tools", "machine", "cluster", "workload", "fault", "runbook", "measure", "judge"],
-  // A standalone tool that shares nothing with the drills.
+  // inspect/ is a standalone tool that shares nothing with the drills.
   inspect: [],
   cli: "everything",
 };
@@ -57,7 +57,7 @@ export function importProblem(rootDir: string, fromFile: string, specifier: stri
   if (from[0] === "harness" && allowed !== "everything" && !allowed?.includes(toFolder)) {
     return `harness/${fromFolder} must not import harness/${toFolder} (scripts/lint/allowed-imports.ts has the table).`;
   }
-  // A scenario names its fault's own file, so that adding a fault touches no list.
+  // A scenario may import a fault's file directly, so that a new fault needs no entry in index.ts.
   if (from[0] === "scenarios" && toFolder === "fault" && to.length === 3) return undefined;
   if (to.length !== 3 || to[2] !== "index.ts") {
     return `Import harness/${toFolder}/index.ts: a folder shows its public face in that one file.`;
@@ -65,7 +65,7 @@ export function importProblem(rootDir: string, fromFile: string, specifier: stri
   return undefined;
 }
 
-/** What is wrong with an import whose source is computed, or undefined. Only the catalogue of drills needs one. */
+/** Returns the lint error for an import with a computed path, or undefined if this file may have one. */
 export function computedImportProblem(rootDir: string, fromFile: string): string | undefined {
   const from = relative(rootDir, fromFile).split(sep);
   if (fromFile.endsWith(".test.ts") || from[0] !== "harness" || folderOf(from) === "cli") return undefined;

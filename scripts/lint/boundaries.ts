@@ -1,6 +1,6 @@
 /**
- * The lint rule `boundaries/imports`: every static, type-only, re-exporting and literal dynamic import is checked against
- * the table. oxlint publishes no types for rules in its main package, so the few members in use are named here.
+ * The lint rule `boundaries/imports`, which checks every import and re-export against allowed-imports.ts. oxlint does
+ * not publish types for rules, so this file declares the few that it needs.
  */
 import { computedImportProblem, importProblem } from "./allowed-imports.ts";
 

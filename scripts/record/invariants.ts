@@ -13,7 +13,7 @@ This page is made from the code: \`npx vitest run harness/judge/checks/invariant
 |---|---|---|
 `;
 
-/** The whole page. */
+/** Renders docs/invariants.md. */
 export function invariantsDocument(): string {
   const rows = Object.entries(CHECKS).map(
     ([id, { because, proves, source }]) => `| \`${id}\` | ${proves} | ${because} ${link(source)} |`,

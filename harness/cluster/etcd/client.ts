@@ -71,12 +71,12 @@ function matchGrpcError(codes: readonly number[], message?: string): (reply: Rep
 /** gRPC codes and messages: etcd, api/v3rpc/rpctypes/error.go. */
 export const OUTCOME_TABLE: readonly OutcomeRow<Reply>[] = [
   ...TRANSPORT_FAILURES,
-  // Also covers responses that lack a required field.
+  // An `answer` reaches this table only if it lacks a required field.
   unknown("unreadable-answer", ({ kind }) => kind === "unreadable" || kind === "answer"),
-  // Rejected before it was proposed (server/etcdserver/v3_server.go, processInternalRaftRequestOnce).
-  // Documented as code 8, sent as code 2 (server/etcdserver/api/v3rpc/util.go, toGRPCErrorMap; 3.6.14).
+  // etcd rejects the write before proposing it (server/etcdserver/v3_server.go, processInternalRaftRequestOnce). The
+  // docs say code 8, but 3.6.14 sends code 2 (server/etcdserver/api/v3rpc/util.go, toGRPCErrorMap).
   refused("too-many-requests", matchGrpcError([2, 8], "etcdserver: too many requests")),
-  // etcd raises this error both before proposing a write and while applying it.
+  // The write may have been applied: etcd returns this error both before proposing a write and while applying it.
   unknown("no-space", matchGrpcError([8], "etcdserver: mvcc: database space exceeded")),
   // The request itself cannot be applied by any member.
   refused("invalid-argument", matchGrpcError([3])),
@@ -86,7 +86,7 @@ export const OUTCOME_TABLE: readonly OutcomeRow<Reply>[] = [
   refused("permission-denied", matchGrpcError([7])),
   // The write may already have been proposed to raft.
   unknown("server-deadline", matchGrpcError([4])),
-  // No leader, leader changed, time-out: the proposal may be in some member's log.
+  // After a leader loss, a leader change or a timeout, the proposal may still be in some member's log.
   unknown("unavailable", matchGrpcError([14])),
 ];
 

@@ -29,7 +29,7 @@ export const NEXT_ETCD = "etcd-next";
 /** Settings that 3.6 or 3.7 removed (https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/). None affects recovery. */
 const REMOVED_SETTINGS = /^(?:experimental-|enable-v2|proxy).*\n/gm;
 
-/** etcd's own longest wait during shutdown is 7 s. */
+/** The timeout for a graceful stop. It is well above etcd's longest internal wait during shutdown (7 s). */
 const GRACEFUL_STOP_MS = 30_000;
 
 export function etcdCluster(options: EtcdClusterOptions): Cluster {

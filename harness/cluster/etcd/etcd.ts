@@ -27,7 +27,7 @@ export interface EtcdOptions {
   readonly image?: string;
   /** PEM files of your CA (RSA or ECDSA), used to sign all certificates. Default: a new CA. */
   readonly authority?: { readonly certificate: string; readonly key: string };
-  /** Keeps the settings as `ETCD_*` variables in this file, as Debian does in `/etc/default/etcd`. Default: `/etc/etcd/etcd.conf.yml`, in YAML. */
+  /** Configures etcd through `ETCD_*` variables in this file (e.g. `/etc/default/etcd`) instead of a YAML file. */
   readonly environmentFile?: string;
   /** Each member's data folder. Default: `/var/lib/etcd`. */
   readonly dataDir?: string;

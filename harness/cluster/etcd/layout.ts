@@ -20,8 +20,8 @@ export const LAYOUT = {
 } as const;
 
 /**
- * With `Type=notify`, as in etcd's own unit (contrib/systemd), `systemctl start` returns when the member has joined,
- * which can take forever without quorum. There is no `Restart=`, so that the drill controls how long a member is down.
+ * etcd's systemd unit. With `Type=notify`, as in etcd's contrib/systemd, `systemctl start` blocks until the member has
+ * joined, so forever without quorum. The unit has no `Restart=`, so that the drill controls how long a member is down.
  */
 export const ETCD_UNIT: string = `[Unit]
 Description=etcd key-value store
@@ -106,7 +106,7 @@ export function etcdctlEnvironment(endpoints: readonly string[]): Readonly<Recor
   return { ETCDCTL_ENDPOINTS: endpoints.join(","), ...CREDENTIALS };
 }
 
-/** etcdctl's TLS variables. They omit the endpoints, which each call must name if there are several clusters. */
+/** etcdctl's TLS variables, without the endpoints. */
 export const CREDENTIALS: Readonly<Record<string, string>> = {
   ETCDCTL_CACERT: `/${LAYOUT.authority}`,
   ETCDCTL_CERT: `/${LAYOUT.clientCertificate}`,

@@ -148,7 +148,7 @@ async function restoreSnapshot(
   }
 }
 
-/** Half of etcd's default request size limit. */
+/** The size of each generated value: half of etcd's default request size limit. */
 const VALUE_BYTES = 750_000;
 const WRITE_TIMEOUT_MS = 30_000;
 
@@ -166,7 +166,7 @@ async function generateData(cluster: Cluster, gigabytes: number, { clock, signal
   }
 }
 
-/** Attaches the second cluster, and adds `CLUSTER` and `CLUSTER_ENDPOINTS` to each one's runbook variables. */
+/** Links the two clusters, and gives the runbook the variables `CLUSTER` and `CLUSTER_ENDPOINTS` for each. */
 function pairClusters(cluster: Cluster, secondCluster: Cluster): Cluster {
   const withClusterEnv = (target: Cluster): Pick<Cluster, "roleEnvironment"> => ({
     roleEnvironment: (bindings) => ({
@@ -223,7 +223,7 @@ interface NodeSetup {
   readonly token: string;
 }
 
-/** Installs the unit, certificates and configuration for `systemctl start etcd`. A bare spare gets only the unit. */
+/** Installs etcd's systemd unit, certificates and configuration. A `bare` spare machine gets only the unit. */
 async function configureNode(
   node: ClusterNode,
   { cluster, members, token }: NodeSetup,

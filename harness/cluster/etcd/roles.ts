@@ -9,8 +9,8 @@ const namesOf = (views: Views): string => views.map(({ node }) => node).join(", 
 const isLeader = (view: MemberView): boolean => reportsMemberId(view) && view.memberId === view.leaderId;
 
 /**
- * `survivor` is the only responding member, and is unassigned unless exactly one responds. `replacement-1`,
- * `replacement-2`... are the other nodes, sorted by name.
+ * Assigns the role `survivor` to the only member that responds. It stays unassigned if none or several respond. The
+ * other nodes become `replacement-1`, `replacement-2`, ... in name order.
  */
 export const survivorAndReplacements: RoleBinder = (views) => {
   const [survivor, ...otherResponders] = views.filter(reportsMemberId);
@@ -22,7 +22,7 @@ export const survivorAndReplacements: RoleBinder = (views) => {
   return [{ role: "survivor", node: survivor.node, because }, ...numberRoles("replacement", otherViews)];
 };
 
-/** For running the runbook on a healthy cluster: the leader is `survivor`, the other nodes are replacements. */
+/** Assigns roles on a healthy cluster: the leader is `survivor`, and the other nodes are its replacements. */
 export const leaderAndReplacements: RoleBinder = (views) => {
   const leader = views.find(isLeader);
   if (leader === undefined) return noSurvivor(views, "no member leads");
@@ -45,7 +45,7 @@ function numberRoles(role: string, views: Views, overrides: Partial<RoleBinding>
   }));
 }
 
-/** For a drill without a runbook: there is no role to bind. */
+/** Assigns no roles. Used by drills without a runbook. */
 export const noRoles: RoleBinder = () => [];
 
 /** Assigns roles before the fault: `backed-up` is the first member by name; `new-1`, `new-2`... are the spares. */
@@ -68,7 +68,7 @@ export const leaderAndFollowers: RoleBinder = (views) =>
     ...binding,
   }));
 
-/** An open port is not enough: the member must report its id. */
+/** Whether the member responded with its id. An open port alone does not show that etcd is running. */
 function reportsMemberId(view: MemberView): boolean {
   return view.answered && view.memberId !== null;
 }
@@ -81,12 +81,12 @@ function describeStatus(view: MemberView): string {
 /** Assigns `new-1`, `new-2`... to the spares. Call before the fault: afterwards, spares look like lost machines. */
 export const spareMachines: RoleBinder = (views) => {
   const otherViews = sortedByNode(views).filter((view) => !reportsMemberId(view));
-  // A spare refuses connections. Any other failure could be a slow member, so it leaves the roles unbound.
+  // A spare machine refuses connections. A node that fails in another way may be a slow member, so assign no roles.
   const slowMember = otherViews.find(({ reason }) => reason !== "connection-refused");
   return numberRoles("new", otherViews, slowMember && { node: null, because: describeStatus(slowMember) });
 };
 
-/** `survivor`: the only member that still answers; `lost-1`, `lost-2`...: the other machines that are not spare. */
+/** Assigns `survivor` to the only responding member, and `lost-1`, `lost-2`, ... to the other members. */
 export const survivorAndLost: RoleBinder = withLostRoles(survivorAndReplacements);
 
 /** Like `survivorAndLost` on a healthy cluster: the leader is `survivor`. */
@@ -100,8 +100,8 @@ function withLostRoles(bind: RoleBinder): RoleBinder {
 }
 
 /**
- * `failed` is the only unreachable member or, if all respond, the only one with a different data hash. `healthy` is the first
- * other member. Ambiguous roles stay unbound.
+ * Assigns the role `failed` to the only unreachable member or, if all respond, to the only one with a different data
+ * hash. Assigns `healthy` to the first other member. If the choice is ambiguous, the roles stay unassigned.
  */
 export const failedAndHealthy: RoleBinder = (views) => {
   const [downView, ...otherDownViews] = views.filter((view) => !reportsMemberId(view));
@@ -122,7 +122,7 @@ export const failedAndHealthy: RoleBinder = (views) => {
   return bindFailed(views, because, outlier);
 };
 
-/** For running the runbook on a healthy cluster: treats the leader as `failed`. */
+/** Assigns roles on a healthy cluster: the leader gets the role `failed`. */
 export const leaderAsFailed: RoleBinder = (views) => {
   const leader = views.find(isLeader);
   return bindFailed(views, leader === undefined ? "no member leads" : `${leader.node} leads`, leader);

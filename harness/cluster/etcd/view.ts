@@ -21,7 +21,7 @@ export async function viewMember(
   { hashAtRevision, timeoutMs }: ViewOptions,
 ): Promise<MemberView> {
   const [statusReply, listReply, hashReply] = await Promise.all([
-    // Status includes alarms. The Alarm call would go through raft (server/etcdserver/v3_server.go).
+    // Read the alarms from Status, because the Alarm call needs a leader (server/etcdserver/v3_server.go).
     channel.call(RPC.status, {}, timeoutMs),
     channel.call(RPC.memberList, { linearizable: false }, timeoutMs),
     hashAtRevision === undefined ? null : channel.call(RPC.hashKv, { revision: hashAtRevision }, timeoutMs),
@@ -65,7 +65,7 @@ function stateHashOf(reply: Reply, revision: string): StateHash | null {
 /** Before 3.6, only the metrics report the quota. */
 const QUOTA_METRIC = /^etcd_server_quota_backend_bytes (\S+)$/m;
 
-/** Scraping the metrics costs the member about 3 ms. */
+/** Reads the backend quota from the member's metrics. Each call costs the member about 3 ms. */
 async function quotaInMetrics(channel: Pick<Channel, "page">, timeoutMs: number): Promise<string | null> {
   const text = await channel.page("/metrics", timeoutMs);
   // The metric is a floating-point number, e.g. 2.147483648e+09, and is exact up to 2^53.
@@ -74,8 +74,8 @@ async function quotaInMetrics(channel: Pick<Channel, "page">, timeoutMs: number)
 }
 
 /**
- * Reads all keys at the revision that the marker write has on this member, since diverged members number writes
- * differently. Any failed page makes the read incomplete.
+ * Reads all keys from one member, at the revision that the marker write has on that member. This revision can differ
+ * between members that have diverged. If any page fails, the result is marked incomplete.
  */
 export async function* scanKeys(
   channel: Pick<Channel, "call">,
@@ -114,7 +114,7 @@ function toKeyRecord({ key, mod_revision, value, version }: KeyValue): StoredKey
 }
 
 export function prefixRange(prefix: string): Message {
-  // etcd takes no empty key. A range from a zero byte to a zero byte means all keys.
+  // etcd rejects an empty key. It treats the range from a zero byte to a zero byte as all keys.
   if (prefix === "") return { key: Buffer.of(0), range_end: Buffer.of(0) };
   const key = Buffer.from(prefix);
   // UTF-8 has no byte 0xff, so incrementing the last byte cannot overflow.

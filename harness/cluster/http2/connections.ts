@@ -1,4 +1,4 @@
-/** Multiplexes requests on one HTTP/2 connection, so that calls that hang in an outage cost no handshakes. */
+/** Sends all requests over one HTTP/2 connection, so that requests that pile up in an outage need no new handshakes. */
 import {
   connect as connectHttp2,
   constants,
@@ -63,7 +63,7 @@ export type Exchange = HttpResponse | TransportFailure;
 export interface HttpResponse {
   readonly kind: "whole";
   readonly status: number;
-  /** Includes trailers. */
+  /** The response's headers and trailers. */
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
 }
@@ -86,8 +86,8 @@ export async function roundTrip(link: Link, request: LinkRequest, timeoutMs: num
   return await promise;
 }
 
-// One HTTP/2 connection that tracks whether a failed request can have been sent. TLS starts only after TCP connects: in
-// an outage most connections are refused, and TLS setup costs five times as much.
+// One HTTP/2 connection. For a failed request, it reports whether the request may have reached the server. It sets up
+// TLS only after TCP connects, because that is expensive and most connections fail during an outage.
 
 export interface LinkRequest {
   readonly headers: OutgoingHttpHeaders;
@@ -98,7 +98,7 @@ export interface LinkRequest {
 
 /** Callbacks for one request. None is called after `ended` or `failed`. */
 export interface LinkListener {
-  /** Called again for trailers. */
+  /** Called with the response headers, and again with the trailers. */
   headers(headers: IncomingHttpHeaders): void;
   data(chunk: Buffer): void;
   ended(): void;

@@ -1,4 +1,4 @@
-/** Runs the official Kubernetes client over the harness's connections, which know whether a failed call was sent. */
+/** Runs the official Kubernetes client over Drillbook's own HTTP/2 connections, which report if a failed call was sent. */
 import {
   CoreV1Api,
   createConfiguration,
@@ -26,7 +26,7 @@ export interface Api extends Disposable {
 export interface CallOptions {
   readonly timeoutMs: number;
   readonly contentType?: string;
-  /** Parameters that the OpenAPI description lacks. */
+  /** Extra query parameters that the generated client does not support. */
   readonly query?: Readonly<Record<string, string>>;
 }
 
@@ -80,7 +80,7 @@ export type Reply<T> =
   | { readonly kind: "unreadable"; readonly status: number }
   | TransportFailure;
 
-/** https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/status */
+/** An error response (https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/status). */
 export interface ApiError {
   readonly kind: "refusal";
   readonly code: number;

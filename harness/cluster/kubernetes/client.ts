@@ -70,10 +70,10 @@ function missingObjectName(reply: Reply<unknown>): string | null {
   return reply.kind === "refusal" && reply.code === 404 && reply.about?.resource === RESOURCE ? reply.about.name : null;
 }
 
-/** Statuses: apimachinery, pkg/api/errors/errors.go. */
+/** Maps the API's status codes to outcomes (apimachinery, pkg/api/errors/errors.go). */
 export const OUTCOME_TABLE: readonly OutcomeRow<Reply<unknown>>[] = [
   ...TRANSPORT_FAILURES,
-  // Also covers responses that lack a required field.
+  // An `answer` reaches this table only if it lacks a required field.
   unknown("unreadable-answer", ({ kind }) => kind === "unreadable" || kind === "answer"),
   // The object to delete did not exist.
   refused(KEY_NOT_FOUND, (reply) => missingObjectName(reply) !== null),
@@ -86,7 +86,7 @@ export const OUTCOME_TABLE: readonly OutcomeRow<Reply<unknown>>[] = [
   refused("permission-denied", matchStatus(403)),
   // The server rejects the request before handling it (apiserver, pkg/server/filters).
   refused("too-many-requests", matchStatus(429)),
-  // The server retries a patch and reports only the last attempt.
+  // The server retries a patch internally and reports only the last attempt, so an earlier one may have applied.
   unknown("conflict", matchStatus(409)),
   // The server stopped waiting for etcd, or for the end of the request.
   unknown("server-deadline", matchStatus(504)),

@@ -35,7 +35,7 @@ export function objectCluster({ admin, apiUrlOf, authority, run, store }: Object
   return {
     ...store,
     openClient: (node, { timeoutMs }) => objectClient(connectApi(node), timeoutMs),
-    // An API server can be connected to any etcd member.
+    // This client goes straight to etcd, because an API server can be connected to any etcd member.
     openMemberClient: store.openClient,
     probeAccess: (node) => ({ kind: "kubernetes", clientUrl: urlOf(node), authority, certificate, privateKey }),
     watches: {
@@ -76,7 +76,7 @@ async function* scanObjects(
       return incompleteRead(reason ?? MARKER_MISSING, value === null ? null : hashValue(value));
     await clock.sleep(POLL_INTERVAL_MS, signal);
   }
-  // No paging: the cache ignores limits (apiserver, pkg/storage/cacher).
+  // List without paging, because the watch cache ignores `limit` (apiserver, pkg/storage/cacher).
   const query = { namespace: NAMESPACE, resourceVersion: "0" };
   const reply = await api.call(async (core) => core.listNamespacedPodTemplate(query), { timeoutMs });
   if (reply.kind !== "answer")

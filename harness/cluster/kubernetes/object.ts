@@ -1,7 +1,7 @@
 /**
- * Each key is a PodTemplate. No controller acts on it, and unlike a ConfigMap its deletion returns a revision and
- * `generation` counts its changes (kubernetes, pkg/registry/core/podtemplate). `resourceVersion` is etcd's mod revision
- * (apiserver, pkg/storage/etcd3/store.go).
+ * Stores each workload key as a PodTemplate object, because no controller acts on those. Unlike with a ConfigMap, a
+ * delete returns a revision, and `generation` counts the changes (kubernetes, pkg/registry/core/podtemplate). An
+ * object's `resourceVersion` is etcd's mod revision (apiserver, pkg/storage/etcd3/store.go).
  */
 import type { V1PodTemplate } from "@kubernetes/client-node";
 import type { UnsupportedFeatures } from "../../ledger/index.ts";
@@ -66,7 +66,7 @@ export const UNSUPPORTED_FOR_OBJECTS: UnsupportedFeatures = {
   transactions: "the API of Kubernetes writes one object in one call",
 };
 
-/** Lower rates, because an API write costs several times as much as an etcd write. Probes are writes too. */
+/** Lower rates for clients and probes, because an API write costs several times as much as an etcd write. */
 export const OBJECT_SETTINGS: Partial<SystemSettings> = {
   writesPerSecond: 20,
   readsPerSecond: 10,

@@ -1,6 +1,6 @@
 /**
- * Avoids the official client's `Watch`, which skips unreadable lines, ends after 30 s of silence and cannot be
- * cancelled while opening. Missed events would count against the runbook.
+ * Watches objects without the official client's `Watch`, which skips unreadable lines, ends after 30 s of silence and
+ * cannot be cancelled while it opens. The events that it missed would be blamed on the runbook.
  */
 import { StringDecoder } from "node:string_decoder";
 import { z } from "zod";
@@ -21,7 +21,7 @@ export async function* openObjectWatch(
   let startRevision = fromRevision;
   let revision: string | null = null;
   if (startRevision === null) {
-    // List, then watch, as other clients do.
+    // Get the current revision from a list call, and watch from there.
     const query = { namespace: NAMESPACE, limit: 1 };
     const reply = await api.call(async (core) => core.listNamespacedPodTemplate(query), { timeoutMs });
     revision = reply.kind === "answer" ? (reply.body.metadata?.resourceVersion ?? "") : "";

@@ -1,4 +1,4 @@
-/** Records etcd's containers on one machine from Docker events. It never restarts one on its own. */
+/** Records the starts and exits of etcd's containers on one machine, from Docker's events. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import { recordedVariable, type Actor } from "../../ledger/index.ts";
@@ -13,7 +13,7 @@ import {
 } from "../../machine/index.ts";
 import { ETCD_SERVICE, NAME_LABEL } from "./services.ts";
 
-/** Disposing leaves the containers running. */
+/** Starts and tracks the members' containers. Disposing it leaves them running. */
 export interface MemberContainers extends AsyncDisposable {
   start(name: string, actor: Actor): Promise<void>;
   /** Creates and starts a container with these `docker` arguments. */
@@ -25,7 +25,7 @@ export interface MemberContainers extends AsyncDisposable {
   gone(actor: Actor): void;
 }
 
-/** https://docs.docker.com/reference/cli/docker/system/events */
+/** A Docker event (https://docs.docker.com/reference/cli/docker/system/events). */
 interface EngineEvent {
   readonly Action: string;
   readonly Actor: { readonly ID: string; readonly Attributes: Readonly<Record<string, string>> };
@@ -38,12 +38,12 @@ type StringList = readonly string[] | null;
 type Inspection = readonly [number, boolean, number, path: string | null, args: StringList, environment: StringList];
 const EMPTY_INSPECTION = "[0, false, 0, null, null, null]";
 
-/** Only tracks containers that start after this call. */
+/** Starts tracking containers. It only sees those that start after this call. */
 export function watchMemberContainers(options: NodeContext & { readonly engine: EngineAddress }): MemberContainers {
   const { engine } = options;
-  /** Keyed by container id. Each process's name comes from RKE's label, which survives `docker rename`. */
+  /** The running containers by id. Their names come from RKE's label, which `docker rename` does not change. */
   const runningContainers = new Map<string, TrackedProcess>();
-  /** Who requested each start, by container name. Unlisted starts come from the runbook or the restart policy. */
+  /** Who asked to start each container. A start without an entry here came from the runbook or the restart policy. */
   const pendingStarts = new Map<string, Actor>();
   const restarts = policyRestarts();
   const followers = new Set<ChildProcess>();
@@ -51,7 +51,7 @@ export function watchMemberContainers(options: NodeContext & { readonly engine: 
   const spawnDocker = (args: readonly string[], output: number | "pipe"): ChildProcess => {
     const env = { ...process.env, ...engineEnvironment(engine) };
     const child = spawn(engine.client, args, { env, stdio: ["ignore", output, output === "pipe" ? "ignore" : output] });
-    child.on("error", () => {}); // `exit` follows, or nothing was started
+    child.on("error", () => {}); // the `exit` handler cleans up
     followers.add(child);
     child.once("exit", () => followers.delete(child));
     return child;
@@ -86,7 +86,7 @@ export function watchMemberContainers(options: NodeContext & { readonly engine: 
 
   const eventArgs = ["events", "--filter", "type=container", "--filter", `label=${NAME_LABEL}=${ETCD_SERVICE}`];
   const events = spawnDocker([...eventArgs, "--format", "{{json .}}"], "pipe");
-  /** Keeps events in order. */
+  /** Handle the events one at a time, so that they are recorded in order. */
   let queue = Promise.resolve();
   if (events.stdout !== null)
     createInterface({ input: events.stdout }).on("line", (line) => {
@@ -100,7 +100,7 @@ export function watchMemberContainers(options: NodeContext & { readonly engine: 
     try {
       await runDocker(engine, args);
     } catch (error) {
-      pendingStarts.delete(name); // Do not attribute a later start to this actor.
+      pendingStarts.delete(name); // So that a later start is not attributed to this actor.
       throw error;
     }
   };
@@ -132,13 +132,13 @@ function formatSeconds(unixNs: number): string {
   return `${digits.slice(0, -9)}.${digits.slice(-9)}`;
 }
 
-// Docker events do not mark policy restarts, but RestartCount does: it grows before each such exit is reported, and a
-// manual start resets it (Docker 26: daemon/monitor.go; container/container.go, `ResetRestartManager`).
+// Docker's events do not say whether the restart policy caused a start, so this uses the container's RestartCount.
+// Docker raises it before each automatic restart and resets it on a manual start (Docker 26, daemon/monitor.go).
 
 export interface RestartState {
   /** `.RestartCount` from `docker inspect`. */
   readonly restarts: number;
-  /** `.State.Restarting`: the count already includes the next restart. */
+  /** `.State.Restarting` from `docker inspect`. If true, `restarts` already includes the next restart. */
   readonly isRestarting: boolean;
 }
 

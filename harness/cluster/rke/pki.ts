@@ -10,7 +10,7 @@ export interface PkiHost {
 }
 
 export interface Pki {
-  /** Content by absolute path. Keys and kubeconfigs are secret. */
+  /** The files' contents by absolute path. The keys and kubeconfigs among them are secret. */
   readonly files: Readonly<Record<string, string>>;
   /** CA certificate, PEM. */
   readonly authority: string;
@@ -89,7 +89,7 @@ export async function makePki(runId: string, hosts: readonly PkiHost[]): Promise
   return { files, authority: authority.certificate, admin };
 }
 
-/** The API server can derive the token's public key from SEC1, but not from PKCS #8 (client-go util/keyutil). */
+/** Converts a key to SEC1 format. The API server cannot derive a public key from PKCS #8 (client-go util/keyutil). */
 function toSec1(key: string): string {
   return createPrivateKey(key).export({ type: "sec1", format: "pem" }).toString();
 }

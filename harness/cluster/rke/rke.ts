@@ -33,9 +33,9 @@ export interface RkeOptions {
   readonly spares?: number;
   /** Whether the workload writes keys to etcd or objects to the API servers. */
   readonly account: "keys" | "objects";
-  /** Extra commands on every machine, such as `runlike`: name to path. */
+  /** Extra commands to install on every machine, such as `runlike`. Maps each command's name to its file. */
   readonly nodeCommands?: Readonly<Record<string, string>>;
-  /** RKE's `prefix_path`, `$PREFIX` in runbooks: `/opt/rke` on RancherOS and CoreOS. Default: empty. */
+  /** RKE's `prefix_path`, which runbooks call `$PREFIX`. It is `/opt/rke` on RancherOS and CoreOS. Default: empty. */
   readonly prefix?: "" | "/opt/rke";
   /** The name of the etcd image. Default: `rancher/mirrored-coreos-etcd`. */
   readonly etcdImage?: EtcdRepository;
@@ -53,7 +53,7 @@ export function rke(options: RkeOptions): System {
     unsupported: account === "objects" ? UNSUPPORTED_FOR_OBJECTS : {},
     electionTimeoutMs: ELECTION_TIMEOUT_MS,
     settings: {
-      // Three control planes start slowly on two cores.
+      // The timeouts are long, because three control planes start slowly on two cores.
       steadyWithinMs: 180_000,
       convergeWithinMs: 120_000,
       restartWithinMs: 60_000,
@@ -89,7 +89,7 @@ async function provisionRke(
   await workstation.writeFile("root/.kube/config", ADMIN_KUBECONFIG, 0o600);
   await workstation.export({ ...etcdctlEnvironment(members.map(({ clientUrl }) => clientUrl)), PREFIX: prefix });
   const etcdHosts = members.map(({ machine }) => machine);
-  // A spare's files come from another cluster, so a runbook must correct the addresses in them.
+  // A spare machine gets the files of another cluster, so a runbook must correct the addresses in them.
   const spares = machines.filter((machine) => !etcdHosts.some(({ name }) => name === machine.name));
   const servicesOfHost = (host: Node): readonly Service[] =>
     servicesOf({ host, etcdHosts: memberNames.includes(host.name) ? etcdHosts : spares, images, prefix });
@@ -116,7 +116,7 @@ async function provisionRke(
   };
 }
 
-/** Installs images on one machine at a time. Three at once stalled the harness for up to 0.6 s. */
+/** Makes the machines install their images one at a time. Parallel installs stalled the harness for up to 0.6 s. */
 function serializeCalls(installImages: (machine: Node) => Promise<void>): (machine: Node) => Promise<void> {
   let queue = Promise.resolve();
   return async (machine) => {
@@ -127,7 +127,7 @@ function serializeCalls(installImages: (machine: Node) => Promise<void>): (machi
 }
 
 async function wrapInKubernetesApi(store: Cluster, { admin, authority }: Pki, run: RunContext): Promise<Cluster> {
-  // Loaded on demand: the Kubernetes client has a thousand files.
+  // Import the Kubernetes client only when needed, because it is slow to load.
   const { objectCluster } = await import("../kubernetes/object-cluster.ts");
   const apiUrlOf = ({ machine }: ClusterNode): string => `https://${machine.address}:6443`;
   return objectCluster({ store, apiUrlOf, authority, admin, run });

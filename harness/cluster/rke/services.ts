@@ -1,4 +1,4 @@
-/** A host's containers as RKE creates them (rancher/rke, cluster/plan.go), minus flags that Kubernetes removed. */
+/** Defines a host's containers as RKE does (rancher/rke, cluster/plan.go), without flags that Kubernetes has removed. */
 import { DrillError } from "../../core/index.ts";
 import type { Node } from "../../machine/index.ts";
 import { certificatePath, etcdCertificate, keyPath, kubeconfigPath, type PkiHost } from "./pki.ts";
@@ -22,7 +22,7 @@ export const NAME_LABEL = "io.rancher.rke.container.name";
 
 export const ETCD_SERVICE = "etcd";
 
-/** RKE's default; etcd's is 1 s. */
+/** RKE's default election timeout. etcd's own default is 1 s. */
 export const ELECTION_TIMEOUT_MS = 5000;
 
 /** etcd's data folder on the host, under RKE's `prefix_path`. The container mounts it at RANCHER_DATA_DIR. */
@@ -138,7 +138,7 @@ function etcdService({ etcdHosts, host, images, prefix }: ServiceOptions): Servi
         "key-file": key,
         "listen-client-urls": "https://0.0.0.0:2379",
         "listen-peer-urls": "https://0.0.0.0:2380",
-        // RKE adds the prefix `etcd-`. Here members are named after their nodes (docs/fidelity.md).
+        // RKE would name the member `etcd-HOST`. The drill uses the node's name (docs/fidelity.md).
         name: host.name,
         "peer-cert-file": certificate,
         "peer-client-cert-auth": "true",

@@ -23,7 +23,7 @@ export function readDqlite(view: FolderView): StoreReport {
     const expectedIndex = (entries[i - 1]?.index ?? snapshotIndex) + 1n;
     if (index <= expectedIndex) continue;
     const gap = `entries ${expectedIndex} to ${index - 1n} are missing before this file`;
-    // dqlite removes the oldest segments first, so it never leaves a gap, even below the snapshot.
+    // dqlite never leaves a gap between segments, so report one even if the snapshot covers the missing entries.
     if (!log.beyond || index <= snapshotIndex) folder.report("cannot-tell", file, `${gap}; the snapshot covers them`);
     else folder.report("damage", file, `${gap}; dqlite does not start, or starts without what follows`);
   }
@@ -53,7 +53,7 @@ export function highestNamedIndex(files: readonly ViewedFile[]): bigint | null {
   return indexes.length === 0 ? null : max(...indexes.map(BigInt));
 }
 
-/** go-dqlite stores the member's address, id and role in `info.yaml`. If that file is unreadable, no damage is reported. */
+/** Reads the member's id and address from go-dqlite's `info.yaml`. An unreadable file does not count as damage. */
 function identityOf(view: FolderView): Identity {
   const folder = new Inspection(view);
   const file = folder.file("info.yaml");
@@ -73,9 +73,9 @@ function digestsOf(view: FolderView): ReadonlyMap<string, string> {
 }
 
 /**
- * Terms never decrease along a log and never exceed the member's current term. But raft_recover appends a membership entry
- * with term 1 (canonical/raft src/uv_segment.c, uvWriteClosedSegment; src/uv.c, uvRecover).
- * @returns the index of the last such entry.
+ * Checks that terms never decrease along the log and never exceed the member's current term. The exception is a forced
+ * membership change, which raft_recover appends with term 1 (canonical/raft src/uv.c, uvRecover).
+ * @returns the index of the last forced membership change.
  */
 function checkTerms(folder: Inspection, entries: readonly SegmentEntry[], currentTerm: bigint | null): bigint | null {
   let highestTerm = 0n;
@@ -101,8 +101,8 @@ function checkTerms(folder: Inspection, entries: readonly SegmentEntry[], curren
 const METADATA = /^metadata[12]$/;
 
 /**
- * `metadata1` and `metadata2` each hold four little-endian uint64: format (1), version, term, vote. Odd versions go to the
- * first file, even ones to the second, and the higher one counts. There is no checksum (canonical/raft src/uv_metadata.c).
+ * Reads the current term. The files `metadata1` and `metadata2` each hold four little-endian uint64: format (1),
+ * version, term and vote. The file with the higher version is current (canonical/raft src/uv_metadata.c).
  */
 function readTerm(folder: Inspection): bigint | null {
   const copies: { name: string; version: bigint; term: bigint }[] = [];

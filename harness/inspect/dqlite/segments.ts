@@ -105,7 +105,7 @@ interface Batches {
   readonly error: string | null;
 }
 
-/** A segment is a format word, then batches. Open ones are zero-padded (canonical/raft src/uv_segment.c). */
+/** Parses a segment: an 8-byte format version, then batches of entries (canonical/raft src/uv_segment.c). */
 function readSegment(bytes: Buffer): Batches {
   const format = bytes.length < WORD_BYTES ? null : bytes.readBigUInt64LE(0);
   // Released dqlite versions write only format 1. Format 2 had two incompatible drafts.
@@ -128,7 +128,7 @@ function readBatches(bytes: Buffer, fromByte: number): Batches {
   const crc = (start: number, stop: number): number => crc32HighestBitFirst(bytes.subarray(start, stop));
   while (offset + 16 <= bytes.length) {
     const count = Number(bytes.readBigUInt64LE(offset + 8));
-    // dqlite applies the same limit to the count, assuming at least 32 bytes per entry.
+    // Reject an implausible entry count with the same limit as dqlite, which assumes at least 32 bytes per entry.
     if (count === 0 || count > OPEN_SEGMENT_BYTES / 32) return corruptBatch(`it claims ${count} entries`);
     const dataOffset = offset + 16 + count * 16;
     if (dataOffset > bytes.length) break;

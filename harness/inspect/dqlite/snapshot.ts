@@ -28,7 +28,7 @@ export function readSnapshots(folder: Inspection): readonly (StoredSnapshot & { 
   });
 }
 
-/** Four little-endian uint64 precede the membership: format (1), checksum of all that follows it, index, length. */
+/** Parses a `.meta` file: four little-endian uint64 (format 1, checksum, index, length), then the membership. */
 function readMeta(bytes: Buffer): readonly StoredServer[] {
   check(bytes.length >= 32, `has ${bytes.length} bytes, less than its header`);
   const [format, checksum, length] = [0, 8, 24].map((offset) => Number(bytes.readBigUInt64LE(offset)));
@@ -137,7 +137,7 @@ function unpackBlock(block: Buffer, content: Buffer, filled: number): number {
     if (readPos + literalLength > block.length || writePos + literalLength > content.length) return -1;
     writePos += block.copy(content, writePos, readPos, readPos + literalLength);
     readPos += literalLength;
-    // The last sequence has no match, and liblz4 writes no match length for it.
+    // An LZ4 block ends with a sequence that has only literals, so its match length must be 0.
     if (readPos === block.length) return (token & 15) === 0 ? writePos : -1;
     if (readPos + 2 > block.length) return -1;
     const matchPos = writePos - block.readUInt16LE(readPos);

@@ -38,7 +38,7 @@ const BRANCH = 1;
 const LEAF = 2;
 const IS_BUCKET = 1;
 
-/** Visits every page that the newer meta page leads to. */
+/** Walks a bbolt database from the newer of its two meta pages, and calls `visit` for every key. */
 function walkBolt(folder: Inspection, { name, sizeBytes }: ViewedFile, visit: Visitor): void {
   const meta = newerMeta(folder, name);
   if (meta === undefined) return;
@@ -68,7 +68,7 @@ function walkBolt(folder: Inspection, { name, sizeBytes }: ViewedFile, visit: Vi
       else visit(bucket, key, value);
     }
   };
-  // A bucket's value is its root page and a sequence. Root 0 means that its only page follows inline.
+  // A bucket's value starts with its root page number. 0 means that the bucket's only page is stored inline.
   const walkBucket = (bucket: string, value: Buffer): void => {
     check(value.length >= HEADER_BYTES, `bucket ${bucket} has no root`);
     const root = value.readBigUInt64LE(0);

@@ -27,7 +27,7 @@ export interface WalRecord {
   readonly anomaly: string | null;
 }
 
-/** What etcd does with an invalid frame; see `STARTUP` in wal.ts. */
+/** What etcd does at startup when it meets this invalid frame; see `STARTUP` in wal.ts. */
 type StartupAction = "end" | "truncated" | DecodeError;
 
 interface InvalidFrame {
@@ -67,7 +67,7 @@ export function readFrame(file: Buffer, atByte: number, priorCrc: number | null 
   if (priorCrc !== null && checksum !== (type === CHECKSUM ? priorCrc : crc32c(data, priorCrc))) {
     anomaly ??= "checksum mismatch";
     if (type !== CHECKSUM) return invalidFrame(anomaly, classifyError("refused"));
-    // A decoder whose checksum is still 0 accepts any checksum record (wal.go, ReadAll).
+    // Like etcd, accept any checksum record while the running checksum is still 0 (wal.go, ReadAll).
     if (priorCrc !== 0) return invalidFrame(anomaly, "refused");
   }
   return { type, checksum, data, atByte, endByte, anomaly };
@@ -109,7 +109,7 @@ function recordsAfter(file: Buffer, damagePos: number): readonly WalRecord[] {
   return [];
 }
 
-/** Whether the range's part of any one disk sector is all zeros. In the last sector, that part may be just padding. */
+/** Whether the range is all zeros within at least one disk sector. etcd treats that as a torn write. */
 function hasZeroSector(file: Buffer, fromByte: number, untilByte: number): boolean {
   for (let pos = fromByte; pos < untilByte;) {
     const sectorEnd = Math.min(pos - (pos % SECTOR_BYTES) + SECTOR_BYTES, untilByte);
@@ -131,11 +131,11 @@ export function readMessage<const S extends Shape>(bytes: Buffer, shape: S, dama
   return decoded.message;
 }
 
-/** protobuf.dev/programming-guides/encoding */
+/** Protobuf wire types (https://protobuf.dev/programming-guides/encoding). */
 const WIRE = { number: 0, fixed64: 1, bytes: 2, startGroup: 3, endGroup: 4, fixed32: 5 };
 const EMPTY = { number: 0n, bytes: Buffer.alloc(0) };
 
-/** Decodes protobuf like etcd (walpb/record.pb.go). Unknown fields, duplicates and overlong varints clear `isCanonical`. */
+/** Decodes protobuf like etcd (walpb/record.pb.go). `isCanonical` is false if etcd would encode the message differently. */
 function decode<const S extends Shape>(
   bytes: Buffer,
   shape: S,

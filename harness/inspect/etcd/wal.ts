@@ -46,7 +46,7 @@ export function readWal(folder: Inspection, prefix: string): WalLog {
         folder.report("damage", name, `starts at entry ${index}, but the log before it ends with ${log.lastIndex}`);
       if (records[0]?.type !== CHECKSUM || records[1]?.type !== METADATA)
         folder.report("damage", name, "does not begin with a checksum record and a metadata record", 0);
-      // Reads past the damage to learn how far the log went.
+      // Also replay the records after the damage, to learn how far the log reached.
       for (const record of [...records, ...(damage?.later ?? [])])
         folder.parse(name, () => log.apply(record, name), record.atByte);
       for (const { anomaly, atByte } of records)
@@ -88,7 +88,7 @@ function reportDamage(folder: Inspection, file: string, damage: WalDamage, isLas
   else folder.report("damage", file, `${text}. ${effect}`, atByte);
 }
 
-/** raftpb: EntryNormal, EntryConfChange, EntryConfChangeV2. */
+/** The highest of raftpb's entry types: EntryNormal (0), EntryConfChange (1) and EntryConfChangeV2 (2). */
 const HIGHEST_ENTRY_KIND = 2n;
 
 /** The raft state that results from replaying the WAL records (raft raftpb/raft.proto). */
@@ -150,8 +150,8 @@ export class WalLog {
     // A new leader can replace uncommitted entries. The later record wins and truncates the log.
     const insertPos = this.entries.findLastIndex((other) => other.index < index) + 1;
     const [replacedEntry] = this.entries.splice(insertPos, Infinity, entry);
-    // With --force-new-cluster, etcd drops uncommitted entries and appends member removals in its current term, without
-    // an election (server/etcdserver/bootstrap.go).
+    // An entry that is replaced within the same term indicates --force-new-cluster, which overwrites uncommitted
+    // entries with member removals without an election (server/etcdserver/bootstrap.go).
     if (replacedEntry?.index === index && replacedEntry.term === term && replacedEntry.digest !== digest)
       this.forcedAt = index;
     const isContiguous = index <= nextIndex || this.snapshots.some((snapshot) => snapshot.index + 1n === index);

@@ -1,4 +1,4 @@
-/** Checks for trouble after the recovery: a panic, an old member that returns, the next upgrade. */
+/** Checks for problems after the recovery: a panic, an old member that rejoins, or a failing upgrade. */
 import { unique } from "../../core/index.ts";
 import type { ClusterProbeEntry, EntryOf, MemberView, OldDataEntry } from "../../ledger/index.ts";
 import { restartResult, viewOf } from "../../measure/index.ts";
@@ -51,8 +51,8 @@ export const AFTER_RECOVERY = {
   },
 
   /**
-   * A pass needs proof that each old member was rejected (by its log or a refused write) or fenced. A member that
-   * exited for another reason proves nothing.
+   * Passes only if each old member was provably rejected (according to its log or a refused write) or could not be
+   * started. An exit for any other reason makes the check inconclusive.
    */
   "old-data-cannot-rejoin": {
     proves:
@@ -118,7 +118,7 @@ export const AFTER_RECOVERY = {
       const crashedMembers = members.filter(
         ({ fatalLine, stillRuns }) => !stillRuns && fatalLine !== null && !HOST_ERRORS.test(fatalLine),
       );
-      // A failed test of rejoining with old data may have left a member without its data folder.
+      // If the earlier test with old data failed, the harness itself may have left a member without its data folder.
       const oldDataTestFailed = all("old-data").some(({ event }) => event === "failed");
       if (crashedMembers.length > 0 && !oldDataTestFailed)
         return failed(
@@ -137,7 +137,7 @@ export const AFTER_RECOVERY = {
   },
 } satisfies Partial<Checks>;
 
-/** Must match harness/drill/log-watch.ts. */
+/** How often the members' logs are read. It must match harness/drill/log-watch.ts. */
 const POLL_INTERVAL_MS = 500;
 
 /** Describes the part of the node's log that was not scanned, or returns null. */
@@ -150,7 +150,7 @@ function unscannedLog(evidence: Evidence, node: string, sinceMs: number): DataGa
   if (scan.bytes === 0) return makeGap("its log is empty, so it is not what the member wrote");
   const restartEnd = restartResult(ledger);
   const untilMs = endMs(evidence);
-  // Allows for one scan interval. Probes stop before log scanning does.
+  // The log scan must last until the restart and the last probe have ended. One poll interval is tolerated.
   const endsEarly =
     scan.untilMs < Math.max(restartEnd?.atMs ?? 0, untilMs - POLL_INTERVAL_MS) ||
     [...all("service-probe"), ...all("cluster-probe")].some(({ atMs }) => atMs > scan.untilMs && atMs <= untilMs);
@@ -174,7 +174,7 @@ function judgeOldMember({ all, nodes }: Evidence, { event, node, refusals, still
         );
   const probe = all("old-data-look").at(-1);
   const write = probe?.through.find((entry) => entry.node === node)?.write;
-  // A closed port also refuses writes, which says nothing about the member.
+  // A refused write counts only if the member was running and responding, since a closed port refuses writes too.
   return viewOf(probe, node ?? "")?.answered && stillRuns && write === "refused"
     ? passed(`${subject} did not rejoin: it ran and refused a write.`)
     : inconclusive(
@@ -222,7 +222,7 @@ function* memberChanges(view: MemberView, previous: MemberView): Generator<strin
     yield `the revision of ${view.node} went back from ${previous.revision} to ${view.revision}`;
 }
 
-/** Exit reasons that are unrelated to the member's data. */
+/** Matches fatal errors that the host caused, and not the member's data. */
 const HOST_ERRORS = /address already in use|no space left on device|too many open files|cannot allocate memory/i;
 
 function extractError(line: string): string {

@@ -106,7 +106,7 @@ export const CONSISTENCY = {
     },
   },
 
-  /** The workload has stopped, so only a delayed, unanswered write can change a key between the two read-backs. */
+  /** The workload has stopped, so the keys must be the same before and after the restart, apart from delayed writes. */
   "restart-keeps-data": {
     proves: "Key by key, each member had the same data before and after it was restarted.",
     because:
@@ -255,7 +255,7 @@ function acknowledgedRevisions({ all }: Evidence): readonly AcknowledgedRevision
   return acks;
 }
 
-/** Refers to the ledger entry instead of copying it, because a run can have a million writes. */
+/** An acknowledged write and its revision. It refers to the ledger entry, because a run can have a million writes. */
 interface AcknowledgedRevision {
   readonly by: WriteEntry | EntryOf<"marker">;
   readonly revision: Revision;
@@ -263,20 +263,20 @@ interface AcknowledgedRevision {
   readonly makesRevision: boolean;
 }
 
-/** A marker write has no recorded send time. Its reply time will do, since no other client is writing by then. */
+/** Returns when a write was sent. For the marker write, which has no concurrent writers, the reply time is used. */
 function sentAt({ by: entry }: AcknowledgedRevision): number {
   return entry.kind === "marker" ? entry.atMs : entry.sentAtMs;
 }
 
-/** The writes of a transaction share a revision and are reported once. */
+/** Names a write for a message. All writes of a transaction get the same name, so that they are reported once. */
 function nameOf({ by: entry }: AcknowledgedRevision): string {
   if (entry.kind === "marker") return `the marker write ${entry.pass}`;
   return entry.transaction === null ? `operation ${entry.id}` : `transaction ${entry.id}`;
 }
 
 /**
- * A write sent after another's reply must have a higher revision. One sweep suffices, because only the highest revision
- * answered so far matters.
+ * Finds writes whose revision is too low. A write that is sent after another was acknowledged must get a higher
+ * revision.
  */
 function outOfOrder(acks: readonly AcknowledgedRevision[]): readonly string[] {
   const byReplyTime = acks.toSorted((a, b) => a.by.atMs - b.by.atMs);
@@ -290,7 +290,7 @@ function outOfOrder(acks: readonly AcknowledgedRevision[]): readonly string[] {
     }
     if (maxAck === null) continue;
     if (ack.revision > maxAck.revision) continue;
-    // Puts that share a revision are reported below. A delete can return any write's revision.
+    // Equal revisions are fine for deleting a missing key. Two puts with the same revision are reported separately.
     if (ack.revision === maxAck.revision && (!ack.makesRevision || maxAck.makesRevision)) continue;
     violations.push(
       `${nameOf(ack)} has revision ${ack.revision}, and ${nameOf(maxAck)} before it had ${maxAck.revision}`,

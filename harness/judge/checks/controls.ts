@@ -96,9 +96,9 @@ export const CONTROL_CHECKS = {
       if (!everConverged(evidence)) return judgeStayedDown(evidence, starts.lastMs);
       const recoveryText = `It recovered after a restart alone, ${describeDowntime(recovery)}`;
       const isDown = seenDownAt(evidence);
-      // Writes sent while all members were down are not losses.
+      // Ignore writes that were sent while all members were down.
       const lostWrites = account.lost.filter(({ write }) => !isDown(write.sentAtMs));
-      // The restart is insufficient only if it loses more data than the runbook is allowed to lose.
+      // The check passes if a plain restart lost more data than the runbook is allowed to lose.
       if (isBeyondRpo(lostWrites, evidence) || lostWrites.some((loss) => !isBeyondPoint(evidence, loss.write.revision)))
         return passed(`It recovered after a restart alone, but with ${lostWrites.length} acknowledged writes lost.`);
       if (!account.complete || account.lost.length > lostWrites.length)
@@ -112,7 +112,7 @@ export const CONTROL_CHECKS = {
     },
   },
 
-  /** Fails on undeclared harm, and if declared harm does not occur. */
+  /** Fails if the runbook's effect on a healthy cluster differs from what the drill expects. */
   "harm-as-expected": {
     proves: "The runbook, followed on a healthy cluster, does the harm that the scenario declares, and no other.",
     because:
@@ -125,7 +125,7 @@ export const CONTROL_CHECKS = {
       const stopResult = whereStopped(evidence);
       if (!stopResult.known) return inconclusive(stopResult.because);
       const { at: failedStep } = stopResult;
-      // A timeout or a missing command is not a deliberate stop.
+      // A runbook may stop on purpose when it finds a healthy cluster, but a timeout or a missing command is not that.
       if (failedStep !== null && (failedStep.status !== "ran" || couldNotRun(failedStep)))
         return inconclusive(
           `The runbook's step ${failedStep.id} gave no conclusive result: ${failedStep.status}, exit ${failedStep.exitCode}.`,
@@ -178,7 +178,7 @@ function onlyWritesUnanswered(evidence: Evidence): boolean {
   return !failures.some(({ sentAtMs }) => sentAtMs >= fromMs && sentAtMs <= untilMs);
 }
 
-/** Gaps up to this length are tolerated: an outage shorter than the probe timeout would not count anyway. */
+/** The longest tolerated gap between probes. An outage shorter than the probe timeout would not count anyway. */
 const MAX_PROBE_GAP_MS = 1000;
 
 function isPostWaitEvent(entry: LedgerEntry): boolean {
@@ -246,8 +246,8 @@ function everConverged({ ledger, timeline }: Evidence): boolean {
 }
 
 /**
- * Passes only if probes still failed after a long enough wait without gaps. `sinceMs` is the last recovery attempt, or
- * the injection.
+ * Checks that the cluster stayed down: the probes ran without gaps for the whole wait and still failed at its end.
+ * `sinceMs` is the time of the last recovery attempt, or else of the fault.
  */
 function judgeStayedDown(evidence: Evidence, sinceMs: number): Judged {
   const { ledger, nodes, plan, recovery } = evidence;

@@ -11,7 +11,7 @@ import type { MemberReadBack } from "../read-backs.ts";
 const GUARANTEES = "https://etcd.io/docs/v3.6/learning/api_guarantees/";
 
 export const DATA = {
-  /** An inconsistent read-back is a harness bug. An incomplete one cannot prove that a key is missing. */
+  /** Contradictory read-back entries mean a harness bug. An incomplete read-back makes the check inconclusive. */
   "read-back-complete": {
     proves:
       "Every key of every member was read at the revision at which it holds the marker write, after convergence and again after the restart.",
@@ -68,8 +68,8 @@ export const DATA = {
   },
 
   /**
-   * An old value that a rollback explains counts as a lost write instead. If a refused write is stored, the harness
-   * misclassified an error, so the run is `broken`.
+   * An old value that is back because the store was rolled back counts as a lost write, not here. If a write that was
+   * recorded as refused is stored, the harness misclassified an error, so the run is `broken`.
    */
   "nothing-resurrected": {
     proves:
@@ -87,7 +87,7 @@ export const DATA = {
         refused = [],
         resurrected = [],
       } = Object.groupBy(anomalies, (anomaly) => anomaly.kind);
-      // Other checks report reads that found nothing or another revision.
+      // Count only reads of an outdated or unknown value here. Other checks report the other kinds of bad reads.
       const reads = badReads(account, "old", "foreign");
       const violations = [...resurrected, ...phantom, ...ambiguous, ...reads];
       if (violations.length > 0) {
@@ -158,8 +158,8 @@ export const DATA = {
   },
 
   /**
-   * The RPO limits the loss of acknowledged writes after the recovery point. Losing an earlier write always fails the
-   * check. Writes that got no reply do not count.
+   * Writes after the recovery point (e.g. the backup) may be lost, within the RPO. Losing an earlier write always fails
+   * the check. Writes that got no reply do not count.
    */
   "loss-within-objective": {
     proves:

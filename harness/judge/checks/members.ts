@@ -16,7 +16,7 @@ import type { Evidence } from "../evidence.ts";
 import { gapOfMember, gapOfPass, ackedNoWrite } from "../gaps.ts";
 import { quietPeriods } from "./quiet-periods.ts";
 
-/** A single member's status is enough to fail these checks. */
+/** The membership checks. Each one fails if even a single member reports a wrong status. */
 export const MEMBERS = {
   /** Uses the last cluster probe before the read-back. */
   "membership-as-promised": {
@@ -42,7 +42,7 @@ export const MEMBERS = {
         const voterCount = view.members?.filter((member) => !member.isLearner).length ?? voters;
         return [
           ...(voterCount === voters ? [] : [`${view.node} lists ${voterCount} voters, not ${voters}`]),
-          // A wrong address is proven only if all nodes are recorded.
+          // Check the addresses only if the ledger lists all nodes. Otherwise an unknown address may be valid.
           ...(allNodesKnown ? addressProblems(view, evidence) : []),
         ];
       });
@@ -92,7 +92,7 @@ export const MEMBERS = {
     },
   },
 
-  /** One probe with differing lists is enough to fail, since no membership change is in progress at that time. */
+  /** No membership change is in progress after the recovery, so a single probe with differing member lists is a failure. */
   "same-list-from-every-member": {
     proves:
       "In every probe between convergence and the end of the drill all members reported the same ids, names and peer addresses.",

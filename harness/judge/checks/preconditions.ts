@@ -61,7 +61,7 @@ export const PRECONDITIONS = {
     },
   },
 
-  /** A restart by Docker's restart policy is part of the cluster's own behaviour. */
+  /** Restarts by Docker's restart policy are allowed, because they are part of the cluster's own behaviour. */
   "only-the-runbook-acted": {
     proves:
       "From the injection until convergence was decided, the harness started and stopped no process of the cluster, the fault none but while it was injected or ended, and nobody else any but while the runbook was followed; automatic container restarts are reported.",
@@ -75,7 +75,7 @@ export const PRECONDITIONS = {
       const processEvents = inRecovery("process").filter(({ event }) => event !== "exited");
       const autoRestarts = processEvents.filter(({ actor, event }) => event === "started" && actor === null);
       const actions = processEvents.filter((entry) => !autoRestarts.includes(entry));
-      // In the restart-only control, the harness has to start the members.
+      // The control run that only restarts the members is the one case in which the harness may start them.
       const allowedActors = new Set(["runbook", "fault", ...(plan.control.kind === "restart-only" ? ["control"] : [])]);
       const harnessActions = actions.filter(({ actor }) => !allowedActors.has(actor ?? ""));
       const interference = [...harnessActions, ...strayFaultActions(recovery.watched)].map(describeAction);
@@ -126,7 +126,7 @@ export const PRECONDITIONS = {
   },
 } satisfies Partial<Checks>;
 
-/** A later reply suggests a retry. Event-loop lag is allowed twice on top: it delays the timer and the reply. */
+/** How long after its timeout a reply may still arrive, in addition to event-loop lag. A later one suggests a retry. */
 const DEADLINE_TOLERANCE_MS = 100;
 
 function checkWorkloadRecord({ account, ledger }: Evidence): Judged | null {
@@ -137,7 +137,7 @@ function checkWorkloadRecord({ account, ledger }: Evidence): Judged | null {
     : null;
 }
 
-/** A late reply means that the client retried or ignored its deadline. Losses still count, so it is not `broken`. */
+/** Looks for replies that came long after the timeout, which means that the client retried or ignored its deadline. */
 function checkLateReplies({ all, plan }: Evidence): Judged | null {
   const { timeoutMs } = plan.workload;
   const lags = all("loop-lag");
@@ -164,7 +164,7 @@ function workloadShortfalls({ account, all, plan, timeline }: Evidence): Judged 
   if (workloadEnd.skippedTicks > 0) {
     return inconclusive(`${workloadEnd.skippedTicks} ticks of the workload's schedule could not be sent.`);
   }
-  // The schedule counts a transaction as one request.
+  // Count each transaction once, as the workload's schedule does.
   const writes = all("operation").filter(
     (entry) => entry.op !== "get" && entry.outcome === "acknowledged" && isFirstOfRequest(entry),
   );
@@ -191,7 +191,7 @@ function workloadShortfalls({ account, all, plan, timeline }: Evidence): Judged 
   return passed(`${countText} were acknowledged, the last one ${formatMs(injectedAtMs - lastAckMs)} before it.`);
 }
 
-/** A fault that acts outside its injection and healing phases could be repairing the cluster. */
+/** Finds process actions by the fault outside its injection and its end. They could have repaired the cluster. */
 function strayFaultActions(entries: readonly LedgerEntry[]): readonly ProcessEntry[] {
   let mayActNow = true;
   return entries.flatMap((entry) => {
@@ -201,7 +201,7 @@ function strayFaultActions(entries: readonly LedgerEntry[]): readonly ProcessEnt
   });
 }
 
-/** Docker can report a container's start after the step has ended. */
+/** How long after a step has ended Docker may still report a container start that the step caused. */
 const EVENT_DELAY_MS = 5000;
 
 function describeAction({ atMs, event, node, process }: ProcessEntry): string {

@@ -1,16 +1,16 @@
 /**
- * The two periods in which nothing acts on the cluster: after convergence and after the rolling restart. The runbook is
- * responsible for any problem seen then.
+ * Finds the two periods in which nothing acts on the cluster: after it has recovered, and after the rolling restart.
+ * Any problem in these periods is attributed to the runbook.
  */
 import type { ClusterProbeEntry, Phase, ReadBackPass } from "../../ledger/index.ts";
 import { restartResult, steadyAfterRestart, type Span } from "../../measure/index.ts";
 import type { Evidence } from "../evidence.ts";
 
-/** Starts when the wait for steady state ends. `fromMs` is Infinity if the period never began. */
+/** A period without interference, which starts when the wait for steady state ends. `fromMs` is Infinity if none began. */
 export interface QuietPeriod extends Span {
   readonly when: string;
   readonly pass: ReadBackPass;
-  /** The probes since steady state began or, if it never did, since the last probe of the wait. */
+  /** The cluster probes since steady state began. If it never began, they start with the last probe of the wait. */
   readonly probes: readonly ClusterProbeEntry[];
 }
 

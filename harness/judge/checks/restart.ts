@@ -121,10 +121,10 @@ export const RESTART = {
 
 /** A member reads these settings only at its first start, so a runbook may change them freely. */
 const BOOTSTRAP_SETTINGS = /^(initial-.+|join)$/;
-/** A cluster identifies members by id, so a new member may choose these freely. */
+/** A new member may choose these settings freely, because the cluster identifies members by id. */
 const NEW_MEMBER_SETTINGS = /^(name|data-dir)$/;
 
-/** All other boolean flags default to false (`etcd --help`). */
+/** etcd's boolean flags that default to true (`etcd --help`). */
 const ON_BY_DEFAULT: ReadonlySet<string> = new Set(["pre-vote", "strict-reconfig-check"]);
 
 /** The effects of dangerous settings. */
@@ -164,7 +164,7 @@ function changesOf(start: ProcessEntry, evidence: Evidence): readonly Change[] |
   if (oldFlags.size === 0 || newFlags.size === 0)
     return describeStart("has no start command recorded from before the fault and after it");
   const programs = new Set([start.process, ...evidence.ledger.header.environment.programs.map(({ name }) => name)]);
-  // A wrapper script can add settings that the command does not show.
+  // If a wrapper script starts the member, its settings are unknown, because the script can add flags.
   const wrapper = [oldFlags, newFlags]
     .map((settings) => settings.get("program") ?? "")
     .find((program) => !programs.has(program));
@@ -193,8 +193,8 @@ function changesOf(start: ProcessEntry, evidence: Evidence): readonly Change[] |
 }
 
 /**
- * Whether a later start supersedes this start's `force-new-cluster`, because the flag came from a file that every start
- * rereads. systemd caches a unit's own `ExecStart=` and `Environment=`, so a restart after a crash may reuse those.
+ * Whether `force-new-cluster` came from a file that is read again at every start, so that a later start overrides it.
+ * This does not hold for a flag in the unit file: systemd caches that, and may reuse it after a crash.
  */
 function isRereadAtNextStart(start: ProcessEntry, evidence: Evidence): boolean {
   const isInUnit =
@@ -233,7 +233,7 @@ function settingsOf(start: ProcessEntry | undefined, node: string, { all }: Evid
   const flags = new Map([
     ["program", program.split("/").at(-1) ?? ""],
     ...start.variables.flatMap((variable) => {
-      // Kubernetes sets variables for each service, and one may be named etcd-client.
+      // Ignore variables such as ETCD_CLIENT_SERVICE_HOST, which Kubernetes sets for a service named etcd-client.
       const [, name, value = ""] = /^ETCD_(?!(?:\w+_)?(?:SERVICE|PORT))(\w+)=(.*)$/s.exec(mapNames(variable)) ?? [];
       return name === undefined ? [] : [[name.toLowerCase().replaceAll("_", "-"), value] as const];
     }),
@@ -258,13 +258,13 @@ function* settingsIn(configuration: string): Generator<[string, string]> {
   }
 }
 
-/** The node-specific parts of a start command. RKE's certificate names have the address with dashes. */
+/** Lists the names and addresses in a start command that differ per node, including RKE's form with dashes. */
 function nodeSpecificNames({ address, clientUrl, node, peerUrl }: EntryOf<"node">): readonly string[] {
   const hosts = [clientUrl, peerUrl].map((url) => url.replace(/^.*\/\//, ""));
   return [...hosts, address, address.replaceAll(".", "-"), node];
 }
 
-/** Accepts the spellings of Go's `ParseBool`. */
+/** Whether a boolean setting is false. Accepts the same spellings as Go's `ParseBool`. */
 function isSwitchedOff(setting: string, value: string | undefined): boolean {
   return value === undefined ? !ON_BY_DEFAULT.has(setting) : /^(0|f|F|false|False|FALSE)$/.test(value);
 }
@@ -276,8 +276,8 @@ function mayBeReplaced(node: string, evidence: Evidence): boolean {
 }
 
 /**
- * A restart counts if the harness signalled the process, it exited, and a new one kept running. A member that the
- * runbook started outside systemd is not restarted, and keeps all its flags.
+ * Lists the nodes whose member was not really restarted, i.e. signalled, exited and replaced by a new process. This
+ * happens if the runbook started the member outside systemd.
  */
 function notRestartedNodes({ all, nodes }: Evidence): readonly string[] {
   const fromMs = all("phase").find((entry) => entry.phase === "rolling-restart")?.atMs ?? Infinity;

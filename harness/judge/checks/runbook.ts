@@ -5,7 +5,7 @@ import { broken, failed, inconclusive, passed, proven, skipped, type Checks, typ
 import type { Evidence } from "../evidence.ts";
 
 export const RUNBOOK = {
-  /** Uses help output collected before provisioning. Unparsable commands are reported but do not fail the check. */
+  /** Compares the runbook's commands with each program's `--help`. Commands that cannot be parsed are only reported. */
   "commands-known": {
     proves:
       "The programs that ran know every subcommand and flag that could be read in the runbook, according to their --help.",
@@ -42,7 +42,7 @@ export const RUNBOOK = {
     },
   },
 
-  /** A role without a node fails only if every member's state is known, since a slow member might have matched. */
+  /** An unassigned role is a failure only if every member's state is known, since a slow member might have fitted it. */
   "roles-bound": {
     proves: "Every role that the runbook names was bound to one node from the members' own status.",
     because: "On-call engineers see only member status, so that alone must identify one node per role.",
@@ -62,7 +62,7 @@ export const RUNBOOK = {
     },
   },
 
-  /** Also fails if a code block is neither a step nor prose. A step missing from the ledger is a harness bug. */
+  /** Also fails if a code block is marked neither as a step nor as an example. A step missing from the ledger is a bug. */
   "every-step-ran": {
     proves:
       "Every block of the runbook is a step or prose, and every step, of the preparation too, ran and exited with 0, but for those of another reading of the runbook.",

@@ -102,9 +102,9 @@ function identityOf({ clusterId, memberId, members }: MemberView): Record<string
 }
 
 interface Outage {
-  /** All members provably failed for this long. */
+  /** The lower bound of the outage: how long all members are known to have failed. */
   readonly lowMs: number;
-  /** The longest time between two acknowledged writes. */
+  /** The upper bound of the outage: the longest time between two acknowledged writes. */
   readonly highMs: number;
 }
 

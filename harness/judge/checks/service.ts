@@ -21,7 +21,7 @@ import { quietPeriods } from "./quiet-periods.ts";
 /** The period for which the cluster must stay steady has to span at least this many probes. */
 const MIN_PROBES_PER_HOLD = 3;
 
-/** Longer than the interval at which a member repeats "cluster ID mismatch". */
+/** How far back to look for "cluster ID mismatch" in the logs. An affected member repeats it more often than this. */
 const LOG_REPEAT_MS = 10_000;
 
 export const SERVICE = {
@@ -138,7 +138,8 @@ export const SERVICE = {
         return failed(
           `${[...new Set(failures.map(({ node }) => node))].join(", ")} took no more writes after the recovery.`,
           failures.map(describe),
-          // A slow host does not make a process exit.
+          // If a process exited, the failure counts even on an overloaded host, because load does not make a process
+          // exit.
           failures.some(({ verdict }) => verdict === "ended") ? undefined : firstFailure,
         );
       const undecidedResults = results.filter(({ verdict }) => verdict === "unknown");

@@ -5,10 +5,10 @@ import { overload, MAX_CPU_WAIT_MS } from "../blame.ts";
 import { failed, inconclusive, passed, type Checks, type Judged } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 
-/** Stalls of the drill's event loop add to the recovery time. Measured: 10 to 60 ms idle, 120 ms during a build. */
+/** The most that the harness's own stalls may add to the recovery time. Measured: 10 to 120 ms, depending on load. */
 const MAX_DRILL_LAG_MS = 250;
 
-/** An outage within a probe gap goes unseen. The shortest real outage, an election, lasts five times this limit. */
+/** The longest tolerated gap between probes. The shortest real outage, an election, lasts five times as long. */
 const MAX_PROBE_GAP_MS = 200;
 
 /** If the measured recovery time is unreliable, the RTO check is inconclusive. */
@@ -79,7 +79,7 @@ function judgeTime(evidence: Evidence): Judged {
   return passed(`The harness's event loop stalled for at most ${formatMs(maxMs)}.${gapNote ?? ""}`);
 }
 
-/** An early alert or an early start of the runbook would shorten the recovery time. */
+/** Checks that the alert and the runbook did not start too early, which would make the recovery time look shorter. */
 function prematureAlert({ all, places, plan, recovery, startingNodes, timeline }: Evidence): string | null {
   const { detectedAtMs, injectedAtMs, runbookStartedAtMs } = timeline;
   const { detection } = plan;
@@ -110,8 +110,8 @@ function prematureAlert({ all, places, plan, recovery, startingNodes, timeline }
 }
 
 /**
- * A probe that succeeds after its timeout was retried or missed its deadline. The tolerance is one period plus
- * twice the event-loop lag, which delays both the timer and the reply.
+ * Describes a probe that succeeded long after its timeout, which means that it was retried or ignored its deadline. The
+ * tolerance is one period plus twice the event-loop lag, which delays both the timer and the reply.
  */
 function describeLateProbe({ all, plan }: Evidence, { fromMs, untilMs }: Span): string | null {
   const { periodMs, timeoutMs } = plan.serviceProbe;

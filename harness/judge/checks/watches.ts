@@ -63,7 +63,7 @@ export const WATCHES = {
 type WatchRecord = ReturnType<typeof watchRecords>[number];
 type JudgedWatcher = ReturnType<typeof judgeWatcher>;
 
-/** Groups the entries by watcher. A session is one accepted watch; it has no end if the ledger ends first. */
+/** Groups the ledger's watch entries by watcher, and then into sessions: one for each watch that a member accepted. */
 function watchRecords({ all }: Evidence) {
   return [...Map.groupBy(all("watch-open"), (entry) => entry.watcher)].map(([watcher, attempts]) => {
     const batches = all("watch-events").filter((entry) => entry.watcher === watcher);
@@ -100,7 +100,7 @@ function contradictionOf({ attempts, events, sessions, stopped, watcher }: Watch
 
 function evidenceGaps(evidence: Evidence, watchers: readonly JudgedWatcher[]): readonly DataGap[] {
   const { ledger, nodes, startingNodes, timeline } = evidence;
-  // A control run may have no fault.
+  // The watches must be open before the fault. A control run may have no fault, and then there is no such limit.
   const openBeforeMs = timeline.injectedAtMs ?? Infinity;
   const endedAtMs = timeline.runbookEndedAtMs ?? timeline.injectedAtMs ?? -Infinity;
   const gaps: DataGap[] = [];
@@ -131,7 +131,7 @@ function evidenceGaps(evidence: Evidence, watchers: readonly JudgedWatcher[]): r
   return gaps;
 }
 
-/** Why the harness itself may have missed events for as long as the delivery deadline, or null. */
+/** Returns why the harness itself may have been unable to receive watch events in time, or null if it was able to. */
 function findListenerStall({ all }: Evidence, deadlineMs: number): string | null {
   const lags = all("loop-lag").map((entry) => entry.maxLagMs);
   if (lags.length === 0) return "the harness's event loop was not watched";
@@ -157,8 +157,8 @@ function describeWatcher({ watcher, sessions, attempts }: WatchRecord): string {
 }
 
 /**
- * A watch must deliver every change from its start revision, and every change made while it is open: after a rollback
- * it silently waits for a future revision. `resetAtMs` is when revisions may be reset; Infinity for never.
+ * Checks one watcher's events. A watch must deliver every change from its start revision on, and every change made
+ * while it is open. `resetAtMs` is the time from which revisions may go back, or Infinity if they never may.
  */
 function judgeWatcher(record: WatchRecord, expected: readonly ExpectedEvent[], withinMs: number, resetAtMs: number) {
   /** Duplicates, gaps and wrong order among the delivered events. */
@@ -167,7 +167,7 @@ function judgeWatcher(record: WatchRecord, expected: readonly ExpectedEvent[], w
   const silences: string[] = [];
   /** Writes that the watch missed because revisions went back below its start revision. */
   const eventsBelowStart: ExpectedEvent[] = [];
-  /** How many writes the final watch had to deliver; 0 if no watch was open at the end. */
+  /** How many writes the watcher's last watch had to deliver. 0 if no watch was open at the end. */
   let finalDueCount = 0;
   let seenEvents = keysByRevision();
   for (const { open: opening, batches, end } of record.sessions) {
@@ -188,11 +188,11 @@ function judgeWatcher(record: WatchRecord, expected: readonly ExpectedEvent[], w
       }
     }
 
-    // A watch must deliver all writes up to its last revision and, if the harness closed it, all overdue writes.
+    // A watch must deliver every write up to its last delivered revision and, if it stayed open, every overdue write.
     const deadlineMs = end?.how === "ended" && opening.atMs <= end.atMs - withinMs ? end.atMs - withinMs : -Infinity;
     const dueEvents = expected.filter(({ write, revision }) => {
       const isRequested = write.sentAtMs > opening.atMs || (startRevision !== null && revision >= startRevision);
-      // After a rollback, later writes can reuse revisions that this watch had passed.
+      // Ignore writes sent after the watch ended. After a restore they can reuse revisions that the watch had passed.
       const isAfterWatch = end !== null && write.sentAtMs >= end.atMs;
       return isRequested && !isAfterWatch && (revision <= maxRevision || write.atMs <= deadlineMs);
     });
@@ -218,11 +218,11 @@ function describeEvent({ watcher }: WatchRecord, { key, op, revision }: WatchEve
 
 /** Finds events that match no recorded write. Refused writes are left to the nothing-resurrected check. */
 function* foreignEvents({ account, all }: Evidence, records: readonly WatchRecord[], mayGoBack: boolean) {
-  // Until the workload has stopped, writes can be missing from the ledger.
+  // Skip this if the workload never stopped cleanly, because the ledger may then lack some writes.
   if (all("workload-stopped").length === 0) return;
   const explainEvent = (event: WatchEvent): string | null =>
     whyForeign(event, account.histories.byKey.get(event.key), mayGoBack);
-  // Identical batches share one array (ledger/reader.ts).
+  // Identical batches share one array (ledger/reader.ts), so cache the result per array.
   const findForeignEvents = memoize((events: readonly WatchEvent[]) => events.filter(explainEvent));
   for (const record of records)
     for (const { events } of record.sessions.flatMap(({ batches }) => batches))
@@ -233,7 +233,7 @@ function whyForeign({ op, revision }: WatchEvent, history: KeyHistory | undefine
   if (history === undefined) return "is of a key that nobody wrote";
   const mayBeCause = (write: WriteEntry): boolean =>
     write.op === op && (write.revision === revision || write.revision === null || write.outcome !== "acknowledged");
-  // After a revision reset, the runbook may have rewritten any known key.
+  // If the runbook may reset revisions, it may also have rewritten any known key, which explains the event.
   if (mayGoBack || history.writes.some(mayBeCause)) return null;
   if (history.writes.every((write) => write.op !== op)) return "is a change that nobody made";
   const otherWrite = history.writes.find((write) => write.outcome === "acknowledged" && write.revision === revision);
@@ -245,7 +245,7 @@ interface ExpectedEvent {
   readonly revision: Revision;
 }
 
-/** Only puts and deletes of existing keys produce events. Omits writes that the restore may have dropped. */
+/** Lists the events that watches must deliver: all puts, and deletes of existing keys, except writes that may be lost. */
 function expectedEvents({ account, all, plan, timeline }: Evidence): readonly ExpectedEvent[] {
   const runbookMs = timeline.runbookStartedAtMs ?? -Infinity;
   const lastKeptRevision =
@@ -257,7 +257,7 @@ function expectedEvents({ account, all, plan, timeline }: Evidence): readonly Ex
     if (write.op === "delete") {
       const writes = account.histories.byKey.get(write.key)?.writes ?? [];
       const put = writes.slice(0, writes.indexOf(write)).findLast(isAckedWrite);
-      // The recovery may have lost the put. Other checks report that; the watch is not at fault.
+      // Expect no delete event if the recovery may have lost the key. Other checks report that loss.
       if (put?.op !== "put" || (put.sentAtMs < runbookMs && write.atMs >= runbookMs)) continue;
       if (put.atMs < runbookMs && revisionOf(put.revision) > lastKeptRevision) continue;
     }

@@ -1,4 +1,4 @@
-/** The Docker substrate: each machine takes /usr from an image and its address from a container. */
+/** Runs a drill's machines with Docker: each machine gets /usr from an image and its IP address from a container. */
 import { symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -26,7 +26,7 @@ export interface DockerSubstrateOptions extends SubstrateOptions {
   readonly image: string;
 }
 
-/** Disposing removes the run's containers, networks and work folder. `evidenceDir` stays. */
+/** Opens the Docker backend. Disposing it removes the run's containers, networks and work folder, but not the evidence. */
 export async function openDockerSubstrate(options: DockerSubstrateOptions): Promise<Substrate> {
   const { engine, run } = options;
   return createSubstrate({ engine, absentCapabilities: absentInContainers() }, options, async () => {
@@ -69,7 +69,7 @@ function containerSlot({ engine, image, run }: DockerSubstrateOptions, network: 
   return { address, network: port.network, boot };
 }
 
-/** Returns the host pid of the container's init. testcontainers' reaper is off, because it needs another image. */
+/** Starts a container and returns the host pid of its init process. testcontainers' reaper is not used. */
 async function startContainer(engine: EngineAddress, name: string, container: GenericContainer): Promise<number> {
   // testcontainers selects its engine only through DOCKER_HOST. A worker never uses more than one engine.
   if (engine.host !== null) process.env["DOCKER_HOST"] = engine.host;
@@ -99,8 +99,8 @@ class MachineContainer extends GenericContainer {
 }
 
 /**
- * Docker cannot see mounts in the worker's namespace, so this copies one into the container with open_tree(2) and
- * move_mount(2) (Linux 5.2; the numbers are the same on all architectures).
+ * A Perl script that copies a mount from the worker's namespace, which Docker cannot see, into a container. It calls
+ * open_tree(2) and move_mount(2) by number (Linux 5.2 or later; the same on all architectures).
  */
 const SHARE_MOUNT = String.raw`
 my ($folder, $holder) = @ARGV;
@@ -128,7 +128,7 @@ LimitNOFILE=infinity
 WantedBy=multi-user.target
 `;
 
-/** dockerd usually starts in 2 s. */
+/** How long to wait for dockerd, which usually starts in 2 s. */
 const REPLY_TIMEOUT_MS = 60_000;
 const POLL_INTERVAL_MS = 100;
 

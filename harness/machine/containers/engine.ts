@@ -14,7 +14,7 @@ export interface EngineAddress {
   readonly host: string | null;
 }
 
-/** Most commands take a second; this allows for a loaded host. */
+/** The timeout for a Docker command. Most take about a second, but much longer on a loaded host. */
 const COMMAND_TIMEOUT_MS = 60_000;
 
 export function engineEnvironment({ host }: EngineAddress): Readonly<Record<string, string>> {
@@ -52,7 +52,7 @@ export interface DockerResources {
   readonly networks: readonly string[];
 }
 
-/** Removal is retried, because Docker may still be creating something. */
+/** How long to retry a removal. Docker may still be creating a container or network of the run. */
 const REMOVE_TIMEOUT_MS = 30_000;
 const POLL_INTERVAL_MS = 200;
 
@@ -90,7 +90,7 @@ export async function removeContainer(engine: EngineAddress, name: string): Prom
   await runDocker(engine, ["rm", "--force", "--volumes", name]);
 }
 
-/** On cgroup v1, a container killed during exec can stay frozen and unremovable (opencontainers/runc#3803). */
+/** Unfreezes a container. On cgroup v1, one that is killed during an exec can stay frozen (opencontainers/runc#3803). */
 async function thawContainer(engine: EngineAddress, name: string): Promise<void> {
   const id = await runDocker(engine, ["inspect", "--format", "{{.Id}}", name]).catch(() => null);
   if (id === null) return;
@@ -106,9 +106,9 @@ export interface RunNetwork {
   address(number: number): string;
 }
 
-/** RFC 2544 reserves 198.18.0.0/15 for benchmarks. The private engine uses the upper half. */
+/** Subnets come from 198.18.0.0/16, part of the range that RFC 2544 reserves for benchmarks. */
 const SUBNET_PREFIX = "198.18";
-/** Other runs may already use some subnets. */
+/** How many random subnets to try, since other runs may already use some. */
 const MAX_SUBNET_ATTEMPTS = 20;
 
 /** Creates a Docker network on a free subnet. With `isInternal`, the network has no route to the outside. */

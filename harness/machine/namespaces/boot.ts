@@ -25,7 +25,7 @@ export interface BootOptions {
   readonly inside?: readonly string[];
   /** Grants host root privileges, which a nested Docker engine needs. Default: false. */
   readonly isPrivileged?: boolean;
-  /** Attaches the network before any program runs. */
+  /** Connects the machine to the network. Called with the pid of its init process, before any program runs. */
   readonly attach: (init: number) => Promise<void>;
 }
 
@@ -131,7 +131,7 @@ export async function bootMachine(options: BootOptions): Promise<BootedMachine> 
   const { disk, group, inside = [], isPrivileged = false, libraries, local, name, attach, programs, runId } = options;
   const script = 'echo 0 >"$1/cgroup.procs"; shift; exec "$@"';
   const unshare = ["unshare", "--cgroup", "--mount-proc", "--pid", "--propagation=private", "--fork", "--kill-child"];
-  // With a socket as stdin, bash assumes ssh and reads ~/.bashrc.
+  // Pass --norc, because with a socket as stdin bash assumes an ssh session and reads ~/.bashrc.
   const opts = ["--norc", "-c"];
   const label = `${RUN_LABEL_VARIABLE}=${runId}`;
   const args = [disk, name, programs, local, label, isPrivileged ? "yes" : "", ...libraries];
@@ -163,7 +163,7 @@ export async function bootMachine(options: BootOptions): Promise<BootedMachine> 
     init,
     ended,
     [Symbol.asyncDispose]: async () => {
-      // The child has entered a user namespace, so it does not die with its parent.
+      // Kill the machine's init explicitly. It has entered a user namespace, so it does not die with its parent.
       if (isAlive(identity)) process.kill(init, "SIGKILL");
       await ended;
     },

@@ -1,4 +1,4 @@
-/** A new machine's disk: a folder laid out like a fresh server. boot.ts adds /usr and its files in /etc. */
+/** Creates a new machine's disk: a folder laid out like a fresh server. boot.ts mounts /usr and parts of /etc. */
 import { existsSync, lstatSync, readlinkSync } from "node:fs";
 import { chmod, lstat, mkdir, readFile, rename, symlink, writeFile } from "node:fs/promises";
 import { dirname, join, normalize } from "node:path";
@@ -9,7 +9,7 @@ import type { Node } from "../substrate.ts";
 
 export const PATH = SYSTEM_PATH;
 
-/** One key per run, used as every host key and as root's key. */
+/** The run's SSH key pair. All machines use it as their host key and as root's key. */
 export interface SshKey {
   readonly secret: string;
   readonly public: string;
@@ -24,7 +24,7 @@ const FOLDERS = [
 /** Symlinks for a merged /usr, standard on Debian and Ubuntu since 2022. */
 const LINKS_TO_USR = ["bin", "sbin", "lib", "lib32", "lib64"];
 
-/** The only units at boot, since the distribution's `.wants` folders are not mounted (boot.ts). */
+/** The systemd units that start at boot. The distribution's own list (its `.wants` folders) is not mounted. */
 const BOOT_UNITS = {
   "sysinit.target": ["systemd-journald.service", "systemd-journal-flush.service", "systemd-tmpfiles-setup.service"],
   "multi-user.target": ["ssh.service", "sessions.service"],
@@ -39,8 +39,8 @@ export function isSystemService(service: string): boolean {
 export const SESSIONS = "sessions";
 
 /**
- * Kills the shells at shutdown, like logind. Otherwise shutdown hangs: nsenter stops when systemd stops its child, and never
- * resumes.
+ * A systemd unit that kills the shell sessions at shutdown, as logind would. Without it the shutdown hangs, because
+ * nsenter suspends itself when systemd suspends its child.
  */
 const SESSIONS_UNIT = `[Service]
 Type=oneshot
@@ -70,7 +70,7 @@ UseDNS no
 UsePAM no
 `;
 
-/** curve25519 halves the connection time (0.14 s instead of 0.3 s). */
+/** The ssh client's configuration. curve25519 halves the time to connect (0.14 s instead of 0.3 s). */
 const SSH_CONFIG = `Host *
   BatchMode yes
   ConnectTimeout 10
@@ -78,7 +78,7 @@ const SSH_CONFIG = `Host *
   SendEnv ${UNSET_VARIABLE}
 `;
 
-/** sudo keeps the `ETCDCTL_*` variables, because they stand in for system-wide configuration. */
+/** The sudoers file. It keeps the `ETCDCTL_*` variables, which replace a system-wide etcdctl configuration here. */
 const SUDOERS = `Defaults env_keep += "ETCDCTL_* ${UNSET_VARIABLE} ${RUN_LABEL_VARIABLE}", secure_path="${PATH}", preserve_groups
 root ALL=(ALL:ALL) NOPASSWD: ALL
 `;
@@ -123,7 +123,7 @@ export async function populateDisk(disk: string, name: string, runId: string, ke
     writeToDisk("etc/pam.d/other", PAM.join("")),
     writeToDisk("etc/systemd/system/ssh.service", SSH_UNIT),
     writeToDisk("etc/systemd/system/sessions.service", SESSIONS_UNIT),
-    // Rate limiting would drop log lines.
+    // Turn off the journal's rate limit, which would drop log lines.
     writeToDisk("etc/systemd/journald.conf.d/all.conf", "[Journal]\nStorage=persistent\nRateLimitIntervalSec=0\n"),
     writeToDisk("etc/systemd/system.conf.d/run.conf", `[Manager]\nDefaultEnvironment=${RUN_LABEL_VARIABLE}=${runId}\n`),
     writeToDisk("etc/ssh/sshd_config", `${SSHD_CONFIG}SetEnv PATH=${PATH}\n`),

@@ -23,7 +23,7 @@ export function inNetworkOf(initPid: number): readonly [string, ...string[]] {
 
 function nsenterPrefix(initPid: number): readonly [string, ...string[]] {
   const [ourNs, targetNs] = ["self", initPid].map((pid) => readlinkSync(`/proc/${pid}/ns/user`));
-  // A machine with a Docker engine shares our user namespace, and nsenter cannot re-enter the current one.
+  // Enter the user namespace only if it differs from ours (it does not with Docker), or nsenter would fail.
   return ["nsenter", "--preserve-credentials", `--target=${initPid}`, ...(ourNs === targetNs ? [] : ["-U"])];
 }
 
@@ -58,7 +58,7 @@ export async function connectShell(
   const ended = once(child, "exit").then(() => {});
   if (child.stdin === null || child.pid === undefined) throw new Error("bash could not be started");
   const processGroup = -child.pid;
-  // Wait for setsid, or `kill` would miss the process group.
+  // Wait until the shell has its own process group, or a later `kill` would miss it.
   await waitForSetsid(child.pid);
   return { requests: child.stdin, output, ended, kill: () => sendSignal(processGroup, "SIGKILL") };
 }

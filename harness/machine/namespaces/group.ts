@@ -54,7 +54,7 @@ export function whyNoCgroup(): string | null {
   }
 }
 
-/** The unique suffix of a service's cgroup path. */
+/** Returns the end of a service's cgroup path, which is unique to the run, machine and service. */
 export function controlGroup(runId: string, machine: string, service: string): string {
   return `/${cgroupName(runId)}/${machine}/system.slice/${service}.service`;
 }
@@ -69,7 +69,7 @@ export function groupsOfRun(runId: string): readonly string[] {
   return root === undefined ? [] : globSync(join(root, "**", cgroupName(runId)));
 }
 
-/** A process that was killed leaves its group a moment later. */
+/** How long to retry removing a cgroup. A killed process leaves its cgroup only after a moment. */
 const REMOVE_TIMEOUT_MS = 5000;
 const RETRY_INTERVAL_MS = 10;
 

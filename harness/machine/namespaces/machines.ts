@@ -29,12 +29,12 @@ import { connectShell, onMachine } from "./enter.ts";
 import type { NetworkPort } from "./network.ts";
 import { pidsOf, rebootRequested, watchServices, type Services } from "./services.ts";
 
-/** Hosts machines, in either namespaces or containers. */
+/** The backend that runs the machines, in either Linux namespaces or containers. */
 export interface MachineHost extends AsyncDisposable {
   newSlot(name: string): Slot;
 }
 
-/** A slot for one machine. A replacement machine keeps the slot's address. */
+/** A place for one machine, with a fixed address. A replacement machine reuses it. */
 export interface Slot extends Pick<NetworkPort, "address" | "network"> {
   /** Boots a machine. `extras` lists the mount points of its separate disks and says whether it runs Docker. */
   boot(
@@ -191,7 +191,7 @@ function openMachine({ controlDir, folder, group, hosts, key, options, slot, rec
     if (options.disk !== undefined) mountPoints = [disks.use(await mountDisk(disk, options.disk)).folder];
     libraries = await linkPrograms(programsDir, programs);
     const plugin = libraries.map((library) => join(library, "libraries/sudoers.so")).find(existsSync) ?? "sudoers.so";
-    // With Debian's mode 0440, sudo reads sudoers as uid 1, which does not exist in a rootless machine.
+    // Expect sudoers with mode 0400. With 0440, sudo would read it as uid 1, which a rootless machine does not have.
     const plugins = ["policy", "io", "audit"].map((kind) => `Plugin sudoers_${kind} ${plugin} sudoers_mode=0400\n`);
     await writeFile(join(disk, "etc/sudo.conf"), plugins.join(""), { mode: 0o644 });
     await boot();
@@ -318,7 +318,7 @@ async function linkPrograms(folder: string, programs: Readonly<Record<string, st
     const hasLibraries = existsSync(join(dirname(file), "libraries"));
     if (hasLibraries) libraryFolders.add(dirname(file));
     if (hasLibraries || SYSTEM_PATH.split(":").includes(dirname(file))) await symlink(file, linkPath);
-    // Hard links cannot cross file systems.
+    // Fall back to a copy, because hard links cannot cross file systems.
     else await link(file, linkPath).catch(async () => copyFile(file, linkPath));
   }
   return [...libraryFolders];
@@ -332,7 +332,7 @@ interface MountedDisk extends AsyncDisposable {
   readonly folder: string;
 }
 
-/** @throws DrillError `environment` if mounting is not permitted. */
+/** Mounts a tmpfs as a separate disk. @throws DrillError `environment` if mounting is not permitted. */
 async function mountDisk(homeDir: string, { path, sizeBytes }: NodeDisk): Promise<MountedDisk> {
   const folder = join(homeDir, path);
   await mkdir(folder, { recursive: true });

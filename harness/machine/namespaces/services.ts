@@ -1,4 +1,4 @@
-/** Controls a machine's services through systemd, and records every start, signal and exit as the host's kernel shows it. */
+/** Controls a machine's services through systemd, and records every process start, signal and exit. */
 import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { constants } from "node:os";
@@ -26,7 +26,7 @@ import {
 import { isSystemService } from "./disk.ts";
 
 interface ServicesOptions extends NodeContext {
-  /** The machine's cgroup, in which systemd has one for each service. */
+  /** The machine's cgroup. systemd creates a child cgroup in it for each service. */
   readonly group: string;
   /** Host path of the machine's disk. */
   readonly disk: string;
@@ -52,12 +52,12 @@ export interface Services extends AsyncDisposable {
   markPoweredOff(actor: Actor): void;
 }
 
-/** Polling must be fast, because a member with bad flags exits after about 20 ms. */
+/** How often to poll the services. It must be short, because a member with bad flags exits after about 20 ms. */
 const POLL_EVERY_MS = 10;
 const START_TIMEOUT_MS = 10_000;
-/** journald notifies readers about 250 ms late (journal-file.c). */
+/** How long to wait for log lines after an exit. journald notifies readers about 250 ms late (journal-file.c). */
 const JOURNAL_DELAY_MS = 2000;
-/** systemd's final message for an invocation. */
+/** Matches the last message that systemd logs for each run of a service. */
 const EXIT_MESSAGE = /: (Deactivated successfully|Failed with result)/g;
 
 interface RunningService extends TrackedProcess {
@@ -161,7 +161,7 @@ export function watchServices(options: ServicesOptions): Services {
       const giveUp = (): void => pendingStart.reject(startError(`nothing runs after ${START_TIMEOUT_MS} ms`));
       using _deadline = setTimeout(giveUp, START_TIMEOUT_MS);
       try {
-        // The first start needs no daemon-reload.
+        // Reload the unit in case the runbook changed it. The first start does not need that.
         if (lastInvocation.has(name)) await exec(["systemctl", "daemon-reload"]);
         await exec(["systemctl", "start", "--no-block", name]);
         await pendingStart.promise;
@@ -231,7 +231,7 @@ function servicesIn(group: string): readonly string[] {
   });
 }
 
-/** The service's first process. Null before exec, while it still shows as systemd, `(etcd)` or an empty command. */
+/** Returns the service's first process, or null while systemd has forked it but not yet run the program. */
 function mainProcess(group: string, name: string): ProcessIdentity | null {
   const [pid] = pidsIn(group, name);
   if (pid === undefined || readProc(pid, "comm").startsWith("(")) return null;
@@ -248,7 +248,7 @@ export function pidsOf(group: string): readonly number[] {
   return tryOr(() => readFileSync(join(group, "cgroup.procs"), "latin1").split("\n").filter(Boolean).map(Number), []);
 }
 
-/** Strips the interpreter that the kernel prepends to a script, e.g. `/bin/sh /usr/local/bin/dqlite-demo`. */
+/** Returns a process's command line, without the interpreter (e.g. `/bin/sh`) that the kernel prepends to a script. */
 function commandOf(pid: number): readonly string[] {
   const argv = readProcList(pid, "cmdline");
   return argv[1]?.startsWith("/") === true && /\/(ba|da)?sh$/.test(argv[0] ?? "") ? argv.slice(1) : argv;
@@ -268,7 +268,7 @@ interface ServiceExit {
 
 /** Message ids from systemd's sd-messages.h. */
 const UNIT_STOPPING = "de5b426a63be47a7b6ac3eaac82e2f6f";
-/** systemd does not log this message for a clean exit. */
+/** The message for a process exit. systemd does not log it for a clean exit. */
 const PROCESS_EXITED = "98e322203f7a4ed290d09fe03c09fe15";
 const UNIT_SUCCEEDED = "7ad2d189f7e94e70a38c781354912448";
 const RESTART_SCHEDULED = "5eb03494b6584870a536b337290809b3";

@@ -1,4 +1,4 @@
-/** Setup shared by the process and Docker substrates: the work folder, the cgroup and the machines. */
+/** Setup that is the same with and without Docker: the work folder, the cgroup and the machines. */
 import { randomBytes } from "node:crypto";
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -17,7 +17,7 @@ export interface SubstrateOptions {
   readonly recorder: Recorder;
 }
 
-/** Disposing stops all machines and removes the work folder. `evidenceDir` stays. */
+/** Creates a run's machine backend. Disposing it stops all machines and removes the work folder, but not the evidence. */
 export async function createSubstrate(
   properties: Pick<Substrate, "absentCapabilities" | "engine">,
   { recorder, run }: SubstrateOptions,
@@ -33,7 +33,7 @@ export async function createSubstrate(
   return { ...properties, ...machines, [Symbol.asyncDispose]: () => (disposal ??= resources.disposeAsync()) };
 }
 
-/** Creates the work folder and marks it with a nonce. Returns a function that removes it if the nonce is unchanged. */
+/** Creates the work folder with a random marker. Returns a function that removes the folder if the marker is unchanged. */
 async function claimWorkFolder({ runId, workDir }: RunContext): Promise<() => Promise<void>> {
   await mkdir(workDir, { recursive: true, mode: 0o700 });
   if ((await readdir(workDir)).length > 0)

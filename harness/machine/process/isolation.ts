@@ -13,7 +13,7 @@ export type WorkerIsolation =
   /** Only a mount namespace, for workers that need the host's network. */
   | { readonly kind: "mounts" };
 
-/** PID 1 of the namespace. It reaps orphans, and its exit kills everything else there. */
+/** The shell script that runs as PID 1 of the namespace. It reaps orphans, and its exit kills all other processes there. */
 const INIT = `ip link set lo up
 export ${STATE_FOLDER_VARIABLE}=$1
 shift
@@ -60,9 +60,9 @@ export async function findNamespaces(): Promise<WorkerIsolation> {
 }
 
 /**
- * Wraps a worker's command in `unshare`. Spawn it detached, so that Ctrl-C reaches only the supervisor, and with the
- * run's label. Output, IPC and the exit code pass through. SIGKILL ends everything inside; other signals do not reach
- * the worker.
+ * Wraps a worker's command in `unshare`. Output, IPC and the exit code pass through. SIGKILL ends all processes inside,
+ * and other signals do not reach the worker. The caller should spawn it detached, so that Ctrl-C reaches only the
+ * supervisor.
  */
 export function isolationCommand(
   isolation: WorkerIsolation,

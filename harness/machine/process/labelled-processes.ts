@@ -69,13 +69,13 @@ export function statesOfGroup(pgid: number): readonly string[] {
   );
 }
 
-/** SIGSTOP can take this long, because a thread first finishes its disk write. */
+/** The timeout for SIGSTOP to take effect. A thread first finishes any disk write in progress. */
 const STOP_TIMEOUT_MS = 2000;
 
 /** Waits until a process group has stopped. SIGSTOP is asynchronous, so a member can still reply after it. */
 export async function untilStopped(pgid: number): Promise<void> {
   const deadlineMs = performance.now() + STOP_TIMEOUT_MS;
-  // Stopped by a signal, by a tracer, or dead (proc_pid_stat(5)).
+  // Wait until each thread is stopped (T, t) or dead (Z, X); see proc_pid_stat(5).
   while (statesOfGroup(pgid).some((state) => !["T", "t", "Z", "X"].includes(state)) && performance.now() < deadlineMs)
     await delay(1);
 }
@@ -86,7 +86,7 @@ function ancestors(): number[] {
   return pids;
 }
 
-/** The fields of /proc/PID/stat from the third (state) on; the second may itself hold spaces and brackets. */
+/** Returns the fields of /proc/PID/stat after the program name, which may itself contain spaces and brackets. */
 function statFields(pid: number | string): readonly string[] {
   const stat = readProc(pid, "stat");
   return stat === "" ? [] : stat.slice(stat.lastIndexOf(")") + 2).split(" ");

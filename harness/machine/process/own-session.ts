@@ -7,8 +7,8 @@ import { groupOf } from "./labelled-processes.ts";
 import { onSystemPath } from "./paths.ts";
 
 /**
- * Arguments for `spawn`. Uses setsid(1), because `detached` blocks the event loop longer on a busy host (autogroup,
- * sched(7)): 105 ms against 27 ms with twelve busy sessions. Await `waitForSetsid` before signalling the group.
+ * Returns `spawn` arguments that start a program in a new session. It uses setsid(1), because Node's `detached` blocks
+ * the event loop four times as long on a busy host. Await `waitForSetsid` before signalling the group.
  */
 export function inNewSession(program: string, args: readonly string[]): readonly [string, readonly string[]] {
   return [onSystemPath("setsid") ?? "setsid", [program, ...args]];
@@ -18,13 +18,13 @@ export async function waitForSetsid(pid: number): Promise<void> {
   while (![pid, null].includes(groupOf(pid))) await delay(1);
 }
 
-/** A nice value that lets the harness preempt three busy members. */
+/** The harness's nice value, low enough that busy members do not delay its measurements. */
 const HARNESS_PRIORITY = -10;
 const NORMAL_PRIORITY = 0;
 
 /**
- * Lowers this process's nice value. Call once in the worker, before it starts anything. Also sets the autogroup, since
- * nice alone applies only within a session (sched(7)).
+ * Raises this process's CPU priority. Call once in the worker, before it starts anything. It also sets the autogroup's
+ * priority, since a nice value applies only within a session (sched(7)).
  */
 export function raiseHarnessPriority(): void {
   trySetPriority(HARNESS_PRIORITY);

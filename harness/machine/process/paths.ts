@@ -49,7 +49,7 @@ export async function runOnHost(
   [program = "", ...args]: readonly string[],
   input?: string,
 ): Promise<void> {
-  // An ordinary user's PATH often lacks sbin.
+  // Add the system folders, because an ordinary user's PATH often lacks sbin.
   const execution = promisify(execFile)(program, args, {
     env: { PATH: `${process.env["PATH"] ?? ""}:${SYSTEM_PATH}` },
   });

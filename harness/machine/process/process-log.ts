@@ -55,11 +55,11 @@ export function logStart(
 /** Bounds memory use when a process floods its log. */
 const MAX_READ_BYTES = 1024 * 1024;
 
-/** Returns at most 1 MiB, and nothing if the file does not exist yet. */
+/** Reads a log from a byte offset. Returns at most 1 MiB, and nothing if the file does not exist yet. */
 export async function readLogFrom(file: string, fromByte: number): Promise<Uint8Array> {
   try {
     await using log = await open(file, "r");
-    // Allocating 1 MiB on every poll caused a full garbage collection every two seconds.
+    // Allocate only what is needed. A 1 MiB buffer per poll would cause frequent garbage collections.
     const { size } = await log.stat();
     const buffer = new Uint8Array(Math.min(MAX_READ_BYTES, Math.max(0, size - fromByte)));
     const { bytesRead } = await log.read(buffer, 0, buffer.length, fromByte);

@@ -33,14 +33,14 @@ const RUN_ENTRY = z.object({
   /** Null if the worker exited before registration. */
   worker: IDENTITY.nullable(),
   kept: z.boolean(),
-  /** Null without Docker. `host` is as in DOCKER_HOST. */
+  /** The Docker engine, with `host` in the format of DOCKER_HOST. Null without Docker. */
   engine: z.object({ host: z.string().nullable() }).nullable(),
 });
 type RunEntry = z.infer<typeof RUN_ENTRY>;
 
 export interface Leftover {
   readonly runId: string;
-  /** `kept`: left by `--keep`. A run that is `damaged` (bad run.json) or `elsewhere` (other host) may be active. */
+  /** `kept`: left running by `--keep`. `damaged` (bad run.json) and `elsewhere` (another host) may still be active. */
   readonly state: "crashed" | "kept" | "damaged" | "elsewhere";
   /** `PID COMMAND` of each living process with the run's label. */
   readonly processes: readonly string[];
@@ -50,7 +50,7 @@ export interface Leftover {
   readonly inEngine: readonly string[];
 }
 
-/** Creates the run's folder and run.json. The supervisor calls this with the worker's outermost pid. */
+/** Creates the run's state folder and run.json. `workerPid` is the worker's pid on the host. */
 export async function registerRun(run: {
   readonly runId: string;
   readonly workerPid: number;
@@ -164,7 +164,7 @@ async function inEngine(runId: string): Promise<readonly string[]> {
   }
 }
 
-/** The run's Docker engine. The client's path is looked up again, so that a state file cannot choose what runs. */
+/** Returns the run's Docker engine. The client comes from PATH, so that a modified state file cannot run a program. */
 async function engineOf(runId: string): Promise<EngineAddress | null> {
   const entry = await readEntry(runId);
   if (entry?.engine === null || !existsSync(runFolder(runId))) return null;
@@ -184,7 +184,7 @@ async function writeEntry(entry: RunEntry): Promise<void> {
 async function diskUsage(folder: string): Promise<number> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true }).catch(() => []);
   const files = entries.filter((entry) => entry.isFile()).map(({ name, parentPath }) => join(parentPath, name));
-  // A file may vanish meanwhile.
+  // Count a file as empty if it has vanished since the listing.
   return files.reduce((sum, file) => sum + tryOr(() => lstatSync(file).blocks * 512, 0), 0);
 }
 

@@ -36,7 +36,7 @@ export function renderDocument({ title, main, footer }: DocumentParts): string {
   return `${toHtml(root)}\n`;
 }
 
-/** Escapes control and bidirectional characters once, on the final tree. */
+/** Escapes control and bidirectional characters in all text and attributes of the finished HTML tree. */
 function escapeControlChars(node: Root | Element | ElementContent): void {
   if (node.type === "text") node.value = visible(node.value);
   if (node.type === "element") {

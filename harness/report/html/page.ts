@@ -24,7 +24,7 @@ import { timelineSection } from "./timeline.ts";
 
 /** The most items shown in one list. result.json and lost-keys.txt have the full lists. */
 const MAX_DETAILS = 200;
-/** Longer lists are folded. */
+/** Lists with more items than this are collapsed. */
 const MAX_UNFOLDED_DETAILS = 4;
 
 /** Renders the HTML document deterministically. */

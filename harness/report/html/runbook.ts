@@ -14,16 +14,16 @@ import { stepDurationMs, stepOutcome } from "../run-report.ts";
 import { lastPart, visibleOutput } from "../visible.ts";
 import { folded, foldedSection, note, preformatted } from "./parts.ts";
 
-/** Elements that a runbook's Markdown can turn into; `img` is not among them, so that nothing is fetched. */
+/** The HTML elements allowed in a rendered runbook. `img` is left out, so that the report fetches nothing. */
 const SCHEMA: Schema = {
   tagNames: "a blockquote br code del em h1 h2 h3 h4 h5 h6 hr li ol p pre strong ul".split(" "),
-  // Relative links would be broken in the report.
+  // Allow only absolute links, because relative ones would be broken in the report.
   attributes: { a: [["href", /^(https?|mailto):/i]], ol: ["start"] },
   protocols: { href: ["http", "https", "mailto"] },
   strip: ["script", "style"],
 };
 
-/** The output limit in the report. The evidence folder has the rest. */
+/** How much of a step's output the report shows. The evidence folder has the rest. */
 const MAX_OUTPUT_CHARS = 4000;
 
 /** The runbook with its results. */
@@ -77,7 +77,7 @@ function renderResult(step: StepEntry): Element {
 /** Converts the runbook to HTML elements, using `renderCode` for code blocks. */
 function renderMarkdown(markdown: string, renderCode: (code: Code) => Element): readonly ElementContent[] {
   const blocks = new Map<number, Code>();
-  // Front matter would render as a heading. Keep the line count, since blocks are identified by line.
+  // Blank out the front matter, which would render as a heading. Keep its lines, since blocks are found by line.
   const text = markdown.replace(FRONT_MATTER, (frontMatter) => frontMatter.replaceAll(/.+/g, ""));
   const tree = toHast(fromMarkdown(text), {
     handlers: {

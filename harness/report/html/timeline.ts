@@ -16,7 +16,7 @@ interface Axis extends Span {
 /** A colour of the style sheet. */
 type Tone = "good" | "bad" | "warn" | "info" | "pale" | "none";
 
-/** A rectangle that stands on the bottom of its row. */
+/** A bar in the chart, aligned to the bottom of its row. */
 interface Bar extends Span {
   readonly tone: Tone;
   /** The bar's height as a fraction of the row's height. Defaults to 1. */

@@ -1,4 +1,4 @@
-/** A suite's Allure results, one test per drill. The runs' results move here, because Allure treats duplicates as retries. */
+/** Writes a suite's Allure results, one test per drill. It moves the runs' results, or Allure would count them twice. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { TestResult } from "allure-js-commons";
@@ -20,7 +20,7 @@ export function writeSuiteAllure({ drills }: SuiteResult, dir: string, shardFold
   });
 }
 
-/** Moves the Allure files of a run or shard, except the tests, which it returns. */
+/** Moves the Allure attachments of a run or shard to the suite's folder, and returns its test results. */
 function moveResults(fromDir: string, toDir: string): readonly TestResult[] {
   const [sourceDir, targetDir] = [join(fromDir, ALLURE_FOLDER), join(toDir, ALLURE_FOLDER)];
   if (!existsSync(sourceDir)) return [];

@@ -12,7 +12,7 @@ export function worstFirst(drills: readonly SuiteDrill[]): readonly SuiteDrill[]
   return [...OUTCOMES_WORST_FIRST, "skipped"].flatMap((outcome) => drills.filter((drill) => drill.outcome === outcome));
 }
 
-/** Whether somebody has to act on the drill's outcome. */
+/** Whether the drill neither passed nor was skipped. */
 export function needsAttention({ outcome }: SuiteDrill): boolean {
   return outcome !== "passed" && outcome !== "skipped";
 }

@@ -7,10 +7,10 @@ import { stepsOf, type Runbook, type RunbookStep } from "../runbook.ts";
 import { ELLIPSIS, readWord, type ParsedWord } from "./word.ts";
 import { syntaxOf } from "./split.ts";
 
-/** Longer commands are truncated. The ledger has the full runbook. */
+/** The ledger's copy of a command is truncated to this length. */
 const MAX_TEXT_LENGTH = 200;
 
-/** Programs that execute their arguments, which are not parsed here. */
+/** Programs that run their arguments as another command. That inner command is not checked. */
 const INTERPRETERS: ReadonlySet<string> = new Set(
   "bash sh dash eval su runuser ssh docker podman nerdctl crictl ctr kubectl nsenter unshare chroot find parallel watch trap systemd-run".split(
     " ",
@@ -136,7 +136,7 @@ function withoutWrappers(words: readonly ParsedWord[]): readonly ParsedWord[] {
   for (; index < rest.length; index++) {
     const text = rest[index]?.text ?? "";
     if (optionsWithValue.includes(text)) index++;
-    // Options, assignments (env), and a duration (timeout) come before the program.
+    // Skip the wrapper's options, `NAME=value` (env) and a duration (timeout). The next word is the program.
     else if (!/^-|^\w+=|^\d+(\.\d+)?[smhd]?$/.test(text)) break;
   }
   return withoutWrappers(rest.slice(index));

@@ -11,7 +11,7 @@ export interface Command {
   readonly comment: string;
 }
 
-/** Common runbook programs whose names are not English words. */
+/** Programs that often appear in runbooks and cannot be mistaken for English words. */
 export const PROGRAMS =
   "kubectl|oc|d8|helm|talosctl|kubeadm|etcdctl|etcdutl|microk8s|rke2|k3s|systemctl|journalctl|docker|crictl|sudo|ssh|scp|rsync|rm|cp|mv|ls|cd|tar|sed|mkdir|chown|chmod|bash|curl|jq|pkill|killall|ln|dd|openssl|apt-get|yum|dnf";
 
@@ -34,8 +34,8 @@ const OUTPUT =
   /^\s*(?:[A-Z][a-z]+\b(?!=)|[\w.-]+(?: [Vv]ersion)?[:,](?:\s|$)|[|+●-]|\{"|\.{3}|https?:|[A-Z]+\[\d|\d+[\s.:/-]|\w+-[\w-]*=|\[\w+\]\s*$)/;
 
 /**
- * The commands of a block, in order.
- * @param isShell whether the fence names a shell. Otherwise a block that begins with output is all output.
+ * Extracts the commands from a code block, in order.
+ * @param isShell whether the fence names a shell. If not, a block that begins with sample output has no commands.
  */
 export function commandsOf(block: string, firstLine: number, isShell = true): readonly Command[] {
   const lines = withRootPrompts(block.split("\n"), isShell);
@@ -64,7 +64,7 @@ export function commandsOf(block: string, firstLine: number, isShell = true): re
     }
     const line = firstLine + row;
     let text = lineText.slice(prompt?.[0].length).trimStart();
-    // Keep a line of flags with its command even if the backslash is missing. The step then fails like a pasted one.
+    // Join a line of flags to its command even if the backslash is missing. The step then fails as it would if pasted.
     while (row + 1 < lines.length && (isUnfinished(text) || /^\s*--[a-z]\S*(?: \S+)*\s*$/.test(lines[row + 1] ?? "")))
       text += `\n${hasPrompts ? lines[++row]?.replace(/^> /, "") : lines[++row]}`;
     commands.push({ line, text: text.trimEnd(), host: prompt?.[1] ?? prompt?.[2] ?? null, comment: comment.trim() });
