@@ -37,12 +37,12 @@ const READ_EXIT_CODES = `
 Exit codes:
   0    the runbook can run
   1    --fail-on found a mistake
-  2    a file cannot be read, or the binding does not fit the runbook
-  3    questions are open`;
+  2    a file cannot be read, or NAME.drill.yaml does not match the runbook
+  3    the runbook has open questions; answer them in NAME.drill.yaml`;
 
 const INSPECT_EXIT_CODES = `
 Exit codes:
-  0    the freshest folder is known, and no damage was found
+  0    the freshest folder was identified, and no damage was found
   1    a folder is damaged or two conflict; the freshest intact one is named, if any
   2    usage error or unusable folder
   3    permission denied
@@ -52,8 +52,8 @@ const EXAMPLES = `
 Examples:
   drillbook run etcd-quorum-loss                     one drill; its report is in reports/<run>/report.html
   drillbook run 'etcd-*' --seed 7                    all etcd drills, with this seed
-  drillbook run etcd-quorum-loss --runbook mine.md   does your own runbook recover the cluster?
-  drillbook run etcd-quorum-loss --controls          can this drill fail? runs it with controls
+  drillbook run etcd-quorum-loss --runbook mine.md   test your own runbook
+  drillbook run etcd-quorum-loss --controls          also check that the drill is able to fail
   drillbook run etcd-quorum-loss --repeat 59         an upper bound for the p95 recovery time
   drillbook judge reports/<run>                      judge a stored run again`;
 
@@ -79,7 +79,7 @@ export async function runCommandLine(
 function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWith: (code: number) => void): Command {
   const program = new Command("drillbook")
     .description(
-      "Drills disaster recovery: breaks a real cluster, follows its runbook, and reports how long the recovery took and what data it lost.",
+      "Tests a disaster-recovery runbook. Breaks a real cluster, follows the runbook, and reports how long the recovery took and what data it lost.",
     )
     .version(drillbookVersion(), "--version", "print the version")
     .helpCommand("help [command]", "show help for a command")
@@ -92,7 +92,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
 
   program
     .command("init")
-    .summary("create a first drill, for your runbook or with an example")
+    .summary("create a drill for your runbook, or an example drill")
     .description("Creates drillbook.config.json and one drill in which etcd loses its quorum. Overwrites nothing.")
     .argument("[runbook]", "your runbook; a draft NAME.drill.yaml is written beside it")
     .addOption(
@@ -112,8 +112,8 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     .description(
       "Prints a runbook's plan (line, machine, command), its mistakes and its open questions. Needs no cluster.",
     )
-    .argument("<runbook>", "a Markdown file, or its binding, NAME.drill.yaml")
-    .argument("[new]", "a later version: prints what changed in the plan")
+    .argument("<runbook>", "a Markdown file, or its NAME.drill.yaml")
+    .argument("[new]", "a newer version of the runbook; prints what changed in the plan")
     .option("--drill <drill>", "also check machines, hosts, paths and programs against this drill")
     .option("--write", "add the open questions to NAME.drill.yaml", false)
     .addOption(new Option("--format <format>", "output format").choices(["text", "json", "sarif"]).default("text"))
@@ -151,13 +151,13 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     .addOption(
       new Option(
         "--control <kind>",
-        "run a control experiment instead of the drill; it passes if the cluster behaves as predicted",
+        "run a control experiment, which omits the fault or the runbook; it passes if the cluster behaves as predicted",
       )
         .choices(CONTROLS)
         .conflicts("controls"),
     )
     .addOption(
-      new Option("--controls", "run the drill and all its controls; all of them must pass")
+      new Option("--controls", "run the drill and all its control experiments; all of them must pass")
         .default(false)
         .conflicts("keep"),
     )
@@ -184,7 +184,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
       "run n drills in parallel; too few CPUs make timings inconclusive (default: 1)",
       integerParser("a number of drills", 1, MAX_JOBS),
     )
-    .option("--one-case", "run one variant (NAME.CASE) of each drill, chosen by the seed", false)
+    .option("--one-case", "if a drill has several cases (NAME.CASE), run only one, chosen by the seed", false)
     .option("--shard <i/n>", "run shard i of n; `merge` combines the results", parseShard)
     .option("--keep", "leave the cluster running and print how to connect", false)
     .option(
@@ -211,7 +211,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
 
   program
     .command("history")
-    .summary("show trends: failing since, recovery times, flakiness")
+    .summary("show trends in failures, recovery times and flakiness")
     .description(
       "Appends new runs to drill-history/ and prints each drill's trend. Writes history.html, and metrics.prom for Prometheus.",
     )
@@ -223,13 +223,13 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     .description(
       "Runs both versions with the same fault and seeds. Prints a Markdown comment for the pull request to stdout.",
     )
-    .argument("[drill]", "(default: the drill that follows the runbook)")
+    .argument("[drill]", "the drill to run (default: the one that uses the runbook)")
     .requiredOption("--runbook <file>", "the runbook, or its NAME.drill.yaml")
     .requiredOption("--base <ref>", "git ref of the old version")
     .option("--head <ref>", "git ref of the new version (default: the working tree)")
     .option(
       "--pairs <n>",
-      "runs of each version; with 9, one outlier is tolerated",
+      "number of runs per version; 9 or more tolerate one outlier",
       integerParser("a number of pairs", 6, MAX_REPEATS),
       6,
     )
@@ -245,10 +245,10 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
       "Repeats a drill to decide with 95 % confidence whether it meets the objective, and writes a one-page statement. Exits with 0 if met, 1 if missed, 4 if undecided.",
     )
     .argument("<drill>", "a name, or the path of a drill.ts")
-    .requiredOption("--objective <duration>", "e.g. 5m", parseDuration)
+    .requiredOption("--objective <duration>", "the recovery time objective, e.g. 5m", parseDuration)
     .option(
       "--percentile <n>",
-      "the percentage of recoveries that must meet it; 95 takes 59 runs, 90 takes 29, 50 takes 5",
+      "percentage of recoveries that must meet the objective; 95 needs 59 runs, 90 needs 29, 50 needs 5",
       integerParser("a percentile", 50, 99),
       95,
     )
@@ -267,11 +267,11 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     .command("evidence")
     .summary("collect runs for an audit")
     .description(
-      "Copies each run's ledger, runbook and result, with a manifest of digests and an in-toto statement to sign.",
+      "Copies each run's ledger (its event log), runbook and result. Adds a manifest of digests and an in-toto statement to sign.",
     )
-    .argument("[folder]", "a new folder", "evidence")
-    .option("--from <date>", "first day in UTC, e.g. 2026-10-01 (default: that of the oldest run)", parseDate)
-    .option("--to <date>", "last day (default: that of the newest run)", parseDate)
+    .argument("[folder]", "the folder to create", "evidence")
+    .option("--from <date>", "first day in UTC, e.g. 2026-10-01 (default: the day of the oldest run)", parseDate)
+    .option("--to <date>", "last day (default: the day of the newest run)", parseDate)
     .option("--by <name>", "the person or CI job that is responsible")
     .option("--out <dir>", "folder of the runs", "reports")
     .action(async (folder: string, flags: EvidenceCommand) =>
@@ -282,9 +282,9 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     .command("verify")
     .summary("check a folder of evidence")
     .description(
-      "Checks every digest and judges every ledger again. Names the first mismatch and exits with 1; with 4 if a verdict needs another version of Drillbook. Does not check signatures.",
+      "Checks every digest and recomputes every verdict. Exits with 1 on a mismatch, or with 4 if a verdict needs another version of Drillbook. Does not check signatures.",
     )
-    .argument("[folder]", "written by `evidence`", "evidence")
+    .argument("[folder]", "a folder created by `evidence`", "evidence")
     .action(async (folder: string) => exitWith(await (await import("./evidence.ts")).verify(folder, terminal)));
 
   program
@@ -305,9 +305,9 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     .command("judge")
     .summary("judge a stored run or suite again")
     .description(
-      "Judges a stored run from its ledger and writes result.json. A suite's run folders must be next to the suite's folder. Exits with the verdict's code.",
+      "Recomputes a stored run's verdict from its ledger (its event log) and writes result.json. For a suite of several runs, their folders must be next to the suite's. Exits with the verdict's code.",
     )
-    .argument("<run folder>", "e.g. reports/<run>; it may have been moved")
+    .argument("<run folder>", "e.g. reports/<run>, or a copy of it")
     .option("--json", "print result.json to stdout and all else to stderr", false)
     .addHelpText("after", EXIT_CODES)
     .action(async (folder: string, flags: { json: boolean }) => {
@@ -321,7 +321,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     .description(
       "Judges a stored run again and writes result.json, report.html, junit.xml, summary.md and allure-results/. Exits with 0 when they are written.",
     )
-    .argument("<run folder>", "e.g. reports/<run>; it may have been moved")
+    .argument("<run folder>", "e.g. reports/<run>, or a copy of it")
     .action(async (folder: string) => {
       const { reportAgain } = await import("./stored-run.ts");
       exitWith(await reportAgain(folder, terminal));
@@ -332,7 +332,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     .summary("find the freshest data folder and check for corruption")
     .description(
       "Reads data folders of dqlite (MicroK8s) or etcd offline: shows each folder's last entry, any damage, and the most entries you would lose by choosing it. " +
-        "Stop the stores first, or give copies. Opens files for reading only, and takes no lock.",
+        "Stop the members first, or pass copies of the folders. Opens files for reading only, and takes no lock.",
     )
     .argument("<folder...>", "dqlite: the folder with metadata1; etcd: the data folder")
     .option("--json", "print one JSON object (docs/inspect.schema.json)", false)
@@ -346,7 +346,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     .command("doctor")
     .summary("check the prerequisites and suggest fixes")
     .description(
-      "Checks programs, isolation and leftovers. Exits with 0 when drills can run here, else with 3. Changes nothing.",
+      "Checks the required programs and Linux namespaces, and looks for leftovers of crashed runs. Exits with 0 when drills can run here, else with 3. Changes nothing.",
     )
     .option("--json", "print one JSON object", false)
     .action(async (flags: { json: boolean }) => {
@@ -358,10 +358,10 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     .command("clean")
     .summary("remove what crashed runs left behind")
     .description(
-      "Kills the processes and removes the work folders of crashed runs. Touches only what has the run's label. Reports and evidence stay. " +
-        "To remove a --keep cluster or a run with a damaged record, name it. " +
+      "Kills the processes and removes the work folders of crashed runs. Keeps their reports and evidence, and touches nothing else. " +
+        "A run that used --keep, or whose state file is damaged, is only removed if you name it. " +
         "Exits with 3 when a run could not be removed, after cleaning the others.\n\n" +
-        "With --reports-older-than it removes the reports of old, finished runs and suites instead. Each drill's last run and last pass stay.",
+        "With --reports-older-than it removes the reports of old, finished runs and suites instead. It keeps each drill's latest run and latest passing run.",
     )
     .argument("[run...]", "names of runs (default: every crashed run)")
     .addOption(
@@ -406,7 +406,7 @@ function withRunOptions(command: Command): Command {
     .addOption(
       new Option(
         "--substrate <kind>",
-        "run nodes in Linux namespaces or Docker containers (default: process, or docker for a drill that needs it)",
+        "run nodes in Linux namespaces (process) or containers (docker) (default: process, unless the drill needs Docker)",
       ).choices(["process", "docker"] satisfies SubstrateKind[]),
     );
 }

@@ -19,19 +19,22 @@ const SHARED: Partial<DrillDefinition> = {
 
 export default defineCases(SHARED, {
   leader: {
-    title: "the disk of the leader of three dqlite members is full",
-    proves: "that room on its disk and a start bring a member back whose disk was full while it led",
+    title: "the leader of a three-member dqlite cluster runs out of disk space",
+    proves: "that freeing disk space and restarting the member recovers a leader whose disk was full",
     fault: fillDisk({ targets: "leader", writes: WRITES }),
   },
   follower: {
-    title: "the disk of a follower of three dqlite members is full",
-    proves: "that room on its disk and a start bring a member back whose disk was full while it followed",
+    title: "a follower in a three-member dqlite cluster runs out of disk space",
+    proves: "that freeing disk space and restarting the member recovers a follower whose disk was full",
     fault: fillDisk({ targets: "a-follower", writes: WRITES }),
     roles: laggingAndHealthy,
-    detection: { kind: "none", because: "the alert is on the disk itself: every probe of the store stays good" },
+    detection: {
+      kind: "none",
+      because: "a disk space alert starts the runbook, because all probes of the store still succeed",
+    },
     controls: {
       ...NEEDS_FAILED_MEMBER,
-      selfHealing: "no probe sees an outage: the stalled member still runs, answers and is listed",
+      selfHealing: "the probes see no outage, because the stalled member keeps running and answering",
     },
   },
 });

@@ -11,18 +11,17 @@ const HANGS_FOR_MS = 30_000;
 export default defineCases(DQLITE_HEALS, {
   killed: {
     title: "the leader of three dqlite members is killed and started again",
-    proves:
-      "that dqlite heals by itself when its leader is lost and comes back, with every acknowledged write, and how fast",
+    proves: "that dqlite recovers from a leader crash without an operator, and loses no acknowledged write",
     fault: kill({ targets: "leader", lasts: { forMs: DOWNTIME_MS } }),
     // The RTO is the downtime plus four times the measured time for an election and a start.
     objectives: { rto: "40s", rpo: "0s" },
-    controls: { selfHealing: "the machine starts its member again" },
+    controls: { selfHealing: "the member is restarted when the fault ends" },
   },
   hangs: {
     title: "the leader of three dqlite members hangs for a while",
-    proves: "that dqlite heals by itself when a leader that hung goes on, with every acknowledged write, and how fast",
+    proves: "that dqlite recovers without an operator when a hung leader resumes, and loses no acknowledged write",
     fault: pause({ targets: "leader", lasts: { forMs: HANGS_FOR_MS } }),
     objectives: { rto: "1m", rpo: "0s" },
-    controls: { selfHealing: "the member that hung goes on" },
+    controls: { selfHealing: "the hung member resumes" },
   },
 });

@@ -9,10 +9,9 @@ const DOWNTIME_MS = 8000;
 export default defineDrill({
   ...DQLITE_HEALS,
   title: "a follower of three dqlite members is killed and started again",
-  proves:
-    "that dqlite serves on through the members that are left, and that the one that comes back gets what it missed",
+  proves: "that dqlite keeps serving while a follower is down, and that the follower catches up afterwards",
   fault: kill({ targets: "a-follower", lasts: { forMs: DOWNTIME_MS } }),
   // The RTO is the downtime plus four times the measured startup time.
   objectives: { rto: "30s", rpo: "0s" },
-  controls: { selfHealing: "the machine starts its member again" },
+  controls: { selfHealing: "the member is restarted when the fault ends" },
 });

@@ -14,7 +14,7 @@ const DOWN_FOR_MS = 5000;
 const FAILS_TO_START: Drill["expected"] = {
   kind: "failed",
   findings: ["converged", "every-member-writes"],
-  because: "a member that does not start from its files stays away, and the two others serve without it",
+  because: "the damaged member cannot start, so the other two serve without it",
   story: "A dqlite member that does not start from a damaged file stays away",
   corrected: {
     runbook: "replace.md",
@@ -34,9 +34,9 @@ interface DamageCase {
 
 /** The kinds of damage, and how the damaged member reacts. The two other members still have all entries. */
 const CASES: readonly DamageCase[] = [
-  { damage: "open-segment-byte", reaction: "cuts its log off there" },
-  { damage: "open-segment-missing", reaction: "goes on without it" },
-  { damage: "last-closed-segment-byte", reaction: "sets it aside with all that came later" },
+  { damage: "open-segment-byte", reaction: "truncates its log at the damage" },
+  { damage: "open-segment-missing", reaction: "starts without the missing segment" },
+  { damage: "last-closed-segment-byte", reaction: "discards the damaged segment and all later ones" },
   { damage: "open-segment-truncated", reaction: null },
   { damage: "snapshot-byte", reaction: null },
 ];
@@ -45,15 +45,15 @@ export default CASES.map(({ damage, reaction }) =>
   defineDrill({
     ...DQLITE_HEALS,
     case: damage,
-    title: "three dqlite members are down, a file of one is damaged, and all are started again",
+    title: "all three dqlite members are killed, and restart with a damaged file on one of them",
     proves:
       reaction === null
-        ? "that the member does not start, that the two others serve on, and that a runbook brings a third voter back without loss"
-        : `that the member ${reaction} and gets the rest from the others, so that nothing is lost and nobody needs to act`,
+        ? "that the damaged member cannot start, the other two keep serving, and a runbook restores the third voter without data loss"
+        : `that the member ${reaction} and catches up from its peers, with no data loss and no operator`,
     fault: damagedWhileDown({ target: "a-follower", damage, stopMode: "killed", lasts: { forMs: DOWN_FOR_MS } }),
     // The RTO includes the fault's filler writes, which can take a minute on a busy host.
     objectives: { rto: "2m", rpo: "0s" },
     expected: reaction === null ? FAILS_TO_START : { kind: "passed" },
-    controls: { selfHealing: "the machines start their members again" },
+    controls: { selfHealing: "the members are restarted when the fault ends" },
   }),
 );

@@ -14,16 +14,16 @@ const SHARED: Partial<DrillDefinition> = {
 
 export default defineCases(SHARED, {
   "old-addresses": {
-    title: "every etcd machine is deleted, and new ones at the old addresses get the certificates of before",
+    title: "every etcd machine is deleted, and replacements at the same addresses reuse the saved certificates",
     proves:
-      "that the saved state and a snapshot suffice where no machine was backed up: the certificates in it, as they were, make new machines members that their clients trust",
+      "that a snapshot and the saved certificates are enough to rebuild the cluster, and that existing clients trust it",
     cluster: etcd({ members: 3, authorityKey: "with-members" }),
     runbook: "runbook.md",
   },
   "new-addresses": {
-    title: "every etcd machine is deleted, and bare machines elsewhere get certificates from the saved authority",
+    title: "every etcd machine is deleted, and replacements at new addresses get certificates from the saved CA",
     proves:
-      "that the saved authority alone makes members of bare machines at addresses that no certificate of before names, and clients trust them without a new authority",
+      "that a snapshot and the saved CA are enough to rebuild the cluster at new addresses, and that existing clients trust it",
     cluster: etcd({ members: 3, spares: 3, spareMachines: "bare", authorityKey: "with-members" }),
     needs: ["openssl"],
     runbook: "runbook-new-addresses.md",

@@ -7,7 +7,7 @@ const SHARED: Partial<DrillDefinition> = {
   cluster: etcd({ members: 3, spares: 3 }),
   ...ALL_MACHINES_LOST,
   preparation: backedUpAndNew,
-  recoveryPoint: { kind: "backup", step: "copy-machine", description: "one machine's copy from before the fault" },
+  recoveryPoint: { kind: "backup", step: "copy-machine", description: "one machine's backup from before the fault" },
   // The RTO is four times the recovery time measured on two cores, which includes three joins and four graceful stops.
   objectives: { rto: "4m", rpo: "1m" },
   membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },
@@ -15,15 +15,13 @@ const SHARED: Partial<DrillDefinition> = {
 
 export default defineCases(SHARED, {
   "forced-once": {
-    title: "every etcd machine is deleted, and the cluster is rebuilt from the copy of one of them",
-    proves:
-      "that a copy of a running member's machine, with its certificates and start file, becomes a cluster on new machines that holds all that the copy held",
+    title: "every etcd machine is deleted, and the cluster is rebuilt from one machine's backup",
+    proves: "that the backup of one running machine is enough to rebuild the cluster with all the data in that backup",
     runbook: "runbook.md",
   },
   "forced-twice": {
-    title: "every etcd machine is deleted, and the rebuilt member loses its majority once more on the way",
-    proves:
-      "that forcing a new cluster a second time is safe, when a member was added that is not there and the member list times out",
+    title: "every etcd machine is deleted, and the new cluster loses quorum again during the rebuild",
+    proves: "that it is safe to force a new cluster a second time after adding a member that never starts",
     runbook: "runbook-forced-twice.md",
   },
 });

@@ -22,12 +22,12 @@ const SHARED: Partial<DrillDefinition> = {
 export default defineCases(SHARED, {
   "packets-lost": {
     title: "two of three etcd members lose 40 % of their inbound packets for a while",
-    proves: "that etcd heals by itself when a network that lost packets recovers, with every acknowledged write",
+    proves: "that etcd recovers from packet loss without an operator, and loses no acknowledged write",
     fault: badNetwork({ targets: "majority", how: { kind: "lossy", share: LOST_SHARE }, lasts }),
   },
   "slow-line": {
     title: "two of three etcd members send at 256 kbit/s for a while",
-    proves: "that etcd heals by itself when a line that was too slow recovers, with every acknowledged write",
+    proves: "that etcd recovers from a slow network without an operator, and loses no acknowledged write",
     fault: badNetwork({ targets: "majority", how: { kind: "slow", bitsPerSecond: BITS_PER_SECOND }, lasts }),
   },
 });

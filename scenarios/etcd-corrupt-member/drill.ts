@@ -11,7 +11,7 @@ function corrupt(name: string, how: DamageKind, what: string): DrillDefinition {
     membership: { clusterId: "kept" },
     case: name,
     title: `one of three etcd members has ${what}`,
-    proves: `that the runbook replaces a member with ${what}, while the others serve, and nothing that was acknowledged is lost`,
+    proves: `that the runbook replaces a member with ${what} while the others serve, and loses no acknowledged write`,
     fault: damageData({ target: "one", how }),
     controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-failed", roles: leaderAsFailed } },
   };
@@ -21,6 +21,6 @@ const drills: readonly DrillDefinition[] = [
   corrupt("changed-value", "changed-value", "a changed value in its database"),
   corrupt("damaged-wal", "damaged-wal", "a damaged write-ahead log"),
   corrupt("truncated-snapshot", "truncated-database", "a truncated database"),
-  corrupt("missing-file", "missing-wal", "no write-ahead log any more"),
+  corrupt("missing-file", "missing-wal", "a missing write-ahead log"),
 ];
 export default drills.map(defineDrill);

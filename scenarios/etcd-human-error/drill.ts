@@ -20,7 +20,7 @@ export default [
   }),
   defineDrill({
     case: "member-never-starts",
-    title: "somebody adds a voter to a single etcd member, and it never starts",
+    title: "somebody adds a second voter to a one-member etcd cluster, and it never starts",
     proves: "that the runbook gives a single member its quorum back, and no acknowledged write is lost",
     cluster: etcd({ members: 1 }),
     fault: commands({

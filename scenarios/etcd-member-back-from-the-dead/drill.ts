@@ -13,7 +13,7 @@ const SHARED: Partial<DrillDefinition> = {
   detection: { kind: "no-member-serves" },
   recoveryPoint: {
     kind: "survivor-commit",
-    description: "what the survivor, the leader when the others went dark, had committed",
+    description: "what the surviving leader had committed when the others were powered off",
   },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndLost } },
 };
@@ -31,9 +31,8 @@ const splitBrain = (because: string, corrected: string): ExpectedFailure => ({
 
 export default defineCases(SHARED, {
   forced: {
-    title: "two of three etcd machines go dark, the third goes on by force with spares, and the two come back",
-    proves:
-      "that old members which come back are refused by the survivor of a forced recovery, as long as that is there, though nobody fenced them",
+    title: "two of three etcd machines power off, and return after the third was forced into a new cluster",
+    proves: "that the survivor of a forced recovery rejects old members that return, even if they were not fenced",
     cluster: etcd({ members: 3, spares: 2 }),
     runbook: "forced.md",
     // The RTO is about three times the recovery time measured on two cores.
@@ -41,26 +40,25 @@ export default defineCases(SHARED, {
     membership: SAME_CLUSTER,
   },
   "forced-then-survivor-removed": {
-    title: "two of three etcd machines go dark, new ones replace all three, and the two come back",
+    title: "two of three etcd machines power off, and return after all three were replaced",
     proves:
-      "that two old members elect their own leader and take writes under the same cluster id when the survivor that removed them is gone, and that a fence keeps them out",
+      "that two old members cause a split brain under the same cluster id once the survivor is gone, unless they are fenced",
     cluster: etcd({ members: 3, spares: 3 }),
     runbook: "survivor-removed.md",
     expected: splitBrain(
-      "only the survivor could tell the old members that they were removed; without it the two are a majority of the cluster that they know",
+      "only the survivor knew that the old members were removed; without it, the two form a quorum of their old cluster",
       "survivor-removed-fenced.md",
     ),
     objectives: { rto: "160s", rpo: "0s" },
     membership: SAME_CLUSTER,
   },
   restored: {
-    title: "two of three etcd machines go dark, a snapshot is restored without them, and the two come back",
-    proves:
-      "that a new cluster id does not keep two old members from electing their own leader and taking writes, and that a fence does",
+    title: "two of three etcd machines power off, and return after a snapshot was restored without them",
+    proves: "that a new cluster id does not stop two old members from causing a split brain, but fencing them does",
     cluster: etcd({ members: 3, spares: 2 }),
     runbook: "restored.md",
     expected: splitBrain(
-      "a member of another cluster refuses to talk to the old ones, and does not end them: the two are a majority of the cluster that they know",
+      "the new cluster rejects the old members but does not stop them, so the two form a quorum of their old cluster",
       "restored-fenced.md",
     ),
     objectives: { rto: "80s", rpo: "0s" },

@@ -19,7 +19,7 @@ const ALL = loseDisks({ targets: "all" });
 
 /** The original runbook uses no backup, so all data is lost by design. */
 const EMPTY: Partial<DrillDefinition> = {
-  recoveryPoint: { kind: "nothing", description: "the runbook clears the data of every member and begins empty" },
+  recoveryPoint: { kind: "nothing", description: "the runbook wipes every member and starts an empty cluster" },
   objectives: { rto: RTO, rpo: null },
 };
 
@@ -33,28 +33,27 @@ const FROM_A_BACKUP: Partial<DrillDefinition> = {
 export default defineCases(SHARED, {
   "majority-lost": {
     ...EMPTY,
-    title: "the disks of two of three etcd members are gone, and the cluster begins again, empty",
+    title: "two of three etcd members lose their disks, and the cluster is recreated empty",
     proves:
-      "that the runbook makes a three-member cluster that serves, and that it loses all data, also what the third member still held",
+      "that the runbook creates a working three-member cluster but loses all data, even what the third member still had",
     fault: MAJORITY,
   },
   "majority-lost-with-backup": {
     ...FROM_A_BACKUP,
-    title: "the disks of two of three etcd members are gone, and the cluster begins again from a backup",
-    proves:
-      "that the runbook makes a three-member cluster with all that the backup holds, and loses only what was written after it",
+    title: "two of three etcd members lose their disks, and the cluster is recreated from a backup",
+    proves: "that the runbook restores a three-member cluster from the backup, and loses only later writes",
     fault: MAJORITY,
   },
   "all-lost": {
     ...EMPTY,
-    title: "the disks of all etcd members are gone, and the cluster begins again, empty",
-    proves: "that the runbook makes a three-member cluster that serves where no member has any data",
+    title: "all etcd members lose their disks, and the cluster is recreated empty",
+    proves: "that the runbook creates a working three-member cluster when no member has any data left",
     fault: ALL,
   },
   "all-lost-with-backup": {
     ...FROM_A_BACKUP,
-    title: "the disks of all etcd members are gone, and the cluster begins again from a backup",
-    proves: "that the runbook makes a three-member cluster with all that the backup holds where no member has any data",
+    title: "all etcd members lose their disks, and the cluster is recreated from a backup",
+    proves: "that the runbook restores a three-member cluster from the backup when no member has any data left",
     fault: ALL,
   },
 });

@@ -16,33 +16,37 @@ const RTO = "2m";
 
 export default defineCases(SHARED, {
   leader: {
-    title: "etcd loses its majority for good, and the leader is left",
+    title: "etcd permanently loses quorum, and the leader survives",
     proves: "that the runbook rebuilds the cluster from the leader without losing an acknowledged write",
     fault: loseMajority({ survivor: "leader" }),
-    recoveryPoint: { kind: "survivor-commit", description: "what the leader had committed: all that was acknowledged" },
+    recoveryPoint: {
+      kind: "survivor-commit",
+      description: "what the leader had committed, which includes every acknowledged write",
+    },
     objectives: { rto: RTO, rpo: "0s" },
     membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },
   },
   follower: {
-    title: "etcd loses its majority for good, and a follower is left",
-    proves: "that the runbook rebuilds the cluster from a follower and loses no more than what it had not heard of",
+    title: "etcd permanently loses quorum, and a follower survives",
+    proves:
+      "that the runbook rebuilds the cluster from a follower, and loses only writes that the follower had not committed",
     fault: loseMajority({ survivor: "a-follower" }),
     recoveryPoint: {
       kind: "survivor-commit",
-      description: "what the follower knew to be committed when it was diagnosed",
+      description: "what the follower had committed when the recovery began",
     },
     // The RPO allows a small loss, because a surviving follower can lack the last committed writes.
     objectives: { rto: RTO, rpo: "1s" },
     membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },
   },
   stalest: {
-    title: "etcd loses its majority for good, and a follower is left that had hung for some seconds before",
+    title: "etcd permanently loses quorum, and a lagging follower survives",
     proves:
-      "that the runbook rebuilds the cluster from a member that lags, and that what is lost is only what was acknowledged while it hung",
+      "that the runbook rebuilds the cluster from a lagging follower, and loses only the writes that the follower missed",
     fault: loseMajority({ survivor: "stalest" }),
     recoveryPoint: {
       kind: "survivor-commit",
-      description: "what the member that had hung knew to be committed when it was diagnosed",
+      description: "what the lagging follower had committed when the recovery began",
     },
     // The RPO allows for the writes that the survivor missed while it was paused: 700 log entries, or 3 to 7 s.
     objectives: { rto: RTO, rpo: "10s" },

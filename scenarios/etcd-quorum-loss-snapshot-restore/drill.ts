@@ -27,7 +27,7 @@ const FROM_A_BACKUP: Partial<DrillDefinition> = {
 export default defineCases(SHARED, {
   "earlier-backup": {
     ...FROM_A_BACKUP,
-    title: "etcd loses its majority and is restored from an earlier backup",
+    title: "etcd loses quorum and is restored from an earlier backup",
     proves:
       "that the runbook restores a three-member cluster to the snapshot, and loses only what was written after it",
     runbook: "runbook-earlier-backup.md",
@@ -35,23 +35,23 @@ export default defineCases(SHARED, {
   },
   "raised-revisions": {
     ...FROM_A_BACKUP,
-    title: "etcd loses its majority and is restored from an earlier backup with revisions above those of before",
+    title: "etcd loses quorum and is restored from an earlier backup with a revision bump",
     proves: "that bumping the revision on restore gives watchers a compaction error instead of silently missed events",
     runbook: "runbook-raised-revisions.md",
     membership: { voters: 3, clusterId: "changed", revisionMayGoBack: false },
   },
   "live-member": {
     ...FROM_THE_SURVIVOR,
-    title: "etcd loses its majority and is restored from a snapshot of the member that is left",
+    title: "etcd loses quorum and is restored from a snapshot of the surviving member",
     proves:
-      "that a member without a quorum still gives a snapshot with every acknowledged write, and that all members restored from it are one cluster",
+      "that a snapshot taken without quorum has every acknowledged write, and that the restored members form one cluster",
     runbook: "runbook-live-member.md",
   },
   "database-copy": {
     ...FROM_THE_SURVIVOR,
-    title: "etcd loses its majority and is restored from the database file of the member that is left",
+    title: "etcd loses quorum and is restored from the surviving member's database file",
     proves:
-      "that a copy of the database file of a member without a quorum holds every acknowledged write, and that all members restored from it are one cluster",
+      "that the survivor's database file has every acknowledged write, and that the restored members form one cluster",
     runbook: "runbook-database-copy.md",
   },
 });

@@ -15,16 +15,19 @@ export default Object.entries(FAILURE_TOLERANCE).map(([size, tolerance]) => {
   return defineDrill({
     case: `members-${members}`,
     title: `an etcd cluster of ${members} loses its members one after another`,
-    proves: `that ${members === 1 ? "a single member" : `${members} members`} may lose ${tolerance} and no more: then nothing is written, until the last is gone nothing but what each holds can be read, and all that was acknowledged is there once they are back`,
+    proves: `that ${members === 1 ? "a single member" : `${members} members`} can tolerate the loss of ${tolerance}; after more losses only local reads work, and no acknowledged write is lost`,
     cluster: etcd({ members }),
     fault: loseOneByOne(),
     runbook: null,
-    detection: { kind: "none", because: "nobody acts: the members are started again at the end of the fault" },
+    detection: {
+      kind: "none",
+      because: "there is no recovery procedure; the members are restarted when the fault ends",
+    },
     // The RTO allows for up to nine one-second measurements, with an election after each.
     objectives: { rto: "2m", rpo: "0s" },
     membership: { clusterId: "kept", revisionMayGoBack: false },
     service: expectedService(members, tolerance),
-    controls: { selfHealing: "all members are started again at the end of the fault" },
+    controls: { selfHealing: "all members are restarted when the fault ends" },
     // Lower the write and probe rates, so that nine members have enough CPU on two cores.
     settings: { writesPerSecond: 50, readsPerSecond: 20, serviceProbePeriodMs: 100, clusterProbePeriodMs: 500 },
   });

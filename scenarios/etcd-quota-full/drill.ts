@@ -21,9 +21,8 @@ const SAME_CLUSTER = { voters: 3, clusterId: "kept", revisionMayGoBack: false } 
 
 export default defineCases(SHARED, {
   "all-members": {
-    title: "etcd has used up its quota on all members, and one start file is edited",
-    proves:
-      "that a runbook which raises the quota on one member leaves the alarm to come back, and that raising it on each does not",
+    title: "etcd exceeds its quota on all members, and the runbook raises it on only one",
+    proves: "that the alarm returns if the quota is raised on only one member, but not if it is raised on all",
     cluster: etcd({ members: 3, flags: quota(QUOTA_BYTES) }),
     runbook: "runbook.md",
     membership: { ...SAME_CLUSTER, quota: "raised" },
@@ -37,7 +36,7 @@ export default defineCases(SHARED, {
   },
   "one-member-with-smaller-quota": {
     title: "one etcd member has a smaller quota than the others and stops the whole cluster",
-    proves: "that one member's quota stops writes on all, and that raising it on every member ends that for good",
+    proves: "that one member's quota stops writes on all members, and that raising it on every member fixes that",
     cluster: etcd({
       members: 3,
       flagsOf: { n1: quota(4 * QUOTA_BYTES), n2: quota(QUOTA_BYTES), n3: quota(4 * QUOTA_BYTES) },
@@ -46,8 +45,8 @@ export default defineCases(SHARED, {
     membership: { ...SAME_CLUSTER, quota: "raised" },
   },
   compacted: {
-    title: "etcd has used up its quota with old revisions, which are compacted away",
-    proves: "that compaction, defragmentation and disarming end the alarm for good without a higher quota",
+    title: "etcd exceeds its quota with old revisions, and the runbook compacts them",
+    proves: "that compacting, defragmenting and disarming clear the alarm without a higher quota",
     cluster: etcd({ members: 3, flags: quota(QUOTA_BYTES) }),
     runbook: "compact-and-defragment.md",
     membership: SAME_CLUSTER,

@@ -9,8 +9,7 @@ export default defineDrill({
   objectives: { rto: "90s", rpo: "0s" },
   membership: { clusterId: "kept" },
   title: "one of three etcd members is removed from the cluster while it hangs",
-  proves:
-    "that the runbook brings a removed member back with data from the others, and nothing that was acknowledged is lost",
+  proves: "that the runbook adds the removed member again with data from the others, and loses no acknowledged write",
   fault: removePausedMember({ target: "a-follower" }),
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-removed", roles: leaderAsFailed } },
 });

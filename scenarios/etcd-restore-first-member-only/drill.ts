@@ -18,13 +18,13 @@ export default Object.entries(ORDERS).map(([name, order]) =>
     case: name,
     title: `a snapshot is restored on the first of three members only, which starts ${name.replace("restored-starts-", "")}`,
     proves:
-      "that members which start with empty folders beside a restored one serve other data than it does, and that a restore on all members keeps everything",
+      "that restoring only one member leaves the others with different data, and that restoring all members loses nothing",
     cluster: etcd({ members: 3 }),
     fault: loseMajority({ survivor: "leader" }),
     roles: restoreRoles(order),
     recoveryPoint: {
       kind: "survivor-commit",
-      description: "what the survivor, the leader at the time of the fault, had committed when its snapshot was saved",
+      description: "what the surviving leader had committed when its snapshot was saved",
     },
     expected: {
       kind: "failed",
@@ -37,7 +37,7 @@ export default Object.entries(ORDERS).map(([name, order]) =>
       ],
       alsoPossible: ["nothing-resurrected", "nothing-duplicated", "transactions-whole", "watches-told"],
       because:
-        "members that start with empty folders beside a restored one are sent nothing of what it holds, and serve an empty store as members of the same cluster",
+        "the members that start empty never receive the restored data, so they serve an empty store in the same cluster",
       story: "Restored on the first member only",
       corrected: {
         runbook: "corrected.md",

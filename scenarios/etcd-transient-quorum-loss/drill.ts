@@ -18,27 +18,25 @@ const SHARED: Partial<DrillDefinition> = {
 export default defineCases(SHARED, {
   "majority-paused": {
     title: "two of three etcd members hang for a while",
-    proves: "that etcd heals by itself when members that hung go on, with every acknowledged write, and how fast",
+    proves: "that etcd recovers without an operator when hung members resume, and loses no acknowledged write",
     fault: pause({ targets: "majority", lasts: { forMs: DOWNTIME_MS } }),
-    controls: { selfHealing: "the members that hung go on" },
+    controls: { selfHealing: "the hung members resume" },
   },
   "majority-restarted": {
     title: "two of three etcd members are killed and started again",
-    proves:
-      "that etcd heals by itself when killed members are started again, with every acknowledged write, and how fast",
+    proves: "that etcd recovers without an operator when killed members restart, and loses no acknowledged write",
     fault: kill({ targets: "majority", lasts: { forMs: DOWNTIME_MS } }),
-    controls: { selfHealing: "the machines start their members again" },
+    controls: { selfHealing: "the members are restarted when the fault ends" },
   },
   "majority-partitioned": {
-    title: "the network between three etcd members is gone for a while",
-    proves: "that etcd heals by itself when the network comes back, with every acknowledged write, and how fast",
+    title: "all three etcd members are partitioned from each other for a while",
+    proves: "that etcd recovers from a network partition without an operator, and loses no acknowledged write",
     fault: partition({ targets: "majority", manner: "drop", lasts: { forMs: DOWNTIME_MS } }),
     controls: { selfHealing: "the network comes back" },
   },
   "majority-unheard": {
-    title: "what two of three etcd members send is lost for a while, and what they are sent arrives",
-    proves:
-      "that etcd heals by itself when a network that had failed in one direction comes back, with every acknowledged write, and how fast",
+    title: "two of three etcd members can receive packets but not send any for a while",
+    proves: "that etcd recovers from a one-way partition without an operator, and loses no acknowledged write",
     fault: partition({ targets: "majority", manner: "drop-sent", lasts: { forMs: DOWNTIME_MS } }),
     controls: { selfHealing: "the network comes back" },
   },

@@ -4,14 +4,13 @@ import { loseMajority } from "../../harness/fault/lose-majority.ts";
 import { etcd, leaderAndReplacements } from "../../harness/cluster/index.ts";
 
 export default defineDrill({
-  title: "etcd loses one of two machines and takes no writes; the one that is left becomes the cluster",
-  proves:
-    "that force-new-cluster makes a writable cluster of the one machine left of two, with every acknowledged write",
+  title: "a two-member etcd cluster loses one machine and is recovered from the other",
+  proves: "that force-new-cluster turns the surviving member into a writable cluster with every acknowledged write",
   cluster: etcd({ members: 2 }),
   fault: loseMajority({ survivor: "leader" }),
   recoveryPoint: {
     kind: "survivor-commit",
-    description: "what the survivor had committed; of two members it has every acknowledged write",
+    description: "what the survivor had committed, which in a two-member cluster includes every acknowledged write",
   },
   objectives: { rto: "90s", rpo: "0s" },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndReplacements } },

@@ -25,7 +25,7 @@ export default defineCases(SHARED, {
   "database-copy": {
     title: `etcd ${WITH_DEFECT} panics at every start after a member was removed, and is restored from a database file`,
     proves:
-      "that the database file of a member that was killed is not all that it holds, and that a newer server loses nothing",
+      "that restoring a killed member's database file loses its latest writes, and that starting a newer etcd loses none",
     cluster: etcd({ members: 3, version: WITH_DEFECT, serversAtHand: [WITHOUT_DEFECT], flags: SNAPSHOTS_OFTEN }),
     fault: removedThenRestarted({ remove: "n3", othersPanic: true }),
     detection: { kind: "no-member-serves" },
@@ -35,8 +35,7 @@ export default defineCases(SHARED, {
       kind: "failed",
       findings: ["acknowledged-writes-kept", "loss-within-objective"],
       alsoPossible: ["nothing-resurrected"],
-      because:
-        "the database file lacks what was acknowledged last: that is in the member's log only, which the runbook throws away",
+      because: "the latest acknowledged writes are only in the member's WAL, which the runbook deletes",
       story: "A copy of the database file is not a snapshot",
       corrected: {
         runbook: "corrected.md",
@@ -46,13 +45,13 @@ export default defineCases(SHARED, {
   },
   // The same fault on the default version of etcd. The drill fails if that version has the bug.
   "newer-version": {
-    title: "etcd of a version without the defect is killed and started again after a member was removed",
-    proves: `that members of this version apply the removal again and come back by themselves, with every acknowledged write, where those of ${WITH_DEFECT} panic`,
+    title: "a fixed version of etcd is killed and restarted after a member was removed",
+    proves: `that this version replays the removal and recovers with every acknowledged write, whereas ${WITH_DEFECT} panics`,
     cluster: etcd({ members: 3, flags: SNAPSHOTS_OFTEN }),
     fault: removedThenRestarted({ remove: "n3", othersPanic: false }),
     runbook: null,
     detection: { kind: "not-steady" },
-    controls: { selfHealing: "the two members that are left start from their own data and are a majority of two" },
+    controls: { selfHealing: "the two remaining members restart from their own data and form a quorum" },
     membership: { voters: 2, clusterId: "kept", revisionMayGoBack: false },
   },
 });

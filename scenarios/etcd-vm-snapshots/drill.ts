@@ -27,8 +27,7 @@ const NEWEST_FIRST = { runbook: "runbook-newest-first.md", recoveryPoint: NEWEST
 
 export default defineCases(SHARED, {
   "oldest-first": {
-    title:
-      "every etcd machine is deleted, its snapshot is put back, and the machines start in the order of their names",
+    title: "every etcd machine is restored from a VM snapshot, and the oldest snapshots start first",
     proves: "that members restored from different times do not form a cluster if the oldest start first",
     runbook: "runbook.md",
     recoveryPoint: OLDEST,
@@ -44,8 +43,7 @@ export default defineCases(SHARED, {
   },
   "oldest-first-new-leader": {
     reading: { leader: "changes" },
-    title:
-      "every etcd machine is deleted, its snapshot is put back, and those that know nothing of the last leader start first",
+    title: "every etcd machine is restored from a VM snapshot, and those from before the last election start first",
     proves:
       "that members restored from before an election reuse its term, and the third joins them with different data",
     runbook: "runbook.md",
@@ -75,7 +73,7 @@ export default defineCases(SHARED, {
   },
   "newest-first": {
     ...NEWEST_FIRST,
-    title: "every etcd machine is deleted, its snapshot is put back, and the machine with the newest is started first",
+    title: "every etcd machine is restored from a VM snapshot, and the newest snapshot starts first",
     proves: "that members restored from different times keep everything that the newest had committed",
   },
 });

@@ -22,13 +22,13 @@ const SHARED: Partial<DrillDefinition> = {
 
 export default defineCases(SHARED, {
   "right-one": {
-    title: "one of two etcd clusters has lost its quorum for good, and the runbook finds out which and begins it again",
+    title: "one of two etcd clusters permanently loses quorum, and the runbook identifies and restores it",
     proves:
       "that the runbook identifies the broken cluster, restores it from its backup, and leaves the other unharmed",
     runbook: "runbook.md",
   },
   "healthy-one": {
-    title: "one of two etcd clusters has lost its quorum for good, and the runbook is followed on the other one",
+    title: "one of two etcd clusters permanently loses quorum, and the operator restores the wrong one",
     proves:
       "that a runbook without a diagnosis step loses writes of the healthy cluster, and one with that step does not",
     runbook: "as-written.md",

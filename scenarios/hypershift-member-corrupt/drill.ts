@@ -7,7 +7,7 @@ export default defineDrill({
   membership: { clusterId: "kept" },
   title: "one of three etcd members of a hosted control plane has a corrupt database and crash-loops",
   proves:
-    "that deleting its volume claim and pod brings the member back while the others serve, and nothing that was acknowledged is lost",
+    "that deleting the member's volume claim and pod recovers it while the others serve, and loses no acknowledged write",
   cluster: hypershift({ account: "objects" }),
   fault: crashLoop({ target: "one" }),
   objectives: { rto: "2m", rpo: "0s" },

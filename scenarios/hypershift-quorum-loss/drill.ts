@@ -9,14 +9,14 @@ import { hypershift, leaderAndReplacements, survivorAndReplacements } from "../.
 export default defineDrill({
   title: "two of three etcd members of a hosted control plane have a corrupt database and crash-loop",
   proves:
-    "that HyperShift's runbook restores the first member only, so that the others serve an empty store, and that a restore on every member keeps everything",
+    "that HyperShift's runbook restores only the first member and leaves the others empty, and that restoring all members loses nothing",
   cluster: hypershift({ account: "keys" }),
   fault: crashLoop({ target: "majority" }),
   roles: survivorAndReplacements,
   detection: { kind: "no-member-serves" },
   recoveryPoint: {
     kind: "survivor-commit",
-    description: "what the member that still runs had committed when its snapshot was saved",
+    description: "what the surviving member had committed when its snapshot was saved",
   },
   membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },
   expected: {
@@ -24,7 +24,7 @@ export default defineDrill({
     findings: ["converged", "acknowledged-writes-kept", "loss-within-objective", "members-agree", "revision-not-back"],
     alsoPossible: ["nothing-resurrected", "nothing-duplicated", "transactions-whole", "watches-told"],
     because:
-      "members that start with empty volumes beside a restored one are sent nothing of what it holds, and serve an empty store as members of the same cluster",
+      "the members that start empty never receive the restored data, so they serve an empty store in the same cluster",
     story: "Restored on the first member only",
     corrected: {
       runbook: "corrected.md",

@@ -16,7 +16,7 @@ const EXPECTED_FAILURE: Drill["expected"] = {
   kind: "failed",
   findings: ["every-step-ran", "converged", "every-member-writes"],
   stopsAt: ["start-1"],
-  because: "a new machine is another member, the copied log knows only the old ones, and so nobody has a quorum",
+  because: "the new machines have new member ids that the copied log does not list, so there is no quorum",
   story: "An archive of the store makes no member of a new machine",
   corrected: { runbook: "corrected.md" },
 };
@@ -26,9 +26,9 @@ export default allReadings(CHOICES).map((reading) => {
   return defineDrill({
     ...MICROK8S_RUNBOOK,
     case: caseOfReading(reading),
-    title: "two of three MicroK8s machines are gone for good, and new ones stand at their addresses",
+    title: "two of three MicroK8s machines are lost and replaced at the same addresses",
     proves:
-      "that the runbook makes a cluster of three again from the one node that is left, with every acknowledged write",
+      "that the runbook rebuilds a three-node cluster from the surviving node without losing an acknowledged write",
     // Destroy the followers, so that the leader survives with every acknowledged write.
     fault: loseMachines({ targets: "followers" }),
     choices: CHOICES,

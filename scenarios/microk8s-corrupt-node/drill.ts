@@ -33,11 +33,12 @@ function isOpenSegment({ damage }: CorruptNode): boolean {
 function failureReason({ damage }: CorruptNode): { readonly because: string; readonly story: string } {
   return damage === "snapshot-byte"
     ? {
-        because: "the damaged snapshot lies beside the good one, and the damaged node reads its own, which is later",
+        because:
+          "the damaged snapshot stays next to the copied one, and the node loads the damaged one because it is newer",
         story: "A damaged snapshot that stays is the one that is read",
       }
     : {
-        because: "the closed segments of two nodes overlap, and the damaged node does not start from both",
+        because: "the copied log segments overlap the damaged node's own, so that node cannot start",
         story: "Closed segments of two nodes do not go together",
       };
 }
@@ -61,7 +62,7 @@ export default readings.map((reading) =>
     ...MICROK8S_RUNBOOK,
     case: caseOfReading(reading),
     title: "a MicroK8s store is down, and a file of one of three nodes is damaged",
-    proves: "that the runbook brings back every acknowledged write from a good node, read in this way",
+    proves: "that this interpretation of the runbook recovers every acknowledged write from a good node",
     fault: damagedWhileDown({
       // Pick the member whose file a copy is least likely to replace: the leader for segments, else a follower.
       target: reading.damage.startsWith("last-closed") ? "leader" : "a-follower",

@@ -15,8 +15,7 @@ export default allReadings(CHOICES).map((reading) =>
   defineDrill({
     ...MICROK8S_RUNBOOK,
     case: caseOfReading(reading),
-    title:
-      "a MicroK8s store is down, and the runbook is followed again from the top after a pass that broke off half-way",
+    title: "a MicroK8s store is down, and the runbook is interrupted halfway and started again",
     proves: "that an interrupted attempt does not break the second one",
     fault: fallBehind({ behind: "a-follower", stopMode: "killed", othersStopMode: "killed", missed: "few" }),
     choices: CHOICES,

@@ -62,7 +62,7 @@ function expectedOf(reading: StaleNode): Drill["expected"] {
     if (leftovers !== "emptied" || order === "last") return { kind: "passed" };
     return {
       ...DATA_LOSS,
-      because: "by the numbers in the names the oldest store is the newest, and it replaces one of two good ones",
+      because: "the file names make the stale node look newest, so its data overwrites one of the two good nodes",
       story: "The numbers in the names do not say how far a log goes",
     };
   }
@@ -72,7 +72,7 @@ function expectedOf(reading: StaleNode): Drill["expected"] {
       ...EXPECTED_FAILURE,
       findings: ["every-step-ran", "converged", "every-member-writes"],
       stopsAt: [`start-behind-${order}`],
-      because: "the closed segments of two nodes overlap, and the node behind does not start from both",
+      because: "the copied log segments overlap the stale node's own, so that node cannot start",
       story: "Closed segments of two nodes do not go together",
     };
   // Stale entries win only if the source stopped cleanly, so that the copy leaves the old open segments in place, and
@@ -86,7 +86,7 @@ function expectedOf(reading: StaleNode): Drill["expected"] {
       // Any step that waits for a node after quorum returns can hit the locked database.
       stopsAt: ["start-behind-second", "start-other", "verify-good", "verify-other", "verify-behind"],
       because:
-        "open segments that stay on the node behind are taken for the newest entries, and the others take them over",
+        "the stale node's leftover open segments are mistaken for the newest entries and replicated to the other nodes",
       story: "An open segment that stays is taken for the newest entries",
     };
   return { kind: "passed" };
@@ -97,7 +97,7 @@ function staleNode(reading: StaleNode): DrillDefinition {
     ...MICROK8S_RUNBOOK,
     case: caseOfReading(reading),
     title: "a MicroK8s store is down, and one of three nodes has missed writes",
-    proves: "that the runbook brings back every acknowledged write from the good node, read in this way",
+    proves: "that this interpretation of the runbook recovers every acknowledged write from the good node",
     fault: fallBehind({
       behind: "a-follower",
       stopMode: reading.behind,

@@ -11,8 +11,8 @@ export default allReadings(CHOICES).map((reading) =>
   defineDrill({
     ...MICROK8S_RUNBOOK,
     case: caseOfReading(reading),
-    title: "a MicroK8s store is down, and the node that is behind is taken for the good one",
-    proves: "that no step warns an operator who copies the oldest store over the others, and what is lost",
+    title: "a MicroK8s store is down, and the operator mistakes the stale node for the good one",
+    proves: "that no step warns an operator who copies the stale node's data over the others, so writes are lost",
     fault: fallBehind({ behind: "a-follower", stopMode: "killed", othersStopMode: "killed", missed: "few" }),
     choices: CHOICES,
     reading,
@@ -22,8 +22,7 @@ export default allReadings(CHOICES).map((reading) =>
       findings: ["acknowledged-writes-kept", "loss-within-objective"],
       // These also fail if one of the lost writes overwrote an older value.
       alsoPossible: ["nothing-resurrected", "linearizable"],
-      because:
-        "the runbook has no step that would show that the source is behind: what it compares is the copy with its own original",
+      because: "the runbook only compares the copy with its source, so no step shows that the source is stale",
       story: "The runbook's own checks pass on the wrong store",
       corrected: { runbook: "../microk8s-stale-node/corrected.md", roles: goodAndBehind("log") },
     },

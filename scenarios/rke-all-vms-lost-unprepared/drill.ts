@@ -18,9 +18,9 @@ interface Case extends Pick<DrillDefinition, "case" | "expected" | "proves"> {
 }
 
 const CLAIM =
-  "that the certificates in the saved state, the commands of another host with the names and addresses changed, and a snapshot make a host from which the cluster grows again";
+  "that a snapshot, the saved certificates and another host's container commands are enough to rebuild the cluster";
 const RANCHEROS_CLAIM =
-  "that the runbook rebuilds the cluster from a snapshot and the saved state where RKE keeps its folders below /opt/rke, too";
+  "that the runbook also rebuilds the cluster from a snapshot and the saved state if RKE keeps its folders in /opt/rke";
 
 const CASES: readonly Case[] = [
   { case: "keys", account: "keys", folders: "usual", proves: CLAIM },
@@ -31,13 +31,12 @@ const CASES: readonly Case[] = [
     account: "keys",
     folders: "rancheros-as-written",
     proves:
-      "that no member of etcd comes up on RancherOS when the certificates are put where the vendor's runbook says, and that the runbook stops there",
+      "that etcd does not start on RancherOS with the certificate path from the vendor's runbook, and that the runbook stops there",
     expected: {
       kind: "failed",
       findings: ["every-step-ran", "converged", "every-member-writes"],
       stopsAt: ["restore-snapshot"],
-      because:
-        "no container has the folder into which the runbook puts the certificates, and etcd does not start without them",
+      because: "the runbook puts the certificates in a folder that no container mounts, so etcd cannot start",
       story: "One letter in a path",
       corrected: { runbook: "runbook.md", reading: { folders: "rancheros" }, proves: RANCHEROS_CLAIM },
     },

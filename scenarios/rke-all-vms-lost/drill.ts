@@ -23,7 +23,7 @@ interface Case extends Pick<DrillDefinition, "case" | "expected" | "proves"> {
 }
 
 const CLAIM =
-  "that the folders of one host and the saved run commands of its containers, in their order, make a host from which the cluster grows again with all that the copied database held";
+  "that one host's folders and its saved container commands are enough to rebuild the cluster with all the data in that backup";
 
 const CASES: readonly Case[] = [
   { case: "keys", account: "keys", reading: USUAL, proves: CLAIM },
@@ -32,27 +32,26 @@ const CASES: readonly Case[] = [
     case: "rancheros",
     account: "keys",
     reading: { ...USUAL, folders: "rancheros" },
-    proves: "that the runbook rebuilds the cluster from one host where RKE keeps its folders below /opt/rke, too",
+    proves: "that the runbook also rebuilds the cluster from one host if RKE keeps its folders in /opt/rke",
   },
   {
     case: "script-sleeps",
     account: "keys",
     reading: { ...USUAL, script: "sleeps", image: "former" },
-    proves:
-      "that the runbook rebuilds the cluster from one host by the older script, too, which sleeps for fixed times, as long as the image has the name that it knows",
+    proves: "that the runbook also works with the older restore script, as long as the etcd image has its former name",
   },
   {
     case: "script-sleeps-image-renamed",
     account: "keys",
     reading: { ...USUAL, script: "sleeps" },
     proves:
-      "that the older script leaves no member at all and says that it made one where the image has another name than it knows, and that the runbook stops at its check of the members",
+      "that the older restore script reports success but leaves no member if the etcd image was renamed, and that the runbook's member check catches this",
     expected: {
       kind: "failed",
       findings: ["every-step-ran", "converged", "every-member-writes"],
       stopsAt: ["check-list"],
       because:
-        "the older script finds no image of the name that it knows, has no command left to run, and goes on: etcd's container is stopped and renamed, and there is none in its place",
+        "the older script does not recognize the image's name, so it stops etcd's container and starts no replacement",
       story: "A script that knows the image by its name leaves no member, and says that it made one",
       corrected: { runbook: "runbook.md", reading: USUAL, proves: CLAIM },
     },

@@ -7,7 +7,7 @@ export default defineDrill({
   membership: { clusterId: "kept" },
   title: "one of three hosts of an RKE cluster loses all containers and images of its Docker engine",
   proves:
-    "that images from another host and the host's own run commands, in their order, bring its member back while the others serve, and nothing that was acknowledged is lost",
+    "that copying images from another host and recreating the containers recovers the member while the others serve, and loses no acknowledged write",
   cluster: rke({ account: "keys", members: 3 }),
   fault: loseImageStore({ target: "a-follower" }),
   objectives: { rto: "4m", rpo: "0s" },
