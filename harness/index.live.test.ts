@@ -45,7 +45,7 @@ promises: { rpo: 1h }`,
 });
 
 test("a step that fails in an entered shell is named, with the member's last log line", async (context) => {
-  const drill = `cluster: etcd({ environmentFile: "/etc/default/etcd", dataDir: "/data/etcd" }), fault: kill({ targets: "a-follower", lasts: null }), settings: { convergeWithinMs: 8000 }`;
+  const drill = `cluster: etcd({ environmentFile: "/etc/default/etcd", dataDir: "/data/etcd" }), fault: kill({ targets: "a-follower", temporary: null }), settings: { convergeWithinMs: 8000 }`;
   const verdict = await verdictOf(context, drill, {
     "runbook.md": "```sh\nssh $HEALTHY_NAME\nsystemctl stop etcd\nrm -r /data/etcd\nsystemctl start etcd\n```",
   });

@@ -48,7 +48,7 @@ export function etcd(options: Partial<systems.EtcdOptions> = {}): systems.System
     name: text,
     secondCluster: z.strictObject({ name: text, members }),
     spares: z.int().min(0).max(9),
-    spareMachines: z.enum(["furnished", "bare"]),
+    spareMachines: z.enum(["configured", "bare"]),
     authority: z.strictObject({ certificate: file, key: file }),
     authorityKey: z.enum(["with-members", "nowhere"]),
     version: text.regex(/^\d+\.\d+\.\d+/, "expected a whole version such as 3.5.21."),
@@ -58,9 +58,9 @@ export function etcd(options: Partial<systems.EtcdOptions> = {}): systems.System
       "expected a path such as /data/etcd.",
     ),
     environmentFile: text.startsWith("/etc/"),
-    serversAtHand: z.array(text),
+    extraVersions: z.array(text),
     flags,
-    flagsOf: z.record(text, flags),
+    memberFlags: z.record(text, flags),
     files: z.record(
       text.regex(/^\/(?:etc|opt|srv|var(?!\/run)|root|home|backups?|data)\//),
       file,
@@ -96,14 +96,14 @@ export const loseMachines = fault("loseMachines", machines.loseMachines, { targe
 /** Kills a member, damages its data, and starts it again. */
 export const damageData = fault("damageData", damage.damageData, { target: targets, how: z.enum(damage.DAMAGE_KINDS) });
 /** Kills the targets (SIGKILL), and starts them again when the fault ends. */
-export const kill = fault("kill", processes.kill, { targets, lasts: durationSchema });
+export const kill = fault("kill", processes.kill, { targets, temporary: durationSchema });
 /** Freezes the targets (SIGSTOP) until the fault ends. */
-export const pause = fault("pause", processes.pause, { targets, lasts: durationSchema });
+export const pause = fault("pause", processes.pause, { targets, temporary: durationSchema });
 /** Cuts each target off from all other members until the fault ends. */
 export const partition = fault("partition", network.partition, {
   targets,
-  lasts: durationSchema,
-  manner: z.enum(network.MANNERS),
+  temporary: durationSchema,
+  mode: z.enum(network.PARTITION_KINDS),
 });
 /** Runs your own commands on the targets. The `symptom` command confirms that the fault took effect. */
 export const commands = fault("commands", shell.commands, {

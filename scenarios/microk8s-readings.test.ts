@@ -1,4 +1,4 @@
-/** docs/microk8s-readings.md has every reading of the runbook for MicroK8s that is drilled, with the outcome that its scenario declares. */
+/** docs/microk8s-variants.md has every variant of the runbook for MicroK8s that is drilled, with the outcome that its scenario declares. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { catalogue } from "../harness/cli/catalogue.ts";
@@ -7,16 +7,16 @@ import { drillName, type Drill } from "../harness/drill/index.ts";
 
 /** As the table says it. */
 function declaredWords({ expected }: Drill): string {
-  return expected.kind === "passed" ? "passes" : `fails: ${expected.story}`;
+  return expected.kind === "passed" ? "passes" : `fails: ${expected.docsHeading}`;
 }
 
-test("the table has each reading once, with its expected outcome", async () => {
+test("the table has each variant once, with its expected outcome", async () => {
   const drills = await Promise.all(
     catalogue()
       .filter(({ id }) => id.startsWith("microk8s-"))
       .map(loadScenario),
   );
-  const page = readFileSync(new URL("../docs/microk8s-readings.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../docs/microk8s-variants.md", import.meta.url), "utf8");
   const rows = page.split("\n").flatMap((line) => {
     const [, name, declared] = /^\| `(microk8s-[^`]+)` \| ([^|]+) \| [^|]+ \|$/.exec(line) ?? [];
     return name === undefined ? [] : [`${name}: ${declared}`];

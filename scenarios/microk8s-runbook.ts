@@ -17,7 +17,7 @@ export const MICROK8S_RUNBOOK: Omit<DrillDefinition, "case" | "title" | "proves"
   controls: {
     recoveryOnly: {
       kind: "not-applicable",
-      because: "the runbook is meant for a cluster that is down, and begins by stopping every node",
+      reason: "the runbook is meant for a cluster that is down, and begins by stopping every node",
     },
   },
   settings: {

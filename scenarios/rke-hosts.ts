@@ -13,6 +13,6 @@ const NODE_COMMANDS = Object.fromEntries(
 export const RANCHEROS_PREFIX = "/opt/rke";
 
 /** Three hosts with etcd and a control plane, plus four spares: three replacements and a worker. */
-export function rkeHosts(options: Pick<RkeOptions, "account" | "etcdImage" | "prefix">): System {
+export function rkeHosts(options: Pick<RkeOptions, "workloadKind" | "etcdImage" | "prefix">): System {
   return rke({ ...options, members: 3, spares: 4, nodeCommands: NODE_COMMANDS });
 }

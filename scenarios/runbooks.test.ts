@@ -33,8 +33,8 @@ for (const entry of catalogue()) {
     if (recoveryPoint.kind === "backup") backups.push([drillName(drill), recoveryPoint.step, file]);
     if (expected.kind === "passed") continue;
     add(expected.corrected.runbook);
-    stories.push([drillName(drill), expected.story]);
-    for (const step of expected.stopsAt ?? []) stops.push([drillName(drill), step, file, drill.reading ?? {}]);
+    stories.push([drillName(drill), expected.docsHeading]);
+    for (const step of expected.stopsAt ?? []) stops.push([drillName(drill), step, file, drill.variant ?? {}]);
   }
   declared.set(dirname(entry.file), own);
 }
@@ -57,17 +57,17 @@ test.each(fitted)("%s: its runbook leaves nothing open", (_name, drill, file) =>
   expect(planIn(drill, readSource(file, basename), siteOf(drill, false)).questions).toEqual([]);
 });
 
-test.each(stories)("the expected failure of %s has its story: %s", (_drill, story) => {
+test.each(stories)("the expected failure of %s has its story: %s", (_drill, docsHeading) => {
   const findings = readFileSync(new URL("../docs/findings.md", import.meta.url), "utf8");
-  expect(findings.split("\n")).toContain(`## ${story}`);
+  expect(findings.split("\n")).toContain(`## ${docsHeading}`);
 });
 
-test.each(stops)("%s is expected to stop at %s, a step of its runbook in its reading", (_drill, id, file, reading) => {
+test.each(stops)("%s is expected to stop at %s, a step of its runbook in its reading", (_drill, id, file, variant) => {
   const steps = stepsOf(parseRunbook(readFileSync(file, "utf8"), file), "recovery");
   const step = steps.find((one) => one.id === id);
   expect(step).toBeDefined();
   const { onlyIf } = step ?? { onlyIf: null };
-  expect(onlyIf === null || onlyIf.values.includes(reading[onlyIf.choice] ?? "")).toBe(true);
+  expect(onlyIf === null || onlyIf.values.includes(variant[onlyIf.choice] ?? "")).toBe(true);
 });
 
 test.each(backups)("the backup of %s is made by %s, a step of its runbook's preparation", (_drill, id, file) => {
@@ -86,7 +86,7 @@ describe.each(runbooks)("%s", (file) => {
   });
 
   test("a step that says it only looks does not act", () => {
-    expect(steps.filter((step) => !step.acts && ACTING.test(step.text)).map((step) => step.id)).toEqual([]);
+    expect(steps.filter((step) => !step.mutates && ACTING.test(step.text)).map((step) => step.id)).toEqual([]);
   });
 
   test("no command on a node gives etcdctl its endpoints twice, which it refuses", () => {

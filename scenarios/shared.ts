@@ -13,7 +13,7 @@ export const DQLITE_HEALS = {
 /** Control run settings for a runbook that needs a failed member. */
 export const NEEDS_FAILED_MEMBER: Drill["controls"] = {
   selfHealing: null,
-  recoveryOnly: { kind: "not-applicable", because: "a healthy cluster has no failed member to run the runbook on" },
+  recoveryOnly: { kind: "not-applicable", reason: "a healthy cluster has no failed member to run the runbook on" },
 };
 
 /** Fields for drills in which every machine is deleted. The runbook can use only roles assigned before the fault. */

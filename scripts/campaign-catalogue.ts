@@ -20,7 +20,7 @@ import { catalogueTable, RUN_KINDS, readRow, type CatalogueRow } from "./record/
 import { writeTrackRecord } from "./record/track-record.ts";
 import { scriptOptions } from "./script-options.ts";
 
-type WantedRun = Pick<CatalogueRow, "drillId" | "course" | "seed">;
+type WantedRun = Pick<CatalogueRow, "drillId" | "runKind" | "seed">;
 
 /** The source of the table in docs/track-record.md. */
 const RESULTS_FILE = fileURLToPath(new URL("../docs/catalogue-runs.ndjson", import.meta.url));
@@ -43,7 +43,9 @@ const wanted = (await wantedRuns()).filter((run) => !done.has(keyOf(run)));
 await mapConcurrently(wanted, Number(options.jobs), async (run) => {
   const row = await runOnce(run);
   appendFileSync(options.record, `${JSON.stringify(row)}\n`);
-  console.log(`${row.asExpected ? "ok " : "BAD"} ${row.drillId} ${row.course} ${row.seed}: ${row.outcome} ${row.says}`);
+  console.log(
+    `${row.asExpected ? "ok " : "BAD"} ${row.drillId} ${row.runKind} ${row.seed}: ${row.outcome} ${row.summary}`,
+  );
 });
 const rows = rowsOf(options.record);
 const table = catalogueTable(rows);
@@ -58,33 +60,33 @@ async function wantedRuns(): Promise<readonly WantedRun[]> {
   const scenarios = await Promise.all(entries.map(loadScenario));
   const first = Number(options.first);
   const counts = { drill: options.seeds, controls: options.controls, "empty runbook": options["empty-runbooks"] };
-  return RUN_KINDS.flatMap((course) =>
-    Array.from({ length: Number(counts[course]) }, (_, index) => first + index).flatMap((seed) =>
+  return RUN_KINDS.flatMap((runKind) =>
+    Array.from({ length: Number(counts[runKind]) }, (_, index) => first + index).flatMap((seed) =>
       scenarios.flatMap((drills) => {
-        const cases = drills.filter(({ runbook }) => course !== "empty runbook" || runbook !== null);
+        const cases = drills.filter(({ runbook }) => runKind !== "empty runbook" || runbook !== null);
         const drill = cases[seed % cases.length];
-        return drill === undefined ? [] : [{ drillId: drillName(drill), course, seed }];
+        return drill === undefined ? [] : [{ drillId: drillName(drill), runKind, seed }];
       }),
     ),
   );
 }
 
-async function runOnce({ drillId, course, seed }: WantedRun): Promise<CatalogueRow> {
-  const extra = { drill: [], controls: ["--controls"], "empty runbook": ["--runbook", emptyRunbook] }[course];
+async function runOnce({ drillId, runKind, seed }: WantedRun): Promise<CatalogueRow> {
+  const extra = { drill: [], controls: ["--controls"], "empty runbook": ["--runbook", emptyRunbook] }[runKind];
   const { exitCode, stdout, stderr } =
     await $`${process.execPath} harness/cli/drillbook.js run ${drillId} ${extra} --seed ${seed} --out ${reports} --json`;
-  const { outcome, says, recoveryHighMs } = readVerdict(stdout, stderr);
+  const { outcome, summary, recoveryHighMs } = readVerdict(stdout, stderr);
   const passed = outcome === "passed" && exitCode === 0;
   // An empty runbook must fail; inconclusive is not enough.
-  const asExpected = course === "empty runbook" ? outcome === "failed" && exitCode === 1 : passed;
-  return { drillId, course, seed, commit, outcome, asExpected, recoveryHighMs, says };
+  const asExpected = runKind === "empty runbook" ? outcome === "failed" && exitCode === 1 : passed;
+  return { drillId, runKind, seed, commit, outcome, asExpected, recoveryHighMs, summary };
 }
 
-function readVerdict(stdout: string, stderr: string): Pick<CatalogueRow, "outcome" | "says" | "recoveryHighMs"> {
-  if (stdout === "") return { outcome: "no verdict", says: stderr.trim().slice(-300), recoveryHighMs: null };
+function readVerdict(stdout: string, stderr: string): Pick<CatalogueRow, "outcome" | "summary" | "recoveryHighMs"> {
+  if (stdout === "") return { outcome: "no verdict", summary: stderr.trim().slice(-300), recoveryHighMs: null };
   const printed = JSON.parse(stdout) as DrillResult | SuiteResult;
   const { outcome } = printed;
-  const says =
+  const summary =
     "drills" in printed
       ? printed.drills.flatMap(outcomeReasons)
       : printed.findings
@@ -93,7 +95,7 @@ function readVerdict(stdout: string, stderr: string): Pick<CatalogueRow, "outcom
   const time = "drills" in printed ? printed.drills[0]?.recovery.medianMs : printed.measurements.recoveryTimeMs;
   return {
     outcome,
-    says: outcome === "passed" ? "" : says.join(" ").slice(0, 1000),
+    summary: outcome === "passed" ? "" : summary.join(" ").slice(0, 1000),
     recoveryHighMs: time?.high ?? null,
   };
 }
@@ -103,6 +105,6 @@ function rowsOf(file: string): readonly CatalogueRow[] {
   return readFileSync(file, "utf8").split("\n").filter(Boolean).map(readRow);
 }
 
-function keyOf({ drillId, course, seed }: WantedRun): string {
-  return `${drillId} ${course} ${seed}`;
+function keyOf({ drillId, runKind, seed }: WantedRun): string {
+  return `${drillId} ${runKind} ${seed}`;
 }

@@ -123,10 +123,10 @@ async function withControls(rounds: number): Promise<readonly Row[]> {
       await $`${process.execPath} ${CLI} run ${DRILL} --controls --seed ${seed} --out ${out} --json`;
     if (stdout === "") throw new Error(`the controls printed no result:\n${stderr}`);
     const { drills, outcome: verdict } = JSON.parse(stdout) as SuiteResult;
-    console.log(`controls, seed ${seed}: ${verdict} ${drills.flatMap(({ because }) => because).join(" ")}`);
-    for (const { control, outcome, says } of drills.flatMap(({ runs }) => runs)) {
+    console.log(`controls, seed ${seed}: ${verdict} ${drills.flatMap(({ reasons }) => reasons).join(" ")}`);
+    for (const { control, outcome, messages } of drills.flatMap(({ runs }) => runs)) {
       const before = rows.get(control)?.asExpected ?? 0;
-      rows.set(control, { asExpected: before + (outcome === "passed" ? 1 : 0), shows: says.join("; ") });
+      rows.set(control, { asExpected: before + (outcome === "passed" ? 1 : 0), shows: messages.join("; ") });
     }
   }
   return [...rows].map(([control, { asExpected, shows }]) => ({
@@ -165,7 +165,7 @@ async function twoAtOnce(pairs: number): Promise<Row> {
 /** Runs the faulty and the alternative runbooks in fixtures/runbooks/judged. Each must get its expected verdict. */
 async function judgedRunbooks(rounds: number): Promise<Row> {
   const wrong: string[] = [];
-  const follow = async ({ drillId, file, outcome, says }: JudgedRunbook): Promise<void> => {
+  const follow = async ({ drillId, file, outcome, message }: JudgedRunbook): Promise<void> => {
     const runbook = `fixtures/runbooks/judged/${file}`;
     const folder = join(options.keep === "" ? out : options.keep, file.replace(".md", ""));
     await $`${process.execPath} ${CLI} run ${drillId} --runbook ${runbook} --substrate ${options.substrate} --rate 50 --seed 1 --out ${folder}`;
@@ -174,7 +174,7 @@ async function judgedRunbooks(rounds: number): Promise<Row> {
     const result = judge(ledger);
     const { summary } = runReport(ledger, result);
     console.log(`${file}: ${result.outcome}: ${summary}`);
-    if (result.outcome !== outcome || !says.test(summary)) wrong.push(file);
+    if (result.outcome !== outcome || !message.test(summary)) wrong.push(file);
   };
   for (let round = 0; round < rounds; round++) await mapConcurrently(JUDGED_RUNBOOKS, 2, follow);
   const runs = rounds * JUDGED_RUNBOOKS.length;

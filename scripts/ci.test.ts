@@ -99,7 +99,7 @@ function ci(world: World): Promise<{ code: number | null; output: string; last: 
   // The first drill is run once more as another user only by root.
   program("id", "echo 1000");
   const write = (outcomes: readonly string[]): string => {
-    const drills = outcomes.map((outcome, index) => ({ drillId: `drill-${index}`, outcome, because: [], runs: [] }));
+    const drills = outcomes.map((outcome, index) => ({ drillId: `drill-${index}`, outcome, reason: [], runs: [] }));
     const suite = JSON.stringify({ drills });
     return `out="\${@: -1}"; mkdir -p "$out/suite-1"; echo '${suite}' >"$out/suite-1/suite.json";`;
   };

@@ -14,15 +14,16 @@ if (subfolder === undefined || more.length > 0) throw new Error(`${folder} holds
 const read = (file) => JSON.parse(readFileSync(join(folder, subfolder, file), "utf8"));
 const drills = subfolder.startsWith("suite-")
   ? read("suite.json").drills
-  : [{ ...read("result.json"), because: [], runs: [] }];
+  : [{ ...read("result.json"), reasons: [], runs: [] }];
 
 const warn = (line) => process.stderr.write(`${line}\n`);
 const passed = drills.filter(({ outcome }) => outcome === "passed").length;
 const skipped = drills.filter(({ outcome }) => outcome === "skipped").length;
-for (const { drillId, outcome, because, runs } of drills) {
+for (const { drillId, outcome, reasons, runs } of drills) {
   if (outcome === "passed") continue;
   warn(`${drillId}: ${outcome}`);
-  for (const line of [...because, ...runs.flatMap(({ says, problems }) => [...says, ...problems])]) warn(`  ${line}`);
+  for (const line of [...reasons, ...runs.flatMap(({ messages, problems }) => [...messages, ...problems])])
+    warn(`  ${line}`);
 }
 
 const inconclusive = again === "again" ? drills.filter(({ outcome }) => outcome === "inconclusive") : [];

@@ -23,7 +23,7 @@ export function plantedTable(): string {
 
 function row({ id, bug, seenAt, expected }: (typeof PLANTED_BUGS)[number]): string {
   const caughtBy = { note: "a note of the verdict", refused: "the command's own message" }[expected.caughtBy as string];
-  return `| \`${id}\` | ${bug} | ${expected.outcome} | ${caughtBy ?? `\`${expected.caughtBy}\``}: "${expected.says}" | ${seenAt === undefined ? "" : link(seenAt)} |`;
+  return `| \`${id}\` | ${bug} | ${expected.outcome} | ${caughtBy ?? `\`${expected.caughtBy}\``}: "${expected.message}" | ${seenAt === undefined ? "" : link(seenAt)} |`;
 }
 
 /** `https://github.com/owner/name/issues/1` as `owner/name#1`. */

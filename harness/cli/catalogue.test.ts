@@ -15,7 +15,7 @@ afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 const OBJECT = `{ id: "sound", case: null, title: "t", proves: "p", runbook: "runbook.md", system: {}, fault: {}, detection: {}, recoveryPoint: {}, objectives: { rto: "1m", rpo: "0s" }, expected: { kind: "passed" }, controls: {}, membership: {}, preparation: null, roles: () => [] }`;
 const FAILS = (findings: string, more = ""): string =>
-  `{ kind: "failed", findings: ${findings}, because: "b", story: "s"${more} }`;
+  `{ kind: "failed", findings: ${findings}, reason: "b", docsHeading: "s"${more} }`;
 const SOUND = `export default ${OBJECT};`;
 const cases = (...names: readonly string[]): string =>
   `export default [${names.map((name) => OBJECT.replace("case: null", `case: ${name}`)).join(", ")}];`;
@@ -120,7 +120,7 @@ test.each([
   ],
   [
     "a runbook that may stop nobody says where",
-    SOUND.replace(`{ kind: "passed" }`, FAILS(`["converged"]`, `, alsoPossible: ["every-step-ran"], stopsAt: []`)),
+    SOUND.replace(`{ kind: "passed" }`, FAILS(`["converged"]`, `, mayAlsoFail: ["every-step-ran"], stopsAt: []`)),
     "without saying where the runbook stops",
   ],
   [
@@ -135,12 +135,12 @@ test.each([
   ],
   [
     "a choice that is read in an unknown way",
-    SOUND.replace("preparation:", `choices: { order: ["up", "down"] }, reading: { order: "sideways" }, preparation:`),
+    SOUND.replace("preparation:", `choices: { order: ["up", "down"] }, variant: { order: "sideways" }, preparation:`),
     `reads order as "sideways": expected one of up, down`,
   ],
   [
-    "a reading of nothing",
-    SOUND.replace("preparation:", `reading: { order: "up" }, preparation:`),
+    "a variant of nothing",
+    SOUND.replace("preparation:", `variant: { order: "up" }, preparation:`),
     "none of its choices",
   ],
   ["no case at all", "export default [];", "empty list"],

@@ -25,7 +25,7 @@ async function crash(runId: string): Promise<void> {
   await registerRun({ runId, workerPid: process.pid, engine: null });
   const record = join(state, "runs", runId, "run.json");
   const entry = JSON.parse(readFileSync(record, "utf8")) as object;
-  writeFileSync(record, JSON.stringify({ ...entry, front: { pid: 2 ** 22 - 1, startTime: "0" } }));
+  writeFileSync(record, JSON.stringify({ ...entry, owner: { pid: 2 ** 22 - 1, startTime: "0" } }));
   mkdirSync(join(state, "runs", runId, "work", "nodes"), { recursive: true });
 }
 

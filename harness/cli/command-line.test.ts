@@ -93,7 +93,7 @@ test("with several seeds a drill is run with each, and has a verdict over all", 
   expect(others).toEqual([]);
   expect(parseSuite(readFileSync(join(reportsOf(suite), "suite.json"), "utf8"))).toMatchObject({
     outcome: "passed",
-    asked: { seeds: 2 },
+    request: { seeds: 2 },
     drills: [{ outcome: "passed", runs: [{ seed: 4 }, { seed: 5 }] }],
   });
   const [passes, ...more] = allureTests(reportsOf(suite));
@@ -156,7 +156,7 @@ test("a scenario of several drills, asked for by its name, runs them all", async
   ).toEqual(names);
   const text = readFileSync(join(reportsOf(suite), "suite.json"), "utf8");
   expect(schemaErrors("suite", text)).toBeNull();
-  const { asked, outcome, startedAt } = parseSuite(text);
+  const { request: asked, outcome, startedAt } = parseSuite(text);
   expect({ drills: asked.drills, outcome }).toEqual({ drills: names, outcome: "passed" });
   const firstWritten = statSync(join(reportsOf("has-cases.passes"), "ledger.ndjson.gz")).mtimeMs;
   expect(Date.parse(startedAt)).toBeLessThan(firstWritten);

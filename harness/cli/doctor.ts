@@ -57,7 +57,7 @@ function toolLines(tool: ToolReport): readonly string[] {
       `  ${index + 1}. ${location.title}: ${location.state}${location === usedLocation ? ", used" : ""}`,
       `     ${location.detail}`,
       ...(location.remedy === null ? [] : [`     to install it: ${location.remedy}`]),
-      `     why this priority: ${location.because}`,
+      `     why this priority: ${location.reason}`,
     ]),
     ...versionLines(tool),
   ];

@@ -52,7 +52,7 @@ export async function runDrills(drills: readonly CatalogueEntry[], session: RunS
     controls: options.controls === true,
   };
   const { judgeSuite } = await import("../judge/index.ts");
-  const suite = { suiteId: newSuiteId(), startedAt, interrupted: interrupts.soft.aborted, asked: suiteRequest };
+  const suite = { suiteId: newSuiteId(), startedAt, interrupted: interrupts.soft.aborted, request: suiteRequest };
   return judgeSuite(suite, runs.flat());
 }
 
@@ -166,7 +166,7 @@ export async function runOne(
       return runOne(session, { ...request, substrate: "docker" });
     if (error.code === "skipped") {
       shown.write(`SKIPPED  ${drill.id}: ${printableLines(error.message)}\n`);
-      await writeSkipped(options.out, { drillId: drill.id, control, seed, because: error.message });
+      await writeSkipped(options.out, { drillId: drill.id, control, seed, reason: error.message });
     } else terminal.stderr.write(`drillbook: ${drill.id}: ${printableLines(error.message)}\n`);
     return error;
   }

@@ -148,6 +148,6 @@ function endedByItself({ entries }: Ledger): readonly LedgerEntry[] {
 
 /** Every cluster id that a member of the run ever told. */
 function clusterIdsOf({ entries }: Ledger): ReadonlySet<string> {
-  const views = entries.flatMap((entry) => (entry.kind === "cluster-probe" ? entry.views : []));
-  return new Set(views.flatMap(({ clusterId }) => clusterId ?? []));
+  const statuses = entries.flatMap((entry) => (entry.kind === "cluster-probe" ? entry.statuses : []));
+  return new Set(statuses.flatMap(({ clusterId }) => clusterId ?? []));
 }

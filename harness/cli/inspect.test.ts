@@ -164,7 +164,7 @@ describe("what it says", () => {
     const { code, out } = await inspect("stale", "fresh", "--json");
     expect(code).toBe(0);
     expect(JSON.parse(out)).toMatchObject({
-      schemaVersion: 1,
+      schemaVersion: 2,
       stores: [
         { folder: "stale", last: { term: "2", index: "12" } },
         { folder: "fresh", state: "whole", entries: [{ fromIndex: "1", toIndex: "15" }] },

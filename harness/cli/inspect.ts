@@ -166,7 +166,7 @@ function candidateLines(folder: string, bestDir: string, loss: Loss | null, best
   return [
     loss === null
       ? `  Choosing ${folder} instead loses: cannot tell.`
-      : `  Choosing ${folder} instead: at most ${entryRange(loss)} would be lost${formatMinimumLoss(loss)} (${loss.because}).`,
+      : `  Choosing ${folder} instead: at most ${entryRange(loss)} would be lost${formatMinimumLoss(loss)} (${loss.reason}).`,
     ...(bestLoss === null || bestLoss.atMost === 0n
       ? []
       : [`  Choosing ${bestDir} drops at most ${entryRange(bestLoss)} that only ${folder} has.`]),
@@ -194,7 +194,7 @@ function formatPosition({ term, index }: { readonly term: bigint; readonly index
 }
 
 /** Bump this for every change that affects consumers of docs/inspect.schema.json. */
-const INSPECT_SCHEMA_VERSION = 1;
+const INSPECT_SCHEMA_VERSION = 2;
 
 const text = z.string();
 /** Terms, indexes and ids are 64-bit, too large for JSON numbers. */
@@ -207,7 +207,7 @@ const loss = z.strictObject({
   knownCommitted: decimal,
   fromIndex: decimal.nullable(),
   toIndex: decimal.nullable(),
-  because: text,
+  reason: text,
 });
 
 /** The schema of the `--json` output. It is strict, so the tests fail if the output has an undeclared field. */

@@ -117,26 +117,26 @@ function* recoveryProblems({ controls, objectives, recoveryPoint, runbook, syste
     yield "declares the recovery point backup of a store without revisions: expected everything, nothing or survivor-commit";
 }
 
-function* choiceProblems({ choices = {}, reading = {} }: Drill): Generator<string> {
+function* choiceProblems({ choices = {}, variant = {} }: Drill): Generator<string> {
   for (const [choice, values] of Object.entries(choices)) {
     if (values.length === 0 || ![choice, ...values].every((name) => NAME.test(name)))
       yield `declares the choice "${choice}": expected names such as order: ["up", "down"]`;
-    const chosenValue = reading[choice];
+    const chosenValue = variant[choice];
     if (chosenValue === undefined)
-      yield `does not say how it reads ${choice}: expected one of ${values.join(", ")} in reading`;
+      yield `does not say how it reads ${choice}: expected one of ${values.join(", ")} in variant`;
     else if (!values.includes(chosenValue))
       yield `reads ${choice} as "${chosenValue}": expected one of ${values.join(", ")}`;
   }
-  for (const choice of Object.keys(reading))
+  for (const choice of Object.keys(variant))
     if (!Object.hasOwn(choices, choice)) yield `reads ${choice}, which is none of its choices`;
 }
 
 function* expectationProblems({ expected }: Drill): Generator<string> {
   if (expected.kind !== "failed") return;
-  const { alsoPossible = [], corrected, findings = [], stopsAt } = expected as Partial<ExpectedFailure>;
+  const { mayAlsoFail = [], corrected, findings = [], stopsAt } = expected as Partial<ExpectedFailure>;
   if (findings.length === 0) yield "is expected to fail without saying how: list the checks in `expected.findings`";
   // A drill that expects its runbook to stop early must name the steps at which it may stop.
-  const mayStopEarly = mayStop({ alsoPossible, findings });
+  const mayStopEarly = mayStop({ mayAlsoFail, findings });
   if (mayStopEarly && !(Array.isArray(stopsAt) && stopsAt.length > 0))
     yield "declares every-step-ran without saying where the runbook stops: list the steps in `expected.stopsAt`";
   if (!mayStopEarly && stopsAt !== undefined) yield "sets `expected.stopsAt` but declares no failure of every-step-ran";

@@ -76,7 +76,7 @@ export interface StepName {
   readonly line: number;
 }
 
-const SHOWN_KINDS = ["phase", "fault", "detection", "role", "runbook", "step", "restart", "trouble", "end"] as const;
+const SHOWN_KINDS = ["phase", "fault", "detection", "role", "runbook", "step", "restart", "run-error", "end"] as const;
 
 /** Entries that the worker forwards for the progress display. */
 export type ShownEntry = Extract<LedgerEntry, { readonly kind: (typeof SHOWN_KINDS)[number] | "service-probe" }>;

@@ -50,7 +50,7 @@ test("nothing of another user's below the temporary folder is run or read", () =
   const record = {
     runId: "planted",
     nonce: "planted:0",
-    front: identity,
+    owner: identity,
     worker: null,
     reportDir: "reports",
     kept: false,

@@ -15,7 +15,7 @@ const step = (id: string, line: number, change: Partial<StepEntry> = {}): StepEn
   line,
   role: "survivor",
   node: "n1",
-  acts: true,
+  mutates: true,
   onlyIf: null,
   status: "ran",
   exitCode: 0,
@@ -44,7 +44,7 @@ const DRILL: readonly ShownEntry[] = [
     event: "armed",
     fault: "majority-lost",
     targets: ["n2", "n3"],
-    chosen: "one",
+    rationale: "one",
     blastRadius: ["the folder of n2"],
   },
   { kind: "phase", atMs: 500, phase: "runbook" },
@@ -122,7 +122,7 @@ test.for([
 
 const HOSTILE_DRILL: readonly ShownEntry[] = [
   { kind: "phase", atMs: 0, phase: "runbook" },
-  { kind: "role", part: "recovery", atMs: 1, role: HOSTILE, node: HOSTILE, because: HOSTILE },
+  { kind: "role", part: "recovery", atMs: 1, role: HOSTILE, node: HOSTILE, reason: HOSTILE },
   { kind: "detection", atMs: 1, rule: HOSTILE },
   {
     kind: "fault",
@@ -130,11 +130,11 @@ const HOSTILE_DRILL: readonly ShownEntry[] = [
     event: "armed",
     fault: HOSTILE,
     targets: [HOSTILE],
-    chosen: HOSTILE,
+    rationale: HOSTILE,
     blastRadius: [HOSTILE],
   },
   { kind: "restart", atMs: 1, event: "failed", node: HOSTILE, detail: HOSTILE },
-  { kind: "trouble", atMs: 1, outcome: "broken", phase: HOSTILE, message: HOSTILE },
+  { kind: "run-error", atMs: 1, outcome: "broken", phase: HOSTILE, message: HOSTILE },
   step(HOSTILE, 1, { node: HOSTILE }),
 ];
 

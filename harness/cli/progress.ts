@@ -100,17 +100,17 @@ function linesOf(entry: ShownEntry): readonly string[] {
       if (entry.event === "injecting" || entry.event === "lifting") return [];
       if (entry.event !== "armed") return [`${entry.fault} ${entry.event}`];
       return [
-        `${entry.fault} on ${entry.targets.join(", ")} (${entry.chosen})`,
+        `${entry.fault} on ${entry.targets.join(", ")} (${entry.rationale})`,
         ...entry.blastRadius.map((line) => `  ${line}`),
       ];
     case "detection":
       return [entry.rule];
     case "role":
-      return [`${entry.role} is ${entry.node ?? "nobody"}: ${entry.because}`];
+      return [`${entry.role} is ${entry.node ?? "nobody"}: ${entry.reason}`];
     case "restart":
       if (entry.event === "all-restarted" || entry.event === "steady-again") return [];
       return [`${entry.node ?? "the cluster"} ${entry.event}${entry.event === "restarted" ? "" : `: ${entry.detail}`}`];
-    case "trouble":
+    case "run-error":
       return [`${entry.outcome}: ${entry.message}`];
     case "runbook":
     case "service-probe":

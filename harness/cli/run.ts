@@ -32,7 +32,7 @@ export async function run(selectors: readonly string[], options: RunOptions, ter
   const runs = suite.drills.flatMap((drill) => drill.runs);
   if (runs.length > 0 && runs.every(({ outcome }) => outcome === "refused")) return EXIT_USAGE;
   // A single run needs no suite report.
-  const isSingleRun = runs.length <= 1 && suite.asked.drills.length === 1 && options.shard === undefined;
+  const isSingleRun = runs.length <= 1 && suite.request.drills.length === 1 && options.shard === undefined;
   let [document = ""] = session.documents;
   if (!isSingleRun) {
     const { showSuite } = await import("./stored-run.ts");

@@ -41,7 +41,7 @@ test("what containers could do is told apart from what nothing here can", () => 
 test("a skipped drill is among the past runs as what it is", async () => {
   const dir = mkdtempSync(join(tmpdir(), "drillbook-skipped-"));
   try {
-    await writeSkipped(dir, { drillId: "a-drill.a-case", control: "none", seed: 3, because: "no bridge" });
+    await writeSkipped(dir, { drillId: "a-drill.a-case", control: "none", seed: 3, reason: "no bridge" });
     expect(pastRuns(dir)).toMatchObject([
       { drillId: "a-drill.a-case", outcome: "skipped", control: "none", recoveryHighMs: null, durationMs: null },
     ]);

@@ -13,7 +13,7 @@ export interface SkippedRun {
   /** The kind of control run, or `none` for a normal run. */
   readonly control: ControlPlan["kind"];
   readonly seed: number;
-  readonly because: string;
+  readonly reason: string;
 }
 
 /** Signals that the drill cannot run without Docker. */

@@ -243,8 +243,8 @@ export async function merge(
   const shardSuites = paths.map((path, index) => readShard(path, folders[index] ?? path));
   const [firstShard] = shardSuites;
   if (firstShard === undefined) throw badInput("No folder was given.");
-  const commands = shardSuites.map((part) => JSON.stringify({ ...part.asked, shard: part.asked.shard?.of }));
-  const shards = shardSuites.map((part) => part.asked.shard?.index);
+  const commands = shardSuites.map((part) => JSON.stringify({ ...part.request, shard: part.request.shard?.of }));
+  const shards = shardSuites.map((part) => part.request.shard?.index);
   if (new Set(commands).size > 1 || new Set(shards).size < shardSuites.length)
     throw badInput(
       "These are not the shards of one command: expected the same drills and options, and each shard once.",
@@ -254,8 +254,8 @@ export async function merge(
   for (const path of paths) if (path !== outDir) copyRuns(path, outDir);
   const interrupted = shardSuites.some((part) => part.interrupted);
   const runs = shardSuites.flatMap(({ drills }) => drills.flatMap((drill) => drill.runs));
-  const suiteRequest = { ...firstShard.asked, shard: null };
-  const suite = judgeSuite({ ...firstShard, suiteId: newSuiteId(), interrupted, asked: suiteRequest }, runs);
+  const suiteRequest = { ...firstShard.request, shard: null };
+  const suite = judgeSuite({ ...firstShard, suiteId: newSuiteId(), interrupted, request: suiteRequest }, runs);
   const names = shardSuites.map(({ suiteId }) => suiteId);
   await showSuite(suite, outDir, terminal.stdout, terminal, names);
   return exitCodeOf(suite.outcome);

@@ -72,7 +72,7 @@ async function interrupted(how: "soft" | "soft, then hard"): Promise<FinishedRun
 test("the first interrupt is passed on: the worker ends the drill in order, and it is judged", async () => {
   const { result, ledger, runDir } = await interrupted("soft");
   expect(result.outcome).toBe("interrupted");
-  expect(ledger.entries.map((entry) => entry.kind)).toEqual(["phase", "trouble", "end", "residue"]);
+  expect(ledger.entries.map((entry) => entry.kind)).toEqual(["phase", "run-error", "end", "residue"]);
   // The audit is recorded before the run is judged.
   expect(ledger.entries.at(-1)).toMatchObject({ kind: "residue", audited: true, processes: [], folders: [] });
   expect(readFileSync(join(runDir, "result.json"), "utf8")).toContain("nothing-left-behind");

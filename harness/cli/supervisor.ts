@@ -8,7 +8,7 @@ import {
   compressLedger,
   withoutSecrets,
   type LedgerEntry,
-  type TroubleEntry,
+  type RunErrorEntry,
 } from "../ledger/index.ts";
 import {
   auditResidue,
@@ -194,7 +194,7 @@ async function concludeRun(
   const atMs = worker.nowMs();
   const unwrittenEntries: LedgerEntry[] = [{ kind: "residue", atMs, ...residue }];
   if (crash !== null)
-    unwrittenEntries.unshift(withoutSecrets({ kind: "trouble", atMs, phase: "run", ...crash }, secrets));
+    unwrittenEntries.unshift(withoutSecrets({ kind: "run-error", atMs, phase: "run", ...crash }, secrets));
   await tryAction(() => {
     for (; unwrittenEntries[0] !== undefined; unwrittenEntries.shift()) appendToLedger(ledgerFile, unwrittenEntries[0]);
   });
@@ -217,7 +217,7 @@ function crashOf({
   exitStatus,
   killReason,
   received,
-}: WorkerProcess): Pick<TroubleEntry, "outcome" | "message"> | null {
+}: WorkerProcess): Pick<RunErrorEntry, "outcome" | "message"> | null {
   if (killReason !== null) return { outcome: "interrupted", message: killReason };
   if (received.failed) return { outcome: "broken", message: received.failed.message };
   if (received.kept || exitStatus === "exit 0") return null;

@@ -80,7 +80,7 @@ async function runWorker(): Promise<never> {
     const runInputs = await prepare(request);
     const { drill, load, runbookKind, runbook } = runInputs;
     const missingCapabilities = (kind: SubstrateKind): readonly AbsentCapability[] =>
-      SUBSTRATES[kind].here().absentCapabilities;
+      SUBSTRATES[kind].describeHost().absentCapabilities;
     skipUnlessCapable(drill, missingCapabilities(request.substrate), missingCapabilities("docker"));
     const steps = runbook === null ? [] : stepsOf(runbook);
     await send({
@@ -94,7 +94,7 @@ async function runWorker(): Promise<never> {
       ownEngines: drill.system.needs.includes("own-engines"),
       images: drill.system.images ?? [],
       runbookKind,
-      steps: steps.filter((step) => isChosen(step, drill.reading ?? null)).map(({ id, line }) => ({ id, line })),
+      steps: steps.filter((step) => isChosen(step, drill.variant ?? null)).map(({ id, line }) => ({ id, line })),
     });
     const payload = await Promise.race([startMessage.promise, rejection(stopController.signal)]);
     await runWithLedger(runInputs, payload).catch((error: unknown) => send({ kind: "failed", ...errorPayload(error) }));
@@ -118,7 +118,7 @@ async function runWithLedger({ drill, runbook, runbookKind }: Prepared, payload:
   const evidenceDir = join(runDir, EVIDENCE_FOLDER);
   mkdirSync(evidenceDir, { recursive: true });
   const substrate = SUBSTRATES[request.substrate];
-  const isolationInfo = substrate.here();
+  const isolationInfo = substrate.describeHost();
   const startedAt = new Date().toISOString();
   const baseInstantNs = process.hrtime.bigint();
   const run: RunContext = {
@@ -154,7 +154,7 @@ async function runWithLedger({ drill, runbook, runbookKind }: Prepared, payload:
       });
   });
   abortOnUncaughtError((message) =>
-    ledger.record({ kind: "trouble", atMs: run.clock.nowMs(), outcome: "broken", phase: "run", message }),
+    ledger.record({ kind: "run-error", atMs: run.clock.nowMs(), outcome: "broken", phase: "run", message }),
   );
 
   // If the disk is full, the error reaches the uncaught-exception handler, which ends the run.

@@ -3,7 +3,7 @@ import type { RunContext } from "../core/index.ts";
 import type {
   CommandLineStyle,
   StoredKey,
-  MemberView,
+  MemberStatus,
   OperationOutcome,
   Recorder,
   RoleEntry,
@@ -103,7 +103,7 @@ export interface Cluster extends AsyncDisposable {
   /** The watch API, or null if the system has none. */
   readonly watches: Watches | null;
   /** A member's status, plus its data hash if `hashAtRevision` is set. */
-  view(node: string, options: ViewOptions): Promise<MemberView>;
+  status(node: string, options: StatusOptions): Promise<MemberStatus>;
   /**
    * Reads all keys under `prefix` from this member only, in pages. For etcd, reads at the revision of the marker write.
    * A store without revisions is polled until it has the marker write or the timeout expires.
@@ -151,7 +151,7 @@ export interface ClusterNode {
   readonly clientUrl: string;
   readonly peerUrl: string;
   /** A spare has the programs installed but runs no member at first. */
-  readonly startsAs: "member" | "spare";
+  readonly initialRole: "member" | "spare";
   /** The data directory, relative to the machine's root. */
   readonly dataDir: string;
   /** The configuration file, relative to the machine's root. */
@@ -163,11 +163,11 @@ export interface ClusterNode {
   readonly machine: Node;
 }
 
-export interface ViewOptions {
+export interface StatusOptions {
   readonly timeoutMs: number;
   readonly hashAtRevision?: string;
-  /** Also inspects the data folder (`MemberView.stored`). Default: false. */
-  readonly withStored?: boolean;
+  /** Also inspects the data folder (`MemberStatus.stored`). Default: false. */
+  readonly includeStoredLog?: boolean;
 }
 
 export interface ScanOptions {
@@ -244,10 +244,10 @@ export interface Attempt {
 }
 
 /** A runbook role such as `survivor`, and the node assigned to it, if any. */
-export type RoleBinding = Pick<RoleEntry, "role" | "node" | "because">;
+export type RoleBinding = Pick<RoleEntry, "role" | "node" | "reason">;
 
 /** Assigns the runbook's roles (e.g. `survivor`) to nodes. It sees member status, but not which fault was injected. */
 export type RoleBinder = (
-  views: readonly MemberView[],
+  statuses: readonly MemberStatus[],
   earlierBindings?: readonly RoleBinding[],
 ) => readonly RoleBinding[];

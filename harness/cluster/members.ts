@@ -1,7 +1,7 @@
 /** Member and cluster operations that all systems share. */
 import { hash } from "node:crypto";
 import { DrillError, formatMs, type RunContext } from "../core/index.ts";
-import type { MemberView } from "../ledger/index.ts";
+import type { MemberStatus } from "../ledger/index.ts";
 import type { Node } from "../machine/index.ts";
 import type { ClusterNode, ScanResult, ProvisionOptions, RoleBinder, RoleBinding } from "./cluster.ts";
 
@@ -12,7 +12,7 @@ export function nodeNamed(nodes: readonly ClusterNode[], name: string): ClusterN
 }
 
 /** The status of a member that reports nothing. */
-export const EMPTY_VIEW: Omit<MemberView, "node" | "answered" | "reason"> = {
+export const EMPTY_STATUS: Omit<MemberStatus, "node" | "answered" | "reason"> = {
   clusterId: null,
   memberId: null,
   leaderId: null,
@@ -54,18 +54,18 @@ export async function stopMember(node: ClusterNode, run: RunContext, timeoutMs: 
   await machine.signal(process, "SIGTERM", "harness");
   const timer = new AbortController();
   const timeout = run.clock.sleep(timeoutMs, AbortSignal.any([timer.signal, run.signal])).then(() => true);
-  const stillRuns = await Promise.race([machine.exited(process).then(() => false), timeout]);
+  const isRunning = await Promise.race([machine.exited(process).then(() => false), timeout]);
   timer.abort();
   const message = `${name}: ${process} still runs ${formatMs(timeoutMs)} after SIGTERM; see its log in the run's evidence`;
-  if (stillRuns) throw new DrillError("environment", "stop", message);
+  if (isRunning) throw new DrillError("environment", "stop", message);
 }
 
 export function recordNode(
-  { clientUrl, machine, name, peerUrl, startsAs }: ClusterNode,
+  { clientUrl, machine, name, peerUrl, initialRole }: ClusterNode,
   { recorder, run }: Pick<ProvisionOptions, "recorder" | "run">,
 ): void {
   const { address } = machine;
-  recorder.record({ kind: "node", atMs: run.clock.nowMs(), node: name, address, clientUrl, peerUrl, startsAs });
+  recorder.record({ kind: "node", atMs: run.clock.nowMs(), node: name, address, clientUrl, peerUrl, initialRole });
 }
 
 /** Reads the process's log, across restarts. */
@@ -106,8 +106,8 @@ export function roleEnvironment(
 }
 
 /** Assigns the roles `node-1`, `node-2`, ... in name order, including to nodes that do not respond. */
-export const nodesByName: RoleBinder = (views) =>
-  views
+export const nodesByName: RoleBinder = (statuses) =>
+  statuses
     .map(({ node }) => node)
     .sort()
-    .map((node, index) => ({ role: `node-${index + 1}`, node, because: `it is number ${index + 1} by name` }));
+    .map((node, index) => ({ role: `node-${index + 1}`, node, reason: `it is number ${index + 1} by name` }));

@@ -9,7 +9,7 @@ import { etcdClient } from "./etcd/client.ts";
 import type { FromProbeThread, ProbeThreadTask } from "./probe-thread.ts";
 import { runServiceProbes, watchLoopLag } from "./service-probes.ts";
 
-const { baseInstantNs, grid, members } = workerData as ProbeThreadTask;
+const { baseInstantNs, schedule: grid, members } = workerData as ProbeThreadTask;
 const stopController = new AbortController();
 parentPort?.once("message", () => stopController.abort());
 

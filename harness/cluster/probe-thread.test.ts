@@ -42,7 +42,7 @@ test("the probes go on, on the same clock, while the drill's own loop stands sti
   const record = (entry: FromProbeThread): void => void entries.push(entry);
   const running = runProbeThread({
     members: [{ node: "n1", access }],
-    grid,
+    schedule: grid,
     baseInstantNs,
     record,
     signal: stopping.signal,
@@ -67,7 +67,7 @@ test("the probes go on, on the same clock, while the drill's own loop stands sti
 test("what cannot be recorded ends the thread, and is thrown", async () => {
   const running = runProbeThread({
     members: [{ node: "n1", access }],
-    grid,
+    schedule: grid,
     baseInstantNs: 0n,
     record: () => {
       throw new Error("disk full");
@@ -80,7 +80,7 @@ test("what cannot be recorded ends the thread, and is thrown", async () => {
 test("a thread that cannot work says so", async () => {
   const running = runProbeThread({
     members: [{ node: "n1", access: { ...access, privateKey: "no key" } }],
-    grid,
+    schedule: grid,
     baseInstantNs: 0n,
     record: () => undefined,
     signal: new AbortController().signal,

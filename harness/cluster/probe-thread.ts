@@ -3,13 +3,13 @@ import { addAbortListener } from "node:events";
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
 import { DrillError, messageOf } from "../core/index.ts";
-import type { GridPlan, LoopLagEntry, ServiceProbeEntry } from "../ledger/index.ts";
+import type { ProbeSchedule, LoopLagEntry, ServiceProbeEntry } from "../ledger/index.ts";
 import type { ProbeAccess } from "./cluster.ts";
 import type { ProbeContext } from "./service-probes.ts";
 
 export interface ProbeThreadTask {
   readonly members: readonly { readonly node: string; readonly access: ProbeAccess }[];
-  readonly grid: GridPlan;
+  readonly schedule: ProbeSchedule;
   readonly baseInstantNs: bigint;
 }
 
@@ -22,8 +22,8 @@ const WORKER_URL = new URL(`./probe-thread-worker${extname(import.meta.url)}`, i
 
 /** Runs the probes in a thread until the signal aborts. Throws if `record` throws, or if the thread fails or hangs. */
 export async function runProbeThread(options: ProbeThreadTask & Omit<ProbeContext, "clock">): Promise<void> {
-  const { baseInstantNs, grid, members, record, signal } = options;
-  const thread = new Worker(WORKER_URL, { workerData: { members, grid, baseInstantNs }, name: "probes" });
+  const { baseInstantNs, schedule: grid, members, record, signal } = options;
+  const thread = new Worker(WORKER_URL, { workerData: { members, schedule: grid, baseInstantNs }, name: "probes" });
   const failure = new AbortController();
   const fail = (problem: string, cause?: unknown): void =>
     failure.abort(new DrillError("harness", "probes", `the thread of the service probes ${problem}`, { cause }));

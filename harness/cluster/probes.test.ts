@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
 import { driveToEnd, manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, Recorder } from "../ledger/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyView, unreachableView } from "../../fixtures/in-memory/fake-cluster.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { startProbes } from "./probes.ts";
 
 const plan = {
@@ -48,10 +48,10 @@ describe("probes", () => {
         await hang(200);
         return { outcome: "unknown", revision: null, value: null, reason: "deadline" };
       },
-      view: async (node) => {
-        if (node !== "n2") return healthyView(node);
+      status: async (node) => {
+        if (node !== "n2") return healthyStatus(node);
         await hang(300);
-        return unreachableView(node);
+        return unreachableStatus(node);
       },
     });
     const probes = startProbes({ cluster, plan, run, recorder });
@@ -76,10 +76,10 @@ describe("probes", () => {
     const cluster = fakeCluster({
       nodes: NODES,
       put: async () => ACKNOWLEDGED,
-      view: async (node, hashAtRevision) => {
+      status: async (node, hashAtRevision) => {
         if (node === "n1") asked.push(hashAtRevision);
-        if (node === "n3") return unreachableView(node);
-        return healthyView(node, node === "n1" ? "10" : "9");
+        if (node === "n3") return unreachableStatus(node);
+        return healthyStatus(node, node === "n1" ? "10" : "9");
       },
     });
     await using _probes = startProbes({ cluster, plan, run, recorder });
@@ -93,7 +93,7 @@ describe("probes", () => {
     const cluster = fakeCluster({
       nodes: NODES,
       put: async () => ACKNOWLEDGED,
-      view: async (node) => healthyView(node),
+      status: async (node) => healthyStatus(node),
       clientClosed: (node) => void closed.push(node),
     });
     const probes = startProbes({ cluster, plan, run, recorder });
@@ -111,7 +111,7 @@ describe("probes", () => {
     const cluster = fakeCluster({
       nodes: NODES,
       put: async () => ACKNOWLEDGED,
-      view: async (node) => healthyView(node),
+      status: async (node) => healthyStatus(node),
       clientClosed: (node) => void closed.push(node),
     });
     const full: Recorder = {
@@ -126,19 +126,19 @@ describe("probes", () => {
     expect(closed).toEqual(NODES);
   });
 
-  test.each(["put", "view"] as const)("that are never answered (%s) are told, not waited for", async (hanging) => {
+  test.each(["put", "status"] as const)("that are never answered (%s) are told, not waited for", async (hanging) => {
     const { clock, run, recorder } = setting();
     const never = new Promise<never>(() => undefined);
     const closed: string[] = [];
     const cluster = fakeCluster({
       nodes: NODES,
       put: async (node) => (hanging === "put" && node === "n2" ? never : ACKNOWLEDGED),
-      view: async (node) => (hanging === "view" && node === "n2" ? never : healthyView(node)),
+      status: async (node) => (hanging === "status" && node === "n2" ? never : healthyStatus(node)),
       clientClosed: (node) => void closed.push(node),
     });
     const probes = startProbes({ cluster, plan, run, recorder });
     await clock.advance(100);
-    const told = { put: "3 write probes through n2", view: "2 cluster probes" }[hanging];
+    const told = { put: "3 write probes through n2", status: "2 cluster probes" }[hanging];
     const ended = Promise.resolve(probes[Symbol.asyncDispose]()).then(() => "in silence", String);
     expect(await driveToEnd(clock, ended)).toContain(told);
     expect(closed.toSorted()).toEqual(NODES);
@@ -158,9 +158,9 @@ describe("probes", () => {
         await clock.sleep(200);
         return { outcome: "unknown", revision: null, value: null, reason: "deadline" };
       },
-      view: async (node) => {
+      status: async (node) => {
         await clock.sleep(300);
-        return unreachableView(node);
+        return unreachableStatus(node);
       },
     });
     const probes = startProbes({ cluster, plan, run: { ...run, clock: late }, recorder });
@@ -185,7 +185,7 @@ describe("probes", () => {
     const looks = entries.filter((entry) => entry.kind === "cluster-probe");
     const reasons = (fromMs: number, untilMs: number): unknown[] => [
       ...new Set(
-        looks.filter((one) => one.sentAtMs >= fromMs && one.sentAtMs < untilMs).map((one) => one.views[0]?.reason),
+        looks.filter((one) => one.sentAtMs >= fromMs && one.sentAtMs < untilMs).map((one) => one.statuses[0]?.reason),
       ),
     ];
     expect(reasons(0, 600)).toEqual(["deadline"]);

@@ -2,9 +2,9 @@
 import type { RunContext } from "../core/index.ts";
 import {
   HARNESS_STALLED,
-  type GridPlan,
+  type ProbeSchedule,
   type JudgementPlan,
-  type MemberView,
+  type MemberStatus,
   type Recorder,
   type ServiceReadEntry,
 } from "../ledger/index.ts";
@@ -66,7 +66,7 @@ export function startProbes(options: ProbeOptions): AsyncDisposable {
       return access === null ? [] : [{ node: name, access }];
     });
     if (members.length === cluster.nodes.length && baseInstantNs !== null)
-      return [...tasks, runProbeThread({ ...context, members, grid, baseInstantNs })];
+      return [...tasks, runProbeThread({ ...context, members, schedule: grid, baseInstantNs })];
     const { timeoutMs } = grid;
     const clients = cluster.nodes.map(({ name }) => ({ node: name, client: cluster.openClient(name, { timeoutMs }) }));
     return [...tasks, runServiceProbes(clients, grid, context, lagMonitor)];
@@ -78,26 +78,26 @@ async function runClusterProbes(options: ProbeOptions, context: ProbeContext, { 
   const { timeoutMs } = plan.clusterProbe;
   const { unsupported } = plan.store;
   /** If the harness itself stalled during the probe, mark an incomplete status so that the member is not blamed. */
-  const markStalled = (view: MemberView): MemberView => {
-    const { alarms, answered, clusterId, leaderId, memberId, members } = view;
+  const markStalled = (status: MemberStatus): MemberStatus => {
+    const { alarms, answered, clusterId, leaderId, memberId, members } = status;
     const fields = [leaderId, memberId, members, unsupported.alarms ?? alarms, unsupported["cluster-id"] ?? clusterId];
-    return answered && !fields.includes(null) ? view : { ...view, reason: HARNESS_STALLED };
+    return answered && !fields.includes(null) ? status : { ...status, reason: HARNESS_STALLED };
   };
   let hashAtRevision: string | undefined;
   await runPeriodic("cluster probes", plan.clusterProbe, context, async () => {
     const stalledBeforeMs = stalledMs();
     const sentAtMs = run.clock.nowMs();
-    const viewOptions = hashAtRevision === undefined ? { timeoutMs } : { timeoutMs, hashAtRevision };
-    const replies = await Promise.all(cluster.nodes.map(async (node) => cluster.view(node.name, viewOptions)));
+    const statusOptions = hashAtRevision === undefined ? { timeoutMs } : { timeoutMs, hashAtRevision };
+    const replies = await Promise.all(cluster.nodes.map(async (node) => cluster.status(node.name, statusOptions)));
     // The next probe hashes at the lowest reported revision, which every responding member has reached.
     [hashAtRevision] = replies.flatMap(({ revision }) => revision ?? []).sort((a, b) => Number(BigInt(a) - BigInt(b)));
-    const views = stalledTooLong(stalledMs() - stalledBeforeMs, timeoutMs) ? replies.map(markStalled) : replies;
-    recorder.record({ kind: "cluster-probe", atMs: run.clock.nowMs(), sentAtMs, views });
+    const statuses = stalledTooLong(stalledMs() - stalledBeforeMs, timeoutMs) ? replies.map(markStalled) : replies;
+    recorder.record({ kind: "cluster-probe", atMs: run.clock.nowMs(), sentAtMs, statuses });
   });
 }
 
 /** The period and timeout of the read probes. Each one-second measurement gets several reads. */
-const READ_SCHEDULE: GridPlan = { periodMs: 200, timeoutMs: 900 };
+const READ_SCHEDULE: ProbeSchedule = { periodMs: 200, timeoutMs: 900 };
 
 /** Sends local and linearizable reads to every node until disposed. */
 export function startServiceReads({ cluster, recorder, run }: ClusterContext): AsyncDisposable {

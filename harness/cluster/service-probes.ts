@@ -1,6 +1,6 @@
 /** Sends probes on a fixed schedule, and detects event-loop stalls that would distort their results. */
 import { DrillError, formatMs, sleepUnlessAborted, withTimeout, type Clock } from "../core/index.ts";
-import { HARNESS_STALLED, type GridPlan, type LoopLagEntry, type ServiceProbeEntry } from "../ledger/index.ts";
+import { HARNESS_STALLED, type ProbeSchedule, type LoopLagEntry, type ServiceProbeEntry } from "../ledger/index.ts";
 import type { StoreClient } from "./cluster.ts";
 
 /** The prefix of the keys that probes write. The data loss checks ignore these keys. */
@@ -36,7 +36,7 @@ export function stalledTooLong(stalledMs: number, timeoutMs: number): boolean {
 /** Runs until aborted, then waits for probes in flight and closes the clients. */
 export async function runServiceProbes(
   members: readonly ProbedMember[],
-  schedule: GridPlan,
+  schedule: ProbeSchedule,
   { clock, record, signal }: ProbeContext,
   { stalledMs }: LoopWatch,
 ): Promise<void> {
@@ -68,7 +68,7 @@ const GRACE_MS = 5000;
  */
 export async function runPeriodic(
   label: string,
-  { periodMs, timeoutMs }: GridPlan,
+  { periodMs, timeoutMs }: ProbeSchedule,
   { clock, signal }: Pick<ProbeContext, "clock" | "signal">,
   onTick: () => Promise<void>,
 ): Promise<void> {

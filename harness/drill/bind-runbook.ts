@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import { millisecondsOf } from "../core/index.ts";
-import type { MemberView } from "../ledger/index.ts";
+import type { MemberStatus } from "../ledger/index.ts";
 import {
   filledPlan,
   runbookOf,
@@ -21,12 +21,12 @@ const BUILTINS =
   /^(?:\W+|cd|export|set|unset|source|eval|read|wait|exit|logout|return|trap|type|alias|local|declare|readonly|shift|shopt|break|continue|pushd|popd|umask|ulimit|mapfile|readarray|disown|let|hash)$/;
 
 /** Describes the drill's machines and roles. `sharesHostUsr` is true if the machines use the host's /usr (no Docker). */
-export function siteOf({ fault, preparation, reading, roles, system }: Drill, sharesHostUsr: boolean): Site {
+export function siteOf({ fault, preparation, variant, roles, system }: Drill, sharesHostUsr: boolean): Site {
   const { dataDir, files, memberNames: members, nodeNames: nodes, programs } = system;
   // Only the role names are needed here. They do not depend on real member status, so placeholders are enough.
-  const views = nodes.map((node) => placeholderView(node, members.includes(node)));
-  const earlyRoles = preparation?.(views) ?? [];
-  const rolesBeforeFault = preparation === null ? (fault.predictedRoles?.(views) ?? []) : earlyRoles;
+  const statuses = nodes.map((node) => placeholderStatus(node, members.includes(node)));
+  const earlyRoles = preparation?.(statuses) ?? [];
+  const rolesBeforeFault = preparation === null ? (fault.predictedRoles?.(statuses) ?? []) : earlyRoles;
   const installedNames = new Set([
     ...programs.map((name) => name.replace("@", "-")),
     ...(files ?? []).map((file) => basename(file)),
@@ -37,19 +37,19 @@ export function siteOf({ fault, preparation, reading, roles, system }: Drill, sh
     installedNames.has(name) ||
     existsSync(`/usr/bin/${name}`) ||
     existsSync(`/usr/sbin/${name}`);
-  const recovery = [...earlyRoles, ...roles(views, earlyRoles)].map(({ role }) => role);
+  const recovery = [...earlyRoles, ...roles(statuses, earlyRoles)].map(({ role }) => role);
   return {
     nodes,
     members,
     dataDir,
     files,
     hasProgram,
-    reading,
+    variant,
     roles: { preparation: rolesBeforeFault.map(({ role }) => role), recovery },
   };
 }
 
-function placeholderView(node: string, answered: boolean): MemberView {
+function placeholderStatus(node: string, answered: boolean): MemberStatus {
   const nullFields = { clusterId: null, leaderId: null, term: null, appliedIndex: null, revision: null, alarms: null };
   const memberId = answered ? node : null;
   return {
@@ -95,8 +95,8 @@ export function bindRunbook(
   const usesRole = (steps: typeof backupSteps, role: string): boolean =>
     steps.some((step) => step.role === role || step.text.includes(`${variablePrefix(role)}_`));
   // Ignore unassigned roles that the runbook never uses.
-  const usedRoles: RoleBinder = (views, earlyRoles) =>
-    drill.roles(views, earlyRoles).filter(({ node, role }) => node !== null || usesRole(stepsOf(runbook), role));
+  const usedRoles: RoleBinder = (statuses, earlyRoles) =>
+    drill.roles(statuses, earlyRoles).filter(({ node, role }) => node !== null || usesRole(stepsOf(runbook), role));
   const predictedRoles = site.roles.preparation.some((role) => usesRole(backupSteps, role))
     ? drill.fault.predictedRoles
     : null;

@@ -73,7 +73,7 @@ describe("a control that is wrong says so", () => {
   });
 
   test("expected harm that does not occur", async () => {
-    const harm: ExpectedHarm = { kind: "harmful", findings: ["transactions-whole"], because: "a test", stopsAt: null };
+    const harm: ExpectedHarm = { kind: "harmful", findings: ["transactions-whole"], reason: "a test", stopsAt: null };
     expect(findings(await drive("recovery-only", declaring(harm)))["harm-as-expected"]).toBe("failed");
   });
 });

@@ -7,7 +7,7 @@ import { awaitEntry, nodeRecords, type Context } from "./stage.ts";
 export interface SteadyWait {
   readonly steady: boolean;
   /** Why the cluster was not steady when the wait ended; empty if it was steady. */
-  readonly wrong: readonly string[];
+  readonly problems: readonly string[];
 }
 
 /**
@@ -29,7 +29,7 @@ export async function awaitSteady(
     // Re-evaluate only after a probe result. Other entries cannot change the answer, and evaluating is expensive.
     return (entry.kind === "service-probe" || entry.kind === "cluster-probe") && tracker.status().holdComplete;
   });
-  return { steady, wrong: steady ? [] : tracker.status().wrong };
+  return { steady, problems: steady ? [] : tracker.status().problems };
 }
 
 /**
@@ -37,7 +37,7 @@ export async function awaitSteady(
  * @throws DrillError `environment` when the cluster does not become steady.
  */
 export async function assertSteadyBefore(ctx: Context): Promise<void> {
-  const { steady, wrong } = await awaitSteadyBefore(ctx, INITIAL_STEADY_MS);
+  const { steady, problems: wrong } = await awaitSteadyBefore(ctx, INITIAL_STEADY_MS);
   if (steady) return;
   const message = `the new cluster did not become steady within ${formatMs(ctx.settings.steadyWithinMs)}: ${wrong.join("; ")}.`;
   throw new DrillError(

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { convergeWithinMs } from "./plan.ts";
 import { DEFAULT_SETTINGS } from "./settings.ts";
 
-const waiting = (waitMs: number) => ({ kind: "restart-only", waitMs, waitBecause: "it was seen" }) as const;
+const waiting = (waitMs: number) => ({ kind: "restart-only", waitMs, waitReason: "it was seen" }) as const;
 
 test("a control that starts things after its wait has begun is awaited for longer than it needs", () => {
   expect(convergeWithinMs(DEFAULT_SETTINGS, waiting(40_000))).toBeGreaterThan(40_000);

@@ -40,11 +40,11 @@ const FIELDS = {
   runbook: text.nullable(),
   needs: z.array(z.enum(CAPABILITIES)),
   choices: z.record(text, z.array(text)),
-  reading: z.record(text, text),
+  variant: z.record(text, text),
   preparation: binder.nullable(),
   roles: binder,
-  takenForIll: text,
-  detection: z.strictObject({ kind: z.enum(["no-member-serves", "not-steady", "none"]), because: text.optional() }),
+  suspectedCluster: text,
+  detection: z.strictObject({ kind: z.enum(["no-member-serves", "not-steady", "none"]), reason: text.optional() }),
   recoveryPoint: z.strictObject({
     kind: z.enum(["everything", "survivor-commit", "backup", "nothing"]),
     step: text.optional(),
@@ -87,14 +87,14 @@ export function defineDrill(definition: DrillDefinition): Omit<Drill, "id"> {
     runbook: "runbook.md",
     preparation: null,
     roles: hasNoRunbook ? noRoles : failedAndHealthy,
-    detection: hasNoRunbook ? { kind: "none", because: "nobody acts" } : { kind: "not-steady" },
+    detection: hasNoRunbook ? { kind: "none", reason: "nobody acts" } : { kind: "not-steady" },
     recoveryPoint: { kind: "everything", description: "no acknowledged write may be lost" },
     expected: { kind: "passed" },
     controls: {
       selfHealing: hasNoRunbook ? "the fault ends by itself" : null,
       recoveryOnly: {
         kind: "not-applicable",
-        because: hasNoRunbook
+        reason: hasNoRunbook
           ? "there is no runbook"
           : "the drill does not say what its runbook does to a healthy cluster",
       },

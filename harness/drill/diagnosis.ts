@@ -1,21 +1,21 @@
 /** Assigns the runbook's roles to nodes and records the recovery point, based only on member status. */
 import { DrillError } from "../core/index.ts";
-import type { MemberView, RecoveryPointEntry } from "../ledger/index.ts";
+import type { MemberStatus, RecoveryPointEntry } from "../ledger/index.ts";
 import type { Subject } from "../runbook/index.ts";
 import type { RoleBinder, RoleBinding } from "../cluster/index.ts";
 import { WORKLOAD_PREFIX } from "../workload/index.ts";
 import { rolesOf } from "./plan.ts";
-import { viewsOf, type Context } from "./stage.ts";
+import { statusesOf, type Context } from "./stage.ts";
 
 type Roles = readonly RoleBinding[];
-type Views = readonly MemberView[];
+type Statuses = readonly MemberStatus[];
 
 /** Assigns the roles for the steps that run before the fault. */
 export async function diagnoseForPreparation(ctx: Context): Promise<Roles> {
   const { drill, ledger, run } = ctx;
-  const views = await viewsOf(ctx, { withStored: true });
-  ledger.record({ kind: "diagnosis", atMs: run.clock.nowMs(), part: "preparation", views });
-  const bindings = drill.preparation === null ? [] : bindRoles(drill.preparation, views);
+  const statuses = await statusesOf(ctx, { includeStoredLog: true });
+  ledger.record({ kind: "diagnosis", atMs: run.clock.nowMs(), part: "preparation", statuses });
+  const bindings = drill.preparation === null ? [] : bindRoles(drill.preparation, statuses);
   for (const binding of bindings) {
     ledger.record({ kind: "role", atMs: run.clock.nowMs(), part: "preparation", ...binding });
   }
@@ -29,14 +29,14 @@ export async function diagnoseForPreparation(ctx: Context): Promise<Roles> {
  */
 export async function diagnose(ctx: Context, prepared: Roles, runbookNamesCluster: boolean): Promise<Subject> {
   const { cluster, drill, ledger, run } = ctx;
-  const views = await recordViews(ctx);
-  const name = drill.takenForIll ?? cluster.name;
+  const statuses = await recordStatuses(ctx);
+  const name = drill.suspectedCluster ?? cluster.name;
   let subject: Subject | null;
   if (runbookNamesCluster) subject = { cluster, bindings: prepared };
-  else if (name === cluster.name) subject = recordRoles(ctx, prepared, views, "");
+  else if (name === cluster.name) subject = recordRoles(ctx, prepared, statuses, "");
   else subject = await selectCluster(ctx, prepared, name, "the operator believes it is the broken one");
-  if (subject === null) throw new DrillError("harness", "diagnosis", `takenForIll: there is no cluster ${name}`);
-  const point = await findRecoveryPoint(ctx, views, subject.bindings);
+  if (subject === null) throw new DrillError("harness", "diagnosis", `suspectedCluster: there is no cluster ${name}`);
+  const point = await findRecoveryPoint(ctx, statuses, subject.bindings);
   ledger.record({ kind: "recovery-point", atMs: run.clock.nowMs(), revision: null, values: null, ...point });
   return subject;
 }
@@ -46,30 +46,32 @@ export async function selectCluster(ctx: Context, prepared: Roles, name: string,
   const cluster = [ctx.cluster, ctx.cluster.secondCluster].find((item) => item?.name === name);
   if (!cluster) return null;
   const clusterCtx = { ...ctx, cluster };
-  return recordRoles(clusterCtx, prepared, await recordViews(clusterCtx), `, of the cluster ${name}: ${why}`);
+  return recordRoles(clusterCtx, prepared, await recordStatuses(clusterCtx), `, of the cluster ${name}: ${why}`);
 }
 
 /** Records each member's status, with its data hash at the lowest reported revision to detect divergence. */
-async function recordViews(ctx: Context): Promise<Views> {
+async function recordStatuses(ctx: Context): Promise<Statuses> {
   const { cluster, ledger, run, settings } = ctx;
-  let views = await viewsOf(ctx, { withStored: true });
-  const [minRev] = views.flatMap(({ revision }) => revision ?? []).sort((a, b) => Number(BigInt(a) - BigInt(b)));
+  let statuses = await statusesOf(ctx, { includeStoredLog: true });
+  const [minRev] = statuses.flatMap(({ revision }) => revision ?? []).sort((a, b) => Number(BigInt(a) - BigInt(b)));
   if (minRev !== undefined) {
     const options = { timeoutMs: settings.clusterProbeTimeoutMs, hashAtRevision: minRev };
-    views = await Promise.all(views.map(async (view) => (view.answered ? cluster.view(view.node, options) : view)));
+    statuses = await Promise.all(
+      statuses.map(async (status) => (status.answered ? cluster.status(status.node, options) : status)),
+    );
   }
-  ledger.record({ kind: "diagnosis", atMs: run.clock.nowMs(), part: "recovery", views });
-  return views;
+  ledger.record({ kind: "diagnosis", atMs: run.clock.nowMs(), part: "recovery", statuses });
+  return statuses;
 }
 
 /** Assigns the runbook's roles to nodes and records them. `why` is appended to each role's explanation. */
 function recordRoles(
   { cluster, drill, ledger, plan, run }: Context,
   prepared: Roles,
-  views: Views,
+  statuses: Statuses,
   why: string,
 ): Subject {
-  const assignedRoles = bindRoles(rolesOf(drill, plan.control), views, prepared);
+  const assignedRoles = bindRoles(rolesOf(drill, plan.control), statuses, prepared);
   const changedRole = prepared.find(({ node, role }) =>
     assignedRoles.some((binding) => binding.role === role && (binding.node ?? node) !== node),
   );
@@ -84,7 +86,7 @@ function recordRoles(
       atMs: run.clock.nowMs(),
       part: "recovery",
       ...binding,
-      because: binding.because + why,
+      reason: binding.reason + why,
     });
   return { cluster, bindings: [...prepared, ...newRoles] };
 }
@@ -94,15 +96,15 @@ function recordRoles(
  * the result depends only on member status.
  * @throws DrillError `harness` if the results differ.
  */
-export function bindRoles(bind: RoleBinder, views: Views, prepared: Roles = []): Roles {
-  const bindings = bind(views, prepared);
-  const names = views.map(({ node }) => node).sort();
+export function bindRoles(bind: RoleBinder, statuses: Statuses, prepared: Roles = []): Roles {
+  const bindings = bind(statuses, prepared);
+  const names = statuses.map(({ node }) => node).sort();
   // The aliases sort in the same order as the real node names, but equal none of them.
   const aliases = new Map(names.map((name, index) => [name, `alias-${String(index).padStart(6, "0")}`]));
-  const applyAliases = <T extends MemberView | RoleBinding>(items: readonly T[]): T[] =>
+  const applyAliases = <T extends MemberStatus | RoleBinding>(items: readonly T[]): T[] =>
     items.map((item) => ({ ...item, node: aliases.get(item.node ?? "") ?? item.node }));
-  assertSameRoles("renamed", bind(applyAliases(views), applyAliases(prepared)), applyAliases(bindings));
-  assertSameRoles("reordered", bind(views.toReversed(), prepared), bindings);
+  assertSameRoles("renamed", bind(applyAliases(statuses), applyAliases(prepared)), applyAliases(bindings));
+  assertSameRoles("reordered", bind(statuses.toReversed(), prepared), bindings);
   return bindings;
 }
 
@@ -114,7 +116,7 @@ function assertSameRoles(change: string, ...roleLists: [found: Roles, expected: 
   if (actual !== expected) throw new DrillError("harness", "diagnosis", message);
 }
 
-type RecoveryPoint = Pick<RecoveryPointEntry, "because"> & Partial<Pick<RecoveryPointEntry, "revision" | "values">>;
+type RecoveryPoint = Pick<RecoveryPointEntry, "reason"> & Partial<Pick<RecoveryPointEntry, "revision" | "values">>;
 
 /** This timeout is generous, since the surviving member is otherwise idle. */
 const READ_SURVIVOR_TIMEOUT_MS = 5000;
@@ -122,19 +124,19 @@ const READ_SURVIVOR_TIMEOUT_MS = 5000;
 /** Determines which writes the recovery must preserve. If that cannot be determined, no write may be lost. */
 async function findRecoveryPoint(
   { cluster, ledger, plan, run }: Context,
-  views: Views,
+  statuses: Statuses,
   roles: Roles,
 ): Promise<RecoveryPoint> {
   const { kind } = plan.recoveryPoint;
-  if (kind === "everything") return { because: "no acknowledged write may be lost" };
-  if (kind === "nothing") return { revision: "0", because: "the runbook promises to keep no data" };
-  if (kind === "backup") return { because: "a backup must hold all that was acknowledged before it began" };
+  if (kind === "everything") return { reason: "no acknowledged write may be lost" };
+  if (kind === "nothing") return { revision: "0", reason: "the runbook promises to keep no data" };
+  if (kind === "backup") return { reason: "a backup must hold all that was acknowledged before it began" };
   const node = roles.find(({ role }) => role === "survivor")?.node ?? null;
-  if (node === null) return { because: "no survivor was found" };
+  if (node === null) return { reason: "no survivor was found" };
   if (plan.store.unsupported.revisions === undefined) {
-    const revision = views.find((view) => view.node === node)?.revision ?? null;
-    if (revision === null) return { because: "the survivor reported no revision" };
-    return { revision, because: `${node} had committed and applied up to this revision when it was diagnosed` };
+    const revision = statuses.find((status) => status.node === node)?.revision ?? null;
+    if (revision === null) return { reason: "the survivor reported no revision" };
+    return { revision, reason: `${node} had committed and applied up to this revision when it was diagnosed` };
   }
   // This store has no revisions, so record the survivor's keys and values. The recovery must preserve those.
   const pages = cluster.scan(node, { prefix: WORKLOAD_PREFIX, marker: null, timeoutMs: READ_SURVIVOR_TIMEOUT_MS });
@@ -143,9 +145,9 @@ async function findRecoveryPoint(
     const page = await pages.next();
     if (page.done !== true) {
       keys += page.value.length;
-      ledger.record({ kind: "recovery-point-held", atMs: run.clock.nowMs(), node, items: page.value });
+      ledger.record({ kind: "recovery-point-keys", atMs: run.clock.nowMs(), node, items: page.value });
     } else if (page.value.complete) {
-      return { values: { node, keys }, because: `${node} had these values when it was diagnosed` };
-    } else return { because: `what ${node} holds could not be read: ${page.value.reason}` };
+      return { values: { node, keys }, reason: `${node} had these values when it was diagnosed` };
+    } else return { reason: `what ${node} holds could not be read: ${page.value.reason}` };
   }
 }

@@ -6,7 +6,7 @@ import type {
   ExpectedFailurePlan,
   ExpectedHarm,
   PromisedService,
-  Reading,
+  Variant,
   RecoveryPointPlan,
   RunbookKind,
 } from "../ledger/index.ts";
@@ -34,7 +34,7 @@ export interface Drill {
    * The value selected for each of the `choices`. A runbook step marked `if=CHOICE:VALUE` runs only if that value is
    * selected.
    */
-  readonly reading?: Reading;
+  readonly variant?: Variant;
   /**
    * Assigns nodes to the roles of the steps that run before the fault (`when=before`). These roles also apply during
    * recovery. Null if there are no such steps, or they all run on the workstation.
@@ -46,7 +46,7 @@ export interface Drill {
    * The cluster that the operator believes is broken. Set it to simulate recovering the wrong cluster. Ignored if a
    * runbook step selects the cluster (`names=cluster`). Default: the cluster that gets the fault.
    */
-  readonly takenForIll?: string;
+  readonly suspectedCluster?: string;
   /** The alert that starts the runbook. Default: set by the fault, else `not-steady`. */
   readonly detection: Detection;
   /** Which writes the recovery must preserve. Default: set by the fault, else all acknowledged writes. */
@@ -94,7 +94,7 @@ export function k6(file: string): Load {
 /** The alert rule; see DetectionPlan. The alert fires once the condition has lasted `unavailableForMs`. */
 export type Detection =
   | { readonly kind: "no-member-serves" | "not-steady" }
-  | { readonly kind: "none"; readonly because: string };
+  | { readonly kind: "none"; readonly reason: string };
 
 /** Expectations for control runs, which omit the fault or the recovery; see ControlPlan. */
 export interface DeclaredControls {
@@ -106,7 +106,7 @@ export interface DeclaredControls {
    */
   readonly recoveryOnly:
     | (ExpectedHarm & { readonly roles?: RoleBinder })
-    | { readonly kind: "not-applicable"; readonly because: string };
+    | { readonly kind: "not-applicable"; readonly reason: string };
 }
 
 /** Rates and timeouts, in milliseconds unless named otherwise. */
@@ -135,9 +135,9 @@ export function drillName({ id, case: caseName }: Pick<Drill, "id" | "case">): s
 type Expected = { readonly kind: "passed" } | ExpectedFailure;
 
 /** Describes how a runbook fails as written, and names the corrected runbook that passes. */
-export interface ExpectedFailure extends Omit<ExpectedFailurePlan, "alsoPossible" | "stopsAt"> {
+export interface ExpectedFailure extends Omit<ExpectedFailurePlan, "mayAlsoFail" | "stopsAt"> {
   /** Checks that the same defect fails only sometimes. Default: none. */
-  readonly alsoPossible?: ExpectedFailurePlan["alsoPossible"];
+  readonly mayAlsoFail?: ExpectedFailurePlan["mayAlsoFail"];
   /** The steps at which the runbook may stop. Set this if and only if the check `every-step-ran` may fail. */
   readonly stopsAt?: readonly string[];
   readonly corrected: Corrected;

@@ -14,7 +14,7 @@ export {
 } from "./drill.ts";
 export { controlPlan, ledgerHeader, whyNotRun, type HeaderOptions, type ObservedRecovery } from "./plan.ts";
 export { runDrill, type RunDrillOptions } from "./run-drill.ts";
-export { allReadings, caseOfReading, pairwiseReadings } from "./readings.ts";
+export { allVariants, caseOfVariant, pairwiseVariants } from "./variants.ts";
 export { settingsOf } from "./settings.ts";
 export { bindRunbook, planIn, siteOf } from "./bind-runbook.ts";
 export { defineCases, defineDrill, type DrillDefinition } from "./define-drill.ts";

@@ -1,7 +1,7 @@
 /** The fault phase: choose targets, check that the symptoms are absent, inject, and check that they appear. */
 import type { OldData } from "../fault/index.ts";
 import { faultOf } from "./plan.ts";
-import { viewsOf, type Context } from "./stage.ts";
+import { statusesOf, type Context } from "./stage.ts";
 
 /** A fault that has been injected. Disposing it releases its resources. */
 export interface InjectedFault extends AsyncDisposable {
@@ -21,10 +21,10 @@ export async function injectFault(ctx: Context): Promise<InjectedFault> {
   const { cluster, drill, ledger, plan, run } = ctx;
   const fault = faultOf(drill, plan.control);
   await using cleanup = new AsyncDisposableStack();
-  const views = await viewsOf(ctx, { withStored: true });
+  const statuses = await statusesOf(ctx, { includeStoredLog: true });
   const { electionTimeoutMs } = drill.system;
   const armedFault = cleanup.use(
-    await fault.arm({ cluster, electionTimeoutMs, run, recorder: ledger, feed: ledger, views }),
+    await fault.arm({ cluster, electionTimeoutMs, run, recorder: ledger, feed: ledger, statuses }),
   );
   await armedFault.observe("before");
   run.signal.throwIfAborted();
@@ -33,9 +33,9 @@ export async function injectFault(ctx: Context): Promise<InjectedFault> {
   cleanup.defer(async () => probesDone);
   // Cancels the timer that lifts the fault, if the drill ends first.
   const liftTimer = new AbortController();
-  const { lasts } = armedFault;
-  const liftDone = lasts
-    ? run.clock.sleep(lasts.forMs, AbortSignal.any([liftTimer.signal, run.signal])).then(lasts.lift)
+  const { temporary } = armedFault;
+  const liftDone = temporary
+    ? run.clock.sleep(temporary.forMs, AbortSignal.any([liftTimer.signal, run.signal])).then(temporary.lift)
     : undefined;
   // `ended()` reports a failure later. This handler avoids an unhandled rejection until then.
   const liftSettled = liftDone?.catch(() => undefined);

@@ -55,6 +55,6 @@ test("that a member is in another cluster than its peers is on record once in a 
   await clock.advance(ID_MISMATCH_EVERY_MS + 1);
   log = Buffer.concat([log, Buffer.from("unlike peers: 5d\n")]);
   await watch[Symbol.asyncDispose]();
-  const said = { kind: "unlike-peers", node: "n1", clusterId: "5d" };
+  const said = { kind: "cluster-id-mismatch", node: "n1", clusterId: "5d" };
   expect(entries).toMatchObject([{ ...said, atMs: 0 }, { ...said, atMs: 5001 }, { kind: "log-scan" }]);
 });

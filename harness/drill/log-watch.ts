@@ -50,7 +50,7 @@ function tailLog({ cluster, ledger, run }: Pick<Context, "cluster" | "ledger" | 
     const clusterId = cluster.mismatchedClusterId?.(line) ?? null;
     if (clusterId !== null && atMs - mismatchAtMs >= ID_MISMATCH_EVERY_MS) {
       mismatchAtMs = atMs;
-      ledger.record({ kind: "unlike-peers", atMs, node: node.name, clusterId });
+      ledger.record({ kind: "cluster-id-mismatch", atMs, node: node.name, clusterId });
     }
     if (!cluster.isFatalLogLine(line)) return;
     ledger.record({ kind: "log-line", atMs, notBeforeMs, ...source, line: line.slice(0, MAX_LINE_LENGTH) });

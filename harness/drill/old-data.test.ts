@@ -64,7 +64,7 @@ const finding = ({ result }: MemoryRun): string => {
   const found = result.findings.find(({ checkId }) => checkId === "old-data-cannot-rejoin");
   return `${found?.outcome}: ${[found?.summary, ...(found?.details ?? [])].join(" ")}`;
 };
-const looks = ({ ledger }: MemoryRun): number => ledger.entries.filter(({ kind }) => kind === "old-data-look").length;
+const looks = ({ ledger }: MemoryRun): number => ledger.entries.filter(({ kind }) => kind === "old-data-probe").length;
 
 describe("machines that were dark come back", () => {
   test("both are started at once, after everything else, and end when the survivor refuses them", async () => {
@@ -93,7 +93,7 @@ describe("machines that were dark come back", () => {
     const driven = await drive(runbook(...NEW_CLUSTER));
     expect(finding(driven)).toMatch(/^failed: .*a write through n2 was acknowledged .*a write through n3/);
     expect(looks(driven)).toBe(1);
-    expect(driven.ledger.entries.filter(({ kind }) => kind === "trouble")).toEqual([]);
+    expect(driven.ledger.entries.filter(({ kind }) => kind === "run-error")).toEqual([]);
   });
 
   test("with their start commands taken away by the runbook nothing is started", async () => {

@@ -6,7 +6,7 @@ import { messageOf } from "../core/index.ts";
 import type { OldData, SetAsideData } from "../fault/index.ts";
 import type { OldDataAttempt, OldDataEntry } from "../ledger/index.ts";
 import { processLog, stopMember, type ClusterNode } from "../cluster/index.ts";
-import { enterPhase, viewsOf, type Context } from "./stage.ts";
+import { enterPhase, statusesOf, type Context } from "./stage.ts";
 
 /** A rejected etcd member exits within 2 s. An accepted one joins within two election timeouts. */
 const OBSERVE_MARGIN_MS = 6000;
@@ -62,7 +62,7 @@ type OldDataEvent = Pick<OldDataEntry, "event" | "detail"> & Partial<OldDataEntr
 
 function record({ ledger, run }: Context, node: ClusterNode | null, event: OldDataEvent): void {
   const member = { node: node?.name ?? null, process: node?.process ?? null };
-  ledger.record({ kind: "old-data", atMs: run.clock.nowMs(), ...member, stillRuns: null, refusals: [], ...event });
+  ledger.record({ kind: "old-data", atMs: run.clock.nowMs(), ...member, isRunning: null, refusals: [], ...event });
 }
 
 function backupName(path: string): string {
@@ -110,8 +110,11 @@ async function observeOldMembers(ctx: Context, nodes: readonly ClusterNode[]): P
     await run.clock.sleep(POLL_EVERY_MS, run.signal);
     const runningNodes = nodes.filter(({ machine, process }) => machine.isRunning(process));
     const sentAtMs = run.clock.nowMs();
-    const [views, ...attempts] = await Promise.all([viewsOf(ctx), ...nodes.map((node) => writeAndRead(ctx, node))]);
-    ledger.record({ kind: "old-data-look", atMs: run.clock.nowMs(), sentAtMs, views, through: attempts });
+    const [statuses, ...attempts] = await Promise.all([
+      statusesOf(ctx),
+      ...nodes.map((node) => writeAndRead(ctx, node)),
+    ]);
+    ledger.record({ kind: "old-data-probe", atMs: run.clock.nowMs(), sentAtMs, statuses, attempts });
     const servingNodes = new Set(attempts.filter(({ write }) => write === "acknowledged").map(({ node }) => node));
     isUndecided = runningNodes.some(({ name }) => !servingNodes.has(name));
   }
@@ -130,14 +133,14 @@ async function writeAndRead({ cluster, run }: Context, { name }: ClusterNode): P
 async function stop(ctx: Context, { logFromByte, node, displacedPaths }: RevivedMember): Promise<void> {
   if (logFromByte === null) return;
   const { machine, process } = node;
-  const stillRuns = machine.isRunning(process);
+  const isRunning = machine.isRunning(process);
   const log = await processLog(machine, process, logFromByte).then(String, () => "");
   const refusals = log
     .split("\n")
     .filter((line) => ctx.drill.system.rejectionMessages.some((message) => line.includes(message)))
     .slice(0, MAX_REFUSALS)
     .map((line) => line.slice(0, MAX_LINE_LENGTH));
-  record(ctx, node, { event: "ended", detail: stillRuns ? "it still runs" : "it has exited", stillRuns, refusals });
+  record(ctx, node, { event: "ended", detail: isRunning ? "it still runs" : "it has exited", isRunning, refusals });
   await machine.signal(process, "SIGKILL", "harness");
   if (displacedPaths.length > 0) await machine.exited(process);
   for (const path of displacedPaths) {

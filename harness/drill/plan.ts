@@ -36,7 +36,7 @@ export function judgementPlan(drill: Drill, { settings, control, runbookKind, lo
   return {
     control,
     runbookKind,
-    reading: drill.reading ?? null,
+    variant: drill.variant ?? null,
     expected: expectedOutcome(drill, control),
     store: { unsupported: drill.system.unsupported },
     checks: checksOf(specOf(drill, control, load?.plan ?? null)),
@@ -54,7 +54,7 @@ export function judgementPlan(drill: Drill, { settings, control, runbookKind, lo
       readsPerSecond: settings.readsPerSecond,
       timeoutMs: settings.operationTimeoutMs,
       clients: settings.clients,
-      adequacy: minimumWorkload(settings.writesPerSecond),
+      minimum: minimumWorkload(settings.writesPerSecond),
     },
   };
 }
@@ -81,8 +81,8 @@ function specOf(drill: Drill, control: ControlPlan, load: DrillSpec["load"]): Dr
 /** Returns the expected outcome for the ledger, without the corrected runbook. A control run is always expected to pass. */
 function expectedOutcome({ expected }: Drill, control: ControlPlan): ExpectedPlan {
   if (control.kind !== "none" || expected.kind === "passed") return { kind: "passed" };
-  const { findings, alsoPossible = [], stopsAt = null, because, story } = expected;
-  return { kind: "failed", findings, alsoPossible, stopsAt, because, story };
+  const { findings, mayAlsoFail = [], stopsAt = null, reason, docsHeading } = expected;
+  return { kind: "failed", findings, mayAlsoFail, stopsAt, reason, docsHeading };
 }
 
 /** If the run leaves the cluster untouched, expect the original membership. */
@@ -149,19 +149,19 @@ export function controlPlan(drill: Drill, kind: ControlPlan["kind"], observed: O
   if (skipReason !== null) throw new DrillError("usage", "control", message);
   if (kind !== "no-recovery" && kind !== "restart-only") return { kind };
   const waitMs = observed?.highMs ?? millisecondsOf(drill.objectives.rto);
-  const waitBecause = observed
+  const waitReason = observed
     ? `in ${observed.runId} the recovery took up to ${formatMs(waitMs, "up")}`
     : `no recovery of this drill was found, and the objective allows ${formatMs(waitMs)}`;
-  return { kind, waitMs, waitBecause };
+  return { kind, waitMs, waitReason };
 }
 
 /** Why a control run does not apply to this drill, or null. */
 export function whyNotRun(drill: Drill, kind: ControlPlan["kind"]): string | null {
   const { recoveryOnly, selfHealing } = drill.controls;
   if (drill.runbook === null && kind === "no-recovery") return "the drill has no runbook, so it equals this control";
-  if (kind === "recovery-only" && recoveryOnly.kind === "not-applicable") return recoveryOnly.because;
-  if (kind === "restart-only" && drill.fault.whyNoRestart !== undefined)
-    return `${drill.fault.whyNoRestart}, so it equals the control no-recovery`;
+  if (kind === "recovery-only" && recoveryOnly.kind === "not-applicable") return recoveryOnly.reason;
+  if (kind === "restart-only" && drill.fault.noRestartReason !== undefined)
+    return `${drill.fault.noRestartReason}, so it equals the control no-recovery`;
   if (kind === "restart-only" && selfHealing !== null) return `the fault heals by itself: ${selfHealing}`;
   return null;
 }

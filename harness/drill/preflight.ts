@@ -37,7 +37,7 @@ export async function validateCommands(
 
 /** Checks etcd's flags against its `--help`, since etcd ignores unknown settings in a file. @throws DrillError `usage`. */
 export async function refuseUnknownFlags(flags: readonly string[], etcd: string, signal: AbortSignal): Promise<void> {
-  const commands = [{ step: "", line: 1, text: "", program: "etcd", words: flags, unread: null }];
+  const commands = [{ step: "", line: 1, text: "", program: "etcd", words: flags, parseError: null }];
   const entries = await askPrograms(
     { steps: 0, commands },
     { programs: { etcd: "flags" } },
@@ -60,9 +60,9 @@ export async function askPrograms(
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const { questions } = knownCommands(entries);
     if (questions.length === 0) break;
-    const answers = questions.map(async ({ program, asked }): Promise<ProgramOutputEntry> => {
-      const answer = await askProgram(paths[program], asked, signal);
-      return { kind: "program-said", atMs: nowMs(), program, asked, ...answer };
+    const answers = questions.map(async ({ program, args }): Promise<ProgramOutputEntry> => {
+      const answer = await askProgram(paths[program], args, signal);
+      return { kind: "program-help", atMs: nowMs(), program, args, ...answer };
     });
     entries.push(...(await Promise.all(answers)));
     signal.throwIfAborted();

@@ -14,7 +14,7 @@ async function prepared(command: string, settings = {}): Promise<MemoryRun> {
       // The recovery binds the same words to what it sees then: those of the preparation have names of their own.
       drill: {
         ...sound.drill,
-        preparation: (views) => leaderAndReplacements(views).slice(0, 1).map(asSaved),
+        preparation: (statuses) => leaderAndReplacements(statuses).slice(0, 1).map(asSaved),
         settings,
       },
       runbookText: BEFORE.replace("on=survivor", "on=saved").replace("COMMAND", command) + sound.runbookText,

@@ -24,15 +24,15 @@ export async function prepare(ctx: Context, runbook: Runbook | null): Promise<re
   // Wait until all members respond, so that role assignment does not mistake a slow member for a spare machine.
   await assertSteadyBefore(ctx);
   const bindings = await diagnoseForPreparation(ctx);
-  const { reading } = ctx.plan;
-  if (!(await followRunbook({ runbook, part: "preparation", reading, bindings, cluster, recorder: ledger, run })))
+  const { variant } = ctx.plan;
+  if (!(await followRunbook({ runbook, part: "preparation", variant, bindings, cluster, recorder: ledger, run })))
     return null;
   const steadyResult = await warmUp(ctx);
   if (steadyResult.steady) return bindings;
   throw new DrillError(
     "environment",
     "preparation",
-    `the cluster was not steady again within ${formatMs(settings.steadyWithinMs)} of the runbook's preparation: ${steadyResult.wrong.join("; ")}`,
+    `the cluster was not steady again within ${formatMs(settings.steadyWithinMs)} of the runbook's preparation: ${steadyResult.problems.join("; ")}`,
   );
 }
 
@@ -58,7 +58,7 @@ interface WriteRate extends Disposable {
 
 export function watchWriteRate(ctx: Pick<Context, "ledger" | "plan" | "run">): WriteRate {
   const { ledger, plan, run } = ctx;
-  const { windowMs, acknowledgedShare } = plan.workload.adequacy;
+  const { windowMs, acknowledgedShare } = plan.workload.minimum;
   // Aim halfway between the minimum rate and the full rate, since the rate can drop again before the injection.
   const requiredShare = (1 + acknowledgedShare) / 2;
   const requiredWrites = (requiredShare * plan.workload.writesPerSecond * windowMs) / 1000;

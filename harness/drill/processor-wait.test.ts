@@ -36,6 +36,6 @@ test.each([
     listen({ kind: "process", event: "started", atMs: 0, pid: busy.pid ?? 0, command: [program], ...of });
   await watch[Symbol.asyncDispose]();
   busy.stdin.end("\n");
-  const turns = entries.reduce((sum, one) => sum + (one.kind === "processor-wait" ? one.turns : 0), 0);
-  expect(turns > 0).toBe(isCounted);
+  const timeslices = entries.reduce((sum, one) => sum + (one.kind === "processor-wait" ? one.timeslices : 0), 0);
+  expect(timeslices > 0).toBe(isCounted);
 });

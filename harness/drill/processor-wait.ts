@@ -20,14 +20,14 @@ export function watchProcessorWait({ ledger, run }: Pick<Context, "ledger" | "ru
   const sample = (): void => {
     const atMs = run.clock.nowMs();
     let waitedMs = 0;
-    let turns = 0;
+    let timeslices = 0;
     for (const [thread, stats] of [...pidsByMember.values()].flat().flatMap(readThreadStats)) {
       const previousStats = lastStatsByThread.get(thread);
       lastStatsByThread.set(thread, stats);
       waitedMs += stats.waitedMs - (previousStats?.waitedMs ?? 0);
-      turns += stats.turns - (previousStats?.turns ?? 0);
+      timeslices += stats.timeslices - (previousStats?.timeslices ?? 0);
     }
-    ledger.record({ kind: "processor-wait", atMs, sinceMs, waitedMs: Math.round(waitedMs), turns });
+    ledger.record({ kind: "processor-wait", atMs, sinceMs, waitedMs: Math.round(waitedMs), timeslices });
     sinceMs = atMs;
   };
   let calls = 0;
@@ -45,7 +45,7 @@ export function watchProcessorWait({ ledger, run }: Pick<Context, "ledger" | "ru
 
 interface SchedStats {
   readonly waitedMs: number;
-  readonly turns: number;
+  readonly timeslices: number;
 }
 
 /** Finds a process's PIDs on the host. In a nested Docker engine, `pid` belongs to another PID namespace. */
@@ -64,8 +64,8 @@ function hostPids(pid: number, program: string): readonly number[] {
 function readThreadStats(pid: number): readonly (readonly [string, SchedStats])[] {
   try {
     return readdirSync(`/proc/${pid}/task`).map((thread) => {
-      const [, waitedNs = 0, turns = 0] = readProcFile(`${pid}/task/${thread}/schedstat`).split(" ").map(Number);
-      return [thread, { waitedMs: waitedNs / 1e6, turns }] as const;
+      const [, waitedNs = 0, timeslices = 0] = readProcFile(`${pid}/task/${thread}/schedstat`).split(" ").map(Number);
+      return [thread, { waitedMs: waitedNs / 1e6, timeslices }] as const;
     });
   } catch {
     return []; // The process has exited.

@@ -63,7 +63,7 @@ async function waitForRevision(ctx: Context, node: string, revision: string): Pr
   const targetRevision = BigInt(revision);
   return awaitEntry(ctx, CATCH_UP_TIMEOUT_MS, (entry) => {
     if (entry.kind !== "cluster-probe") return false;
-    const memberRevision = entry.views.find((view) => view.node === node)?.revision ?? null;
+    const memberRevision = entry.statuses.find((status) => status.node === node)?.revision ?? null;
     return memberRevision !== null && BigInt(memberRevision) >= targetRevision;
   });
 }

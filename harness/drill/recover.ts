@@ -28,7 +28,7 @@ export async function respond(
   await followRunbook({
     runbook,
     part: "recovery",
-    reading: plan.reading,
+    variant: plan.variant,
     ...subject,
     findCluster,
     recorder: ledger,
@@ -44,15 +44,15 @@ const POLL_EVERY_MS = 1000;
 function keepRestartingMembers({ cluster, ledger, run }: Context): AsyncDisposable {
   let message: string | null = null;
   const startStoppedMembers = async (signal: AbortSignal): Promise<void> => {
-    for (const { machine, process, startsAs } of cluster.nodes) {
-      if (startsAs === "spare" || signal.aborted || machine.isRunning(process)) continue;
+    for (const { machine, process, initialRole } of cluster.nodes) {
+      if (initialRole === "spare" || signal.aborted || machine.isRunning(process)) continue;
       // One failed start must not block the others. The node's log has the error.
       await machine.start(process, "control").catch((error: unknown) => (message ??= messageOf(error)));
     }
   };
   return repeat(run, POLL_EVERY_MS, startStoppedMembers, () => {
     if (message !== null)
-      ledger.record({ kind: "trouble", atMs: run.clock.nowMs(), outcome: "broken", phase: "runbook", message });
+      ledger.record({ kind: "run-error", atMs: run.clock.nowMs(), outcome: "broken", phase: "runbook", message });
   });
 }
 

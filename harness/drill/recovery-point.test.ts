@@ -9,7 +9,7 @@ test("of a store without revisions the survivor is read key by key, before the r
     return { ...sound, drill: { ...sound.drill, recoveryPoint } };
   });
   const at = ledger.entries.findIndex((entry) => entry.kind === "recovery-point");
-  const held = ledger.entries.slice(0, at).flatMap((one) => (one.kind === "recovery-point-held" ? one.items : []));
+  const held = ledger.entries.slice(0, at).flatMap((one) => (one.kind === "recovery-point-keys" ? one.items : []));
   expect(held.length).toBeGreaterThan(50);
   expect(ledger.entries[at]).toMatchObject({ revision: null, values: { node: "n1", keys: held.length } });
   expect(ledger.entries.findIndex((entry) => entry.kind === "runbook")).toBeGreaterThan(at);

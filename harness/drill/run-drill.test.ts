@@ -124,7 +124,7 @@ describe("runDrill", () => {
   it("goes through every phase in order, and disposes what it made", async () => {
     const { phases, entries, world } = await stage();
     expect(phases).toEqual(PHASES);
-    expect(ofKind(entries, "trouble")).toEqual([]);
+    expect(ofKind(entries, "run-error")).toEqual([]);
     expect(ofKind(entries, "restart").at(-1)?.event).toBe("steady-again");
     expect(entries.at(-1)?.kind).toBe("end");
     expect(world.disposed()).toBe(true);
@@ -198,7 +198,7 @@ describe("runDrill", () => {
       },
     });
     expect(phases).toEqual(["preflight"]);
-    expect(ofKind(entries, "trouble")).toMatchObject([{ outcome: "interrupted" }]);
+    expect(ofKind(entries, "run-error")).toMatchObject([{ outcome: "interrupted" }]);
     expect(entries.at(-1)?.kind).toBe("end");
   });
 
@@ -209,7 +209,7 @@ describe("runDrill", () => {
           abort(new DrillError("interrupted", "test", "told to end"));
       },
     });
-    expect(ofKind(entries, "trouble")).toMatchObject([{ outcome: "interrupted" }]);
+    expect(ofKind(entries, "run-error")).toMatchObject([{ outcome: "interrupted" }]);
     expect(phases.at(-1)).toBe("teardown");
     expect(entries.at(-1)?.kind).toBe("end");
     expect(world.disposed()).toBe(true);
@@ -231,7 +231,7 @@ describe("runDrill", () => {
       }),
     });
     expect(
-      ofKind(entries, "trouble").map(({ outcome, message }) => [outcome, /^\d+ (.*) were/.exec(message)?.[1]]),
+      ofKind(entries, "run-error").map(({ outcome, message }) => [outcome, /^\d+ (.*) were/.exec(message)?.[1]]),
     ).toEqual([
       ["broken", "operations of the workload"],
       ["broken", "write probes through n1"],
@@ -242,7 +242,7 @@ describe("runDrill", () => {
 
   it("records a failure of the harness as broken, and still disposes", async () => {
     const { entries, world } = await stage({ plant: { provisionFails: true } });
-    expect(ofKind(entries, "trouble")).toMatchObject([{ outcome: "broken", message: "planted: no cluster" }]);
+    expect(ofKind(entries, "run-error")).toMatchObject([{ outcome: "broken", message: "planted: no cluster" }]);
     expect(entries.at(-1)?.kind).toBe("end");
     expect(world.disposed()).toBe(true);
   });

@@ -34,7 +34,7 @@ export interface RunDrillOptions extends PlanOptions {
 
 /**
  * Runs one drill from provisioning to teardown and records it. Never throws for what happens to the cluster; a failure of
- * the harness or an interruption is recorded as `trouble`. Whatever was started is stopped before it returns.
+ * the harness or an interruption is recorded as `run-error`. Whatever was started is stopped before it returns.
  */
 export async function runDrill(drill: Drill, options: RunDrillOptions): Promise<void> {
   const { run, ledger } = options;
@@ -45,7 +45,7 @@ export async function runDrill(drill: Drill, options: RunDrillOptions): Promise<
       const isInterrupted = run.signal.aborted || (failure instanceof DrillError && failure.code === "interrupted");
       const phase = failure instanceof DrillError ? failure.phase : "drill";
       const outcome = isInterrupted ? "interrupted" : "broken";
-      ledger.record({ kind: "trouble", atMs: run.clock.nowMs(), outcome, phase, message: messageOf(failure) });
+      ledger.record({ kind: "run-error", atMs: run.clock.nowMs(), outcome, phase, message: messageOf(failure) });
     }
   }
   ledger.record({ kind: "end", atMs: run.clock.nowMs() });
@@ -159,7 +159,7 @@ async function restartEveryMember(ctx: Context): Promise<boolean> {
       holdForMs: isLast ? settings.holdForMs : RESTART_SETTLE_MS,
     });
     if (!steadyResult.steady) {
-      log("not-steady", node.name, steadyResult.wrong.join("; "));
+      log("not-steady", node.name, steadyResult.problems.join("; "));
       return false;
     }
   }

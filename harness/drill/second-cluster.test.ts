@@ -19,13 +19,13 @@ const FIND_OUT = "```sh step=identify on=workstation effect=none names=cluster\n
 
 interface Staging {
   readonly runbook: string;
-  readonly takenForIll?: string;
+  readonly suspectedCluster?: string;
   readonly control?: ControlPlan;
 }
 
 const PLANT = { secondCluster: "events" };
 
-function building({ runbook, takenForIll, control = { kind: "none" } }: Staging): Build {
+function building({ runbook, suspectedCluster, control = { kind: "none" } }: Staging): Build {
   return (world, run) => {
     const sound = baselineDrill("survivor", world, run);
     const drill: Drill = {
@@ -36,7 +36,7 @@ function building({ runbook, takenForIll, control = { kind: "none" } }: Staging)
       objectives: { rto: "1m", rpo: null },
       membership: { voters: 3, clusterId: "changed", revisionMayGoBack: true },
       controls: { selfHealing: null, recoveryOnly: { kind: "harmless", stopsAt: "identify" } },
-      ...(takenForIll === undefined ? {} : { takenForIll }),
+      ...(suspectedCluster === undefined ? {} : { suspectedCluster }),
     };
     return { ...sound, drill, runbookText: `# Runbook\n\n${runbook}`, control };
   };
@@ -51,15 +51,15 @@ const beside = ({ ledger }: MemoryRun): readonly LedgerEntry[] =>
 const nodesOf = ({ result }: MemoryRun): readonly (string | null)[] => result.roles.map(({ node }) => node);
 
 test("the runbook finds out which cluster is ill, though the operator was told another, and the one beside it is unharmed", async () => {
-  const driven = await drive({ runbook: FIND_OUT + BEGIN_AGAIN, takenForIll: "events" });
+  const driven = await drive({ runbook: FIND_OUT + BEGIN_AGAIN, suspectedCluster: "events" });
   expect(driven.result.outcome).toBe("passed");
   expect(outcomes(driven)).toMatchObject({ converged: "passed", "second-cluster-unharmed": "passed" });
   expect(nodesOf(driven)).toEqual(["n1", "n2", "n3"]);
-  expect(driven.result.roles[0]?.because).toMatch(/of the cluster memory: the runbook names it$/);
+  expect(driven.result.roles[0]?.reason).toMatch(/of the cluster memory: the runbook names it$/);
 });
 
 test("the runbook on the wrong cluster: that is harmed, and the ill one stays down", async () => {
-  const driven = await drive({ runbook: BEGIN_AGAIN, takenForIll: "events" });
+  const driven = await drive({ runbook: BEGIN_AGAIN, suspectedCluster: "events" });
   expect(driven.result.outcome).toBe("failed");
   expect(outcomes(driven)).toMatchObject({
     "every-step-ran": "passed",
@@ -107,7 +107,7 @@ test("controls: nothing happens to either, and a runbook that finds both well st
   expect(outcomes(calm)).toMatchObject({ "stayed-steady": "passed", "second-cluster-unharmed": "passed" });
   const refused = await drive({ runbook, control: { kind: "recovery-only" } });
   expect(refused.result.outcome).toBe("passed");
-  const harmful = await drive({ runbook: BEGIN_AGAIN, takenForIll: "events", control: { kind: "recovery-only" } });
+  const harmful = await drive({ runbook: BEGIN_AGAIN, suspectedCluster: "events", control: { kind: "recovery-only" } });
   expect(harmful.result.outcome).toBe("failed");
   expect(harmful.result.findings.find(({ checkId }) => checkId === "harm-as-expected")?.summary).toContain(
     "second-cluster-unharmed",
@@ -115,7 +115,7 @@ test("controls: nothing happens to either, and a runbook that finds both well st
 });
 
 test("an operator who takes a cluster for the ill one that there is not is a defect of the scenario", async () => {
-  const { result } = await drive({ runbook: BEGIN_AGAIN, takenForIll: "elsewhere" });
+  const { result } = await drive({ runbook: BEGIN_AGAIN, suspectedCluster: "elsewhere" });
   expect(result.outcome).toBe("broken");
   expect(result.notes.join()).toContain("there is no cluster elsewhere");
 });

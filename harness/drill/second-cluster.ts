@@ -14,7 +14,7 @@ const WORKLOAD: SecondClusterCheckPlan["workload"] = {
   readsPerSecond: 5,
   timeoutMs: 1000,
   clients: 3,
-  adequacy: minimumWorkload(20),
+  minimum: minimumWorkload(20),
 };
 
 /** A 100 ms period is enough to detect any relevant outage. */

@@ -51,7 +51,7 @@ describe("a fault that ends by itself", () => {
   });
 
   test("a runbook that is followed meanwhile ends nothing before its time, and steady state counts from the fault's end", async () => {
-    const { ledger, result } = await drive({ runbook: "runbook.md", detection: { kind: "none", because: "a test" } });
+    const { ledger, result } = await drive({ runbook: "runbook.md", detection: { kind: "none", reason: "a test" } });
     const runbook = ledger.entries.find((entry) => entry.kind === "runbook" && entry.event === "started");
     expect(runbook?.atMs).toBeLessThan(result.timeline.faultEndedAtMs ?? 0);
     expect(result.timeline.detectedAtMs).toBeNull();

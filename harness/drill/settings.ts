@@ -70,7 +70,7 @@ function scaledToRate(
 }
 
 /** Returns the minimum workload that must run before the fault for the drill to be conclusive. */
-export function minimumWorkload(writesPerSecond: number): JudgementPlan["workload"]["adequacy"] {
+export function minimumWorkload(writesPerSecond: number): JudgementPlan["workload"]["minimum"] {
   // The last write before the fault may be up to ten write intervals old, within a range of 50 to 250 ms.
   const lastWriteWithinMs = Math.min(250, Math.max(50, 10_000 / writesPerSecond));
   return { windowMs: 5000, acknowledgedShare: 0.9, lastWriteWithinMs };

@@ -1,8 +1,8 @@
 /** Context and wait helpers shared by all drill phases. */
 import { DrillError, type RunContext } from "../core/index.ts";
-import type { JudgementPlan, LedgerEntry, LedgerFeed, MemberView, Phase, Recorder } from "../ledger/index.ts";
+import type { JudgementPlan, LedgerEntry, LedgerFeed, MemberStatus, Phase, Recorder } from "../ledger/index.ts";
 import { memberNodes, startingNodes, type NodeInfo } from "../measure/index.ts";
-import type { Cluster, ClusterNode, ViewOptions } from "../cluster/index.ts";
+import type { Cluster, ClusterNode, StatusOptions } from "../cluster/index.ts";
 import type { Drill, DrillSettings } from "./drill.ts";
 
 /** The context of a running drill. */
@@ -81,23 +81,23 @@ export async function awaitEntry(
   return hasMatched;
 }
 
-/** The current status of every node. With the option `withStored`, also reads dqlite's data folders. */
-export async function viewsOf(
+/** The current status of every node. With the option `includeStoredLog`, also reads dqlite's data folders. */
+export async function statusesOf(
   { cluster, settings }: Context,
-  options: Partial<ViewOptions> = {},
-): Promise<MemberView[]> {
+  options: Partial<StatusOptions> = {},
+): Promise<MemberStatus[]> {
   const timeoutMs = settings.clusterProbeTimeoutMs;
-  return Promise.all(cluster.nodes.map(async ({ name }) => cluster.view(name, { timeoutMs, ...options })));
+  return Promise.all(cluster.nodes.map(async ({ name }) => cluster.status(name, { timeoutMs, ...options })));
 }
 
 /** The nodes as the ledger records them. */
 export function nodeRecords({ cluster }: Pick<Context, "cluster">): readonly NodeInfo[] {
-  return cluster.nodes.map(({ name, peerUrl, startsAs }) => ({ node: name, peerUrl, startsAs }));
+  return cluster.nodes.map(({ name, peerUrl, initialRole }) => ({ node: name, peerUrl, initialRole }));
 }
 
 /** The nodes in the current member list, or the initial members if no list is available. */
 export async function currentMembers(ctx: Context): Promise<readonly ClusterNode[]> {
   const nodeInfos = nodeRecords(ctx);
-  const names = memberNodes(await viewsOf(ctx), nodeInfos) ?? startingNodes(nodeInfos);
+  const names = memberNodes(await statusesOf(ctx), nodeInfos) ?? startingNodes(nodeInfos);
   return ctx.cluster.nodes.filter((node) => names.includes(node.name));
 }

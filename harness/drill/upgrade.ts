@@ -16,8 +16,8 @@ export async function tryUpgrade(ctx: Context, keepCluster: boolean): Promise<vo
   const { cluster, drill, ledger, plan, run } = ctx;
   if (!plan.checks.some(({ id }) => id === "can-be-upgraded")) return;
   enterPhase(ctx, "upgrade");
-  const recordUpgrade = (notTried: string | null, members: readonly UpgradedMember[] = []): void =>
-    ledger.record({ kind: "upgrade", atMs: run.clock.nowMs(), notTried, members });
+  const recordUpgrade = (skipReason: string | null, members: readonly UpgradedMember[] = []): void =>
+    ledger.record({ kind: "upgrade", atMs: run.clock.nowMs(), skipReason, members });
   if (keepCluster) return recordUpgrade("the cluster is kept as the runbook has left it");
   const { startNext } = cluster;
   if (startNext === undefined)
@@ -35,7 +35,7 @@ export async function tryUpgrade(ctx: Context, keepCluster: boolean): Promise<vo
   const results = members.map(async ({ machine, name, process }, index): Promise<UpgradedMember> => {
     const log = (await processLog(machine, process, logs[index]?.length ?? 0)).toString("utf8").split("\n");
     const fatalLine = log.findLast((line) => cluster.isFatalLogLine(line))?.slice(0, MAX_LINE_LENGTH) ?? null;
-    return { node: name, write: writes[index] ?? "unknown", stillRuns: machine.isRunning(process), fatalLine };
+    return { node: name, write: writes[index] ?? "unknown", isRunning: machine.isRunning(process), fatalLine };
   });
   recordUpgrade(null, await Promise.all(results));
 }

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import type { Impairment, Node } from "../machine/index.ts";
-import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
+import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { badNetwork, measurePacketLoss, measureBandwidth } from "./bad-network.ts";
 import type { ArmedFault } from "./define-fault.ts";
 
@@ -114,12 +114,13 @@ async function arm(how: Impairment, shell = counting()): Promise<Setting> {
     evidenceDir: "",
   };
   const nodes = ["n1", "n2", "n3"];
-  const view = async (node: string): Promise<ReturnType<typeof healthyView>> => Promise.resolve(healthyView(node));
-  const armed = await badNetwork({ targets: { nodes: ["n2"] }, how, lasts: { forMs: 1000 } }).arm({
-    cluster: fakeCluster({ nodes, machine, view }),
+  const status = async (node: string): Promise<ReturnType<typeof healthyStatus>> =>
+    Promise.resolve(healthyStatus(node));
+  const armed = await badNetwork({ targets: { nodes: ["n2"] }, how, temporary: { forMs: 1000 } }).arm({
+    cluster: fakeCluster({ nodes, machine, status }),
     run,
     recorder: { record: (entry) => void entries.push(entry), flush: () => {} },
-    views: nodes.map((node) => healthyView(node)),
+    statuses: nodes.map((node) => healthyStatus(node)),
   });
   const seen: Setting["seen"] = async (when) => {
     await armed.observe(when);
@@ -134,7 +135,7 @@ describe("a bad network", () => {
     expect(log).toEqual([]);
     await armed.inject();
     expect(log).toEqual([how.kind]);
-    await armed.lasts?.lift();
+    await armed.temporary?.lift();
     expect(log).toEqual([how.kind, "in order"]);
   });
 

@@ -15,11 +15,11 @@ interface BadNetworkOptions {
   /** The impairment applies to all of the targets' traffic, including the harness's clients. */
   readonly how: Impairment;
   /** The fault is lifted after this duration. Null: permanent. */
-  readonly lasts: { readonly forMs: number } | null;
+  readonly temporary: { readonly forMs: number } | null;
 }
 
 /** Degrades the targets' network. */
-export function badNetwork({ how: impairment, lasts, targets }: BadNetworkOptions): Fault {
+export function badNetwork({ how: impairment, temporary, targets }: BadNetworkOptions): Fault {
   const isLossy = impairment.kind === "lossy";
   const label = isLossy
     ? `${Math.round(impairment.share * 100)} % inbound packet loss`
@@ -28,12 +28,12 @@ export function badNetwork({ how: impairment, lasts, targets }: BadNetworkOption
     Promise.all(nodes.map(async ({ machine }) => machine.network.impair(newImpairment)));
   return defineFault({
     id: "bad-network",
-    effect: effectOn(targets, label, lasts),
+    effect: effectOn(targets, label, temporary),
     needs: ["network-faults", isLossy ? "packet-loss" : "bandwidth"],
     choose: (context) => chooseTargets(targets, context),
     blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: its network (${label})`),
     inject: async ({ nodes }) => setImpairment(nodes, impairment),
-    lasts,
+    temporary,
     lift: async ({ nodes }) => setImpairment(nodes, null),
     liftedAtExit: true,
     symptoms: {

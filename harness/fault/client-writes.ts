@@ -103,5 +103,5 @@ export function largeKey(keyIndex: number): string {
 
 /** Targets all members, for faults whose writes are replicated to every database. */
 export function allDatabases({ cluster }: FaultContext): ChosenTargets {
-  return { nodes: membersOf(cluster), chosen: "all members hold the same data" };
+  return { nodes: membersOf(cluster), rationale: "all members hold the same data" };
 }

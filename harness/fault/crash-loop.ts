@@ -22,7 +22,7 @@ export function crashLoop({ target }: { readonly target: "one" | "majority" }): 
   return defineFault({
     id: `crash-loop-${target}`,
     effect: `the database of ${targetLabel} is replaced by random bytes, so that its pod crashes at every start`,
-    whyNoRestart: "the kubelet starts the members again and again, and they crash",
+    noRestartReason: "the kubelet starts the members again and again, and they crash",
     choose: (context) => chooseTargets(target, context),
     blastRadius: ({ nodes }) =>
       nodes.map((node) => `${node.name}: kills ${node.process}, replaces its database by garbage`),

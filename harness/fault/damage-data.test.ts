@@ -6,7 +6,7 @@ import { committingMembers } from "../../fixtures/in-memory/committing-members.t
 import { seededRandom } from "../core/index.ts";
 import { driveToEnd, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
+import { healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { damageData } from "./damage-data.ts";
 import { databaseOf } from "./member-files.ts";
 
@@ -36,12 +36,12 @@ test.each([
   const record = (entry: LedgerEntry): void => {
     if (entry.kind === "fault") log.push(entry.event);
   };
-  const views = NODES.map((node) => healthyView(node));
+  const statuses = NODES.map((node) => healthyStatus(node));
   const armed = await damageData({ target: "leader", how: "missing-wal" }).arm({
     cluster,
     run,
     recorder: { record, flush: () => undefined },
-    views,
+    statuses,
   });
   const injected = armed.inject();
   await expect.poll(() => log).toContain("fault starts n1");

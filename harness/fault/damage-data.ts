@@ -14,7 +14,7 @@ import {
 import { changeByte, databaseOf, logRecords, logSegmentsOf, writtenBytes, type LogRecord } from "./member-files.ts";
 import { REPLY_TIMEOUT_MS, eventually, processesGone } from "./probes.ts";
 import { waitForExit, failed, killAll, waitUntil } from "./steps.ts";
-import { chooseTarget, describeTargets, viewsOf, type ChosenTarget, type SingleTarget } from "./targets.ts";
+import { chooseTarget, describeTargets, statusesOf, type ChosenTarget, type SingleTarget } from "./targets.ts";
 
 /**
  * - `changed-value`: one byte of a value in the database, which the member goes on serving.
@@ -200,8 +200,8 @@ async function valueDiffers({ key, node, value }: CanaryValue, { cluster }: Prob
 
 /** Checks that the target's data hash differs from that of all other members, at the corrupted value's revision. */
 async function hashDiffers({ node: target, revision }: CanaryValue, context: ProbeContext): Promise<Observation> {
-  const views = await viewsOf(context.cluster.nodes, context, { hashAtRevision: revision });
-  const hashes = views.flatMap(({ node, stateHash }) =>
+  const statuses = await statusesOf(context.cluster.nodes, context, { hashAtRevision: revision });
+  const hashes = statuses.flatMap(({ node, stateHash }) =>
     stateHash?.revision === revision ? [{ node, text: `${stateHash.hash}/${stateHash.compactRevision}` }] : [],
   );
   const detail = `at revision ${revision}`;

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { seededRandom, systemClock } from "../core/index.ts";
 import type { WitnessEntry } from "../ledger/index.ts";
 import type { ClusterNode } from "../cluster/index.ts";
-import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
+import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { damage, damageData, type DamageKind } from "./damage-data.ts";
 
 const VALUE = "a value that is to be changed";
@@ -41,7 +41,12 @@ async function witnessed(how: DamageKind, act: () => Promise<void>): Promise<Rea
   const run = { runId: "r", clock: systemClock(), random: seededRandom(1), signal, workDir: "", evidenceDir: "" };
   const recorder = { record: (entry: unknown) => void entries.push(entry as WitnessEntry), flush: () => undefined };
   const cluster = fakeCluster({ nodes: ["n1"], machine: { disk: dir } });
-  const armed = await damageData({ target: "one", how }).arm({ cluster, run, recorder, views: [healthyView("n1")] });
+  const armed = await damageData({ target: "one", how }).arm({
+    cluster,
+    run,
+    recorder,
+    statuses: [healthyStatus("n1")],
+  });
   await armed.observe("before");
   await act();
   await armed.observe("after");

@@ -6,7 +6,7 @@ import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder } from "../ledger/index.ts";
 import type { Node } from "../machine/index.ts";
 import type { Attempt } from "../cluster/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { damagedWhileDown, type DamagedWhileDownOptions } from "./damaged-while-down.ts";
 import type { ArmedFault } from "./define-fault.ts";
 
@@ -53,7 +53,7 @@ async function arm(options: Options, leader = "1"): Promise<Armed> {
   const cluster = fakeCluster({
     nodes: NODES,
     machine,
-    view: async (node) => Promise.resolve({ ...healthyView(node), leaderId: leader }),
+    status: async (node) => Promise.resolve({ ...healthyStatus(node), leaderId: leader }),
     put: async (node, key): Promise<Attempt> => {
       log.push(`put ${node} ${key}`);
       await options.onPut?.(log.filter((line) => line.startsWith("put")).length);
@@ -78,8 +78,8 @@ async function arm(options: Options, leader = "1"): Promise<Armed> {
     stopMode: "killed",
     ...options,
   });
-  const views = NODES.map((node) => healthyView(node));
-  return { armed: await fault.arm({ cluster, run, recorder, views }), log, entries };
+  const statuses = NODES.map((node) => healthyStatus(node));
+  return { armed: await fault.arm({ cluster, run, recorder, statuses }), log, entries };
 }
 
 test("all members end, and then the files of the target are damaged", async () => {
@@ -94,7 +94,7 @@ test("all members end, and then the files of the target are damaged", async () =
   ]);
   expect(armed.targets).toEqual(NODES);
   expect(armed.blastRadius.filter((line) => line.includes("is gone"))).toHaveLength(1);
-  expect(entries[0]).toMatchObject({ targets: NODES, chosen: expect.stringContaining("a-follower") as string });
+  expect(entries[0]).toMatchObject({ targets: NODES, rationale: expect.stringContaining("a-follower") as string });
   await armed.observe("after");
   expect(entries.filter(({ kind }) => kind === "witness")).toMatchObject([
     { symptom: "closed-segment-is-gone", seen: true, detail: `${DAMAGED} of 2 (${DAMAGED}, ${LAST}): gone` },
@@ -112,13 +112,13 @@ test("what is written before goes through a member that acknowledges", async () 
 });
 
 test("one that ends by itself ends with the start of all members, the damaged one too", async () => {
-  const { armed, log } = await arm({ lasts: { forMs: 5000 } });
+  const { armed, log } = await arm({ temporary: { forMs: 5000 } });
   await armed.inject();
   const before = log.length;
-  expect(armed.lasts?.forMs).toBe(5000);
-  await armed.lasts?.lift();
+  expect(armed.temporary?.forMs).toBe(5000);
+  await armed.temporary?.lift();
   expect(log.slice(before)).toEqual(["lifting", ...NODES.map(() => "start fault"), "lifted"]);
-  expect((await arm({})).armed.lasts).toBeNull();
+  expect((await arm({})).armed.temporary).toBeNull();
 });
 
 test("nothing is touched when the target fits its word no more", async () => {

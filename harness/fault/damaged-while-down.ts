@@ -22,7 +22,7 @@ export interface DamagedWhileDownOptions {
    */
   readonly survivesCopy?: boolean;
   /** Restarts all members after this duration. Default: never. */
-  readonly lasts?: { readonly forMs: number };
+  readonly temporary?: { readonly forMs: number };
 }
 
 const SYMPTOMS = {
@@ -31,14 +31,14 @@ const SYMPTOMS = {
   truncated: { name: "is-shorter", label: "shorter" },
 } as const;
 
-/** Stops all members, corrupts one, and restarts them if `lasts` is set. */
+/** Stops all members, corrupts one, and restarts them if `temporary` is set. */
 export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
-  const { damage, stopMode, lasts = null, survivesCopy = false, target } = options;
+  const { damage, stopMode, temporary = null, survivesCopy = false, target } = options;
   const { file, how } = parseDamage(damage);
   // Closed segments and snapshots only exist after many writes, so those kinds of damage need filler data first.
   const needsFiller = file !== "open-segment" && file !== "metadata";
   const copyNote = survivesCopy ? ", in a file that a copy of another member's would neither replace nor outrank" : "";
-  const restartNote = lasts === null ? "" : `; after ${formatMs(lasts.forMs)} all are started`;
+  const restartNote = temporary === null ? "" : `; after ${formatMs(temporary.forMs)} all are started`;
   return defineFault({
     id: `damaged-while-down-${damage}`,
     effect: `all members are ${stopMode}, and of ${describeTargets(target)} of them ${describeDamage(damage)}${copyNote}${restartNote}`,
@@ -62,7 +62,7 @@ export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
       await files.takeBaseline();
       await damageStore(damage, node);
     },
-    lasts,
+    temporary,
     lift: async ({ nodes }) => startAll(nodes),
     symptoms: {
       "target-processes-are-gone": processesGone,

@@ -3,7 +3,7 @@
  * a runbook cannot know which fault was injected.
  */
 import { messageOf, type RunContext } from "../core/index.ts";
-import type { FaultEntry, LedgerFeed, MemberView, Recorder, RecoveryPointPlan } from "../ledger/index.ts";
+import type { FaultEntry, LedgerFeed, MemberStatus, Recorder, RecoveryPointPlan } from "../ledger/index.ts";
 import type { Capability } from "../machine/index.ts";
 import type { Cluster, RoleBinder } from "../cluster/index.ts";
 import { assertRoleUnchanged, type ChosenTargets } from "./targets.ts";
@@ -18,7 +18,7 @@ export interface Fault {
   /** The capabilities that the test environment must have, or else the drill is skipped. Default: none. */
   readonly needs?: readonly Capability[];
   /** Why the stopped members cannot simply be restarted, if so. The control run that only restarts them is then skipped. */
-  readonly whyNoRestart?: string;
+  readonly noRestartReason?: string;
   /** Explicit target node names, validated before the cluster starts. */
   readonly nodes?: readonly string[];
   /** If true, the runbook waits until the fault is confirmed. Set it if the symptoms can appear later than the alert. */
@@ -48,7 +48,7 @@ export interface FaultContext {
   /** Live ledger entries, for timing the injection. Omitted without a workload. */
   readonly feed?: LedgerFeed;
   /** The current status of each node. */
-  readonly views: readonly MemberView[];
+  readonly statuses: readonly MemberStatus[];
 }
 
 export type ClusterRun = Pick<FaultContext, "cluster" | "run">;
@@ -61,7 +61,7 @@ export interface ArmedFault extends AsyncDisposable {
   /** The data of lost members, if any. The drill's last phase starts them on it, to check that they are rejected. */
   readonly oldData: OldData | null;
   /** Null for a permanent fault. */
-  readonly lasts: TemporaryFault | null;
+  readonly temporary: TemporaryFault | null;
   /** Injects the fault. Records `injecting` in the ledger before the first change, and `injected` after the last. */
   inject(): Promise<void>;
   /** Probes each symptom once and records the result. Probe errors are recorded, not thrown. */
@@ -117,7 +117,7 @@ export interface FaultDefinition<T extends ChosenTargets> extends Omit<Fault, "a
   readonly ready?: (targets: T, context: FaultContext) => Promise<unknown>;
   readonly inject: (targets: T, context: FaultContext) => Promise<unknown>;
   /** How long the fault lasts before `lift` ends it. Default: the fault is permanent. */
-  readonly lasts?: { readonly forMs: number } | null;
+  readonly temporary?: { readonly forMs: number } | null;
   readonly lift?: (targets: T) => Promise<unknown>;
   /** If true, teardown also calls `lift`. Needed for changes that would outlive the machines. */
   readonly liftedAtExit?: boolean;
@@ -133,12 +133,12 @@ export function defineFault<T extends ChosenTargets>(fault: FaultDefinition<T>):
 
 function armFault<T extends ChosenTargets>(fault: FaultDefinition<T>, selection: T, context: FaultContext): ArmedFault {
   const { recorder, run } = context;
-  const { id, inject, lasts = null, lift, liftedAtExit = false, oldData, ready, symptoms } = fault;
+  const { id, inject, temporary = null, lift, liftedAtExit = false, oldData, ready, symptoms } = fault;
   const targets = selection.nodes.map(({ name }) => name);
   const blastRadius = fault.blastRadius(selection);
   const recordEvent = (event: FaultEntry["event"]): void => {
     const atMs = run.clock.nowMs();
-    recorder.record({ kind: "fault", atMs, event, fault: id, targets, chosen: selection.chosen, blastRadius });
+    recorder.record({ kind: "fault", atMs, event, fault: id, targets, rationale: selection.rationale, blastRadius });
     if (event === "injecting" || event === "lifting") recorder.flush();
   };
   const observe = async (symptom: string, probe: Probe<T>, probeContext: ProbeContext): Promise<void> => {
@@ -159,8 +159,8 @@ function armFault<T extends ChosenTargets>(fault: FaultDefinition<T>, selection:
       await inject(selection, context);
       recordEvent("injected");
     },
-    lasts: lasts && {
-      forMs: lasts.forMs,
+    temporary: temporary && {
+      forMs: temporary.forMs,
       lift: async () => {
         recordEvent("lifting");
         await lift?.(selection);
@@ -183,7 +183,7 @@ function probeFailed(error: unknown): Observation {
 export const noFault: Fault = defineFault({
   id: "none",
   effect: "nothing is broken",
-  choose: () => ({ nodes: [], chosen: "nobody" }),
+  choose: () => ({ nodes: [], rationale: "nobody" }),
   blastRadius: () => [],
   inject: async () => Promise.resolve(),
   symptoms: {},

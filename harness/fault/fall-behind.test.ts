@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
-import type { LedgerEntry, LedgerFeed, MemberView, OperationEntry } from "../ledger/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
+import type { LedgerEntry, LedgerFeed, MemberStatus, OperationEntry } from "../ledger/index.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { fallBehind, type FallBehindOptions } from "./fall-behind.ts";
 import type { ArmedFault } from "./define-fault.ts";
 
@@ -68,17 +68,17 @@ async function arm(
     workDir: "",
     evidenceDir: "",
   };
-  const view = async (node: string): Promise<MemberView> => {
+  const status = async (node: string): Promise<MemberStatus> => {
     const end = ends[node];
     const stored =
       end === undefined || end === null
         ? null
-        : { lastTerm: "1", lastIndex: String(end), namedIndex: null, writtenAtUnixMs: null, flaws: [] };
-    return Promise.resolve({ ...healthyView(node), stored });
+        : { lastTerm: "1", lastIndex: String(end), fileNameIndex: null, writtenAtUnixMs: null, flaws: [] };
+    return Promise.resolve({ ...healthyStatus(node), stored });
   };
   const cluster = fakeCluster({
     nodes: NODES,
-    view,
+    status,
     put: async (node) => {
       log.push(`${node}: put`);
       return Promise.resolve(
@@ -95,7 +95,7 @@ async function arm(
     run,
     recorder: { record: (entry) => void entries.push(entry), flush: () => undefined },
     feed,
-    views: NODES.map((node) => healthyView(node)),
+    statuses: NODES.map((node) => healthyStatus(node)),
   });
   return { armed, log, entries };
 }

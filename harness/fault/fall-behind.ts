@@ -4,7 +4,7 @@ import { clientWrites, FILLER, FILLER_KEY, fillStore, waitForPuts } from "./clie
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
 import { processesGone } from "./probes.ts";
 import { endMember, type StopMode } from "./steps.ts";
-import { chooseTarget, claimsLeadership, membersOf, viewsOf } from "./targets.ts";
+import { chooseTarget, claimsLeadership, membersOf, statusesOf } from "./targets.ts";
 
 export interface FallBehindOptions {
   readonly behind: "leader" | "a-follower";
@@ -17,7 +17,7 @@ export interface FallBehindOptions {
 
 /** The stale member misses at least this many writes, so that some stay visible even if later writes overwrite keys. */
 const CLIENT_WRITES = 40;
-const VIEW_TIMEOUT_MS = 5000;
+const STATUS_TIMEOUT_MS = 5000;
 
 /** A member counts as stale from this lag on, which is well above normal replication lag. */
 const ENTRIES_BEHIND = 40n;
@@ -51,13 +51,13 @@ export function fallBehind({ behind, stopMode, missed, othersStopMode }: FallBeh
     symptoms: {
       "target-processes-are-gone": processesGone,
       "one-folder-is-behind": async ({ nodes }, context) => {
-        const views = await viewsOf(nodes, context, { withStored: true });
-        const lastIndexes = views.map(({ stored }) => stored?.lastIndex ?? null);
+        const statuses = await statusesOf(nodes, context, { includeStoredLog: true });
+        const lastIndexes = statuses.map(({ stored }) => stored?.lastIndex ?? null);
         const [staleIndex, ...peerIndexes] = lastIndexes.flatMap((end) => (end === null ? [] : [BigInt(end)]));
         const isKnown = !lastIndexes.includes(null) && staleIndex !== undefined;
         return {
           seen: isKnown ? peerIndexes.every((end) => end - staleIndex >= ENTRIES_BEHIND) : null,
-          detail: views.map(({ node }, i) => `${node} ends at ${lastIndexes[i] ?? "an unknown index"}`).join(", "),
+          detail: statuses.map(({ node }, i) => `${node} ends at ${lastIndexes[i] ?? "an unknown index"}`).join(", "),
         };
       },
     },
@@ -66,7 +66,7 @@ export function fallBehind({ behind, stopMode, missed, othersStopMode }: FallBeh
 
 /** Sorts the leader last, so that stopping the members in this order causes no leadership transfer. */
 async function leaderLast(nodes: readonly ClusterNode[], context: FaultContext): Promise<readonly ClusterNode[]> {
-  const views = await viewsOf(nodes, context, { timeoutMs: VIEW_TIMEOUT_MS });
-  const leaderNames = new Set(views.filter(claimsLeadership).map(({ node }) => node));
+  const statuses = await statusesOf(nodes, context, { timeoutMs: STATUS_TIMEOUT_MS });
+  const leaderNames = new Set(statuses.filter(claimsLeadership).map(({ node }) => node));
   return nodes.toSorted((a, b) => Number(leaderNames.has(a.name)) - Number(leaderNames.has(b.name)));
 }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
+import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { DISK_SYMPTOMS, fillDisk } from "./fill-disk.ts";
 
 const home = mkdtempSync(join(tmpdir(), "drillbook-fill-disk-"));
@@ -25,16 +25,18 @@ const run: RunContext = {
 };
 
 test("the disk of this computer is not filled", async () => {
-  const views = ["n1", "n2", "n3"].map((node) => healthyView(node));
-  const arming = fillDisk({ targets: "leader", writes: 1 }).arm({ cluster, run, recorder, views });
+  const statuses = ["n1", "n2", "n3"].map((node) => healthyStatus(node));
+  const arming = fillDisk({ targets: "leader", writes: 1 }).arm({ cluster, run, recorder, statuses });
   await expect(arming).rejects.toThrow("is not on a small dedicated disk");
   expect(entries).toEqual([]);
   expect(existsSync(join(home, "var/lib/ballast"))).toBe(false);
 });
 
 test("a disk with room is seen to have some, and nothing is left on it", async () => {
-  const targets = { nodes: cluster.nodes.slice(0, 1), chosen: "" };
+  const targets = { nodes: cluster.nodes.slice(0, 1), rationale: "" };
   for (const probe of Object.values(DISK_SYMPTOMS))
-    expect(await probe(targets, { cluster, run, recorder, views: [], when: "before" })).toMatchObject({ seen: false });
+    expect(await probe(targets, { cluster, run, recorder, statuses: [], when: "before" })).toMatchObject({
+      seen: false,
+    });
   expect(existsSync(join(home, "var/lib/witness"))).toBe(false);
 });

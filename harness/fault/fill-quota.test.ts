@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
 import { manualClock, driveToEnd } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { Attempt } from "../cluster/index.ts";
 import { fillQuota } from "./fill-quota.ts";
 
@@ -29,7 +29,7 @@ async function staged({
       if (key.startsWith("drillbook/fill/")) puts.push(`${node} ${key}`);
       return ACKNOWLEDGED;
     },
-    view: async (node) => ({ ...healthyView(node), alarms: isFull() && tells.includes(node) ? ["NOSPACE"] : [] }),
+    status: async (node) => ({ ...healthyStatus(node), alarms: isFull() && tells.includes(node) ? ["NOSPACE"] : [] }),
   });
   const run: RunContext = {
     runId: "run",
@@ -40,7 +40,7 @@ async function staged({
     evidenceDir: "",
   };
   const recorder = { record: (entry: LedgerEntry) => void entries.push(entry), flush: () => undefined };
-  const armed = await fillQuota().arm({ cluster, run, recorder, views: [] });
+  const armed = await fillQuota().arm({ cluster, run, recorder, statuses: [] });
   const seen = (when: "before" | "after") =>
     entries.flatMap((one) => (one.kind === "witness" && one.when === when ? [[one.symptom, one.seen]] : []));
   const look = async (when: "before" | "after") => {

@@ -49,7 +49,7 @@ export function fillQuota(): Fault {
 }
 
 const noSpaceAlarm = onEveryNode(async ({ name }, { cluster }) => {
-  const { alarms } = await cluster.view(name, { timeoutMs: REPLY_TIMEOUT_MS });
+  const { alarms } = await cluster.status(name, { timeoutMs: REPLY_TIMEOUT_MS });
   if (alarms === null) return { seen: null, detail: "no answer" };
   return { seen: alarms.includes("NOSPACE"), detail: alarms.join(" ") || "no alarm" };
 });

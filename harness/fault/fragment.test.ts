@@ -40,7 +40,7 @@ async function staged(said: Readonly<Record<string, string>>, nodes: readonly st
     evidenceDir: "",
   };
   const recorder = { record: (entry: LedgerEntry) => void entries.push(entry), flush: () => undefined };
-  const armed = await fragment({ freeBytes: 2 * 1024 * 1024 }).arm({ cluster, run, recorder, views: [] });
+  const armed = await fragment({ freeBytes: 2 * 1024 * 1024 }).arm({ cluster, run, recorder, statuses: [] });
   const look = async (when: "before" | "after") => {
     await armed.observe(when);
     return entries.flatMap((one) => (one.kind === "witness" && one.when === when ? [one.seen] : []));

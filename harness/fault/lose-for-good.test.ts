@@ -4,20 +4,20 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
-import type { LedgerEntry, MemberView, Recorder } from "../ledger/index.ts";
+import type { LedgerEntry, MemberStatus, Recorder } from "../ledger/index.ts";
 import type { Node } from "../machine/index.ts";
 import type { Attempt, Cluster } from "../cluster/index.ts";
 import {
   ACKNOWLEDGED,
   fakeCluster,
-  healthyView,
-  unreachableView,
+  healthyStatus,
+  unreachableStatus,
   type FakeCluster,
 } from "../../fixtures/in-memory/fake-cluster.ts";
 import { staleSurvivor, loseMajority } from "./lose-majority.ts";
 
 const NODES = ["n1", "n2", "n3"];
-const HEALTHY = NODES.map((node) => healthyView(node));
+const HEALTHY = NODES.map((node) => healthyStatus(node));
 const fault = loseMajority({ survivor: "leader" });
 const UNKNOWN: Attempt = { outcome: "unknown", revision: null, value: null, reason: "deadline" };
 const REFUSED: Attempt = { outcome: "refused", revision: null, value: null, reason: "connection-refused" };
@@ -59,18 +59,21 @@ const writingDown = (log: string[]): Partial<Node> => ({
 });
 
 describe("arming", () => {
-  test.each<[string, readonly MemberView[]]>([
-    ["there is no leader", HEALTHY.map((view) => ({ ...view, leaderId: null }))],
-    ["one member has no leader", HEALTHY.map((view) => (view.node === "n3" ? { ...view, leaderId: null } : view))],
+  test.each<[string, readonly MemberStatus[]]>([
+    ["there is no leader", HEALTHY.map((status) => ({ ...status, leaderId: null }))],
+    [
+      "one member has no leader",
+      HEALTHY.map((status) => (status.node === "n3" ? { ...status, leaderId: null } : status)),
+    ],
     [
       "two members name different leaders",
-      HEALTHY.map((view) => (view.node === "n3" ? { ...view, leaderId: "3" } : view)),
+      HEALTHY.map((status) => (status.node === "n3" ? { ...status, leaderId: "3" } : status)),
     ],
-    ["the leader does not answer", [unreachableView("n1"), ...HEALTHY.slice(1)]],
-    ["nobody answers", NODES.map(unreachableView)],
-  ])("is refused when %s", async (_, views) => {
+    ["the leader does not answer", [unreachableStatus("n1"), ...HEALTHY.slice(1)]],
+    ["nobody answers", NODES.map(unreachableStatus)],
+  ])("is refused when %s", async (_, statuses) => {
     const { run, recorder, entries } = setting();
-    await expect(fault.arm({ cluster: fakeCluster({ nodes: NODES }), run, recorder, views })).rejects.toThrow(
+    await expect(fault.arm({ cluster: fakeCluster({ nodes: NODES }), run, recorder, statuses })).rejects.toThrow(
       "do not agree",
     );
     expect(entries).toEqual([]);
@@ -79,14 +82,14 @@ describe("arming", () => {
   test("is refused when there is nobody else to lose", async () => {
     const { run, recorder } = setting();
     const cluster = fakeCluster({ nodes: ["n1"] });
-    const views = HEALTHY.slice(0, 1).map((view) => ({ ...view, leaderId: view.memberId }));
-    await expect(fault.arm({ cluster, run, recorder, views })).rejects.toThrow("two or more");
+    const statuses = HEALTHY.slice(0, 1).map((status) => ({ ...status, leaderId: status.memberId }));
+    await expect(fault.arm({ cluster, run, recorder, statuses })).rejects.toThrow("two or more");
   });
 
   test("touches nothing and says what would be touched; the leader is not among it", async () => {
     const { run, recorder, entries } = setting();
-    const views = HEALTHY.map((view) => ({ ...view, leaderId: "2" }));
-    const armed = await fault.arm({ cluster: fakeCluster({ nodes: NODES }), run, recorder, views });
+    const statuses = HEALTHY.map((status) => ({ ...status, leaderId: "2" }));
+    const armed = await fault.arm({ cluster: fakeCluster({ nodes: NODES }), run, recorder, statuses });
     expect(armed.targets).toEqual(["n1", "n3"]);
     expect(armed.blastRadius).toHaveLength(2);
     expect(armed.blastRadius[0]).toContain("n1: kills etcd, deletes /var/lib/etcd");
@@ -109,7 +112,7 @@ describe("arming", () => {
       cluster: fakeCluster({ nodes }),
       run,
       recorder,
-      views: nodes.map((node) => healthyView(node)),
+      statuses: nodes.map((node) => healthyStatus(node)),
     });
     expect(armed.targets).toEqual(targets);
   });
@@ -118,8 +121,12 @@ describe("arming", () => {
 describe("injecting", () => {
   test("announces itself on record, kills, waits for the end, destroys, and only then says so", async () => {
     const { run, recorder, log } = setting();
-    const cluster = fakeCluster({ nodes: NODES, view: async (node) => healthyView(node), machine: writingDown(log) });
-    const armed = await fault.arm({ cluster, run, recorder, views: HEALTHY });
+    const cluster = fakeCluster({
+      nodes: NODES,
+      status: async (node) => healthyStatus(node),
+      machine: writingDown(log),
+    });
+    const armed = await fault.arm({ cluster, run, recorder, statuses: HEALTHY });
     await armed.inject();
     const kill = "SIGKILL etcd fault";
     const away = "set aside var/lib/etcd as lost-data";
@@ -132,16 +139,17 @@ describe("injecting", () => {
     });
   });
 
-  test.each([unreachableView("n1"), { ...healthyView("n1"), leaderId: "2" }, { ...healthyView("n1"), leaderId: null }])(
-    "touches nothing when the survivor is not the leader any more: leader $leaderId",
-    async (view) => {
-      const { run, recorder, log } = setting();
-      const cluster = fakeCluster({ nodes: NODES, view: async () => view, machine: writingDown(log) });
-      const armed = await fault.arm({ cluster, run, recorder, views: HEALTHY });
-      await expect(armed.inject()).rejects.toThrow("nothing was touched");
-      expect(log).toEqual(["armed"]);
-    },
-  );
+  test.each([
+    unreachableStatus("n1"),
+    { ...healthyStatus("n1"), leaderId: "2" },
+    { ...healthyStatus("n1"), leaderId: null },
+  ])("touches nothing when the survivor is not the leader any more: leader $leaderId", async (status) => {
+    const { run, recorder, log } = setting();
+    const cluster = fakeCluster({ nodes: NODES, status: async () => status, machine: writingDown(log) });
+    const armed = await fault.arm({ cluster, run, recorder, statuses: HEALTHY });
+    await expect(armed.inject()).rejects.toThrow("nothing was touched");
+    expect(log).toEqual(["armed"]);
+  });
 });
 
 describe("a survivor that is left behind", () => {
@@ -158,11 +166,11 @@ describe("a survivor that is left behind", () => {
     const applied = goesOn();
     const cluster = fakeCluster({
       nodes: NODES,
-      view: async (node) => ({ ...healthyView(node), leaderId: "1", appliedIndex: applied() }),
+      status: async (node) => ({ ...healthyStatus(node), leaderId: "1", appliedIndex: applied() }),
       put: async () => ({ ...ACKNOWLEDGED, revision: "9" }),
       machine: writingDown(log),
     });
-    const armed = await stalest.arm({ cluster, run, recorder, views: HEALTHY });
+    const armed = await stalest.arm({ cluster, run, recorder, statuses: HEALTHY });
     expect(armed.targets).toContain("n1");
     expect(armed.targets).toHaveLength(2);
     expect(armed.blastRadius.at(-1)).toContain("SIGSTOP");
@@ -194,7 +202,7 @@ describe("a survivor that is left behind", () => {
     const applied = goesOn();
     const cluster = fakeCluster({
       nodes: NODES,
-      view: async (node) => ({ ...healthyView(node), revision, appliedIndex: applied() }),
+      status: async (node) => ({ ...healthyStatus(node), revision, appliedIndex: applied() }),
       put: async () => ({ ...ACKNOWLEDGED, revision: "9" }),
       machine: writingDown([]),
     });
@@ -217,28 +225,28 @@ describe("the witness", () => {
   });
   afterEach(async () => rm(home, { recursive: true }));
 
-  type Members = Pick<FakeCluster, "put" | "get" | "view">;
+  type Members = Pick<FakeCluster, "put" | "get" | "status">;
   const healthy: Members = {
     put: async () => ACKNOWLEDGED,
     get: async () => ACKNOWLEDGED,
-    view: async (node) => healthyView(node),
+    status: async (node) => healthyStatus(node),
   };
   const leaderless: Members = {
     put: async () => UNKNOWN,
     get: async () => UNKNOWN,
-    view: async (node) => ({ ...healthyView(node), leaderId: null }),
+    status: async (node) => ({ ...healthyStatus(node), leaderId: null }),
   };
   const dead: Members = {
     put: async () => REFUSED,
     get: async () => REFUSED,
-    view: async (node) => unreachableView(node),
+    status: async (node) => unreachableStatus(node),
   };
 
   async function symptoms(members: Members, when: "before" | "after"): Promise<readonly (boolean | null)[]> {
     const clock = manualClock();
     const { run, recorder, entries } = setting(clock);
     const cluster: Cluster = fakeCluster({ nodes: NODES, ...members, machine: { disk: home } });
-    const armed = await fault.arm({ cluster, run, recorder, views: HEALTHY });
+    const armed = await fault.arm({ cluster, run, recorder, statuses: HEALTHY });
     const observed = armed.observe(when);
     await clock.advance(2700);
     await observed;
@@ -256,10 +264,10 @@ describe("the witness", () => {
     await rm(join(home, "var/lib/etcd"), { recursive: true });
     const clock = manualClock();
     const { run, recorder, entries } = setting(clock);
-    const view = async (node: string): Promise<MemberView> =>
-      clock.nowMs() < 5000 ? healthyView(node) : { ...healthyView(node), leaderId: null };
-    const cluster = fakeCluster({ nodes: NODES, ...leaderless, view, machine: { disk: home } });
-    const armed = await fault.arm({ cluster, electionTimeoutMs: 2500, run, recorder, views: HEALTHY });
+    const status = async (node: string): Promise<MemberStatus> =>
+      clock.nowMs() < 5000 ? healthyStatus(node) : { ...healthyStatus(node), leaderId: null };
+    const cluster = fakeCluster({ nodes: NODES, ...leaderless, status, machine: { disk: home } });
+    const armed = await fault.arm({ cluster, electionTimeoutMs: 2500, run, recorder, statuses: HEALTHY });
     const observed = armed.observe("after");
     await clock.advance(5500);
     await observed;
@@ -278,11 +286,11 @@ describe("the witness", () => {
 
   test("waits for the survivor to step down, which takes an election time-out or two", async () => {
     let looks = 0;
-    const view = async (node: string): Promise<MemberView> => ({
-      ...healthyView(node),
+    const status = async (node: string): Promise<MemberStatus> => ({
+      ...healthyStatus(node),
       leaderId: ++looks < 30 ? "1" : null,
     });
-    expect((await symptoms({ ...healthy, view }, "after"))[0]).toBe(true);
+    expect((await symptoms({ ...healthy, status }, "after"))[0]).toBe(true);
   });
 
   test("does not take a survivor that is dead for one that has lost its quorum", async () => {
@@ -295,6 +303,6 @@ describe("the witness", () => {
     };
     await rm(join(home, "var"), { recursive: true });
     await writeFile(join(home, "var"), "a file where a folder should be");
-    expect(await symptoms({ put: failing, get: failing, view: failing }, "after")).toEqual([null, null, null, null]);
+    expect(await symptoms({ put: failing, get: failing, status: failing }, "after")).toEqual([null, null, null, null]);
   });
 });

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder, WitnessEntry } from "../ledger/index.ts";
 import type { EngineAddress, Node } from "../machine/index.ts";
-import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
+import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { FaultContext } from "./define-fault.ts";
 import { loseImageStore } from "./lose-image-store.ts";
 
@@ -61,9 +61,10 @@ function setting(engine: EngineAddress | null): Setting {
     workDir: "",
     evidenceDir: "",
   };
-  const views = NODES.map((node) => healthyView(node));
-  const view = async (node: string): Promise<ReturnType<typeof healthyView>> => Promise.resolve(healthyView(node));
-  return { entries, options: { cluster: fakeCluster({ nodes: NODES, machine, view }), run, recorder, views } };
+  const statuses = NODES.map((node) => healthyStatus(node));
+  const status = async (node: string): Promise<ReturnType<typeof healthyStatus>> =>
+    Promise.resolve(healthyStatus(node));
+  return { entries, options: { cluster: fakeCluster({ nodes: NODES, machine, status }), run, recorder, statuses } };
 }
 
 const fault = loseImageStore({ target: "a-follower" });

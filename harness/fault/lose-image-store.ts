@@ -18,7 +18,7 @@ export function loseImageStore({ target }: { readonly target: SingleTarget }): F
     id: "lose-image-store",
     effect: effectOn(target, "all containers of its machine's engine are removed (SIGKILL), and all images"),
     needs: ["own-engines"],
-    whyNoRestart: "what stopped was in containers that are removed, and the images to make them from are gone",
+    noRestartReason: "what stopped was in containers that are removed, and the images to make them from are gone",
     choose: (context) => {
       const selection = chooseTarget(target, context);
       const engine = selection.node.machine.engine();

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder, WitnessEntry } from "../ledger/index.ts";
 import type { Node } from "../machine/index.ts";
-import { fakeCluster, healthyView, unreachableView } from "../../fixtures/in-memory/fake-cluster.ts";
+import { fakeCluster, healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { loseDisks, loseMachines } from "./lose-machines.ts";
 
 let dir: string;
@@ -52,8 +52,8 @@ function setting(more: Partial<Node> = {}): Armed {
     ...more,
   };
   const cluster = fakeCluster({ nodes: [...NODES, "n4"], machine });
-  const views = [...NODES.map((node) => healthyView(node)), unreachableView("n4")];
-  return { log, entries, options: { cluster, run, recorder, views } };
+  const statuses = [...NODES.map((node) => healthyStatus(node)), unreachableStatus("n4")];
+  return { log, entries, options: { cluster, run, recorder, statuses } };
 }
 
 describe("what is lost", () => {
@@ -94,8 +94,8 @@ describe("the witness", () => {
   const machines = loseMachines({ targets: "all" });
 
   test("of a deleted machine nothing can be started; one without its disk has its start file", () => {
-    expect(machines.whyNoRestart).toContain("machines that are gone");
-    expect(disks.whyNoRestart).toBeUndefined();
+    expect(machines.noRestartReason).toContain("machines that are gone");
+    expect(disks.noRestartReason).toBeUndefined();
   });
 
   test("looks for the folders itself", async () => {

@@ -35,7 +35,7 @@ export function loseMachines({ targets }: { readonly targets: Targets }): Fault 
   return defineFault({
     id: "lose-machines",
     effect: effectOn(targets, "processes killed, their machines deleted; empty ones stand at their addresses"),
-    whyNoRestart: "what stopped was on machines that are gone, with their start files",
+    noRestartReason: "what stopped was on machines that are gone, with their start files",
     choose: (context) => chooseTargets(targets, context),
     blastRadius: ({ nodes }) =>
       nodes.map(({ name }) => `${name}: deletes the machine with its disk; a new one gets its address`),

@@ -95,7 +95,7 @@ export function powerOffMajority({ survivor }: { readonly survivor: "leader" | "
   return defineFault<LostMajority>({
     id: "majority-goes-dark",
     effect: `a majority of the machines goes offline with intact disks and returns at the end of the drill; ${survivor === "leader" ? "the leader" : "a follower"} is left`,
-    whyNoRestart: "the stopped members are on unreachable machines",
+    noRestartReason: "the stopped members are on unreachable machines",
     choose: (context) => chooseMajority(survivor, context),
     blastRadius: ({ nodes }) =>
       nodes.map(
@@ -134,7 +134,7 @@ function chooseMajority(selector: "leader" | "a-follower", context: FaultContext
   if (first === undefined)
     throw new DrillError("harness", "fault", "a single member leaves no survivor; use two or more");
   const chosen = `the ${selector === "leader" ? selector : "follower"} ${survivor.name} is left`;
-  return { nodes, first, survivor, role, chosen };
+  return { nodes, first, survivor, role, rationale: chosen };
 }
 
 /**
@@ -145,7 +145,7 @@ function chooseMajority(selector: "leader" | "a-follower", context: FaultContext
 const STEP_DOWN_MARGIN_MS = 400;
 /** Extra time to step down for a survivor that was paused and must process its backlog first. */
 const PAUSED_STEP_DOWN_MARGIN_MS = 2400;
-const VIEW_TIMEOUT_MS = 500;
+const STATUS_TIMEOUT_MS = 500;
 
 function quorumLossSymptoms(marginMs: number): Readonly<Record<string, Probe<LostMajority>>> {
   return {
@@ -160,7 +160,7 @@ function quorumLossSymptoms(marginMs: number): Readonly<Record<string, Probe<Los
 }
 
 async function probeNoLeader({ name }: ClusterNode, { cluster }: ProbeContext): Promise<Observation> {
-  const { answered, leaderId, memberId, reason } = await cluster.view(name, { timeoutMs: VIEW_TIMEOUT_MS });
+  const { answered, leaderId, memberId, reason } = await cluster.status(name, { timeoutMs: STATUS_TIMEOUT_MS });
   if (!answered || memberId === null)
     return { seen: null, detail: `${name} does not answer (${reason ?? "in part only"})` };
   if (leaderId === null) return { seen: true, detail: `${name} answers and has no leader` };
@@ -204,7 +204,7 @@ export function staleSurvivor(
       await machine.signal(process, "SIGSTOP", "fault");
       let startIndex: bigint | undefined;
       await waitUntil(run, MAX_PAUSE_MS, async () => {
-        const { appliedIndex } = await cluster.view(runningPeer.name, { timeoutMs: REPLY_TIMEOUT_MS });
+        const { appliedIndex } = await cluster.status(runningPeer.name, { timeoutMs: REPLY_TIMEOUT_MS });
         // The status query failed; try again at the next poll.
         if (appliedIndex === null) return false;
         startIndex ??= BigInt(appliedIndex);
@@ -220,7 +220,7 @@ export function staleSurvivor(
       let revision = null as string | null;
       // Before the fault, wait for the write to replicate. After the fault there is no leader, so waiting is pointless.
       const hasCaughtUp = await waitUntil(run, when === "before" ? REPLY_TIMEOUT_MS : 0, async () => {
-        ({ revision } = await cluster.view(name, { timeoutMs: REPLY_TIMEOUT_MS }));
+        ({ revision } = await cluster.status(name, { timeoutMs: REPLY_TIMEOUT_MS }));
         return revision !== null && BigInt(revision) >= targetRevision;
       });
       const detail = `${runningPeer.name} acknowledged revision ${targetRevision}; ${name} is at ${revision ?? "an unknown one"}`;

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyView, unreachableView } from "../../fixtures/in-memory/fake-cluster.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { loseOneByOne } from "./lose-one-by-one.ts";
 import { PORTS_CLOSED } from "./probes.ts";
 
@@ -28,11 +28,11 @@ async function dwindle(
   const bare = fakeCluster({
     nodes: NODES,
     get: async () => ACKNOWLEDGED,
-    view: async (node) => {
-      if (!alive.has(node)) return unreachableView(node);
+    status: async (node) => {
+      if (!alive.has(node)) return unreachableStatus(node);
       const [first = ""] = alive;
-      const leaderId = stubborn ? "9" : alive.size > 1 ? healthyView(first).memberId : null;
-      return { ...healthyView(node), leaderId };
+      const leaderId = stubborn ? "9" : alive.size > 1 ? healthyStatus(first).memberId : null;
+      return { ...healthyStatus(node), leaderId };
     },
   });
   const nodes = bare.nodes.map((node) => ({
@@ -48,13 +48,13 @@ async function dwindle(
     },
   }));
   const recorder = { record: (entry: LedgerEntry) => void entries.push(entry), flush: () => {} };
-  const views = NODES.map((node) => healthyView(node));
+  const statuses = NODES.map((node) => healthyStatus(node));
   const cluster = Object.defineProperty(bare, "nodes", { value: nodes });
-  const armed = await loseOneByOne().arm({ cluster, run: context(seed, clock), recorder, views });
+  const armed = await loseOneByOne().arm({ cluster, run: context(seed, clock), recorder, statuses });
   const over = armed.inject();
   await clock.advance(stubborn ? 40_000 : 5000);
   await over;
-  await armed.lasts?.lift();
+  await armed.temporary?.lift();
   return { entries, log };
 }
 
@@ -63,7 +63,7 @@ test("kills in an order of the seed's, lets each loss be seen for a second, and 
   const killed = log.slice(0, 3).map((line) => /^SIGKILL (n\d)\/etcd fault$/.exec(line)?.[1] ?? line);
   expect(killed.toSorted()).toEqual(NODES);
   expect(log.slice(3).toSorted()).toEqual(NODES.map((node) => `start ${node}/etcd fault`));
-  const stretches = entries.filter((entry) => entry.kind === "stretch");
+  const stretches = entries.filter((entry) => entry.kind === "measurement-window");
   expect(stretches.map(({ event, lost }) => [event, lost])).toEqual(
     [1, 2, 3].flatMap((count) => [
       ["begins", killed.slice(0, count)],
@@ -81,7 +81,7 @@ test("kills in an order of the seed's, lets each loss be seen for a second, and 
 
 test("goes on when those that are left never agree: what is seen will show it", async () => {
   const { entries } = await dwindle(1, true);
-  const begins = entries.find((entry) => entry.kind === "stretch");
+  const begins = entries.find((entry) => entry.kind === "measurement-window");
   expect(begins?.atMs).toBeGreaterThanOrEqual(15_000);
 });
 
@@ -91,7 +91,7 @@ test("the witness sees who takes connections, whatever the processes and the sto
   const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const cluster = fakeCluster({ nodes: NODES });
   const recorder = { record: () => undefined, flush: () => undefined };
-  const probing = { cluster, run: context(1, systemClock()), recorder, views: [], when: "after" } as const;
+  const probing = { cluster, run: context(1, systemClock()), recorder, statuses: [], when: "after" } as const;
   const nodes = cluster.nodes.slice(0, 1).map((node) => ({ ...node, clientUrl: url, peerUrl: url }));
   const seen = async (): Promise<readonly unknown[]> =>
     Promise.all(Object.values(PORTS_CLOSED).map(async (probe) => (await probe({ nodes }, probing)).seen));

@@ -2,12 +2,12 @@
  * Kills the members one by one, measures the remaining service after each loss (judge/checks/service.ts), then restarts
  * all.
  */
-import type { MemberView } from "../ledger/index.ts";
+import type { MemberStatus } from "../ledger/index.ts";
 import { startServiceReads, type ClusterNode } from "../cluster/index.ts";
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
 import { PORTS_CLOSED } from "./probes.ts";
 import { killAll, startAll, waitUntil } from "./steps.ts";
-import { electedWithinMs, viewsOf } from "./targets.ts";
+import { electedWithinMs, statusesOf } from "./targets.ts";
 
 const FAULT_ID = "lose-one-by-one";
 
@@ -18,7 +18,7 @@ const DOWN_MS = 1500;
 const MEASURE_FOR_MS = 1000;
 
 const ELECTION_MARGIN_MS = 13_000;
-const VIEW_TIMEOUT_MS = 500;
+const STATUS_TIMEOUT_MS = 500;
 
 /** Kills every member in seeded random order, then restarts all. */
 export function loseOneByOne(): Fault {
@@ -30,7 +30,7 @@ export function loseOneByOne(): Fault {
       const random = run.random.fork(FAULT_ID);
       const rankedNodes = cluster.nodes.map((node) => ({ node, rank: random.next() }));
       const nodes = rankedNodes.toSorted((a, b) => a.rank - b.rank).map(({ node }) => node);
-      return { nodes, chosen: `all, in the order of the seed: ${nodes.map(({ name }) => name).join(", ")}` };
+      return { nodes, rationale: `all, in the order of the seed: ${nodes.map(({ name }) => name).join(", ")}` };
     },
     blastRadius: ({ nodes }) =>
       nodes.map(({ name, process }) => `${name}: kills ${process}, starts it again at the end`),
@@ -41,12 +41,12 @@ export function loseOneByOne(): Fault {
         await killAll([node]);
         const lostNodes = nodes.slice(0, index + 1).map(({ name }) => name);
         await waitForElection(nodes.slice(index + 1), context);
-        recorder.record({ kind: "stretch", atMs: run.clock.nowMs(), event: "begins", lost: lostNodes });
+        recorder.record({ kind: "measurement-window", atMs: run.clock.nowMs(), event: "begins", lost: lostNodes });
         await run.clock.sleep(MEASURE_FOR_MS, run.signal);
-        recorder.record({ kind: "stretch", atMs: run.clock.nowMs(), event: "ends", lost: lostNodes });
+        recorder.record({ kind: "measurement-window", atMs: run.clock.nowMs(), event: "ends", lost: lostNodes });
       }
     },
-    lasts: { forMs: DOWN_MS },
+    temporary: { forMs: DOWN_MS },
     lift: async ({ nodes }) => startAll(nodes),
     symptoms: PORTS_CLOSED,
   });
@@ -57,13 +57,15 @@ async function waitForElection(survivors: readonly ClusterNode[], context: Fault
   const { cluster, run } = context;
   const hasQuorum = survivors.length > cluster.nodes.length / 2;
   await waitUntil(run, electedWithinMs(context, ELECTION_MARGIN_MS), async () => {
-    const views = await viewsOf(survivors, context, { timeoutMs: VIEW_TIMEOUT_MS });
-    return views.every((view) => view.answered && view.memberId !== null) && agreeOnLeader(views, hasQuorum);
+    const statuses = await statusesOf(survivors, context, { timeoutMs: STATUS_TIMEOUT_MS });
+    return (
+      statuses.every((status) => status.answered && status.memberId !== null) && agreeOnLeader(statuses, hasQuorum)
+    );
   });
 }
 
-function agreeOnLeader(views: readonly MemberView[], hasQuorum: boolean): boolean {
-  if (!hasQuorum) return views.every(({ leaderId }) => leaderId === null);
-  const leaders = new Set(views.map(({ leaderId }) => leaderId));
-  return leaders.size === 1 && views.some(({ leaderId, memberId }) => memberId === leaderId);
+function agreeOnLeader(statuses: readonly MemberStatus[], hasQuorum: boolean): boolean {
+  if (!hasQuorum) return statuses.every(({ leaderId }) => leaderId === null);
+  const leaders = new Set(statuses.map(({ leaderId }) => leaderId));
+  return leaders.size === 1 && statuses.some(({ leaderId, memberId }) => memberId === leaderId);
 }

@@ -1,20 +1,20 @@
 import { describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
-import type { LedgerEntry, MemberView, Recorder } from "../ledger/index.ts";
+import type { LedgerEntry, MemberStatus, Recorder } from "../ledger/index.ts";
 import type { Attempt } from "../cluster/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyView, unreachableView } from "../../fixtures/in-memory/fake-cluster.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { powerOffMajority } from "./lose-majority.ts";
 
 const MEMBERS = ["n1", "n2", "n3"];
 const SPARES = ["n4", "n5"];
-const VIEWS = [...MEMBERS.map((node) => healthyView(node)), ...SPARES.map(unreachableView)];
+const VIEWS = [...MEMBERS.map((node) => healthyStatus(node)), ...SPARES.map(unreachableStatus)];
 const UNKNOWN: Attempt = { outcome: "unknown", revision: null, value: null, reason: "deadline" };
-const leads = (node: string): MemberView => ({ ...healthyView(node), leaderId: "1" });
+const leads = (node: string): MemberStatus => ({ ...healthyStatus(node), leaderId: "1" });
 
 /** A cluster of three with two spares, that writes down what is done to it. */
 function setting(
-  fake: Pick<Parameters<typeof fakeCluster>[0], "get" | "put" | "view"> = { view: async (node) => leads(node) },
+  fake: Pick<Parameters<typeof fakeCluster>[0], "get" | "put" | "status"> = { status: async (node) => leads(node) },
 ) {
   const log: string[] = [];
   const entries: LedgerEntry[] = [];
@@ -37,7 +37,7 @@ function setting(
       exited: async () => void log.push("exited"),
     },
   });
-  return { clock, entries, log, options: { cluster, run, recorder, views: VIEWS } };
+  return { clock, entries, log, options: { cluster, run, recorder, statuses: VIEWS } };
 }
 
 describe("a majority goes dark", () => {
@@ -58,14 +58,14 @@ describe("a majority goes dark", () => {
   });
 
   test("a follower may be left", async () => {
-    const { options } = setting({ view: async (node) => leads(node) });
+    const { options } = setting({ status: async (node) => leads(node) });
     const armed = await powerOffMajority({ survivor: "a-follower" }).arm(options);
     expect(armed.targets).toContain("n1");
     expect(armed.targets).toHaveLength(2);
   });
 
   test("is not touched when the survivor does not lead any more", async () => {
-    const { log, options } = setting({ view: async (node) => ({ ...leads(node), leaderId: "2" }) });
+    const { log, options } = setting({ status: async (node) => ({ ...leads(node), leaderId: "2" }) });
     const armed = await powerOffMajority({ survivor: "leader" }).arm(options);
     await expect(armed.inject()).rejects.toThrow("nothing was touched");
     expect(log).toEqual(["armed"]);
@@ -87,13 +87,13 @@ describe("its witness", () => {
   test("asks the survivor, and the kernel for the processes of the others", async () => {
     const leaderless = { ...leads("n1"), leaderId: null };
     expect(
-      await symptoms({ view: async () => leaderless, put: async () => UNKNOWN, get: async () => UNKNOWN }),
+      await symptoms({ status: async () => leaderless, put: async () => UNKNOWN, get: async () => UNKNOWN }),
     ).toEqual([true, true, true, true]);
   });
 
   test("sees nothing of it in a cluster that serves", async () => {
     const serving = {
-      view: async (node: string) => leads(node),
+      status: async (node: string) => leads(node),
       put: async () => ACKNOWLEDGED,
       get: async () => ACKNOWLEDGED,
     };

@@ -2,12 +2,12 @@
 import { describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
-import type { LedgerEntry, MemberView } from "../ledger/index.ts";
+import type { LedgerEntry, MemberStatus } from "../ledger/index.ts";
 import type { Node } from "../machine/index.ts";
-import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
+import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { ClusterNode } from "../cluster/index.ts";
 import type { ArmedFault } from "./define-fault.ts";
-import { partition, type PartitionManner, type PartitionOptions } from "./partition.ts";
+import { partition, type PartitionKind, type PartitionOptions } from "./partition.ts";
 
 const NODES = ["n1", "n2", "n3"];
 const IPS: Readonly<Record<string, string>> = { n1: "198.18.50.1", n2: "198.18.50.2", n3: "198.18.50.3" };
@@ -23,7 +23,7 @@ interface Setting {
 }
 
 async function arm(
-  options: Pick<PartitionOptions, "targets" | "manner">,
+  options: Pick<PartitionOptions, "targets" | "mode">,
   { prints = () => "", leaderId = "1" }: { prints?: Prints; leaderId?: string | null } = {},
 ): Promise<Setting> {
   const clock = manualClock();
@@ -31,7 +31,7 @@ async function arm(
   const entries: LedgerEntry[] = [];
   const bare = fakeCluster({
     nodes: NODES,
-    view: async (node): Promise<MemberView> => ({ ...healthyView(node), leaderId }),
+    status: async (node): Promise<MemberStatus> => ({ ...healthyStatus(node), leaderId }),
   });
   const nodes = bare.nodes.map((node): ClusterNode => {
     const machine: Node = {
@@ -39,7 +39,7 @@ async function arm(
       address: IPS[node.name] ?? "",
       network: {
         harnessAddress: "198.18.50.254",
-        cut: async (to, manner) => void log.push(`${node.name} ${manner} ${to.slice(-1)}`),
+        cut: async (to, mode) => void log.push(`${node.name} ${mode} ${to.slice(-1)}`),
         impair: async () => Promise.resolve(),
         heal: async (to) => void log.push(`${node.name} heal ${to.slice(-1)}`),
       },
@@ -63,8 +63,8 @@ async function arm(
   };
   const recorder = { record: (entry: LedgerEntry) => void entries.push(entry), flush: () => {} };
   const cluster = Object.defineProperty(bare, "nodes", { value: nodes });
-  const views = NODES.map((node) => healthyView(node));
-  const armed = await partition({ ...options, lasts: { forMs: 1000 } }).arm({ cluster, run, recorder, views });
+  const statuses = NODES.map((node) => healthyStatus(node));
+  const armed = await partition({ ...options, temporary: { forMs: 1000 } }).arm({ cluster, run, recorder, statuses });
   return {
     armed,
     log,
@@ -79,22 +79,22 @@ async function arm(
 }
 
 describe("what is kept back", () => {
-  test.each<[PartitionManner, readonly string[]]>([
+  test.each<[PartitionKind, readonly string[]]>([
     ["drop", ["n1 drop 2", "n2 drop 1", "n2 drop 3", "n3 drop 2"]],
     ["refuse", ["n1 refuse 2", "n2 refuse 1", "n2 refuse 3", "n3 refuse 2"]],
     ["drop-sent", ["n2 drop 1", "n2 drop 3"]],
     ["drop-received", ["n1 drop 2", "n3 drop 2"]],
-  ])("%s, and all of it is healed when the fault ends", async (manner, cuts) => {
-    const { armed, log } = await arm({ targets: { nodes: ["n2"] }, manner });
+  ])("%s, and all of it is healed when the fault ends", async (mode, cuts) => {
+    const { armed, log } = await arm({ targets: { nodes: ["n2"] }, mode });
     expect(log).toEqual([]);
     await armed.inject();
     expect(log).toEqual(cuts);
-    await armed.lasts?.lift();
+    await armed.temporary?.lift();
     expect(log.slice(cuts.length)).toEqual(cuts.map((cut) => cut.replace(/drop|refuse/, "heal")));
   });
 
   test("of a majority each member is on its own", async () => {
-    const { armed, log } = await arm({ targets: "majority", manner: "drop" });
+    const { armed, log } = await arm({ targets: "majority", mode: "drop" });
     await armed.inject();
     expect(log).toHaveLength(6);
   });
@@ -109,23 +109,23 @@ describe("the witness", () => {
   const row = (rest: string): string => `${HEAD}tcp    0: 013212C6:094C ${rest} 00000000:00000000\n`;
 
   test("sees no symptom while everybody is reached and somebody leads", async () => {
-    const { observe, symptoms } = await arm({ targets: "majority", manner: "drop-sent" }, { prints: everybody });
+    const { observe, symptoms } = await arm({ targets: "majority", mode: "drop-sent" }, { prints: everybody });
     await observe("before");
     expect(new Set(Object.values(symptoms()))).toEqual(new Set([false]));
     expect(Object.keys(symptoms()).toSorted()).toEqual(
-      partition({ targets: "majority", manner: "drop-sent", lasts: null }).symptoms.toSorted(),
+      partition({ targets: "majority", mode: "drop-sent", temporary: null }).symptoms.toSorted(),
     );
   });
 
   test("sees all of them when nobody is reached, requests stay half open and nobody leads", async () => {
     const prints: Prints = () => row("033212C6:D6F0 03");
-    const { observe, symptoms } = await arm({ targets: "majority", manner: "drop-sent" }, { prints, leaderId: null });
+    const { observe, symptoms } = await arm({ targets: "majority", mode: "drop-sent" }, { prints, leaderId: null });
     await observe("after");
     expect(new Set(Object.values(symptoms()))).toEqual(new Set([true]));
   });
 
   test.each(["033212C6:D6F0 01", "not a row at all", ""])("takes %j for no half open connection", async (rest) => {
-    const { observe, symptoms } = await arm({ targets: "one", manner: "drop-sent" }, { prints: () => row(rest) });
+    const { observe, symptoms } = await arm({ targets: "one", mode: "drop-sent" }, { prints: () => row(rest) });
     await observe("after");
     expect(symptoms()["requests-of-the-others-arrive"]).toBe(false);
     expect(symptoms()).not.toHaveProperty("no-member-names-a-leader");
@@ -135,7 +135,7 @@ describe("the witness", () => {
     const prints: Prints = () => {
       throw new Error("planted");
     };
-    const { observe, symptoms } = await arm({ targets: "majority", manner: "drop" }, { prints });
+    const { observe, symptoms } = await arm({ targets: "majority", mode: "drop" }, { prints });
     await observe("after");
     expect(symptoms()).toMatchObject({
       "targets-reach-no-other-node": null,

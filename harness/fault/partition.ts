@@ -6,7 +6,7 @@ import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Observation, type Probe, type ProbeContext, type Fault } from "./define-fault.ts";
 import { eventually } from "./probes.ts";
 import { runOn } from "./steps.ts";
-import { chooseTargets, effectOn, electedWithinMs, viewsOf, type ChosenTargets, type Targets } from "./targets.ts";
+import { chooseTargets, effectOn, electedWithinMs, statusesOf, type ChosenTargets, type Targets } from "./targets.ts";
 
 /**
  * How the targets are cut off.
@@ -16,18 +16,18 @@ import { chooseTargets, effectOn, electedWithinMs, viewsOf, type ChosenTargets, 
  * - `drop-sent`, `drop-received`: only what the targets send, or only what is sent to them. No connection is made in either
  *   direction then, since TCP needs both, but what the others send does arrive.
  */
-export type PartitionManner = (typeof MANNERS)[number];
-export const MANNERS = ["refuse", "drop", "drop-sent", "drop-received"] as const;
+export type PartitionKind = (typeof PARTITION_KINDS)[number];
+export const PARTITION_KINDS = ["refuse", "drop", "drop-sent", "drop-received"] as const;
 
 export interface PartitionOptions {
   /** Each target is cut off from every other node, including the other targets. */
   readonly targets: Targets;
-  readonly manner: PartitionManner;
+  readonly mode: PartitionKind;
   /** The fault is lifted after this duration. Null: permanent. */
-  readonly lasts: { readonly forMs: number } | null;
+  readonly temporary: { readonly forMs: number } | null;
 }
 
-const EFFECTS: Readonly<Record<PartitionManner, string>> = {
+const EFFECTS: Readonly<Record<PartitionKind, string>> = {
   refuse: "cut off from all other members; connections are refused",
   drop: "cut off from all other members; packets are dropped both ways",
   "drop-sent": "outbound packets to all other members are dropped",
@@ -35,8 +35,8 @@ const EFFECTS: Readonly<Record<PartitionManner, string>> = {
 };
 
 /** Isolates the targets from all other members. The harness and the workstation can still reach every member. */
-export function partition({ lasts, manner, targets }: PartitionOptions): Fault {
-  const how = manner === "refuse" ? "refuse" : "drop";
+export function partition({ temporary, mode, targets }: PartitionOptions): Fault {
+  const how = mode === "refuse" ? "refuse" : "drop";
   // Symptom probes that run together share one connectivity test.
   const measurements = new WeakMap<ProbeContext, Promise<readonly Connectivity[]>>();
   const measureOnce = async (context: ProbeContext): Promise<readonly Connectivity[]> => {
@@ -55,21 +55,21 @@ export function partition({ lasts, manner, targets }: PartitionOptions): Fault {
     };
   return defineFault<ChosenTargets & { readonly cuts: readonly Link[] }>({
     id: "partition",
-    effect: effectOn(targets, EFFECTS[manner], lasts),
+    effect: effectOn(targets, EFFECTS[mode], temporary),
     needs: ["network-faults"],
     choose: (context) => {
       const selection = chooseTargets(targets, context);
       const { nodes } = context.cluster;
       const isCut = ({ from, to }: Link): boolean =>
-        (selection.nodes.includes(from) && manner !== "drop-received") ||
-        (selection.nodes.includes(to) && manner !== "drop-sent");
+        (selection.nodes.includes(from) && mode !== "drop-received") ||
+        (selection.nodes.includes(to) && mode !== "drop-sent");
       const links = nodes.flatMap((from) => nodes.filter((to) => to !== from).map((to) => ({ from, to })));
       return { ...selection, cuts: links.filter(isCut) };
     },
     blastRadius: ({ cuts }) => cuts.map(({ from, to }) => `${from.name}: drops what it sends to ${to.name} (${how})`),
     inject: async ({ cuts }) =>
       Promise.all(cuts.map(async ({ from, to }) => from.machine.network.cut(to.machine.address, how))),
-    lasts,
+    temporary,
     lift: async ({ cuts }) =>
       Promise.all(cuts.map(async ({ from, to }) => from.machine.network.heal(to.machine.address))),
     liftedAtExit: true,
@@ -77,11 +77,11 @@ export function partition({ lasts, manner, targets }: PartitionOptions): Fault {
       "targets-reach-no-other-node": noConnectionProbe("from"),
       "no-other-node-reaches-the-targets": noConnectionProbe("to"),
       // In a one-way partition the SYN arrives but the reply is lost.
-      ...(manner === "drop-sent" && {
+      ...(mode === "drop-sent" && {
         "requests-of-the-others-arrive": async ({ nodes }, context) =>
           checkHalfOpen((await measureOnce(context)).filter(({ node }) => nodes.includes(node))),
       }),
-      ...(manner === "drop-received" && {
+      ...(mode === "drop-received" && {
         "requests-of-the-targets-arrive": async ({ nodes }, context) =>
           checkHalfOpen((await measureOnce(context)).filter(({ node }) => !nodes.includes(node))),
       }),
@@ -150,15 +150,15 @@ function checkHalfOpen(mutedNodes: readonly Connectivity[]): Observation {
 }
 
 const STEP_DOWN_MARGIN_MS = 1500;
-const VIEW_TIMEOUT_MS = 500;
+const STATUS_TIMEOUT_MS = 500;
 
 const probeNoLeader: Probe = async (_targets, context) =>
   eventually(context, electedWithinMs(context, STEP_DOWN_MARGIN_MS), async () => {
-    const views = await viewsOf(context.cluster.nodes, context, { timeoutMs: VIEW_TIMEOUT_MS });
-    const leaders = views.map(({ leaderId, memberId, node }) =>
+    const statuses = await statusesOf(context.cluster.nodes, context, { timeoutMs: STATUS_TIMEOUT_MS });
+    const leaders = statuses.map(({ leaderId, memberId, node }) =>
       memberId === null ? `${node} does not answer` : `${node} names ${leaderId ?? "nobody"}`,
     );
-    const hasSilentMember = views.some(({ memberId }) => memberId === null);
-    const seen = hasSilentMember ? null : views.every(({ leaderId }) => leaderId === null);
+    const hasSilentMember = statuses.some(({ memberId }) => memberId === null);
+    const seen = hasSilentMember ? null : statuses.every(({ leaderId }) => leaderId === null);
     return { seen, detail: leaders.join(", ") };
   });

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder } from "../ledger/index.ts";
 import type { Node } from "../machine/index.ts";
-import { fakeCluster, healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
+import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { ArmedFault, Fault } from "./define-fault.ts";
 import { kill, pause } from "./process-fault.ts";
 
@@ -32,8 +32,8 @@ async function arm(fault: Fault, { leader = "1", runs = false } = {}): Promise<A
     start: async (_process, actor) => void log.push(`start ${actor}`),
     isRunning: () => runs,
   };
-  const view = async (node: string): Promise<ReturnType<typeof healthyView>> =>
-    Promise.resolve({ ...healthyView(node), leaderId: leader });
+  const status = async (node: string): Promise<ReturnType<typeof healthyStatus>> =>
+    Promise.resolve({ ...healthyStatus(node), leaderId: leader });
   const run: RunContext = {
     runId: "r",
     clock: systemClock(),
@@ -42,23 +42,23 @@ async function arm(fault: Fault, { leader = "1", runs = false } = {}): Promise<A
     workDir: "",
     evidenceDir: "",
   };
-  const views = NODES.map((node) => healthyView(node));
-  const armed = await fault.arm({ cluster: fakeCluster({ nodes: NODES, machine, view }), run, recorder, views });
+  const statuses = NODES.map((node) => healthyStatus(node));
+  const armed = await fault.arm({ cluster: fakeCluster({ nodes: NODES, machine, status }), run, recorder, statuses });
   return { armed, log, entries };
 }
 
 describe("a fault of processes", () => {
   test("arming touches nothing, and says what is hit and why", async () => {
-    const { armed, log, entries } = await arm(pause({ targets: "majority", lasts: LASTS }));
+    const { armed, log, entries } = await arm(pause({ targets: "majority", temporary: LASTS }));
     expect(log).toEqual(["armed"]);
     expect(armed.targets).toHaveLength(2);
-    expect(entries[0]).toMatchObject({ targets: armed.targets, chosen: expect.stringContaining("the seed chose") });
+    expect(entries[0]).toMatchObject({ targets: armed.targets, rationale: expect.stringContaining("the seed chose") });
   });
 
   test("pause stops each target where it stands, and lets it go on when it ends", async () => {
-    const { armed, log } = await arm(pause({ targets: "leader", lasts: LASTS }));
+    const { armed, log } = await arm(pause({ targets: "leader", temporary: LASTS }));
     await armed.inject();
-    await armed.lasts?.lift();
+    await armed.temporary?.lift();
     expect(log).toEqual([
       "armed",
       "injecting",
@@ -70,32 +70,32 @@ describe("a fault of processes", () => {
       "SIGCONT fault",
       "lifted",
     ]);
-    expect(armed.lasts?.forMs).toBe(LASTS.forMs);
+    expect(armed.temporary?.forMs).toBe(LASTS.forMs);
   });
 
   test("kill waits until each target has ended, and starts it when it ends, unless somebody did", async () => {
-    const { armed, log } = await arm(kill({ targets: { nodes: ["n2"] }, lasts: LASTS }));
+    const { armed, log } = await arm(kill({ targets: { nodes: ["n2"] }, temporary: LASTS }));
     await armed.inject();
-    await armed.lasts?.lift();
+    await armed.temporary?.lift();
     expect(log.slice(3)).toEqual(["SIGKILL fault", "exited", "injected", "lifting", "flush", "start fault", "lifted"]);
-    const running = await arm(kill({ targets: "one", lasts: LASTS }), { runs: true });
-    await running.armed.lasts?.lift();
+    const running = await arm(kill({ targets: "one", temporary: LASTS }), { runs: true });
+    await running.armed.temporary?.lift();
     expect(running.log).not.toContain("start fault");
   });
 
   test("one that is for good has no end", async () => {
-    expect((await arm(kill({ targets: "all", lasts: null }))).armed.lasts).toBeNull();
+    expect((await arm(kill({ targets: "all", temporary: null }))).armed.temporary).toBeNull();
   });
 
   test("nothing is touched when the leader is that no more", async () => {
-    const { armed, log } = await arm(pause({ targets: "leader", lasts: LASTS }), { leader: "2" });
+    const { armed, log } = await arm(pause({ targets: "leader", temporary: LASTS }), { leader: "2" });
     await expect(armed.inject()).rejects.toThrow("nothing was touched");
     expect(log).toEqual(["armed"]);
   });
 
   test("that a majority is hit has a symptom of its own", () => {
-    expect(pause({ targets: "majority", lasts: null }).symptoms).toContain("others-acknowledge-no-write");
-    expect(pause({ targets: "one", lasts: null }).symptoms).not.toContain("others-acknowledge-no-write");
-    expect(kill({ targets: "one", lasts: null }).symptoms).toContain("target-processes-are-gone");
+    expect(pause({ targets: "majority", temporary: null }).symptoms).toContain("others-acknowledge-no-write");
+    expect(pause({ targets: "one", temporary: null }).symptoms).not.toContain("others-acknowledge-no-write");
+    expect(kill({ targets: "one", temporary: null }).symptoms).toContain("target-processes-are-gone");
   });
 });

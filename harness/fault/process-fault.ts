@@ -7,32 +7,32 @@ import { chooseTargets, effectOn, type Targets } from "./targets.ts";
 export interface ProcessFaultOptions {
   readonly targets: Targets;
   /** The fault is lifted after this duration. Null: permanent. */
-  readonly lasts: { readonly forMs: number } | null;
+  readonly temporary: { readonly forMs: number } | null;
 }
 
 /** Pauses the targets (SIGSTOP) to simulate a hang. They resume when the fault ends. */
-export function pause({ lasts, targets }: ProcessFaultOptions): Fault {
+export function pause({ temporary, targets }: ProcessFaultOptions): Fault {
   return defineFault({
     id: "pause",
-    effect: effectOn(targets, "processes paused (SIGSTOP)", lasts),
+    effect: effectOn(targets, "processes paused (SIGSTOP)", temporary),
     choose: (context) => chooseTargets(targets, context),
     blastRadius: ({ nodes }) => nodes.map(({ name, process }) => `${name}: pauses ${process} (SIGSTOP)`),
     inject: async ({ nodes }) => signalAll(nodes, "SIGSTOP"),
-    lasts,
+    temporary,
     lift: async ({ nodes }) => signalAll(nodes, "SIGCONT"),
     symptoms: { "target-processes-are-paused": processesPaused, ...outageSymptoms(targets) },
   });
 }
 
 /** Kills the targets, and restarts them when the fault ends. Unlike a power loss, SIGKILL preserves the page cache. */
-export function kill({ lasts, targets }: ProcessFaultOptions): Fault {
+export function kill({ temporary, targets }: ProcessFaultOptions): Fault {
   return defineFault({
     id: "kill",
-    effect: effectOn(targets, "processes killed (SIGKILL)", lasts),
+    effect: effectOn(targets, "processes killed (SIGKILL)", temporary),
     choose: (context) => chooseTargets(targets, context),
     blastRadius: ({ nodes }) => nodes.map(({ name, process }) => `${name}: kills ${process}`),
     inject: async ({ nodes }) => killAll(nodes),
-    lasts,
+    temporary,
     lift: async ({ nodes }) => startAll(nodes),
     symptoms: { "target-processes-are-gone": processesGone, ...outageSymptoms(targets) },
   });
@@ -47,6 +47,6 @@ function outageSymptoms(targets: Targets): Readonly<Record<string, Probe>> {
 }
 
 const probeUnresponsive = onEveryNode(async ({ name }, { cluster }) => {
-  const { answered, reason } = await cluster.view(name, { timeoutMs: REPLY_TIMEOUT_MS });
+  const { answered, reason } = await cluster.status(name, { timeoutMs: REPLY_TIMEOUT_MS });
   return { seen: !answered, detail: answered ? "answers" : `does not answer (${reason ?? ""})` };
 });

@@ -6,7 +6,7 @@ import { committingMembers } from "../../fixtures/in-memory/committing-members.t
 import { seededRandom } from "../core/index.ts";
 import { driveToEnd, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { healthyView } from "../../fixtures/in-memory/fake-cluster.ts";
+import { healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { removePausedMember } from "./remove-member.ts";
 
 const NODES = ["n1", "n2", "n3"];
@@ -29,8 +29,8 @@ async function injecting() {
     if (entry.kind === "fault") log.push(entry.event);
   };
   const recorder = { record, flush: () => undefined };
-  const views = NODES.map((node) => healthyView(node));
-  const armed = await removePausedMember({ target: "leader" }).arm({ cluster, run, recorder, views });
+  const statuses = NODES.map((node) => healthyStatus(node));
+  const armed = await removePausedMember({ target: "leader" }).arm({ cluster, run, recorder, statuses });
   const injected = armed.inject();
   // Real files are written before the manual clock is looked at.
   await expect.poll(() => log).toContain("SIGCONT n1");

@@ -4,7 +4,7 @@ import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
 import { processesGone } from "./probes.ts";
 import { waitForExit, onWorkstation } from "./steps.ts";
-import { chooseTarget, describeTargets, viewsOf, type SingleTarget } from "./targets.ts";
+import { chooseTarget, describeTargets, statusesOf, type SingleTarget } from "./targets.ts";
 
 /** Removes a member while it is paused (SIGSTOP), then resumes it. Targeting a follower avoids an election. */
 export function removePausedMember({ target }: { readonly target: SingleTarget }): Fault {
@@ -28,8 +28,8 @@ export function removePausedMember({ target }: { readonly target: SingleTarget }
     symptoms: {
       "others-do-not-list-the-target": async ({ memberId, node }, context) => {
         const others = context.cluster.nodes.filter((peer) => peer !== node);
-        const views = await viewsOf(others, context);
-        const lists = views.flatMap(({ members }) => (members === null ? [] : [members]));
+        const statuses = await statusesOf(others, context);
+        const lists = statuses.flatMap(({ members }) => (members === null ? [] : [members]));
         if (lists.length < others.length)
           return { seen: null, detail: "not every other member returned its member list" };
         const count = lists.filter((list) => list.some((member) => member.memberId === memberId)).length;
@@ -41,8 +41,8 @@ export function removePausedMember({ target }: { readonly target: SingleTarget }
 }
 
 /** Returns the node's member id. @throws DrillError `harness` if the node reports none. */
-export function memberIdOf(node: string, { views }: Pick<FaultContext, "views">): string {
-  const memberId = views.find((view) => view.node === node)?.memberId ?? null;
+export function memberIdOf(node: string, { statuses }: Pick<FaultContext, "statuses">): string {
+  const memberId = statuses.find((status) => status.node === node)?.memberId ?? null;
   if (memberId !== null) return memberId;
   throw new DrillError("harness", "fault", `${node} has no member to remove; arm the fault in steady state`);
 }

@@ -7,7 +7,7 @@ import { committingMembers, type CommittingMembers } from "../../fixtures/in-mem
 import { seededRandom } from "../core/index.ts";
 import { driveToEnd, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { healthyView, unreachableView } from "../../fixtures/in-memory/fake-cluster.ts";
+import { healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { FaultContext } from "./define-fault.ts";
 import { databaseOf } from "./member-files.ts";
 import { removedThenRestarted } from "./removed-then-restarted.ts";
@@ -31,7 +31,7 @@ function arming({ cluster, log }: CommittingMembers, clock = manualClock()): Fau
   const signal = new AbortController().signal;
   const run = { runId: "r", clock, random: seededRandom(1), signal, workDir: "", evidenceDir: "" };
   const recorder = { record, flush: () => void log.push("flush") };
-  return { cluster, run, recorder, entries, views: NODES.map((node) => healthyView(node)) };
+  return { cluster, run, recorder, entries, statuses: NODES.map((node) => healthyStatus(node)) };
 }
 
 /** Both members that are left take a snapshot of their raft log. */
@@ -41,8 +41,8 @@ async function takeSnapshots({ cluster }: CommittingMembers, name: string): Prom
 
 test("is refused where the member to be removed is not there", async () => {
   const members = await committingMembers(home, { names: NODES });
-  const views = [...NODES.slice(0, 2).map((node) => healthyView(node)), unreachableView("n3")];
-  await expect(fault.arm({ ...arming(members), views })).rejects.toThrow("n3 has no member to remove");
+  const statuses = [...NODES.slice(0, 2).map((node) => healthyStatus(node)), unreachableStatus("n3")];
+  await expect(fault.arm({ ...arming(members), statuses })).rejects.toThrow("n3 has no member to remove");
   expect(members.log).toEqual([]);
 });
 

@@ -51,7 +51,7 @@ export function removedThenRestarted({ othersPanic, remove: nodeToRemove }: Remo
       const memberId = memberIdOf(nodeToRemove, context);
       const removed = nodes.find(({ name }) => name === nodeToRemove) as ClusterNode;
       const chosen = `${nodeToRemove} is named by the scenario; the others are all that are left`;
-      return { nodes, chosen, removed, memberId, others: nodes.filter((node) => node !== removed) };
+      return { nodes, rationale: chosen, removed, memberId, others: nodes.filter((node) => node !== removed) };
     },
     blastRadius: ({ memberId, others }) => [
       `${nodeToRemove}: removes its member ${memberId} from the cluster`,
@@ -222,7 +222,7 @@ async function commitAlone(member: ClusterNode, { cluster, run }: KillContext): 
   await run.clock.sleep(COMMITS_WITHIN_MS, run.signal);
   const writtenNs = await dbMtimeNs(member);
   await run.clock.sleep(QUIET_MS, run.signal);
-  const { revision } = await cluster.view(member.name, { timeoutMs: TIMEOUT_MS });
+  const { revision } = await cluster.status(member.name, { timeoutMs: TIMEOUT_MS });
   await signalAll([member], "SIGSTOP");
   await run.clock.sleep(SETTLES_WITHIN_MS, run.signal);
   if (revision === null || (await dbMtimeNs(member)) !== writtenNs) return null;

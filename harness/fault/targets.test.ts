@@ -1,16 +1,16 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { seededRandom } from "../core/index.ts";
-import type { MemberView } from "../ledger/index.ts";
-import { fakeCluster, healthyView, unreachableView } from "../../fixtures/in-memory/fake-cluster.ts";
+import type { MemberStatus } from "../ledger/index.ts";
+import { fakeCluster, healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { chooseTargets, type TargetSelector } from "./targets.ts";
 import "../../fixtures/property-seed.ts";
 
 const named = (count: number): readonly string[] => Array.from({ length: count }, (_, index) => `n${index + 1}`);
 
-function chosenBy(word: TargetSelector, views: readonly MemberView[], seed = 1): readonly string[] {
-  const { nodes } = fakeCluster({ nodes: views.map((view) => view.node) });
-  return chooseTargets(word, { cluster: { nodes }, views, run: { random: seededRandom(seed) } }).nodes.map(
+function chosenBy(word: TargetSelector, statuses: readonly MemberStatus[], seed = 1): readonly string[] {
+  const { nodes } = fakeCluster({ nodes: statuses.map((status) => status.node) });
+  return chooseTargets(word, { cluster: { nodes }, statuses, run: { random: seededRandom(seed) } }).nodes.map(
     (node) => node.name,
   );
 }
@@ -24,28 +24,28 @@ describe("a word", () => {
     [5, 3, 2],
     [9, 5, 4],
   ])("of %i members: a majority is %i, and a minority %i", (members, majority, minority) => {
-    const views = named(members).map((node) => healthyView(node));
-    expect(chosenBy("majority", views)).toHaveLength(majority);
-    expect(chosenBy("all", views)).toHaveLength(members);
-    if (minority === 0) expect(() => chosenBy("minority", views)).toThrow("matches no member");
-    else expect(chosenBy("minority", views)).toHaveLength(minority);
+    const statuses = named(members).map((node) => healthyStatus(node));
+    expect(chosenBy("majority", statuses)).toHaveLength(majority);
+    expect(chosenBy("all", statuses)).toHaveLength(members);
+    if (minority === 0) expect(() => chosenBy("minority", statuses)).toThrow("matches no member");
+    else expect(chosenBy("minority", statuses)).toHaveLength(minority);
   });
 
   test("leader is whom the members name, and a-follower is anybody else", () => {
-    const views = named(3).map((node) => ({ ...healthyView(node), leaderId: "2" }));
-    expect(chosenBy("leader", views)).toEqual(["n2"]);
-    expect(chosenBy("followers", views, 1)).toEqual(["n1", "n3"]);
-    const followers = new Set(Array.from({ length: 30 }, (_, seed) => chosenBy("a-follower", views, seed)[0]));
+    const statuses = named(3).map((node) => ({ ...healthyStatus(node), leaderId: "2" }));
+    expect(chosenBy("leader", statuses)).toEqual(["n2"]);
+    expect(chosenBy("followers", statuses, 1)).toEqual(["n1", "n3"]);
+    const followers = new Set(Array.from({ length: 30 }, (_, seed) => chosenBy("a-follower", statuses, seed)[0]));
     expect(followers).toEqual(new Set(["n1", "n3"]));
-    expect(() => chosenBy("leader", [...views.slice(1), { ...healthyView("n1"), leaderId: "1" }])).toThrow(
+    expect(() => chosenBy("leader", [...statuses.slice(1), { ...healthyStatus("n1"), leaderId: "1" }])).toThrow(
       "do not agree",
     );
   });
 
   test("fits no node without a member", () => {
-    const views = [...named(2).map((node) => healthyView(node)), unreachableView("n3")];
-    expect(chosenBy("all", views)).toEqual(["n1", "n2"]);
-    expect(() => chosenBy("one", [unreachableView("n1")])).toThrow("matches no member");
+    const statuses = [...named(2).map((node) => healthyStatus(node)), unreachableStatus("n3")];
+    expect(chosenBy("all", statuses)).toEqual(["n1", "n2"]);
+    expect(() => chosenBy("one", [unreachableStatus("n1")])).toThrow("matches no member");
   });
 });
 
@@ -53,12 +53,16 @@ test("the same seed chooses the same nodes, each of them once, and says that it 
   const word = fc.constantFrom<TargetSelector>("one", "a-follower", "minority", "majority", "all");
   fc.assert(
     fc.property(word, fc.integer({ min: 3, max: 9 }), fc.integer(), (targets, members, seed) => {
-      const views = named(members).map((node) => healthyView(node));
-      const names = chosenBy(targets, views, seed);
-      expect(names).toEqual(chosenBy(targets, views.toReversed(), seed));
+      const statuses = named(members).map((node) => healthyStatus(node));
+      const names = chosenBy(targets, statuses, seed);
+      expect(names).toEqual(chosenBy(targets, statuses.toReversed(), seed));
       expect(new Set(names).size).toBe(names.length);
       const { nodes } = fakeCluster({ nodes: named(members) });
-      const { chosen } = chooseTargets(targets, { cluster: { nodes }, views, run: { random: seededRandom(seed) } });
+      const { rationale: chosen } = chooseTargets(targets, {
+        cluster: { nodes },
+        statuses,
+        run: { random: seededRandom(seed) },
+      });
       expect(chosen.startsWith(`${targets}: `)).toBe(true);
       expect(chosen.includes("the seed chose")).toBe(targets !== "all");
     }),
@@ -67,7 +71,7 @@ test("the same seed chooses the same nodes, each of them once, and says that it 
 
 test("nodes by name are those, also without a member; a name that is not there is refused", () => {
   const { nodes } = fakeCluster({ nodes: named(3) });
-  const choosing = { cluster: { nodes }, views: [], run: { random: seededRandom(1) } };
+  const choosing = { cluster: { nodes }, statuses: [], run: { random: seededRandom(1) } };
   expect(chooseTargets({ nodes: ["n3"] }, choosing).nodes.map((node) => node.name)).toEqual(["n3"]);
   expect(() => chooseTargets({ nodes: ["n4"] }, choosing)).toThrow("no node n4");
 });

@@ -1,6 +1,6 @@
 /** Resolves selectors such as `leader` to nodes just before the injection. If several match, the run's seed picks one. */
 import { DrillError, formatMs, type Random, type RunContext } from "../core/index.ts";
-import type { MemberView } from "../ledger/index.ts";
+import type { MemberStatus } from "../ledger/index.ts";
 import type { Cluster, ClusterNode } from "../cluster/index.ts";
 import type { FaultContext } from "./define-fault.ts";
 
@@ -22,7 +22,7 @@ export type SingleTarget = Exclude<Targets, "followers" | "minority" | "majority
 export interface ChosenTargets {
   readonly nodes: readonly ClusterNode[];
   /** How the nodes were chosen, for the ledger. */
-  readonly chosen: string;
+  readonly rationale: string;
   /** Set if the target was chosen as leader or follower. That role is checked again just before the injection. */
   readonly role?: { readonly node: ClusterNode; readonly selector: "leader" | "a-follower" } | undefined;
 }
@@ -33,14 +33,18 @@ export interface ChosenTarget extends ChosenTargets {
 }
 
 /** The inputs for choosing targets. */
-export interface TargetContext extends Pick<FaultContext, "views"> {
+export interface TargetContext extends Pick<FaultContext, "statuses"> {
   readonly cluster: Pick<Cluster, "nodes">;
   readonly run: Pick<RunContext, "random">;
 }
 
 /** What a fault does to its targets, for the report. */
-export function effectOn(targets: Targets, effect: string, lasts: { readonly forMs: number } | null = null): string {
-  return `${describeTargets(targets)} of the members: ${effect}${lasts === null ? "" : `, for ${formatMs(lasts.forMs)}`}`;
+export function effectOn(
+  targets: Targets,
+  effect: string,
+  temporary: { readonly forMs: number } | null = null,
+): string {
+  return `${describeTargets(targets)} of the members: ${effect}${temporary === null ? "" : `, for ${formatMs(temporary.forMs)}`}`;
 }
 
 /** Describes the targets for messages. */
@@ -50,26 +54,29 @@ export function describeTargets(targets: Targets): string {
 
 /** Returns the nodes that start as cluster members, without the spare machines. */
 export function membersOf({ nodes }: Pick<Cluster, "nodes">): readonly ClusterNode[] {
-  return nodes.filter(({ startsAs }) => startsAs === "member");
+  return nodes.filter(({ initialRole }) => initialRole === "member");
 }
 
 /**
  * Resolves a selector among the responding members, never spares.
  * @throws DrillError `harness` if nothing matches or a named node does not exist.
  */
-export function chooseTargets(targets: Targets, { cluster: { nodes }, run, views }: TargetContext): ChosenTargets {
+export function chooseTargets(targets: Targets, { cluster: { nodes }, run, statuses }: TargetContext): ChosenTargets {
   if (typeof targets !== "string")
-    return { nodes: targets.nodes.map((name) => nodeOf(nodes, name)), chosen: `${describeTargets(targets)}, by name` };
-  const members = views
-    .filter((view) => view.answered && view.memberId !== null)
+    return {
+      nodes: targets.nodes.map((name) => nodeOf(nodes, name)),
+      rationale: `${describeTargets(targets)}, by name`,
+    };
+  const members = statuses
+    .filter((status) => status.answered && status.memberId !== null)
     .toSorted((a, b) => (a.node < b.node ? -1 : 1));
-  const { count, candidates, because } = candidatesOf(targets, members);
+  const { count, candidates, reason } = candidatesOf(targets, members);
   if (count < 1 || candidates.length < count)
     throw new DrillError("harness", "fault", `${targets} matches no member: ${members.length} members answer`);
-  const pickedViews = new Set(shuffle(candidates, run.random.fork("targets")).slice(0, count));
-  const names = candidates.filter((view) => pickedViews.has(view)).map(({ node }) => node);
+  const pickedStatuses = new Set(shuffle(candidates, run.random.fork("targets")).slice(0, count));
+  const names = candidates.filter((status) => pickedStatuses.has(status)).map(({ node }) => node);
   const seedNote = candidates.length > count ? `; the seed chose ${names.join(", ")}` : "";
-  const selection = { nodes: names.map((name) => nodeOf(nodes, name)), chosen: `${targets}: ${because}${seedNote}` };
+  const selection = { nodes: names.map((name) => nodeOf(nodes, name)), rationale: `${targets}: ${reason}${seedNote}` };
   const [node] = selection.nodes;
   const hasRole = node !== undefined && (targets === "leader" || targets === "a-follower");
   return hasRole ? { ...selection, role: { node, selector: targets } } : selection;
@@ -84,29 +91,29 @@ export function chooseTarget(target: SingleTarget, context: TargetContext): Chos
   throw new DrillError("harness", "fault", message);
 }
 
-const VIEW_TIMEOUT_MS = 1000;
+const STATUS_TIMEOUT_MS = 1000;
 
 /** Queries each node's current status. */
-export async function viewsOf(
+export async function statusesOf(
   nodes: readonly ClusterNode[],
   { cluster }: Pick<FaultContext, "cluster">,
-  options: Partial<Parameters<Cluster["view"]>[1]> = {},
-): Promise<readonly MemberView[]> {
-  return Promise.all(nodes.map(async ({ name }) => cluster.view(name, { timeoutMs: VIEW_TIMEOUT_MS, ...options })));
+  options: Partial<Parameters<Cluster["status"]>[1]> = {},
+): Promise<readonly MemberStatus[]> {
+  return Promise.all(nodes.map(async ({ name }) => cluster.status(name, { timeoutMs: STATUS_TIMEOUT_MS, ...options })));
 }
 
 /** Checks that the target is still the leader, or still a follower. @throws DrillError `environment` if not. */
 export async function assertRoleUnchanged({ role }: ChosenTargets, { cluster }: FaultContext): Promise<void> {
   if (role === undefined) return;
   const { node, selector } = role;
-  const view = await cluster.view(node.name, { timeoutMs: VIEW_TIMEOUT_MS });
-  if (view.answered && claimsLeadership(view) === (selector === "leader")) return;
+  const status = await cluster.status(node.name, { timeoutMs: STATUS_TIMEOUT_MS });
+  if (status.answered && claimsLeadership(status) === (selector === "leader")) return;
   const message = `${node.name} was chosen as ${selector} but its role changed before the injection; nothing was touched. Run the drill again.`;
   throw new DrillError("environment", "fault", message);
 }
 
 /** Whether the member reports itself as leader. */
-export function claimsLeadership({ answered, leaderId, memberId }: MemberView): boolean {
+export function claimsLeadership({ answered, leaderId, memberId }: MemberStatus): boolean {
   return answered && memberId !== null && memberId === leaderId;
 }
 
@@ -119,19 +126,19 @@ export function electedWithinMs({ electionTimeoutMs = 1000 }: FaultContext, marg
 }
 
 /** Returns the members that match the selector, and how many of them to pick. */
-function candidatesOf(selector: TargetSelector, members: readonly MemberView[]) {
+function candidatesOf(selector: TargetSelector, members: readonly MemberStatus[]) {
   if (selector === "leader" || selector === "a-follower" || selector === "followers") {
     const leader = leaderAmong(members);
-    const candidates = members.filter((view) => (view === leader) === (selector === "leader"));
-    return { count: selector === "followers" ? candidates.length : 1, candidates, because: `${leader.node} leads` };
+    const candidates = members.filter((status) => (status === leader) === (selector === "leader"));
+    return { count: selector === "followers" ? candidates.length : 1, candidates, reason: `${leader.node} leads` };
   }
   const majority = Math.floor(members.length / 2) + 1;
   const counts = { one: 1, minority: members.length - majority, majority, all: members.length };
-  return { count: counts[selector], candidates: members, because: `of ${members.map(({ node }) => node).join(", ")}` };
+  return { count: counts[selector], candidates: members, reason: `of ${members.map(({ node }) => node).join(", ")}` };
 }
 
 /** The leader that all members agree on. */
-function leaderAmong(members: readonly MemberView[]): MemberView {
+function leaderAmong(members: readonly MemberStatus[]): MemberStatus {
   const leader = members.find(claimsLeadership);
   if (leader !== undefined && members.every(({ leaderId }) => leaderId === leader.leaderId)) return leader;
   const leaders = members.map(({ leaderId, node }) => `${node}: ${leaderId ?? "no leader"}`).join(", ");

@@ -16,10 +16,10 @@ const SECTOR_BYTES = 512;
  * Kills etcd members, appends a half-written record to each WAL, and restarts them when the fault ends. The page cache
  * survives, so this does not test fsync.
  */
-export function tornWrite({ lasts, targets }: ProcessFaultOptions): Fault {
+export function tornWrite({ temporary, targets }: ProcessFaultOptions): Fault {
   return defineFault({
     id: "torn-write",
-    effect: effectOn(targets, "processes killed (SIGKILL), with a half-written WAL record", lasts),
+    effect: effectOn(targets, "processes killed (SIGKILL), with a half-written WAL record", temporary),
     choose: (context) => chooseTargets(targets, context),
     blastRadius: ({ nodes }) =>
       nodes.map(({ name, process }) => `${name}: kills ${process}, appends half a WAL record`),
@@ -27,7 +27,7 @@ export function tornWrite({ lasts, targets }: ProcessFaultOptions): Fault {
       await killAll(nodes);
       await Promise.all(nodes.map(appendHalfRecord));
     },
-    lasts,
+    temporary,
     lift: async ({ nodes }) => startAll(nodes),
     symptoms: { "target-processes-are-gone": processesGone, "last-wal-record-is-torn": lastRecordIsTorn },
   });

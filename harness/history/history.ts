@@ -35,7 +35,7 @@ const PROGRAMS_UNDER_TEST = new Set(["etcd", "libdqlite0", "kube-apiserver"]);
 /** Reduces a result to what is compared between runs. */
 export function recordOf(result: DrillResult, header?: LedgerHeader): HistoryRecord {
   const { drillId, environment, expected, measurements, runbook, runId, startedAt, substrate } = result;
-  const { recoveryTimeMs: time, says } = suiteRun(result, { before: null, problems: [], version: null });
+  const { recoveryTimeMs: time, messages } = suiteRun(result, { before: null, problems: [], version: null });
   const programs = environment.programs.filter(({ name }) => PROGRAMS_UNDER_TEST.has(name));
   return {
     runId,
@@ -48,7 +48,7 @@ export function recordOf(result: DrillResult, header?: LedgerHeader): HistoryRec
     bindingSha256: header?.runbook?.binding?.sha256 ?? "",
     outcome: expected?.countsAs ?? result.outcome,
     expectsFailure: expected !== null,
-    reason: says[0] ?? "",
+    reason: messages[0] ?? "",
     recoveryMs: time === null || time.high === null || time.censored ? null : { low: time.low ?? 0, high: time.high },
     lostWrites: measurements.writes.lost?.low ?? null,
     durationMs: Math.round(Object.values(measurements.timeSpentMs).reduce((sum, ms) => sum + ms)),

@@ -161,7 +161,7 @@ export interface Loss {
   readonly knownCommitted: bigint;
   readonly fromIndex: bigint | null;
   readonly toIndex: bigint | null;
-  readonly because: string;
+  readonly reason: string;
 }
 
 /** Counts the entries of `other` that `chosenStore` lacks. `otherEnd` is the end of the other log, possibly past damage. */
@@ -176,7 +176,7 @@ function lossOf(chosenStore: StoreReport, other: StoreReport, otherEnd: Position
     knownCommitted: max(min(other.committedAtLeast ?? 0n, otherEnd.index) - chosenEndIndex, 0n),
     fromIndex: otherEnd.index > retainedIndex ? retainedIndex + 1n : null,
     toIndex: otherEnd.index > retainedIndex ? otherEnd.index : null,
-    because: commonIndex > chosenEndIndex ? `its entries after ${chosenEndIndex} are unusable` : reason,
+    reason: commonIndex > chosenEndIndex ? `its entries after ${chosenEndIndex} are unusable` : reason,
   };
 }
 

@@ -84,7 +84,7 @@ function inRecord(byte: number): (bytes: Buffer) => number {
     const records: WalRecord[] = [];
     for (let at = 0; ;) {
       const frame = readFrame(bytes, at);
-      if ("because" in frame) break;
+      if ("reason" in frame) break;
       records.push(frame);
       at = frame.endByte;
     }

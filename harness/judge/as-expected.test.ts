@@ -21,8 +21,8 @@ function expecting(ledger: Ledger, ...findings: readonly CheckId[]): Ledger {
   return expectingAlso(ledger, findings, []);
 }
 
-function expectingAlso(ledger: Ledger, findings: readonly CheckId[], alsoPossible: readonly CheckId[]): Ledger {
-  return withPlan(ledger, { expected: expectedFailure(findings, ["replace-first"], alsoPossible) });
+function expectingAlso(ledger: Ledger, findings: readonly CheckId[], mayAlsoFail: readonly CheckId[]): Ledger {
+  return withPlan(ledger, { expected: expectedFailure(findings, ["replace-first"], mayAlsoFail) });
 }
 
 function judged(ledger: Ledger): { readonly result: DrillResult; readonly expected: ExpectedResult } {
@@ -41,15 +41,17 @@ test("a drill that declares a pass says nothing of a declaration", () => {
 test("exactly what is declared failed: the true outcome stays, and it is as expected", () => {
   const { result, expected: came } = judged(expecting(stopped, "every-step-ran"));
   expect(result.outcome).toBe("failed");
-  expect(came).toMatchObject({ asExpected: true, countsAs: "passed", leftOpen: [] });
-  expect(came.why).toEqual(["Exactly what is expected failed: every-step-ran. The runbook stops at replace-first."]);
+  expect(came).toMatchObject({ asExpected: true, countsAs: "passed", undecidedChecks: [] });
+  expect(came.details).toEqual([
+    "Exactly what is expected failed: every-step-ran. The runbook stops at replace-first.",
+  ]);
 });
 
 test("what the expected failure leaves without data is named, and does not count against it", () => {
   const { result, expected: came } = judged(expecting(relapsed, "converged"));
   expect(result.outcome).toBe("failed");
   expect(came).toMatchObject({ asExpected: true, countsAs: "passed" });
-  expect(came.leftOpen).toEqual(["recovery-time-within-objective", "linearizable", "no-fatal-log-line"]);
+  expect(came.undecidedChecks).toEqual(["recovery-time-within-objective", "linearizable", "no-fatal-log-line"]);
 });
 
 test("what is declared as possible may fail or not; alone it is not what is declared", () => {
@@ -65,13 +67,13 @@ describe("it is not as expected when", () => {
     const { result, expected: came } = judged(expecting(healthyLedger(), "converged"));
     expect(result.outcome).toBe("failed");
     expect(came).toMatchObject({ asExpected: false, countsAs: "failed" });
-    expect(came.why).toEqual(["converged is expected to fail, and passed: the declaration is stale."]);
+    expect(came.details).toEqual(["converged is expected to fail, and passed: the declaration is stale."]);
   });
 
   test("it fails for another reason", () => {
     const { expected: came } = judged(expecting(stopped, "no-alarm"));
     expect(came).toMatchObject({ asExpected: false, countsAs: "failed" });
-    expect(came.why.join(" ")).toMatch(
+    expect(came.details.join(" ")).toMatch(
       /every-step-ran failed, which is not expected.*no-alarm is expected to fail, and passed/,
     );
   });
@@ -80,7 +82,7 @@ describe("it is not as expected when", () => {
     const lost = withoutItems(stopped, (item) => item.key === firstKey(stopped));
     const { expected: came } = judged(expecting(lost, "every-step-ran"));
     expect(came).toMatchObject({ asExpected: false, countsAs: "failed" });
-    expect(came.why.join(" ")).toContain("acknowledged-writes-kept failed, which is not expected");
+    expect(came.details.join(" ")).toContain("acknowledged-writes-kept failed, which is not expected");
   });
 
   test.each([
@@ -92,7 +94,7 @@ describe("it is not as expected when", () => {
       const elsewhere = withPlan(stopped, { expected: expectedFailure(["every-step-ran"], stopsAt) });
       const { expected: came } = judged(elsewhere);
       expect(came).toMatchObject({ asExpected: false, countsAs: "failed" });
-      expect(came.why).toEqual([
+      expect(came.details).toEqual([
         `The runbook stops at replace-first (ran, exit 1), and the scenario says that it stops at ${said}.`,
       ]);
     },
@@ -114,7 +116,7 @@ describe("it is not as expected when", () => {
     const extra = changed(healthyLedger(), "runbook", (one) => ({ ...one, blocks: one.blocks + 1 }));
     const { expected: came } = judged(expecting(extra, "every-step-ran"));
     expect(came).toMatchObject({ asExpected: false, countsAs: "failed" });
-    expect(came.why.join(" ")).toMatch(/^The runbook is followed to its end, and the scenario says/);
+    expect(came.details.join(" ")).toMatch(/^The runbook is followed to its end, and the scenario says/);
   });
 
   test("only a part of what is declared fails", () => {
@@ -127,17 +129,17 @@ describe("it is not decided when", () => {
     const unheard = changed(stopped, "loop-lag", (one) => (one.loop === "drill" ? { ...one, maxLagMs: 280 } : one));
     const { expected: came } = judged(expecting(unheard, "every-step-ran"));
     expect(came).toMatchObject({ asExpected: null, countsAs: "inconclusive" });
-    expect(came.why.join(" ")).toContain("time-trustworthy is inconclusive, and no expected failure explains that");
+    expect(came.details.join(" ")).toContain("time-trustworthy is inconclusive, and no expected failure explains that");
   });
 
   test("the failure that would explain it is not a declared one that failed", () => {
     const { expected: came } = judged(expecting(changedToUnread(stopped), "every-step-ran"));
     expect(came).toMatchObject({ asExpected: null, countsAs: "inconclusive" });
-    expect(came.why.join(" ")).toContain("acknowledged-writes-kept is inconclusive");
+    expect(came.details.join(" ")).toContain("acknowledged-writes-kept is inconclusive");
   });
 
   test("the harness was in trouble: what is found then is no proof", () => {
-    const trouble = { kind: "trouble", outcome: "broken", phase: "runbook", message: "out of memory" } as const;
+    const trouble = { kind: "run-error", outcome: "broken", phase: "runbook", message: "out of memory" } as const;
     const { result, expected: came } = judged(
       expecting(withEntries(stopped, [{ ...trouble, atMs: 20_000 }]), "every-step-ran"),
     );
@@ -153,7 +155,7 @@ describe("it is not decided when", () => {
   test.each([126, 127, null])("the step at which the runbook is to stop could not be run: exit %j", (exitCode) => {
     const { expected: came } = judged(expecting(stoppedBy({ exitCode }), "every-step-ran"));
     expect(came).toMatchObject({ asExpected: null, countsAs: "inconclusive" });
-    expect(came.why).toEqual([
+    expect(came.details).toEqual([
       `The runbook's step replace-first could not be run (ran, exit ${exitCode}), so that it is not known where the runbook stops.`,
     ]);
   });
@@ -162,7 +164,7 @@ describe("it is not decided when", () => {
     const unended = without(stopped, "runbook", (one) => one.event === "ended" && one.part === "recovery");
     const { expected: came } = judged(expecting(unended, "every-step-ran"));
     expect(came.asExpected).toBeNull();
-    expect(came.why).toContain("The ledger does not show that the runbook was followed.");
+    expect(came.details).toContain("The ledger does not show that the runbook was followed.");
   });
 
   test("the runbook stops before the disaster, and at the declared step too", () => {
@@ -171,11 +173,11 @@ describe("it is not decided when", () => {
     const before = { ...first, id: "prepare", part: "preparation", status: "ran", exitCode: 1 } as const;
     const { expected: came } = judged(expecting(withEntries(stopped, [before]), "every-step-ran"));
     expect(came.asExpected).toBeNull();
-    expect(came.why.join(" ")).toContain("The runbook's preparation stopped at prepare");
+    expect(came.details.join(" ")).toContain("The runbook's preparation stopped at prepare");
   });
 
   test("the harness was in trouble, and the runbook stopped elsewhere", () => {
-    const trouble = { kind: "trouble", outcome: "broken", phase: "runbook", message: "out of memory" } as const;
+    const trouble = { kind: "run-error", outcome: "broken", phase: "runbook", message: "out of memory" } as const;
     const ledger = withEntries(stopped, [{ ...trouble, atMs: 20_000 }]);
     const expected = expectedFailure(["every-step-ran"], ["stop-survivor"]);
     expect(judged(withPlan(ledger, { expected })).expected).toMatchObject({ asExpected: null, countsAs: "broken" });

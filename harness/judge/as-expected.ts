@@ -31,7 +31,7 @@ export function asExpected(
   if (expected.kind === "passed") return null;
   const expectsFailure = ({ checkId }: Finding): boolean => expected.findings.includes(checkId);
   const mayFail = (finding: Finding): boolean =>
-    expectsFailure(finding) || expected.alsoPossible.includes(finding.checkId);
+    expectsFailure(finding) || expected.mayAlsoFail.includes(finding.checkId);
   const failures = findings.filter(({ outcome }) => outcome === "failed");
   const expectedFailures = failures.filter(mayFail);
   const isRunValid = reasons.length === 0;
@@ -70,7 +70,7 @@ export function asExpected(
   // If the drill names the steps at which the runbook may stop, check that it stopped at one of them.
   if (isRunValid && didStopEarly && expected.stopsAt !== null) {
     const expectedStop = `and the scenario says that it stops at ${expected.stopsAt.join(" or ")}.`;
-    if (!stop.known) uncertainties.unshift(stop.because);
+    if (!stop.known) uncertainties.unshift(stop.reason);
     else if (stop.at === null) mismatches.push(`The runbook is followed to its end, ${expectedStop}`);
     else if (!expected.stopsAt.includes(stop.at.id))
       mismatches.push(`The runbook stops at ${stop.at.id} (${describeExit(stop.at)}), ${expectedStop}`);
@@ -84,16 +84,16 @@ export function asExpected(
   const otherOutcomes = [...reasons, ...unexplainedChecks].flatMap(({ outcome }) =>
     outcome === "skipped" ? [] : [outcome],
   );
-  const { findings: expectedToFail, because, story } = expected;
+  const { findings: expectedToFail, reason, docsHeading } = expected;
   const verdict = mismatches.length > 0 ? false : uncertainties.length > 0 ? null : true;
   return {
     findings: expectedToFail,
-    because,
-    story,
+    reason,
+    docsHeading,
     asExpected: verdict,
     countsAs: verdict === null ? worstOutcome(["inconclusive", ...otherOutcomes]) : verdict ? "passed" : "failed",
-    leftOpen: explainedChecks.map(({ checkId }) => checkId),
-    why: verdict === true ? [matchSummary] : [...mismatches, ...uncertainties],
+    undecidedChecks: explainedChecks.map(({ checkId }) => checkId),
+    details: verdict === true ? [matchSummary] : [...mismatches, ...uncertainties],
   };
 }
 

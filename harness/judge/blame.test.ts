@@ -10,10 +10,10 @@ import { MAX_CPU_WAIT_MS } from "./blame.ts";
 
 const overloaded = (ledger: Ledger, when: (entry: ProcessorWaitEntry) => boolean = () => true): Ledger =>
   changed(ledger, "processor-wait", (one) =>
-    when(one) ? { ...one, waitedMs: (MAX_CPU_WAIT_MS + 1) * one.turns } : one,
+    when(one) ? { ...one, waitedMs: (MAX_CPU_WAIT_MS + 1) * one.timeslices } : one,
   );
 
-test.each(IDS.filter((id) => MUTANTS[id].says === undefined))("%s", (id) => {
+test.each(IDS.filter((id) => MUTANTS[id].outcome === undefined))("%s", (id) => {
   const ledger = MUTANTS[id].plant(baselineLedger(id));
   expect(
     findingOf(
@@ -39,7 +39,7 @@ test.each(["steady-before-fault", "fault-confirmed"] as const)(
 test("a recovery on an overloaded machine has no time of its own; one that is only as busy as allowed has", () => {
   const busy = changed(healthyLedger(), "processor-wait", (one) => ({
     ...one,
-    waitedMs: MAX_CPU_WAIT_MS * one.turns,
+    waitedMs: MAX_CPU_WAIT_MS * one.timeslices,
   }));
   expect(findingOf(busy, "time-trustworthy").outcome).toBe("passed");
   expect(findingOf(overloaded(busy), "time-trustworthy")).toMatchObject({
@@ -54,6 +54,6 @@ test("that a cluster stays down on an overloaded machine does not credit the run
 });
 
 test("a run in which no member was found has no measured wait, and its time is not trusted", () => {
-  const unseen = changed(healthyLedger(), "processor-wait", (one) => ({ ...one, waitedMs: 0, turns: 0 }));
+  const unseen = changed(healthyLedger(), "processor-wait", (one) => ({ ...one, waitedMs: 0, timeslices: 0 }));
   expect(findingOf(unseen, "time-trustworthy").outcome).toBe("inconclusive");
 });

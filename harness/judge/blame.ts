@@ -26,15 +26,15 @@ export function applyBlameRules(evidence: Evidence, { during, isProven, ...resul
 
 export function justBeforeFault({ plan, timeline }: Evidence): Span {
   const untilMs = timeline.injectedAtMs ?? 0;
-  return { fromMs: untilMs - plan.workload.adequacy.windowMs, untilMs };
+  return { fromMs: untilMs - plan.workload.minimum.windowMs, untilMs };
 }
 
 /** Describes the CPU starvation in this span, or returns null. */
 export function overload({ all }: Evidence, { fromMs, untilMs }: Span): string | null {
   const samples = all("processor-wait").filter(({ atMs, sinceMs }) => atMs >= fromMs && sinceMs <= untilMs);
-  if (samples.length === 0 || all("processor-wait").every(({ turns }) => turns === 0))
+  if (samples.length === 0 || all("processor-wait").every(({ timeslices }) => timeslices === 0))
     return "the members' CPU wait was not measured";
-  const waitMs = Math.max(...samples.map(({ turns, waitedMs }) => waitedMs / Math.max(1, turns)));
+  const waitMs = Math.max(...samples.map(({ timeslices, waitedMs }) => waitedMs / Math.max(1, timeslices)));
   return waitMs <= MAX_CPU_WAIT_MS
     ? null
     : `the machine was overloaded, and its members had to wait for a processor, ${formatMs(waitMs)} each time. Run the drill with fewer parallel jobs, or on a bigger machine`;
@@ -48,7 +48,7 @@ export function waitAfterFault({ recovery, timeline }: Evidence): Span {
 /** Describes a failed precondition, which means that the runbook is not to blame. Null if all of them hold. */
 function failedPrecondition(evidence: Evidence): string | null {
   if (ledgerProblems(evidence).length > 0) return "its ledger is inconsistent";
-  if (evidence.all("trouble").some(({ outcome }) => outcome === "broken"))
+  if (evidence.all("run-error").some(({ outcome }) => outcome === "broken"))
     return "the harness or its host failed during the run";
   const preFaultStatus = steadyBeforeFault(evidence.ledger).status;
   if (evidence.timeline.injectedAtMs !== null && !preFaultStatus.steady && preFaultStatus.sawBad)

@@ -56,7 +56,7 @@ export interface Check<K extends CheckId = CheckId> {
   /** What a pass proves, in one sentence. */
   readonly proves: string;
   /** The rationale for this check. */
-  readonly because: string;
+  readonly reason: string;
   /** Link to a public document or issue, or to this project's docs. */
   readonly source: string;
   /** The kinds of run that the check applies to. Default: normal runs only, no control runs. */

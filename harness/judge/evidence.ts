@@ -20,7 +20,7 @@ import {
   type Recovery,
   type Timeline,
 } from "../measure/index.ts";
-import { accountOf, type Account } from "./account.ts";
+import { auditWrites, type WriteAudit } from "./write-audit.ts";
 import type { LostWrite } from "./loss-ranges.ts";
 import { unsupportedOf } from "./unsupported-features.ts";
 
@@ -35,7 +35,7 @@ export interface Evidence {
   readonly places: readonly NodeInfo[];
   readonly recovery: Recovery;
   readonly timeline: Timeline;
-  readonly account: Account;
+  readonly audit: WriteAudit;
   all<K extends EntryKind>(kind: K): readonly EntryOf<K>[];
   /** The entries of a kind between the injection and the read-back. */
   inRecovery<K extends EntryKind>(kind: K): readonly EntryOf<K>[];
@@ -47,7 +47,7 @@ export const evidenceOf = memoize((ledger: Ledger): Evidence => {
   const recoveryLedger = { ...ledger, entries: recovery.watched };
   const nodeInfos = nodeInfosOf(ledger);
   const memberLists = entriesOf(recoveryLedger, "cluster-probe").map((probe) =>
-    isInconclusiveProbe(probe) ? null : memberNodes(probe.views, nodeInfos),
+    isInconclusiveProbe(probe) ? null : memberNodes(probe.statuses, nodeInfos),
   );
   const nodes = memberLists.findLast((members) => members !== null) ?? startingNodes(nodeInfos);
   return {
@@ -59,7 +59,7 @@ export const evidenceOf = memoize((ledger: Ledger): Evidence => {
     places: nodeInfos,
     recovery,
     timeline: recovery.timeline,
-    account: accountOf(ledger, recovery.timeline, nodes),
+    audit: auditWrites(ledger, recovery.timeline, nodes),
     all: (kind) => entriesOf(ledger, kind),
     inRecovery: (kind) => entriesOf(recoveryLedger, kind),
   };
@@ -68,7 +68,7 @@ export const evidenceOf = memoize((ledger: Ledger): Evidence => {
 /** Where the runbook stopped: at its first failed step, or nowhere (`at: null`), or the reason why that is unknown. */
 export type Stop =
   | { readonly known: true; readonly at: StepEntry | null }
-  | { readonly known: false; readonly because: string };
+  | { readonly known: false; readonly reason: string };
 
 /** Finds the step at which the runbook stopped. Ignores steps of other runbook variants. */
 export function whereStopped({ all }: Evidence): Stop {
@@ -77,12 +77,12 @@ export function whereStopped({ all }: Evidence): Stop {
   if (failedPreparation !== undefined)
     return {
       known: false,
-      because: `The runbook's preparation stopped at ${failedPreparation.id}, so the rest is untested.`,
+      reason: `The runbook's preparation stopped at ${failedPreparation.id}, so the rest is untested.`,
     };
   const steps = recordedSteps.filter((step) => step.part === "recovery");
   const runbookEnd = all("runbook").findLast((entry) => entry.part === "recovery" && entry.event === "ended");
   if (runbookEnd === undefined || steps.length === 0 || steps.length !== runbookEnd.steps)
-    return { known: false, because: "The ledger does not show that the runbook was followed." };
+    return { known: false, reason: "The ledger does not show that the runbook was followed." };
   return { known: true, at: steps.find(isFailedStep) ?? null };
 }
 
@@ -106,7 +106,7 @@ export function describeLoss({ write, missingOn, afterRecoveryPoint, objection }
 /** The content of lost-keys.txt. */
 export function lostKeysText(ledger: Ledger): string {
   const listLosses = (clusterLedger: Ledger, prefix: string): readonly string[] =>
-    evidenceOf(clusterLedger).account.lost.map((write) => `${prefix}${describeLoss(write)}\n`);
+    evidenceOf(clusterLedger).audit.lost.map((write) => `${prefix}${describeLoss(write)}\n`);
   const secondClusterLosses = ledger.header.plan.checks.flatMap((check) =>
     check.id === "second-cluster-unharmed" ? listLosses(secondClusterLedger(ledger, check), `${check.cluster}: `) : [],
   );

@@ -59,7 +59,7 @@ function interruptedAt(atMs: number): Ledger {
       { kind: "phase", atMs, phase: "teardown" },
       { ...stopped, atMs, event: "signalled", actor: "harness", signal: "SIGKILL" },
       { ...stopped, atMs, event: "exited", actor: "harness", signal: "SIGKILL" },
-      { kind: "trouble", atMs, outcome: "interrupted", phase: "run", message: "the run was cancelled" },
+      { kind: "run-error", atMs, outcome: "interrupted", phase: "run", message: "the run was cancelled" },
       { kind: "end", atMs },
       { kind: "residue", atMs, audited: true, processes: [], folders: [] },
     ],
@@ -80,16 +80,16 @@ describe("nothing passes by default", () => {
   test("the healthy ledger has every kind but those that tell of something unusual", () =>
     expect(Object.keys(ENTRIES).filter((kind) => !kinds.some((one) => one === kind))).toEqual([
       ...[
-        "recovery-point-held",
+        "recovery-point-keys",
         "log-line",
-        "unlike-peers",
+        "cluster-id-mismatch",
         "no-watches",
-        "stretch",
+        "measurement-window",
         "service-read",
         "load",
         "load-ended",
       ],
-      ...["second-cluster", "trouble"],
+      ...["second-cluster", "run-error"],
     ]));
   test.each(kinds)("without any entry of kind %s there is no pass", (kind: EntryKind) => {
     expect(judge(without(healthy, kind)).outcome).not.toBe("passed");
@@ -136,12 +136,12 @@ describe("nothing passes by default", () => {
 describe("troubles and cuts", () => {
   test("trouble makes it broken or interrupted, with its words; a proven failure stays worse", () => {
     const trouble = (outcome: "broken" | "interrupted"): Ledger =>
-      withEntries(healthy, [{ kind: "trouble", atMs: AT.end - 1, outcome, phase: "teardown", message: "it burns" }]);
+      withEntries(healthy, [{ kind: "run-error", atMs: AT.end - 1, outcome, phase: "teardown", message: "it burns" }]);
     expect(judge(trouble("broken"))).toMatchObject({ outcome: "broken", notes: ["teardown: it burns"] });
     expect(judge(trouble("interrupted")).outcome).toBe("interrupted");
     const lossy = losing(new Set([acknowledgedLast.find((one) => one.op === "put")?.key ?? ""]), "n1");
     expect(
-      judge(withEntries(lossy, [{ kind: "trouble", atMs: AT.end - 1, outcome: "broken", phase: "p", message: "m" }]))
+      judge(withEntries(lossy, [{ kind: "run-error", atMs: AT.end - 1, outcome: "broken", phase: "p", message: "m" }]))
         .outcome,
     ).toBe("failed");
   });
@@ -160,11 +160,11 @@ describe("the account", () => {
         const puts = taken.filter((one) => one.op === "put");
         const ledger = losing(new Set(puts.map((one) => one.key)), node);
         const result = judge(ledger);
-        const { writes: account } = result.measurements;
-        expect(account.attempted).toBe(account.acknowledged + account.refused + account.unknown);
-        expect(account.acknowledged).toBe((account.kept ?? 0) + (account.lost?.low ?? 0));
-        expect(account.unknown).toBe((account.unknownKept ?? 0) + (account.unknownLost ?? 0));
-        expect(account.lost?.high).toBe((account.lost?.low ?? 0) + (account.unknownLost ?? 0));
+        const { writes: audit } = result.measurements;
+        expect(audit.attempted).toBe(audit.acknowledged + audit.refused + audit.unknown);
+        expect(audit.acknowledged).toBe((audit.kept ?? 0) + (audit.lost?.low ?? 0));
+        expect(audit.unknown).toBe((audit.unknownKept ?? 0) + (audit.unknownLost ?? 0));
+        expect(audit.lost?.high).toBe((audit.lost?.low ?? 0) + (audit.unknownLost ?? 0));
         expect(result.outcome).toBe(puts.length === 0 ? "passed" : "failed");
         // Every last acknowledged put that was taken is lost, on exactly the members it was taken from.
         const text = lostKeysText(ledger);
@@ -190,8 +190,8 @@ describe("the account", () => {
       (one) => one.op === "put" && writes.filter((other) => other.key === one.key).length === 1,
     ) as OperationEntry;
     const { measurements, findings, objectives } = judge(losing(new Set([put.key]), "n2"));
-    const { lost, lostToBeKept, lostAfterRecoveryPoint, lostKeys, lostTimeMs, resurrected } = measurements.writes;
-    const lows = [lost, lostToBeKept, lostAfterRecoveryPoint, lostKeys].map((range) => range?.low);
+    const { lost, lostGuaranteed, lostAfterRecoveryPoint, lostKeys, lostTimeMs, resurrected } = measurements.writes;
+    const lows = [lost, lostGuaranteed, lostAfterRecoveryPoint, lostKeys].map((range) => range?.low);
     expect([...lows, resurrected, lostTimeMs]).toEqual([1, 1, 0, 1, 0, AT.injecting - put.atMs]);
     expect(findings.find((one) => one.checkId === "acknowledged-writes-kept")?.details).toEqual([
       `${put.key}: put #${put.id} at revision ${put.revision} is missing on n2 after-convergence, n2 after-restart`,
@@ -215,7 +215,7 @@ describe("the account", () => {
     expect(result.measurements.writes).toMatchObject({
       kept: null,
       lost: null,
-      lostToBeKept: null,
+      lostGuaranteed: null,
       lostAfterRecoveryPoint: null,
       lostKeys: null,
       lostTimeMs: null,
@@ -274,7 +274,7 @@ describe("the recovery point", () => {
     expect(within.outcome).toBe("passed");
     expect(within.measurements.writes).toMatchObject({
       lost: { low: lostAll },
-      lostToBeKept: { low: 0 },
+      lostGuaranteed: { low: 0 },
       lostAfterRecoveryPoint: { low: lostAll },
     });
     expect(within.objectives[1]).toEqual({ id: "rpo", limit: lostMs, measured: lostMs, met: true });

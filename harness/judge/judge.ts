@@ -26,7 +26,7 @@ import { unsupportedOf } from "./unsupported-features.ts";
 export function judge(ledger: Ledger, ledgerSha256: string | null = null): DrillResult {
   const { header } = ledger;
   const evidence = evidenceOf(ledger);
-  const { account, recovery, timeline } = evidence;
+  const { audit, recovery, timeline } = evidence;
   const gaps = new Map<Finding, readonly Gap[]>();
   const findings = header.plan.checks.map((plan): Finding => {
     const { gaps: checkGaps = [], ...checkResult } = applyCheck(plan, evidence);
@@ -54,7 +54,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
     seed: header.seed,
     control: header.plan.control.kind,
     runbookKind: header.plan.runbookKind,
-    reading: header.plan.reading,
+    variant: header.plan.variant,
     // A runbook that is expected to fail must not pass.
     outcome: overallOutcome === "passed" && expected !== null ? "failed" : overallOutcome,
     expected,
@@ -64,14 +64,14 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
     measurements: {
       recoveryTimeMs: recovery.recoveryTimeMs,
       parts: recovery.parts,
-      writes: account.totals,
-      relapses: recovery.relapses,
+      writes: audit.totals,
+      laterOutages: recovery.laterOutages,
       maxLoopLagMs: longestLagMs(evidence),
       timeSpentMs: timeSpent(ledger.entries, header.plan, timeline),
     },
     ...(load === null ? {} : { load }),
     runbook: runbookResult(evidence),
-    roles: evidence.all("role").map(({ role, node, because }) => ({ role, node, because })),
+    roles: evidence.all("role").map(({ role, node, reason }) => ({ role, node, reason })),
     findings,
     notes: reasons.map(({ text }) => text),
     objectives: objectivesOf(evidence),
@@ -89,7 +89,7 @@ function objectivesOf(evidence: Evidence): DrillResult["objectives"] {
     return outcome === "passed" ? true : outcome === "failed" ? false : null;
   };
   const { recoveryTimeMs } = evidence.recovery;
-  const { lostTimeMs } = evidence.account.totals;
+  const { lostTimeMs } = evidence.audit.totals;
   return [
     { id: "rto", limit: objectives.rtoMs, measured: recoveryTimeMs.high, met: isMet("recovery-time-within-objective") },
     { id: "rpo", limit: objectives.rpoMs, measured: lostTimeMs, met: isMet("loss-within-objective") },
@@ -98,10 +98,10 @@ function objectivesOf(evidence: Evidence): DrillResult["objectives"] {
 
 /** Finds problems outside the checks that prevent a pass. A drill cannot turn these rules off. */
 function reasonsAgainstPass(evidence: Evidence, outcomes: readonly Outcome[]): readonly Reason[] {
-  const { account, all, ledger, plan } = evidence;
+  const { audit, all, ledger, plan } = evidence;
   const reasons: Reason[] = [];
   const addReason = (outcome: Outcome, text: string): void => void reasons.push({ outcome, text });
-  for (const { outcome, phase, message } of all("trouble")) addReason(outcome, `${phase}: ${message}`);
+  for (const { outcome, phase, message } of all("run-error")) addReason(outcome, `${phase}: ${message}`);
   for (const problem of ledgerProblems(evidence)) addReason("broken", `The ledger is inconsistent: ${problem}.`);
   for (const sentence of unsupportedOf(ledger).contradicted) addReason("broken", sentence);
   if (all("end").length === 0) addReason("interrupted", "The ledger is incomplete: the run did not finish.");
@@ -109,7 +109,7 @@ function reasonsAgainstPass(evidence: Evidence, outcomes: readonly Outcome[]): r
   const hasFault = plan.control.kind !== "no-fault" && plan.control.kind !== "recovery-only";
   if (hasFault && faultProof(evidence) !== "confirmed")
     addReason("inconclusive", "The fault was not confirmed: without that there is no pass.");
-  if (account.totals.acknowledged === 0)
+  if (audit.totals.acknowledged === 0)
     addReason("inconclusive", "No write was acknowledged: data loss was not tested.");
   return reasons;
 }

@@ -22,7 +22,7 @@ import {
 } from "../../fixtures/ledgers/expecting.ts";
 import { AT } from "../../fixtures/ledgers/world.ts";
 import { MUTANTS } from "../../fixtures/mutants/index.ts";
-import { HARNESS_STALLED, type CheckId, type Ledger, type MemberView, type ReadBackPass } from "../ledger/index.ts";
+import { HARNESS_STALLED, type CheckId, type Ledger, type MemberStatus, type ReadBackPass } from "../ledger/index.ts";
 import { explainsAllGaps } from "./as-expected.ts";
 import type { Gap } from "./gaps.ts";
 import { CHECKS, judge, type ExpectedResult } from "./index.ts";
@@ -56,9 +56,9 @@ function unansweredReads(ledger: Ledger): Ledger {
 
 describe("stays as expected", () => {
   test("steady state never returns: what comes with it, and what the member that ended would have said", () => {
-    const { asExpected, countsAs, leftOpen, why } = expectedOf(neverSteady);
+    const { asExpected, countsAs, undecidedChecks, details: why } = expectedOf(neverSteady);
     expect([asExpected, countsAs, why]).toEqual([true, "passed", [expect.stringMatching(/^Exactly what is expected/)]]);
-    expect(new Set(leftOpen)).toEqual(
+    expect(new Set(undecidedChecks)).toEqual(
       new Set<CheckId>([
         "read-back-complete",
         "acknowledged-writes-kept",
@@ -87,38 +87,38 @@ describe("stays as expected", () => {
   });
 
   test("nobody takes a write any more, so that there is no marker and nothing is read back", () => {
-    const { asExpected, why } = expectedOf(withoutServiceLedger());
+    const { asExpected, details: why } = expectedOf(withoutServiceLedger());
     expect([asExpected, why]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
   });
 
   test("a member answers, and never comes to the marker's revision", () => {
-    const { asExpected, why } = expectedOf(laggingLedger());
+    const { asExpected, details: why } = expectedOf(laggingLedger());
     expect([asExpected, why]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
   });
 
   test("a watcher is taken in when nobody takes a write any more, so that there is nothing to tell it", () => {
-    const { asExpected, leftOpen, why } = expectedOf(openedLast(withoutServiceLedger()));
+    const { asExpected, undecidedChecks, details: why } = expectedOf(openedLast(withoutServiceLedger()));
     expect([asExpected, why]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
-    expect(leftOpen).toContain("watches-told");
+    expect(undecidedChecks).toContain("watches-told");
   });
 
   test("a member cannot be started again in the restart", () => {
-    const { asExpected, leftOpen, why } = expectedOf(restartFailedLedger());
+    const { asExpected, undecidedChecks, details: why } = expectedOf(restartFailedLedger());
     expect([asExpected, why]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
-    expect(leftOpen).toContain("no-fatal-log-line");
+    expect(undecidedChecks).toContain("no-fatal-log-line");
   });
 
   test("the restart is not survived: what the member that did not come back would have shown after it", () => {
-    const { asExpected, countsAs, leftOpen, why } = expectedOf(restartNotSurvivedLedger());
+    const { asExpected, countsAs, undecidedChecks, details: why } = expectedOf(restartNotSurvivedLedger());
     expect([asExpected, countsAs, why]).toEqual([true, "passed", [expect.stringMatching(/^Exactly what is expected/)]]);
-    expect(leftOpen).toContain("acknowledged-writes-kept");
-    expect(leftOpen).toContain("old-data-cannot-rejoin");
+    expect(undecidedChecks).toContain("acknowledged-writes-kept");
+    expect(undecidedChecks).toContain("old-data-cannot-rejoin");
   });
 });
 
 /** Any revision that n3 tells is one beyond the marker. */
-function reaching(view: MemberView): MemberView {
-  return view.node === "n3" && view.revision !== null ? { ...view, revision: "9999999999999999999" } : view;
+function reaching(status: MemberStatus): MemberStatus {
+  return status.node === "n3" && status.revision !== null ? { ...status, revision: "9999999999999999999" } : status;
 }
 
 type Hidden = readonly [what: string, check: CheckId, ledger: () => Ledger];
@@ -167,7 +167,7 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     "restart-keeps-data",
     () =>
       changed(laggingLedger(), "cluster-probe", (look) =>
-        look.atMs > AT.marker + 1000 ? { ...look, views: look.views.map(reaching) } : look,
+        look.atMs > AT.marker + 1000 ? { ...look, statuses: look.statuses.map(reaching) } : look,
       ),
   ],
   [
@@ -186,7 +186,7 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
       const lastMs = entriesOf(neverSteady, "cluster-probe").at(-1)?.sentAtMs;
       return changed(neverSteady, "cluster-probe", (look) => ({
         ...look,
-        views: look.views.map((one) =>
+        statuses: look.statuses.map((one) =>
           look.sentAtMs === lastMs && one.node === "n2" ? { ...one, members: null } : one,
         ),
       }));
@@ -198,7 +198,7 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     () =>
       changed(neverSteady, "cluster-probe", (look) => ({
         ...look,
-        views: look.views.map((one) =>
+        statuses: look.statuses.map((one) =>
           one.node === "n2" && Math.abs(look.sentAtMs - AT.readBack) < 500 ? { ...one, members: null } : one,
         ),
       })),
@@ -220,7 +220,7 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     () =>
       changed(neverSteady, "cluster-probe", (look) => ({
         ...look,
-        views: look.views.map((one) => (look.sentAtMs < AT.injecting ? { ...one, clusterId: null } : one)),
+        statuses: look.statuses.map((one) => (look.sentAtMs < AT.injecting ? { ...one, clusterId: null } : one)),
       })),
   ],
   [
@@ -229,7 +229,7 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     () =>
       changed(neverSteady, "cluster-probe", (look) => ({
         ...look,
-        views: look.views.map((one) => (look.sentAtMs < AT.injecting ? { ...one, quotaBytes: null } : one)),
+        statuses: look.statuses.map((one) => (look.sentAtMs < AT.injecting ? { ...one, quotaBytes: null } : one)),
       })),
   ],
   [
@@ -287,7 +287,7 @@ describe.each([
   ["survives-rolling-restart", BEHIND_THE_RESTART],
 ] as const)("is undecided, though %s is expected to fail and does: it does not explain", (_failure, hidden) => {
   test.each(hidden)("%s", (_what, check, ledger) => {
-    const { asExpected, countsAs, why } = expectedOf(ledger());
+    const { asExpected, countsAs, details: why } = expectedOf(ledger());
     expect([asExpected, countsAs]).toEqual([null, "inconclusive"]);
     expect(why.join("\n")).toContain(`${check} is inconclusive, and no expected failure explains that`);
   });
@@ -313,6 +313,6 @@ test("each failure explains its own gaps, and no other check explains any", () =
 
 test("without the failure that is declared nothing is left open by it", () => {
   const served = withExpectedFailures(neverSteady, "every-member-writes");
-  expect(expectedOf(served)).toMatchObject({ asExpected: false, leftOpen: [] });
+  expect(expectedOf(served)).toMatchObject({ asExpected: false, undecidedChecks: [] });
   expect(NEVER_STEADY_FAILS).toContain("converged");
 });

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { AT, changed, entriesOf, healthyLedger, withItems, without, withPlan } from "../../fixtures/ledgers/build.ts";
 import type { Ledger, OperationEntry } from "../ledger/index.ts";
-import { judge, type WriteAccount } from "./index.ts";
+import { judge, type WriteTotals } from "./index.ts";
 import type { WriteEntry } from "./key-histories.ts";
 import { lossRanges, lostTimeMs, type MissingWrites } from "./loss-ranges.ts";
 
@@ -27,7 +27,7 @@ const ranges = (gone: Partial<MissingWrites>) =>
 describe("lossRanges", () => {
   test("nothing gone is nothing lost", () => {
     const none = { low: 0, high: 0 };
-    const all = { lost: none, lostToBeKept: none, lostAfterRecoveryPoint: none, lostKeys: none };
+    const all = { lost: none, lostGuaranteed: none, lostAfterRecoveryPoint: none, lostKeys: none };
     expect(ranges({})).toEqual(all);
     expect(ranges({ pointIsKnown: false })).toEqual(all);
   });
@@ -39,7 +39,7 @@ describe("lossRanges", () => {
     };
     expect(ranges(gone)).toEqual({
       lost: { low: 3, high: 5 },
-      lostToBeKept: { low: 1, high: 3 },
+      lostGuaranteed: { low: 1, high: 3 },
       lostAfterRecoveryPoint: { low: 2, high: 4 },
       lostKeys: { low: 2, high: 3 },
     });
@@ -47,9 +47,9 @@ describe("lossRanges", () => {
 
   test("without a known point a proven loss lies on no side", () => {
     const unparted = ranges({ lost: [lost(write(1, 10, 12))], pointIsKnown: false });
-    expect(unparted).toMatchObject({ lost: { low: 1, high: 1 }, lostToBeKept: null, lostAfterRecoveryPoint: null });
+    expect(unparted).toMatchObject({ lost: { low: 1, high: 1 }, lostGuaranteed: null, lostAfterRecoveryPoint: null });
     const open = ranges({ unknown: [write(1, 10, 12)], pointIsKnown: false });
-    expect(open).toMatchObject({ lostToBeKept: { low: 0, high: 1 }, lostAfterRecoveryPoint: { low: 0, high: 1 } });
+    expect(open).toMatchObject({ lostGuaranteed: { low: 0, high: 1 }, lostAfterRecoveryPoint: { low: 0, high: 1 } });
   });
 });
 
@@ -70,7 +70,7 @@ describe("lostTimeMs", () => {
 describe("the account of a ledger", () => {
   const healthy = healthyLedger();
   const writes = entriesOf(healthy, "operation").filter((one) => one.op !== "get");
-  const account = (ledger: Ledger): WriteAccount => judge(ledger).measurements.writes;
+  const audit = (ledger: Ledger): WriteTotals => judge(ledger).measurements.writes;
   const alone = (one: OperationEntry): boolean =>
     one.op === "put" && one.transaction === null && writes.every((other) => other === one || other.key !== one.key);
   /** One put that is gone, and of which nobody knows whether it was written. */
@@ -86,7 +86,7 @@ describe("the account of a ledger", () => {
   const late = acknowledged.find((one) => one.sentAtMs > AT.runbookEnded) as OperationEntry;
 
   test("the healthy drill has lost nothing that was acknowledged, and writes that were never answered are gone", () => {
-    const { lost: all, lostKeys, unknownLost } = account(healthy);
+    const { lost: all, lostKeys, unknownLost } = audit(healthy);
     expect(all).toEqual({ low: 0, high: unknownLost });
     expect(unknownLost).toBeGreaterThan(10);
     expect(lostKeys?.low).toBe(0);
@@ -97,11 +97,11 @@ describe("the account of a ledger", () => {
     ["before the point may lie on either side", early, 1, 1],
     ["after the runbook began is none that is lost by design", late, 1, 0],
   ] as const)("one that was sent %s", (_what, one, guaranteed, after) => {
-    const [before, now] = [account(healthy), account(goneUnanswered(one))];
-    const more = (of: "lost" | "lostToBeKept" | "lostAfterRecoveryPoint"): number =>
+    const [before, now] = [audit(healthy), audit(goneUnanswered(one))];
+    const more = (of: "lost" | "lostGuaranteed" | "lostAfterRecoveryPoint"): number =>
       (now[of]?.high ?? 0) - (before[of]?.high ?? 0);
-    expect([more("lost"), more("lostToBeKept"), more("lostAfterRecoveryPoint")]).toEqual([1, guaranteed, after]);
-    expect([now.lost?.low, now.lostToBeKept?.low, now.lostAfterRecoveryPoint?.low]).toEqual([0, 0, 0]);
+    expect([more("lost"), more("lostGuaranteed"), more("lostAfterRecoveryPoint")]).toEqual([1, guaranteed, after]);
+    expect([now.lost?.low, now.lostGuaranteed?.low, now.lostAfterRecoveryPoint?.low]).toEqual([0, 0, 0]);
   });
 
   test("one that was sent when the store was seen beyond the point is of no earlier revision", () => {
@@ -109,8 +109,8 @@ describe("the account of a ledger", () => {
     const [beyond, sentLater] = [passed.at(0), passed.at(-1)] as [OperationEntry, OperationEntry];
     const revision = String(BigInt(beyond.revision ?? "0") - 1n);
     const moved = (ledger: Ledger): Ledger => changed(ledger, "recovery-point", (one) => ({ ...one, revision }));
-    const [before, now] = [account(moved(healthy)), account(moved(goneUnanswered(sentLater)))];
-    expect((now.lostToBeKept?.high ?? 0) - (before.lostToBeKept?.high ?? 0)).toBe(0);
+    const [before, now] = [audit(moved(healthy)), audit(moved(goneUnanswered(sentLater)))];
+    expect((now.lostGuaranteed?.high ?? 0) - (before.lostGuaranteed?.high ?? 0)).toBe(0);
     expect((now.lostAfterRecoveryPoint?.high ?? 0) - (before.lostAfterRecoveryPoint?.high ?? 0)).toBe(1);
     expect(BigInt(revision)).toBeLessThan(BigInt(point));
   });

@@ -1,5 +1,5 @@
 import type { WriteEntry } from "./key-histories.ts";
-import type { LossRange, WriteAccount } from "./result.ts";
+import type { LossRange, WriteTotals } from "./result.ts";
 
 export interface LostWrite {
   readonly write: WriteEntry;
@@ -25,7 +25,7 @@ export interface MissingWrites {
   readonly pointIsKnown: boolean;
 }
 
-export type LossRanges = Pick<WriteAccount, "lost" | "lostToBeKept" | "lostAfterRecoveryPoint" | "lostKeys">;
+export type LossRanges = Pick<WriteTotals, "lost" | "lostGuaranteed" | "lostAfterRecoveryPoint" | "lostKeys">;
 
 /** Computes bounds on the loss: `low` counts proven losses, and `high` adds missing writes that got no reply. */
 export function lossRanges({ lost, unknown, sidesOf, pointIsKnown }: MissingWrites): LossRanges {
@@ -37,7 +37,7 @@ export function lossRanges({ lost, unknown, sidesOf, pointIsKnown }: MissingWrit
   const canSplit = pointIsKnown || lost.length === 0;
   return {
     lost: range(lost.length, unknown.length),
-    lostToBeKept: canSplit ? range(lost.length - afterCount, sides.filter((side) => side.guaranteed).length) : null,
+    lostGuaranteed: canSplit ? range(lost.length - afterCount, sides.filter((side) => side.guaranteed).length) : null,
     lostAfterRecoveryPoint: canSplit ? range(afterCount, sides.filter((side) => side.afterRecoveryPoint).length) : null,
     lostKeys: {
       low: lostKeys.size,

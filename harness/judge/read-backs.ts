@@ -9,7 +9,7 @@ import {
   type ReadBackPass,
   type StateHash,
 } from "../ledger/index.ts";
-import { viewOf, type Span } from "../measure/index.ts";
+import { statusOf, type Span } from "../measure/index.ts";
 import { gapOfMember, gapOfPass, ackedNoWrite, type Gap } from "./gaps.ts";
 import { hasRevisions } from "./unsupported-features.ts";
 
@@ -121,6 +121,6 @@ function whyIncomplete(ledger: Ledger, end?: EntryOf<"read-back-end">, marker?: 
 function reachedRevision(ledger: Ledger, node: string, revision: string, { fromMs, untilMs }: Span): boolean | null {
   const revisions = entriesOf(ledger, "cluster-probe")
     .filter(({ atMs }) => atMs >= fromMs && atMs <= untilMs)
-    .flatMap((probe) => viewOf(probe, node)?.revision ?? []);
+    .flatMap((probe) => statusOf(probe, node)?.revision ?? []);
   return revisions.length === 0 ? null : revisions.some((value) => BigInt(value) >= BigInt(revision));
 }

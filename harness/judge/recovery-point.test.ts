@@ -47,11 +47,13 @@ describe("a backup", () => {
 
   test("of another, empty cluster: failed, and says how many writes it lacks", () => {
     const ledger = restoredTo(0);
-    const { lostToBeKept } = judge(ledger).measurements.writes;
-    expect(lostToBeKept?.low).toBeGreaterThan(10);
+    const { lostGuaranteed } = judge(ledger).measurements.writes;
+    expect(lostGuaranteed?.low).toBeGreaterThan(10);
     expect(find(ledger, "acknowledged-writes-kept")).toMatchObject({
       outcome: "failed",
-      summary: expect.stringContaining(`The backup lacks ${lostToBeKept?.low} that were acknowledged before it began`),
+      summary: expect.stringContaining(
+        `The backup lacks ${lostGuaranteed?.low} that were acknowledged before it began`,
+      ),
     });
   });
 

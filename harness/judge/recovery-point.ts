@@ -80,7 +80,7 @@ function afterPointPredicate(ledger: Ledger, point: RecoveryPointEntry, { byKey 
   // If the store has no revisions, the recovery point is defined by the values that the surviving member had.
   const { values } = point;
   if (values === null) return null;
-  const items = entriesOf(ledger, "recovery-point-held").flatMap((entry) =>
+  const items = entriesOf(ledger, "recovery-point-keys").flatMap((entry) =>
     entry.node === values.node ? entry.items : [],
   );
   const survivorKeys = new Map<string, StoredKey>(items.map((item) => [item.key, item]));

@@ -12,5 +12,5 @@ test("the published JSON Schema is that of the code", async () => {
 test("a result that is not what the schema says is refused", () => {
   const json = serializeResult(judge(healthyLedger()));
   expect(() => parseResult(json.replace('"passed"', '"splendid"'))).toThrow(/outcome/);
-  expect(() => parseResult(json.replace('"relapses"', '"lapses"'))).toThrow(/relapses/);
+  expect(() => parseResult(json.replace('"laterOutages"', '"lapses"'))).toThrow(/laterOutages/);
 });

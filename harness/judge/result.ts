@@ -10,7 +10,7 @@ import { LOAD_PHASE, RECOVERY_PART, RECOVERY_TIME, TIME_SPENT, TIMELINE } from "
 export type { LoadPhase, RecoveryPart, RecoveryTime, Timeline, TimeSpent } from "../measure/index.ts";
 
 /** The current schema version of result.json. */
-export const RESULT_SCHEMA_VERSION = 7;
+export const RESULT_SCHEMA_VERSION = 8;
 
 const text = z.string();
 const ms = z.number();
@@ -24,17 +24,17 @@ export type FaultProof = Infer<typeof faultProof>;
 const expected = z.strictObject({
   /** The checks that are expected to fail. */
   findings: z.array(checkId),
-  because: text,
+  reason: text,
   /** The heading in docs/findings.md that explains the failure. */
-  story: text,
+  docsHeading: text,
   /** True if only the expected checks failed; false if another failed or an expected one passed; null if undecided. */
   asExpected: z.boolean().nullable(),
   /** The run's outcome within a suite: `passed` if it failed as expected. */
   countsAs: outcome,
   /** The checks that are undecided because of the expected failures. */
-  leftOpen: z.array(checkId),
+  undecidedChecks: z.array(checkId),
   /** Why the run did or did not match the expectation. */
-  why: z.array(text),
+  details: z.array(text),
 });
 /** An expected failure, compared with the actual result. */
 export type ExpectedResult = Infer<typeof expected>;
@@ -46,7 +46,7 @@ const lossRange = z.strictObject({ low: count, high: count });
  */
 export type LossRange = Infer<typeof lossRange>;
 
-const writeAccount = z.strictObject({
+const writeTotals = z.strictObject({
   attempted: count,
   acknowledged: count,
   refused: count,
@@ -62,7 +62,7 @@ const writeAccount = z.strictObject({
    * writes were lost and the recovery point is unknown. A write without a reply that may lie on either side of the
    * point counts in the upper bound of both this field and the next.
    */
-  lostToBeKept: lossRange.nullable(),
+  lostGuaranteed: lossRange.nullable(),
   /** Writes after the declared recovery point, which are lost by design. */
   lostAfterRecoveryPoint: lossRange.nullable(),
   /** Keys with a lost write. */
@@ -80,7 +80,7 @@ const writeAccount = z.strictObject({
  * Counts of all writes (puts and deletes) by result. attempted = acknowledged + refused + unknown. After a complete
  * read-back, also: acknowledged = kept + lost.low, and unknown = unknownKept + unknownLost.
  */
-export type WriteAccount = Infer<typeof writeAccount>;
+export type WriteTotals = Infer<typeof writeTotals>;
 
 const { id, part, line, role, node, status, exitCode, startMs, endMs } = ENTRIES.step.shape;
 const step = z.strictObject({ id, part, line, role, node, status, exitCode, startMs, endMs });
@@ -138,7 +138,7 @@ const RESULT = z.strictObject({
   /** Which runbook was followed. */
   runbookKind: z.enum(RUNBOOK_KINDS),
   /** The selected value of each runbook choice. Null if the runbook has no choices. */
-  reading: z.record(text, text).nullable(),
+  variant: z.record(text, text).nullable(),
   /** The actual outcome, which is `failed` even if the failure was expected. */
   outcome,
   /** The expected failure and whether the run matched it. Null if a pass is expected. */
@@ -150,8 +150,8 @@ const RESULT = z.strictObject({
     recoveryTimeMs: RECOVERY_TIME,
     /** The consecutive parts of the recovery time, which add up to `recoveryTimeMs.high`. Empty without a recovery. */
     parts: z.array(RECOVERY_PART),
-    writes: writeAccount,
-    relapses: count,
+    writes: writeTotals,
+    laterOutages: count,
     maxLoopLagMs: ms.nullable(),
     /** A breakdown of the run's total duration. */
     timeSpentMs: TIME_SPENT,
@@ -160,7 +160,7 @@ const RESULT = z.strictObject({
   load: z.exactOptional(z.array(LOAD_PHASE)),
   /** Null if the drill has no runbook, because the cluster must recover by itself. */
   runbook: runbook.nullable(),
-  roles: z.array(z.strictObject({ role: text, node: text.nullable(), because: text })),
+  roles: z.array(z.strictObject({ role: text, node: text.nullable(), reason: text })),
   findings: z.array(finding),
   /** Problems outside the checks that downgrade the outcome, such as harness errors or a truncated ledger. */
   notes: z.array(text),

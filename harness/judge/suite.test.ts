@@ -22,10 +22,10 @@ const ONE = { drills: [A], shard: null, versions: [], seeds: 1, controls: false 
 
 const ran = (result: Partial<DrillResult> = {}, more: Partial<Parameters<typeof suiteRun>[1]> = {}): SuiteRun =>
   suiteRun(handMadeResult(result), { before: null, problems: [], version: null, ...more });
-const judged = (runs: readonly SuiteRun[], asked: Partial<SuiteResult["asked"]> = {}): SuiteResult =>
-  judgeSuite({ ...NOW, asked: { ...ONE, ...asked } }, runs);
-const because = ({ drills }: SuiteResult): string =>
-  drills.flatMap((drill) => [...drill.because, ...drill.runs.flatMap(({ says }) => says)]).join(" ");
+const judged = (runs: readonly SuiteRun[], asked: Partial<SuiteResult["request"]> = {}): SuiteResult =>
+  judgeSuite({ ...NOW, request: { ...ONE, ...asked } }, runs);
+const reasons = ({ drills }: SuiteResult): string =>
+  drills.flatMap((drill) => [...drill.reasons, ...drill.runs.flatMap(({ messages: says }) => says)]).join(" ");
 
 describe("several drills", () => {
   const ids = ["a", "b", "c"];
@@ -39,13 +39,13 @@ describe("several drills", () => {
   test("do not pass without each of them, and nothing is no pass", () => {
     expect(judged(each().slice(1), { drills: ids })).toMatchObject({
       outcome: "inconclusive",
-      drills: [{ drillId: "a", because: ["It was not run."] }, {}, {}],
+      drills: [{ drillId: "a", reasons: ["It was not run."] }, {}, {}],
     });
     expect(judged([], { drills: [] }).outcome).toBe("inconclusive");
   });
 
   test("that were interrupted are so, unless something worse was proven before", () => {
-    const interrupted = { ...NOW, interrupted: true, asked: { ...ONE, drills: ids } };
+    const interrupted = { ...NOW, interrupted: true, request: { ...ONE, drills: ids } };
     expect(judgeSuite(interrupted, each().slice(1)).outcome).toBe("interrupted");
     expect(judgeSuite(interrupted, each({ b: "failed" })).outcome).toBe("failed");
   });
@@ -59,7 +59,7 @@ describe("several drills", () => {
     const suite = judged([not, ...each().slice(1)], { drills: ids, seeds: 1 });
     expect(suite).toMatchObject({ outcome: all, drills: [{ outcome: own }, {}, {}] });
     // It is not tried with other seeds, and alone it is no pass.
-    expect(judged([not], { drills: ["a"], seeds: 3 }).drills[0]).toMatchObject({ outcome: own, because: [] });
+    expect(judged([not], { drills: ["a"], seeds: 3 }).drills[0]).toMatchObject({ outcome: own, reasons: [] });
     expect(judged([not], { drills: ["a"] }).outcome).not.toBe("passed");
   });
 
@@ -114,7 +114,7 @@ describe("a drill with its controls", () => {
   ])("%s", (_, outcomes, outcome, isVoid) => {
     const suite = judged(runs(outcomes), { controls: true });
     expect(suite.outcome).toBe(outcome);
-    expect(because(suite).includes("Void: ")).toBe(isVoid);
+    expect(reasons(suite).includes("Void: ")).toBe(isVoid);
   });
 
   test.each(CONTROLS)("without %s it is no pass, unless the scenario says why", (control) => {
@@ -128,12 +128,12 @@ describe("a drill with its controls", () => {
 describe("a runbook that is expected to fail", () => {
   const DECLARED: ExpectedResult = {
     findings: ["converged"],
-    because: "It cannot.",
-    story: "A story",
+    reason: "It cannot.",
+    docsHeading: "A story",
     asExpected: true,
     countsAs: "passed",
-    leftOpen: [],
-    why: ["Exactly what is expected failed: converged."],
+    undecidedChecks: [],
+    details: ["Exactly what is expected failed: converged."],
   };
   const first = (expected: Partial<ExpectedResult> = {}, outcome: Outcome = "failed"): DrillResult =>
     handMadeResult({ outcome, expected: { ...DECLARED, ...expected } });
@@ -146,11 +146,11 @@ describe("a runbook that is expected to fail", () => {
     handMadeResult().findings.map((one) => (one.checkId === checkId ? { ...one, outcome } : one));
 
   test("passes when it failed exactly so, and the corrected one passed", () => {
-    expect(both(first(), {})).toMatchObject({ outcome: "passed", drills: [{ recovery: { runs: 1 }, because: [] }] });
+    expect(both(first(), {})).toMatchObject({ outcome: "passed", drills: [{ recovery: { runs: 1 }, reasons: [] }] });
   });
 
-  const not = { asExpected: false, countsAs: "failed", why: ["no-alarm failed, which is not expected"] } as const;
-  const open = { asExpected: null, countsAs: "interrupted", why: ["The ledger is incomplete"] } as const;
+  const not = { asExpected: false, countsAs: "failed", details: ["no-alarm failed, which is not expected"] } as const;
+  const open = { asExpected: null, countsAs: "interrupted", details: ["The ledger is incomplete"] } as const;
   test.each<readonly [string, SuiteResult, Outcome, string]>([
     ["it fails for another reason", both(first(not), {}), "failed", "no-alarm failed"],
     ["it is not decided", both(first(open, "interrupted"), {}), "interrupted", "ledger is incomplete"],
@@ -171,7 +171,7 @@ describe("a runbook that is expected to fail", () => {
     ["the disk was full", both(first(), {}, ["no space"]), "broken", ""],
   ])("is never green when %s", (_, suite, outcome, said) => {
     expect(suite.outcome).toBe(outcome);
-    expect(because(suite)).toContain(said);
+    expect(reasons(suite)).toContain(said);
   });
 });
 
@@ -240,6 +240,6 @@ describe("suite.json", () => {
     expect(schemaErrors("suite", json)).toBeNull();
     expect(parseSuite(json)).toEqual(suite);
     expect(schemaErrors("suite", json.replace('"broken"', '"splendid"'))).not.toBeNull();
-    expect(() => parseSuite(json.replace('"schemaVersion": 4', '"schemaVersion": 3'))).toThrow();
+    expect(() => parseSuite(json.replace('"schemaVersion": 5', '"schemaVersion": 3'))).toThrow();
   });
 });

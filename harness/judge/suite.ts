@@ -4,7 +4,7 @@ import { OUTCOMES_WORST_FIRST, worstOutcome, type Outcome } from "../core/index.
 import { CONTROLS, isOfShard, RUNBOOK_KINDS, type CheckId } from "../ledger/index.ts";
 import type { DrillResult, RecoveryTime } from "./result.ts";
 
-const SUITE_SCHEMA_VERSION = 4;
+const SUITE_SCHEMA_VERSION = 5;
 
 const text = z.string();
 const ms = z.number();
@@ -21,12 +21,12 @@ const RUN = z.strictObject({
   seed: z.int(),
   /** The kind of control run, or `none` for a normal run. */
   control: z.enum(["none", ...CONTROLS]),
-  /** The run's id. Null if the run did not start; the field `says` then has the reason. */
+  /** The run's id. Null if the run did not start; the field `messages` then has the reason. */
   runId: text.nullable(),
   /** The run's outcome. An expected failure counts as `passed`, and `refused` means that the runbook is invalid. */
   outcome: z.enum([...outcome.options, "refused"]),
   expectsFailure: z.boolean(),
-  says: z.array(text),
+  messages: z.array(text),
   /** Failures outside the ledger, such as a full disk. */
   problems: z.array(text),
   proves: text.nullable(),
@@ -40,7 +40,7 @@ const DRILL = z.strictObject({
   version: text.nullable(),
   outcome,
   /** Reasons for the outcome that concern the drill as a whole, such as a missing run. */
-  because: z.array(text),
+  reasons: z.array(text),
   /** Recovery time statistics, without control runs and expected failures. */
   recovery: z.strictObject({
     runs: count,
@@ -70,7 +70,7 @@ const SUITE = z.strictObject({
   startedAt: z.iso.datetime(),
   outcome: z.enum(OUTCOMES_WORST_FIRST),
   interrupted: z.boolean(),
-  asked: SUITE_REQUEST,
+  request: SUITE_REQUEST,
   drills: z.array(DRILL),
 });
 
@@ -118,7 +118,7 @@ export function suiteRun(
       ...problems.map(() => "broken" as const),
     ]),
     expectsFailure: expected !== null,
-    says: [...(expected?.why ?? whyNotPassed(result)), ...reasons.map(([, reason]) => reason)],
+    messages: [...(expected?.details ?? whyNotPassed(result)), ...reasons.map(([, reason]) => reason)],
     problems,
     proves,
     runbook: { kind: runbookKind, sha256: result.runbook?.sha256 ?? null },
@@ -139,22 +139,27 @@ export function runWithout(
   reason: string,
 ): SuiteRun {
   const emptyFields = { runId: null, proves: null, runbook: null, recoveryTimeMs: null, lostWrites: null };
-  return { ...run, ...emptyFields, expectsFailure: false, says: [reason], problems: [] };
+  return { ...run, ...emptyFields, expectsFailure: false, messages: [reason], problems: [] };
 }
 
 /** Combines all runs into one verdict. A requested run that is missing counts as inconclusive. */
 export function judgeSuite(
-  { asked, interrupted, startedAt, suiteId }: Pick<SuiteResult, "asked" | "interrupted" | "startedAt" | "suiteId">,
+  {
+    request: args,
+    interrupted,
+    startedAt,
+    suiteId,
+  }: Pick<SuiteResult, "request" | "interrupted" | "startedAt" | "suiteId">,
   runs: readonly SuiteRun[],
 ): SuiteResult {
-  const { shard } = asked;
-  const versions = asked.versions.length === 0 ? [null] : asked.versions;
-  const drills = asked.drills
+  const { shard } = args;
+  const versions = args.versions.length === 0 ? [null] : args.versions;
+  const drills = args.drills
     .filter((_, index) => shard === null || isOfShard(index, shard))
     .flatMap((drillId) => versions.map((version) => ({ drillId, version })))
     .map((drill) => {
       const drillRuns = runs.filter((run) => run.drillId === drill.drillId && run.version === drill.version);
-      return judgeDrill(drill, drillRuns, asked);
+      return judgeDrill(drill, drillRuns, args);
     });
   const outcomes = drills.flatMap((drill) => (drill.outcome === "skipped" ? [] : [drill.outcome]));
   return {
@@ -163,7 +168,7 @@ export function judgeSuite(
     startedAt,
     outcome: worstOutcome(interrupted ? [...outcomes, "interrupted"] : outcomes),
     interrupted,
-    asked,
+    request: args,
     drills,
   };
 }
@@ -171,7 +176,7 @@ export function judgeSuite(
 function judgeDrill(
   drill: Pick<SuiteDrill, "drillId" | "version">,
   runs: SuiteRun[],
-  request: SuiteResult["asked"],
+  request: SuiteResult["request"],
 ): SuiteDrill {
   const reasons = [
     ...findMissingRuns(runs, request),
@@ -190,7 +195,7 @@ function judgeDrill(
             ...runOutcomes.map((runOutcome) => (runOutcome === "refused" ? "broken" : runOutcome)),
             ...reasons.map(([reasonOutcome]) => reasonOutcome),
           ]),
-    because: reasons.map(([, reason]) => reason),
+    reasons: reasons.map(([, reason]) => reason),
     recovery: recoveryOf(recoveryRuns, request.seeds),
     lostWrites:
       losses.length === 0 || losses.length < recoveryRuns.length
@@ -200,7 +205,7 @@ function judgeDrill(
   };
 }
 
-function findMissingRuns(runs: readonly SuiteRun[], { controls, seeds }: SuiteResult["asked"]): readonly Reason[] {
+function findMissingRuns(runs: readonly SuiteRun[], { controls, seeds }: SuiteResult["request"]): readonly Reason[] {
   const [firstRun] = runs;
   if (firstRun === undefined) return [["inconclusive", "It was not run."]];
   const runsBySeed = [...Map.groupBy(runs, ({ seed }) => seed).values()];

@@ -177,10 +177,10 @@ function reading({ key, valueHash }: OperationEntry): Ledger {
 function atAddressOfNobody(): Ledger {
   return changed(sound, "cluster-probe", (look) => ({
     ...look,
-    views: look.views.map((view) => ({
-      ...view,
+    statuses: look.statuses.map((status) => ({
+      ...status,
       members:
-        view.members?.map((one, index) =>
+        status.members?.map((one, index) =>
           index === 2 && look.atMs > AT.runbookEnded ? { ...one, peerUrls: ["https://127.0.0.9:1"] } : one,
         ) ?? null,
     })),
@@ -190,8 +190,8 @@ function atAddressOfNobody(): Ledger {
 function leaderless(): Ledger {
   return changed(sound, "cluster-probe", (look) => ({
     ...look,
-    views: look.views.map((view) =>
-      view.node === "n3" && look.atMs > AT.runbookEnded ? { ...view, leaderId: null } : view,
+    statuses: look.statuses.map((status) =>
+      status.node === "n3" && look.atMs > AT.runbookEnded ? { ...status, leaderId: null } : status,
     ),
   }));
 }
@@ -221,7 +221,7 @@ describe("a runbook that promises to keep nothing", () => {
       ),
     );
     expect(findings.find(({ checkId }) => checkId === "loss-within-objective")?.outcome).toBe("passed");
-    expect(measurements.writes.lostToBeKept?.low).toBe(0);
+    expect(measurements.writes.lostGuaranteed?.low).toBe(0);
     expect(measurements.writes.lostAfterRecoveryPoint?.low).toBeGreaterThan(50);
   });
 
@@ -252,7 +252,7 @@ describe("the point that is what the survivor itself held", () => {
     const at = entriesOf(sound, "recovery-point")[0]?.atMs ?? 0;
     const pointed = changed(sound, "recovery-point", (one) => ({ ...one, values: { node: "n1", keys } }));
     return withPlan(
-      withEntriesBefore(pointed, "recovery-point", { kind: "recovery-point-held", atMs: at, node: "n1", items }),
+      withEntriesBefore(pointed, "recovery-point", { kind: "recovery-point-keys", atMs: at, node: "n1", items }),
       {
         recoveryPoint: plan,
         objectives: { rtoMs: 30_000, rpoMs: 1000 },
@@ -349,5 +349,5 @@ test("where a store has revisions a key without one is a defect of the harness",
     items: part.items.map((one) => ({ ...one, revision: null })),
   }));
   expect(findingOf(ledger, "read-back-complete").outcome).toBe("broken");
-  expect(evidenceOf(ledger).account.complete).toBe(false);
+  expect(evidenceOf(ledger).audit.complete).toBe(false);
 });

@@ -29,13 +29,13 @@ function findFeatures(entry: LedgerEntry, markUsed: (feature: StoreFeature, proo
     markUsed("revisions", `${entry.node} holds keys with them`);
   if (entry.kind === "read-back-end" && entry.stateHash !== null) markUsed("state-hash", `${entry.node} reported one`);
   if (entry.kind === "watch-open" && entry.opened) markUsed("watches", "one was opened");
-  for (const view of "views" in entry ? entry.views : []) {
-    if (view.revision !== null) markUsed("revisions", `${view.node} reported one`);
-    if (view.clusterId !== null) markUsed("cluster-id", `${view.node} reported one`);
-    if (view.alarms !== null) markUsed("alarms", `${view.node} reported them`);
-    if (view.quotaBytes !== null) markUsed("quota", `${view.node} reported one`);
-    if (view.stateHash !== null) markUsed("state-hash", `${view.node} reported one`);
-    if (view.members?.some(({ clientUrls, name }) => name !== "" || clientUrls.length > 0))
-      markUsed("member-names", `${view.node} reported some`);
+  for (const status of "statuses" in entry ? entry.statuses : []) {
+    if (status.revision !== null) markUsed("revisions", `${status.node} reported one`);
+    if (status.clusterId !== null) markUsed("cluster-id", `${status.node} reported one`);
+    if (status.alarms !== null) markUsed("alarms", `${status.node} reported them`);
+    if (status.quotaBytes !== null) markUsed("quota", `${status.node} reported one`);
+    if (status.stateHash !== null) markUsed("state-hash", `${status.node} reported one`);
+    if (status.members?.some(({ clientUrls, name }) => name !== "" || clientUrls.length > 0))
+      markUsed("member-names", `${status.node} reported some`);
   }
 }

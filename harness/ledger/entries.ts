@@ -3,7 +3,7 @@
  * Unknown values are null.
  */
 import { z } from "zod";
-import { atMs, decimal, id, memberView, stateHash, tagged, text, type Infer } from "./parts.ts";
+import { atMs, decimal, id, memberStatus, stateHash, tagged, text, type Infer } from "./parts.ts";
 
 /** The phases of a drill, in order. */
 export const PHASES = [
@@ -94,7 +94,7 @@ const runbookCommand = z.strictObject({
   /** Unquoted arguments, with an ellipsis (…) for each shell expansion. */
   words: z.array(text),
   /** What could not be parsed and why, or null. */
-  unread: text.nullable(),
+  parseError: text.nullable(),
 });
 /** One runbook command, possibly unparsable. */
 export type RunbookCommand = Infer<typeof runbookCommand>;
@@ -128,7 +128,7 @@ const upgradedMember = z.strictObject({
   node: text,
   /** `acknowledged` if any test write succeeded, else the outcome of the last attempt. */
   write: outcome,
-  stillRuns: z.boolean(),
+  isRunning: z.boolean(),
   /** The last fatal log line (up to 1,000 characters), or null. */
   fatalLine: text.nullable(),
 });
@@ -138,7 +138,7 @@ export type UpgradedMember = Infer<typeof upgradedMember>;
 /** Entries that are also recorded for a second cluster. */
 const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
   /** Declares a node. A spare starts without a member; the runbook may add one. */
-  node: { node: text, address: text, clientUrl: text, peerUrl: text, startsAs: z.enum(["member", "spare"]) },
+  node: { node: text, address: text, clientUrl: text, peerUrl: text, initialRole: z.enum(["member", "spare"]) },
   /** A node's process started, was signalled or exited. */
   process: {
     event: z.enum(["started", "signalled", "exited"]),
@@ -203,7 +203,7 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
     reason: text.nullable(),
   },
   /** One cluster probe: each member's status, queried individually. */
-  "cluster-probe": { sentAtMs: atMs, views: z.array(memberView) },
+  "cluster-probe": { sentAtMs: atMs, statuses: z.array(memberStatus) },
   /** The longest delay of one of the harness's own event loops since its last such entry. */
   "loop-lag": {
     /** `drill`: the thread for the runbook, workload and cluster probes. `probes`: the service probe thread. */
@@ -251,7 +251,7 @@ export const ENTRIES = {
       sinceMs: atMs,
       waitedMs: z.number().nonnegative(),
       /** How many times the threads were scheduled on a CPU. */
-      turns: id,
+      timeslices: id,
     },
     /** A stage of the fault. `injecting` and `lifting` are written to disk before the action starts. */
     fault: {
@@ -260,7 +260,7 @@ export const ENTRIES = {
       /** The target nodes, resolved from selectors such as `majority`. */
       targets: z.array(text),
       /** How the targets were chosen: selector, cluster state and seed. */
-      chosen: text,
+      rationale: text,
       /** Affected resources, e.g. destroyed folders. */
       blastRadius: z.array(text),
     },
@@ -277,7 +277,7 @@ export const ENTRIES = {
     /** The alert that starts the runbook has fired. */
     detection: { rule: text },
     /** Each node's status just before the runbook's preparation or recovery starts. */
-    diagnosis: { part, views: z.array(memberView) },
+    diagnosis: { part, statuses: z.array(memberStatus) },
     /** The result of binding a runbook role to a node. Roles bound during the preparation stay bound. */
     role: {
       part,
@@ -285,17 +285,17 @@ export const ENTRIES = {
       /** Null unless exactly one node matches. */
       node: text.nullable(),
       /** Why this node was chosen for the role, or why none was. */
-      because: text,
+      reason: text,
     },
     /** The recovery point: the state up to which all writes must survive the recovery. */
     "recovery-point": {
       /** For a store without revisions: the node whose keys define the point, and how many keys it had. Otherwise null. */
       values: z.strictObject({ node: text, keys: id }).nullable(),
       revision: decimal.nullable(),
-      because: text,
+      reason: text,
     },
     /** One page of the surviving member's keys before the recovery. Only recorded for a store without revisions. */
-    "recovery-point-held": { node: text, items: z.array(storedKey) },
+    "recovery-point-keys": { node: text, items: z.array(storedKey) },
     /** All runbook commands that call one of the system's programs, as written. */
     "runbook-commands": {
       /** The programs whose commands were extracted from the runbook. */
@@ -305,10 +305,10 @@ export const ENTRIES = {
       commands: z.array(runbookCommand),
     },
     /** A program's help output. */
-    "program-said": {
+    "program-help": {
       program: text,
       /** The arguments, always including `--help`. */
-      asked: z.array(text),
+      args: z.array(text),
       /** Null if the program could not be run or did not answer. */
       exitCode: z.int().nullable(),
       /** Standard output and error, at most 100,000 characters. */
@@ -340,7 +340,7 @@ export const ENTRIES = {
       /** The node (or `workstation`) that the step ran on. Null if the step was skipped. */
       node: text.nullable(),
       /** False if the runbook declares the step read-only. */
-      acts: z.boolean(),
+      mutates: z.boolean(),
       /** The choice that enables this step. Null if it always runs. */
       onlyIf: stepCondition.nullable(),
       /** `skipped`: an earlier step failed. `not-chosen`: the step belongs to another runbook variant. */
@@ -374,7 +374,7 @@ export const ENTRIES = {
       line: text,
     },
     /** A member logged a cluster id mismatch. Recorded at most every few seconds. */
-    "unlike-peers": {
+    "cluster-id-mismatch": {
       node: text,
       /** The member's local cluster id. */
       clusterId: text,
@@ -425,7 +425,7 @@ export const ENTRIES = {
     /** The system under recovery has no watches; recorded once, before the fault. */
     "no-watches": { reason: text },
     /** The start or end of a measurement between two member kills. `lost` lists the nodes killed so far. */
-    stretch: { event: z.enum(["begins", "ends"]), lost: z.array(text) },
+    "measurement-window": { event: z.enum(["begins", "ends"]), lost: z.array(text) },
     /** One read through one member during a measurement window. */
     "service-read": {
       node: text,
@@ -449,7 +449,7 @@ export const ENTRIES = {
       /** Null if k6 was killed or could not be started. */
       exitCode: z.int().nullable(),
       /** The end of k6's stderr. */
-      said: text,
+      stderrTail: text,
     },
     /** The start or end of a test that restarts a lost member on its old data. */
     "old-data": {
@@ -466,18 +466,18 @@ export const ENTRIES = {
       process: text.nullable(),
       detail: text,
       /** For `ended`: whether the process was still running. Otherwise null. */
-      stillRuns: z.boolean().nullable(),
+      isRunning: z.boolean().nullable(),
       /** For `ended`: up to three log lines that show the member's rejection, 1,000 characters each. */
       refusals: z.array(text),
     },
     /** A cluster probe while lost members run on their old data, with a write and a read through each of them. */
-    "old-data-look": { sentAtMs: atMs, views: z.array(memberView), through: z.array(oldDataAttempt) },
+    "old-data-probe": { sentAtMs: atMs, statuses: z.array(memberStatus), attempts: z.array(oldDataAttempt) },
     /** The result of upgrading the recovered members to the next minor version, or why that was skipped. */
-    upgrade: { notTried: text.nullable(), members: z.array(upgradedMember) },
+    upgrade: { skipReason: text.nullable(), members: z.array(upgradedMember) },
     /** Wraps an entry of the second cluster, to keep it apart from the drilled cluster's. */
     "second-cluster": { cluster: text, entry: z.union(Object.values(PER_CLUSTER_ENTRIES)) },
     /** The harness or its environment failed, or the run was interrupted. A run with this entry cannot pass. */
-    trouble: { outcome: z.enum(["broken", "interrupted"]), phase: text, message: text },
+    "run-error": { outcome: z.enum(["broken", "interrupted"]), phase: text, message: text },
     /** The run ended and teardown was requested. A ledger without this entry is truncated. */
     end: {},
     /** The processes and folders that the run left behind, as found from outside its worker process. */
@@ -530,7 +530,7 @@ export type OperationEntry = EntryByKind["operation"];
 export type RunbookCommandsEntry = EntryByKind["runbook-commands"];
 export type ProcessEntry = EntryByKind["process"];
 export type ProcessorWaitEntry = EntryByKind["processor-wait"];
-export type ProgramOutputEntry = EntryByKind["program-said"];
+export type ProgramOutputEntry = EntryByKind["program-help"];
 export type RecoveryPointEntry = EntryByKind["recovery-point"];
 export type ResidueEntry = EntryByKind["residue"];
 export type RestartEntry = EntryByKind["restart"];
@@ -538,7 +538,7 @@ export type RoleEntry = EntryByKind["role"];
 export type ServiceProbeEntry = EntryByKind["service-probe"];
 export type ServiceReadEntry = EntryByKind["service-read"];
 export type StepEntry = EntryByKind["step"];
-export type TroubleEntry = EntryByKind["trouble"];
+export type RunErrorEntry = EntryByKind["run-error"];
 export type UpgradeEntry = EntryByKind["upgrade"];
 export type WitnessEntry = EntryByKind["witness"];
 

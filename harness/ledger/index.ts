@@ -1,7 +1,7 @@
 /** The ledger: an append-only log of a run's actions and observations, with the plan for judging it. */
 export * from "./writer.ts";
 export * from "./entries.ts";
-export type { Infer, ListedMember, MemberView, StateHash, StoredLog } from "./parts.ts";
+export type { Infer, ListedMember, MemberStatus, StateHash, StoredLog } from "./parts.ts";
 export { compressLedger, ledgerDigest, storedAt } from "./lines.ts";
 export * from "./plan.ts";
 export { entriesOf, readLedger, type Ledger } from "./reader.ts";

@@ -53,7 +53,7 @@ async function refusal(path: string): Promise<DrillError> {
 
 test("what is written is read back, every kind of entry", async () => {
   const trouble: LedgerEntry = {
-    kind: "trouble",
+    kind: "run-error",
     atMs: 2,
     outcome: "broken",
     phase: "fault",
@@ -67,9 +67,9 @@ test("what is written is read back, every kind of entry", async () => {
     process: "etcd",
     line: '{"level":"fatal"}',
   };
-  const stranger: LedgerEntry = { kind: "unlike-peers", atMs: 3, node: "n1", clusterId: "5d" };
+  const stranger: LedgerEntry = { kind: "cluster-id-mismatch", atMs: 3, node: "n1", clusterId: "5d" };
   const unwatched: LedgerEntry = { kind: "no-watches", atMs: 3, reason: "it has none" };
-  const stretch: LedgerEntry = { kind: "stretch", atMs: 3, event: "begins", lost: ["n2"] };
+  const stretch: LedgerEntry = { kind: "measurement-window", atMs: 3, event: "begins", lost: ["n2"] };
   const read = {
     kind: "service-read",
     atMs: 4,
@@ -86,10 +86,10 @@ test("what is written is read back, every kind of entry", async () => {
     address: "127.0.50.4",
     clientUrl: "https://127.0.50.4:2379",
     peerUrl: "https://127.0.50.4:2380",
-    startsAs: "member",
+    initialRole: "member",
   };
   const beside: LedgerEntry = { kind: "second-cluster", atMs: 5, cluster: "events", entry: node };
-  const held: LedgerEntry = { kind: "recovery-point-held", atMs: 5, node: "n1", items: [] };
+  const held: LedgerEntry = { kind: "recovery-point-keys", atMs: 5, node: "n1", items: [] };
   const load = loadedLedger().entries.filter(({ kind }) => kind.startsWith("load"));
   const entries = [...healthy.entries, trouble, fatal, stranger, unwatched, stretch, read, beside, held, ...load];
   const path = write(entries);
@@ -314,7 +314,7 @@ describe("what is refused, and where it is", () => {
     ["a number that is none", () => '{"kind":"end","atMs":null}', /:3: .*atMs/],
     ["an unknown field", () => '{"kind":"end","atMs":1,"more":1}', /:3: .*more/],
     ["an empty line", () => "", /:3: .*not JSON/],
-    ["a revision as a number", () => '{"kind":"recovery-point","atMs":1,"revision":5,"because":""}', /:3: .*revision/],
+    ["a revision as a number", () => '{"kind":"recovery-point","atMs":1,"revision":5,"reason":""}', /:3: .*revision/],
   ];
   test.each(damaged)("%s", async (_what, damage, message) => {
     const path = write();
@@ -327,10 +327,10 @@ describe("what is refused, and where it is", () => {
 
   test("another schema version, with both versions named", async () => {
     const path = write();
-    writeFileSync(path, readFileSync(path, "utf8").replace('"schemaVersion":8', '"schemaVersion":9'));
+    writeFileSync(path, readFileSync(path, "utf8").replace('"schemaVersion":9', '"schemaVersion":10'));
     const error = await refusal(path);
     expect(error.code).toBe("usage");
-    expect(error.message).toMatch(/:1: .*version 9.*reads version 8/);
+    expect(error.message).toMatch(/:1: .*version 10.*reads version 9/);
   });
 
   test("a check that this version does not know", async () => {

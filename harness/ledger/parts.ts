@@ -62,7 +62,7 @@ const storedLog = z.strictObject({
   lastTerm: decimal.nullable(),
   lastIndex: decimal.nullable(),
   /** The highest raft index in any file name in the folder. Null if no name has one. */
-  namedIndex: decimal.nullable(),
+  fileNameIndex: decimal.nullable(),
   /** Newest mtime in the folder, in fractional Unix milliseconds. */
   writtenAtUnixMs: z.number().nullable(),
   /** One sentence per problem found in the files. */
@@ -71,7 +71,7 @@ const storedLog = z.strictObject({
 /** The last log position in a member's data folder, and any file damage. */
 export type StoredLog = Infer<typeof storedLog>;
 
-export const memberView = z.strictObject({
+export const memberStatus = z.strictObject({
   node: text,
   answered: z.boolean(),
   /** Why the status request failed or is incomplete. Null on success. */
@@ -94,4 +94,4 @@ export const memberView = z.strictObject({
   stored: storedLog.nullable(),
 });
 /** A member's reported status. An unreachable node has `answered: false` and nulls. */
-export type MemberView = Infer<typeof memberView>;
+export type MemberStatus = Infer<typeof memberStatus>;

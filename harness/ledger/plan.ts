@@ -5,13 +5,13 @@ import { CHECK_IDS } from "./check-ids.ts";
 import { id, tagged, text, type Infer } from "./parts.ts";
 
 /** The current ledger schema version. The reader rejects any other. */
-export const LEDGER_SCHEMA_VERSION = 8;
+export const LEDGER_SCHEMA_VERSION = 9;
 
 const durationMs = z.number().positive();
 
 const probeSchedule = z.strictObject({ periodMs: durationMs, timeoutMs: durationMs });
 /** A probe schedule: probes are sent at a fixed rate, without waiting for replies, and each has its own timeout. */
-export type GridPlan = Infer<typeof probeSchedule>;
+export type ProbeSchedule = Infer<typeof probeSchedule>;
 
 const workload = z.strictObject({
   /** Writes per second across all clients. They are sent on schedule, without waiting for replies. */
@@ -21,7 +21,7 @@ const workload = z.strictObject({
   timeoutMs: durationMs,
   clients: id,
   /** The minimum workload before the injection. Below it the run is inconclusive. */
-  adequacy: z.strictObject({
+  minimum: z.strictObject({
     /** The length of the window before the injection. */
     windowMs: durationMs,
     /** The share (0 to 1) of the writes scheduled in the window that must be acknowledged. */
@@ -102,7 +102,7 @@ const stopsAt = text.nullable();
 const expectedHarm = z.union([
   z.strictObject({ kind: z.literal("harmless"), stopsAt }),
   /** The runbook harms a healthy cluster: exactly the checks in `findings` fail. */
-  z.strictObject({ kind: z.literal("harmful"), findings: z.array(checkId), because: text.min(1), stopsAt }),
+  z.strictObject({ kind: z.literal("harmful"), findings: z.array(checkId), reason: text.min(1), stopsAt }),
 ]);
 /** The runbook's declared effect on a healthy cluster. */
 export type ExpectedHarm = Infer<typeof expectedHarm>;
@@ -136,7 +136,7 @@ const control = z.union([
     /** How long the cluster must stay down: at least as long as the recovery with the runbook took. */
     waitMs: durationMs,
     /** Where `waitMs` comes from, for the report. */
-    waitBecause: text,
+    waitReason: text,
   }),
 ]);
 /**
@@ -163,21 +163,21 @@ const expectedFailure = z
     /** The checks that must fail. */
     findings: z.array(checkId).min(1),
     /** Checks that may or may not fail because of the same defect. Any other failure is unexpected. */
-    alsoPossible: z.array(checkId),
+    mayAlsoFail: z.array(checkId),
     /** The steps at which the runbook may stop. Null unless `every-step-ran` may fail. */
     stopsAt: z.array(text.min(1)).min(1).nullable(),
     /** Why the runbook fails, in one sentence. */
-    because: text.min(1),
+    reason: text.min(1),
     /** The heading in docs/findings.md that explains the failure. */
-    story: text.min(1),
+    docsHeading: text.min(1),
   })
   .refine((failure) => mayStop(failure) === (failure.stopsAt !== null), "stopsAt goes with every-step-ran");
 /** A known failure of the runbook. */
 export type ExpectedFailurePlan = Infer<typeof expectedFailure>;
 
 /** Whether the expected failure lets the runbook stop early, which requires `stopsAt`. */
-export function mayStop(failure: Readonly<Record<"findings" | "alsoPossible", readonly CheckId[]>>): boolean {
-  return [...failure.findings, ...failure.alsoPossible].includes("every-step-ran");
+export function mayStop(failure: Readonly<Record<"findings" | "mayAlsoFail", readonly CheckId[]>>): boolean {
+  return [...failure.findings, ...failure.mayAlsoFail].includes("every-step-ran");
 }
 
 const expected = z.union([z.strictObject({ kind: z.literal("passed") }), expectedFailure]);
@@ -234,7 +234,7 @@ export type RecoveryPointPlan = Infer<typeof recoveryPoint>;
 
 const detection = z.union([
   z.strictObject({ kind: z.enum(["no-member-serves", "not-steady"]), unavailableForMs: durationMs }),
-  z.strictObject({ kind: z.literal("none"), because: text.min(1) }),
+  z.strictObject({ kind: z.literal("none"), reason: text.min(1) }),
 ]);
 /**
  * The alert that starts the runbook.
@@ -249,7 +249,7 @@ const plan = z.strictObject({
   /** Which runbook is followed. */
   runbookKind: z.enum(RUNBOOK_KINDS),
   /** The selected value of each runbook choice. Null if the runbook has no choices. */
-  reading: z.record(text.min(1), text.min(1)).nullable(),
+  variant: z.record(text.min(1), text.min(1)).nullable(),
   /** The expected outcome. Control runs and user-supplied runbooks are always expected to pass. */
   expected,
   /** Checks that need an unsupported feature are reported as skipped. */
@@ -283,7 +283,7 @@ export type JudgementPlan = Infer<typeof plan>;
 /** The membership conditions for steady state. */
 export type SteadyStatePlan = JudgementPlan["steadyState"];
 /** A runbook variant: one value for each choice. */
-export type Reading = Readonly<Record<string, string>>;
+export type Variant = Readonly<Record<string, string>>;
 /** A runbook's choices and their possible values. */
 export type Choices = Readonly<Record<string, readonly string[]>>;
 

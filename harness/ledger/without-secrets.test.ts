@@ -35,7 +35,7 @@ test("a start command, a message and what a witness saw lose their secrets and n
   const beside = { kind: "second-cluster", atMs: 1, cluster: "events", entry: started } as const;
   expect(withoutSecrets(beside, secrets)).toEqual({ ...beside, entry: withoutSecrets(started, secrets) });
   const trouble: LedgerEntry = {
-    kind: "trouble",
+    kind: "run-error",
     atMs: 1,
     outcome: "broken",
     phase: "run",

@@ -18,7 +18,7 @@ const KINDS_WITH_EXTERNAL_TEXT: ReadonlySet<LedgerEntry["kind"]> = new Set<Ledge
   "load-ended",
   "old-data",
   "upgrade",
-  "trouble",
+  "run-error",
 ]);
 
 /** Redacts the secrets in an entry. */

@@ -145,14 +145,14 @@ function moveTornTail(path: string): void {
 }
 
 /**
- * Wraps each entry with the second cluster's name, except `trouble`, which concerns the whole run.
+ * Wraps each entry with the second cluster's name, except `run-error`, which concerns the whole run.
  * @throws DrillError `harness` for an entry kind that second clusters do not have.
  */
 export function recorderOfSecondCluster(recorder: Recorder, cluster: string): Recorder {
   return {
     record: (entry) => {
       if (isOfSecondCluster(entry)) recorder.record({ kind: "second-cluster", atMs: entry.atMs, cluster, entry });
-      else if (entry.kind === "trouble") recorder.record(entry);
+      else if (entry.kind === "run-error") recorder.record(entry);
       else
         throw new DrillError("harness", "ledger", `"${entry.kind}" is not recorded of the second cluster ${cluster}`);
     },

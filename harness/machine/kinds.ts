@@ -31,7 +31,7 @@ export interface SubstrateDriver {
    */
   readonly find: () => Promise<HostSupport>;
   /** Reports how the current worker process is isolated, and which capabilities it lacks. */
-  readonly here: () => Pick<Substrate, "absentCapabilities"> & Pick<EnvironmentRecord, "isolation">;
+  readonly describeHost: () => Pick<Substrate, "absentCapabilities"> & Pick<EnvironmentRecord, "isolation">;
   readonly open: (options: OpenOptions) => Promise<Substrate>;
 }
 
@@ -51,7 +51,7 @@ interface PrepareOptions {
 export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
   process: {
     find: async () => ({ isolation: await findNamespaces(), engine: null, prepare: async () => ({ image: null }) }),
-    here: () => ({ isolation: "namespaces", absentCapabilities: absentInNamespaces() }),
+    describeHost: () => ({ isolation: "namespaces", absentCapabilities: absentInNamespaces() }),
     open: openProcessSubstrate,
   },
   docker: {
@@ -74,7 +74,7 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
         },
       };
     },
-    here: () => ({ isolation: "containers", absentCapabilities: absentInContainers() }),
+    describeHost: () => ({ isolation: "containers", absentCapabilities: absentInContainers() }),
     open: async ({ engine, image, ...options }) => {
       if (engine === null || image === null)
         throw new DrillError("harness", "docker", "containers need an engine and an image, and none was named");

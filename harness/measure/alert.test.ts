@@ -5,7 +5,7 @@ import type { ClusterProbeEntry, DetectionPlan, LedgerEntry } from "../ledger/in
 import { alertRule } from "./steady.ts";
 
 const NODES = ["n1", "n2", "n3"];
-const PLACES = NODES.map((node) => ({ node, peerUrl: peerUrl(node), startsAs: "member" as const }));
+const PLACES = NODES.map((node) => ({ node, peerUrl: peerUrl(node), initialRole: "member" as const }));
 const GOOD = entriesOf(healthyLedger(), "cluster-probe")[0] as ClusterProbeEntry;
 
 const service = (node: string, sentAtMs: number, ok: boolean | null): LedgerEntry => ({
@@ -103,7 +103,7 @@ describe("not-steady", () => {
   test("fires for what a look at the cluster shows, such as an alarm", () => {
     const entries = probes(3000, () => true).map((entry) =>
       entry.kind === "cluster-probe" && entry.sentAtMs >= 500
-        ? { ...entry, views: entry.views.map((view) => ({ ...view, alarms: ["NOSPACE"] })) }
+        ? { ...entry, statuses: entry.statuses.map((status) => ({ ...status, alarms: ["NOSPACE"] })) }
         : entry,
     );
     expect(firedAt(UNSTEADY, entries)).toBe(1505);
@@ -113,7 +113,7 @@ describe("not-steady", () => {
 test("nobody is alerted where nobody is to be", () => {
   expect(
     firedAt(
-      { kind: "none", because: "maintenance" },
+      { kind: "none", reason: "maintenance" },
       probes(3000, () => false),
     ),
   ).toBeNull();

@@ -1,14 +1,17 @@
 import { describe, expect, test } from "vitest";
 import { entriesOf, healthyLedger, NODES } from "../../fixtures/ledgers/build.ts";
-import type { ClusterProbeEntry, ListedMember, MemberView } from "../ledger/index.ts";
+import type { ClusterProbeEntry, ListedMember, MemberStatus } from "../ledger/index.ts";
 import { clusterProblems, hashesAreComparable, missingFields } from "./cluster.ts";
 
 const expected = { unsupported: {} as const, nodes: NODES, voters: 3 };
 const good = entriesOf(healthyLedger(), "cluster-probe")[0] as ClusterProbeEntry;
 
 /** The good probe with one node's view changed. */
-function withView(node: string, change: Partial<MemberView>): ClusterProbeEntry {
-  return { ...good, views: good.views.map((view) => (view.node === node ? { ...view, ...change } : view)) };
+function withView(node: string, change: Partial<MemberStatus>): ClusterProbeEntry {
+  return {
+    ...good,
+    statuses: good.statuses.map((status) => (status.node === node ? { ...status, ...change } : status)),
+  };
 }
 
 /** The good probe with the list of one node changed. */
@@ -18,8 +21,8 @@ function withList(
 ): ClusterProbeEntry {
   return {
     ...good,
-    views: good.views.map((view) =>
-      nodes.includes(view.node) ? { ...view, members: change(view.members ?? []) } : view,
+    statuses: good.statuses.map((status) =>
+      nodes.includes(status.node) ? { ...status, members: change(status.members ?? []) } : status,
     ),
   };
 }
@@ -29,10 +32,10 @@ const firstChanged =
   (list: readonly ListedMember[]): readonly ListedMember[] =>
     list.map((member, index) => (index === 0 ? { ...member, ...change } : member));
 
-const hash = (revision: string, compactRevision: string, value: string): Partial<MemberView> => ({
+const hash = (revision: string, compactRevision: string, value: string): Partial<MemberStatus> => ({
   stateHash: { revision, compactRevision, hash: value },
 });
-const own = good.views[0]?.stateHash;
+const own = good.statuses[0]?.stateHash;
 
 describe("clusterProblems", () => {
   test("a whole cluster has none", () => expect(clusterProblems(good, expected)).toEqual([]));
@@ -43,8 +46,8 @@ describe("clusterProblems", () => {
       withView("n2", { answered: false, reason: "refused" }),
       /^n2 does not answer: refused$/,
     ],
-    ["a node that was not asked", { ...good, views: good.views.slice(1) }, /^n1 does not answer$/],
-    ["no view at all", { ...good, views: [] }, /n1 does not answer/],
+    ["a node that was not asked", { ...good, statuses: good.statuses.slice(1) }, /^n1 does not answer$/],
+    ["no view at all", { ...good, statuses: [] }, /n1 does not answer/],
     ["another cluster id", withView("n2", { clusterId: "2" }), /different cluster ids/],
     ["no leader", withView("n3", { leaderId: null }), /n3 has no leader/],
     ["another leader", withView("n3", { leaderId: "12" }), /different leaders/],
@@ -65,7 +68,7 @@ describe("clusterProblems", () => {
     ["one member twice", withList(NODES, firstChanged({ memberId: "12" })), /the same member id twice/],
     [
       "a leader that is not listed",
-      { ...good, views: good.views.map((view) => ({ ...view, leaderId: "77" })) },
+      { ...good, statuses: good.statuses.map((status) => ({ ...status, leaderId: "77" })) },
       /not in its list/,
     ],
     ["hashes that differ", withView("n2", hash(own?.revision ?? "", "0", "other")), /hold different data/],
@@ -74,7 +77,7 @@ describe("clusterProblems", () => {
     expect(clusterProblems(probe, expected).join("\n")).toMatch(message),
   );
 
-  test.each<readonly [string, Partial<MemberView>, string]>([
+  test.each<readonly [string, Partial<MemberStatus>, string]>([
     ["cluster id", { clusterId: null }, "its cluster id"],
     ["cluster id, nor anything else of its status", { clusterId: null, leaderId: null }, "its cluster id"],
     ["own id", { memberId: null }, "its own id"],
@@ -106,12 +109,12 @@ describe("clusterProblems", () => {
       expect(hashesAreComparable(probe, NODES)).toBe(false);
     }
     expect(hashesAreComparable(good, NODES)).toBe(true);
-    expect(hashesAreComparable({ ...good, views: [] }, NODES)).toBe(false);
+    expect(hashesAreComparable({ ...good, statuses: [] }, NODES)).toBe(false);
   });
 
   test("two members with different hashes are a flaw, also while the third gives none", () => {
     const probe = withView("n2", hash(own?.revision ?? "", "0", "other"));
-    const views = probe.views.map((view) => (view.node === "n3" ? { ...view, stateHash: null } : view));
-    expect(clusterProblems({ ...probe, views }, expected).join()).toMatch(/different data/);
+    const statuses = probe.statuses.map((status) => (status.node === "n3" ? { ...status, stateHash: null } : status));
+    expect(clusterProblems({ ...probe, statuses }, expected).join()).toMatch(/different data/);
   });
 });

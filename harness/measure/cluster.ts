@@ -8,7 +8,7 @@ import {
   type JudgementPlan,
   type Ledger,
   type LedgerEntry,
-  type MemberView,
+  type MemberStatus,
   type SteadyStatePlan,
   type UnsupportedFeatures,
 } from "../ledger/index.ts";
@@ -21,26 +21,29 @@ export interface ClusterExpectation extends SteadyStatePlan {
 /** Lists the health problems in a probe. A missing leader is one; other missing fields are ignored. */
 export function clusterProblems(probe: ClusterProbeEntry, expected: ClusterExpectation): readonly string[] {
   const problems: string[] = [];
-  const views = new Map(probe.views.map((view) => [view.node, view]));
-  const replies: MemberView[] = [];
+  const statuses = new Map(probe.statuses.map((status) => [status.node, status]));
+  const replies: MemberStatus[] = [];
   for (const node of expected.nodes) {
-    const view = views.get(node);
-    if (view?.answered === true) replies.push(view);
+    const status = statuses.get(node);
+    if (status?.answered === true) replies.push(status);
     else
-      problems.push(`${node} does not answer${view?.reason === null || view === undefined ? "" : `: ${view.reason}`}`);
+      problems.push(
+        `${node} does not answer${status?.reason === null || status === undefined ? "" : `: ${status.reason}`}`,
+      );
   }
-  for (const view of probe.views) {
-    if (view.answered && !expected.nodes.includes(view.node)) problems.push(`${view.node} answers but is not a member`);
+  for (const status of probe.statuses) {
+    if (status.answered && !expected.nodes.includes(status.node))
+      problems.push(`${status.node} answers but is not a member`);
   }
   if (replies.length === 0) return problems;
-  for (const view of replies) problems.push(...viewProblems(view, expected));
-  const memberCount = Math.max(...replies.map((view) => view.members?.length ?? 0));
+  for (const status of replies) problems.push(...statusProblems(status, expected));
+  const memberCount = Math.max(...replies.map((status) => status.members?.length ?? 0));
   if (memberCount > expected.nodes.length)
     problems.push(`${plural(memberCount - expected.nodes.length, "listed member")} without a node`);
-  if (!allEqual(replies.map((view) => view.clusterId))) problems.push("members report different cluster ids");
+  if (!allEqual(replies.map((status) => status.clusterId))) problems.push("members report different cluster ids");
   if (!allEqual(replies.map(listText))) problems.push("members have different member lists");
-  if (!allEqual(replies.map((view) => view.leaderId))) problems.push("members name different leaders");
-  const ids = replies.map((view) => view.memberId).filter((id) => id !== null);
+  if (!allEqual(replies.map((status) => status.leaderId))) problems.push("members name different leaders");
+  const ids = replies.map((status) => status.memberId).filter((id) => id !== null);
   if (new Set(ids).size !== ids.length) problems.push("two nodes answer as the same member");
   if (compareHashes(replies).differ) problems.push("members hold different data (hashes of the same revision differ)");
   return problems;
@@ -48,35 +51,39 @@ export function clusterProblems(probe: ClusterProbeEntry, expected: ClusterExpec
 
 /** Lists the fields that members did not report. Such a probe counts as neither healthy nor unhealthy. */
 export function missingFields(probe: ClusterProbeEntry, { unsupported, nodes }: ClusterExpectation): readonly string[] {
-  return probe.views.flatMap((view) => {
-    if (!view.answered || !nodes.includes(view.node)) return [];
+  return probe.statuses.flatMap((status) => {
+    if (!status.answered || !nodes.includes(status.node)) return [];
     const fieldNames = [
-      ...(view.clusterId === null && unsupported["cluster-id"] === undefined ? ["its cluster id"] : []),
-      ...(view.memberId === null ? ["its own id"] : []),
-      ...(view.alarms === null && unsupported.alarms === undefined ? ["its alarms"] : []),
-      ...(view.members === null ? ["its member list"] : []),
+      ...(status.clusterId === null && unsupported["cluster-id"] === undefined ? ["its cluster id"] : []),
+      ...(status.memberId === null ? ["its own id"] : []),
+      ...(status.alarms === null && unsupported.alarms === undefined ? ["its alarms"] : []),
+      ...(status.members === null ? ["its member list"] : []),
     ];
-    return fieldNames.map((field) => `${view.node} does not report ${field}`);
+    return fieldNames.map((field) => `${status.node} does not report ${field}`);
   });
 }
 
 /** Whether the probe has comparable hashes from all of these nodes. */
 export function hashesAreComparable(probe: ClusterProbeEntry, nodes: readonly string[]): boolean {
-  return compareHashes(nodes.map((node) => viewOf(probe, node) ?? { stateHash: null })).comparable;
+  return compareHashes(nodes.map((node) => statusOf(probe, node) ?? { stateHash: null })).comparable;
 }
 
 /** The status of one node's member in a probe. */
-export function viewOf(probe: Pick<ClusterProbeEntry, "views"> | undefined, node: string): MemberView | undefined {
-  return probe?.views.find((view) => view.node === node);
+export function statusOf(
+  probe: Pick<ClusterProbeEntry, "statuses"> | undefined,
+  node: string,
+): MemberStatus | undefined {
+  return probe?.statuses.find((status) => status.node === node);
 }
 
-function viewProblems(view: MemberView, { unsupported, voters }: ClusterExpectation): readonly string[] {
-  const { node, members } = view;
+function statusProblems(status: MemberStatus, { unsupported, voters }: ClusterExpectation): readonly string[] {
+  const { node, members } = status;
   const problems: string[] = [];
   // A member reports its leader together with its ids. If the ids are missing too, the status is just incomplete.
-  const hasId = view.clusterId !== null || unsupported["cluster-id"] !== undefined;
-  if (view.leaderId === null && hasId && view.memberId !== null) problems.push(`${node} has no leader`);
-  if (view.alarms !== null && view.alarms.length > 0) problems.push(`${node} has alarms: ${view.alarms.join(", ")}`);
+  const hasId = status.clusterId !== null || unsupported["cluster-id"] !== undefined;
+  if (status.leaderId === null && hasId && status.memberId !== null) problems.push(`${node} has no leader`);
+  if (status.alarms !== null && status.alarms.length > 0)
+    problems.push(`${node} has alarms: ${status.alarms.join(", ")}`);
   if (members === null) return problems;
   if (members.length !== voters) problems.push(`${node} lists ${members.length} members, not ${voters}`);
   const learners = members.filter((member) => member.isLearner);
@@ -87,26 +94,26 @@ function viewProblems(view: MemberView, { unsupported, voters }: ClusterExpectat
     problems.push(`${node} lists ${plural(neverStarted.length, "member")} that never started`);
   const ids = new Set(members.map((member) => member.memberId));
   if (ids.size !== members.length) problems.push(`${node} lists the same member id twice`);
-  if (view.memberId !== null && !ids.has(view.memberId)) problems.push(`${node} is not in its own member list`);
-  if (view.leaderId !== null && !ids.has(view.leaderId))
+  if (status.memberId !== null && !ids.has(status.memberId)) problems.push(`${node} is not in its own member list`);
+  if (status.leaderId !== null && !ids.has(status.leaderId))
     problems.push(`the leader that ${node} names is not in its list`);
   return problems;
 }
 
 /** Compares the hashes that share a revision and compact revision, even if some members reported no hash. */
-export function compareHashes(views: readonly Pick<MemberView, "stateHash">[]): {
+export function compareHashes(statuses: readonly Pick<MemberStatus, "stateHash">[]): {
   differ: boolean;
   comparable: boolean;
 } {
-  const hashes = views.flatMap(({ stateHash }) => stateHash ?? []);
+  const hashes = statuses.flatMap(({ stateHash }) => stateHash ?? []);
   const groups = [...Map.groupBy(hashes, (hash) => `${hash.revision}/${hash.compactRevision}`).values()];
   return {
     differ: groups.some((group) => !allEqual(group.map(({ hash }) => hash))),
-    comparable: groups.length <= 1 && hashes.length === views.length,
+    comparable: groups.length <= 1 && hashes.length === statuses.length,
   };
 }
 
-function listText({ members }: MemberView): string | null {
+function listText({ members }: MemberStatus): string | null {
   const lines = members?.map(({ memberId, name, peerUrls, clientUrls, isLearner }) =>
     JSON.stringify([memberId, name, peerUrls.toSorted(), clientUrls.toSorted(), isLearner]),
   );
@@ -118,7 +125,7 @@ function allEqual(values: readonly (string | null)[]): boolean {
   return new Set(values.filter((value) => value !== null)).size <= 1;
 }
 
-export type NodeInfo = Pick<EntryOf<"node">, "node" | "peerUrl" | "startsAs">;
+export type NodeInfo = Pick<EntryOf<"node">, "node" | "peerUrl" | "initialRole">;
 
 export function nodeInfosOf(ledger: Ledger): readonly NodeInfo[] {
   return entriesOf(ledger, "node").filter(
@@ -127,16 +134,19 @@ export function nodeInfosOf(ledger: Ledger): readonly NodeInfo[] {
 }
 
 export function startingNodes(nodeInfos: readonly NodeInfo[]): readonly string[] {
-  return nodeInfos.filter((info) => info.startsAs === "member").map((info) => info.node);
+  return nodeInfos.filter((info) => info.initialRole === "member").map((info) => info.node);
 }
 
 /** The nodes of the listed members, matched by peer URL or member id. Null if no node returned a member list. */
-export function memberNodes(views: readonly MemberView[], nodeInfos: readonly NodeInfo[]): readonly string[] | null {
-  const listedMembers = views.flatMap((view) => (view.answered ? (view.members ?? []) : []));
+export function memberNodes(
+  statuses: readonly MemberStatus[],
+  nodeInfos: readonly NodeInfo[],
+): readonly string[] | null {
+  const listedMembers = statuses.flatMap((status) => (status.answered ? (status.members ?? []) : []));
   if (listedMembers.length === 0) return null;
   const urls = new Set(listedMembers.flatMap((member) => member.peerUrls));
   const ids = new Set(listedMembers.map((member) => member.memberId));
-  const ownIds = new Map(views.map((view) => [view.node, view.memberId]));
+  const ownIds = new Map(statuses.map((status) => [status.node, status.memberId]));
   return nodeInfos
     .filter(({ node, peerUrl }) => urls.has(peerUrl) || ids.has(ownIds.get(node) ?? ""))
     .map((info) => info.node);
@@ -147,7 +157,7 @@ export function memberNodes(views: readonly MemberView[], nodeInfos: readonly No
 export function isInconclusiveProbe(entry: LedgerEntry): boolean {
   return (
     (entry.kind === "service-probe" && entry.ok === null) ||
-    (entry.kind === "cluster-probe" && entry.views.some((view) => view.reason === HARNESS_STALLED))
+    (entry.kind === "cluster-probe" && entry.statuses.some((status) => status.reason === HARNESS_STALLED))
   );
 }
 

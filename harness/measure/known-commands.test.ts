@@ -49,7 +49,7 @@ const PROGRAMS = [
 /** Asks until nothing is left to be asked, as the live part does. */
 function examined(line: string, unread: string | null = null) {
   const [program = "", ...words] = line.split(" ");
-  const command: RunbookCommand = { step: "one", line: 4, program, text: line, words, unread };
+  const command: RunbookCommand = { step: "one", line: 4, program, text: line, words, parseError: unread };
   const entries: LedgerEntry[] = [
     { kind: "runbook-commands", atMs: 0, programs: PROGRAMS, steps: 1, commands: [command] },
   ];
@@ -58,14 +58,19 @@ function examined(line: string, unread: string | null = null) {
     const known = knownCommands(entries);
     if (known.questions.length === 0) {
       const texts = (list: typeof known.unknown) => list.map(({ text }) => text);
-      return { asked, unknown: texts(known.unknown), deprecated: texts(known.deprecated), open: texts(known.open) };
+      return {
+        args: asked,
+        unknown: texts(known.unknown),
+        deprecated: texts(known.deprecated),
+        open: texts(known.open),
+      };
     }
     for (const question of known.questions) {
-      const call = [question.program, ...question.asked].join(" ");
+      const call = [question.program, ...question.args].join(" ");
       asked.push(call);
       const output = HELP[call];
       entries.push({
-        kind: "program-said",
+        kind: "program-help",
         atMs: 1,
         ...question,
         exitCode: output === undefined ? null : 0,
@@ -135,7 +140,7 @@ test.each([
 });
 
 test("no question can act: each has --help, and no flag of cobra's comes before it", () => {
-  const { asked } = examined("etcdctl --cacert file member add n --bogus --hidden");
+  const { args: asked } = examined("etcdctl --cacert file member add n --bogus --hidden");
   expect(asked.length).toBeGreaterThan(4);
   for (const call of asked) expect(call).toMatch(/^etcdctl [a-z ]*--help( --[a-z-]+)?$/);
 });

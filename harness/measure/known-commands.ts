@@ -7,7 +7,7 @@ import type { CommandLineStyle, EntryOf, LedgerEntry, RunbookCommand } from "../
 import { similarFlags, graduatedFlag, readHelp, type FlagHelp, type ProgramHelp } from "./program-help.ts";
 
 /** A program call that prints help. It is safe to run, since its arguments include `--help`. */
-export type HelpQuery = Pick<EntryOf<"program-said">, "program" | "asked">;
+export type HelpQuery = Pick<EntryOf<"program-help">, "program" | "args">;
 
 /** A note on one command of the runbook. */
 export interface CommandNote {
@@ -32,15 +32,15 @@ export interface KnownCommands {
 export function knownCommands(entries: readonly LedgerEntry[]): KnownCommands {
   const runbook = entries.find((entry) => entry.kind === "runbook-commands") ?? null;
   const outputs = new Map(
-    entries.filter((entry) => entry.kind === "program-said").map((entry) => [keyOf(entry), entry]),
+    entries.filter((entry) => entry.kind === "program-help").map((entry) => [keyOf(entry), entry]),
   );
   const results: KnownCommands = { runbook, questions: [], unknown: [], deprecated: [], open: [] };
   for (const command of runbook?.commands ?? []) checkCommand(command, outputs, results);
   return results;
 }
 
-function keyOf({ program, asked }: HelpQuery): string {
-  return [program, ...asked].join("\0");
+function keyOf({ program, args }: HelpQuery): string {
+  return [program, ...args].join("\0");
 }
 
 /** The character that replaces a shell expansion, such as `$NAME`, in a parsed argument. */
@@ -48,10 +48,10 @@ const ELLIPSIS = "…";
 
 function checkCommand(
   command: RunbookCommand,
-  outputs: ReadonlyMap<string, EntryOf<"program-said">>,
+  outputs: ReadonlyMap<string, EntryOf<"program-help">>,
   results: KnownCommands,
 ): void {
-  if (command.unread !== null) addNote("open", `not read: ${command.unread}`);
+  if (command.parseError !== null) addNote("open", `not read: ${command.parseError}`);
   const programs = results.runbook?.programs ?? [];
   const calledProgram = programs.find(({ name }) => name === command.program);
   if (calledProgram === undefined) return;
@@ -113,7 +113,7 @@ function checkCommand(
     if (listedFlag !== undefined) return listedFlag;
     if (flag.includes(ELLIPSIS)) return { takesValue: false, deprecated: null };
     // With Go's flag package, append `=` so that the flag does not take `--help` as its value.
-    const output = outputOf({ program, asked: style === "flags" ? [`${flag}=`, "--help"] : [...path, "--help", flag] });
+    const output = outputOf({ program, args: style === "flags" ? [`${flag}=`, "--help"] : [...path, "--help", flag] });
     if (output === null) return null;
     if (/unknown (shorthand )?flag|flag provided but not defined/.test(output)) return "unknown";
     const deprecated = /^.*\bhas been deprecated\b.*$/m.exec(output)?.[0] ?? null;
@@ -121,7 +121,7 @@ function checkCommand(
   }
 
   function helpOf(path: readonly string[], name = program): ProgramHelp | null {
-    const output = outputOf({ program: name, asked: [...path, "--help"] });
+    const output = outputOf({ program: name, args: [...path, "--help"] });
     return output === null ? null : readHelp(name, output);
   }
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { entriesOf, healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { clientUrl, NODES, peerUrl } from "../../fixtures/ledgers/header.ts";
-import type { ClusterProbeEntry, LedgerEntry, ListedMember, MemberView } from "../ledger/index.ts";
+import type { ClusterProbeEntry, LedgerEntry, ListedMember, MemberStatus } from "../ledger/index.ts";
 import { clusterProblems } from "./cluster.ts";
 import { memberNodes, type NodeInfo } from "./cluster.ts";
 import { steadyTracker, type SteadyPlan } from "./steady.ts";
@@ -10,11 +10,11 @@ import { steadyTracker, type SteadyPlan } from "./steady.ts";
 const PLACES: readonly NodeInfo[] = [...NODES, "n4", "n5", "n6"].map((node) => ({
   node,
   peerUrl: peerUrl(node),
-  startsAs: NODES.includes(node) ? "member" : "spare",
+  initialRole: NODES.includes(node) ? "member" : "spare",
 }));
 const GOOD = entriesOf(healthyLedger(), "cluster-probe")[0] as ClusterProbeEntry;
-const [ANSWER] = GOOD.views as readonly [MemberView];
-const SILENT: MemberView = {
+const [ANSWER] = GOOD.statuses as readonly [MemberStatus];
+const SILENT: MemberStatus = {
   ...ANSWER,
   answered: false,
   reason: "connect-refused",
@@ -38,37 +38,39 @@ const member = (node: string): ListedMember => ({
 /** A look in which these nodes answer with this list, and the others do not. */
 function look(answering: readonly string[], listed: readonly ListedMember[]): ClusterProbeEntry {
   const leaderId = listed[0]?.memberId ?? null;
-  const views = PLACES.map(({ node }) =>
+  const statuses = PLACES.map(({ node }) =>
     answering.includes(node)
       ? { ...ANSWER, node, memberId: `1${node.slice(1)}`, leaderId, members: listed }
       : { ...SILENT, node },
   );
-  return { ...GOOD, views };
+  return { ...GOOD, statuses };
 }
 const list = (...nodes: readonly string[]): readonly ListedMember[] => nodes.map(member);
 const flawsOf = (one: ClusterProbeEntry): readonly string[] =>
-  clusterProblems(one, { voters: 3, unsupported: {}, nodes: memberNodes(one.views, PLACES) ?? [] });
+  clusterProblems(one, { voters: 3, unsupported: {}, nodes: memberNodes(one.statuses, PLACES) ?? [] });
 
 describe("the members' nodes", () => {
   test("are those that are listed, on whatever machines", () => {
     const one = look(["n4", "n5", "n6"], list("n4", "n5", "n6"));
-    expect(memberNodes(one.views, PLACES)).toEqual(["n4", "n5", "n6"]);
+    expect(memberNodes(one.statuses, PLACES)).toEqual(["n4", "n5", "n6"]);
     expect(flawsOf(one)).toEqual([]);
   });
 
   test("are not known when nobody tells a list", () => {
-    expect(memberNodes(look([], []).views, PLACES)).toBeNull();
+    expect(memberNodes(look([], []).statuses, PLACES)).toBeNull();
   });
 
   test("are of all lists together, where they differ", () => {
     const [one, other] = [look(["n1"], list("n1", "n2")), look(["n4"], list("n4"))];
-    const views = one.views.map((view, index) => (view.answered ? view : (other.views[index] ?? view)));
-    expect(memberNodes(views, PLACES)).toEqual(["n1", "n2", "n4"]);
+    const statuses = one.statuses.map((status, index) =>
+      status.answered ? status : (other.statuses[index] ?? status),
+    );
+    expect(memberNodes(statuses, PLACES)).toEqual(["n1", "n2", "n4"]);
   });
 
   test("hold a member that is listed at a wrong address, when it says who it is", () => {
     const wrong = [...list("n1", "n2"), { ...member("n3"), peerUrls: ["https://127.0.0.9:1"] }];
-    expect(memberNodes(look(NODES, wrong).views, PLACES)).toEqual(NODES);
+    expect(memberNodes(look(NODES, wrong).statuses, PLACES)).toEqual(NODES);
   });
 });
 
@@ -137,7 +139,7 @@ describe("the steady-state rule", () => {
   test("a new member that takes no writes is seen", () => {
     const status = statusOf(entries(0, 3000, ["n4", "n5"], moved));
     expect(status).toMatchObject({ steady: false, holdComplete: false });
-    expect(status.wrong.join("\n")).toContain("n6");
+    expect(status.problems.join("\n")).toContain("n6");
   });
 
   test("nobody told a list yet: those of the start must serve", () => {

@@ -45,7 +45,7 @@ describe("the marks", () => {
 
   test("that nobody serves at a spare is no failure", () => {
     const sentAtMs = AT.injecting + 1;
-    const spare = { node: "n4", peerUrl: "https://n4:2380", startsAs: "spare" } as const;
+    const spare = { node: "n4", peerUrl: "https://n4:2380", initialRole: "spare" } as const;
     const refused = { node: "n4", sentAtMs, atMs: sentAtMs + 1, ok: false, reason: "connection-refused" } as const;
     const withSpare = withEntries(healthy, [
       ...entriesOf(healthy, "node")
@@ -125,7 +125,7 @@ describe("the recovery time", () => {
       probe.node === "n2" && probe.sentAtMs === 21_000 ? { ...probe, ok: false, reason: "deadline" } : probe,
     );
     expect(measureRecovery(relapsed)).toMatchObject({
-      relapses: 1,
+      laterOutages: 1,
       recoveryTimeMs: { low: 21_000 - AT.injecting, high: null, censored: true },
     });
   });
@@ -159,7 +159,7 @@ describe("the parts", () => {
         fc.array(fc.tuple(time, time), { maxLength: 8 }),
         fc.double({ min: 17_900, max: 20_000, noNaN: true }),
         (spans, endedAtMs) => {
-          const runbook = without(healthy, "step", (step) => !step.acts);
+          const runbook = without(healthy, "step", (step) => !step.mutates);
           const ended = changed(runbook, "runbook", (entry) =>
             entry.event === "ended" ? { ...entry, atMs: endedAtMs } : entry,
           );
@@ -171,7 +171,7 @@ describe("the parts", () => {
             line: index + 1,
             role: "survivor",
             node: "n1",
-            acts: false,
+            mutates: false,
             onlyIf: null,
             status: "ran",
             exitCode: 0,

@@ -57,7 +57,7 @@ export interface Recovery {
   readonly recoveryTimeMs: RecoveryTime;
   /** The consecutive parts of the recovery time, which add up to `recoveryTimeMs.high`. Empty without a recovery. */
   readonly parts: readonly RecoveryPart[];
-  readonly relapses: number;
+  readonly laterOutages: number;
   /** The cluster's status when the wait for recovery ended. Null if no fault was injected. */
   readonly status: SteadyStatus | null;
   readonly endProblems: ProblemsAtEnd | null;
@@ -112,7 +112,7 @@ export function measureRecovery(ledger: Ledger): Recovery {
       censored: status !== null && steadySince === null,
     },
     parts: recoveryParts(timeline, entriesOf(ledger, "step")),
-    relapses: status?.relapses ?? 0,
+    laterOutages: status?.laterOutages ?? 0,
     status,
     endProblems: tracker?.endProblems(waitEndedAtMs) ?? null,
     watched: waitEntries,
@@ -137,7 +137,7 @@ export function firstFailureAtMs(
   injectedAtMs: number,
   nodeInfos: readonly NodeInfo[],
 ): number | null {
-  const spares = new Set(nodeInfos.flatMap(({ node, startsAs }) => (startsAs === "spare" ? [node] : [])));
+  const spares = new Set(nodeInfos.flatMap(({ node, initialRole }) => (initialRole === "spare" ? [node] : [])));
   let firstMs: number | null = null;
   for (const entry of entries) {
     const isFailure =

@@ -9,7 +9,7 @@ import { HEADER, inOrder } from "../../fixtures/ledgers/build.ts";
 import { seededRandom } from "../core/index.ts";
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { ACKNOWLEDGED, fakeCluster, healthyView, unreachableView } from "../../fixtures/in-memory/fake-cluster.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { startProbes } from "../cluster/index.ts";
 import { measureRecovery } from "./index.ts";
 
@@ -89,7 +89,7 @@ async function play(one: Script): Promise<Seen> {
   };
   const entries: LedgerEntry[] = NODES.map((node) => ({
     kind: "node",
-    startsAs: "member" as const,
+    initialRole: "member" as const,
     atMs: 0,
     node,
     address: node,
@@ -101,7 +101,7 @@ async function play(one: Script): Promise<Seen> {
   const cluster = fakeCluster({
     nodes: NODES,
     put,
-    view: async (node) => (isUp(clock.nowMs()) ? wholeView(node) : unreachableView(node)),
+    status: async (node) => (isUp(clock.nowMs()) ? wholeView(node) : unreachableStatus(node)),
   });
   const probes = startProbes({ cluster, plan, run, recorder });
   await clock.advance(downFromMs);
@@ -111,7 +111,7 @@ async function play(one: Script): Promise<Seen> {
     event: "injecting",
     fault: "",
     targets: [],
-    chosen: "",
+    rationale: "",
     blastRadius: [],
   });
   await clock.advance(readBackAtMs - downFromMs);
@@ -130,10 +130,10 @@ async function play(one: Script): Promise<Seen> {
 const NODES = ["n1"];
 
 /** A member of a cluster that is whole: it lists itself. */
-function wholeView(node: string): ReturnType<typeof healthyView> {
-  const view = healthyView(node);
-  const member = { memberId: view.memberId ?? "", name: node, peerUrls: [], clientUrls: [], isLearner: false };
-  return { ...view, members: [member], stateHash: { revision: "7", compactRevision: "0", hash: "h" } };
+function wholeView(node: string): ReturnType<typeof healthyStatus> {
+  const status = healthyStatus(node);
+  const member = { memberId: status.memberId ?? "", name: node, peerUrls: [], clientUrls: [], isLearner: false };
+  return { ...status, members: [member], stateHash: { revision: "7", compactRevision: "0", hash: "h" } };
 }
 
 let cases = 0;

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { entriesOf, healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { peerUrl } from "../../fixtures/ledgers/header.ts";
-import { HARNESS_STALLED, type ClusterProbeEntry, type LedgerEntry, type MemberView } from "../ledger/index.ts";
+import { HARNESS_STALLED, type ClusterProbeEntry, type LedgerEntry, type MemberStatus } from "../ledger/index.ts";
 import { steadyTracker, type SteadyPlan, type SteadyTracker } from "./steady.ts";
 
 const NODES = ["n1", "n2", "n3"];
@@ -43,14 +43,14 @@ function feed(tracker: SteadyTracker, entries: readonly LedgerEntry[]): SteadyTr
   return tracker;
 }
 
-const PLACES = NODES.map((node) => ({ node, peerUrl: peerUrl(node), startsAs: "member" as const }));
+const PLACES = NODES.map((node) => ({ node, peerUrl: peerUrl(node), initialRole: "member" as const }));
 const tracker = (notBeforeMs = 0): SteadyTracker => steadyTracker(PLAN, PLACES, { notBeforeMs });
 
 describe("the hold", () => {
   test("nothing is steady without a sample, and says what is missing", () => {
     const status = tracker().status();
     expect(status).toMatchObject({ steady: false, since: null, holdComplete: false, sawBad: false });
-    expect(status.wrong).toHaveLength(4);
+    expect(status.problems).toHaveLength(4);
   });
 
   test("it is complete when every probe sent within it has been heard, and not before", () => {
@@ -73,21 +73,21 @@ describe("the hold", () => {
     expect(one.status()).toMatchObject({
       steady: true,
       holdComplete: false,
-      relapses: 1,
+      laterOutages: 1,
       since: { lowMs: 2000, highMs: 2102 },
     });
     feed(one, grid(3000, 4000));
-    expect(one.status()).toMatchObject({ holdComplete: true, relapses: 1 });
+    expect(one.status()).toMatchObject({ holdComplete: true, laterOutages: 1 });
   });
 
   test("a bad look at the cluster breaks it, and the reader is told why", () => {
     const one = feed(tracker(), grid(0, 2000));
-    one.observe(cluster(2000, { views: GOOD.views.slice(1) }));
+    one.observe(cluster(2000, { statuses: GOOD.statuses.slice(1) }));
     expect(one.status()).toMatchObject({
       steady: false,
       holdComplete: false,
-      relapses: 1,
-      wrong: ["n1 does not answer"],
+      laterOutages: 1,
+      problems: ["n1 does not answer"],
     });
   });
 
@@ -105,14 +105,14 @@ describe("the hold", () => {
       one,
       without.filter((entry) => entry.atMs >= 1299),
     );
-    expect(one.status()).toMatchObject({ steady: true, holdComplete: false, relapses: 1 });
+    expect(one.status()).toMatchObject({ steady: true, holdComplete: false, laterOutages: 1 });
   });
 
   test("a slow failure from before the hold moves nothing that came after it", () => {
     const one = tracker();
     feed(one, [service("n1", 100), service("n2", 100), service("n3", 100), cluster(100)]);
     one.observe(service("n1", 0, false, 300));
-    expect(one.status()).toMatchObject({ steady: true, relapses: 0, since: { lowMs: 0, highMs: 105 } });
+    expect(one.status()).toMatchObject({ steady: true, laterOutages: 0, since: { lowMs: 0, highMs: 105 } });
   });
 
   test("a stream that falls silent is not good", () => {
@@ -121,7 +121,7 @@ describe("the hold", () => {
     );
     const status = feed(tracker(), silent).status();
     expect(status).toMatchObject({ steady: false, holdComplete: false, sawBad: false });
-    expect(status.wrong).toEqual(["writes through n2: no probe result for too long"]);
+    expect(status.problems).toEqual(["writes through n2: no probe result for too long"]);
   });
 
   test("a gap in a stream starts its run again: nobody looked", () => {
@@ -135,15 +135,18 @@ describe("the hold", () => {
     const asleep = (entry: LedgerEntry): LedgerEntry => {
       if (entry.kind === "service-probe" && entry.node === "n2" && entry.sentAtMs >= 500 && entry.sentAtMs < 700)
         return { ...entry, ok: null, reason: HARNESS_STALLED };
-      const view = GOOD.views[0];
-      if (entry.kind === "cluster-probe" && entry.sentAtMs === 500 && view !== undefined)
-        return { ...entry, views: [{ ...view, answered: false, reason: HARNESS_STALLED }, ...GOOD.views.slice(1)] };
+      const status = GOOD.statuses[0];
+      if (entry.kind === "cluster-probe" && entry.sentAtMs === 500 && status !== undefined)
+        return {
+          ...entry,
+          statuses: [{ ...status, answered: false, reason: HARNESS_STALLED }, ...GOOD.statuses.slice(1)],
+        };
       return entry;
     };
     expect(feed(tracker(), grid(0, 3000).map(asleep)).status()).toMatchObject({
       steady: true,
       holdComplete: true,
-      relapses: 0,
+      laterOutages: 0,
       since: { lowMs: 0, highMs: 5 },
     });
     const allAsleep = grid(0, 3000).map((entry): LedgerEntry =>
@@ -152,10 +155,13 @@ describe("the hold", () => {
     expect(feed(tracker(), allAsleep).status()).toMatchObject({ steady: false, holdComplete: false, sawBad: false });
   });
 
-  const partly = (sentAtMs: number, change: Partial<MemberView>, from: readonly LedgerEntry[]): LedgerEntry[] =>
+  const partly = (sentAtMs: number, change: Partial<MemberStatus>, from: readonly LedgerEntry[]): LedgerEntry[] =>
     from.map((entry) =>
       entry.kind === "cluster-probe" && entry.sentAtMs === sentAtMs
-        ? { ...entry, views: entry.views.map((view) => (view.node === "n2" ? { ...view, ...change } : view)) }
+        ? {
+            ...entry,
+            statuses: entry.statuses.map((status) => (status.node === "n2" ? { ...status, ...change } : status)),
+          }
         : entry,
     );
 
@@ -163,8 +169,8 @@ describe("the hold", () => {
     "a look in which a member leaves out its %s begins the hold anew, and is no bad one",
     (field) => {
       const one = feed(tracker(), partly(2000, { [field]: null }, grid(0, 2250)));
-      expect(one.status()).toMatchObject({ steady: false, sawBad: false, relapses: 0, lastErrors: [] });
-      expect(one.status().wrong.join()).toMatch(/n2 does not report its/);
+      expect(one.status()).toMatchObject({ steady: false, sawBad: false, laterOutages: 0, lastErrors: [] });
+      expect(one.status().problems.join()).toMatch(/n2 does not report its/);
       expect(one.endProblems(2300)).toEqual({ standing: [], late: [] });
       feed(one, grid(2250, 3000));
       expect(one.status()).toMatchObject({ steady: true, holdComplete: false, since: { lowMs: 0, highMs: 2255 } });
@@ -185,10 +191,14 @@ describe("the hold", () => {
   });
 
   test("without comparable hashes it is never complete; one comparable look is enough", () => {
-    const views = GOOD.views.map((view) => (view.node === "n3" ? { ...view, stateHash: null } : view));
-    const blind = grid(0, 3000).map((entry) => (entry.kind === "cluster-probe" ? { ...entry, views } : entry));
+    const statuses = GOOD.statuses.map((status) => (status.node === "n3" ? { ...status, stateHash: null } : status));
+    const blind = grid(0, 3000).map((entry) => (entry.kind === "cluster-probe" ? { ...entry, statuses } : entry));
     const one = feed(tracker(), blind);
-    expect(one.status()).toMatchObject({ steady: true, holdComplete: false, wrong: [expect.stringMatching(/hashes/)] });
+    expect(one.status()).toMatchObject({
+      steady: true,
+      holdComplete: false,
+      problems: [expect.stringMatching(/hashes/)],
+    });
     feed(one, [cluster(3000)]);
     expect(one.status().holdComplete).toBe(true);
   });
@@ -213,7 +223,7 @@ describe("what counts", () => {
       line: 1,
       role: "r",
       node: "n1",
-      acts,
+      mutates: acts,
       onlyIf: null,
       status,
       exitCode: 0,

@@ -1,6 +1,6 @@
 /** The steady-state rule, shared by the drill and the judge. See "How times are judged" in docs/ledger-format.md. */
 import { formatMs } from "../core/index.ts";
-import type { GridPlan, JudgementPlan, LedgerEntry } from "../ledger/index.ts";
+import type { ProbeSchedule, JudgementPlan, LedgerEntry } from "../ledger/index.ts";
 import {
   clusterProblems,
   hashesAreComparable,
@@ -20,8 +20,8 @@ export interface SteadyStatus {
   readonly notSteadyBeforeMs: number;
   readonly holdComplete: boolean;
   /** Why the cluster does not count as steady yet, for display. Empty once it has been steady long enough. */
-  readonly wrong: readonly string[];
-  readonly relapses: number;
+  readonly problems: readonly string[];
+  readonly laterOutages: number;
   readonly sawBad: boolean;
   /** The errors of the last failed probe of each node and of the cluster, however old. */
   readonly lastErrors: readonly string[];
@@ -56,7 +56,7 @@ export function steadyTracker(
   let streams = streamsOf(members);
   let { notBeforeMs } = options;
   const { unsupported } = plan.store;
-  let relapses = 0;
+  let laterOutages = 0;
 
   function streamsOf(nodes: readonly string[]): readonly SampleStream[] {
     return [...nodes.flatMap((node) => serviceStreams.get(node) ?? []), clusterStream];
@@ -78,14 +78,14 @@ export function steadyTracker(
   const addSample = (stream: SampleStream | undefined, sample: Sample): void => {
     if (stream === undefined || sample.sentAtMs < notBeforeMs) return;
     const isBad = sample.flaws.length > 0 && streams.includes(stream);
-    if (isBad && sample.sentAtMs >= (steadySince()?.highMs ?? Infinity)) relapses++;
+    if (isBad && sample.sentAtMs >= (steadySince()?.highMs ?? Infinity)) laterOutages++;
     stream.add(sample);
   };
 
   const resetAt = (ms: number): void => {
     if (ms <= notBeforeMs) return;
     notBeforeMs = ms;
-    relapses = 0;
+    laterOutages = 0;
     for (const stream of [...serviceStreams.values(), clusterStream]) stream.forgetBefore(ms);
   };
 
@@ -98,7 +98,7 @@ export function steadyTracker(
         const problems = ok === true ? [] : [`a write through ${node} was not acknowledged: ${reason ?? "?"}`];
         addSample(serviceStreams.get(node), { sentAtMs, atMs, flaws: problems, missing: [], provesAgreement: false });
       } else if (entry.kind === "cluster-probe") {
-        const listedNodes = memberNodes(entry.views, nodeInfos);
+        const listedNodes = memberNodes(entry.statuses, nodeInfos);
         if (listedNodes !== null && entry.sentAtMs >= notBeforeMs) {
           members = listedNodes;
           streams = streamsOf(members);
@@ -113,7 +113,12 @@ export function steadyTracker(
           missing: missingFields(entry, expected),
           provesAgreement,
         });
-      } else if (entry.kind === "step" && entry.acts && entry.status !== "skipped" && entry.status !== "not-chosen") {
+      } else if (
+        entry.kind === "step" &&
+        entry.mutates &&
+        entry.status !== "skipped" &&
+        entry.status !== "not-chosen"
+      ) {
         resetAt(entry.endMs ?? entry.atMs);
       } else if (entry.kind === "fault" && (entry.event === "lifting" || entry.event === "lifted")) {
         resetAt(entry.atMs);
@@ -136,8 +141,8 @@ export function steadyTracker(
         since: interval,
         notSteadyBeforeMs: notSteadyBeforeMs(),
         holdComplete: interval !== null && problems.length === 0,
-        wrong: members.length === 0 ? ["no node is known"] : problems,
-        relapses,
+        problems: members.length === 0 ? ["no node is known"] : problems,
+        laterOutages,
         sawBad: streams.some((stream) => stream.lastBad !== null),
         lastErrors: streams.flatMap((stream) => stream.lastBad?.flaws ?? []),
       };
@@ -189,7 +194,7 @@ class SampleStream {
   /** The current streak of good samples, in send order. */
   streak: Sample[] = [];
 
-  constructor(name: string, { periodMs, timeoutMs }: GridPlan) {
+  constructor(name: string, { periodMs, timeoutMs }: ProbeSchedule) {
     this.name = name;
     this.silentAfterMs = MAX_MISSED_PERIODS * periodMs + timeoutMs;
     this.settledAfterMs = timeoutMs;
@@ -245,7 +250,7 @@ export function alertRule(
   { notBeforeMs }: { readonly notBeforeMs: number },
 ): AlertRule {
   const { detection } = plan;
-  if (detection.kind === "none") return { observe: () => undefined, firedAtMs: () => null, words: detection.because };
+  if (detection.kind === "none") return { observe: () => undefined, firedAtMs: () => null, words: detection.reason };
   // The alert compares the cluster with its original membership, since the runbook has not run yet.
   const steadyState = { voters: startingNodes(nodeInfos).length };
   const tracker = steadyTracker({ ...plan, steadyState }, nodeInfos, { notBeforeMs });

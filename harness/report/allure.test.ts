@@ -75,16 +75,16 @@ test("a step has its time on the wall clock, its output and how it ended", () =>
 });
 
 test("the duration is the recovery time; without one, it lasts until the run ended", () => {
-  const lasts = (result: DrillResult): number => {
+  const temporary = (result: DrillResult): number => {
     const { start = 0, stop = 0 } = written(result).drill;
     return stop - start;
   };
   const result = handMadeResult();
-  expect(lasts(result)).toBe(8508);
+  expect(temporary(result)).toBe(8508);
   const recoveryTimeMs = { low: 8005, high: null, censored: true };
   const spentMs = Object.values(result.measurements.timeSpentMs).reduce((sum, ms) => sum + ms, 0);
   const measurements = { ...result.measurements, recoveryTimeMs };
-  expect(lasts({ ...result, measurements })).toBe(spentMs - (result.timeline.injectedAtMs ?? 0));
+  expect(temporary({ ...result, measurements })).toBe(spentMs - (result.timeline.injectedAtMs ?? 0));
 });
 
 test("what did not pass is in the message, and the same record gives the same files", () => {

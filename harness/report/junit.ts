@@ -33,13 +33,13 @@ export function renderJunit({ facts, failedStep, logs, remarks, result, source, 
 }
 
 /** A drill that was not run, as JUnit XML 1.0: one case that is skipped. */
-export function renderSkipped(skippedRun: { readonly drillId: string; readonly because: string }): string {
+export function renderSkipped(skippedRun: { readonly drillId: string; readonly reason: string }): string {
   const report = newReport();
   const suite = report.testSuite().name(visibleLine(skippedRun.drillId));
   const verdict: Verdict = {
     name: "verdict",
     outcome: "skipped",
-    summary: skippedRun.because,
+    summary: skippedRun.reason,
     details: ["The drill was not run: nothing is proven about the procedure."],
   };
   addCase(suite, skippedRun.drillId, verdict, null);

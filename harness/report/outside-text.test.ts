@@ -29,7 +29,7 @@ const LEDGER: Ledger = ((): Ledger => {
   const healthy = changed(short, "process", (entry) =>
     entry.command === null ? entry : { ...entry, command: ["/bin/sh", ...entry.command] },
   );
-  const trouble: LedgerEntry = { kind: "trouble", atMs: 1, outcome: "broken", phase: "fault", message: "m" };
+  const trouble: LedgerEntry = { kind: "run-error", atMs: 1, outcome: "broken", phase: "fault", message: "m" };
   const residue = { processes: ["p"], folders: ["f"] };
   const entries = healthy.entries.map((entry) => (entry.kind === "residue" ? { ...entry, ...residue } : entry));
   const atMs = entries.at(-1)?.atMs ?? 0;
@@ -137,13 +137,13 @@ test("texts may come in by many ways, and these are among them", () => {
     "operation.reason",
     "process.command[]",
     "node.clientUrl",
-    "cluster-probe.views[].members[].name",
+    "cluster-probe.statuses[].members[].name",
     "step.outputTail",
     "log-line.line",
     "witness.detail",
     "read-back.items[].key",
     "residue.processes[]",
-    "trouble.message",
+    "run-error.message",
   ]) {
     expect([...OUTSIDE]).toContain(path);
   }
@@ -153,7 +153,7 @@ test("texts may come in by many ways, and these are among them", () => {
     "operation.outcome",
     "step.status",
     "operation.revision",
-    "trouble.outcome",
+    "run-error.outcome",
     "header.startedAt",
   ]) {
     expect([...OUTSIDE]).not.toContain(path);

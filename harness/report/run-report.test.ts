@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { AT, changed, healthyLedger, without } from "../../fixtures/ledgers/build.ts";
 import { loadedLedger } from "../../fixtures/ledgers/loaded.ts";
 import { handMadeResult } from "../../fixtures/reports/hand-made-result.ts";
-import { judge, type DrillResult, type Finding, type WriteAccount } from "../judge/index.ts";
+import { judge, type DrillResult, type Finding, type WriteTotals } from "../judge/index.ts";
 import { readLedger, TOLERATED } from "../ledger/index.ts";
 import { count, recoveryTime, secondsNumber, sentence } from "./words.ts";
 import { runReport, stepOutcome } from "./run-report.ts";
@@ -13,7 +13,7 @@ const report = (changes: Partial<DrillResult> = {}) => runReport(LEDGER, handMad
 const fact = (label: string, changes: Partial<DrillResult> = {}): string | undefined =>
   new Map(report(changes).facts).get(label);
 
-function withWrites(changes: Partial<WriteAccount>): Pick<DrillResult, "measurements"> {
+function withWrites(changes: Partial<WriteTotals>): Pick<DrillResult, "measurements"> {
   const { measurements } = handMadeResult();
   return { measurements: { ...measurements, writes: { ...measurements.writes, ...changes } } };
 }
@@ -54,25 +54,25 @@ test("a write without a reply is never called lost", () => {
 
 test("lost writes come first, unless the recovery point allows them", () => {
   const lost = { low: 12, high: 134 };
-  const bad = withWrites({ lost, lostToBeKept: { low: 3, high: 3 }, lostTimeMs: 1234 });
+  const bad = withWrites({ lost, lostGuaranteed: { low: 3, high: 3 }, lostTimeMs: 1234 });
   expect(report({ outcome: "failed", ...bad }).summary).toBe(
     "12 acknowledged writes were lost. Recovered in 8.51 s; writes were possible after 4.60 s.",
   );
   expect(fact("acknowledged writes lost", bad)).toContain(
     "not allowed by the recovery point: 3; oldest: 1.24 s before the fault",
   );
-  expect(report(withWrites({ lost, lostToBeKept: { low: 0, high: 0 } })).summary).toBe(
+  expect(report(withWrites({ lost, lostGuaranteed: { low: 0, high: 0 } })).summary).toBe(
     "Recovered in 8.51 s; writes were possible after 4.60 s. 12 acknowledged writes were lost, as the recovery point allows.",
   );
 });
 
 test("what is not known is never zero", () => {
   expect(count(null)).toBe("not known");
-  const unread = withWrites({ lost: null, kept: null, lostToBeKept: null, unknownKept: null });
+  const unread = withWrites({ lost: null, kept: null, lostGuaranteed: null, unknownKept: null });
   expect(report(unread).summary).not.toContain("lost");
   expect(fact("acknowledged writes lost", unread)).toMatch(/^not known/);
   expect(
-    fact("acknowledged writes lost", withWrites({ lost: { low: 2, high: 2 }, lostToBeKept: null, lostTimeMs: null })),
+    fact("acknowledged writes lost", withWrites({ lost: { low: 2, high: 2 }, lostGuaranteed: null, lostTimeMs: null })),
   ).toMatch(/not allowed by the recovery point: not known; oldest: not known/);
   const objectives = [{ id: "rto", limit: 1000, measured: null, met: null }] as const;
   expect(fact("full redundancy", { objectives })).toContain("RTO 1 s: not decided");

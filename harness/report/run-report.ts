@@ -178,7 +178,7 @@ interface MemberEvent {
 
 /** Converts a ledger entry into a member's start, stop or error event. Returns null for other entries. */
 export function memberEvent(entry: LedgerEntry): MemberEvent | null {
-  if (entry.kind === "unlike-peers")
+  if (entry.kind === "cluster-id-mismatch")
     return {
       ...entry,
       type: "error",
@@ -225,7 +225,7 @@ function harmfulStepNote({ entries, header }: Ledger, { outcome, timeline }: Dri
   const { periodMs, timeoutMs } = header.plan.serviceProbe;
   const steps = entries
     .filter((entry) => entry.kind === "step")
-    .filter(({ acts, part }) => acts && part === "recovery");
+    .filter(({ mutates, part }) => mutates && part === "recovery");
   // List every step that ran within one probe interval of the last write, since the probes cannot tell them apart.
   const suspects = steps
     .filter(({ endMs }) => (endMs ?? 0) >= lastWriteMs - periodMs)
@@ -245,9 +245,9 @@ function reasonsOf(
   problems: readonly Finding[],
 ): { readonly reasons: readonly string[]; readonly notes: readonly string[] } {
   const { measurements, notes, outcome } = result;
-  const { lost, lostToBeKept } = measurements.writes;
+  const { lost, lostGuaranteed } = measurements.writes;
   const isCensored = measurements.recoveryTimeMs.censored;
-  const hasForbiddenLoss = !isCensored && lost !== null && lost.low > 0 && lostToBeKept?.low !== 0;
+  const hasForbiddenLoss = !isCensored && lost !== null && lost.low > 0 && lostGuaranteed?.low !== 0;
   const facts = [describeRecovery(result), describeLoss(result)];
   const figures = hasForbiddenLoss ? facts.toReversed() : facts;
   if (outcome === "passed") return { reasons: figures, notes };
@@ -284,11 +284,11 @@ function describeRecovery(result: DrillResult): string {
 }
 
 function describeLoss({ measurements: { writes } }: DrillResult): string {
-  const { lost, lostToBeKept } = writes;
+  const { lost, lostGuaranteed } = writes;
   if (lost === null) return "";
   if (lost.low === 0) return "No acknowledged write was lost.";
   const writesPhrase = lost.low === 1 ? "write was" : "writes were";
-  const allowanceNote = lostToBeKept?.low === 0 ? ", as the recovery point allows" : "";
+  const allowanceNote = lostGuaranteed?.low === 0 ? ", as the recovery point allows" : "";
   return `${count(lost.low)} acknowledged ${writesPhrase} lost${allowanceNote}.`;
 }
 
@@ -314,8 +314,8 @@ function controlNote({ control }: DrillResult): string | null {
 function expectedNote({ expected, runbookKind }: DrillResult): string | null {
   if (expected === null)
     return runbookKind === "corrected" ? "The corrected runbook was followed, not the one as written." : null;
-  const { asExpected, because, story, why } = expected;
-  const cause = `${sentence(because)} See docs/findings.md, “${story}”.`;
+  const { asExpected, reason, docsHeading, details: why } = expected;
+  const cause = `${sentence(reason)} See docs/findings.md, “${docsHeading}”.`;
   if (asExpected === true) return `Expected: ${cause}`;
   const verdict =
     asExpected === null ? "It is not certain that this is the expected failure." : "This is not the expected failure.";
@@ -401,10 +401,10 @@ function objectiveNote({ objectives }: DrillResult, id: ObjectiveResult["id"]): 
 }
 
 function lostWrites({ measurements: { writes } }: DrillResult): string {
-  const { acknowledged, lost, lostTimeMs, lostToBeKept } = writes;
+  const { acknowledged, lost, lostTimeMs, lostGuaranteed } = writes;
   if (lost === null)
     return `${NOT_KNOWN}, since not every member could be read; ${count(acknowledged)} were acknowledged`;
-  const guaranteedLost = lostToBeKept === null ? NOT_KNOWN : count(lostToBeKept.low);
+  const guaranteedLost = lostGuaranteed === null ? NOT_KNOWN : count(lostGuaranteed.low);
   const breakdown =
     lost.low === 0
       ? ""

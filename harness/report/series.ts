@@ -3,7 +3,7 @@ import {
   ANSWERED_DURATION,
   isFirstOfRequest,
   REQUEST_FAILED,
-  type GridPlan,
+  type ProbeSchedule,
   type LedgerEntry,
   type OperationEntry,
   type ServiceProbeEntry,
@@ -117,7 +117,7 @@ const MAX_MISSED_PROBES = 2;
 /** Splits `range` into spans in which a member was up, down or not probed, based on when each probe was sent. */
 export function serviceSpans(
   probes: readonly ServiceProbeEntry[],
-  { periodMs }: GridPlan,
+  { periodMs }: ProbeSchedule,
   range: Span,
 ): readonly ServiceSpan[] {
   const spans: { state: ServiceSpan["state"]; fromMs: number; toMs: number }[] = [];

@@ -41,7 +41,7 @@ async function suite(): Promise<string> {
   const results = await Promise.all([RECORDED[0], RECORDED[1], RECORDED[3]].map(async ([name]) => recorded(name)));
   const asked = { drills: results.map(({ drillId }) => drillId), shard: null, versions: [], seeds: 1, controls: false };
   const runs = results.map((result) => suiteRun(result, { before: null, problems: [], version: null }));
-  const about = { suiteId: "suite", startedAt: "2026-01-02T03:04:05.000Z", interrupted: false, asked };
+  const about = { suiteId: "suite", startedAt: "2026-01-02T03:04:05.000Z", interrupted: false, request: asked };
   await writeSuiteReports(judgeSuite(about, runs), join(root, about.suiteId), []);
   return about.suiteId;
 }

@@ -42,12 +42,12 @@ export async function renderHtml(ledger: Ledger, result: DrillResult): Promise<s
  */
 export async function writeSkippedReports(
   runDir: string,
-  skippedRun: { readonly runId: string; readonly drillId: string; readonly because: string },
+  skippedRun: { readonly runId: string; readonly drillId: string; readonly reason: string },
 ): Promise<void> {
-  const { runId: id, drillId: name, because } = skippedRun;
+  const { runId: id, drillId: name, reason } = skippedRun;
   await writeReport(runDir, "junit.xml", renderSkipped(skippedRun));
   const { allureVerdict, writeAllure } = await import("./allure.ts");
-  writeAllure(runDir, (writer) => writer.writeResult(allureVerdict({ id, name }, "skipped", [because])));
+  writeAllure(runDir, (writer) => writer.writeResult(allureVerdict({ id, name }, "skipped", [reason])));
 }
 
 /** Writes one report. */

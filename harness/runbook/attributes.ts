@@ -20,7 +20,7 @@ export type ParsedFence =
 
 export type StepAttributes = Pick<
   RunbookStep,
-  "id" | "part" | "role" | "timeoutMs" | "acts" | "namesCluster" | "onlyIf"
+  "id" | "part" | "role" | "timeoutMs" | "mutates" | "namesCluster" | "onlyIf"
 >;
 
 export interface AttributeProblem {
@@ -129,7 +129,7 @@ function readStep(words: readonly string[]): ParsedFence {
       part: timing === "before" ? "preparation" : "recovery",
       role,
       timeoutMs,
-      acts: effect !== "none",
+      mutates: effect !== "none",
       namesCluster: names !== undefined,
       onlyIf,
     },

@@ -33,7 +33,7 @@ async function follow(runbook: string | Runbook): Promise<readonly StepEntry[]> 
   await followRunbook({
     runbook: typeof runbook === "string" ? parseRunbook(runbook, "runbook.md") : runbook,
     part: "recovery",
-    reading: null,
+    variant: null,
     bindings: [],
     cluster,
     recorder,

@@ -56,10 +56,10 @@ function fakeMachine(name: string, script: Script): Node {
 }
 
 const BINDINGS: readonly RoleBinding[] = [
-  { role: "survivor", node: "n2", because: "it answers" },
-  { role: "replacement-1", node: "n1", because: "it does not answer" },
-  { role: "freshest", node: "n2", because: "it has the highest revision" },
-  { role: "nobody", node: null, because: "two fit" },
+  { role: "survivor", node: "n2", reason: "it answers" },
+  { role: "replacement-1", node: "n1", reason: "it does not answer" },
+  { role: "freshest", node: "n2", reason: "it has the highest revision" },
+  { role: "nobody", node: null, reason: "two fit" },
 ];
 
 function options(fences: readonly string[], script: Script, changes: Partial<FollowOptions> = {}): FollowOptions {
@@ -76,7 +76,7 @@ function options(fences: readonly string[], script: Script, changes: Partial<Fol
   return {
     runbook: parseRunbook(text, "runbook.md"),
     part: "recovery",
-    reading: null,
+    variant: null,
     bindings: BINDINGS,
     cluster: {
       nodes: nodes.map((node) => ({ ...node, machine: fakeMachine(node.name, script) })),
@@ -142,7 +142,7 @@ test("steps run in order, each on the machine of its role, in one shell for each
     steps: 4,
     proseBlocks: 0,
   });
-  expect(steps().map(({ id, role, node, acts }) => [id, role, node, acts])).toEqual([
+  expect(steps().map(({ id, role, node, mutates: acts }) => [id, role, node, acts])).toEqual([
     ["a", "survivor", "n2", true],
     ["b", "replacement-1", "n1", true],
     ["c", "freshest", "n2", false],
@@ -169,7 +169,7 @@ test("a step's entry holds its line, its times, and its output", async () => {
       line: 1,
       role: "survivor",
       node: "n2",
-      acts: true,
+      mutates: true,
       onlyIf: null,
       status: "ran",
       exitCode: 0,
@@ -189,7 +189,7 @@ describe("a runbook that leaves a choice open is followed in one reading", () =>
 
   test("steps of the other are recorded as not chosen, and stop nothing", async () => {
     const both = [...runbook, "step=d on=survivor"];
-    expect(await followRunbook(options(both, () => RAN, { reading: { order: "up" } }))).toBe(true);
+    expect(await followRunbook(options(both, () => RAN, { variant: { order: "up" } }))).toBe(true);
     expect(steps()).toMatchObject([
       { id: "a", status: "ran", onlyIf: null },
       { id: "b", status: "ran", onlyIf: { choice: "order", values: ["up"] } },
@@ -207,7 +207,7 @@ describe("a runbook that leaves a choice open is followed in one reading", () =>
 
   test("after a step that failed they are still what they are", async () => {
     const failing = (block: string): BlockResult => (block === "command 1" ? { status: "ran", exitCode: 1 } : RAN);
-    await followRunbook(options(runbook, failing, { reading: { order: "up" } }));
+    await followRunbook(options(runbook, failing, { variant: { order: "up" } }));
     expect(steps().map(({ status }) => status)).toEqual(["ran", "skipped", "not-chosen"]);
   });
 
@@ -258,7 +258,7 @@ describe("the first step that fails is the last that runs", () => {
   });
 
   test("a role that two bindings give to two nodes is not bound", async () => {
-    const bindings = [...BINDINGS, { role: "survivor", node: "n3", because: "it answers too" }];
+    const bindings = [...BINDINGS, { role: "survivor", node: "n3", reason: "it answers too" }];
     await followRunbook(options(["step=a on=survivor"], () => RAN, { bindings }));
     expect(steps()).toMatchObject([{ id: "a", ...SKIPPED }]);
     expect(log).toEqual([]);
@@ -318,8 +318,8 @@ test("output that cannot be kept is trouble of the harness; the runbook goes on"
       return RAN;
     }),
   );
-  expect(entries.map((entry) => entry.kind)).toEqual(["runbook", "trouble", "step", "trouble", "step", "runbook"]);
-  expect(entries[1]).toMatchObject({ kind: "trouble", outcome: "broken", phase: "runbook" });
+  expect(entries.map((entry) => entry.kind)).toEqual(["runbook", "run-error", "step", "run-error", "step", "runbook"]);
+  expect(entries[1]).toMatchObject({ kind: "run-error", outcome: "broken", phase: "runbook" });
   expect(steps()[0]).toMatchObject({ status: "ran", outputTail: "text", outputBytes: 4, outputFile: null });
 });
 
@@ -360,7 +360,7 @@ describe("a runbook that names the cluster that it is about", () => {
     const { cluster } = options([], () => RAN);
     const findCluster = async (name: string): Promise<Subject | null> => {
       log.push(`point at ${name}`);
-      return Promise.resolve({ cluster, bindings: [{ role: "survivor", node: "n3", because: "it answers there" }] });
+      return Promise.resolve({ cluster, bindings: [{ role: "survivor", node: "n3", reason: "it answers there" }] });
     };
     expect(await followRunbook(options(fences, saying("all looked at\nevents\n"), { bindings: [], findCluster }))).toBe(
       true,

@@ -1,7 +1,7 @@
 /** Runs a runbook's steps in order on their machines and records the results. Stops at the first failure and never retries. */
 import { basename, join, posix } from "node:path";
 import { DrillError, secretFinder, type RunContext, type SecretFinder } from "../core/index.ts";
-import type { RunbookPart, Reading, Recorder, StepEntry } from "../ledger/index.ts";
+import type { RunbookPart, Variant, Recorder, StepEntry } from "../ledger/index.ts";
 import { UNSET_VARIABLE, type BlockResult, type Machine, type ShellSession } from "../machine/index.ts";
 import type { Cluster, RoleBinding } from "../cluster/index.ts";
 import { formatProblem, isChosen, stepsOf, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
@@ -19,7 +19,7 @@ export interface FollowOptions extends Subject {
   readonly runbook: Runbook;
   readonly part: RunbookPart;
   /** The selected value of each runbook choice. Null if the runbook has no choices. */
-  readonly reading: Reading | null;
+  readonly variant: Variant | null;
   /** Looks up the cluster selected by a `names=cluster` step. Returns null for an unknown name. */
   readonly findCluster?: (name: string) => Promise<Subject | null>;
   readonly recorder: Recorder;
@@ -60,7 +60,7 @@ export async function followRunbook(options: FollowOptions): Promise<boolean> {
   await using sessions = new Sessions(options);
   let isOk = true;
   for (const [index, step] of steps.entries()) {
-    if (!isChosen(step, options.reading)) {
+    if (!isChosen(step, options.variant)) {
       recorder.record(notRunEntry(step, "not-chosen", run.clock.nowMs()));
       continue;
     }
@@ -141,7 +141,7 @@ class Sessions implements AsyncDisposable {
     const openShell = this.#open.get(name);
     if (openShell !== undefined) return openShell;
     const { cluster, bindings } = this.subject;
-    const nodeNameRoles = cluster.nodes.map((node) => ({ role: node.name, node: node.name, because: "" }));
+    const nodeNameRoles = cluster.nodes.map((node) => ({ role: node.name, node: node.name, reason: "" }));
     const environment = {
       ...cluster.roleEnvironment([...nodeNameRoles, ...bindings]),
       ...variablesToUnset(this.#options.runbook),
@@ -201,7 +201,7 @@ async function runStep(
   if (run.signal.aborted && !(result.status === "ran" && result.exitCode === 0)) run.signal.throwIfAborted();
   if (capturedOutput.trouble !== null) {
     const message = `the output of step "${step.id}" could not be kept in ${fileName}: ${capturedOutput.trouble}; free space there, or choose another folder with --out`;
-    recorder.record({ kind: "trouble", atMs: run.clock.nowMs(), outcome: "broken", phase: "runbook", message });
+    recorder.record({ kind: "run-error", atMs: run.clock.nowMs(), outcome: "broken", phase: "runbook", message });
   }
   return {
     ...commonFields(step, run.clock.nowMs()),
@@ -226,7 +226,7 @@ function notRunEntry(step: RunbookStep, status: "skipped" | "not-chosen", atMs: 
 function commonFields(
   step: RunbookStep,
   atMs: number,
-): Pick<StepEntry, "kind" | "atMs" | "part" | "id" | "line" | "role" | "acts" | "onlyIf"> {
-  const { part, id, line, role, acts, onlyIf } = step;
-  return { kind: "step", atMs, part, id, line, role, acts, onlyIf };
+): Pick<StepEntry, "kind" | "atMs" | "part" | "id" | "line" | "role" | "mutates" | "onlyIf"> {
+  const { part, id, line, role, mutates, onlyIf } = step;
+  return { kind: "step", atMs, part, id, line, role, mutates, onlyIf };
 }

@@ -38,7 +38,7 @@ async function follow(commands: string, attributes = ""): Promise<readonly StepE
   await followRunbook({
     runbook: parseRunbook(runbook, "runbook.md"),
     part: "recovery",
-    reading: null,
+    variant: null,
     bindings: [],
     cluster,
     recorder,

@@ -1,6 +1,6 @@
 /** Types of a parsed runbook: steps, prose blocks and validation errors. */
 
-import type { RunbookPart, RunbookRecord, Reading, StepCondition } from "../ledger/index.ts";
+import type { RunbookPart, RunbookRecord, Variant, StepCondition } from "../ledger/index.ts";
 
 /** A parsed runbook. */
 export interface Runbook extends Pick<RunbookRecord, "binding" | "changes"> {
@@ -36,7 +36,7 @@ export interface RunbookStep {
   readonly role: string;
   readonly timeoutMs: number;
   /** Whether the step may change the cluster. False only for `effect=none`. */
-  readonly acts: boolean;
+  readonly mutates: boolean;
   /** `names=cluster`: the step's last output line selects the cluster for later steps. */
   readonly namesCluster: boolean;
   /** `if=CHOICE:VALUE` limits the step to some runbook variants. Null if it always runs. */
@@ -99,6 +99,6 @@ export function stepsOf(runbook: Pick<Runbook, "blocks">, part: RunbookPart | nu
 }
 
 /** Whether a step runs in this runbook variant. */
-export function isChosen({ onlyIf }: Pick<RunbookStep, "onlyIf">, variant: Reading | null): boolean {
+export function isChosen({ onlyIf }: Pick<RunbookStep, "onlyIf">, variant: Variant | null): boolean {
   return onlyIf === null || onlyIf.values.includes(variant?.[onlyIf.choice] ?? "");
 }

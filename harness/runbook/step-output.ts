@@ -20,7 +20,7 @@ const TAIL_BYTES = 64 * 1024;
 /** The output of one step while it runs. */
 export interface StepOutput {
   readonly write: (chunk: Uint8Array) => void;
-  /** Flushes and closes the file. Never throws: write errors are returned in `trouble`. */
+  /** Flushes and closes the file. Never throws: write errors are returned in `run-error`. */
   close(): Promise<CapturedOutput>;
 }
 

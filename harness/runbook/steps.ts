@@ -80,7 +80,7 @@ export function runbookOf(source: Source, plan: Plan, site: Site, timeoutMs: num
       command,
       text: wrapForShell(row, script),
       timeoutMs,
-      acts: mayChangeState(row),
+      mutates: mayChangeState(row),
       namesCluster: false,
       onlyIf: null,
     };
@@ -91,7 +91,7 @@ export function runbookOf(source: Source, plan: Plan, site: Site, timeoutMs: num
       (step, index) =>
         step.text.includes("--no-block") && !/--no-block|\bssh /.test(`${step.command}${rows[index]?.inside.join()}`),
     )
-    .map((step) => ({ ...step, id: `${step.id}-returns`, command: AWAIT_START, text: AWAIT_START, acts: false }));
+    .map((step) => ({ ...step, id: `${step.id}-returns`, command: AWAIT_START, text: AWAIT_START, mutates: false }));
   steps.splice(lastStart + 1, 0, ...waitSteps);
   const prose = [...plan.samples, ...plan.notFollowed].map((line) => ({ kind: "prose", line, text: "" }) as const);
   const exceptions = plan.rows.flatMap(({ command, how, line, quote = "" }) =>

@@ -1,6 +1,6 @@
 /** Substitutes a binding's values into a plan, and reports anything that the drill's environment cannot provide. */
 import { unknownName } from "../core/index.ts";
-import type { Reading, RunbookPart } from "../ledger/index.ts";
+import type { Variant, RunbookPart } from "../ledger/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../cluster/index.ts";
 import type { Source } from "./binding.ts";
 import { programsIn } from "./commands/read.ts";
@@ -17,7 +17,7 @@ export interface Site {
   readonly roles: Readonly<Record<RunbookPart, readonly string[]>>;
   /** The members' data folder. Defaults to `/var/lib/etcd`. */
   readonly dataDir?: string | undefined;
-  readonly reading?: Reading | undefined;
+  readonly variant?: Variant | undefined;
   /** The paths of the cluster's files on a machine. If omitted, the runbook's paths and hosts are not checked. */
   readonly files?: readonly string[] | undefined;
   /** Tells whether the drill's machines have a program. If omitted, programs are not checked. */
@@ -79,7 +79,7 @@ export function filledPlan(originalSource: Source, site: Site | null): Plan {
       ? withVariables({ ...rawRow, ...markReplaced(rawRow, source), command: fillValues(rawRow, source) }, rows, source)
       : rawRow;
     if (needsValues) questions.push(...questionsOf(row, rawRow.quote ?? quoteOf(rawRow.command), rows, site));
-    if (site !== null && row.on !== null && isChosen({ onlyIf: row.onlyIf ?? null }, site.reading ?? null)) {
+    if (site !== null && row.on !== null && isChosen({ onlyIf: row.onlyIf ?? null }, site.variant ?? null)) {
       const names = machineNames(site, row.part);
       const phasePrefix = row.part === "preparation" ? "Before the fault: " : "";
       for (const name of (usesBinding ? machinesOf(row.on, site) : [row.on]).filter(

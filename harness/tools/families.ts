@@ -18,13 +18,13 @@ export const ETCD: ProgramFamily = {
       versionPattern: new RegExp(`^${name} version: (\\S+)$`, "m"),
     })),
   ],
-  minimum: { version: "3.5", because: "etcdutl, which restores snapshots, does not exist before it" },
+  minimum: { version: "3.5", reason: "etcdutl, which restores snapshots, does not exist before it" },
   places: ["cache", "path", "debian"],
   isOptional: false,
   go: { module: "go.etcd.io/etcd/server/v3", takes: "1-2 minutes", buildsUnpinned: true },
   debian: {
     release: "trixie",
-    because: "it is the first whose etcd (3.5.16) a drill can use; its programs run on Debian 12 as they are",
+    reason: "it is the first whose etcd (3.5.16) a drill can use; its programs run on Debian 12 as they are",
     packages: ["etcd-server", "etcd-client"],
     libraries: [],
   },
@@ -34,13 +34,13 @@ export const ETCD: ProgramFamily = {
 export const DQLITE: ProgramFamily = {
   name: "dqlite",
   programs: ["dqlite-demo", "dqlite"].map((name) => ({ name, versionArguments: ["--help"] })),
-  minimum: { version: "1.11", because: "the drills depend on that library's behaviour" },
+  minimum: { version: "1.11", reason: "the drills depend on that library's behaviour" },
   // dqlite is not built from source, because the drills test the C library that a distribution ships.
   places: ["path", "debian"],
   isOptional: true,
   debian: {
     release: "bookworm",
-    because: "its 1.11 is the one that the drills were written with; those of later releases need a later libc",
+    reason: "its 1.11 is the one that the drills were written with; those of later releases need a later libc",
     packages: ["go-dqlite"],
     libraries: ["libdqlite0", "libraft2", "libuv1", "libsqlite3-0", "liblz4-1"],
   },
@@ -56,7 +56,7 @@ export const KUBERNETES: ProgramFamily = {
     kubernetesProgram("kubeadm", ["version", "--output=short"], /\bv(\S+)$/m),
     kubernetesProgram("kubectl", ["version", "--client"], /^Client Version: v(\S+)$/m),
   ],
-  minimum: { version: "1.34", because: "only what is pinned here was tried" },
+  minimum: { version: "1.34", reason: "only what is pinned here was tried" },
   // PATH and Debian are not searched, because they usually have only kubectl.
   places: ["conda", "cache"],
   isOptional: true,
@@ -98,7 +98,7 @@ const KIND: ProgramFamily = {
       versionPattern: /^kind v(\S+)/m,
     },
   ],
-  minimum: { version: "0.30", because: "only what is pinned here was tried" },
+  minimum: { version: "0.30", reason: "only what is pinned here was tried" },
   places: ["cache", "path"],
   isOptional: true,
   go: { module: "sigs.k8s.io/kind", takes: "10 seconds" },
@@ -108,7 +108,7 @@ const KIND: ProgramFamily = {
 const K6: ProgramFamily = {
   name: "k6",
   programs: [{ name: "k6", goPackage: "go.k6.io/k6", versionArguments: ["version"], versionPattern: /^k6 v(\S+)/m }],
-  minimum: { version: "1.0", because: "scripts are written for it" },
+  minimum: { version: "1.0", reason: "scripts are written for it" },
   places: ["conda", "cache", "path"],
   conda: { version: "1.2.3", sha256: { k6: "ffc500c445c26afabeb83b708b39685fb6057748c2514f619807c089d2dbcdf7" } },
   isOptional: true,
@@ -119,12 +119,12 @@ const K6: ProgramFamily = {
 const OPENSSH: ProgramFamily = {
   name: "openssh",
   programs: [{ name: "sshd", versionArguments: ["-V"], versionPattern: /OpenSSH_([\d.]+)/ }],
-  minimum: { version: "8.0", because: "older ones know no SetEnv" },
+  minimum: { version: "8.0", reason: "older ones know no SetEnv" },
   places: ["path", "debian"],
   isOptional: true,
   debian: {
     release: "bookworm",
-    because: "its libraries are those of this release and later ones",
+    reason: "its libraries are those of this release and later ones",
     packages: ["openssh-server"],
     libraries: ["libwrap0"],
   },
@@ -134,13 +134,13 @@ const OPENSSH: ProgramFamily = {
 const SUDO: ProgramFamily = {
   name: "sudo",
   programs: [{ name: "sudo", versionArguments: [] }],
-  minimum: { version: "1.9", because: "older ones have no audit plugin" },
+  minimum: { version: "1.9", reason: "older ones have no audit plugin" },
   // Always use Debian's package, because the host's sudo does not work in rootless machines.
   places: ["debian"],
   isOptional: true,
   debian: {
     release: "bookworm",
-    because: "its libraries are those of this release and later ones",
+    reason: "its libraries are those of this release and later ones",
     packages: [],
     libraries: ["sudo"],
   },

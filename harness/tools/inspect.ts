@@ -21,11 +21,11 @@ async function inspectFamily(family: ProgramFamily, machine: ToolMachine) {
   let firstUsableLookup: Exclude<Lookup, { kind: "absent" }> | undefined;
   const places = [];
   for (const source of family.places) {
-    const { because, lookUp, title } = SOURCES[source];
+    const { reason, lookUp, title } = SOURCES[source];
     const lookup = await lookUp(family, machine).catch(failedLookup);
     if (lookup.kind !== "absent") firstUsableLookup ??= lookup;
     const remedy = lookup.kind === "absent" ? lookup.remedy : null;
-    places.push({ source, title, because, state: lookup.kind, detail: describeLookup(lookup), remedy });
+    places.push({ source, title, reason, state: lookup.kind, detail: describeLookup(lookup), remedy });
   }
   return {
     family: family.name,

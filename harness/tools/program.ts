@@ -40,7 +40,7 @@ export interface ProgramFamily {
   readonly name: string;
   readonly programs: readonly ProgramKind[];
   /** The lowest version that a drill can use, e.g. `3.5`, and the reason. */
-  readonly minimum: { readonly version: string; readonly because: string };
+  readonly minimum: { readonly version: string; readonly reason: string };
   /** The sources to search, in order. */
   readonly places: readonly Exclude<ProgramSourceId, "image">[];
   /** True if only some drills need these programs. */
@@ -67,7 +67,7 @@ export interface GoBuild {
 export interface DebianPackages {
   readonly release: string;
   /** Why this Debian release was chosen. */
-  readonly because: string;
+  readonly reason: string;
   readonly packages: readonly string[];
   /** Library packages to unpack beside the programs. */
   readonly libraries: readonly string[];

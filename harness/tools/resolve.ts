@@ -103,7 +103,7 @@ function validateVersions(versions: Readonly<Record<string, string>>, names: rea
     }
     const { minimum } = family;
     if (!isAtLeast(version, minimum.version)) {
-      const message = `${name} ${version} cannot be drilled: ${minimum.version} is needed, because ${minimum.because}.`;
+      const message = `${name} ${version} cannot be drilled: ${minimum.version} is needed, because ${minimum.reason}.`;
       throw new DrillError("usage", "programs", message);
     }
   }

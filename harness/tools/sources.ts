@@ -47,22 +47,22 @@ import { lookUpGoBuild } from "./source-go.ts";
 export const SOURCES = {
   conda: {
     title: "from conda-forge",
-    because: "first for programs that take minutes to build; each package is pinned by its checksum",
+    reason: "first for programs that take minutes to build; each package is pinned by its checksum",
     lookUp: lookUpConda,
   },
   cache: {
     title: "built from pinned Go modules",
-    because: "first, because only a build guarantees the tested or requested version",
+    reason: "first, because only a build guarantees the tested or requested version",
     lookUp: lookUpGoBuild,
   },
   path: {
     title: "on PATH",
-    because: "second, because it needs no download; the report records the version",
+    reason: "second, because it needs no download; the report records the version",
     lookUp: lookUpPath,
   },
   debian: {
     title: "unpacked from Debian's packages",
-    because: "last, because it needs a download, and the release decides the version",
+    reason: "last, because it needs a download, and the release decides the version",
     lookUp: lookUpDebian,
   },
 };
@@ -114,12 +114,12 @@ async function lookUpPath({ debian, minimum, programs: kinds }: ProgramFamily, m
   }
   const oldProgram = programs.find(({ version }) => !isAtLeast(version, minimum.version));
   if (oldProgram === undefined) return { kind: "ready", programs };
-  return absent(`${oldProgram.path} is ${oldProgram.version}; ${minimum.version} is needed: ${minimum.because}`);
+  return absent(`${oldProgram.path} is ${oldProgram.version}; ${minimum.version} is needed: ${minimum.reason}`);
 }
 
 async function lookUpDebian(family: ProgramFamily, machine: ToolMachine): Promise<Lookup> {
   if (family.debian === undefined) throw new DrillError("harness", "programs", `${family.name} has no Debian package.`);
-  const { because, release } = family.debian;
+  const { reason: note, release } = family.debian;
   const entry: CacheEntry = { family, machine, source: "debian", name: `${family.name}-debian-${release}` };
   const programs = await readCached(entry);
   if (programs !== undefined) return { kind: "ready", programs };
@@ -127,7 +127,7 @@ async function lookUpDebian(family: ProgramFamily, machine: ToolMachine): Promis
   if (reason !== undefined) return { kind: "absent", reason, remedy: "use Debian with a reachable apt mirror" };
   const packages = [...family.debian.packages, ...family.debian.libraries];
   const label = `${packages.join(", ")} of Debian ${release}`;
-  return obtainable(entry, `download ${label} and unpack them (${because})`, async (folder, { progress, signal }) => {
+  return obtainable(entry, `download ${label} and unpack them (${note})`, async (folder, { progress, signal }) => {
     progress(`downloading ${label}; nothing is installed`);
     const apt = join(folder, "apt");
     const metadata = extract(family, await unpackPackages(machine, { release, packages, folder: apt, signal }), folder);

@@ -10,8 +10,8 @@ export interface Endpoint {
   failOverFrom(node: string): void;
 }
 
-export function nodeNames({ nodes }: Cluster, startsAs: ClusterNode["startsAs"]): readonly string[] {
-  return nodes.filter((node) => node.startsAs === startsAs).map(({ name }) => name);
+export function nodeNames({ nodes }: Cluster, initialRole: ClusterNode["initialRole"]): readonly string[] {
+  return nodes.filter((node) => node.initialRole === initialRole).map(({ name }) => name);
 }
 
 export function endpointOf(cluster: Cluster, member: string): Endpoint {

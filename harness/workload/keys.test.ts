@@ -17,11 +17,11 @@ describe("clientKeys", () => {
       fc.property(
         fc.integer(),
         fc.array(fc.record({ settleFirst: fc.boolean(), outcome: outcomes }), { maxLength: 300 }),
-        (seed, turns) => {
+        (seed, timeslices) => {
           const keys = clientKeys("c1", seededRandom(seed));
           const inFlight: PlannedRequest[] = [];
           const retired = new Set<string>();
-          for (const { settleFirst, outcome } of turns) {
+          for (const { settleFirst, outcome } of timeslices) {
             const settled = settleFirst ? inFlight.shift() : undefined;
             if (settled !== undefined) {
               keys.settle(settled, { outcome, revision: outcome === "acknowledged" ? "7" : null }, null);

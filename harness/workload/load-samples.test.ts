@@ -17,7 +17,7 @@ const point = (
     data: { time: new Date(ZERO + atMs).toISOString(), value, tags, metadata: { vu } },
   });
 
-const reading = (thresholds: readonly string[], lines: readonly string[]): ReturnType<typeof loadSamples> => {
+const variant = (thresholds: readonly string[], lines: readonly string[]): ReturnType<typeof loadSamples> => {
   const samples = loadSamples(thresholds, 100, ZERO + 100);
   for (const line of [JSON.stringify({ type: "Metric", metric: "checks", data: { type: "rate" } }), ...lines])
     samples.read(line);
@@ -25,7 +25,7 @@ const reading = (thresholds: readonly string[], lines: readonly string[]): Retur
 };
 
 test("samples of an iteration bear its beginning, each user's its own", () => {
-  const samples = reading(
+  const samples = variant(
     [],
     [
       point("checks", 500, 1, { check: "paid" }),
@@ -58,6 +58,6 @@ test.each<[string, boolean]>([
   ["http_req_duration{name:login,status:200}", false],
   ["http_reqs", false],
 ])("a threshold on %s keeps the sample: %s", (threshold, kept) => {
-  const samples = reading([threshold], [point("http_req_duration", 500, 7, { name: "login", url: "https://x:1/a" })]);
+  const samples = variant([threshold], [point("http_req_duration", 500, 7, { name: "login", url: "https://x:1/a" })]);
   expect(samples.take(true).map(({ metric }) => metric)).toEqual(kept ? [threshold] : []);
 });

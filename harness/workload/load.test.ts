@@ -56,7 +56,7 @@ test("k6 knows the cluster, is started again when it has ended, and ends when it
     expect(entries).toMatchObject([
       // Spare machines come last.
       { kind: "load", metric: "checks{check:https://n2:2379,https://n3:2379,https://n1:2379}", type: "rate" },
-      { kind: "load-ended", exitCode: 107, said: "TypeError: no order" },
+      { kind: "load-ended", exitCode: 107, stderrTail: "TypeError: no order" },
     ]);
     expect(readFileSync(`${program}.read`, "utf8")).toBe("certificate\nauthority\n");
     await clock.advance(1000);
@@ -64,7 +64,7 @@ test("k6 knows the cluster, is started again when it has ended, and ends when it
       .poll(() => readFileSync(`${program}.waiting`, { encoding: "utf8", flag: "a+" }), LIMIT)
       .toBe("waiting\n");
     await load.stop();
-    expect(entries.slice(2)).toEqual([{ kind: "load-ended", atMs: 1000, exitCode: 105, said: "" }]);
+    expect(entries.slice(2)).toEqual([{ kind: "load-ended", atMs: 1000, exitCode: 105, stderrTail: "" }]);
   } finally {
     rmSync(workDir, { recursive: true, force: true });
   }

@@ -74,12 +74,12 @@ export function startLoad({ cluster, programs, recorder, run, script }: LoadOpti
     child.once("error", (error) => (lastError = messageOf(error)));
     const [exitCode = null] = (await once(child, "close").catch(() => [])) as (number | null)[];
     record(true);
-    recorder.record({ kind: "load-ended", atMs: run.clock.nowMs(), exitCode, said: lastError });
+    recorder.record({ kind: "load-ended", atMs: run.clock.nowMs(), exitCode, stderrTail: lastError });
   };
 
   const runUntilAborted = async (signal: AbortSignal): Promise<void> => {
     const endpoints = cluster.nodes
-      .toSorted((a, b) => Number(a.startsAs === "spare") - Number(b.startsAs === "spare"))
+      .toSorted((a, b) => Number(a.initialRole === "spare") - Number(b.initialRole === "spare"))
       .flatMap(({ name }) => cluster.probeAccess(name) ?? []);
     const environment = await loadEnvironment(join(run.workDir, "load"), endpoints);
     while (!signal.aborted) {

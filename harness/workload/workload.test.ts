@@ -11,7 +11,7 @@ const PLAN: WorkloadPlan = {
   readsPerSecond: 20,
   timeoutMs: 1000,
   clients: 6,
-  adequacy: { windowMs: 5000, acknowledgedShare: 0.9, lastWriteWithinMs: 50 },
+  minimum: { windowMs: 5000, acknowledgedShare: 0.9, lastWriteWithinMs: 50 },
 };
 
 async function begin(change: (client: StoreClient) => StoreClient = (client) => client): Promise<{

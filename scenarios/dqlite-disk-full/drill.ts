@@ -30,7 +30,7 @@ export default defineCases(SHARED, {
     roles: laggingAndHealthy,
     detection: {
       kind: "none",
-      because: "a disk space alert starts the runbook, because all probes of the store still succeed",
+      reason: "a disk space alert starts the runbook, because all probes of the store still succeed",
     },
     controls: {
       ...NEEDS_FAILED_MEMBER,

@@ -12,7 +12,7 @@ export default defineCases(DQLITE_HEALS, {
   killed: {
     title: "the leader of three dqlite members is killed and started again",
     proves: "that dqlite recovers from a leader crash without an operator, and loses no acknowledged write",
-    fault: kill({ targets: "leader", lasts: { forMs: DOWNTIME_MS } }),
+    fault: kill({ targets: "leader", temporary: { forMs: DOWNTIME_MS } }),
     // The RTO is the downtime plus four times the measured time for an election and a start.
     objectives: { rto: "40s", rpo: "0s" },
     controls: { selfHealing: "the member is restarted when the fault ends" },
@@ -20,7 +20,7 @@ export default defineCases(DQLITE_HEALS, {
   hangs: {
     title: "the leader of three dqlite members hangs for a while",
     proves: "that dqlite recovers without an operator when a hung leader resumes, and loses no acknowledged write",
-    fault: pause({ targets: "leader", lasts: { forMs: HANGS_FOR_MS } }),
+    fault: pause({ targets: "leader", temporary: { forMs: HANGS_FOR_MS } }),
     objectives: { rto: "1m", rpo: "0s" },
     controls: { selfHealing: "the hung member resumes" },
   },

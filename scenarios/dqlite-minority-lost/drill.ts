@@ -10,7 +10,7 @@ export default defineDrill({
   ...DQLITE_HEALS,
   title: "a follower of three dqlite members is killed and started again",
   proves: "that dqlite keeps serving while a follower is down, and that the follower catches up afterwards",
-  fault: kill({ targets: "a-follower", lasts: { forMs: DOWNTIME_MS } }),
+  fault: kill({ targets: "a-follower", temporary: { forMs: DOWNTIME_MS } }),
   // The RTO is the downtime plus four times the measured startup time.
   objectives: { rto: "30s", rpo: "0s" },
   controls: { selfHealing: "the member is restarted when the fault ends" },

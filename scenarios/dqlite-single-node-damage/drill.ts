@@ -14,8 +14,8 @@ const DOWN_FOR_MS = 5000;
 const FAILS_TO_START: Drill["expected"] = {
   kind: "failed",
   findings: ["converged", "every-member-writes"],
-  because: "the damaged member cannot start, so the other two serve without it",
-  story: "A dqlite member that does not start from a damaged file stays away",
+  reason: "the damaged member cannot start, so the other two serve without it",
+  docsHeading: "A dqlite member that does not start from a damaged file stays away",
   corrected: {
     runbook: "replace.md",
     roles: failedAndHealthy,
@@ -50,7 +50,7 @@ export default CASES.map(({ damage, reaction }) =>
       reaction === null
         ? "that the damaged member cannot start, the other two keep serving, and a runbook restores the third voter without data loss"
         : `that the member ${reaction} and catches up from its peers, with no data loss and no operator`,
-    fault: damagedWhileDown({ target: "a-follower", damage, stopMode: "killed", lasts: { forMs: DOWN_FOR_MS } }),
+    fault: damagedWhileDown({ target: "a-follower", damage, stopMode: "killed", temporary: { forMs: DOWN_FOR_MS } }),
     // The RTO includes the fault's filler writes, which can take a minute on a busy host.
     objectives: { rto: "2m", rpo: "0s" },
     expected: reaction === null ? FAILS_TO_START : { kind: "passed" },

@@ -4,7 +4,7 @@ import { badNetwork } from "../../harness/fault/bad-network.ts";
 import { etcd } from "../../harness/cluster/index.ts";
 
 /** The fault lasts several election timeouts (1 s each), so that the leader can change repeatedly. */
-const lasts = { forMs: 8000 };
+const temporary = { forMs: 8000 };
 /** At this loss rate, TCP still makes slow progress. */
 const LOST_SHARE = 0.4;
 /** The bandwidth limit. It is a fraction of what the members need to replicate the drill's writes. */
@@ -23,11 +23,11 @@ export default defineCases(SHARED, {
   "packets-lost": {
     title: "two of three etcd members lose 40 % of their inbound packets for a while",
     proves: "that etcd recovers from packet loss without an operator, and loses no acknowledged write",
-    fault: badNetwork({ targets: "majority", how: { kind: "lossy", share: LOST_SHARE }, lasts }),
+    fault: badNetwork({ targets: "majority", how: { kind: "lossy", share: LOST_SHARE }, temporary }),
   },
   "slow-line": {
     title: "two of three etcd members send at 256 kbit/s for a while",
     proves: "that etcd recovers from a slow network without an operator, and loses no acknowledged write",
-    fault: badNetwork({ targets: "majority", how: { kind: "slow", bitsPerSecond: BITS_PER_SECOND }, lasts }),
+    fault: badNetwork({ targets: "majority", how: { kind: "slow", bitsPerSecond: BITS_PER_SECOND }, temporary }),
   },
 });

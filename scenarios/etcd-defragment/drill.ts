@@ -9,14 +9,14 @@ const FREE_BYTES = 16 * 1024 * 1024;
 const SHARED: Partial<DrillDefinition> = {
   fault: fragment({ freeBytes: FREE_BYTES }),
   roles: leaderAndFollowers,
-  detection: { kind: "none", because: "this is planned maintenance, so no alert starts it" },
+  detection: { kind: "none", reason: "this is planned maintenance, so no alert starts it" },
   // The RTO is ten times the duration measured on two cores.
   objectives: { rto: "30s", rpo: "0s" },
   controls: {
     selfHealing: "fragmentation causes no outage; it only makes the database file larger",
     recoveryOnly: {
       kind: "not-applicable",
-      because: "the runbook expects the file to shrink, and a new cluster has no free pages",
+      reason: "the runbook expects the file to shrink, and a new cluster has no free pages",
     },
   },
 };

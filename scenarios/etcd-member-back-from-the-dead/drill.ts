@@ -21,11 +21,11 @@ const SHARED: Partial<DrillDefinition> = {
 const SAME_CLUSTER = { voters: 3, clusterId: "kept", revisionMayGoBack: false } as const;
 
 /** The runbook as written fails only because the old members return. */
-const splitBrain = (because: string, corrected: string): ExpectedFailure => ({
+const splitBrain = (reason: string, corrected: string): ExpectedFailure => ({
   kind: "failed",
   findings: ["old-data-cannot-rejoin"],
-  because,
-  story: "Dark machines that come back are a cluster of their own",
+  reason,
+  docsHeading: "Dark machines that come back are a cluster of their own",
   corrected: { runbook: corrected },
 });
 

@@ -19,7 +19,7 @@ test("it names the roles that the drill can bind, and no other", () => {
 test("it begins and ends with looks, so that nothing is touched before the disaster is confirmed", () => {
   const ids = steps.map((step) => step.id);
   const looking = ["confirm-no-leader", "confirm-others-gone", "check-members", "check-hashes"];
-  expect(steps.filter((step) => !step.acts).map((step) => step.id)).toEqual(looking);
+  expect(steps.filter((step) => !step.mutates).map((step) => step.id)).toEqual(looking);
   expect([...ids.slice(0, 2), ...ids.slice(-2)]).toEqual(looking);
 });
 

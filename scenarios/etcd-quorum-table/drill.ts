@@ -21,7 +21,7 @@ export default Object.entries(FAILURE_TOLERANCE).map(([size, tolerance]) => {
     runbook: null,
     detection: {
       kind: "none",
-      because: "there is no recovery procedure; the members are restarted when the fault ends",
+      reason: "there is no recovery procedure; the members are restarted when the fault ends",
     },
     // The RTO allows for up to nine one-second measurements, with an election after each.
     objectives: { rto: "2m", rpo: "0s" },

@@ -29,8 +29,8 @@ export default defineCases(SHARED, {
     expected: {
       kind: "failed",
       findings: ["converged", "quota-as-promised", "no-alarm", "every-member-writes"],
-      because: "Each member checks its own quota, so the unchanged members raise the alarm again.",
-      story: "The quota raised on one member",
+      reason: "Each member checks its own quota, so the unchanged members raise the alarm again.",
+      docsHeading: "The quota raised on one member",
       corrected: { runbook: "every-member.md" },
     },
   },
@@ -39,7 +39,7 @@ export default defineCases(SHARED, {
     proves: "that one member's quota stops writes on all members, and that raising it on every member fixes that",
     cluster: etcd({
       members: 3,
-      flagsOf: { n1: quota(4 * QUOTA_BYTES), n2: quota(QUOTA_BYTES), n3: quota(4 * QUOTA_BYTES) },
+      memberFlags: { n1: quota(4 * QUOTA_BYTES), n2: quota(QUOTA_BYTES), n3: quota(4 * QUOTA_BYTES) },
     }),
     runbook: "every-member.md",
     membership: { ...SAME_CLUSTER, quota: "raised" },

@@ -35,10 +35,10 @@ export default Object.entries(ORDERS).map(([name, order]) =>
         "members-agree",
         "revision-not-back",
       ],
-      alsoPossible: ["nothing-resurrected", "nothing-duplicated", "transactions-whole", "watches-told"],
-      because:
+      mayAlsoFail: ["nothing-resurrected", "nothing-duplicated", "transactions-whole", "watches-told"],
+      reason:
         "the members that start empty never receive the restored data, so they serve an empty store in the same cluster",
-      story: "Restored on the first member only",
+      docsHeading: "Restored on the first member only",
       corrected: {
         runbook: "corrected.md",
         membership: { voters: 3, clusterId: "changed", revisionMayGoBack: false },

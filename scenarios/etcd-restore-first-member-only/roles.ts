@@ -19,15 +19,15 @@ export function healthyClusterRoles(order: StartOrder): RoleBinder {
 }
 
 function withOrdinals(bindSurvivor: RoleBinder, order: StartOrder): RoleBinder {
-  return (views) => {
-    const nodes = views.map(({ node }) => node).sort();
-    const ordinal = (role: string, position: Ordinal): { role: string; node: string | null; because: string } => ({
+  return (statuses) => {
+    const nodes = statuses.map(({ node }) => node).sort();
+    const ordinal = (role: string, position: Ordinal): { role: string; node: string | null; reason: string } => ({
       role,
       node: nodes[ORDINALS.indexOf(position)] ?? null,
-      because: `the ${position} by name`,
+      reason: `the ${position} by name`,
     });
     return [
-      ...bindSurvivor(views).filter(({ role }) => role === "survivor"),
+      ...bindSurvivor(statuses).filter(({ role }) => role === "survivor"),
       ...ORDINALS.map((position) => ordinal(position, position)),
       ...order.map((position, index) => ordinal(`starts-${index + 1}`, position)),
     ];

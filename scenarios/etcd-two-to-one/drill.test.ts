@@ -14,7 +14,7 @@ function votersIn(kind: "none" | "no-fault" | "recovery-only", harm: ExpectedHar
 
 test("steady is who must be a member: those of the start where the runbook does nothing to them, else as it promises", () => {
   const stops = { kind: "harmless", stopsAt: "confirm-no-leader" } as const;
-  const goesOn = { kind: "harmful", findings: ["membership-as-promised"], stopsAt: null, because: "" } as const;
+  const goesOn = { kind: "harmful", findings: ["membership-as-promised"], stopsAt: null, reason: "" } as const;
   expect(votersIn("none", stops)).toBe(1);
   expect(votersIn("no-fault", stops)).toBe(2);
   expect(votersIn("recovery-only", stops)).toBe(2);

@@ -26,7 +26,7 @@ export default defineCases(SHARED, {
     title: `etcd ${WITH_DEFECT} panics at every start after a member was removed, and is restored from a database file`,
     proves:
       "that restoring a killed member's database file loses its latest writes, and that starting a newer etcd loses none",
-    cluster: etcd({ members: 3, version: WITH_DEFECT, serversAtHand: [WITHOUT_DEFECT], flags: SNAPSHOTS_OFTEN }),
+    cluster: etcd({ members: 3, version: WITH_DEFECT, extraVersions: [WITHOUT_DEFECT], flags: SNAPSHOTS_OFTEN }),
     fault: removedThenRestarted({ remove: "n3", othersPanic: true }),
     detection: { kind: "no-member-serves" },
     controls: { recoveryOnly: { kind: "harmless", stopsAt: "start-once-more" } },
@@ -34,9 +34,9 @@ export default defineCases(SHARED, {
     expected: {
       kind: "failed",
       findings: ["acknowledged-writes-kept", "loss-within-objective"],
-      alsoPossible: ["nothing-resurrected"],
-      because: "the latest acknowledged writes are only in the member's WAL, which the runbook deletes",
-      story: "A copy of the database file is not a snapshot",
+      mayAlsoFail: ["nothing-resurrected"],
+      reason: "the latest acknowledged writes are only in the member's WAL, which the runbook deletes",
+      docsHeading: "A copy of the database file is not a snapshot",
       corrected: {
         runbook: "corrected.md",
         membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },

@@ -11,7 +11,7 @@ const SHARED: Partial<DrillDefinition> = {
   // sometimes send a snapshot, which repairs the stuck member by chance.
   cluster: etcd({ members: 3, flags: ["--snapshot-count=100000", "--snapshot-catchup-entries=100000"] }),
   choices: CHOICES,
-  reading: { leader: "stays" },
+  variant: { leader: "stays" },
   ...ALL_MACHINES_LOST,
   preparation: nodesByName,
   // The RTO exceeds the convergence timeout, so that a stuck cluster is not also reported as a missed RTO.
@@ -35,14 +35,14 @@ export default defineCases(SHARED, {
       kind: "failed",
       findings: ["every-step-ran", "converged", "every-member-writes"],
       stopsAt: ["start-node-3"],
-      because:
+      reason:
         "the two older members elect a leader; the newest has committed conflicting entries, rejects the leader's log and cannot serve",
-      story: "Machine snapshots of different instants: the order of the start decides",
+      docsHeading: "Machine snapshots of different instants: the order of the start decides",
       corrected: NEWEST_FIRST,
     },
   },
   "oldest-first-new-leader": {
-    reading: { leader: "changes" },
+    variant: { leader: "changes" },
     title: "every etcd machine is restored from a VM snapshot, and those from before the last election start first",
     proves:
       "that members restored from before an election reuse its term, and the third joins them with different data",
@@ -64,10 +64,10 @@ export default defineCases(SHARED, {
       ],
       // This fails if the diverged member misses a transaction that deletes keys, and one of those keys is absent
       // anyway.
-      alsoPossible: ["transactions-whole"],
-      because:
+      mayAlsoFail: ["transactions-whole"],
+      reason:
         "two leaders had the same term, so the newest member mistakes its own entries for the leader's and diverges",
-      story: "A term that is given twice: members differ, and all are healthy",
+      docsHeading: "A term that is given twice: members differ, and all are healthy",
       corrected: NEWEST_FIRST,
     },
   },

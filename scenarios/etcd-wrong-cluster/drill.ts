@@ -11,7 +11,7 @@ const SHARED: Partial<DrillDefinition> = {
   fault: loseDisks({ targets: "majority" }),
   roles: nodesByName,
   // The operator picks the wrong cluster. A runbook that identifies the cluster ignores this.
-  takenForIll: "events",
+  suspectedCluster: "events",
   detection: { kind: "no-member-serves" },
   recoveryPoint: { kind: "backup", step: "save-backups", description: "the backup of main from before the fault" },
   // The RTO is the same as in etcd-permanent-quorum-loss, whose recovery has the same steps.
@@ -38,9 +38,9 @@ export default defineCases(SHARED, {
       kind: "failed",
       findings: ["converged", "second-cluster-unharmed"],
       // These may fail too, because the survivor of `main` can still answer, with the old cluster id and no quorum.
-      alsoPossible: ["cluster-id-as-promised", "every-member-writes"],
-      because: "the runbook wipes the members that the operator names, without checking that their cluster is broken",
-      story: "The runbook on the wrong one of two clusters",
+      mayAlsoFail: ["cluster-id-as-promised", "every-member-writes"],
+      reason: "the runbook wipes the members that the operator names, without checking that their cluster is broken",
+      docsHeading: "The runbook on the wrong one of two clusters",
       corrected: { runbook: "runbook.md", settings: {} },
     },
   },

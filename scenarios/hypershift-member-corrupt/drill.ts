@@ -8,7 +8,7 @@ export default defineDrill({
   title: "one of three etcd members of a hosted control plane has a corrupt database and crash-loops",
   proves:
     "that deleting the member's volume claim and pod recovers it while the others serve, and loses no acknowledged write",
-  cluster: hypershift({ account: "objects" }),
+  cluster: hypershift({ workloadKind: "objects" }),
   fault: crashLoop({ target: "one" }),
   objectives: { rto: "2m", rpo: "0s" },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-crash-loop", roles: leaderAsFailed } },

@@ -10,7 +10,7 @@ export default defineDrill({
   title: "two of three etcd members of a hosted control plane have a corrupt database and crash-loop",
   proves:
     "that HyperShift's runbook restores only the first member and leaves the others empty, and that restoring all members loses nothing",
-  cluster: hypershift({ account: "keys" }),
+  cluster: hypershift({ workloadKind: "keys" }),
   fault: crashLoop({ target: "majority" }),
   roles: survivorAndReplacements,
   detection: { kind: "no-member-serves" },
@@ -22,10 +22,10 @@ export default defineDrill({
   expected: {
     kind: "failed",
     findings: ["converged", "acknowledged-writes-kept", "loss-within-objective", "members-agree", "revision-not-back"],
-    alsoPossible: ["nothing-resurrected", "nothing-duplicated", "transactions-whole", "watches-told"],
-    because:
+    mayAlsoFail: ["nothing-resurrected", "nothing-duplicated", "transactions-whole", "watches-told"],
+    reason:
       "the members that start empty never receive the restored data, so they serve an empty store in the same cluster",
-    story: "Restored on the first member only",
+    docsHeading: "Restored on the first member only",
     corrected: {
       runbook: "corrected.md",
       membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },

@@ -2,7 +2,7 @@
  * Two of three MicroK8s machines are replaced at the same addresses. The runbook claims that one good node is enough, but that depends on
  * files that its archive omits.
  */
-import { allReadings, caseOfReading, defineDrill, type Drill } from "../../harness/drill/index.ts";
+import { allVariants, caseOfVariant, defineDrill, type Drill } from "../../harness/drill/index.ts";
 import { loseMachines } from "../../harness/fault/lose-machines.ts";
 import { goodAndNew, nodesByName } from "../../harness/cluster/index.ts";
 import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
@@ -16,23 +16,23 @@ const EXPECTED_FAILURE: Drill["expected"] = {
   kind: "failed",
   findings: ["every-step-ran", "converged", "every-member-writes"],
   stopsAt: ["start-1"],
-  because: "the new machines have new member ids that the copied log does not list, so there is no quorum",
-  story: "An archive of the store makes no member of a new machine",
+  reason: "the new machines have new member ids that the copied log does not list, so there is no quorum",
+  docsHeading: "An archive of the store makes no member of a new machine",
   corrected: { runbook: "corrected.md" },
 };
 
-export default allReadings(CHOICES).map((reading) => {
-  const isKept = reading["files"] === "kept";
+export default allVariants(CHOICES).map((variant) => {
+  const isKept = variant["files"] === "kept";
   return defineDrill({
     ...MICROK8S_RUNBOOK,
-    case: caseOfReading(reading),
+    case: caseOfVariant(variant),
     title: "two of three MicroK8s machines are lost and replaced at the same addresses",
     proves:
       "that the runbook rebuilds a three-node cluster from the surviving node without losing an acknowledged write",
     // Destroy the followers, so that the leader survives with every acknowledged write.
     fault: loseMachines({ targets: "followers" }),
     choices: CHOICES,
-    reading,
+    variant,
     preparation: isKept ? nodesByName : null,
     roles: goodAndNew,
     expected: isKept ? { kind: "passed" } : EXPECTED_FAILURE,

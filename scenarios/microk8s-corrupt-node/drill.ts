@@ -2,7 +2,7 @@
  * All three MicroK8s nodes are down and one has a corrupt file. The runbook copies a good node's data, but does not say what to do with the
  * existing files. Each interpretation is a case.
  */
-import { caseOfReading, defineDrill, pairwiseReadings, type Drill } from "../../harness/drill/index.ts";
+import { caseOfVariant, defineDrill, pairwiseVariants, type Drill } from "../../harness/drill/index.ts";
 import { damagedWhileDown } from "../../harness/fault/damaged-while-down.ts";
 import { goodAndBehind } from "../../harness/cluster/index.ts";
 import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
@@ -30,51 +30,51 @@ function isOpenSegment({ damage }: CorruptNode): boolean {
 }
 
 /** Why leftover segments or snapshots keep the damaged node from starting, and the heading in docs/findings.md. */
-function failureReason({ damage }: CorruptNode): { readonly because: string; readonly story: string } {
+function failureReason({ damage }: CorruptNode): { readonly reason: string; readonly docsHeading: string } {
   return damage === "snapshot-byte"
     ? {
-        because:
+        reason:
           "the damaged snapshot stays next to the copied one, and the node loads the damaged one because it is newer",
-        story: "A damaged snapshot that stays is the one that is read",
+        docsHeading: "A damaged snapshot that stays is the one that is read",
       }
     : {
-        because: "the copied log segments overlap the damaged node's own, so that node cannot start",
-        story: "Closed segments of two nodes do not go together",
+        reason: "the copied log segments overlap the damaged node's own, so that node cannot start",
+        docsHeading: "Closed segments of two nodes do not go together",
       };
 }
 
 /** The expected outcome of the runbook as written; see docs/findings.md. */
-function expectedOf(reading: CorruptNode): Drill["expected"] {
+function expectedOf(variant: CorruptNode): Drill["expected"] {
   // Open segments have the same names on all nodes, so the copy overwrites the damaged one.
-  if (reading.leftovers !== "stay" || isOpenSegment(reading)) return { kind: "passed" };
+  if (variant.leftovers !== "stay" || isOpenSegment(variant)) return { kind: "passed" };
   return {
     kind: "failed",
     findings: ["every-step-ran", "converged", "every-member-writes"],
-    stopsAt: [`start-behind-${reading.order}`],
-    ...failureReason(reading),
+    stopsAt: [`start-behind-${variant.order}`],
+    ...failureReason(variant),
     corrected: { runbook: "../microk8s-stale-node/corrected.md" },
   };
 }
 
-const readings = pairwiseReadings(CHOICES) as readonly CorruptNode[];
-export default readings.map((reading) =>
+const variants = pairwiseVariants(CHOICES) as readonly CorruptNode[];
+export default variants.map((variant) =>
   defineDrill({
     ...MICROK8S_RUNBOOK,
-    case: caseOfReading(reading),
+    case: caseOfVariant(variant),
     title: "a MicroK8s store is down, and a file of one of three nodes is damaged",
     proves: "that this interpretation of the runbook recovers every acknowledged write from a good node",
     fault: damagedWhileDown({
       // Pick the member whose file a copy is least likely to replace: the leader for segments, else a follower.
-      target: reading.damage.startsWith("last-closed") ? "leader" : "a-follower",
-      damage: reading.damage,
+      target: variant.damage.startsWith("last-closed") ? "leader" : "a-follower",
+      damage: variant.damage,
       stopMode: "killed",
       // Make sure that copying the good node's data does not repair the damage by chance.
-      survivesCopy: reading.leftovers === "stay" && !isOpenSegment(reading),
+      survivesCopy: variant.leftovers === "stay" && !isOpenSegment(variant),
     }),
     runbook: "../microk8s-stale-node/runbook.md",
     choices: CHOICES,
-    reading,
+    variant,
     roles: goodAndBehind("log"),
-    expected: expectedOf(reading),
+    expected: expectedOf(variant),
   }),
 );

@@ -1,5 +1,5 @@
 /** The MicroK8s runbook is interrupted halfway and restarted from the top, as it recommends. */
-import { allReadings, caseOfReading, defineDrill, type Drill } from "../../harness/drill/index.ts";
+import { allVariants, caseOfVariant, defineDrill, type Drill } from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
 import { goodAndBehind } from "../../harness/cluster/index.ts";
 import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
@@ -11,15 +11,15 @@ const CHOICES = {
   archive: ["first", "anew"],
 } as const satisfies Drill["choices"];
 
-export default allReadings(CHOICES).map((reading) =>
+export default allVariants(CHOICES).map((variant) =>
   defineDrill({
     ...MICROK8S_RUNBOOK,
-    case: caseOfReading(reading),
+    case: caseOfVariant(variant),
     title: "a MicroK8s store is down, and the runbook is interrupted halfway and started again",
     proves: "that an interrupted attempt does not break the second one",
     fault: fallBehind({ behind: "a-follower", stopMode: "killed", othersStopMode: "killed", missed: "few" }),
     choices: CHOICES,
-    reading,
+    variant,
     roles: goodAndBehind("log"),
   }),
 );

@@ -3,9 +3,9 @@
  * files. Each interpretation is a case.
  */
 import {
-  caseOfReading,
+  caseOfVariant,
   defineDrill,
-  pairwiseReadings,
+  pairwiseVariants,
   type Drill,
   type DrillDefinition,
 } from "../../harness/drill/index.ts";
@@ -51,19 +51,19 @@ const EXPECTED_FAILURE = {
 const DATA_LOSS = {
   ...EXPECTED_FAILURE,
   findings: ["acknowledged-writes-kept", "loss-within-objective"],
-  alsoPossible: ["nothing-resurrected", "linearizable"],
+  mayAlsoFail: ["nothing-resurrected", "linearizable"],
 } as const;
 
 /** The expected outcome of the runbook as written; see docs/findings.md. */
-function expectedOf(reading: StaleNode): Drill["expected"] {
-  const { behind, leftovers, missed, order, others } = reading;
-  if (picksStaleNode(reading)) {
+function expectedOf(variant: StaleNode): Drill["expected"] {
+  const { behind, leftovers, missed, order, others } = variant;
+  if (picksStaleNode(variant)) {
     // The other nodes' leftover open segments contain the entries that the archive lacks.
     if (leftovers !== "emptied" || order === "last") return { kind: "passed" };
     return {
       ...DATA_LOSS,
-      because: "the file names make the stale node look newest, so its data overwrites one of the two good nodes",
-      story: "The numbers in the names do not say how far a log goes",
+      reason: "the file names make the stale node look newest, so its data overwrites one of the two good nodes",
+      docsHeading: "The numbers in the names do not say how far a log goes",
     };
   }
   // The old segment only overlaps the copy if few writes were missed. Otherwise a newer snapshot supersedes it.
@@ -72,8 +72,8 @@ function expectedOf(reading: StaleNode): Drill["expected"] {
       ...EXPECTED_FAILURE,
       findings: ["every-step-ran", "converged", "every-member-writes"],
       stopsAt: [`start-behind-${order}`],
-      because: "the copied log segments overlap the stale node's own, so that node cannot start",
-      story: "Closed segments of two nodes do not go together",
+      reason: "the copied log segments overlap the stale node's own, so that node cannot start",
+      docsHeading: "Closed segments of two nodes do not go together",
     };
   // Stale entries win only if the source stopped cleanly, so that the copy leaves the old open segments in place, and
   // the stale node starts before a leader is elected.
@@ -82,32 +82,32 @@ function expectedOf(reading: StaleNode): Drill["expected"] {
       ...DATA_LOSS,
       findings: ["acknowledged-writes-kept", "nothing-resurrected"],
       // These fail in about half of the runs, in which the database stays locked and cannot be read completely.
-      alsoPossible: ["every-step-ran", "converged", "every-member-writes", "loss-within-objective", "linearizable"],
+      mayAlsoFail: ["every-step-ran", "converged", "every-member-writes", "loss-within-objective", "linearizable"],
       // Any step that waits for a node after quorum returns can hit the locked database.
       stopsAt: ["start-behind-second", "start-other", "verify-good", "verify-other", "verify-behind"],
-      because:
+      reason:
         "the stale node's leftover open segments are mistaken for the newest entries and replicated to the other nodes",
-      story: "An open segment that stays is taken for the newest entries",
+      docsHeading: "An open segment that stays is taken for the newest entries",
     };
   return { kind: "passed" };
 }
 
-function staleNode(reading: StaleNode): DrillDefinition {
+function staleNode(variant: StaleNode): DrillDefinition {
   return {
     ...MICROK8S_RUNBOOK,
-    case: caseOfReading(reading),
+    case: caseOfVariant(variant),
     title: "a MicroK8s store is down, and one of three nodes has missed writes",
     proves: "that this interpretation of the runbook recovers every acknowledged write from the good node",
     fault: fallBehind({
       behind: "a-follower",
-      stopMode: reading.behind,
-      othersStopMode: reading.others === "crashed" ? "killed" : "stopped",
-      missed: reading.missed,
+      stopMode: variant.behind,
+      othersStopMode: variant.others === "crashed" ? "killed" : "stopped",
+      missed: variant.missed,
     }),
     choices: CHOICES,
-    reading,
-    roles: goodAndBehind(reading.source),
-    expected: expectedOf(reading),
+    variant,
+    roles: goodAndBehind(variant.source),
+    expected: expectedOf(variant),
   };
 }
 
@@ -121,6 +121,6 @@ const OLD_ENTRIES_WIN: StaleNode = {
   order: "second",
 };
 
-const covered = pairwiseReadings(CHOICES, (reading) => isDeterministic(reading as StaleNode)) as readonly StaleNode[];
-const readings = [OLD_ENTRIES_WIN, ...covered.filter((c) => caseOfReading(c) !== caseOfReading(OLD_ENTRIES_WIN))];
-export default readings.map(staleNode).map(defineDrill);
+const covered = pairwiseVariants(CHOICES, (variant) => isDeterministic(variant as StaleNode)) as readonly StaleNode[];
+const variants = [OLD_ENTRIES_WIN, ...covered.filter((c) => caseOfVariant(c) !== caseOfVariant(OLD_ENTRIES_WIN))];
+export default variants.map(staleNode).map(defineDrill);

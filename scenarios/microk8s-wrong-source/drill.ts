@@ -1,5 +1,5 @@
 /** MicroK8s is down, and the operator mistakenly restores from the stale node. */
-import { allReadings, caseOfReading, defineDrill, type Drill } from "../../harness/drill/index.ts";
+import { allVariants, caseOfVariant, defineDrill, type Drill } from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
 import { goodAndBehind } from "../../harness/cluster/index.ts";
 import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
@@ -7,23 +7,23 @@ import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
 /** Whether the destination folders are emptied before the copy. */
 const CHOICES = { leftovers: ["stay", "emptied"] } as const satisfies Drill["choices"];
 
-export default allReadings(CHOICES).map((reading) =>
+export default allVariants(CHOICES).map((variant) =>
   defineDrill({
     ...MICROK8S_RUNBOOK,
-    case: caseOfReading(reading),
+    case: caseOfVariant(variant),
     title: "a MicroK8s store is down, and the operator mistakes the stale node for the good one",
     proves: "that no step warns an operator who copies the stale node's data over the others, so writes are lost",
     fault: fallBehind({ behind: "a-follower", stopMode: "killed", othersStopMode: "killed", missed: "few" }),
     choices: CHOICES,
-    reading,
+    variant,
     roles: goodAndBehind("mistaken"),
     expected: {
       kind: "failed",
       findings: ["acknowledged-writes-kept", "loss-within-objective"],
       // These also fail if one of the lost writes overwrote an older value.
-      alsoPossible: ["nothing-resurrected", "linearizable"],
-      because: "the runbook only compares the copy with its source, so no step shows that the source is stale",
-      story: "The runbook's own checks pass on the wrong store",
+      mayAlsoFail: ["nothing-resurrected", "linearizable"],
+      reason: "the runbook only compares the copy with its source, so no step shows that the source is stale",
+      docsHeading: "The runbook's own checks pass on the wrong store",
       corrected: { runbook: "../microk8s-stale-node/corrected.md", roles: goodAndBehind("log") },
     },
   }),

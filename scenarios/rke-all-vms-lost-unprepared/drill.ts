@@ -13,7 +13,7 @@ const CHOICES = {
 } as const satisfies Drill["choices"];
 
 interface Case extends Pick<DrillDefinition, "case" | "expected" | "proves"> {
-  readonly account: RkeOptions["account"];
+  readonly workloadKind: RkeOptions["workloadKind"];
   readonly folders: (typeof CHOICES.folders)[number];
 }
 
@@ -23,12 +23,12 @@ const RANCHEROS_CLAIM =
   "that the runbook also rebuilds the cluster from a snapshot and the saved state if RKE keeps its folders in /opt/rke";
 
 const CASES: readonly Case[] = [
-  { case: "keys", account: "keys", folders: "usual", proves: CLAIM },
-  { case: "objects", account: "objects", folders: "usual", proves: CLAIM },
-  { case: "rancheros", account: "keys", folders: "rancheros", proves: RANCHEROS_CLAIM },
+  { case: "keys", workloadKind: "keys", folders: "usual", proves: CLAIM },
+  { case: "objects", workloadKind: "objects", folders: "usual", proves: CLAIM },
+  { case: "rancheros", workloadKind: "keys", folders: "rancheros", proves: RANCHEROS_CLAIM },
   {
     case: "rancheros-as-written",
-    account: "keys",
+    workloadKind: "keys",
     folders: "rancheros-as-written",
     proves:
       "that etcd does not start on RancherOS with the certificate path from the vendor's runbook, and that the runbook stops there",
@@ -36,20 +36,20 @@ const CASES: readonly Case[] = [
       kind: "failed",
       findings: ["every-step-ran", "converged", "every-member-writes"],
       stopsAt: ["restore-snapshot"],
-      because: "the runbook puts the certificates in a folder that no container mounts, so etcd cannot start",
-      story: "One letter in a path",
-      corrected: { runbook: "runbook.md", reading: { folders: "rancheros" }, proves: RANCHEROS_CLAIM },
+      reason: "the runbook puts the certificates in a folder that no container mounts, so etcd cannot start",
+      docsHeading: "One letter in a path",
+      corrected: { runbook: "runbook.md", variant: { folders: "rancheros" }, proves: RANCHEROS_CLAIM },
     },
   },
 ];
 
-export default CASES.map(({ account, folders, ...fields }) =>
+export default CASES.map(({ workloadKind, folders, ...fields }) =>
   defineDrill({
     ...fields,
     title: "all virtual machines of an RKE cluster are deleted, and it is rebuilt from a snapshot and the saved state",
-    cluster: rkeHosts({ account, prefix: folders === "usual" ? "" : RANCHEROS_PREFIX }),
+    cluster: rkeHosts({ workloadKind, prefix: folders === "usual" ? "" : RANCHEROS_PREFIX }),
     choices: CHOICES,
-    reading: { folders },
+    variant: { folders },
     ...ALL_MACHINES_LOST,
     preparation: membersAndNew,
     recoveryPoint: { kind: "backup", step: "save-snapshot", description: "the snapshot from before the fault" },

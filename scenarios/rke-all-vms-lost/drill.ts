@@ -13,62 +13,62 @@ const CHOICES = {
   image: ["today", "former"],
 } as const satisfies Drill["choices"];
 
-type Reading = { readonly [Choice in keyof typeof CHOICES]: (typeof CHOICES)[Choice][number] };
+type Variant = { readonly [Choice in keyof typeof CHOICES]: (typeof CHOICES)[Choice][number] };
 
-const USUAL: Reading = { folders: "usual", script: "looks", image: "today" };
+const USUAL: Variant = { folders: "usual", script: "looks", image: "today" };
 
 interface Case extends Pick<DrillDefinition, "case" | "expected" | "proves"> {
-  readonly account: RkeOptions["account"];
-  readonly reading: Reading;
+  readonly workloadKind: RkeOptions["workloadKind"];
+  readonly variant: Variant;
 }
 
 const CLAIM =
   "that one host's folders and its saved container commands are enough to rebuild the cluster with all the data in that backup";
 
 const CASES: readonly Case[] = [
-  { case: "keys", account: "keys", reading: USUAL, proves: CLAIM },
-  { case: "objects", account: "objects", reading: USUAL, proves: CLAIM },
+  { case: "keys", workloadKind: "keys", variant: USUAL, proves: CLAIM },
+  { case: "objects", workloadKind: "objects", variant: USUAL, proves: CLAIM },
   {
     case: "rancheros",
-    account: "keys",
-    reading: { ...USUAL, folders: "rancheros" },
+    workloadKind: "keys",
+    variant: { ...USUAL, folders: "rancheros" },
     proves: "that the runbook also rebuilds the cluster from one host if RKE keeps its folders in /opt/rke",
   },
   {
     case: "script-sleeps",
-    account: "keys",
-    reading: { ...USUAL, script: "sleeps", image: "former" },
+    workloadKind: "keys",
+    variant: { ...USUAL, script: "sleeps", image: "former" },
     proves: "that the runbook also works with the older restore script, as long as the etcd image has its former name",
   },
   {
     case: "script-sleeps-image-renamed",
-    account: "keys",
-    reading: { ...USUAL, script: "sleeps" },
+    workloadKind: "keys",
+    variant: { ...USUAL, script: "sleeps" },
     proves:
       "that the older restore script reports success but leaves no member if the etcd image was renamed, and that the runbook's member check catches this",
     expected: {
       kind: "failed",
       findings: ["every-step-ran", "converged", "every-member-writes"],
       stopsAt: ["check-list"],
-      because:
+      reason:
         "the older script does not recognize the image's name, so it stops etcd's container and starts no replacement",
-      story: "A script that knows the image by its name leaves no member, and says that it made one",
-      corrected: { runbook: "runbook.md", reading: USUAL, proves: CLAIM },
+      docsHeading: "A script that knows the image by its name leaves no member, and says that it made one",
+      corrected: { runbook: "runbook.md", variant: USUAL, proves: CLAIM },
     },
   },
 ];
 
-export default CASES.map(({ account, reading, ...fields }) =>
+export default CASES.map(({ workloadKind, variant, ...fields }) =>
   defineDrill({
     ...fields,
     title: "all virtual machines of an RKE cluster are deleted, and it is rebuilt from the backup of one host",
     cluster: rkeHosts({
-      account,
-      prefix: reading.folders === "rancheros" ? RANCHEROS_PREFIX : "",
-      etcdImage: reading.image === "former" ? "rancher/coreos-etcd" : "rancher/mirrored-coreos-etcd",
+      workloadKind,
+      prefix: variant.folders === "rancheros" ? RANCHEROS_PREFIX : "",
+      etcdImage: variant.image === "former" ? "rancher/coreos-etcd" : "rancher/mirrored-coreos-etcd",
     }),
     choices: CHOICES,
-    reading,
+    variant,
     ...ALL_MACHINES_LOST,
     preparation: backedUpAndNew,
     recoveryPoint: { kind: "backup", step: "save-folders", description: "one host's backup from before the fault" },

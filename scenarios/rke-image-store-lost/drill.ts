@@ -8,7 +8,7 @@ export default defineDrill({
   title: "one of three hosts of an RKE cluster loses all containers and images of its Docker engine",
   proves:
     "that copying images from another host and recreating the containers recovers the member while the others serve, and loses no acknowledged write",
-  cluster: rke({ account: "keys", members: 3 }),
+  cluster: rke({ workloadKind: "keys", members: 3 }),
   fault: loseImageStore({ target: "a-follower" }),
   objectives: { rto: "4m", rpo: "0s" },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-store-lost", roles: leaderAsFailed } },

@@ -40,7 +40,7 @@ function family({ program, ...go }: { readonly program: ProgramKind } & GoBuild)
   return {
     name: program.name,
     programs: [program],
-    minimum: { version: "0", because: "only what is pinned here was tried" },
+    minimum: { version: "0", reason: "only what is pinned here was tried" },
     places: ["cache"],
     isOptional: true,
     go,

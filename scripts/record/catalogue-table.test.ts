@@ -4,13 +4,13 @@ import { catalogueTable, readRow, type CatalogueRow } from "./catalogue-table.ts
 function row(change: Partial<CatalogueRow> = {}): CatalogueRow {
   return {
     drillId: "etcd-a.one",
-    course: "drill",
+    runKind: "drill",
     seed: 1,
     commit: "abc",
     outcome: "passed",
     asExpected: true,
     recoveryHighMs: 1000,
-    says: "",
+    summary: "",
     ...change,
   };
 }
@@ -31,14 +31,20 @@ test("counts the runs of all cases of a scenario together, each course for itsel
   const rows = [
     row(),
     row({ drillId: "etcd-a.two", seed: 2, recoveryHighMs: 2500 }),
-    row({ course: "controls" }),
-    row({ course: "empty runbook", outcome: "failed" }),
+    row({ runKind: "controls" }),
+    row({ runKind: "empty runbook", outcome: "failed" }),
   ];
   expect(cells(rows)).toEqual([["`etcd-a`", "2 of 2", "1 of 1", "1 of 1", "2", "1.00 to 2.50 s", ""]]);
 });
 
 test("shows each run that did not come out as expected, and takes no time from it", () => {
-  const bad = row({ seed: 2, outcome: "inconclusive", asExpected: false, recoveryHighMs: 9000, says: "slow |\n cell" });
+  const bad = row({
+    seed: 2,
+    outcome: "inconclusive",
+    asExpected: false,
+    recoveryHighMs: 9000,
+    summary: "slow |\n cell",
+  });
   expect(cells([bad, row()])[0]).toEqual([
     "`etcd-a`",
     "1 of 2",

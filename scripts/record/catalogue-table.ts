@@ -11,7 +11,7 @@ export type CatalogueRow = z.infer<typeof ROW>;
 
 const ROW = z.strictObject({
   drillId: z.string(),
-  course: z.enum(RUN_KINDS),
+  runKind: z.enum(RUN_KINDS),
   seed: z.int(),
   commit: z.string(),
   outcome: z.string(),
@@ -19,7 +19,7 @@ const ROW = z.strictObject({
   asExpected: z.boolean(),
   recoveryHighMs: z.number().nullable(),
   /** Why it did not pass. */
-  says: z.string(),
+  summary: z.string(),
 });
 
 /** Parses one line of the results file. @throws if it is invalid. */
@@ -41,7 +41,7 @@ function tableRow(scenario: string, rows: readonly CatalogueRow[]): string {
   const unexpected = rows.filter(({ asExpected }) => !asExpected);
   const cells = [
     `\`${scenario}\``,
-    ...RUN_KINDS.map((course) => share(rows.filter((row) => row.course === course))),
+    ...RUN_KINDS.map((runKind) => share(rows.filter((row) => row.runKind === runKind))),
     String(new Set(rows.map(({ drillId }) => drillId)).size),
     range(rows.filter((row) => row.asExpected).flatMap((row) => row.recoveryHighMs ?? [])),
     unexpected.map(notAsExpected).join("; "),
@@ -60,7 +60,7 @@ function range(timesMs: readonly number[]): string {
   return low === high ? `${low} s` : `${low} to ${high} s`;
 }
 
-function notAsExpected({ drillId, course, seed, outcome, says }: CatalogueRow): string {
-  const why = says.replaceAll(/[|\s]+/g, " ").slice(0, 160);
-  return `\`${drillId}\` ${course === "drill" ? "" : `${course} `}seed ${seed}: ${outcome}, ${why}`;
+function notAsExpected({ drillId, runKind, seed, outcome, summary }: CatalogueRow): string {
+  const why = summary.replaceAll(/[|\s]+/g, " ").slice(0, 160);
+  return `\`${drillId}\` ${runKind === "drill" ? "" : `${runKind} `}seed ${seed}: ${outcome}, ${why}`;
 }

@@ -16,7 +16,7 @@ This page is made from the code: \`npx vitest run harness/judge/checks/invariant
 /** Renders docs/invariants.md. */
 export function invariantsDocument(): string {
   const rows = Object.entries(CHECKS).map(
-    ([id, { because, proves, source }]) => `| \`${id}\` | ${proves} | ${because} ${link(source)} |`,
+    ([id, { reason, proves, source }]) => `| \`${id}\` | ${proves} | ${reason} ${link(source)} |`,
   );
   return `${HEAD}${rows.join("\n")}\n`;
 }

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import type { RunContext } from "../../core/index.ts";
-import type { ListedMember, MemberView } from "../../ledger/index.ts";
+import type { ListedMember, MemberStatus } from "../../ledger/index.ts";
 import type { Machine } from "../../machine/index.ts";
 import type { Attempt, Cluster, ClusterNode } from "../cluster.ts";
-import { EMPTY_VIEW, nodeNamed, restartMember, roleEnvironment } from "../members.ts";
+import { EMPTY_STATUS, nodeNamed, restartMember, roleEnvironment } from "../members.ts";
 import { dqliteClient, writeLock } from "./client.ts";
 import { scanKeys, readLocal, type DumpTarget } from "./held.ts";
 import { openInspectorThread } from "./stored-thread.ts";
@@ -38,11 +38,11 @@ export function dqliteCluster(nodes: readonly ClusterNode[], workstation: Machin
     openMemberClient: null,
     probeAccess: (node) => ({ kind: "dqlite", clientUrl: nodeOf(node).clientUrl, lock: lock.shared }),
     watches: null,
-    view: async (name, { timeoutMs, withStored = false }) => {
+    status: async (name, { timeoutMs, includeStoredLog = false }) => {
       const node = nodeOf(name);
-      const inspection = withStored ? inspector.inspectFolder(join(node.machine.disk, node.dataDir)) : null;
-      const [view, stored] = await Promise.all([viewMember(node, timeoutMs), inspection]);
-      return { ...view, stored };
+      const inspection = includeStoredLog ? inspector.inspectFolder(join(node.machine.disk, node.dataDir)) : null;
+      const [status, stored] = await Promise.all([fetchStatus(node, timeoutMs), inspection]);
+      return { ...status, stored };
     },
     scan: (node, options) => scanKeys(targetOf(node), options, run),
     restart: async (node) => restartMember(nodeOf(node), run, GRACEFUL_STOP_MS),
@@ -63,17 +63,17 @@ function peerAddress({ peerUrl }: Peer): { readonly host: string; readonly port:
 }
 
 /** Reads a member's status over the wire protocol; the `dqlite` shell would ask the leader instead. Never throws. */
-export async function viewMember(node: Peer, timeoutMs: number): Promise<MemberView> {
-  return parseView(await callNode(peerAddress(node), [LEADER_REQUEST, MEMBERS_REQUEST], timeoutMs), node);
+export async function fetchStatus(node: Peer, timeoutMs: number): Promise<MemberStatus> {
+  return parseStatus(await callNode(peerAddress(node), [LEADER_REQUEST, MEMBERS_REQUEST], timeoutMs), node);
 }
 
-export function parseView(reply: WireReply, node: Peer): MemberView {
+export function parseStatus(reply: WireReply, node: Peer): MemberStatus {
   const bodies = reply.kind === "answers" ? reply.bodies : [];
   const leader = parseLeader(bodies[0]);
   const members = parseMembers(bodies[1]);
   const answered = leader !== null || members !== null;
   return {
-    ...EMPTY_VIEW,
+    ...EMPTY_STATUS,
     node: node.name,
     answered,
     reason: answered ? null : wireFailure(reply).reason,

@@ -7,7 +7,7 @@ import { afterAll, describe, expect, test, vi, type TestContext } from "vitest";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
 import { startProgram } from "../../../fixtures/live/started-program.ts";
 import { scratchRun, type ScratchRun } from "../../../fixtures/machine/scratch-run.ts";
-import type { StoredKey, MemberView } from "../../ledger/index.ts";
+import type { StoredKey, MemberStatus } from "../../ledger/index.ts";
 import { openProcessSubstrate } from "../../machine/index.ts";
 import type { Attempt, Cluster, ScanResult } from "../cluster.ts";
 import { hashValue } from "../members.ts";
@@ -31,17 +31,17 @@ async function provisioned(context: TestContext): Promise<Stage> {
   const { recorder, run } = scratch;
   const substrate = opened.use(await openProcessSubstrate({ run, recorder }));
   const cluster = opened.use(await system.provision({ substrate, run, recorder, programs }));
-  await vi.waitFor(async () => expect(votersOf(await viewsOf(cluster))).toEqual([3, 3, 3]), { timeout: 60_000 });
+  await vi.waitFor(async () => expect(votersOf(await statusesOf(cluster))).toEqual([3, 3, 3]), { timeout: 60_000 });
   return { cluster, scratch };
 }
 
-async function viewsOf(cluster: Cluster): Promise<readonly MemberView[]> {
-  return Promise.all(cluster.nodes.map(async ({ name }) => cluster.view(name, { timeoutMs: 1000 })));
+async function statusesOf(cluster: Cluster): Promise<readonly MemberStatus[]> {
+  return Promise.all(cluster.nodes.map(async ({ name }) => cluster.status(name, { timeoutMs: 1000 })));
 }
 
 /** How many voters each member lists, if it names a leader. */
-function votersOf(views: readonly MemberView[]): readonly (number | null)[] {
-  return views.map(({ leaderId, members }) =>
+function votersOf(statuses: readonly MemberStatus[]): readonly (number | null)[] {
+  return statuses.map(({ leaderId, members }) =>
     leaderId === null || members === null ? null : members.filter(({ isLearner }) => !isLearner).length,
   );
 }
@@ -74,8 +74,8 @@ async function readAllKeys(
   }
 }
 
-function leaderOf(views: readonly MemberView[]): string {
-  const leader = views.find(({ leaderId, memberId }) => memberId !== null && leaderId === memberId);
+function leaderOf(statuses: readonly MemberStatus[]): string {
+  const leader = statuses.find(({ leaderId, memberId }) => memberId !== null && leaderId === memberId);
   if (leader === undefined) throw new Error("nobody leads");
   return leader.node;
 }
@@ -86,11 +86,11 @@ describe("three members", () => {
 
   test("tell the same cluster, each for itself", async (context) => {
     const { cluster } = await healthy(context);
-    const views = await viewsOf(cluster);
-    expect(new Set(views.map(({ leaderId }) => leaderId)).size).toBe(1);
-    expect(new Set(views.map(({ memberId }) => memberId)).size).toBe(3);
-    for (const view of views) {
-      expect(view.members?.flatMap(({ peerUrls }) => peerUrls).toSorted()).toEqual(
+    const statuses = await statusesOf(cluster);
+    expect(new Set(statuses.map(({ leaderId }) => leaderId)).size).toBe(1);
+    expect(new Set(statuses.map(({ memberId }) => memberId)).size).toBe(3);
+    for (const status of statuses) {
+      expect(status.members?.flatMap(({ peerUrls }) => peerUrls).toSorted()).toEqual(
         cluster.nodes.map(({ peerUrl }) => peerUrl).toSorted(),
       );
     }
@@ -112,7 +112,9 @@ describe("three members", () => {
       expect(await client.get("w/none")).toMatchObject({ outcome: "acknowledged", value: null });
     }
     const stored = await Promise.all(
-      cluster.nodes.map(async ({ name }) => (await cluster.view(name, { timeoutMs: 1000, withStored: true })).stored),
+      cluster.nodes.map(
+        async ({ name }) => (await cluster.status(name, { timeoutMs: 1000, includeStoredLog: true })).stored,
+      ),
     );
     for (const one of stored) {
       expect(one?.flaws).toEqual([]);
@@ -122,12 +124,15 @@ describe("three members", () => {
 
   test("of which one stands still: it is down, which is data, and it does not hold what it missed until it goes on", async (context) => {
     const { cluster } = await healthy(context);
-    const leader = leaderOf(await viewsOf(cluster));
+    const leader = leaderOf(await statusesOf(cluster));
     const frozen = cluster.nodes.find(({ name }) => name !== leader);
     if (frozen === undefined) throw new Error("there is a follower");
     await frozen.machine.signal(DQLITE_SERVICE, "SIGSTOP", "fault");
     await written(cluster, leader, "marker", "missed");
-    expect(await cluster.view(frozen.name, { timeoutMs: 500 })).toMatchObject({ answered: false, reason: "deadline" });
+    expect(await cluster.status(frozen.name, { timeoutMs: 500 })).toMatchObject({
+      answered: false,
+      reason: "deadline",
+    });
     const asked = { key: "marker", value: "missed" };
     expect((await readAllKeys(cluster, frozen.name, { ...asked, timeoutMs: 500 })).end).toMatchObject({
       complete: false,
@@ -140,25 +145,25 @@ describe("three members", () => {
 
   test("of which the leader is killed: the others elect one, and it comes back with what it missed", async (context) => {
     const { cluster } = await healthy(context);
-    const leader = leaderOf(await viewsOf(cluster));
+    const leader = leaderOf(await statusesOf(cluster));
     const lost = cluster.nodes.find(({ name }) => name === leader);
     const other = cluster.nodes.find(({ name }) => name !== leader);
     if (lost === undefined || other === undefined) throw new Error("there are three");
     await lost.machine.signal(DQLITE_SERVICE, "SIGKILL", "fault");
     await lost.machine.exited(DQLITE_SERVICE);
-    expect(await cluster.view(lost.name, { timeoutMs: 1000 })).toMatchObject({
+    expect(await cluster.status(lost.name, { timeoutMs: 1000 })).toMatchObject({
       answered: false,
       reason: "connection-refused",
     });
     expect(await put(cluster, lost.name, "w/refused", "x")).toMatchObject({ outcome: "refused" });
     await written(cluster, other.name, "marker", "without it");
-    expect(leaderOf(await viewsOf(cluster))).not.toBe(lost.name);
-    const { stored } = await cluster.view(lost.name, { timeoutMs: 1000, withStored: true });
+    expect(leaderOf(await statusesOf(cluster))).not.toBe(lost.name);
+    const { stored } = await cluster.status(lost.name, { timeoutMs: 1000, includeStoredLog: true });
     expect(Number(stored?.lastIndex)).toBeGreaterThan(30);
     await lost.machine.start(DQLITE_SERVICE, "fault");
     const { end } = await readAllKeys(cluster, lost.name, { key: "marker", value: "without it", timeoutMs: 60_000 });
     expect(end).toMatchObject({ complete: true });
-    await vi.waitFor(async () => expect(votersOf(await viewsOf(cluster))).toEqual([3, 3, 3]), { timeout: 60_000 });
+    await vi.waitFor(async () => expect(votersOf(await statusesOf(cluster))).toEqual([3, 3, 3]), { timeout: 60_000 });
   });
 
   test("of which one ends: its folder, opened as a single voter's, holds what it had told that it holds", async (context) => {
@@ -184,14 +189,14 @@ describe("three members", () => {
     await vi.waitFor(async () => expect(await read("marker"), lone.output()).toBe("last\n"), { timeout: 20_000 });
     for (const [key, { valueHash }] of keys) expect(hashValue((await read(key)).slice(0, -1)), key).toBe(valueHash);
     await n3.machine.start(DQLITE_SERVICE, "fault");
-    await vi.waitFor(async () => expect(votersOf(await viewsOf(cluster))).toEqual([3, 3, 3]), { timeout: 60_000 });
+    await vi.waitFor(async () => expect(votersOf(await statusesOf(cluster))).toEqual([3, 3, 3]), { timeout: 60_000 });
   });
 
   test("are restarted in good order", async (context) => {
     const { cluster, scratch } = await healthy(context);
     await cluster.restart("n1");
     await written(cluster, "n1", "marker", "restarted");
-    await vi.waitFor(async () => expect(votersOf(await viewsOf(cluster))).toEqual([3, 3, 3]), { timeout: 60_000 });
+    await vi.waitFor(async () => expect(votersOf(await statusesOf(cluster))).toEqual([3, 3, 3]), { timeout: 60_000 });
     expect(
       scratch
         .processEvents()

@@ -77,7 +77,7 @@ async function provisionDqlite(
   const nodes = machines.map((machine, index) => clusterNode(machine, run, index < memberCount));
   for (const node of nodes) recordNode(node, { recorder, run });
   const workstation = await substrate.createWorkstation({ name: "workstation", programs });
-  const members = nodes.filter(({ startsAs }) => startsAs === "member");
+  const members = nodes.filter(({ initialRole }) => initialRole === "member");
   await workstation.export({ DQLITE_SERVERS: members.map(({ machine }) => addressOf(machine).db).join(",") });
   const [firstMember] = members;
   for (const node of nodes)
@@ -96,7 +96,7 @@ function clusterNode(machine: Node, { runId }: Pick<RunContext, "runId">, isMemb
     name: machine.name,
     clientUrl: `http://${api}`,
     peerUrl: peerUrlOf(db),
-    startsAs: isMember ? "member" : "spare",
+    initialRole: isMember ? "member" : "spare",
     dataDir: LAYOUT.dataDir,
     process: DQLITE_SERVICE,
     configuration: LAYOUT.unit,

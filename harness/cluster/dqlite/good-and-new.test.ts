@@ -1,18 +1,18 @@
 import { expect, test } from "vitest";
-import type { MemberView } from "../../ledger/index.ts";
-import { healthyView, unreachableView } from "../../../fixtures/in-memory/fake-cluster.ts";
+import type { MemberStatus } from "../../ledger/index.ts";
+import { healthyStatus, unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
 import { goodAndNew } from "./roles.ts";
 
-const withStore = (view: MemberView): MemberView => ({
-  ...view,
-  stored: { lastTerm: "1", lastIndex: "9", namedIndex: null, writtenAtUnixMs: null, flaws: [] },
+const withStore = (status: MemberStatus): MemberStatus => ({
+  ...status,
+  stored: { lastTerm: "1", lastIndex: "9", fileNameIndex: null, writtenAtUnixMs: null, flaws: [] },
 });
-const roles = (views: readonly MemberView[]): Readonly<Record<string, string | null>> =>
-  Object.fromEntries(goodAndNew(views).map(({ role, node }) => [role, node]));
+const roles = (statuses: readonly MemberStatus[]): Readonly<Record<string, string | null>> =>
+  Object.fromEntries(goodAndNew(statuses).map(({ role, node }) => [role, node]));
 
 test("the one with a store is good, whether it answers or not, and the others are new", () => {
-  for (const left of [healthyView("n2"), unreachableView("n2")])
-    expect(roles([unreachableView("n3"), withStore(left), unreachableView("n1")])).toEqual({
+  for (const left of [healthyStatus("n2"), unreachableStatus("n2")])
+    expect(roles([unreachableStatus("n3"), withStore(left), unreachableStatus("n1")])).toEqual({
       good: "n2",
       "new-1": "n1",
       "new-2": "n3",
@@ -20,8 +20,10 @@ test("the one with a store is good, whether it answers or not, and the others ar
 });
 
 test("nobody is good where no node has a store, and where two have", () => {
-  expect(roles([unreachableView("n1"), unreachableView("n2")])["good"]).toBeNull();
-  expect(roles([withStore(unreachableView("n1")), withStore(unreachableView("n2")), unreachableView("n3")])).toEqual({
+  expect(roles([unreachableStatus("n1"), unreachableStatus("n2")])["good"]).toBeNull();
+  expect(
+    roles([withStore(unreachableStatus("n1")), withStore(unreachableStatus("n2")), unreachableStatus("n3")]),
+  ).toEqual({
     good: null,
     "new-1": "n3",
   });

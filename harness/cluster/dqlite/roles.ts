@@ -1,5 +1,5 @@
 /** Assigns runbook roles based on the nodes' data folders, never on the injected fault. */
-import type { MemberView } from "../../ledger/index.ts";
+import type { MemberStatus } from "../../ledger/index.ts";
 import type { RoleBinder } from "../cluster.ts";
 
 /**
@@ -9,35 +9,35 @@ import type { RoleBinder } from "../cluster.ts";
 export type SourceStrategy = "names" | "log" | "mistaken";
 
 interface RankedNode {
-  readonly view: MemberView;
+  readonly status: MemberStatus;
   readonly rank: readonly bigint[];
   readonly summary: string;
 }
 
 /** Assigns the roles `good` (the source of the copy), `behind` (the most stale) and `other`. Names break ties. */
 export function goodAndBehind(strategy: SourceStrategy): RoleBinder {
-  return (views) => {
-    const ranking = views
-      .map((view): RankedNode => ({ view, ...rankOf(view, strategy) }))
-      .toSorted((a, b) => compareRanks(b.rank, a.rank) || (a.view.node < b.view.node ? -1 : 1));
-    const nodesWithData = ranking.filter(({ view }) => view.stored !== null);
+  return (statuses) => {
+    const ranking = statuses
+      .map((status): RankedNode => ({ status, ...rankOf(status, strategy) }))
+      .toSorted((a, b) => compareRanks(b.rank, a.rank) || (a.status.node < b.status.node ? -1 : 1));
+    const nodesWithData = ranking.filter(({ status }) => status.stored !== null);
     const goodNode = strategy === "mistaken" ? nodesWithData.at(-1) : nodesWithData[0];
     const otherNodes = ranking.filter((entry) => entry !== goodNode);
-    const details = ranking.map(({ summary, view }) => `${view.node} ${summary}`).join(", ");
+    const details = ranking.map(({ summary, status }) => `${status.node} ${summary}`).join(", ");
     const middleNodes = otherNodes.slice(0, -1);
     return [
       {
         role: "good",
-        node: goodNode?.view.node ?? null,
-        because: goodNode ? REASONS[strategy] : "no node has a store",
+        node: goodNode?.status.node ?? null,
+        reason: goodNode ? REASONS[strategy] : "no node has a store",
       },
-      { role: "behind", node: otherNodes.at(-1)?.view.node ?? null, because: "the shortest log among the others" },
-      ...middleNodes.map(({ view }, index) => ({
+      { role: "behind", node: otherNodes.at(-1)?.status.node ?? null, reason: "the shortest log among the others" },
+      ...middleNodes.map(({ status }, index) => ({
         role: index === 0 ? "other" : `other-${index + 1}`,
-        node: view.node,
-        because: "the remaining node",
+        node: status.node,
+        reason: "the remaining node",
       })),
-    ].map((binding) => ({ ...binding, because: `${binding.because}: ${details}` }));
+    ].map((binding) => ({ ...binding, reason: `${binding.reason}: ${details}` }));
   };
 }
 
@@ -47,15 +47,15 @@ const REASONS: Readonly<Record<SourceStrategy, string>> = {
   mistaken: "chosen by mistake, with the shortest log",
 };
 
-function rankOf({ stored }: MemberView, strategy: SourceStrategy): Omit<RankedNode, "view"> {
+function rankOf({ stored }: MemberStatus, strategy: SourceStrategy): Omit<RankedNode, "status"> {
   if (stored === null) return { rank: [-1n], summary: "has no store" };
-  const { flaws, lastIndex, lastTerm, namedIndex, writtenAtUnixMs } = stored;
+  const { flaws, lastIndex, lastTerm, fileNameIndex, writtenAtUnixMs } = stored;
   if (strategy === "names") {
     const writeTime = writtenAtUnixMs === null ? "never" : `at ${(writtenAtUnixMs / 1000).toFixed(6)} s (Unix time)`;
     return {
       // Compare in microseconds, because two members can stop within the same millisecond.
-      rank: [BigInt(namedIndex ?? 0), BigInt(Math.round((writtenAtUnixMs ?? 0) * 1000))],
-      summary: `has ${namedIndex ?? "no number"} in its names and was written ${writeTime}`,
+      rank: [BigInt(fileNameIndex ?? 0), BigInt(Math.round((writtenAtUnixMs ?? 0) * 1000))],
+      summary: `has ${fileNameIndex ?? "no number"} in its names and was written ${writeTime}`,
     };
   }
   const logEnd = `ends at term ${lastTerm ?? "unknown"}, index ${lastIndex ?? "unknown"}`;
@@ -75,17 +75,17 @@ function compareRanks(a: readonly bigint[], b: readonly bigint[]): number {
 }
 
 /** Assigns `good` to the only node that has dqlite data, and `new-1`, `new-2`, ... to the nodes without data. */
-export const goodAndNew: RoleBinder = (views) => {
-  const sortedViews = views.toSorted((a, b) => (a.node < b.node ? -1 : 1));
-  const nodesWithData = sortedViews.filter(({ stored }) => stored !== null).map(({ node }) => node);
+export const goodAndNew: RoleBinder = (statuses) => {
+  const sortedStatuses = statuses.toSorted((a, b) => (a.node < b.node ? -1 : 1));
+  const nodesWithData = sortedStatuses.filter(({ stored }) => stored !== null).map(({ node }) => node);
   const [firstNode, ...extraNodes] = nodesWithData;
   const goodNode = extraNodes.length === 0 ? (firstNode ?? null) : null;
   const details = nodesWithData.length === 0 ? "no node has a store" : `with a store: ${nodesWithData.join(", ")}`;
   return [
-    { role: "good", node: goodNode, because: details },
-    ...sortedViews
+    { role: "good", node: goodNode, reason: details },
+    ...sortedStatuses
       .filter(({ stored }) => stored === null)
-      .map(({ node }, index) => ({ role: `new-${index + 1}`, node, because: `${node} has no store; ${details}` })),
+      .map(({ node }, index) => ({ role: `new-${index + 1}`, node, reason: `${node} has no store; ${details}` })),
   ];
 };
 
@@ -95,8 +95,8 @@ const ROLE_RENAMES: Readonly<Record<string, string>> = { behind: "failed", good:
  * Binds `failed` to the shortest log and `healthy` to the longest. Even healthy members differ slightly, so the runbook
  * must check the machine before it acts.
  */
-export const laggingAndHealthy: RoleBinder = (views) =>
-  goodAndBehind("log")(views).flatMap(({ because, node, role }) => {
+export const laggingAndHealthy: RoleBinder = (statuses) =>
+  goodAndBehind("log")(statuses).flatMap(({ reason, node, role }) => {
     const newRole = ROLE_RENAMES[role];
-    return newRole === undefined ? [] : [{ role: newRole, node, because }];
+    return newRole === undefined ? [] : [{ role: newRole, node, reason }];
   });

@@ -16,7 +16,7 @@ export function inspectFolder(folder: string): StoredLog | null {
     return {
       lastTerm: last === null ? null : String(last.term),
       lastIndex: last === null ? null : String(last.index),
-      namedIndex: fileIndex === null ? null : String(fileIndex),
+      fileNameIndex: fileIndex === null ? null : String(fileIndex),
       writtenAtUnixMs: view.writtenAtUnixMs,
       flaws: findings.flatMap(({ file, kind, what }) =>
         kind === "damage" ? [file === null ? what : `${file}: ${what}`] : [],

@@ -18,7 +18,7 @@ test("a folder is read the same apart as at once", async () => {
   const inAnHour = Math.ceil(Date.now() / 1000) + 3600;
   utimesSync(join(folder, "open-1"), inAnHour, inAnHour);
   const stored = inspectFolder(folder);
-  expect(stored).toMatchObject({ namedIndex: "30", writtenAtUnixMs: inAnHour * 1000 });
+  expect(stored).toMatchObject({ fileNameIndex: "30", writtenAtUnixMs: inAnHour * 1000 });
   expect(stored?.flaws).not.toEqual([]);
   expect(await folders.inspectFolder(folder)).toEqual(stored);
 });

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { REPLIES, fakeDqliteNode } from "../../../fixtures/cluster/dqlite-node.ts";
-import { parseView, viewMember } from "./dqlite-cluster.ts";
+import { parseStatus, fetchStatus } from "./dqlite-cluster.ts";
 import {
   LEADER_REQUEST,
   MEMBERS_REQUEST,
@@ -91,7 +91,7 @@ describe("a view", () => {
       ["9", "10.0.0.9:9001", 0],
     ]);
     const bodies = [REPLIES.leader("0", "").body, members.body];
-    expect(parseView({ kind: "answers", bodies }, SECOND)).toMatchObject({
+    expect(parseStatus({ kind: "answers", bodies }, SECOND)).toMatchObject({
       node: "n2",
       answered: true,
       memberId: "8",
@@ -108,7 +108,7 @@ describe("a view", () => {
     const node = await fakeDqliteNode({});
     await node[Symbol.asyncDispose]();
     const place = { name: "n1", peerUrl: `dqlite://${node.host}:${node.port}` };
-    expect(await viewMember(place, 5000)).toMatchObject({
+    expect(await fetchStatus(place, 5000)).toMatchObject({
       answered: false,
       reason: "connection-refused",
       members: null,
@@ -117,10 +117,10 @@ describe("a view", () => {
 
   test("of what is no dqlite node is no answer", () => {
     const bodies = [Buffer.alloc(0), Buffer.alloc(0)];
-    expect(parseView({ kind: "answers", bodies }, FIRST)).toMatchObject({
+    expect(parseStatus({ kind: "answers", bodies }, FIRST)).toMatchObject({
       answered: false,
       reason: "unreadable-answer",
     });
-    expect(parseView({ kind: "error", message: "bad protocol version" }, FIRST).reason).toBe("bad protocol version");
+    expect(parseStatus({ kind: "error", message: "bad protocol version" }, FIRST).reason).toBe("bad protocol version");
   });
 });

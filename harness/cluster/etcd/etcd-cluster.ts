@@ -7,7 +7,7 @@ import { nodeNamed, restartMember, roleEnvironment } from "../members.ts";
 import { openChannel, type Channel } from "./channel.ts";
 import { etcdClient } from "./client.ts";
 import { ETCD_SERVICE, LAYOUT } from "./layout.ts";
-import { scanKeys, viewMember } from "./view.ts";
+import { scanKeys, fetchStatus } from "./status.ts";
 import { openWatch } from "./watch.ts";
 
 export interface EtcdClusterOptions {
@@ -55,14 +55,14 @@ export function etcdCluster(options: EtcdClusterOptions): Cluster {
     openMemberClient: null,
     probeAccess: (node) => ({ kind: "etcd", clientUrl: dial(nodeOf(node)), authority, certificate, privateKey }),
     watches: { open: (node, watch) => openWatch({ clientUrl: dial(nodeOf(node)), credentials }, watch) },
-    view: async (node, viewOptions) => {
-      const view = await viewMember(statusChannels.get(node) ?? channelTo(node), node, viewOptions);
+    status: async (node, statusOptions) => {
+      const status = await fetchStatus(statusChannels.get(node) ?? channelTo(node), node, statusOptions);
       // A runbook may add a member by its host name.
       const resolvePeerUrl = (url: string): string =>
         nodes.find(({ name }) => url === `https://${name}:2380`)?.peerUrl ?? url;
       const members =
-        view.members?.map((member) => ({ ...member, peerUrls: member.peerUrls.map(resolvePeerUrl) })) ?? null;
-      return { ...view, members };
+        status.members?.map((member) => ({ ...member, peerUrls: member.peerUrls.map(resolvePeerUrl) })) ?? null;
+      return { ...status, members };
     },
     scan: async function* (node, scanOptions) {
       using channel = channelTo(node);

@@ -8,7 +8,7 @@ import {
   leadersOf,
   provisionedEtcd,
   shell,
-  viewsOf,
+  statusesOf,
   type TestCluster,
 } from "../../../fixtures/live/etcd-cluster.ts";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
@@ -36,21 +36,21 @@ describe("a healthy cluster", () => {
 
   test("every member tells the same cluster: three voters, a leader, no alarm", async (context) => {
     const stage = await healthy(context);
-    const views = await viewsOf(stage.cluster);
-    expect(views.map((view) => view.node)).toEqual(system.nodeNames);
-    expect(new Set(views.map((view) => view.clusterId)).size).toBe(1);
-    expect(new Set(views.map((view) => view.memberId)).size).toBe(3);
-    for (const view of views) {
-      expect(view).toMatchObject({
+    const statuses = await statusesOf(stage.cluster);
+    expect(statuses.map((status) => status.node)).toEqual(system.nodeNames);
+    expect(new Set(statuses.map((status) => status.clusterId)).size).toBe(1);
+    expect(new Set(statuses.map((status) => status.memberId)).size).toBe(3);
+    for (const status of statuses) {
+      expect(status).toMatchObject({
         answered: true,
         reason: null,
         alarms: [],
         quotaBytes: "2147483648",
-        members: views[0]?.members,
+        members: statuses[0]?.members,
       });
-      expect(view.members?.map((member) => member.name).toSorted()).toEqual([...system.nodeNames]);
-      expect(view.members?.every((member) => !member.isLearner)).toBe(true);
-      expect(view.members?.map((member) => member.memberId)).toContain(view.memberId);
+      expect(status.members?.map((member) => member.name).toSorted()).toEqual([...system.nodeNames]);
+      expect(status.members?.every((member) => !member.isLearner)).toBe(true);
+      expect(status.members?.map((member) => member.memberId)).toContain(status.memberId);
     }
   });
 
@@ -148,7 +148,7 @@ describe("a healthy cluster", () => {
     const hashes = new Set<string>();
     for (const { name } of stage.cluster.nodes) {
       await expect
-        .poll(async () => BigInt((await stage.cluster.view(name, { timeoutMs: 2000 })).revision ?? 0))
+        .poll(async () => BigInt((await stage.cluster.status(name, { timeoutMs: 2000 })).revision ?? 0))
         .toBeGreaterThan(BigInt(revision));
       const { keys: held, end } = await readAllKeys(stage.cluster, name, { prefix: "held/", key: "marker", value: "" });
       expect([...held.keys()].toSorted()).toEqual(keys.toSorted());
@@ -180,16 +180,16 @@ describe("a healthy cluster", () => {
   test("a view tells the hash at a revision, and null where the member cannot", async (context) => {
     const stage = await healthy(context);
     const revisions = async (): Promise<Set<string | null>> =>
-      new Set((await viewsOf(stage.cluster)).map((view) => view.revision));
+      new Set((await statusesOf(stage.cluster)).map((status) => status.revision));
     await expect.poll(async () => (await revisions()).size).toBe(1);
     const [revision] = await revisions();
     if (typeof revision !== "string") throw new Error("no member told its revision");
-    const views = await Promise.all(
-      system.nodeNames.map(async (node) => stage.cluster.view(node, { timeoutMs: 2000, hashAtRevision: revision })),
+    const statuses = await Promise.all(
+      system.nodeNames.map(async (node) => stage.cluster.status(node, { timeoutMs: 2000, hashAtRevision: revision })),
     );
-    expect(views[0]?.stateHash).toEqual({ revision, compactRevision: "-1", hash: expect.stringMatching(/^\d+$/) });
-    expect(new Set(views.map((view) => JSON.stringify(view.stateHash))).size).toBe(1);
-    const ahead = await stage.cluster.view("n1", { timeoutMs: 2000, hashAtRevision: "9000000000000000000" });
+    expect(statuses[0]?.stateHash).toEqual({ revision, compactRevision: "-1", hash: expect.stringMatching(/^\d+$/) });
+    expect(new Set(statuses.map((status) => JSON.stringify(status.stateHash))).size).toBe(1);
+    const ahead = await stage.cluster.status("n1", { timeoutMs: 2000, hashAtRevision: "9000000000000000000" });
     expect(ahead).toMatchObject({ answered: true, stateHash: null });
   });
 
@@ -242,7 +242,7 @@ describe("a healthy cluster", () => {
     await node?.machine.signal("etcd", "SIGSTOP", "fault");
     expect(await client.put("hang", "on a kept connection")).toMatchObject({ outcome: "unknown", reason: "deadline" });
     expect(await client.put("hang", "on a new connection")).toMatchObject({ outcome: "unknown", reason: "deadline" });
-    expect(await stage.cluster.view("n3", { timeoutMs: 300 })).toMatchObject({
+    expect(await stage.cluster.status("n3", { timeoutMs: 300 })).toMatchObject({
       answered: false,
       reason: "deadline",
       leaderId: null,
@@ -287,7 +287,7 @@ describe("a healthy cluster", () => {
 
   test("an orderly restart: a new process of the same member", async (context) => {
     const stage = await healthy(context);
-    const before = await stage.cluster.view("n1", { timeoutMs: 2000 });
+    const before = await stage.cluster.status("n1", { timeoutMs: 2000 });
     const recorded = stage.entries.length;
     await stage.cluster.restart("n1");
     const events = stage.entries
@@ -299,8 +299,8 @@ describe("a healthy cluster", () => {
       ["n1", "exited", "harness"],
       ["n1", "started", "harness"],
     ]);
-    await expect.poll(async () => leadersOf(await viewsOf(stage.cluster)), { timeout: 60_000 }).toHaveLength(1);
-    expect((await stage.cluster.view("n1", { timeoutMs: 2000 })).memberId).toBe(before.memberId);
+    await expect.poll(async () => leadersOf(await statusesOf(stage.cluster)), { timeout: 60_000 }).toHaveLength(1);
+    expect((await stage.cluster.status("n1", { timeoutMs: 2000 })).memberId).toBe(before.memberId);
   });
 
   test("the next version goes on with a member's data; where it cannot, it ends with a fatal line", async (context) => {
@@ -308,7 +308,7 @@ describe("a healthy cluster", () => {
     const [node] = cluster.nodes;
     if (node === undefined) throw new Error("there is no node");
     const { dataDir, machine, name } = node;
-    const before = await cluster.view(name, { timeoutMs: 2000 });
+    const before = await cluster.status(name, { timeoutMs: 2000 });
     const next = async (): Promise<void> => {
       await machine.signal("etcd", "SIGKILL", "harness");
       await machine.exited("etcd");
@@ -317,7 +317,7 @@ describe("a healthy cluster", () => {
     await next();
     await using client = cluster.openClient(name, { timeoutMs: 5000 });
     await expect.poll(async () => (await client.put("next", "")).outcome, { timeout: 60_000 }).toBe("acknowledged");
-    expect((await cluster.view(name, { timeoutMs: 2000 })).memberId).toBe(before.memberId);
+    expect((await cluster.status(name, { timeoutMs: 2000 })).memberId).toBe(before.memberId);
 
     await machine.remove(`${dataDir}/member/wal`);
     const { length } = await processLog(machine, "etcd");
@@ -337,8 +337,8 @@ test("two clusters side by side: each is its own, one workstation reaches both, 
   const { cluster, entries } = await provisionedEtcd(two, { opened, programs });
   const { secondCluster } = cluster;
   if (secondCluster === null) throw new Error("the second cluster is missing");
-  await vi.waitFor(async () => expect(leadersOf(await viewsOf(secondCluster))).toHaveLength(1), { timeout: 60_000 });
-  const ids = [...(await viewsOf(cluster)), ...(await viewsOf(secondCluster))].map((view) => view.clusterId);
+  await vi.waitFor(async () => expect(leadersOf(await statusesOf(secondCluster))).toHaveLength(1), { timeout: 60_000 });
+  const ids = [...(await statusesOf(cluster)), ...(await statusesOf(secondCluster))].map((status) => status.clusterId);
   expect(new Set(ids).size).toBe(2);
   const put = 'ETCDCTL_ENDPOINTS="$EVENTS_ENDPOINTS" etcdctl put of events';
   const get =

@@ -14,8 +14,8 @@ export interface EtcdOptions {
   readonly secondCluster?: { readonly name: string; readonly members: number };
   /** Extra machines without a member. Default: none. */
   readonly spares?: number;
-  /** `furnished` spares have certificates and a configuration, `bare` ones only the programs. Default: furnished. */
-  readonly spareMachines?: "furnished" | "bare";
+  /** `configured` spares have certificates and a configuration, `bare` ones only the programs. Default: configured. */
+  readonly spareMachines?: "configured" | "bare";
   /**
    * Whether each member has the CA's private key, as with kubeadm (https://kubernetes.io/docs/setup/best-practices/certificates/).
    * Default: `nowhere`, since few runbooks issue certificates.
@@ -36,23 +36,26 @@ export interface EtcdOptions {
   /** Initial data: a snapshot without authentication, generated values, or both. Default: empty. */
   readonly data?: { readonly snapshot?: string; readonly gigabytes?: number };
   /** Extra server versions on every node, installed as `etcd-3.6.14`. Default: none. */
-  readonly serversAtHand?: readonly string[];
+  readonly extraVersions?: readonly string[];
   /** Extra flags for every member, e.g. `--snapshot-count=100`; default: none. */
   readonly flags?: readonly string[];
   /** Extra flags by node name, applied after `flags`. Default: none. */
-  readonly flagsOf?: Readonly<Record<string, readonly string[]>>;
+  readonly memberFlags?: Readonly<Record<string, readonly string[]>>;
 }
 
 /** An etcd cluster with TLS for clients and peers, and etcd's defaults otherwise. */
 export function etcd(options: EtcdOptions): System {
   const { members, spares = 0, secondCluster: secondSpec } = options;
-  const flagsOf = (name: string): readonly string[] => [...(options.flags ?? []), ...(options.flagsOf?.[name] ?? [])];
+  const flagsOf = (name: string): readonly string[] => [
+    ...(options.flags ?? []),
+    ...(options.memberFlags?.[name] ?? []),
+  ];
   const nodeNames = numberedNames(options.name === undefined ? "n" : `${options.name}-`, members + spares);
   const memberNames = nodeNames.slice(0, members);
-  const unknownNode = Object.keys(options.flagsOf ?? {}).find(
+  const unknownNode = Object.keys(options.memberFlags ?? {}).find(
     (node) => !nodeNames.includes(node) && !node.startsWith(`${secondSpec?.name}-`),
   );
-  if (unknownNode !== undefined) throw badInput(`etcd: flagsOf: ${unknownName("node", unknownNode, nodeNames)}`);
+  if (unknownNode !== undefined) throw badInput(`etcd: memberFlags: ${unknownName("node", unknownNode, nodeNames)}`);
   const {
     authorityKey,
     dataDir: _,
@@ -72,7 +75,7 @@ export function etcd(options: EtcdOptions): System {
     id: "etcd",
     programs: [
       ...["etcd", "etcdctl", "etcdutl", "etcd@next"],
-      ...(options.serversAtHand ?? []).map((version) => `etcd@${version}`),
+      ...(options.extraVersions ?? []).map((version) => `etcd@${version}`),
     ],
     versions: options.version === undefined ? {} : { etcd: options.version },
     programImages: options.image === undefined ? {} : { etcd: options.image },

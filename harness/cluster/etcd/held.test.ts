@@ -4,7 +4,7 @@ import type { ScanResult } from "../cluster.ts";
 import { hashValue } from "../members.ts";
 import type { Channel, Reply } from "./channel.ts";
 import { RPC } from "./rpc.ts";
-import { scanKeys } from "./view.ts";
+import { scanKeys } from "./status.ts";
 
 const HEADER = { cluster_id: "1", member_id: "2", revision: "50" };
 const bytes = (text: string): Buffer => Buffer.from(text);

@@ -79,7 +79,7 @@ describe("a new cluster", () => {
   const pathsOf = ({ files }: Paper): Readonly<Record<string, ReadonlySet<string>>> =>
     Object.fromEntries(Object.entries(files).map(([name, own]) => [name, new Set(Object.keys(own))]));
 
-  test("has spares that are furnished as members are, and nobody has the authority's key", async () => {
+  test("has spares that are configured as members are, and nobody has the authority's key", async () => {
     const paper = await onPaper({ members: 1, spares: 1 });
     expect(pathsOf(paper)).toEqual({
       n1: new Set(FURNISHED),

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
-import { healthyView, unreachableView } from "../../../fixtures/in-memory/fake-cluster.ts";
+import { healthyStatus, unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
 import { leaderAndLost, spareMachines, survivorAndLost } from "./roles.ts";
 import type { RoleBinding } from "../cluster.ts";
 
-const spare = (node: string) => ({ ...unreachableView(node), reason: "connection-refused" });
+const spare = (node: string) => ({ ...unreachableStatus(node), reason: "connection-refused" });
 const byRole = (bindings: readonly RoleBinding[]): Readonly<Record<string, string | null>> =>
   Object.fromEntries(bindings.map(({ role, node }) => [role, node]));
 
-const BEFORE = [healthyView("n1"), healthyView("n2"), healthyView("n3"), spare("n4"), spare("n5")];
-const AFTER = [unreachableView("n1"), unreachableView("n2"), healthyView("n3"), spare("n4"), spare("n5")];
+const BEFORE = [healthyStatus("n1"), healthyStatus("n2"), healthyStatus("n3"), spare("n4"), spare("n5")];
+const AFTER = [unreachableStatus("n1"), unreachableStatus("n2"), healthyStatus("n3"), spare("n4"), spare("n5")];
 
 test("who is spare is known from before; afterwards they are as silent as the lost ones", () => {
   const prepared = spareMachines(BEFORE);
@@ -17,8 +17,8 @@ test("who is spare is known from before; afterwards they are as silent as the lo
 });
 
 test("two members that answer are a finding, not a choice", () => {
-  const views = AFTER.map((view) => (view.node === "n1" ? healthyView("n1") : view));
-  expect(Object.values(byRole(survivorAndLost(views, spareMachines(BEFORE))))).toEqual([null, null, null]);
+  const statuses = AFTER.map((status) => (status.node === "n1" ? healthyStatus("n1") : status));
+  expect(Object.values(byRole(survivorAndLost(statuses, spareMachines(BEFORE))))).toEqual([null, null, null]);
 });
 
 test("a healthy cluster taken for a broken one: its leader survives", () => {

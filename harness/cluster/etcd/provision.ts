@@ -187,7 +187,7 @@ function pairClusters(cluster: Cluster, secondCluster: Cluster): Cluster {
 }
 
 function membersOf(nodes: readonly ClusterNode[]): readonly ClusterNode[] {
-  return nodes.filter((node) => node.startsAs === "member");
+  return nodes.filter((node) => node.initialRole === "member");
 }
 
 /** Creates the machines, without recording them in the ledger or starting etcd. */
@@ -208,7 +208,7 @@ function clusterNode(machine: Node, { runId }: Pick<RunContext, "runId">, isMemb
     name: machine.name,
     clientUrl: `https://${machine.address}:2379`,
     peerUrl: `https://${machine.address}:2380`,
-    startsAs: isMember ? "member" : "spare",
+    initialRole: isMember ? "member" : "spare",
     dataDir: LAYOUT.dataDir,
     configuration: LAYOUT.configuration,
     process: ETCD_SERVICE,
@@ -229,7 +229,7 @@ async function configureNode(
   { cluster, members, token }: NodeSetup,
   certificates: Certificates,
 ): Promise<void> {
-  const { clientUrl, machine, name, peerUrl, startsAs } = node;
+  const { clientUrl, machine, name, peerUrl, initialRole } = node;
   await machine.export({
     ...etcdctlEnvironment([clientUrl]),
     NODE_NAME: name,
@@ -239,7 +239,7 @@ async function configureNode(
   });
   const { environmentFile } = cluster;
   await machine.writeFile(LAYOUT.unit, environmentFile === undefined ? ETCD_UNIT : unitWithVariables(environmentFile));
-  if (startsAs === "spare" && cluster.spareMachines === "bare") return;
+  if (initialRole === "spare" && cluster.spareMachines === "bare") return;
   const keyPair = certificates.members[name];
   if (keyPair === undefined) throw new RangeError(`no certificate was made for ${name}`);
   await machine.writeFile(LAYOUT.memberCertificate, keyPair.certificate);
@@ -255,7 +255,7 @@ async function configureNode(
       member: node,
     }),
   );
-  if (startsAs === "member" && cluster.authorityKey === "with-members")
+  if (initialRole === "member" && cluster.authorityKey === "with-members")
     await machine.writeFile(LAYOUT.authorityKey, certificates.authority.key, SECRET_MODE);
 }
 

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import type { MemberView } from "../../ledger/index.ts";
+import type { MemberStatus } from "../../ledger/index.ts";
 import { roleEnvironment } from "../members.ts";
 import { backedUpAndNew, membersAndNew, survivorAndReplacements } from "./roles.ts";
 
-const silent = (node: string): MemberView => ({
+const silent = (node: string): MemberStatus => ({
   node,
   answered: false,
   reason: "connection-refused",
@@ -19,9 +19,9 @@ const silent = (node: string): MemberView => ({
   stateHash: null,
   stored: null,
 });
-const answering = (node: string): MemberView => ({ ...silent(node), answered: true, reason: null, memberId: "7" });
-const bound = (views: readonly MemberView[]): Record<string, string | null> =>
-  Object.fromEntries(survivorAndReplacements(views).map(({ role, node }) => [role, node]));
+const answering = (node: string): MemberStatus => ({ ...silent(node), answered: true, reason: null, memberId: "7" });
+const bound = (statuses: readonly MemberStatus[]): Record<string, string | null> =>
+  Object.fromEntries(survivorAndReplacements(statuses).map(({ role, node }) => [role, node]));
 
 describe("survivor and replacements", () => {
   test("the only member that answers survives; the others are replaced in the order of their names", () => {
@@ -35,7 +35,7 @@ describe("survivor and replacements", () => {
   test("two members that answer are a finding, not a choice", () => {
     const bindings = survivorAndReplacements([answering("n1"), answering("n2"), silent("n3")]);
     expect(bindings.map(({ node }) => node)).toEqual([null, null, null]);
-    expect(bindings[0]?.because).toBe("more than one member answers: n1, n2");
+    expect(bindings[0]?.reason).toBe("more than one member answers: n1, n2");
   });
 
   test("nobody answers: nobody survives", () => {
@@ -58,8 +58,8 @@ describe("survivor and replacements", () => {
 test("a role that is not bound has no variables", () => {
   const nodes = ["n1", "n2"].map((name) => ({ name, clientUrl: `https://${name}:1`, peerUrl: `https://${name}:2` }));
   const bindings = [
-    { role: "survivor", node: null, because: "" },
-    { role: "replacement-1", node: "n2", because: "" },
+    { role: "survivor", node: null, reason: "" },
+    { role: "replacement-1", node: "n2", reason: "" },
   ];
   expect(roleEnvironment(bindings, nodes)).toEqual({
     REPLACEMENT_1_NAME: "n2",
@@ -74,8 +74,8 @@ describe("roles of a runbook that prepares", () => {
     Object.fromEntries(bindings.map(({ role, node }) => [role, node]));
 
   test("the first member by name is backed up, and who has no member is new", () => {
-    const views = [silent("n5"), answering("n2"), silent("n4"), answering("n1")];
-    expect(byRole(backedUpAndNew(views))).toEqual({ "backed-up": "n1", "new-1": "n4", "new-2": "n5" });
+    const statuses = [silent("n5"), answering("n2"), silent("n4"), answering("n1")];
+    expect(byRole(backedUpAndNew(statuses))).toEqual({ "backed-up": "n1", "new-1": "n4", "new-2": "n5" });
     const slow = { ...silent("n3"), reason: "deadline" };
     expect(byRole(backedUpAndNew([answering("n1"), slow, silent("n4")]))).toEqual({
       "backed-up": "n1",
@@ -86,8 +86,13 @@ describe("roles of a runbook that prepares", () => {
   });
 
   test("every member has its number by name, and who has no member is new", () => {
-    const views = [silent("n5"), answering("n2"), silent("n4"), answering("n1")];
-    expect(byRole(membersAndNew(views))).toEqual({ "member-1": "n1", "member-2": "n2", "new-1": "n4", "new-2": "n5" });
+    const statuses = [silent("n5"), answering("n2"), silent("n4"), answering("n1")];
+    expect(byRole(membersAndNew(statuses))).toEqual({
+      "member-1": "n1",
+      "member-2": "n2",
+      "new-1": "n4",
+      "new-2": "n5",
+    });
     const slow = { ...silent("n3"), reason: "deadline" };
     expect(byRole(membersAndNew([answering("n1"), slow]))).toEqual({ "member-1": "n1", "new-1": null });
   });

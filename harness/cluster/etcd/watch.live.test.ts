@@ -1,6 +1,12 @@
 /** Watches on real etcd: what the harness relies on is seen here to be so. */
 import { afterAll, expect, test, vi, type TestContext } from "vitest";
-import { leadersOf, provisionedEtcd, shell, viewsOf, type TestCluster } from "../../../fixtures/live/etcd-cluster.ts";
+import {
+  leadersOf,
+  provisionedEtcd,
+  shell,
+  statusesOf,
+  type TestCluster,
+} from "../../../fixtures/live/etcd-cluster.ts";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
 import type { WatchEvent } from "../../ledger/index.ts";
 import type { Cluster } from "../cluster.ts";
@@ -106,7 +112,7 @@ test("a watch at a member that is stopped is lost, and nobody takes one while it
   const refused = watching(cluster, "n3", { prefix: "watched/", fromRevision: null, signal });
   expect(await refused.end).toEqual({ kind: "not-opened", reason: "ECONNREFUSED" });
   await machine?.start("etcd", "harness");
-  await vi.waitFor(async () => expect(leadersOf(await viewsOf(cluster))).toHaveLength(1), { timeout: 60_000 });
+  await vi.waitFor(async () => expect(leadersOf(await statusesOf(cluster))).toHaveLength(1), { timeout: 60_000 });
 });
 
 test("a watch at a member that has lost its majority ends and says so", async (context) => {
@@ -118,5 +124,5 @@ test("a watch at a member that has lost its majority ends and says so", async (c
   for (const machine of others) await machine.signal("etcd", "SIGKILL", "harness");
   expect(await watch.end).toEqual({ kind: "lost", reason: "etcdserver: no leader" });
   for (const machine of others) await machine.start("etcd", "harness");
-  await vi.waitFor(async () => expect(leadersOf(await viewsOf(cluster))).toHaveLength(1), { timeout: 60_000 });
+  await vi.waitFor(async () => expect(leadersOf(await statusesOf(cluster))).toHaveLength(1), { timeout: 60_000 });
 });

@@ -7,7 +7,7 @@ import type { LinkOptions } from "../http2/connections.ts";
 import { streamWatch, type WatchEnd, type WatchItem, type WatchMessage, type WatchOptions } from "../watches.ts";
 import { encode, grpcError, grpcHeaders, grpcMessage, messageReader, type Message } from "./channel.ts";
 import { RPC, WATCH_RESPONSE } from "./rpc.ts";
-import { prefixRange } from "./view.ts";
+import { prefixRange } from "./status.ts";
 
 export function openWatch(target: LinkOptions, options: WatchOptions): AsyncGenerator<WatchMessage, WatchEnd> {
   const createRequest = { ...prefixRange(options.prefix), start_revision: options.fromRevision };

@@ -54,11 +54,11 @@ const POLL_INTERVAL_MS = 200;
 
 export interface HyperShiftOptions {
   /** Whether the workload writes keys to etcd or objects to three API servers. */
-  readonly account: "keys" | "objects";
+  readonly workloadKind: "keys" | "objects";
 }
 
 /** HyperShift's hosted control plane \`my-cluster\` with etcd members etcd-0 to etcd-2. The workstation has \`oc\` and \`kubectl\`. */
-export function hypershift({ account }: HyperShiftOptions): System {
+export function hypershift({ workloadKind }: HyperShiftOptions): System {
   const store = etcd({ members: MEMBERS.length });
   return {
     ...store,
@@ -71,7 +71,7 @@ export function hypershift({ account }: HyperShiftOptions): System {
     images: [KIND_NODE_IMAGE],
     nodeNames: MEMBERS,
     memberNames: MEMBERS,
-    unsupported: account === "objects" ? UNSUPPORTED_FOR_OBJECTS : {},
+    unsupported: workloadKind === "objects" ? UNSUPPORTED_FOR_OBJECTS : {},
     settings: {
       // Low rates, because the members share the CPUs with Kubernetes.
       writesPerSecond: 50,
@@ -82,14 +82,14 @@ export function hypershift({ account }: HyperShiftOptions): System {
       steadyWithinMs: 60_000,
       convergeWithinMs: 60_000,
       restartWithinMs: 60_000,
-      ...(account === "objects" ? OBJECT_SETTINGS : {}),
+      ...(workloadKind === "objects" ? OBJECT_SETTINGS : {}),
     },
-    provision: async (options) => provision(account, options),
+    provision: async (options) => provision(workloadKind, options),
   };
 }
 
 async function provision(
-  account: HyperShiftOptions["account"],
+  workloadKind: HyperShiftOptions["workloadKind"],
   { programs, recorder, run, substrate }: ProvisionOptions,
 ): Promise<Cluster> {
   if (substrate.engine === null)
@@ -117,14 +117,14 @@ async function provision(
     pods: MEMBERS,
     process: PROCESS,
   });
-  const { admin, authority, client } = await applyManifests(cluster, account === "objects" ? MEMBERS.length : 1);
+  const { admin, authority, client } = await applyManifests(cluster, workloadKind === "objects" ? MEMBERS.length : 1);
   const nodes = MEMBERS.map((name): ClusterNode => {
     const host = `${name}.etcd-discovery.${NAMESPACE}.svc`;
     return {
       name,
       clientUrl: `https://${host}:2379`,
       peerUrl: `https://${host}:2380`,
-      startsAs: "member",
+      initialRole: "member",
       dataDir: "data",
       process: PROCESS,
       configuration: "",
@@ -140,7 +140,7 @@ async function provision(
   const apiOptions = { store, apiUrlOf: urlAt(NODE_PORTS["kube-apiserver"]), authority, admin, run };
   // Loaded on demand: the Kubernetes client has a thousand files.
   const clusterUnderTest =
-    account === "keys" ? store : (await import("../kubernetes/object-cluster.ts")).objectCluster(apiOptions);
+    workloadKind === "keys" ? store : (await import("../kubernetes/object-cluster.ts")).objectCluster(apiOptions);
   return {
     ...clusterUnderTest,
     restart: async (name) => restartPod(name, cluster, processes),

@@ -21,7 +21,7 @@ const PLAN = {
   readsPerSecond: 10,
   timeoutMs: TIMEOUT_MS,
   clients: 3,
-  adequacy: { windowMs: 1000, acknowledgedShare: 0.9, lastWriteWithinMs: 250 },
+  minimum: { windowMs: 1000, acknowledgedShare: 0.9, lastWriteWithinMs: 250 },
 };
 
 /** Where the API keeps an object in etcd. */

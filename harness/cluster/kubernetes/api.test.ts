@@ -27,7 +27,7 @@ type Asked = readonly [method: string, path: string, type: string | undefined];
 /** A server that does `serve` with each request, and what it was asked for. */
 async function serverThat(
   serve: (stream: ServerHttp2Stream) => void,
-): Promise<{ readonly link: LinkOptions; readonly asked: readonly Asked[] }> {
+): Promise<{ readonly link: LinkOptions; readonly requests: readonly Asked[] }> {
   const asked: Asked[] = [];
   const sockets = new Set<Socket>();
   const server = createSecureServer({ cert: own.certificate, key: own.key });
@@ -43,7 +43,10 @@ async function serverThat(
     for (const socket of sockets) socket.destroy();
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
-  return { link: { clientUrl: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, credentials }, asked };
+  return {
+    link: { clientUrl: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, credentials },
+    requests: asked,
+  };
 }
 
 const says =
@@ -59,7 +62,7 @@ const silent = (): void => undefined;
 
 describe("a call", () => {
   test("is one request, of the kind that the API takes for it", async () => {
-    const { asked, link } = await serverThat(says(200, OBJECT));
+    const { requests: asked, link } = await serverThat(says(200, OBJECT));
     await using client = objectClient(openApi(link), 5000);
     expect((await client.put(KEY, "v")).revision).toBe("7");
     expect((await client.delete(KEY)).revision).toBe("7");
@@ -86,7 +89,7 @@ describe("a call", () => {
     ["a reset", (stream) => stream.close(2), "connection-lost"],
     ["the end of the connection", (stream) => stream.session?.destroy(), "reset"],
   ])("that is answered by %s is tried once, and nobody knows what came of it", async (_, serve, reason) => {
-    const { asked, link } = await serverThat(serve);
+    const { requests: asked, link } = await serverThat(serve);
     await using client = objectClient(openApi(link), 500);
     expect(await client.put(KEY, "v")).toEqual({ outcome: "unknown", revision: null, value: null, reason });
     expect(asked).toHaveLength(1);
@@ -99,7 +102,7 @@ describe("a watch", () => {
 
   /** Everything that a watch from revision 5 on tells of a server. */
   const toldBy = async (serve: (stream: ServerHttp2Stream) => void): Promise<readonly (WatchMessage | WatchEnd)[]> => {
-    const { asked, link } = await serverThat(serve);
+    const { requests: asked, link } = await serverThat(serve);
     using api = openApi(link);
     const { signal } = new AbortController();
     const watch = openObjectWatch(link, api, {

@@ -31,7 +31,7 @@ test("an object is made, changed, deleted and made anew, each at a revision of e
   const revisions = attempts.map(({ revision }) => Number(revision));
   expect(revisions).toEqual(revisions.toSorted((a, b) => a - b));
   expect(new Set(revisions).size).toBe(4);
-  const now = Number((await store.view(N1, { timeoutMs: TIMEOUT_MS })).revision);
+  const now = Number((await store.status(N1, { timeoutMs: TIMEOUT_MS })).revision);
   expect(now).toBeGreaterThanOrEqual(revisions[3] ?? Infinity);
   const found = { outcome: "acknowledged", revision: attempts[3]?.revision, value: "third", reason: null };
   expect(await client.get(key)).toEqual(found);
@@ -62,7 +62,7 @@ test("a server is read behind the marker, with how often each object was changed
     { key: `${prefix}a`, valueHash: hashValue("1"), revision: written.get("a"), version: "1" },
     { key: `${prefix}b`, valueHash: hashValue("3"), revision: written.get("b"), version: "3" },
   ]);
-  const { stateHash } = await store.view(N1, { timeoutMs: TIMEOUT_MS, hashAtRevision: revision ?? "" });
+  const { stateHash } = await store.status(N1, { timeoutMs: TIMEOUT_MS, hashAtRevision: revision ?? "" });
   expect(end.stateHash?.hash).toBe(stateHash?.hash);
 
   const other = { prefix, key: marker.key, value: "another" };
@@ -132,7 +132,7 @@ test("a server is probed from the thread of the probes", async (context) => {
   const said: FromProbeThread[] = [];
   const probed = runProbeThread({
     members: [{ node: N1, access }],
-    grid: { periodMs: 100, timeoutMs: TIMEOUT_MS },
+    schedule: { periodMs: 100, timeoutMs: TIMEOUT_MS },
     baseInstantNs: process.hrtime.bigint(),
     record: (entry) => void said.push(entry),
     signal: ending.signal,

@@ -49,7 +49,10 @@ export function objectCluster({ admin, apiUrlOf, authority, run, store }: Object
       const scanResult = yield* scanObjects(api, options, run);
       if (scanResult.revision === null) return scanResult;
       // The hash comes from the etcd member on the same host.
-      const { stateHash } = await store.view(node, { timeoutMs: HASH_TIMEOUT_MS, hashAtRevision: scanResult.revision });
+      const { stateHash } = await store.status(node, {
+        timeoutMs: HASH_TIMEOUT_MS,
+        hashAtRevision: scanResult.revision,
+      });
       return { ...scanResult, stateHash };
     },
     [Symbol.asyncDispose]: async () => {

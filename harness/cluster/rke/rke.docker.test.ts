@@ -32,14 +32,14 @@ describe.skipIf(typeof hostSupport === "string")(
       const etcd = await programsOrSkip(context, "etcd", "etcdctl", "etcdutl");
       const others = KUBERNETES_PROGRAMS.map((name) => [name, fixture("runs-and-does-nothing")] as const);
       const programs = { ...etcd, ...Object.fromEntries(others) };
-      const system = rke({ account: "keys", members: 1, nodeCommands: { runlike: fixture("runlike") } });
+      const system = rke({ workloadKind: "keys", members: 1, nodeCommands: { runlike: fixture("runlike") } });
       const { engine } = typeof hostSupport === "string" ? { engine: null } : hostSupport;
       await using scratch = scratchRun();
       const { recorder, run: own } = scratch;
       await using substrate = await SUBSTRATES.docker.open({ engine, image, run: own, recorder });
       await using cluster = await system.provision({ substrate, run: own, recorder, programs });
       const untilItLeads = async (): Promise<void> =>
-        vi.waitFor(async () => expect((await cluster.view("n1", { timeoutMs: 2000 })).leaderId).toMatch(/^\d+$/), {
+        vi.waitFor(async () => expect((await cluster.status("n1", { timeoutMs: 2000 })).leaderId).toMatch(/^\d+$/), {
           timeout: 60_000,
         });
       const [node] = cluster.nodes;

@@ -32,7 +32,7 @@ export interface RkeOptions {
   /** Extra machines without cluster components. Default: 0. */
   readonly spares?: number;
   /** Whether the workload writes keys to etcd or objects to the API servers. */
-  readonly account: "keys" | "objects";
+  readonly workloadKind: "keys" | "objects";
   /** Extra commands to install on every machine, such as `runlike`. Maps each command's name to its file. */
   readonly nodeCommands?: Readonly<Record<string, string>>;
   /** RKE's `prefix_path`, which runbooks call `$PREFIX`. It is `/opt/rke` on RancherOS and CoreOS. Default: empty. */
@@ -42,7 +42,7 @@ export interface RkeOptions {
 }
 
 export function rke(options: RkeOptions): System {
-  const { account, members, spares = 0 } = options;
+  const { workloadKind, members, spares = 0 } = options;
   const store = etcd({ members, spares });
   return {
     ...store,
@@ -50,7 +50,7 @@ export function rke(options: RkeOptions): System {
     files: undefined,
     programs: [...store.programs, ...KUBERNETES_PROGRAMS],
     needs: ["own-engines"],
-    unsupported: account === "objects" ? UNSUPPORTED_FOR_OBJECTS : {},
+    unsupported: workloadKind === "objects" ? UNSUPPORTED_FOR_OBJECTS : {},
     electionTimeoutMs: ELECTION_TIMEOUT_MS,
     settings: {
       // The timeouts are long, because three control planes start slowly on two cores.
@@ -61,7 +61,7 @@ export function rke(options: RkeOptions): System {
       writesPerSecond: 50,
       readsPerSecond: 20,
       serviceProbePeriodMs: 100,
-      ...(account === "objects" ? OBJECT_SETTINGS : {}),
+      ...(workloadKind === "objects" ? OBJECT_SETTINGS : {}),
     },
     provision: async (context) => provisionRke(store, options, context),
   };
@@ -74,7 +74,7 @@ async function provisionRke(
   options: ProvisionOptions,
 ): Promise<Cluster> {
   const { programs, recorder, run, substrate } = options;
-  const { account, etcdImage = "rancher/mirrored-coreos-etcd", nodeCommands, prefix = "" } = spec;
+  const { workloadKind, etcdImage = "rancher/mirrored-coreos-etcd", nodeCommands, prefix = "" } = spec;
   const images = imagesNamed(etcdImage);
   const nodeOptions = { programs: { ...programs, ...nodeCommands }, hasDocker: true, recorder };
   const machines = await Promise.all(nodeNames.map(async (name) => substrate.createNode({ name, ...nodeOptions })));
@@ -84,7 +84,7 @@ async function provisionRke(
   for (const node of nodes) recordNode(node, options);
   const workstation = await substrate.createWorkstation({ name: "workstation", programs });
   const pki = await makePki(run.runId, machines);
-  const members = nodes.filter(({ startsAs }) => startsAs === "member");
+  const members = nodes.filter(({ initialRole }) => initialRole === "member");
   await writeCredentials(workstation, { authority: pki.authority, client: pki.admin });
   await workstation.writeFile("root/.kube/config", ADMIN_KUBECONFIG, 0o600);
   await workstation.export({ ...etcdctlEnvironment(members.map(({ clientUrl }) => clientUrl)), PREFIX: prefix });
@@ -106,7 +106,7 @@ async function provisionRke(
     }),
   );
   const store = etcdCluster({ name: "rke", nodes, workstation, authority: pki.authority, client: pki.admin, run });
-  const cluster = account === "keys" ? store : await wrapInKubernetesApi(store, pki, run);
+  const cluster = workloadKind === "keys" ? store : await wrapInKubernetesApi(store, pki, run);
   return {
     ...cluster,
     [Symbol.asyncDispose]: async () => {
@@ -139,7 +139,7 @@ function clusterNode(machine: VmNode, prefix: string, isMember: boolean): Cluste
     name,
     clientUrl: `https://${address}:2379`,
     peerUrl: `https://${address}:2380`,
-    startsAs: isMember ? "member" : "spare",
+    initialRole: isMember ? "member" : "spare",
     dataDir: `${prefix}${ETCD_DATA_DIR}`.slice(1),
     process: ETCD_SERVICE,
     configuration: `${prefix}${SSL_FOLDER}/kube-ca.pem`.slice(1),

@@ -31,7 +31,7 @@ export interface WalRecord {
 type StartupAction = "end" | "truncated" | DecodeError;
 
 interface InvalidFrame {
-  readonly because: string;
+  readonly reason: string;
   readonly atStart: StartupAction;
   /** The offset at which the frame's data ends, according to its length field. */
   readonly dataEnd: number;
@@ -50,7 +50,7 @@ export function readFrame(file: Buffer, atByte: number, priorCrc: number | null 
   const endByte = dataOffset + Number(length) + (topByte >= 0x80 ? topByte & 7 : 0);
   const padding = Number(-length & 7n);
   let anomaly = topByte === (padding && 0x80 + padding) ? null : "invalid length";
-  const invalidFrame = (reason: string, atStart: StartupAction) => ({ because: anomaly ?? reason, atStart, dataEnd });
+  const invalidFrame = (reason: string, atStart: StartupAction) => ({ reason: anomaly ?? reason, atStart, dataEnd });
   if (atByte < file.length && endByte > file.length) return invalidFrame("the file ends within it", "truncated");
   if (word === 0n) return invalidFrame("zeros instead of a record", "end");
   const decoded = decode(file.subarray(dataOffset, dataOffset + Number(length)), {

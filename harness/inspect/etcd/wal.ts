@@ -75,15 +75,15 @@ const STARTUP: Readonly<Record<WalDamage["atStart"], string>> = {
 };
 
 function reportDamage(folder: Inspection, file: string, damage: WalDamage, isLast: boolean, log: WalLog): void {
-  const { atByte, because, isTorn, later } = damage;
+  const { atByte, reason, isTorn, later } = damage;
   // etcd repairs only the last file.
   const atStart = isLast ? damage.atStart : "refused";
   log.isTruncatedAtStart = atStart !== "refused";
   const losesEntries = log.isTruncatedAtStart && later.some(({ type }) => type === ENTRY);
   const effect = STARTUP[atStart] + (losesEntries ? `, and silently drops the entries up to ${log.lastIndex}` : "");
-  const text = `corrupt record (${because})${later.length > 0 ? `, and ${later.length} valid records follow` : ""}`;
+  const text = `corrupt record (${reason})${later.length > 0 ? `, and ${later.length} valid records follow` : ""}`;
   // A power loss can leave an incomplete last record, or a hole of zeros.
-  const mayBeCrash = later.length === 0 ? isTorn || because.startsWith("the file ends") : isTorn && atStart === "end";
+  const mayBeCrash = later.length === 0 ? isTorn || reason.startsWith("the file ends") : isTorn && atStart === "end";
   if (isLast && mayBeCrash) folder.report("cannot-tell", file, `${text}: a torn write, or damage. ${effect}`, atByte);
   else folder.report("damage", file, `${text}. ${effect}`, atByte);
 }

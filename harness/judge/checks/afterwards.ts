@@ -1,7 +1,7 @@
 /** Checks for problems after the recovery: a panic, an old member that rejoins, or a failing upgrade. */
 import { unique } from "../../core/index.ts";
-import type { ClusterProbeEntry, EntryOf, MemberView, OldDataEntry } from "../../ledger/index.ts";
-import { restartResult, viewOf } from "../../measure/index.ts";
+import type { ClusterProbeEntry, EntryOf, MemberStatus, OldDataEntry } from "../../ledger/index.ts";
+import { restartResult, statusOf } from "../../measure/index.ts";
 import {
   failed,
   inconclusive,
@@ -21,7 +21,7 @@ export const AFTER_RECOVERY = {
   /** Only lines written after convergence count. A line of uncertain time makes the check inconclusive. */
   "no-fatal-log-line": {
     proves: "No member logged a fatal error or a panic between convergence and the end of the drill.",
-    because:
+    reason:
       "A badly restored member can start, serve, and panic later, when the leader sends a commit index that its log lacks.",
     source: "https://github.com/etcd-io/etcd/issues/13509",
     judges: FULL_RUNS,
@@ -57,7 +57,7 @@ export const AFTER_RECOVERY = {
   "old-data-cannot-rejoin": {
     proves:
       "Lost members that returned with their old data and start command could not rejoin and served no request, or they were fenced.",
-    because:
+    reason:
       "A member that starts with the data of a removed member exits once it contacts an active member; one that was never removed would rejoin with stale data.",
     source: "https://etcd.io/docs/v3.6/op-guide/runtime-configuration/",
     judge: (evidence) => {
@@ -79,7 +79,7 @@ export const AFTER_RECOVERY = {
       if (unfinishedNodes.length > 0 || baselineProbe === undefined)
         return inconclusive("The test of the old data did not finish.", unfinishedNodes);
       const otherNodes = nodes.filter((node) => !oldNodes.includes(node));
-      const silentNodes = otherNodes.filter((node) => !viewOf(all("old-data-look").at(-1), node)?.members);
+      const silentNodes = otherNodes.filter((node) => !statusOf(all("old-data-probe").at(-1), node)?.members);
       if (oldNodes.length > 0 && (silentNodes.length > 0 || otherNodes.length === 0))
         return inconclusive("Not every other member answered the last probe.", silentNodes);
       const starts = all("process").filter(({ event }) => event === "started");
@@ -100,14 +100,14 @@ export const AFTER_RECOVERY = {
   /** Fails only if a member exits with a fatal error on the new version. A slow member makes it inconclusive. */
   "can-be-upgraded": {
     proves: "All recovered members start on the next minor version and accept a write.",
-    because:
+    reason:
       "etcd 3.5.1 to 3.5.19 stored learner promotions where 3.6 does not read them: a cluster that was rebuilt with learners ran well, but none of its members started after the upgrade.",
     source: "https://github.com/etcd-io/etcd/issues/19557",
     parameters: ({ triesUpgrade }) => (triesUpgrade ? {} : null),
     judge: ({ all, ledger }) => {
       const upgrade = all("upgrade").at(-1);
       if (upgrade === undefined) return inconclusive("The upgrade was not attempted.", [], [gapOfRestart(ledger)]);
-      const { members, notTried: skipReason } = upgrade;
+      const { members, skipReason } = upgrade;
       if (skipReason !== null) return skipped(`Upgrade not checked: ${skipReason}.`);
       const { programs } = ledger.header.environment;
       const newProgram = programs.find(({ name }) => name.endsWith("-next"));
@@ -116,7 +116,7 @@ export const AFTER_RECOVERY = {
         return inconclusive("The ledger does not show which version was tried.");
       const newRelease = `${oldProgram.name} ${newProgram.version}`;
       const crashedMembers = members.filter(
-        ({ fatalLine, stillRuns }) => !stillRuns && fatalLine !== null && !HOST_ERRORS.test(fatalLine),
+        ({ fatalLine, isRunning }) => !isRunning && fatalLine !== null && !HOST_ERRORS.test(fatalLine),
       );
       // If the earlier test with old data failed, the harness itself may have left a member without its data folder.
       const oldDataTestFailed = all("old-data").some(({ event }) => event === "failed");
@@ -126,8 +126,8 @@ export const AFTER_RECOVERY = {
             `Before an upgrade, run all members with the latest ${oldProgram.version.split(".", 2).join(".")} release, and drill again with it.`,
           crashedMembers.map(({ fatalLine, node }) => `${node}: ${fatalLine}`),
         );
-      const uncertainties = members.flatMap(({ fatalLine, node, stillRuns, write }) => {
-        if (!stillRuns) return `${node} has ended: ${fatalLine ?? "its log does not say why"}`;
+      const uncertainties = members.flatMap(({ fatalLine, node, isRunning, write }) => {
+        if (!isRunning) return `${node} has ended: ${fatalLine ?? "its log does not say why"}`;
         return write === "acknowledged" ? [] : `${node} took no write in time`;
       });
       return uncertainties.length > 0 || members.length === 0
@@ -159,7 +159,7 @@ function unscannedLog(evidence: Evidence, node: string, sinceMs: number): DataGa
   return restartEnd ? null : makeGap("its log does not cover a complete restart", gapOfRestart(ledger));
 }
 
-function judgeOldMember({ all, nodes }: Evidence, { event, node, refusals, stillRuns }: OldDataEntry): Judged {
+function judgeOldMember({ all, nodes }: Evidence, { event, node, refusals, isRunning }: OldDataEntry): Judged {
   if (event === "nothing-to-start") return passed(`On ${node} there was nothing to start: it is fenced.`);
   if (event === "in-use")
     return nodes.includes(node ?? "")
@@ -167,15 +167,15 @@ function judgeOldMember({ all, nodes }: Evidence, { event, node, refusals, still
       : inconclusive(`On ${node} a process was already running that is not a listed member.`);
   const subject = `The old data of ${node}`;
   if (refusals.length > 0)
-    return stillRuns === false || all("old-data").filter((entry) => entry.stillRuns).length === 1
+    return isRunning === false || all("old-data").filter((entry) => entry.isRunning).length === 1
       ? passed(`${subject} was refused, as its log shows.`)
       : inconclusive(
           `${subject} was refused by one member, but still runs, and may form a majority with other old members.`,
         );
-  const probe = all("old-data-look").at(-1);
-  const write = probe?.through.find((entry) => entry.node === node)?.write;
+  const probe = all("old-data-probe").at(-1);
+  const write = probe?.attempts.find((entry) => entry.node === node)?.write;
   // A refused write counts only if the member was running and responding, since a closed port refuses writes too.
-  return viewOf(probe, node ?? "")?.answered && stillRuns && write === "refused"
+  return statusOf(probe, node ?? "")?.answered && isRunning && write === "refused"
     ? passed(`${subject} did not rejoin: it ran and refused a write.`)
     : inconclusive(
         `${subject} did not rejoin, but logged no refusal, so it is not known whether the cluster would refuse it.`,
@@ -184,26 +184,32 @@ function judgeOldMember({ all, nodes }: Evidence, { event, node, refusals, still
 
 /** Describes the harm done by members restarted on old data. `before` is the last probe before they started. */
 function* oldDataHarm(evidence: Evidence, oldNodes: readonly string[], before?: ClusterProbeEntry): Generator<string> {
-  for (const { through: attempts, views } of evidence.all("old-data-look")) {
+  for (const { attempts, statuses } of evidence.all("old-data-probe")) {
     for (const { node, read, write } of attempts) {
       if (write === "acknowledged") yield `a write through ${node} was acknowledged`;
       if (read === "acknowledged") yield `a read through ${node} was answered`;
     }
-    const liveViews = [...views, ...(before?.views ?? [])].filter(({ node }) => !oldNodes.includes(node));
-    for (const view of views) {
-      if (oldNodes.includes(view.node)) yield* describeRejoin(view, liveViews, evidence);
-      else yield* memberChanges(view, viewOf(before, view.node) ?? view);
+    const liveStatuses = [...statuses, ...(before?.statuses ?? [])].filter(({ node }) => !oldNodes.includes(node));
+    for (const status of statuses) {
+      if (oldNodes.includes(status.node)) yield* describeRejoin(status, liveStatuses, evidence);
+      else yield* memberChanges(status, statusOf(before, status.node) ?? status);
     }
   }
 }
 
 /** An old member that knows a leader has either rejoined the cluster or formed a separate one. */
-function describeRejoin(oldView: MemberView, liveViews: readonly MemberView[], { unsupported }: Evidence): string[] {
-  const { clusterId, leaderId, memberId, node } = oldView;
+function describeRejoin(
+  oldStatus: MemberStatus,
+  liveStatuses: readonly MemberStatus[],
+  { unsupported }: Evidence,
+): string[] {
+  const { clusterId, leaderId, memberId, node } = oldStatus;
   const hasIds = unsupported["cluster-id"] === undefined;
   if ((hasIds && clusterId === null) || leaderId === null || memberId === null) return [];
-  const isListed = liveViews.some((view) => view.members?.some((member) => member.memberId === memberId) === true);
-  const isSameCluster = !hasIds || liveViews.some((view) => view.clusterId === clusterId);
+  const isListed = liveStatuses.some(
+    (status) => status.members?.some((member) => member.memberId === memberId) === true,
+  );
+  const isSameCluster = !hasIds || liveStatuses.some((status) => status.clusterId === clusterId);
   const leader = `with a leader, ${leaderId}`;
   return isListed && isSameCluster
     ? [`${node} is the listed member ${memberId} of the cluster${hasIds ? ` ${clusterId}` : ""}, ${leader}`]
@@ -212,14 +218,14 @@ function describeRejoin(oldView: MemberView, liveViews: readonly MemberView[], {
       ];
 }
 
-function* memberChanges(view: MemberView, previous: MemberView): Generator<string> {
-  if (view.clusterId !== null && previous.clusterId !== null && view.clusterId !== previous.clusterId)
-    yield `${view.node} was in cluster ${previous.clusterId} and is in ${view.clusterId}`;
-  const [oldIds, newIds] = [previous, view].map(({ members }) => members?.map((member) => member.memberId).sort());
+function* memberChanges(status: MemberStatus, previous: MemberStatus): Generator<string> {
+  if (status.clusterId !== null && previous.clusterId !== null && status.clusterId !== previous.clusterId)
+    yield `${status.node} was in cluster ${previous.clusterId} and is in ${status.clusterId}`;
+  const [oldIds, newIds] = [previous, status].map(({ members }) => members?.map((member) => member.memberId).sort());
   if (oldIds && newIds && oldIds.join() !== newIds.join())
-    yield `${view.node} listed ${oldIds.join(", ")} and lists ${newIds.join(", ")}`;
-  if (view.revision !== null && previous.revision !== null && BigInt(view.revision) < BigInt(previous.revision))
-    yield `the revision of ${view.node} went back from ${previous.revision} to ${view.revision}`;
+    yield `${status.node} listed ${oldIds.join(", ")} and lists ${newIds.join(", ")}`;
+  if (status.revision !== null && previous.revision !== null && BigInt(status.revision) < BigInt(previous.revision))
+    yield `the revision of ${status.node} went back from ${previous.revision} to ${status.revision}`;
 }
 
 /** Matches fatal errors that the host caused, and not the member's data. */

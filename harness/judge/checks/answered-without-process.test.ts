@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { LedgerEntry, ProcessEntry } from "../../ledger/index.ts";
-import { healthyView, unreachableView } from "../../../fixtures/in-memory/fake-cluster.ts";
+import { healthyStatus, unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
 import { answeredWithoutProcess } from "./preconditions.ts";
 
 const process = (event: ProcessEntry["event"], atMs: number, pid: number): LedgerEntry => {
@@ -11,7 +11,7 @@ const look = (sentAtMs: number, answered = true): LedgerEntry => ({
   kind: "cluster-probe",
   sentAtMs,
   atMs: sentAtMs + 10,
-  views: [answered ? healthyView("n1") : unreachableView("n1")],
+  statuses: [answered ? healthyStatus("n1") : unreachableStatus("n1")],
 });
 
 test.each<readonly [string, readonly LedgerEntry[], readonly string[]]>([

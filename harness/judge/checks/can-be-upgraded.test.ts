@@ -13,7 +13,7 @@ const onN2 = (change: Partial<UpgradedMember>): Ledger =>
     ...one,
     members: one.members.map((member) => (member.node === "n2" ? { ...member, ...change } : member)),
   }));
-const refused = onN2({ write: "refused", stillRuns: false, fatalLine: FATAL });
+const refused = onN2({ write: "refused", isRunning: false, fatalLine: FATAL });
 const oldData = healthy.entries.find((one) => one.kind === "old-data");
 
 const rows: readonly (readonly [what: string, Ledger, Planted[3], RegExp])[] = [
@@ -32,23 +32,23 @@ const rows: readonly (readonly [what: string, Ledger, Planted[3], RegExp])[] = [
   ],
   [
     "one ended without a word",
-    onN2({ write: "refused", stillRuns: false }),
+    onN2({ write: "refused", isRunning: false }),
     "inconclusive",
     /n2 has ended: its log does not say why/,
   ],
   [
     "the machine has no room for one",
-    onN2({ write: "refused", stillRuns: false, fatalLine: '{"level":"fatal","error":"no space left on device"}' }),
+    onN2({ write: "refused", isRunning: false, fatalLine: '{"level":"fatal","error":"no space left on device"}' }),
     "inconclusive",
     /n2 has ended: .*no space left/,
   ],
-  ["one ended after its write", onN2({ stillRuns: false }), "inconclusive", /n2 has ended/],
+  ["one ended after its write", onN2({ isRunning: false }), "inconclusive", /n2 has ended/],
   ["one took no write in time", onN2({ write: "unknown" }), "inconclusive", /n2 took no write in time/],
   ["a fatal line of one that still runs", onN2({ fatalLine: FATAL }), "passed", /3 members/],
   ["nobody is a member", upgraded({ members: [] }), "inconclusive", /not known/],
   [
     "it was not tried",
-    upgraded({ notTried: "there is none", members: [] }),
+    upgraded({ skipReason: "there is none", members: [] }),
     "skipped",
     /^Upgrade not checked: there is none\./,
   ],

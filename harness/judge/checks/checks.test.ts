@@ -20,9 +20,9 @@ test("the healthy drill passes every check", () => {
 
 // That every check is caught out by a defect of its own is proven in fixtures/mutants/matrix.test.ts.
 test("every check has its words", () => {
-  for (const { because, proves } of Object.values(CHECKS)) {
+  for (const { reason, proves } of Object.values(CHECKS)) {
     expect(proves).toMatch(/^[A-Z].*\.$/);
-    expect(because).toMatch(/^[A-Za-z`].{40,}\.$/);
+    expect(reason).toMatch(/^[A-Za-z`].{40,}\.$/);
   }
 });
 

@@ -17,13 +17,13 @@ export const CONSISTENCY = {
   linearizable: {
     proves:
       "Before the fault and after convergence there is one order of the writes and reads of each key, and of the keys of each transaction, that explains every read.",
-    because:
+    reason:
       "All operations but watches are linearizable: they take effect at one instant between their call and their answer, in one order for all clients.",
     source: "https://etcd.io/docs/v3.6/learning/api_guarantees/",
     judges: FULL_RUNS,
     needsReplies: true,
     judge: (evidence) => {
-      if (evidence.account.violations.length > 0)
+      if (evidence.audit.violations.length > 0)
         return inconclusive("The ledger is inconsistent, so linearizability was not checked.");
       const { injectedAtMs, runbookStartedAtMs, runbookEndedAtMs, steadyAgainSinceMs } = evidence.timeline;
       const faultMs = Math.min(injectedAtMs ?? Infinity, runbookStartedAtMs ?? Infinity);
@@ -55,17 +55,17 @@ export const CONSISTENCY = {
   "members-agree": {
     proves:
       "Key by key and by the store's own hash, all members have the same data and revisions after the marker write, in both read-backs.",
-    because:
+    reason:
       "etcd 3.5.0 to 3.5.2 could lose applied entries in a crash: members that were all healthy then answered the same question differently, for days.",
     source: "https://github.com/etcd-io/etcd/issues/13766",
     judges: FULL_RUNS,
-    judge: ({ account, unsupported, nodes, plan }) => {
+    judge: ({ audit, unsupported, nodes, plan }) => {
       const noHashReason = unsupported["state-hash"];
       const differences: string[] = [];
       const uncertainties: string[] = [];
       const gaps: Gap[] = [];
       for (const pass of PASSES) {
-        const members = account.readBacks.filter((readBack) => readBack.pass === pass);
+        const members = audit.readBacks.filter((readBack) => readBack.pass === pass);
         const fullReads = members.filter((member) => member.complete);
         const [firstMember, ...otherMembers] = fullReads;
         if (otherMembers.length === 0 || fullReads.length < members.length)
@@ -109,12 +109,12 @@ export const CONSISTENCY = {
   /** The workload has stopped, so the keys must be the same before and after the restart, apart from delayed writes. */
   "restart-keeps-data": {
     proves: "Key by key, each member had the same data before and after it was restarted.",
-    because:
+    reason:
       "etcd promises that what is completed is durable, and that a read returns no state that was not: a restart neither takes a key away nor brings an older value back.",
     source: "https://etcd.io/docs/v3.6/learning/api_guarantees/",
     judges: FULL_RUNS,
-    judge: ({ account, nodes }) => {
-      const { readBacks, violations } = account;
+    judge: ({ audit, nodes }) => {
+      const { readBacks, violations } = audit;
       if (violations.length > 0) return inconclusive("The ledger is inconsistent, so no state was compared.");
       const [unreadNodes, lateChanges, provenChanges]: [string[], string[], string[]] = [[], [], []];
       for (const node of nodes) {
@@ -124,9 +124,9 @@ export const CONSISTENCY = {
           continue;
         }
         for (const [key, previous, current] of differingKeys(firstRead, secondRead)) {
-          const write = account.histories.byKey.get(key)?.writes.at(-1);
+          const write = audit.histories.byKey.get(key)?.writes.at(-1);
           const mayBeLate =
-            write !== undefined && account.late.has(write) && isEffect(write, current) && !isEffect(write, previous);
+            write !== undefined && audit.late.has(write) && isEffect(write, current) && !isEffect(write, previous);
           const change = `${printable(key)} on ${node}: ${stateOf(previous)} before the restart, ${stateOf(current)} after it`;
           (mayBeLate ? lateChanges : provenChanges).push(change);
         }
@@ -148,7 +148,7 @@ export const CONSISTENCY = {
   "revision-not-back": {
     proves:
       "Every write has a later revision than all that were acknowledged before it was sent, and no two puts share one, unless the drill declares that revisions start again with the runbook.",
-    because:
+    reason:
       "Clients keep revisions: after a restore that goes back their caches are stale, and watches wait for a revision that comes only much later (kubernetes/kubernetes#107457).",
     source: "https://github.com/etcd-io/etcd/issues/16028",
     judges: FULL_RUNS,
@@ -170,7 +170,7 @@ export const CONSISTENCY = {
       }
       if (oldMax === null) return inconclusive("No write was acknowledged before the runbook began.");
       if (!all("marker").some((marker) => marker.revision !== null))
-        return inconclusive("No marker write was acknowledged after the recovery.", [], evidence.account.gaps);
+        return inconclusive("No marker write was acknowledged after the recovery.", [], evidence.audit.gaps);
       const regressions = acksAfter.filter(
         (ack) => ack.revision < oldMax || (ack.revision === oldMax && ack.makesRevision),
       );
@@ -183,7 +183,7 @@ export const CONSISTENCY = {
   },
 } satisfies Partial<Checks>;
 
-function checkEpoch({ account: { histories }, all }: Evidence, epoch: Epoch) {
+function checkEpoch({ audit: { histories }, all }: Evidence, epoch: Epoch) {
   const answeredReads = all("operation").filter(({ op, outcome }) => op === "get" && outcome === "acknowledged");
   const epochReads = answeredReads.filter(({ atMs, sentAtMs }) => sentAtMs >= epoch.fromMs && atMs < epoch.untilMs);
   const readsByKey = Map.groupBy(epochReads, ({ key }) => key);

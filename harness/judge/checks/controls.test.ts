@@ -21,7 +21,7 @@ import {
 import type { CheckId, CheckPlan, ControlPlan, ExpectedHarm, Ledger, StepEntry } from "../../ledger/index.ts";
 import { judge, type Finding } from "../index.ts";
 
-const WAITING = { waitMs: 8508, waitBecause: "it was seen" } as const;
+const WAITING = { waitMs: 8508, waitReason: "it was seen" } as const;
 
 function finding(ledger: Ledger, id: CheckId): Finding {
   const found = judge(ledger).findings.find((one) => one.checkId === id);
@@ -44,7 +44,7 @@ function declaring(expected: ExpectedHarm, ledger: Ledger = recoveryOnlyLedger()
 const harmful = (...findings: readonly CheckId[]): ExpectedHarm => ({
   kind: "harmful",
   findings,
-  because: "it says so",
+  reason: "it says so",
   stopsAt: null,
 });
 
@@ -103,7 +103,9 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
     "stayed-steady",
     "one look in which a member does not tell its alarms",
     changed(noFaultLedger(), "cluster-probe", (look) =>
-      look.sentAtMs === 15_000 ? { ...look, views: look.views.map((view) => ({ ...view, alarms: null })) } : look,
+      look.sentAtMs === 15_000
+        ? { ...look, statuses: look.statuses.map((status) => ({ ...status, alarms: null })) }
+        : look,
     ),
     "passed",
     /no probe or operation failed/,
@@ -139,7 +141,7 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
   [
     "did-not-converge",
     "it was not watched for long enough",
-    withPlan(noRecoveryLedger(), { control: { kind: "no-recovery", waitMs: 60_000, waitBecause: "it was seen" } }),
+    withPlan(noRecoveryLedger(), { control: { kind: "no-recovery", waitMs: 60_000, waitReason: "it was seen" } }),
     "inconclusive",
     /60/,
   ],

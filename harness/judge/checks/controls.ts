@@ -11,7 +11,7 @@ export const CONTROL_CHECKS = {
   /** If the cluster is unhealthy without a fault, the harness or the host is interfering. */
   "stayed-steady": {
     proves: "Without a fault, no probe failed, no alert fired, and the cluster stayed steady.",
-    because:
+    reason:
       "An experiment compares with a control group: a failure that also occurs without the fault was not caused by it.",
     source: "https://principlesofchaos.org/",
     judges: ["no-fault"],
@@ -28,14 +28,14 @@ export const CONTROL_CHECKS = {
       // Without a recorded end of the wait, failures during the later rolling restart would count too.
       if (!waitEnded && recovery.watched.some(isPostWaitEvent))
         return inconclusive("The ledger does not show when the watch ended.");
-      if (status.sawBad || status.relapses > 0)
+      if (status.sawBad || status.laterOutages > 0)
         return failed("The cluster did not stay steady although nothing was broken.", status.lastErrors, waitSpan);
       if (timeline.firstFailureAtMs !== null) {
         const summary = `With nothing broken, an operation was not acknowledged, ${formatMs(timeline.firstFailureAtMs - injectedAtMs)} after the watch began.`;
         return onlyWritesUnanswered(evidence) ? inconclusive(summary) : failed(summary, [], waitSpan);
       }
       if (!waitEnded || !status.holdComplete)
-        return inconclusive("The control ran for less than the hold period.", status.wrong);
+        return inconclusive("The control ran for less than the hold period.", status.problems);
       const { longestMs } = longestProbeGap(ledger.entries, plan, { nodes, ...waitSpan });
       if (longestMs > MAX_PROBE_GAP_MS)
         return inconclusive(`No probe ran for ${formatMs(longestMs)}, in which it could have failed.`);
@@ -49,7 +49,7 @@ export const CONTROL_CHECKS = {
   "did-not-converge": {
     proves:
       "With the fault injected and nobody following the runbook, the cluster did not converge for at least as long as the recovery was seen to take.",
-    because:
+    reason:
       "Without a control that leaves the procedure out, a cluster that heals by itself makes every procedure look good.",
     source: "https://principlesofchaos.org/",
     judges: ["no-recovery"],
@@ -80,12 +80,12 @@ export const CONTROL_CHECKS = {
   "restart-does-not-suffice": {
     proves:
       "With everything started again that had stopped, and nothing else done, the cluster did not converge, or had lost more than the runbook may lose.",
-    because:
+    reason:
       "etcd recovers by itself when a majority comes back with its data, so a drill in which a restart is enough says nothing about its runbook.",
     source: "https://etcd.io/docs/v3.6/op-guide/failures/",
     judges: ["restart-only"],
     judge: (evidence) => {
-      const { account, recovery } = evidence;
+      const { audit, recovery } = evidence;
       if (recovery.status === null) return inconclusive("No fault was injected.");
       const starts = firstStarts(evidence);
       if (starts.missing.length > 0 || starts.lastMs === null)
@@ -97,13 +97,13 @@ export const CONTROL_CHECKS = {
       const recoveryText = `It recovered after a restart alone, ${describeDowntime(recovery)}`;
       const isDown = seenDownAt(evidence);
       // Ignore writes that were sent while all members were down.
-      const lostWrites = account.lost.filter(({ write }) => !isDown(write.sentAtMs));
+      const lostWrites = audit.lost.filter(({ write }) => !isDown(write.sentAtMs));
       // The check passes if a plain restart lost more data than the runbook is allowed to lose.
       if (isBeyondRpo(lostWrites, evidence) || lostWrites.some((loss) => !isBeyondPoint(evidence, loss.write.revision)))
         return passed(`It recovered after a restart alone, but with ${lostWrites.length} acknowledged writes lost.`);
-      if (!account.complete || account.lost.length > lostWrites.length)
+      if (!audit.complete || audit.lost.length > lostWrites.length)
         return inconclusive(`${recoveryText}; what it lost is not known.`);
-      const missingCount = [...account.unknownLost].filter((write) => !isDown(write.sentAtMs)).length;
+      const missingCount = [...audit.unknownLost].filter((write) => !isDown(write.sentAtMs)).length;
       if (missingCount > 0)
         return inconclusive(`${recoveryText}; ${missingCount} of the writes that got no reply may have been lost.`);
       return failed(
@@ -115,7 +115,7 @@ export const CONTROL_CHECKS = {
   /** Fails if the runbook's effect on a healthy cluster differs from what the drill expects. */
   "harm-as-expected": {
     proves: "The runbook, followed on a healthy cluster, does the harm that the scenario declares, and no other.",
-    because:
+    reason:
       "Recovery procedures such as a forced new cluster are meant for clusters that have lost their quorum, and harm those that have not.",
     source: "https://etcd.io/docs/v3.6/op-guide/recovery/",
     judges: ["recovery-only"],
@@ -123,7 +123,7 @@ export const CONTROL_CHECKS = {
     parameters: ({ harm }, checksOf) => (harm === null ? null : { expected: harm, checks: checksOf("harm") }),
     judge: (evidence, { expected, checks }, others) => {
       const stopResult = whereStopped(evidence);
-      if (!stopResult.known) return inconclusive(stopResult.because);
+      if (!stopResult.known) return inconclusive(stopResult.reason);
       const { at: failedStep } = stopResult;
       // A runbook may stop on purpose when it finds a healthy cluster, but a timeout or a missing command is not that.
       if (failedStep !== null && (failedStep.status !== "ran" || couldNotRun(failedStep)))
@@ -138,7 +138,7 @@ export const CONTROL_CHECKS = {
       const idsOf = (...outcomes: Judged["outcome"][]): CheckId[] =>
         results.filter(({ outcome }) => outcomes.includes(outcome)).map(({ id }) => id);
       // On a healthy cluster every lost write is harm, regardless of the recovery point.
-      const loss: CheckId[] = evidence.account.lost.length > 0 ? ["acknowledged-writes-kept"] : [];
+      const loss: CheckId[] = evidence.audit.lost.length > 0 ? ["acknowledged-writes-kept"] : [];
       const harm = unique([...idsOf("failed"), ...loss]);
       const declaredHarm = expected.kind === "harmful" ? expected.findings : [];
       const undeclaredHarm = harm.filter((id) => !declaredHarm.includes(id));
@@ -151,7 +151,7 @@ export const CONTROL_CHECKS = {
         );
       const unseenHarm = declaredHarm.filter((id) => !harm.includes(id) && idsOf("passed").includes(id));
       const disprovedHarm = unseenHarm.filter(
-        (id) => evidence.account.totals.unknown === 0 || others.checks[id].needsReplies !== true,
+        (id) => evidence.audit.totals.unknown === 0 || others.checks[id].needsReplies !== true,
       );
       if (disprovedHarm.length > 0)
         return failed(`Expected harm did not occur: ${disprovedHarm.join(", ")}.`, summaries);
@@ -161,7 +161,7 @@ export const CONTROL_CHECKS = {
       const undecidedIds = idsOf("inconclusive", "interrupted");
       if (undecidedIds.length > 0)
         return inconclusive(`It is not known what else the runbook does: ${undecidedIds.join(", ")}.`, summaries);
-      const impact = `it ${describeProgress(failedStepId)}; ${evidence.account.lost.length} acknowledged writes lost; ${describeDowntime(evidence.recovery)}`;
+      const impact = `it ${describeProgress(failedStepId)}; ${evidence.audit.lost.length} acknowledged writes lost; ${describeDowntime(evidence.recovery)}`;
       return expected.kind === "harmless"
         ? passed(`The runbook does a healthy cluster no harm: ${impact}.`)
         : passed(`The runbook harms a healthy cluster as expected (${harm.join(", ")}): ${impact}.`, summaries);
@@ -215,9 +215,9 @@ function firstStarts({ all, startingNodes, timeline }: Evidence): { lastMs: numb
   };
 }
 
-function isBeyondPoint({ account, plan }: Evidence, revision: string | null): boolean {
+function isBeyondPoint({ audit, plan }: Evidence, revision: string | null): boolean {
   if (plan.recoveryPoint.kind === "nothing") return true;
-  const pointRevision = account.recoveryPointRevision ?? null;
+  const pointRevision = audit.recoveryPointRevision ?? null;
   return pointRevision !== null && revision !== null && BigInt(revision) > BigInt(pointRevision);
 }
 
@@ -258,7 +258,7 @@ function judgeStayedDown(evidence: Evidence, sinceMs: number): Judged {
   if (!recovery.waitEnded) return inconclusive("The wait was cut short.");
   const { fromMs, untilMs } = waitAfterFault(evidence);
   const waitedMs = untilMs - sinceMs;
-  const requiredWait = `${formatMs(control.waitMs, "up")} are needed: ${control.waitBecause}`;
+  const requiredWait = `${formatMs(control.waitMs, "up")} are needed: ${control.waitReason}`;
   if (waitedMs < control.waitMs)
     return inconclusive(`It was awaited for ${formatMs(waitedMs, "down")} only; ${requiredWait}.`);
   const { longestMs } = longestProbeGap(ledger.entries, plan, { nodes, fromMs, untilMs });

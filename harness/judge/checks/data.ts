@@ -1,6 +1,6 @@
 /** Checks for lost, resurrected and duplicated writes. */
 import { formatMs } from "../../core/index.ts";
-import { countKeys, type Account, type ReadFault } from "../account.ts";
+import { countKeys, type WriteAudit, type ReadFault } from "../write-audit.ts";
 import { broken, inconclusive, passed, proven, FULL_RUNS, type Checks, type Judged } from "../check.ts";
 import { describeLoss, printable, type Evidence } from "../evidence.ts";
 import type { Anomaly } from "../examine.ts";
@@ -15,10 +15,10 @@ export const DATA = {
   "read-back-complete": {
     proves:
       "Every key of every member was read at the revision at which it holds the marker write, after convergence and again after the restart.",
-    because: "A missing key proves nothing unless the member was read completely.",
+    reason: "A missing key proves nothing unless the member was read completely.",
     source: "docs/architecture.md#the-account-of-writes",
     judges: FULL_RUNS,
-    judge: ({ account: { readBacks }, nodes }) => {
+    judge: ({ audit: { readBacks }, nodes }) => {
       const describeReadBack = ({ node, pass, reason }: MemberReadBack): string => `${node} ${pass}: ${reason}`;
       const contradictions = readBacks.filter((readBack) => readBack.contradiction);
       if (contradictions.length > 0)
@@ -37,21 +37,21 @@ export const DATA = {
   "acknowledged-writes-kept": {
     proves:
       "Every write that was acknowledged up to the recovery point is there on every member, and every read found it.",
-    because:
+    reason:
       "etcd promises that every completed operation is durable, and that an operation is complete once the client has its answer.",
     source: GUARANTEES,
     judges: FULL_RUNS,
     needsReplies: true,
-    judge: ({ account, plan, timeline }) => {
-      const { acknowledged } = account.totals;
-      const lostWrites = account.lost.filter((loss) => !loss.afterRecoveryPoint);
-      const missedReads = badReads(account, "absent").map(describe);
+    judge: ({ audit, plan, timeline }) => {
+      const { acknowledged } = audit.totals;
+      const lostWrites = audit.lost.filter((loss) => !loss.afterRecoveryPoint);
+      const missedReads = badReads(audit, "absent").map(describe);
       if (lostWrites.length > 0) {
         const preBackupCount = lostWrites.filter(
           ({ objection, write }) => objection === null && write.atMs < (timeline.runbookStartedAtMs ?? 0),
         ).length;
         const backupNote =
-          plan.recoveryPoint.kind === "backup" && account.recoveryPointRevision !== null && preBackupCount > 0
+          plan.recoveryPoint.kind === "backup" && audit.recoveryPointRevision !== null && preBackupCount > 0
             ? ` The backup lacks ${preBackupCount} that were acknowledged before it began, or they were not restored from it.`
             : "";
         const summary = `${lostWrites.length} of ${acknowledged} acknowledged writes that had to be kept are lost.${backupNote}`;
@@ -60,9 +60,8 @@ export const DATA = {
       if (missedReads.length > 0)
         return proven(`${missedReads.length} linearizable reads missed an acknowledged put.`, missedReads);
       if (acknowledged === 0) return inconclusive("No write was acknowledged: nothing could be lost.");
-      if (!account.complete) return notReadBack(account, "lost writes cannot be ruled out");
-      const exceptionText =
-        account.lost.length === 0 ? "" : `, but for ${account.lost.length} after the recovery point`;
+      if (!audit.complete) return notReadBack(audit, "lost writes cannot be ruled out");
+      const exceptionText = audit.lost.length === 0 ? "" : `, but for ${audit.lost.length} after the recovery point`;
       return passed(`All ${acknowledged} acknowledged writes are present on every member${exceptionText}.`);
     },
   },
@@ -74,13 +73,13 @@ export const DATA = {
   "nothing-resurrected": {
     proves:
       "No member holds a value that an acknowledged write had replaced or deleted, or one that nobody wrote, and no read found such.",
-    because:
+    reason:
       "etcd promises strict serializability: what an acknowledged write has replaced or deleted is never the current value again.",
     source: GUARANTEES,
     judges: FULL_RUNS,
     needsReplies: true,
-    judge: ({ account }) => {
-      const { anomalies, totals } = account;
+    judge: ({ audit }) => {
+      const { anomalies, totals } = audit;
       const {
         ambiguous = [],
         phantom = [],
@@ -88,7 +87,7 @@ export const DATA = {
         resurrected = [],
       } = Object.groupBy(anomalies, (anomaly) => anomaly.kind);
       // Count only reads of an outdated or unknown value here. Other checks report the other kinds of bad reads.
-      const reads = badReads(account, "old", "foreign");
+      const reads = badReads(audit, "old", "foreign");
       const violations = [...resurrected, ...phantom, ...ambiguous, ...reads];
       if (violations.length > 0) {
         const countTexts = [
@@ -99,11 +98,11 @@ export const DATA = {
         ];
         return proven(`${countTexts.join(", ")}.`, violations.map(describe));
       }
-      const appliedRefusals = [...refused, ...badReads(account, "refused")];
+      const appliedRefusals = [...refused, ...badReads(audit, "refused")];
       const summary = `${countKeys(appliedRefusals)} writes that count as refused were applied: the table of outcomes is wrong.`;
       if (appliedRefusals.length > 0) return broken(summary, appliedRefusals.map(describe));
       if (totals.attempted === 0) return inconclusive("Nothing was written.");
-      if (!account.complete) return notReadBack(account, "stale or foreign values cannot be ruled out");
+      if (!audit.complete) return notReadBack(audit, "stale or foreign values cannot be ruled out");
       return passed(
         `No member holds a replaced, deleted or foreign value. ${totals.unknownKept} of ${totals.unknown} writes without a reply were applied, which is allowed.`,
       );
@@ -114,15 +113,15 @@ export const DATA = {
   "nothing-duplicated": {
     proves:
       "No acknowledged put is stored or read at another revision than the acknowledged one, and no key was put more often than puts were sent to it.",
-    because:
+    reason:
       "Each change of the store has a revision of its own, and a key's version is raised by one with each change of it and starts again with a delete.",
     source: "https://etcd.io/docs/v3.6/learning/api/",
     judges: FULL_RUNS,
     needs: "revisions",
     needsReplies: true,
-    judge: ({ account }) => {
-      const { anomalies, showsDuplicates, totals } = account;
-      const duplicates = [...anomalies.filter(({ kind }) => kind === "duplicated"), ...badReads(account, "rewritten")];
+    judge: ({ audit }) => {
+      const { anomalies, showsDuplicates, totals } = audit;
+      const duplicates = [...anomalies.filter(({ kind }) => kind === "duplicated"), ...badReads(audit, "rewritten")];
       const keyCount = countKeys(duplicates);
       if (keyCount > 0)
         return proven(
@@ -130,7 +129,7 @@ export const DATA = {
           duplicates.map(describe),
         );
       if (totals.attempted === 0) return inconclusive("Nothing was written.");
-      if (!account.complete) return notReadBack(account, "duplicates cannot be ruled out");
+      if (!audit.complete) return notReadBack(audit, "duplicates cannot be ruled out");
       if (!showsDuplicates)
         return inconclusive("No key has a recorded revision or version that would show a duplicate.");
       return passed("Every acknowledged put is stored at its original revision, and no put was applied twice.");
@@ -141,18 +140,18 @@ export const DATA = {
   "transactions-whole": {
     proves:
       "Of every transaction over several keys each member holds all writes that were not superseded, at one revision, or none.",
-    because: "An operation is completed in full or not at all, and all writes of one transaction have one revision.",
+    reason: "An operation is completed in full or not at all, and all writes of one transaction have one revision.",
     source: GUARANTEES,
     judges: FULL_RUNS,
     needs: "transactions",
-    judge: ({ account }) => {
-      const multiKeyTxns = [...account.histories.transactions.values()].filter((parts) => parts.length > 1);
+    judge: ({ audit }) => {
+      const multiKeyTxns = [...audit.histories.transactions.values()].filter((parts) => parts.length > 1);
       const txnCount = multiKeyTxns.filter(([first]) => first?.outcome === "acknowledged").length;
-      const tornCount = new Set(account.torn.map(({ id }) => id)).size;
+      const tornCount = new Set(audit.torn.map(({ id }) => id)).size;
       const summary = `${tornCount} of ${txnCount} transactions are partly applied, or not at one revision.`;
-      if (tornCount > 0) return proven(summary, account.torn.map(describeTorn));
+      if (tornCount > 0) return proven(summary, audit.torn.map(describeTorn));
       if (txnCount === 0) return inconclusive("No transaction over several keys was acknowledged.");
-      if (!account.complete) return notReadBack(account, "partial transactions cannot be ruled out");
+      if (!audit.complete) return notReadBack(audit, "partial transactions cannot be ruled out");
       return passed(`All ${txnCount} acknowledged transactions over several keys are atomic.`);
     },
   },
@@ -164,26 +163,26 @@ export const DATA = {
   "loss-within-objective": {
     proves:
       "No acknowledged write up to the recovery point is lost, and later ones from no longer before the fault than the RPO allows.",
-    because:
+    reason:
       "A recovery from one member's data or a snapshot can lose what only the others had; how much is allowed is declared as a time, and every lost write is counted.",
     source: "https://etcd.io/docs/v3.6/op-guide/recovery/",
     judges: ["none", "harm"],
     needsReplies: true,
     judge: (evidence) => {
-      const { account, plan, timeline } = evidence;
-      if (account.totals.acknowledged === 0) return inconclusive("No write was acknowledged.");
+      const { audit, plan, timeline } = evidence;
+      if (audit.totals.acknowledged === 0) return inconclusive("No write was acknowledged.");
       const { rpoMs } = plan.objectives;
-      const lostCount = account.lost.length;
-      const lostBeforePoint = account.lost.filter((lostWrite) => !lostWrite.afterRecoveryPoint).length;
+      const lostCount = audit.lost.length;
+      const lostBeforePoint = audit.lost.filter((lostWrite) => !lostWrite.afterRecoveryPoint).length;
       const objective = rpoMs === null ? "the runbook promises to keep nothing" : `the objective is ${formatMs(rpoMs)}`;
-      const loss = `${lostCount} acknowledged writes are lost (${formatMs(lostTimeMs(account.lost, timeline.injectedAtMs), "up")} of data)`;
+      const loss = `${lostCount} acknowledged writes are lost (${formatMs(lostTimeMs(audit.lost, timeline.injectedAtMs), "up")} of data)`;
       if (lostBeforePoint > 0) return proven(`${loss}, and ${lostBeforePoint} of them had to be kept; ${objective}.`);
-      if (isBeyondRpo(account.lost, evidence)) return proven(`${loss}, all after the recovery point; ${objective}.`);
-      if (plan.recoveryPoint.kind !== "everything" && account.recoveryPointRevision === undefined)
+      if (isBeyondRpo(audit.lost, evidence)) return proven(`${loss}, all after the recovery point; ${objective}.`);
+      if (plan.recoveryPoint.kind !== "everything" && audit.recoveryPointRevision === undefined)
         return inconclusive("No recovery point is recorded.");
-      if (lostCount > 0 && plan.recoveryPoint.kind === "backup" && account.recoveryPointRevision === "0")
+      if (lostCount > 0 && plan.recoveryPoint.kind === "backup" && audit.recoveryPointRevision === "0")
         return inconclusive("No write was acknowledged early enough to be required in the backup.");
-      if (!account.complete) return notReadBack(account, `the loss is not known; ${objective}`);
+      if (!audit.complete) return notReadBack(audit, `the loss is not known; ${objective}`);
       return passed(`${loss}; ${objective}.`);
     },
   },
@@ -193,7 +192,7 @@ export function isBeyondRpo(lost: readonly LostWrite[], { plan, timeline }: Evid
   return lostTimeMs(lost, timeline.injectedAtMs) > (plan.objectives.rpoMs ?? Infinity);
 }
 
-function badReads({ readFaults }: Account, ...kinds: ReadFault["kind"][]): Omit<Anomaly, "kind">[] {
+function badReads({ readFaults }: WriteAudit, ...kinds: ReadFault["kind"][]): Omit<Anomaly, "kind">[] {
   return readFaults.filter(({ kind }) => kinds.includes(kind)).map(explainRead);
 }
 
@@ -212,7 +211,7 @@ function explainRead({ read, kind, missed }: ReadFault): Omit<Anomaly, "kind"> {
   return { key: read.key, text: `read ${read.id} through ${read.node} ${textByKind[kind]}` };
 }
 
-function notReadBack({ gaps }: Account, effect: string): Judged {
+function notReadBack({ gaps }: WriteAudit, effect: string): Judged {
   return inconclusive(`Not every member was read back, so ${effect}.`, [], gaps);
 }
 
@@ -220,7 +219,7 @@ function describe({ key, text }: Omit<Anomaly, "kind">): string {
   return `${printable(key)}: ${text}`;
 }
 
-function describeTorn({ id, on: location, present, missing }: Account["torn"][number]): string {
+function describeTorn({ id, on: location, present, missing }: WriteAudit["torn"][number]): string {
   const listWrites = (writes: readonly WriteEntry[]): string =>
     writes.map((write) => `${write.op} ${write.id} of ${printable(write.key)}`).join(" and ");
   const problem = missing.length === 0 ? "at different revisions" : `and lacks ${listWrites(missing)}`;

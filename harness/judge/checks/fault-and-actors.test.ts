@@ -36,7 +36,13 @@ const planted: readonly Planted[] = [
     "the members were never one cluster",
     changed(healthy, "cluster-probe", (one) =>
       one.sentAtMs < 10_000
-        ? { ...one, views: one.views.map((view) => ({ ...view, leaderId: view.node === "n1" ? "12" : view.leaderId })) }
+        ? {
+            ...one,
+            statuses: one.statuses.map((status) => ({
+              ...status,
+              leaderId: status.node === "n1" ? "12" : status.leaderId,
+            })),
+          }
         : one,
     ),
     "broken",

@@ -53,14 +53,14 @@ export function applyCheck(plan: CheckPlan, evidence: Evidence): Judged {
   const missingFeature = unsupportedFor(plan.id, evidence.unsupported);
   return missingFeature === null
     ? applyBlameRules(evidence, check.judge(evidence, plan, { apply: applyCheck, checks: CHECKS }))
-    : skipped(`Not judged, since the store does not support ${missingFeature.feature}: ${missingFeature.because}`);
+    : skipped(`Not judged, since the store does not support ${missingFeature.feature}: ${missingFeature.reason}`);
 }
 
 export function unsupportedFor(
   id: CheckId,
   unsupported: UnsupportedFeatures,
-): { readonly feature: StoreFeature; readonly because: string } | null {
+): { readonly feature: StoreFeature; readonly reason: string } | null {
   const feature = CHECKS[id].needs;
   const reason = feature && unsupported[feature];
-  return feature === undefined || reason === undefined ? null : { feature, because: reason };
+  return feature === undefined || reason === undefined ? null : { feature, reason };
 }

@@ -23,7 +23,7 @@ import {
 import { rolledBack } from "../../../fixtures/ledgers/gone-back.ts";
 import { MUTANTS } from "../../../fixtures/mutants/index.ts";
 import { findingOf, findingText } from "../../../fixtures/ledgers/planted.ts";
-import type { CheckId, Ledger, MemberView, OperationEntry, RestartEntry } from "../../ledger/index.ts";
+import type { CheckId, Ledger, MemberStatus, OperationEntry, RestartEntry } from "../../ledger/index.ts";
 import { judge, type DrillResult } from "../index.ts";
 
 const healthy = healthyLedger();
@@ -43,9 +43,9 @@ const stalled = (ledger: Ledger, fromMs: number, untilMs: number): Ledger => {
 };
 
 /** Looks at the cluster from an instant on, with the views changed. */
-const seenFrom = (ledger: Ledger, fromMs: number, change: (view: MemberView) => MemberView): Ledger =>
+const seenFrom = (ledger: Ledger, fromMs: number, change: (status: MemberStatus) => MemberStatus): Ledger =>
   changed(ledger, "cluster-probe", (one) =>
-    one.sentAtMs < fromMs ? one : { ...one, views: one.views.map((view) => change(view)) },
+    one.sentAtMs < fromMs ? one : { ...one, statuses: one.statuses.map((status) => change(status)) },
   );
 
 describe("survives-rolling-restart: the drill's own wait says not-steady", () => {
@@ -87,8 +87,8 @@ describe("survives-rolling-restart: the drill's own wait says not-steady", () =>
     [
       "--force-new-cluster was left in place, so the first member is a cluster of its own",
       notSteady(
-        seenFrom(healthy, 22_900, (view) =>
-          view.node === "n1" ? { ...view, members: view.members?.slice(0, 1) ?? null } : view,
+        seenFrom(healthy, 22_900, (status) =>
+          status.node === "n1" ? { ...status, members: status.members?.slice(0, 1) ?? null } : status,
         ),
       ),
       /n1 lists 1 members, not 3/,
@@ -96,10 +96,10 @@ describe("survives-rolling-restart: the drill's own wait says not-steady", () =>
     [
       "the members are others, though good",
       notSteady(
-        seenFrom(healthy, AT.rollingRestart, (view) => ({
-          ...view,
-          memberId: `${view.memberId}9`,
-          members: view.members?.map((one) => ({ ...one, memberId: `${one.memberId}9` })) ?? null,
+        seenFrom(healthy, AT.rollingRestart, (status) => ({
+          ...status,
+          memberId: `${status.memberId}9`,
+          members: status.members?.map((one) => ({ ...one, memberId: `${one.memberId}9` })) ?? null,
           leaderId: "119",
         })),
       ),
@@ -118,7 +118,7 @@ describe("converged", () => {
     ["one early bad probe, then nobody looks any more", stalled(deaf(healthy, "n3", 17_900, 18_000), 18_000, 21_700)],
     [
       "an early bad probe, and hashes that cannot be compared",
-      seenFrom(deaf(healthy, "n3", 17_900, 18_000), AT.lastAct, (view) => ({ ...view, stateHash: null })),
+      seenFrom(deaf(healthy, "n3", 17_900, 18_000), AT.lastAct, (status) => ({ ...status, stateHash: null })),
     ],
   ])("%s: inconclusive, with the reason", (_what, ledger) => {
     const finding = findingOf(ledger, "converged");
@@ -129,7 +129,7 @@ describe("converged", () => {
   test.each<readonly [string, Ledger, RegExp]>([
     [
       "the runbook left a member out",
-      seenFrom(healthy, AT.lastAct, (view) => ({ ...view, members: view.members?.slice(0, 2) ?? null })),
+      seenFrom(healthy, AT.lastAct, (status) => ({ ...status, members: status.members?.slice(0, 2) ?? null })),
       /lists 2 members, not 3/,
     ],
     ["a relapse when the hold should have been under way", deaf(healthy, "n2", 20_000, 20_100), /through n2/],
@@ -151,10 +151,10 @@ describe("converged", () => {
 
 describe("roles-bound: a role that nobody was bound to", () => {
   const unbound = changed(healthy, "role", (one, index) =>
-    index === 0 ? { ...one, node: null, because: "nobody answers" } : one,
+    index === 0 ? { ...one, node: null, reason: "nobody answers" } : one,
   );
-  const diagnosed = (change: (view: MemberView) => MemberView): Ledger =>
-    changed(unbound, "diagnosis", (one) => ({ ...one, views: one.views.map((view) => change(view)) }));
+  const diagnosed = (change: (status: MemberStatus) => MemberStatus): Ledger =>
+    changed(unbound, "diagnosis", (one) => ({ ...one, statuses: one.statuses.map((status) => change(status)) }));
 
   test("certain views: failed", () => {
     expect(findingOf(unbound, "roles-bound")).toMatchObject({ outcome: "failed" });
@@ -163,24 +163,24 @@ describe("roles-bound: a role that nobody was bound to", () => {
   test.each<readonly [string, Ledger, RegExp]>([
     [
       "a member did not answer in time",
-      diagnosed((view) => (view.node === "n2" ? { ...view, answered: false, reason: "deadline" } : view)),
+      diagnosed((status) => (status.node === "n2" ? { ...status, answered: false, reason: "deadline" } : status)),
       /n2 .*deadline/,
     ],
     [
       "a member told its status and no member list",
-      diagnosed((view) => (view.node === "n1" ? { ...view, members: null } : view)),
+      diagnosed((status) => (status.node === "n1" ? { ...status, members: null } : status)),
       /n1 .*in part/,
     ],
     [
       "a member told its member list and no status",
-      diagnosed((view) =>
-        view.node === "n1" ? { ...view, memberId: null, clusterId: null, revision: null, alarms: null } : view,
+      diagnosed((status) =>
+        status.node === "n1" ? { ...status, memberId: null, clusterId: null, revision: null, alarms: null } : status,
       ),
       /n1 .*in part/,
     ],
     [
       "a member was not asked",
-      changed(unbound, "diagnosis", (one) => ({ ...one, views: one.views.slice(1) })),
+      changed(unbound, "diagnosis", (one) => ({ ...one, statuses: one.statuses.slice(1) })),
       /n1 .*not asked/,
     ],
     ["nobody was asked", without(unbound, "diagnosis"), /no diagnosis/],
@@ -253,7 +253,7 @@ test("a runbook's step that failed while the harness was in trouble is not held 
   const failing = changed(healthyLedger(), "step", (one, index) => (index === 4 ? { ...one, exitCode: 1 } : one));
   expect(judge(failing).outcome).toBe("failed");
   const trouble = {
-    kind: "trouble",
+    kind: "run-error",
     atMs: AT.injecting + 1,
     outcome: "broken",
     phase: "provision",
@@ -300,7 +300,7 @@ describe("an acknowledged write that becomes one of unknown outcome turns no pas
         one.id === "harm-as-expected"
           ? {
               ...one,
-              expected: { kind: "harmful", findings: ["acknowledged-writes-kept"], because: "a test", stopsAt: null },
+              expected: { kind: "harmful", findings: ["acknowledged-writes-kept"], reason: "a test", stopsAt: null },
             }
           : one,
       ),

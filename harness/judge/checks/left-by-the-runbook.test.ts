@@ -13,24 +13,31 @@ import {
 } from "../../../fixtures/ledgers/build.ts";
 import { clientUrl, peerUrl } from "../../../fixtures/ledgers/header.ts";
 import { findingOf, findingText } from "../../../fixtures/ledgers/planted.ts";
-import type { CheckId, Ledger, LogScanEntry, MemberView, ProcessEntry, RestartEntry } from "../../ledger/index.ts";
+import type { CheckId, Ledger, LogScanEntry, MemberStatus, ProcessEntry, RestartEntry } from "../../ledger/index.ts";
 import { etcdConfiguration } from "../../cluster/etcd/layout.ts";
 import { judge, type Finding } from "../index.ts";
 
 const healthy = healthyLedger();
 
 /** The looks sent within [fromMs, untilMs), with the views changed. */
-const seen = (fromMs: number, untilMs: number, change: (view: MemberView) => MemberView, ledger = healthy): Ledger =>
+const seen = (
+  fromMs: number,
+  untilMs: number,
+  change: (status: MemberStatus) => MemberStatus,
+  ledger = healthy,
+): Ledger =>
   changed(ledger, "cluster-probe", (one) =>
-    one.sentAtMs >= fromMs && one.sentAtMs < untilMs ? { ...one, views: one.views.map((view) => change(view)) } : one,
+    one.sentAtMs >= fromMs && one.sentAtMs < untilMs
+      ? { ...one, statuses: one.statuses.map((status) => change(status)) }
+      : one,
   );
 const n2 =
-  (change: Partial<MemberView>) =>
-  (view: MemberView): MemberView =>
-    view.node === "n2" ? { ...view, ...change } : view;
-const learning = (view: MemberView): MemberView => ({
-  ...view,
-  members: view.members?.map((one, index) => ({ ...one, isLearner: index === 2 })) ?? null,
+  (change: Partial<MemberStatus>) =>
+  (status: MemberStatus): MemberStatus =>
+    status.node === "n2" ? { ...status, ...change } : status;
+const learning = (status: MemberStatus): MemberStatus => ({
+  ...status,
+  members: status.members?.map((one, index) => ({ ...one, isLearner: index === 2 })) ?? null,
 });
 
 const unanswered = (node: string, fromMs: number, untilMs: number, ledger = healthy): Ledger =>
@@ -230,7 +237,7 @@ const cases: readonly Case[] = [
     "cluster-id-as-promised",
     "changed as promised",
     withPlan(
-      seen(AT.injecting, Infinity, (view) => ({ ...view, clusterId: "5" })),
+      seen(AT.injecting, Infinity, (status) => ({ ...status, clusterId: "5" })),
       { checks: [{ id: "cluster-id-as-promised", clusterId: "changed" }] },
     ),
     "passed",
@@ -240,7 +247,7 @@ const cases: readonly Case[] = [
     "cluster-id-as-promised",
     "a runbook of the user's own makes a new cluster",
     withPlan(
-      seen(AT.injecting, Infinity, (view) => ({ ...view, clusterId: "5" })),
+      seen(AT.injecting, Infinity, (status) => ({ ...status, clusterId: "5" })),
       { runbookKind: "given" },
     ),
     "passed",
@@ -263,8 +270,8 @@ const cases: readonly Case[] = [
   [
     "same-list-from-every-member",
     "one lacks a member",
-    seen(21_900, 22_400, (view) =>
-      view.node === "n2" ? { ...view, members: view.members?.slice(0, 2) ?? null } : view,
+    seen(21_900, 22_400, (status) =>
+      status.node === "n2" ? { ...status, members: status.members?.slice(0, 2) ?? null } : status,
     ),
     "failed",
     /n1, n3: .*; n2: /,
@@ -272,8 +279,8 @@ const cases: readonly Case[] = [
   [
     "same-list-from-every-member",
     "the same in another order",
-    seen(18_000, Infinity, (view) =>
-      view.node === "n2" ? { ...view, members: view.members?.toReversed() ?? null } : view,
+    seen(18_000, Infinity, (status) =>
+      status.node === "n2" ? { ...status, members: status.members?.toReversed() ?? null } : status,
     ),
     "passed",
     /same ids/,
@@ -592,8 +599,8 @@ const raised = (...nodes: readonly string[]): Ledger => {
   const checks = healthy.header.plan.checks.map((one) =>
     one.id === "quota-as-promised" ? { ...one, quota: "raised" as const } : one,
   );
-  const higher = (view: MemberView): MemberView =>
-    nodes.includes(view.node) ? { ...view, quotaBytes: "10000000000000000000" } : view;
+  const higher = (status: MemberStatus): MemberStatus =>
+    nodes.includes(status.node) ? { ...status, quotaBytes: "10000000000000000000" } : status;
   return seen(AT.injecting, Infinity, higher, withPlan(healthy, { checks }));
 };
 
@@ -617,8 +624,8 @@ describe("a wait that was cut short decides nothing", () => {
     "every-member-writes",
   ];
   test.each(ids)("%s", (id) => {
-    const spoilt = seen(AT.lastAct, Infinity, (view) =>
-      learning({ ...view, alarms: ["CORRUPT"], quotaBytes: "1", clusterId: "5" }),
+    const spoilt = seen(AT.lastAct, Infinity, (status) =>
+      learning({ ...status, alarms: ["CORRUPT"], quotaBytes: "1", clusterId: "5" }),
     );
     expect(findingOf(cutAt(spoilt, 21_000), id).outcome).toBe("inconclusive");
   });
@@ -631,7 +638,7 @@ test("what a cluster that was ill before the fault shows is not held against the
 });
 
 test("knowing less of a look never accuses: each of its members unheard", () => {
-  const silent: Partial<MemberView> = {
+  const silent: Partial<MemberStatus> = {
     answered: false,
     clusterId: null,
     memberId: null,
@@ -640,7 +647,7 @@ test("knowing less of a look never accuses: each of its members unheard", () => 
     quotaBytes: null,
   };
   for (const node of NODES) {
-    const ledger = seen(18_000, Infinity, (view) => (view.node === node ? { ...view, ...silent } : view));
+    const ledger = seen(18_000, Infinity, (status) => (status.node === node ? { ...status, ...silent } : status));
     for (const id of [
       "no-alarm",
       "no-learner",

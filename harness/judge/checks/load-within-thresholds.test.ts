@@ -53,7 +53,7 @@ test("k6's own words say why nothing was measured", () => {
   const mute = changed(without(loadedLedger(), "load"), "load-ended", (one) => ({
     ...one,
     exitCode: 107,
-    said: "TypeError: no order",
+    stderrTail: "TypeError: no order",
   }));
   expect(findingOf(mute, "load-within-thresholds").details).toContain("k6 ended with 107: TypeError: no order");
 });

@@ -1,7 +1,7 @@
 /** Checks the membership and the settings that members report after the recovery. */
 import { unique } from "../../core/index.ts";
-import type { MemberView } from "../../ledger/index.ts";
-import { viewOf } from "../../measure/index.ts";
+import type { MemberStatus } from "../../ledger/index.ts";
+import { statusOf } from "../../measure/index.ts";
 import {
   failed,
   inconclusive,
@@ -21,7 +21,7 @@ export const MEMBERS = {
   /** Uses the last cluster probe before the read-back. */
   "membership-as-promised": {
     proves: "After the recovery every member lists the promised voters and nobody else, with their nodes' addresses.",
-    because:
+    reason:
       "A lost member stays in the list and counts for the quorum until it is removed, and a member with a wrong address breaks others or the clients that take their endpoints from the list.",
     source: "https://etcd.io/docs/v3.6/op-guide/runtime-configuration/",
     judges: FULL_RUNS,
@@ -36,20 +36,22 @@ export const MEMBERS = {
       const fromMs = runbookEndedAtMs ?? injectedAtMs;
       const probe = evidence.inRecovery("cluster-probe").findLast((entry) => entry.sentAtMs >= fromMs);
       if (probe === undefined) return inconclusive("No cluster probe ran after the runbook.");
-      const allNodesKnown = probe.views.every(({ node }) => places.some((info) => info.node === node));
-      const replies = probe.views.filter((view) => view.answered);
-      const problems = replies.flatMap((view) => {
-        const voterCount = view.members?.filter((member) => !member.isLearner).length ?? voters;
+      const allNodesKnown = probe.statuses.every(({ node }) => places.some((info) => info.node === node));
+      const replies = probe.statuses.filter((status) => status.answered);
+      const problems = replies.flatMap((status) => {
+        const voterCount = status.members?.filter((member) => !member.isLearner).length ?? voters;
         return [
-          ...(voterCount === voters ? [] : [`${view.node} lists ${voterCount} voters, not ${voters}`]),
+          ...(voterCount === voters ? [] : [`${status.node} lists ${voterCount} voters, not ${voters}`]),
           // Check the addresses only if the ledger lists all nodes. Otherwise an unknown address may be valid.
-          ...(allNodesKnown ? addressProblems(view, evidence) : []),
+          ...(allNodesKnown ? addressProblems(status, evidence) : []),
         ];
       });
       if (problems.length > 0)
         return failed(`The members are not those that the runbook promises: ${problems[0]}.`, problems);
       if (nodes.length === 0 || !allNodesKnown) return inconclusive("Not every node is recorded.");
-      const silentNodes = nodes.filter((node) => replies.every((view) => view.node !== node || view.members === null));
+      const silentNodes = nodes.filter((node) =>
+        replies.every((status) => status.node !== node || status.members === null),
+      );
       if (silentNodes.length === 0) return passed(`Every member lists ${voters} voters with their nodes' addresses.`);
       const span = { fromMs: probe.sentAtMs, untilMs: probe.atMs };
       const gaps = silentNodes.map((node) =>
@@ -63,7 +65,7 @@ export const MEMBERS = {
   "cluster-id-as-promised": {
     proves:
       "After the recovery and after the restart every member reports the old cluster id, or a new one, as the runbook promises.",
-    because:
+    reason:
       "A restore from a snapshot makes a new logical cluster with ids of its own, so that no old member can talk to it; a member that is forced on its own data keeps them.",
     source: "https://etcd.io/docs/v3.6/op-guide/recovery/",
     judges: FULL_RUNS,
@@ -71,16 +73,18 @@ export const MEMBERS = {
     needs: "cluster-id",
     judge: (evidence, expectation) => {
       const oldId = commonValue(
-        evidence.startingNodes.flatMap((node) => viewBeforeFault(evidence, node) ?? []).map((view) => view.clusterId),
+        evidence.startingNodes
+          .flatMap((node) => statusBeforeFault(evidence, node) ?? [])
+          .map((status) => status.clusterId),
       );
-      const views = quietPeriods(evidence).flatMap(({ when, probes }) =>
-        (probes.at(-1)?.views ?? []).flatMap((view) => (view.clusterId === null ? [] : [{ ...view, when }])),
+      const statuses = quietPeriods(evidence).flatMap(({ when, probes }) =>
+        (probes.at(-1)?.statuses ?? []).flatMap((status) => (status.clusterId === null ? [] : [{ ...status, when }])),
       );
-      const ids = new Set(views.map(({ clusterId }) => clusterId));
+      const ids = new Set(statuses.map(({ clusterId }) => clusterId));
       const isCustomRunbook =
         expectation.clusterId === "any" || (evidence.plan.runbookKind === "given" && ids.size === 1);
       const expectedChange = isCustomRunbook ? (ids.has(oldId) ? "kept" : "changed") : expectation.clusterId;
-      const mismatches = views.flatMap(({ clusterId, node, when }) =>
+      const mismatches = statuses.flatMap(({ clusterId, node, when }) =>
         oldId === null || (clusterId === oldId) === (expectedChange === "kept")
           ? []
           : [`${when}: ${node} was in cluster ${oldId} and is in ${clusterId}; it should have been ${expectedChange}`],
@@ -96,13 +100,13 @@ export const MEMBERS = {
   "same-list-from-every-member": {
     proves:
       "In every probe between convergence and the end of the drill all members reported the same ids, names and peer addresses.",
-    because:
+    reason:
       "In a corner case `--force-new-cluster` left other members in the list; members that list each other differently count different quorums.",
     source: "https://github.com/etcd-io/etcd/pull/20071",
     judges: FULL_RUNS,
     judge: (evidence) => {
-      const mismatches = findInQuietPeriods(evidence, (views) => {
-        const replies = views.filter((view) => view.members !== null);
+      const mismatches = findInQuietPeriods(evidence, (statuses) => {
+        const replies = statuses.filter((status) => status.members !== null);
         const lists = Map.groupBy(replies, listText);
         const listTexts = [...lists].map(
           ([list, reporters]) => `${reporters.map(({ node }) => node).join(", ")}: ${list}`,
@@ -118,14 +122,14 @@ export const MEMBERS = {
 
   "member-names-unique": {
     proves: "After the recovery no two members have the same name.",
-    because:
+    reason:
       "A copied configuration can give two members one name. The cluster runs, but `--initial-cluster` merges members of the same name, so the next member cannot join.",
     source: "https://etcd.io/docs/v3.6/op-guide/clustering/",
     needs: "member-names",
     judge: ({ inRecovery, recovery, timeline }) => {
       if (!recovery.waitEnded) return inconclusive("The ledger ends before the recovery was decided.");
-      const views = inRecovery("cluster-probe").flatMap((probe) => probe.views);
-      const members = views.findLast((view) => view.members !== null)?.members ?? [];
+      const statuses = inRecovery("cluster-probe").flatMap((probe) => probe.statuses);
+      const members = statuses.findLast((status) => status.members !== null)?.members ?? [];
       // A member has no name until its first start.
       const names = members.map(({ name }) => name).filter((name) => name !== "");
       const duplicates = unique(names.filter((name, index) => names.indexOf(name) !== index));
@@ -138,16 +142,16 @@ export const MEMBERS = {
 
   "no-learner": {
     proves: "Between convergence and the end of the drill no member listed a learner, and every member was asked.",
-    because:
+    reason:
       "A new member may join as a learner, which has no vote and serves no writes; it does not count for the quorum until somebody promotes it.",
     source: "https://etcd.io/docs/v3.6/op-guide/runtime-configuration/",
     judges: FULL_RUNS,
     judge: (evidence) => {
-      const learnersOf = ({ node, members }: MemberView): string[] =>
+      const learnersOf = ({ node, members }: MemberStatus): string[] =>
         (members ?? []).flatMap((member) =>
           member.isLearner ? `${node} lists ${member.name || member.memberId} as a learner` : [],
         );
-      const learners = findInQuietPeriods(evidence, (views) => views.flatMap(learnersOf));
+      const learners = findInQuietPeriods(evidence, (statuses) => statuses.flatMap(learnersOf));
       if (learners.length > 0)
         return failed("A member is still a learner: it has no vote until somebody promotes it.", learners);
       return passIfReported(evidence, "members", "No member listed a learner after the recovery or after the restart.");
@@ -157,15 +161,15 @@ export const MEMBERS = {
   /** Alarms have upper-case names. Other status errors, such as a brief loss of the leader, do not count. */
   "no-alarm": {
     proves: "Between convergence and the end of the drill no member reported an alarm, and every member was asked.",
-    because:
+    reason:
       "An alarm such as NOSPACE is raised for the whole cluster, which then takes reads and deletes only, until somebody disarms it.",
     source: "https://etcd.io/docs/v3.6/op-guide/maintenance/",
     judges: FULL_RUNS,
     needs: "alarms",
     judge: (evidence) => {
-      const alarmsOf = ({ node, alarms }: MemberView): string[] =>
+      const alarmsOf = ({ node, alarms }: MemberStatus): string[] =>
         (alarms ?? []).filter((alarm) => /^[A-Z][A-Z_]*$/.test(alarm)).map((alarm) => `${node} reports ${alarm}`);
-      const alarms = findInQuietPeriods(evidence, (views) => views.flatMap(alarmsOf));
+      const alarms = findInQuietPeriods(evidence, (statuses) => statuses.flatMap(alarmsOf));
       if (alarms.length > 0) return failed("The recovered cluster has an alarm.", alarms);
       return passIfReported(evidence, "alarms", "No member reported an alarm after the recovery or after the restart.");
     },
@@ -175,7 +179,7 @@ export const MEMBERS = {
   "quota-as-promised": {
     proves:
       "After the recovery and after the restart every node's member reports the database quota from before the fault, or a higher one where the runbook raises it.",
-    because:
+    reason:
       "The space quota is a flag of each member (2 GB unless given): one that is restarted without it raises an alarm for the whole cluster far earlier.",
     source: "https://etcd.io/docs/v3.6/op-guide/maintenance/",
     judges: FULL_RUNS,
@@ -183,12 +187,12 @@ export const MEMBERS = {
     needs: "quota",
     judge: (evidence, { quota }) => {
       const { nodes, startingNodes, timeline } = evidence;
-      const quotaBefore = (node: string): string | null => viewBeforeFault(evidence, node)?.quotaBytes ?? null;
+      const quotaBefore = (node: string): string | null => statusBeforeFault(evidence, node)?.quotaBytes ?? null;
       const baselineQuota = (node: string): string | null =>
         startingNodes.includes(node) ? quotaBefore(node) : commonValue(startingNodes.map(quotaBefore));
       const mismatches = quietPeriods(evidence).flatMap(({ when, probes }) =>
         nodes.flatMap((node) => {
-          const [oldQuota, newQuota] = [baselineQuota(node), viewOf(probes.at(-1), node)?.quotaBytes ?? null];
+          const [oldQuota, newQuota] = [baselineQuota(node), statusOf(probes.at(-1), node)?.quotaBytes ?? null];
           if (
             oldQuota === null ||
             newQuota === null ||
@@ -212,9 +216,9 @@ export const MEMBERS = {
 } satisfies Partial<Checks>;
 
 /** The member's status in the last probe before the injection. */
-function viewBeforeFault({ all, timeline }: Evidence, node: string): MemberView | undefined {
+function statusBeforeFault({ all, timeline }: Evidence, node: string): MemberStatus | undefined {
   const probe = all("cluster-probe").findLast(({ atMs }) => atMs <= (timeline.injectedAtMs ?? -Infinity));
-  return viewOf(probe, node);
+  return statusOf(probe, node);
 }
 
 /** The common value; null if the values differ or one is missing. */
@@ -222,21 +226,24 @@ function commonValue(values: readonly (string | null)[]): string | null {
   return new Set(values).size === 1 ? (values[0] ?? null) : null;
 }
 
-function findInQuietPeriods(evidence: Evidence, findProblems: (views: readonly MemberView[]) => string[]): string[] {
+function findInQuietPeriods(
+  evidence: Evidence,
+  findProblems: (statuses: readonly MemberStatus[]) => string[],
+): string[] {
   return quietPeriods(evidence).flatMap(({ when, probes }) =>
-    unique(probes.flatMap(({ views }) => findProblems(views))).map((text) => `${when}: ${text}`),
+    unique(probes.flatMap(({ statuses }) => findProblems(statuses))).map((text) => `${when}: ${text}`),
   );
 }
 
 /** Passes only if every member reported the field, both after the recovery and after the rolling restart. */
-function passIfReported(evidence: Evidence, field: keyof MemberView, summary: string): Judged {
+function passIfReported(evidence: Evidence, field: keyof MemberStatus, summary: string): Judged {
   const { ledger, nodes, timeline } = evidence;
   if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
   if (nodes.length === 0) return inconclusive("No node is recorded.");
   const dataGaps = quietPeriods(evidence).flatMap(({ pass, probes, when }) => {
     const probe = probes.at(-1);
     if (probe === undefined) return [{ what: `${when}: no cluster probe ran`, gap: gapOfPass(ledger, pass) }];
-    const silentNodes = nodes.filter((node) => (viewOf(probe, node)?.[field] ?? null) === null);
+    const silentNodes = nodes.filter((node) => (statusOf(probe, node)?.[field] ?? null) === null);
     return silentNodes.map((node) => ({
       what: `${when}: ${node} did not report it in the last probe`,
       gap: gapOfMember(ledger, pass, ackedNoWrite(ledger, node, { fromMs: probe.sentAtMs, untilMs: probe.atMs })),
@@ -247,7 +254,10 @@ function passIfReported(evidence: Evidence, field: keyof MemberView, summary: st
     : inconclusiveAt("Not every member answered after the recovery and after the restart.", dataGaps);
 }
 
-function* addressProblems({ memberId, members, node }: MemberView, { all, unsupported }: Evidence): Generator<string> {
+function* addressProblems(
+  { memberId, members, node }: MemberStatus,
+  { all, unsupported }: Evidence,
+): Generator<string> {
   const seenPeerUrls = new Set<string>();
   for (const { clientUrls, name, peerUrls } of members ?? []) {
     const [peerUrl, clientUrl] = [peerUrls.join(" "), clientUrls.join(" ")];
@@ -265,7 +275,7 @@ function* addressProblems({ memberId, members, node }: MemberView, { all, unsupp
     yield `${node} is not listed at its own address`;
 }
 
-function listText({ members }: MemberView): string {
+function listText({ members }: MemberStatus): string {
   return (members ?? [])
     .map(({ memberId, name, peerUrls }) => `${memberId} ${name} at ${peerUrls.toSorted().join(" ")}`)
     .sort()

@@ -1,6 +1,6 @@
 /** What the runbook promises of the members and of the revisions of the store. */
 import { AT, changed, cutAt, entriesOf, healthyLedger, without, withPlan } from "../../../fixtures/ledgers/build.ts";
-import { patchViews } from "../../../fixtures/ledgers/edit.ts";
+import { patchStatuses } from "../../../fixtures/ledgers/edit.ts";
 import { describePlanted, type Planted } from "../../../fixtures/ledgers/planted.ts";
 import type { OperationEntry } from "../../ledger/index.ts";
 
@@ -36,17 +36,17 @@ const planted: readonly Planted[] = [
   [
     "membership-as-promised",
     "a member too few",
-    patchViews(healthy, (view) => ({ ...view, members: view.members?.slice(0, 2) ?? null })),
+    patchStatuses(healthy, (status) => ({ ...status, members: status.members?.slice(0, 2) ?? null })),
     "failed",
     /lists 2 voters, not 3/,
   ],
   [
     "membership-as-promised",
     "one line shows three addresses",
-    patchViews(healthy, (view) => ({
-      ...view,
+    patchStatuses(healthy, (status) => ({
+      ...status,
       members:
-        view.members?.map((one, index) =>
+        status.members?.map((one, index) =>
           index === 0 ? { ...one, peerUrls: ["https://127.0.50.1:2380", "https://127.0.50.2:2380"] } : one,
         ) ?? null,
     })),
@@ -56,9 +56,9 @@ const planted: readonly Planted[] = [
   [
     "membership-as-promised",
     "two members at one address",
-    patchViews(healthy, (view) => ({
-      ...view,
-      members: view.members?.map((one) => ({ ...one, peerUrls: ["https://127.0.50.1:2380"] })) ?? null,
+    patchStatuses(healthy, (status) => ({
+      ...status,
+      members: status.members?.map((one) => ({ ...one, peerUrls: ["https://127.0.50.1:2380"] })) ?? null,
     })),
     "failed",
     /two members at/,
@@ -66,8 +66,8 @@ const planted: readonly Planted[] = [
   [
     "membership-as-promised",
     "one does not answer",
-    patchViews(healthy, (view) =>
-      view.node === "n3" ? { ...view, answered: false, members: null, clusterId: null } : view,
+    patchStatuses(healthy, (status) =>
+      status.node === "n3" ? { ...status, answered: false, members: null, clusterId: null } : status,
     ),
     "inconclusive",
     /n3 did not report/,

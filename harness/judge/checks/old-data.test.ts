@@ -7,39 +7,39 @@ import {
   fencedLedger,
   splitBrainLedger,
 } from "../../../fixtures/ledgers/coming-back.ts";
-import type { Ledger, MemberView, OldDataAttempt, OldDataEntry } from "../../ledger/index.ts";
+import type { Ledger, MemberStatus, OldDataAttempt, OldDataEntry } from "../../ledger/index.ts";
 import { judge } from "../index.ts";
 
 const healthy = healthyLedger();
 
-const seen = (node: string, change: (view: MemberView) => MemberView): Ledger =>
-  changed(healthy, "old-data-look", (look) => ({
+const seen = (node: string, change: (status: MemberStatus) => MemberStatus): Ledger =>
+  changed(healthy, "old-data-probe", (look) => ({
     ...look,
-    views: look.views.map((view) => (view.node === node ? change(view) : view)),
+    statuses: look.statuses.map((status) => (status.node === node ? change(status) : status)),
   }));
 const attempts = (ledger: Ledger, change: Partial<OldDataAttempt>): Ledger =>
-  changed(ledger, "old-data-look", (look) => ({
+  changed(ledger, "old-data-probe", (look) => ({
     ...look,
-    through: look.through.map((one) => ({ ...one, ...change })),
+    attempts: look.attempts.map((one) => ({ ...one, ...change })),
   }));
 const ended = (change: Partial<OldDataEntry>, ledger = healthy): Ledger =>
   changed(ledger, "old-data", (one) => (one.event === "ended" ? { ...one, ...change } : one));
-const answering = seen("n2", (view) => ({ ...view, answered: true, reason: null, memberId: "12" }));
+const answering = seen("n2", (status) => ({ ...status, answered: true, reason: null, memberId: "12" }));
 
 const unknownWrite = (ledger: Ledger): Ledger => attempts(ledger, { write: "unknown", writeReason: "deadline" });
 /** Its own view as that of the recovered member whose place it took. */
-const asListed = (change: Partial<MemberView>): Ledger =>
-  changed(healthy, "old-data-look", (look) => ({
+const asListed = (change: Partial<MemberStatus>): Ledger =>
+  changed(healthy, "old-data-probe", (look) => ({
     ...look,
-    views: look.views.map((view) =>
-      view.node === "n2"
-        ? { ...(look.views.find((one) => one.node === "n1") ?? view), node: "n2", memberId: "22", ...change }
-        : view,
+    statuses: look.statuses.map((status) =>
+      status.node === "n2"
+        ? { ...(look.statuses.find((one) => one.node === "n1") ?? status), node: "n2", memberId: "22", ...change }
+        : status,
     ),
   }));
 const rejoined = asListed({});
 const leaderless = asListed({ leaderId: null });
-const [onlyLook] = entriesOf(healthy, "old-data-look");
+const [onlyLook] = entriesOf(healthy, "old-data-probe");
 const silencedInTheEnd =
   onlyLook === undefined
     ? healthy
@@ -48,7 +48,7 @@ const silencedInTheEnd =
           ...onlyLook,
           atMs: onlyLook.atMs + 1,
           sentAtMs: onlyLook.sentAtMs + 1,
-          views: onlyLook.views.map((view) => ({ ...view, answered: false, members: null, clusterId: null })),
+          statuses: onlyLook.statuses.map((status) => ({ ...status, answered: false, members: null, clusterId: null })),
         },
       ]);
 
@@ -56,19 +56,19 @@ test.each<readonly [string, Ledger, string, RegExp]>([
   ["it was refused", healthy, "passed", /as its log shows/],
   [
     "it ran, and its write was refused",
-    ended({ refusals: [], stillRuns: true }, answering),
+    ended({ refusals: [], isRunning: true }, answering),
     "passed",
     /refused a write/,
   ],
   [
     "it ran, and nobody knows of its write",
-    ended({ refusals: [], stillRuns: true }, unknownWrite(answering)),
+    ended({ refusals: [], isRunning: true }, unknownWrite(answering)),
     "inconclusive",
     /not known whether the cluster would refuse it/,
   ],
   [
     "it is a member again: listed, of the same cluster, with a leader",
-    ended({ refusals: [], stillRuns: true }, unknownWrite(rejoined)),
+    ended({ refusals: [], isRunning: true }, unknownWrite(rejoined)),
     "failed",
     /n2 is the listed member 22 .* with a leader/,
   ],
@@ -83,23 +83,33 @@ test.each<readonly [string, Ledger, string, RegExp]>([
   ],
   [
     "another member lists it again",
-    seen("n1", (view) => ({
-      ...view,
-      members: view.members?.map((one) => (one.name === "n2" ? { ...one, memberId: "12" } : one)) ?? null,
+    seen("n1", (status) => ({
+      ...status,
+      members: status.members?.map((one) => (one.name === "n2" ? { ...one, memberId: "12" } : one)) ?? null,
     })),
     "failed",
     /n1 listed 11, 22, 23 and lists 11, 12, 23/,
   ],
-  ["another member's revision goes back", seen("n3", (view) => ({ ...view, revision: "7" })), "failed", /n3 went back/],
-  ["another member is in another cluster", seen("n3", (view) => ({ ...view, clusterId: "5" })), "failed", /is in 5/],
+  [
+    "another member's revision goes back",
+    seen("n3", (status) => ({ ...status, revision: "7" })),
+    "failed",
+    /n3 went back/,
+  ],
+  [
+    "another member is in another cluster",
+    seen("n3", (status) => ({ ...status, clusterId: "5" })),
+    "failed",
+    /is in 5/,
+  ],
   ["it ended for a reason that nobody knows", ended({ refusals: [] }), "inconclusive", /logged no refusal/],
   [
     "nobody heard of the others",
-    seen("n1", (view) => ({ ...view, members: null })),
+    seen("n1", (status) => ({ ...status, members: null })),
     "inconclusive",
     /other member answered/,
   ],
-  ["no look", without(healthy, "old-data-look"), "inconclusive", /other member answered/],
+  ["no look", without(healthy, "old-data-probe"), "inconclusive", /other member answered/],
   [
     "no process was started",
     without(healthy, "process", (one) => one.atMs >= AT.oldData),
@@ -163,16 +173,16 @@ test.each<readonly [string, Ledger, string, RegExp]>([
     "failed",
     /read through n4/,
   ],
-  ["both are fenced, and nobody looked", without(fenced, "old-data-look"), "inconclusive", /other member answered/],
+  ["both are fenced, and nobody looked", without(fenced, "old-data-probe"), "inconclusive", /other member answered/],
   [
     "one was refused and runs on alone",
-    endedOn(survivorOfBoth, { stillRuns: true }, comingBack),
+    endedOn(survivorOfBoth, { isRunning: true }, comingBack),
     "passed",
     /n4 was refused/,
   ],
   [
     "both were refused by somebody and run on",
-    endedOn(undefined, { stillRuns: true }, comingBack),
+    endedOn(undefined, { isRunning: true }, comingBack),
     "inconclusive",
     /n4 was refused by one member, but still runs/,
   ],

@@ -12,7 +12,7 @@ const VERDICT_RULES_DOC = "docs/architecture.md#the-laws-that-keep-a-verdict-tru
 export const PRECONDITIONS = {
   "steady-before-fault": {
     proves: "The cluster was whole and served writes through every member when the fault was injected.",
-    because:
+    reason:
       "An experiment begins with a measurable steady state: without one there is nothing that the fault can be seen to have broken.",
     source: "https://principlesofchaos.org/",
     judges: EVERY_RUN,
@@ -22,19 +22,26 @@ export const PRECONDITIONS = {
       const { status, wasSteady } = steadyBeforeFault(ledger);
       if (!status.steady)
         return status.sawBad
-          ? broken("The cluster was not steady when the fault was injected.", status.wrong, justBeforeFault(evidence))
-          : inconclusive("It is not known whether the cluster was steady when the fault was injected.", status.wrong);
+          ? broken(
+              "The cluster was not steady when the fault was injected.",
+              status.problems,
+              justBeforeFault(evidence),
+            )
+          : inconclusive(
+              "It is not known whether the cluster was steady when the fault was injected.",
+              status.problems,
+            );
       const holdText = formatMs(plan.holdForMs);
       return wasSteady
         ? passed(`The cluster had been steady for ${holdText} or more before the injection.`)
-        : inconclusive(`The cluster had not been steady for ${holdText} before the injection.`, status.wrong);
+        : inconclusive(`The cluster had not been steady for ${holdText} before the injection.`, status.problems);
     },
   },
 
   "workload-adequate": {
     proves:
       "Until the injection the workload wrote as planned and was acknowledged, every operation is recorded, and none was acknowledged after its own deadline.",
-    because:
+    reason:
       "Zero data loss proves nothing with too few writes, so the workload must have been acknowledged as planned.",
     source: VERDICT_RULES_DOC,
     judges: EVERY_RUN,
@@ -44,7 +51,7 @@ export const PRECONDITIONS = {
   "fault-confirmed": {
     proves:
       "Every symptom of the fault was absent before the injection and seen after it, before the runbook began to act.",
-    because: "An injector's own exit code is no proof; an independent probe must confirm the fault.",
+    reason: "An injector's own exit code is no proof; an independent probe must confirm the fault.",
     source: VERDICT_RULES_DOC,
     judges: ["none", "no-recovery", "restart-only"],
     parameters: ({ symptoms }) => ({ symptoms }),
@@ -65,7 +72,7 @@ export const PRECONDITIONS = {
   "only-the-runbook-acted": {
     proves:
       "From the injection until convergence was decided, the harness started and stopped no process of the cluster, the fault none but while it was injected or ended, and nobody else any but while the runbook was followed; automatic container restarts are reported.",
-    because:
+    reason:
       "A harness that starts a member while the runbook is being followed would take the credit from the runbook, or hide what it lacks.",
     source: VERDICT_RULES_DOC,
     judges: EVERY_RUN,
@@ -110,7 +117,7 @@ export const PRECONDITIONS = {
 
   "nothing-left-behind": {
     proves: "An audit after the end found no process, folder, control group or container of the run.",
-    because: "A process or folder that outlives its run can change the result of the next run.",
+    reason: "A process or folder that outlives its run can change the result of the next run.",
     source: VERDICT_RULES_DOC,
     judges: EVERY_RUN,
     judge: ({ all }) => {
@@ -129,11 +136,11 @@ export const PRECONDITIONS = {
 /** How long after its timeout a reply may still arrive, in addition to event-loop lag. A later one suggests a retry. */
 const DEADLINE_TOLERANCE_MS = 100;
 
-function checkWorkloadRecord({ account, ledger }: Evidence): Judged | null {
+function checkWorkloadRecord({ audit, ledger }: Evidence): Judged | null {
   const [countMismatch] = missingOperations(ledger);
   if (countMismatch !== undefined) return broken(countMismatch);
-  return account.violations.length > 0
-    ? broken(`The workload broke its own rules ${plural(account.violations.length, "time")}.`, account.violations)
+  return audit.violations.length > 0
+    ? broken(`The workload broke its own rules ${plural(audit.violations.length, "time")}.`, audit.violations)
     : null;
 }
 
@@ -154,13 +161,13 @@ function checkLateReplies({ all, plan }: Evidence): Judged | null {
   return null;
 }
 
-function workloadShortfalls({ account, all, plan, timeline }: Evidence): Judged {
+function workloadShortfalls({ audit, all, plan, timeline }: Evidence): Judged {
   const { injectedAtMs } = timeline;
-  const { windowMs, acknowledgedShare, lastWriteWithinMs } = plan.workload.adequacy;
+  const { windowMs, acknowledgedShare, lastWriteWithinMs } = plan.workload.minimum;
   const [workloadEnd] = all("workload-stopped");
   if (injectedAtMs === null) return inconclusive("No fault was injected.");
   if (workloadEnd === undefined) return inconclusive("The workload did not stop cleanly; its own count is missing.");
-  if (account.totals.acknowledged === 0) return inconclusive("No write was acknowledged.");
+  if (audit.totals.acknowledged === 0) return inconclusive("No write was acknowledged.");
   if (workloadEnd.skippedTicks > 0) {
     return inconclusive(`${workloadEnd.skippedTicks} ticks of the workload's schedule could not be sent.`);
   }
@@ -223,7 +230,7 @@ export function answeredWithoutProcess(entries: readonly LedgerEntry[]): readonl
       else if (entry.event === "exited") endedAtMs.set(entry.node, entry.atMs);
     }
     if (entry.kind !== "cluster-probe") continue;
-    for (const { node, answered } of entry.views) {
+    for (const { node, answered } of entry.statuses) {
       const exitMs = endedAtMs.get(node);
       if (!answered || exitMs === undefined || entry.sentAtMs <= exitMs || messages.has(node)) continue;
       const [answeredAt, endedAt] = [entry.atMs.toFixed(0), exitMs.toFixed(0)];

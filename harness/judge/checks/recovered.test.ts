@@ -1,6 +1,6 @@
 /** The recovery: that it converged, when, whether that time can be trusted, and whether it lasts. */
 import { AT, changed, cutAt, healthyLedger, withEntries, without, withPlan } from "../../../fixtures/ledgers/build.ts";
-import { badProbe, patchViews } from "../../../fixtures/ledgers/edit.ts";
+import { badProbe, patchStatuses } from "../../../fixtures/ledgers/edit.ts";
 import { describePlanted, type Planted } from "../../../fixtures/ledgers/planted.ts";
 
 const healthy = healthyLedger();
@@ -18,9 +18,10 @@ const planted: readonly Planted[] = [
   [
     "converged",
     "the members disagree",
-    patchViews(healthy, (view) => ({
-      ...view,
-      stateHash: view.node === "n2" && view.stateHash !== null ? { ...view.stateHash, hash: "other" } : view.stateHash,
+    patchStatuses(healthy, (status) => ({
+      ...status,
+      stateHash:
+        status.node === "n2" && status.stateHash !== null ? { ...status.stateHash, hash: "other" } : status.stateHash,
     })),
     "failed",
     /different data/,
@@ -40,7 +41,7 @@ const planted: readonly Planted[] = [
         one.node === "n3" && one.sentAtMs > 17_000 ? { ...one, ok: false, reason: "deadline" } : one,
       ),
       ["n1", "n2", "n3"].map((node) => ({
-        kind: "unlike-peers",
+        kind: "cluster-id-mismatch",
         atMs: 20_000,
         node,
         clusterId: node === "n3" ? "8f" : "5d",
@@ -53,7 +54,7 @@ const planted: readonly Planted[] = [
   [
     "converged",
     "hashes are never comparable",
-    patchViews(healthy, (view) => ({ ...view, stateHash: null })),
+    patchStatuses(healthy, (status) => ({ ...status, stateHash: null })),
     "inconclusive",
     /compared/,
   ],
@@ -114,7 +115,11 @@ const planted: readonly Planted[] = [
     "survives-rolling-restart",
     "a member does not come back",
     changed(
-      patchViews(healthy, (view) => (view.node === "n2" ? { ...view, answered: false } : view), AT.allRestarted),
+      patchStatuses(
+        healthy,
+        (status) => (status.node === "n2" ? { ...status, answered: false } : status),
+        AT.allRestarted,
+      ),
       "restart",
       (one) => (one.event === "steady-again" ? { ...one, event: "not-steady", node: "n2" } : one),
     ),
@@ -152,12 +157,12 @@ const planted: readonly Planted[] = [
   [
     "survives-rolling-restart",
     "the members are others",
-    patchViews(
+    patchStatuses(
       healthy,
-      (view) => ({
-        ...view,
-        memberId: `${view.memberId}9`,
-        members: view.members?.map((one) => ({ ...one, memberId: `${one.memberId}9` })) ?? null,
+      (status) => ({
+        ...status,
+        memberId: `${status.memberId}9`,
+        members: status.members?.map((one) => ({ ...one, memberId: `${one.memberId}9` })) ?? null,
         leaderId: "119",
       }),
       AT.rollingRestart,

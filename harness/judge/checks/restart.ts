@@ -1,7 +1,7 @@
 /** Checks for problems that show only at a member's next start: a leftover flag, or data that contradicts its log. */
 import { parse } from "yaml";
-import { announcedChanges, type EntryOf, type MemberView, type ProcessEntry } from "../../ledger/index.ts";
-import { steadyAfterRestart, viewOf } from "../../measure/index.ts";
+import { announcedChanges, type EntryOf, type MemberStatus, type ProcessEntry } from "../../ledger/index.ts";
+import { steadyAfterRestart, statusOf } from "../../measure/index.ts";
 import { broken, failed, inconclusive, passed, FULL_RUNS, type Checks, type Judged } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { gapOfRestart } from "../gaps.ts";
@@ -12,7 +12,7 @@ export const RESTART = {
   "configuration-kept": {
     proves:
       "After the runbook and after a restart, every member has the settings from before the fault, except for announced changes and bootstrap flags; and no step left a process running on a node.",
-    because:
+    reason:
       "`--force-new-cluster` removes all other members at every start, `--unsafe-no-fsync` may lose data, and without `--client-cert-auth` no client needs a certificate: the cluster looks healthy all the same.",
     source: "https://etcd.io/docs/v3.6/op-guide/configuration/",
     judges: FULL_RUNS,
@@ -62,7 +62,7 @@ export const RESTART = {
   /** Verifies the restart from the recorded process events and probes, independently of the drill's own result. */
   "survives-rolling-restart": {
     proves: "Every member was restarted in turn, and the same cluster of the same members was steady again.",
-    because:
+    reason:
       "A recovery mistake may show only at the next start: a flag in the start command, or a member whose data is not what its log says.",
     source: "https://github.com/etcd-io/etcd/issues/14139",
     judges: FULL_RUNS,
@@ -93,7 +93,7 @@ export const RESTART = {
         if (ongoingProblems.length > 0) return restartFailure([...ongoingProblems, ...nodesWithEvent("not-steady")]);
         return inconclusive("It is not known whether steady state returned after the restart: no probe was failing.", [
           ...nodesWithEvent("not-steady"),
-          ...(window?.status.wrong ?? ["the ledger does not show that a member was restarted"]),
+          ...(window?.status.problems ?? ["the ledger does not show that a member was restarted"]),
         ]);
       }
       if (nodes.length === 0) return inconclusive("No node is recorded.");
@@ -104,7 +104,7 @@ export const RESTART = {
       const steadyMs = restarts.findLast((entry) => entry.event === "steady-again")?.atMs;
       if (steadyMs === undefined || window === null)
         return inconclusive("The ledger does not show whether steady state returned after the restart.");
-      const { holdComplete, steady, wrong: problems } = window.status;
+      const { holdComplete, steady, problems } = window.status;
       if (!holdComplete)
         return (steady ? inconclusive : broken)(
           "The drill says that steady state returned after the restart, and the probes do not confirm it.",
@@ -271,8 +271,8 @@ function isSwitchedOff(setting: string, value: string | undefined): boolean {
 
 function mayBeReplaced(node: string, evidence: Evidence): boolean {
   const before = evidence.all("cluster-probe").findLast(({ atMs }) => atMs < (evidence.timeline.injectedAtMs ?? 0));
-  const oldId = identityOf(viewOf(before, node), evidence);
-  return oldId === null || oldId !== identityOf(viewOf(evidence.inRecovery("cluster-probe").at(-1), node), evidence);
+  const oldId = identityOf(statusOf(before, node), evidence);
+  return oldId === null || oldId !== identityOf(statusOf(evidence.inRecovery("cluster-probe").at(-1), node), evidence);
 }
 
 /**
@@ -310,8 +310,8 @@ function identities(evidence: Evidence, untilMs: number): readonly Identities[] 
   if (probeBefore === undefined || probeAfter === undefined) return null;
   return evidence.nodes.map((node) => ({
     node,
-    was: identityOf(viewOf(probeBefore, node), evidence),
-    is: identityOf(viewOf(probeAfter, node), evidence),
+    was: identityOf(statusOf(probeBefore, node), evidence),
+    is: identityOf(statusOf(probeAfter, node), evidence),
   }));
 }
 
@@ -321,8 +321,8 @@ function identityFailure(members: readonly Identities[], details: readonly strin
 }
 
 /** Formats the member id and cluster id. Null if the member did not report them. */
-function identityOf(view: MemberView | undefined, { unsupported }: Evidence): string | null {
-  if (view === undefined || view.memberId === null) return null;
-  if (view.clusterId !== null) return `member ${view.memberId} of cluster ${view.clusterId}`;
-  return unsupported["cluster-id"] === undefined ? null : `member ${view.memberId}`;
+function identityOf(status: MemberStatus | undefined, { unsupported }: Evidence): string | null {
+  if (status === undefined || status.memberId === null) return null;
+  if (status.clusterId !== null) return `member ${status.memberId} of cluster ${status.clusterId}`;
+  return unsupported["cluster-id"] === undefined ? null : `member ${status.memberId}`;
 }

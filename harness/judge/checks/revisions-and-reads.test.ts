@@ -324,10 +324,10 @@ describe("what a member says of itself", () => {
         ? probe
         : {
             ...probe,
-            views: probe.views.map((view) => ({
-              ...view,
+            statuses: probe.statuses.map((status) => ({
+              ...status,
               members:
-                view.members?.map((one) =>
+                status.members?.map((one) =>
                   one.peerUrls[0] === "https://127.0.50.2:2380" ? { ...one, ...change(one) } : one,
                 ) ?? null,
             })),

@@ -12,10 +12,10 @@ const AFTER = { choice: "look", values: ["after", "later"] } as const;
 /** The ledger of a runbook that leaves open when one looks; its step "look" is for those who look after. */
 function readAs(value: string, change: (look: StepEntry) => LedgerEntry): Ledger {
   const ledger = changed(healthy, "step", (one) => (one.id === "look" ? change({ ...one, onlyIf: AFTER }) : one));
-  return withPlan(ledger, { reading: { look: value } });
+  return withPlan(ledger, { variant: { look: value } });
 }
 
-test("a step of another reading is recorded, and is not missed", () => {
+test("a step of another variant is recorded, and is not missed", () => {
   const ledger = readAs("before", (one) => ({
     ...one,
     status: "not-chosen",
@@ -26,7 +26,7 @@ test("a step of another reading is recorded, and is not missed", () => {
   const { findings, outcome, runbook } = judge(ledger);
   expect(findings.find(({ checkId }) => checkId === "every-step-ran")).toMatchObject({
     outcome: "passed",
-    summary: "All 6 steps ran and exited with 0; 1 are of other readings; 1 code blocks are not steps.",
+    summary: "All 6 steps ran and exited with 0; 1 are of other variants; 1 code blocks are not steps.",
   });
   expect(outcome).toBe("passed");
   expect(runbook?.steps.map(({ status }) => status)).toContain("not-chosen");
@@ -36,7 +36,7 @@ const planted: readonly Planted[] = [
   [
     "roles-bound",
     "two members could be the survivor",
-    changed(healthy, "role", (one, index) => (index === 0 ? { ...one, node: null, because: "n1 and n2 answer" } : one)),
+    changed(healthy, "role", (one, index) => (index === 0 ? { ...one, node: null, reason: "n1 and n2 answer" } : one)),
     "failed",
     /survivor: n1 and n2 answer/,
   ],
@@ -97,35 +97,35 @@ const planted: readonly Planted[] = [
   ],
   [
     "every-step-ran",
-    "a step of the plan's reading did not run",
+    "a step of the plan's variant did not run",
     readAs("after", (one) => (one.id === "look" ? { ...one, status: "not-chosen", exitCode: null, node: null } : one)),
     "broken",
     /look \(line \d+, only if look is after or later\) is recorded as not-chosen/,
   ],
-  ["every-step-ran", "a step of another reading ran", readAs("before", (one) => one), "broken", /recorded as ran/],
+  ["every-step-ran", "a step of another variant ran", readAs("before", (one) => one), "broken", /recorded as ran/],
   [
     "every-step-ran",
-    "a step for every reading was not chosen",
+    "a step for every variant was not chosen",
     changed(healthy, "step", (one, index) => (index === 3 ? { ...one, status: "not-chosen", exitCode: null } : one)),
     "broken",
-    /for every reading\) is recorded as not-chosen/,
+    /for every variant\) is recorded as not-chosen/,
   ],
   [
     "every-step-ran",
-    "a step of the plan's reading is skipped",
+    "a step of the plan's variant is skipped",
     readAs("after", (one) => (one.id === "look" ? { ...one, status: "skipped", exitCode: null, node: null } : one)),
     "failed",
     /look .* was skipped/,
   ],
   [
     "every-step-ran",
-    "no step is left in this reading",
+    "no step is left in this variant",
     withPlan(
       changed(healthy, "step", (one) => ({ ...one, onlyIf: AFTER, status: "not-chosen", exitCode: null })),
-      { reading: { look: "before" } },
+      { variant: { look: "before" } },
     ),
     "failed",
-    /In this reading the runbook has no step/,
+    /In this variant the runbook has no step/,
   ],
   [
     "every-step-ran",

@@ -1,6 +1,6 @@
 /** Checks the runbook itself: its commands exist, each role matches one node, and every step ran. */
-import type { EntryOf, MemberView, Reading, RunbookPart, StepCondition, StepEntry } from "../../ledger/index.ts";
-import { knownCommands, viewOf, type CommandNote } from "../../measure/index.ts";
+import type { EntryOf, MemberStatus, Variant, RunbookPart, StepCondition, StepEntry } from "../../ledger/index.ts";
+import { knownCommands, statusOf, type CommandNote } from "../../measure/index.ts";
 import { broken, failed, inconclusive, passed, proven, skipped, type Checks, type Judged } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 
@@ -9,7 +9,7 @@ export const RUNBOOK = {
   "commands-known": {
     proves:
       "The programs that ran know every subcommand and flag that could be read in the runbook, according to their --help.",
-    because:
+    reason:
       "Each minor version adds and takes away flags of the server and subcommands of its tools: what worked with the one before may be an error now.",
     source: "https://etcd.io/docs/v3.6/upgrades/upgrade_3_6/",
     judges: ["none", "recovery-only"],
@@ -22,11 +22,11 @@ export const RUNBOOK = {
         return proven(`${countText}; ${unknown.length === 1 ? "it is on" : "the first is on"} ${errors[0]}.`, errors);
       }
       if (runbook === null) return inconclusive("The runbook's commands were not read.");
-      const missingHelp = questions.map((question) => [question.program, ...question.asked].join(" "));
+      const missingHelp = questions.map((question) => [question.program, ...question.args].join(" "));
       if (missingHelp.length > 0) return inconclusive("The help output for some commands is missing.", missingHelp);
-      const failedCalls = all("program-said")
+      const failedCalls = all("program-help")
         .filter(({ exitCode }) => exitCode === null)
-        .map(({ asked, output, program }) => `${program} ${asked.join(" ")}: ${output}`);
+        .map(({ args, output, program }) => `${program} ${args.join(" ")}: ${output}`);
       if (failedCalls.length > 0) return inconclusive("A program did not print its help.", failedCalls);
       const parsedCount = runbook.commands.filter(({ program }) => program !== null).length;
       if (parsedCount + unparsed.length === 0)
@@ -45,7 +45,7 @@ export const RUNBOOK = {
   /** An unassigned role is a failure only if every member's state is known, since a slow member might have fitted it. */
   "roles-bound": {
     proves: "Every role that the runbook names was bound to one node from the members' own status.",
-    because: "On-call engineers see only member status, so that alone must identify one node per role.",
+    reason: "On-call engineers see only member status, so that alone must identify one node per role.",
     source: "docs/architecture.md#the-laws-that-keep-a-verdict-true",
     parameters: ({ hasRunbook }) => (hasRunbook ? {} : null),
     judge: (evidence) => {
@@ -65,8 +65,8 @@ export const RUNBOOK = {
   /** Also fails if a code block is marked neither as a step nor as an example. A step missing from the ledger is a bug. */
   "every-step-ran": {
     proves:
-      "Every block of the runbook is a step or prose, and every step, of the preparation too, ran and exited with 0, but for those of another reading of the runbook.",
-    because: "An unclassified block or a skipped step leaves part of the runbook untested.",
+      "Every block of the runbook is a step or prose, and every step, of the preparation too, ran and exited with 0, but for those of another variant of the runbook.",
+    reason: "An unclassified block or a skipped step leaves part of the runbook untested.",
     source: "docs/architecture.md#the-laws-that-keep-a-verdict-true",
     parameters: ({ hasRunbook }) => (hasRunbook ? {} : null),
     causes: [
@@ -79,11 +79,11 @@ export const RUNBOOK = {
     judge: ({ all, plan }) => {
       const recordedSteps = all("step");
       const conflicts = recordedSteps
-        .filter((step) => isInVariant(step, plan.reading) !== (step.status !== "not-chosen"))
+        .filter((step) => isInVariant(step, plan.variant) !== (step.status !== "not-chosen"))
         .map(({ id, line, onlyIf, status }) => `${id} (line ${line}, ${conditionOf(onlyIf)}) is recorded as ${status}`);
       if (conflicts.length > 0)
         return broken(
-          `${conflicts.length} of ${recordedSteps.length} steps are recorded in conflict with the chosen reading of the runbook.`,
+          `${conflicts.length} of ${recordedSteps.length} steps are recorded in conflict with the chosen variant of the runbook.`,
           conflicts,
         );
       const steps = recordedSteps.filter(({ status }) => status !== "not-chosen");
@@ -112,8 +112,8 @@ export const RUNBOOK = {
       if (recordedSteps.length !== stepCount || prepCount !== preparationSteps || ids.size !== recordedSteps.length)
         return broken(`The runbook has ${stepCount} steps, and ${recordedSteps.length} are recorded.`);
       if (!steps.some(({ part }) => part === "recovery"))
-        return failed("In this reading the runbook has no step: it cannot recover anything.");
-      const variantNote = stepCount === steps.length ? "" : ` ${stepCount - steps.length} are of other readings;`;
+        return failed("In this variant the runbook has no step: it cannot recover anything.");
+      const variantNote = stepCount === steps.length ? "" : ` ${stepCount - steps.length} are of other variants;`;
       return passed(
         `All ${steps.length} steps ran and exited with 0;${variantNote} ${proseBlocks} code blocks are not steps.`,
       );
@@ -136,10 +136,10 @@ function judgePart(part: RunbookPart, evidence: Evidence): Judged | null {
   const diagnosis = evidence.all("diagnosis").findLast((entry) => entry.part === part);
   if (unboundRoles.length > 0) {
     const summary = `${unboundRoles.length} of ${roles.length} roles could not be bound`;
-    const details = unboundRoles.map((entry) => `${entry.role}: ${entry.because}`);
+    const details = unboundRoles.map((entry) => `${entry.role}: ${entry.reason}`);
     if (diagnosis === undefined) return inconclusive(`${summary}, and no diagnosis is recorded.`, details);
     const uncertainties = evidence.startingNodes.flatMap((node) =>
-      uncertainty(node, viewOf(diagnosis, node), evidence),
+      uncertainty(node, statusOf(diagnosis, node), evidence),
     );
     return uncertainties.length === 0
       ? failed(`${summary}.`, details)
@@ -154,26 +154,28 @@ function judgePart(part: RunbookPart, evidence: Evidence): Judged | null {
 const AMBIGUOUS_ERRORS: ReadonlySet<string> = new Set(["deadline", "server-deadline", "client-closed"]);
 
 /** Why the node's state is uncertain; empty if it is certain. */
-function uncertainty(node: string, view: MemberView | undefined, { unsupported }: Evidence): readonly string[] {
-  if (view === undefined) return [`${node} was not asked`];
-  if (!view.answered) {
-    return view.reason === null || AMBIGUOUS_ERRORS.has(view.reason)
-      ? [`${node} did not answer (${view.reason ?? "no reason is recorded"}), which does not prove that it is down`]
+function uncertainty(node: string, status: MemberStatus | undefined, { unsupported }: Evidence): readonly string[] {
+  if (status === undefined) return [`${node} was not asked`];
+  if (!status.answered) {
+    return status.reason === null || AMBIGUOUS_ERRORS.has(status.reason)
+      ? [`${node} did not answer (${status.reason ?? "no reason is recorded"}), which does not prove that it is down`]
       : [];
   }
   // A member reports these fields even without a leader, so a missing field means that a request failed.
   const isPartial =
-    view.memberId === null || (view.revision === null && unsupported.revisions === undefined) || view.members === null;
+    status.memberId === null ||
+    (status.revision === null && unsupported.revisions === undefined) ||
+    status.members === null;
   return isPartial ? [`${node} answered in part only`] : [];
 }
 
 /** Whether the step applies to the selected runbook variant. Unconditional steps always apply. */
-function isInVariant({ onlyIf }: StepEntry, variant: Reading | null): boolean {
+function isInVariant({ onlyIf }: StepEntry, variant: Variant | null): boolean {
   return onlyIf === null || onlyIf.values.includes(variant?.[onlyIf.choice] ?? "");
 }
 
 function conditionOf(onlyIf: StepCondition | null): string {
-  return onlyIf === null ? "for every reading" : `only if ${onlyIf.choice} is ${onlyIf.values.join(" or ")}`;
+  return onlyIf === null ? "for every variant" : `only if ${onlyIf.choice} is ${onlyIf.values.join(" or ")}`;
 }
 
 function describeStep(step: StepEntry): string {
@@ -181,7 +183,7 @@ function describeStep(step: StepEntry): string {
     ran: `exited with ${step.exitCode}`,
     "timed-out": "timed out",
     skipped: "was skipped",
-    "not-chosen": "is of another reading",
+    "not-chosen": "is of another variant",
     "session-ended": "ended its own shell",
   }[step.status];
   return `${step.id} (line ${step.line}${step.node === null ? "" : `, on ${step.node}`}) ${description}`;

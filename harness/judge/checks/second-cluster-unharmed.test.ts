@@ -7,7 +7,7 @@ import {
   withoutSecondClusterEntries,
   twoClusterLedger,
 } from "../../../fixtures/ledgers/second-cluster.ts";
-import type { EntryOfSecondCluster, Ledger, LedgerEntry, MemberView } from "../../ledger/index.ts";
+import type { EntryOfSecondCluster, Ledger, LedgerEntry, MemberStatus } from "../../ledger/index.ts";
 import { judge, lostKeysText, type Finding } from "../index.ts";
 
 const sound = twoClusterLedger();
@@ -19,9 +19,9 @@ const of = (ledger: Ledger): Finding => {
 };
 
 /** What its members say in the looks from an instant on. */
-const seen = (fromMs: number, change: (view: MemberView) => MemberView): Ledger =>
+const seen = (fromMs: number, change: (status: MemberStatus) => MemberStatus): Ledger =>
   mapSecondCluster(sound, (one) =>
-    one.kind === "cluster-probe" && one.sentAtMs >= fromMs ? { ...one, views: one.views.map(change) } : one,
+    one.kind === "cluster-probe" && one.sentAtMs >= fromMs ? { ...one, statuses: one.statuses.map(change) } : one,
   );
 
 /** Writes of probes through some members are answered so in a time. */
@@ -58,15 +58,15 @@ test("one that went on is unharmed, and the finding says what was measured of it
 
 test.each<readonly [string, Ledger, string]>([
   ["every key is gone", lacking(() => true), "acknowledged writes that had to be kept are lost"],
-  ["another cluster id", seen(AT.runbookEnded, (view) => ({ ...view, clusterId: "4711" })), "not the same cluster"],
+  ["another cluster id", seen(AT.runbookEnded, (status) => ({ ...status, clusterId: "4711" })), "not the same cluster"],
   [
     "a member was replaced at its address",
-    seen(AT.runbookEnded, (view) => (view.node === "n2" ? { ...view, memberId: "4711" } : view)),
+    seen(AT.runbookEnded, (status) => (status.node === "n2" ? { ...status, memberId: "4711" } : status)),
     "not the same cluster",
   ],
   [
     "another member was listed for a while",
-    seen(AT.runbookEnded, (view) => ({ ...view, members: view.members?.slice(1) ?? null })),
+    seen(AT.runbookEnded, (status) => ({ ...status, members: status.members?.slice(1) ?? null })),
     "not the same cluster",
   ],
   [
@@ -114,7 +114,7 @@ test.each<readonly [string, Ledger]>([
 
 test("one that was ill before the fault is the harness's trouble, and a harness in trouble accuses nobody of an outage", () => {
   expect(of(probed(false, AT.injecting - 500, AT.injecting, /n3/)).outcome).toBe("broken");
-  const trouble: LedgerEntry = { kind: "trouble", atMs: 14_000, outcome: "broken", phase: "run", message: "planted" };
+  const trouble: LedgerEntry = { kind: "run-error", atMs: 14_000, outcome: "broken", phase: "run", message: "planted" };
   expect(of(withEntries(probed(false, 13_000, 14_300), [trouble])).outcome).toBe("inconclusive");
   expect(
     of(

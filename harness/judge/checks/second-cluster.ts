@@ -1,7 +1,7 @@
 /** Checks that the drill did not affect the second cluster. */
 import { formatMs, worstOutcome, plural } from "../../core/index.ts";
-import type { CheckPlan, MemberView, ServiceProbeEntry } from "../../ledger/index.ts";
-import { secondClusterLedger, viewOf, type Span } from "../../measure/index.ts";
+import type { CheckPlan, MemberStatus, ServiceProbeEntry } from "../../ledger/index.ts";
+import { secondClusterLedger, statusOf, type Span } from "../../measure/index.ts";
 import { applyBlameRules, waitAfterFault } from "../blame.ts";
 import { broken, failed, inconclusive, passed, proven, FULL_RUNS, type Checks, type Judged } from "../check.ts";
 import { evidenceOf, type Evidence } from "../evidence.ts";
@@ -20,7 +20,7 @@ export const SECOND_CLUSTER = {
   "second-cluster-unharmed": {
     proves:
       "The second cluster kept every acknowledged write, its id, its members and the order of its revisions, and served throughout; its watches and restarts are not checked.",
-    because:
+    reason:
       "A control plane may keep its events in an etcd cluster of their own, so an operator may recover the wrong one.",
     source: "https://kubernetes.io/docs/setup/best-practices/cluster-large/#etcd-storage",
     judges: FULL_RUNS,
@@ -43,7 +43,7 @@ export const SECOND_CLUSTER = {
       const overallOutcome = worstOutcome(results.map(({ outcome }) => (outcome === "skipped" ? "passed" : outcome)));
       if (overallOutcome === "passed")
         return passed(
-          `${plan.cluster} went on: all ${clusterEvidence.account.totals.acknowledged} acknowledged writes are there, the cluster and its members are the same, and there were never more than ${outageText} between two that were acknowledged.`,
+          `${plan.cluster} went on: all ${clusterEvidence.audit.totals.acknowledged} acknowledged writes are there, the cluster and its members are the same, and there were never more than ${outageText} between two that were acknowledged.`,
         );
       const problems = results.filter(({ outcome }) => outcome === overallOutcome);
       const [summary, ...otherSummaries] = problems.map((problem) => problem.summary);
@@ -75,7 +75,7 @@ function judgeService(clusterEvidence: Evidence, outage: Outage, limitMs: number
     return inconclusive(`For ${formatMs(outage.highMs)} it is not known whether a member served.`);
   return waitEnded && status?.steady === true
     ? passed("")
-    : inconclusive("It is not known whether it was steady at the end.", status?.wrong ?? []);
+    : inconclusive("It is not known whether it was steady at the end.", status?.problems ?? []);
 }
 
 /** Compares each member's identity with the last probe before the fault. Missing values are ignored. */
@@ -83,18 +83,18 @@ function identityChanges({ all, timeline }: Evidence): readonly string[] {
   const faultMs = timeline.injectedAtMs ?? 0;
   const before = all("cluster-probe").findLast(({ atMs }) => atMs < faultMs);
   const changes = new Set<string>();
-  for (const view of all("cluster-probe").flatMap(({ atMs, views }) => (atMs < faultMs ? [] : views))) {
-    const oldIdentity = identityOf(viewOf(before, view.node) ?? view);
-    for (const [field, current] of Object.entries(identityOf(view))) {
+  for (const status of all("cluster-probe").flatMap(({ atMs, statuses }) => (atMs < faultMs ? [] : statuses))) {
+    const oldIdentity = identityOf(statusOf(before, status.node) ?? status);
+    for (const [field, current] of Object.entries(identityOf(status))) {
       const previous = oldIdentity[field] ?? current;
       if (current !== null && current !== previous)
-        changes.add(`${view.node}: its ${field} was ${previous} and became ${current}`);
+        changes.add(`${status.node}: its ${field} was ${previous} and became ${current}`);
     }
   }
   return [...changes];
 }
 
-function identityOf({ clusterId, memberId, members }: MemberView): Record<string, string | null> {
+function identityOf({ clusterId, memberId, members }: MemberStatus): Record<string, string | null> {
   const memberTexts = members?.map(
     (member) => `${member.memberId} at ${member.peerUrls.join(" ")}${member.isLearner ? " (learner)" : ""}`,
   );

@@ -53,7 +53,7 @@ test.each<[string, Ledger, RegExp]>([
 
 test.each<[string, Ledger]>([
   ["a stretch that was promised is not recorded", promising("writable", "readable")],
-  ["a stretch has no end", without(shrinkingLedger(), "stretch", (one) => one.event === "ends")],
+  ["a stretch has no end", without(shrinkingLedger(), "measurement-window", (one) => one.event === "ends")],
   ["nobody read", without(shrinkingLedger(), "service-read")],
   [
     "nobody wrote",

@@ -28,7 +28,7 @@ export const SERVICE = {
   /** Fails only if probes failed near the end of the wait. Missing probes or an abort make it inconclusive. */
   converged: {
     proves: "After the runbook had last acted, steady state held without a break for the whole hold.",
-    because:
+    reason:
       "A recovery is over when the same measurable steady state as before holds again, not when a command exits with 0.",
     source: "https://principlesofchaos.org/",
     judges: ["none", "harm"],
@@ -36,7 +36,7 @@ export const SERVICE = {
     explains: ["never-steady-again", "never-restarted", "member-unwell"],
     judge: (evidence) => {
       const { plan, recovery, timeline } = evidence;
-      const { relapses, status, endProblems } = recovery;
+      const { laterOutages, status, endProblems } = recovery;
       const holdText = formatMs(plan.holdForMs);
       if (status === null || endProblems === null) return inconclusive("No fault was injected.");
       if (timeline.steadyAgainSinceMs !== null) {
@@ -46,11 +46,12 @@ export const SERVICE = {
               `The hold of ${holdText} is too short to prove anything: ${MIN_PROBES_PER_HOLD} cluster probes need ${formatMs(minHoldMs)}.`,
             )
           : passed(
-              `Steady state held for ${holdText}${relapses === 0 ? "" : ` after ${plural(relapses, "relapse")}`}.`,
+              `Steady state held for ${holdText}${laterOutages === 0 ? "" : ` after ${plural(laterOutages, "relapse")}`}.`,
             );
       }
       const didWait = evidence.inRecovery("phase").some((entry) => entry.phase === "convergence");
-      if (!recovery.waitEnded || !didWait) return inconclusive("The wait for convergence was cut short.", status.wrong);
+      if (!recovery.waitEnded || !didWait)
+        return inconclusive("The wait for convergence was cut short.", status.problems);
       if (endProblems.late.length > 0) {
         const ongoingProblems = [...membersOfOtherClusters(evidence), ...endProblems.standing];
         const [mainProblem = `it was not steady for ${holdText} by the end of the wait`] = ongoingProblems;
@@ -58,7 +59,10 @@ export const SERVICE = {
         return failed(`The cluster did not recover: ${mainProblem}.`, details, waitAfterFault(evidence));
       }
       const timingText = status.sawBad ? " towards the end of the wait" : "";
-      return inconclusive(`The probes saw nothing wrong${timingText}, but not enough for a whole hold.`, status.wrong);
+      return inconclusive(
+        `The probes saw nothing wrong${timingText}, but not enough for a whole hold.`,
+        status.problems,
+      );
     },
   },
 
@@ -66,7 +70,7 @@ export const SERVICE = {
   "service-as-promised": {
     proves:
       "After each loss, the remaining members gave the promised service: reads and writes, local reads only, or none.",
-    because:
+    reason:
       "A cluster works as long as a majority of its members does; adding a member to an odd-sized cluster raises the quorum but not the failure tolerance.",
     source: "https://etcd.io/docs/v3.6/faq/#what-is-failure-tolerance",
     parameters: ({ service }) => (service === null ? null : { promised: service }),
@@ -87,7 +91,7 @@ export const SERVICE = {
   /** A threshold that already failed before the fault does not count against the recovery. */
   "load-within-thresholds": {
     proves: "After the recovery the user's own load (k6) met every threshold of its script.",
-    because:
+    reason:
       "A threshold is a pass criterion for one metric of a load test, such as the 95th percentile of its latency.",
     source: "https://grafana.com/docs/k6/latest/using-k6/thresholds/",
     judges: EVERY_RUN,
@@ -106,8 +110,8 @@ export const SERVICE = {
           untilMs: evidence.all("load-ended").at(-1)?.atMs ?? Infinity,
         });
       const uncertainties = results.filter(({ after }) => after !== "held").map(explainThreshold);
-      const errors = evidence.all("load-ended").filter((entry) => entry.exitCode !== 0 && entry.said !== "");
-      details.push(...errors.map((error) => `k6 ended with ${error.exitCode ?? "a signal"}: ${error.said}`));
+      const errors = evidence.all("load-ended").filter((entry) => entry.exitCode !== 0 && entry.stderrTail !== "");
+      details.push(...errors.map((error) => `k6 ended with ${error.exitCode ?? "a signal"}: ${error.stderrTail}`));
       return uncertainties.length > 0
         ? inconclusive(`Not decided: ${uncertainties.join("; ")}.`, details)
         : passed(`After the recovery the load met all its thresholds: ${listThresholds(results)}.`);
@@ -121,7 +125,7 @@ export const SERVICE = {
   "every-member-writes": {
     proves:
       "After convergence had been decided, and again after the restart, each member itself kept acknowledging writes, and its process did not exit.",
-    because:
+    reason:
       "With stacked etcd each API server talks to the member on its own node only: a member that takes no writes is an outage of that API server, however well the cluster is as a whole.",
     source: "https://kubernetes.io/docs/setup/production-environment/tools/kubeadm/ha-topology/",
     judges: FULL_RUNS,
@@ -160,7 +164,7 @@ function* checkServiceLevel(
   { all, nodes }: Evidence,
   { lost, service }: PromisedService,
 ): Generator<["wrong" | "unanswered" | "unknown", string]> {
-  const [begin, end] = all("stretch").filter((entry) => entry.lost.length === lost);
+  const [begin, end] = all("measurement-window").filter((entry) => entry.lost.length === lost);
   if (begin?.event !== "begins" || end?.event !== "ends") {
     yield ["unknown", `${lost} lost: this period is not recorded`];
     return;
@@ -265,7 +269,7 @@ function judgeNodeWrites({ all, plan }: Evidence, node: string, { fromMs, untilM
 /** Members that still logged a cluster id mismatch at the end. */
 function membersOfOtherClusters({ inRecovery, recovery }: Evidence): readonly string[] {
   const sinceMs = (recovery.watched.at(-1)?.atMs ?? 0) - LOG_REPEAT_MS;
-  const mismatches = inRecovery("unlike-peers").filter(({ atMs }) => atMs >= sinceMs);
+  const mismatches = inRecovery("cluster-id-mismatch").filter(({ atMs }) => atMs >= sinceMs);
   const clusterOf = new Map(mismatches.map(({ clusterId, node }) => [node, clusterId]));
   const clusters = [...Map.groupBy(clusterOf.keys(), (node) => clusterOf.get(node)).values()];
   const [mainCluster = [], ...strays] = clusters.map((nodes) => nodes.sort()).sort((a, b) => b.length - a.length);

@@ -15,7 +15,7 @@ const MAX_PROBE_GAP_MS = 200;
 export const TIME = {
   "time-trustworthy": {
     proves: `The members got a CPU within ${MAX_CPU_WAIT_MS} ms on average, the harness itself did not delay the recovery by more than ${MAX_DRILL_LAG_MS} ms at a time, its probes paused for no more than ${MAX_PROBE_GAP_MS} ms from the last failure to the end of the hold, and the runbook started after a real alert.`,
-    because:
+    reason:
       "While the event loop of Node.js is blocked, timers and replies are delayed, so the measurement would include the harness.",
     source: "https://nodejs.org/en/docs/guides/dont-block-the-event-loop",
     judge: judgeTime,
@@ -24,7 +24,7 @@ export const TIME = {
   /** The recovery time is a range. Passes if all of it is within the RTO, and fails if all of it is above. */
   "recovery-time-within-objective": {
     proves: "The whole interval that holds the recovery time is within the objective.",
-    because:
+    reason:
       "A recovery time objective is the longest that a system may be in recovery before its mission is harmed; a measurement is an interval, and only the whole of it meets or misses the limit.",
     source: "https://csrc.nist.gov/glossary/term/recovery_time_objective",
     judge: (evidence) => {

@@ -308,10 +308,10 @@ test("who watched at a machine that has no member any more need not be open in t
   const gone = (ledger: Ledger, node: string): Ledger =>
     changed(ledger, "cluster-probe", (look) => ({
       ...look,
-      views: look.views.map((view) => ({
-        ...view,
-        members: view.members?.filter(({ name }) => name !== node) ?? null,
-        memberId: view.node === node ? null : view.memberId,
+      statuses: look.statuses.map((status) => ({
+        ...status,
+        members: status.members?.filter(({ name }) => name !== node) ?? null,
+        memberId: status.node === node ? null : status.memberId,
       })),
     }));
   const refusedAtN1 = turnedAway("n1");

@@ -13,7 +13,7 @@ export const WATCHES = {
   "watches-told": {
     proves:
       "A watcher on each member, open since before the fault, received every acknowledged change in order and once, or was notified that its watch had ended.",
-    because:
+    reason:
       "Watches are ordered, unique, reliable and resumable: no event is left out or comes twice, and a broken watch goes on after the last event seen. A restore to older revisions breaks that unseen (etcd-io/etcd#14303, #16028).",
     source: "https://etcd.io/docs/v3.6/learning/api_guarantees/#watch-apis",
     judges: FULL_RUNS,
@@ -26,7 +26,7 @@ export const WATCHES = {
       if (records.length === 0 && noWatches !== undefined) return skipped(`There are no watches: ${noWatches.reason}.`);
       const contradictions = records.flatMap((record) => contradictionOf(record) ?? []);
       if (contradictions.length > 0) return broken("The record of a watcher contradicts itself.", contradictions);
-      if (evidence.account.violations.length > 0)
+      if (evidence.audit.violations.length > 0)
         return inconclusive("It is not known what the watchers had to receive.");
       const requiredEvents = expectedEvents(evidence);
       const resetAtMs = mayGoBack ? (evidence.timeline.runbookStartedAtMs ?? Infinity) : Infinity;
@@ -217,11 +217,11 @@ function describeEvent({ watcher }: WatchRecord, { key, op, revision }: WatchEve
 }
 
 /** Finds events that match no recorded write. Refused writes are left to the nothing-resurrected check. */
-function* foreignEvents({ account, all }: Evidence, records: readonly WatchRecord[], mayGoBack: boolean) {
+function* foreignEvents({ audit, all }: Evidence, records: readonly WatchRecord[], mayGoBack: boolean) {
   // Skip this if the workload never stopped cleanly, because the ledger may then lack some writes.
   if (all("workload-stopped").length === 0) return;
   const explainEvent = (event: WatchEvent): string | null =>
-    whyForeign(event, account.histories.byKey.get(event.key), mayGoBack);
+    whyForeign(event, audit.histories.byKey.get(event.key), mayGoBack);
   // Identical batches share one array (ledger/reader.ts), so cache the result per array.
   const findForeignEvents = memoize((events: readonly WatchEvent[]) => events.filter(explainEvent));
   for (const record of records)
@@ -246,16 +246,16 @@ interface ExpectedEvent {
 }
 
 /** Lists the events that watches must deliver: all puts, and deletes of existing keys, except writes that may be lost. */
-function expectedEvents({ account, all, plan, timeline }: Evidence): readonly ExpectedEvent[] {
+function expectedEvents({ audit, all, plan, timeline }: Evidence): readonly ExpectedEvent[] {
   const runbookMs = timeline.runbookStartedAtMs ?? -Infinity;
   const lastKeptRevision =
-    plan.recoveryPoint.kind === "everything" ? Infinity : revisionOf(account.recoveryPointRevision ?? "-1");
+    plan.recoveryPoint.kind === "everything" ? Infinity : revisionOf(audit.recoveryPointRevision ?? "-1");
   const isAckedWrite = (operation: OperationEntry): operation is WriteEntry & { readonly revision: string } =>
     operation.op !== "get" && operation.outcome === "acknowledged" && operation.revision !== null;
   const events: ExpectedEvent[] = [];
   for (const write of all("operation").filter(isAckedWrite)) {
     if (write.op === "delete") {
-      const writes = account.histories.byKey.get(write.key)?.writes ?? [];
+      const writes = audit.histories.byKey.get(write.key)?.writes ?? [];
       const put = writes.slice(0, writes.indexOf(write)).findLast(isAckedWrite);
       // Expect no delete event if the recovery may have lost the key. Other checks report that loss.
       if (put?.op !== "put" || (put.sentAtMs < runbookMs && write.atMs >= runbookMs)) continue;

@@ -49,10 +49,10 @@ function lackingMarker(ledger: Ledger): Ledger {
   const entries = ledger.entries.flatMap((one) => {
     if (one.kind === "read-back" && isN1(one)) return [];
     if (one.kind !== "read-back-end" || !isN1(one)) return [one];
-    const views = look.views.map((view) => ({ ...view, revision: marker.revision }));
+    const statuses = look.statuses.map((status) => ({ ...status, revision: marker.revision }));
     const unread = { keys: 0, complete: false, revision: null, markerValueHash: null, stateHash: null };
     return [
-      { ...look, atMs: one.atMs, sentAtMs: one.atMs, views },
+      { ...look, atMs: one.atMs, sentAtMs: one.atMs, statuses },
       { ...one, ...unread, reason: MARKER_MISSING },
     ];
   });

@@ -23,7 +23,7 @@ test.each([
 ])("of a kernel whose configuration is %j no bad network is promised", (kernel, reason) => {
   const all = absentInContainers({ command: () => true, kernel });
   const bad = all.filter(({ capability }) => capability === "packet-loss" || capability === "bandwidth");
-  expect(bad.map(({ reason: because }) => because)).toEqual([
+  expect(bad.map(({ reason: explanation }) => explanation)).toEqual([
     expect.stringContaining(reason),
     expect.stringContaining(reason),
   ]);

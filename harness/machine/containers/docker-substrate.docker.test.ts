@@ -15,7 +15,7 @@ const image =
     : (await hostSupport.prepare({ progress: () => {}, signal: new AbortController().signal, ownEngines: false }))
         .image;
 
-async function inEngine(runId: string): Promise<DockerResources> {
+async function inDocker(runId: string): Promise<DockerResources> {
   if (here === null) throw new Error("no engine");
   return listRunResources(here, runId);
 }
@@ -36,10 +36,10 @@ describe.skipIf(typeof hostSupport === "string")(
         let runId = "";
         await withNode(under, async (_one, scratch) => {
           ({ runId } = scratch.run);
-          expect((await inEngine(runId)).networks).toEqual([`drillbook-${runId}`]);
+          expect((await inDocker(runId)).networks).toEqual([`drillbook-${runId}`]);
         });
-        expect(await inEngine(runId)).toEqual({ containers: [], networks: [] });
-        expect((await inEngine(other.run.runId)).containers).toHaveLength(1);
+        expect(await inDocker(runId)).toEqual({ containers: [], networks: [] });
+        expect((await inDocker(other.run.runId)).containers).toHaveLength(1);
       });
     });
   },

@@ -31,17 +31,17 @@ afterEach(async () => {
 /** Rewrites who the front is: as if that front had crashed, or another one were alive. */
 async function pretendFrontIs(pid: number | null): Promise<void> {
   const entry = await readEntry(runId);
-  const front = pid === null ? { pid: 2 ** 22 - 1, startTime: "0" } : identityOf(pid);
-  await writeFile(join(runFolder(runId), "run.json"), JSON.stringify({ ...entry, front }));
+  const owner = pid === null ? { pid: 2 ** 22 - 1, startTime: "0" } : identityOf(pid);
+  await writeFile(join(runFolder(runId), "run.json"), JSON.stringify({ ...entry, owner }));
 }
 
 describe("the registry", () => {
   it("refuse to clean a run whose front is alive, and a run they do not know", async () => {
-    const front = spawn("sleep", ["100000"]);
-    workers.push(front);
-    await once(front, "spawn");
-    await registerRun({ runId, workerPid: front.pid ?? 0, engine: null });
-    await pretendFrontIs(front.pid ?? 0);
+    const owner = spawn("sleep", ["100000"]);
+    workers.push(owner);
+    await once(owner, "spawn");
+    await registerRun({ runId, workerPid: owner.pid ?? 0, engine: null });
+    await pretendFrontIs(owner.pid ?? 0);
     await expect(cleanRun(runId)).rejects.toThrow(/still going on/);
     expect(existsSync(runFolder(runId))).toBe(true);
     await expect(cleanRun("run-unknown")).rejects.toThrow(/no run run-unknown/);
@@ -61,7 +61,7 @@ describe("the registry", () => {
     await registerRun({ runId, workerPid: process.pid, engine: null });
     expect(await leftovers()).toEqual([]);
     const entry = await readEntry(runId);
-    const reused = { ...entry, front: { pid: process.pid, startTime: "1" } };
+    const reused = { ...entry, owner: { pid: process.pid, startTime: "1" } };
     await writeFile(join(runFolder(runId), "run.json"), JSON.stringify(reused));
     expect(await leftovers()).toMatchObject([{ runId }]);
   });
@@ -93,7 +93,7 @@ describe("the registry", () => {
     expect((await auditResidue(runId)).processes).toEqual([cannotSay]);
     await expect(cleanRun(runId)).rejects.toThrow(/docker/);
     await pretendFrontIs(null);
-    expect(await leftovers()).toMatchObject([{ runId, inEngine: [cannotSay] }]);
+    expect(await leftovers()).toMatchObject([{ runId, inDocker: [cannotSay] }]);
     await unregisterRun(runId);
   });
 });

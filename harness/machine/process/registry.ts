@@ -29,7 +29,7 @@ const RUN_ENTRY = z.object({
   runId: z.string(),
   machine: z.string(),
   /** The supervisor process. */
-  front: IDENTITY,
+  owner: IDENTITY,
   /** Null if the worker exited before registration. */
   worker: IDENTITY.nullable(),
   kept: z.boolean(),
@@ -47,7 +47,7 @@ export interface Leftover {
   readonly folder: string;
   readonly bytes: number;
   /** The run's Docker containers and networks, or why they cannot be listed. */
-  readonly inEngine: readonly string[];
+  readonly inDocker: readonly string[];
 }
 
 /** Creates the run's state folder and run.json. `workerPid` is the worker's pid on the host. */
@@ -57,15 +57,15 @@ export async function registerRun(run: {
   readonly engine: EngineAddress | null;
 }): Promise<void> {
   const { runId, workerPid } = run;
-  const front = identityOf(process.pid);
-  if (front === null) throw new DrillError("environment", "registry", "this process cannot find itself in /proc");
+  const owner = identityOf(process.pid);
+  if (owner === null) throw new DrillError("environment", "registry", "this process cannot find itself in /proc");
   const folder = runFolder(runId);
   await mkdir(runsFolder(), { recursive: true, mode: 0o700 });
   await mkdir(folder, { mode: 0o700 }).catch((cause: unknown) => {
     throw new DrillError("harness", "registry", `cannot register run ${runId}: ${messageOf(cause)}`, { cause });
   });
   const engine = run.engine && { host: run.engine.host };
-  await writeEntry({ runId, machine: hostIdentity(), front, worker: identityOf(workerPid), kept: false, engine });
+  await writeEntry({ runId, machine: hostIdentity(), owner, worker: identityOf(workerPid), kept: false, engine });
 }
 
 export async function unregisterRun(runId: string): Promise<void> {
@@ -99,7 +99,7 @@ export async function leftovers(): Promise<readonly Leftover[]> {
     if (state === "going on") continue;
     const folder = runFolder(runId);
     const processes = labelledProcesses(runId).map(showProcess);
-    runs.push({ runId, state, processes, folder, bytes: await diskUsage(folder), inEngine: await inEngine(runId) });
+    runs.push({ runId, state, processes, folder, bytes: await diskUsage(folder), inDocker: await inDocker(runId) });
   }
   return runs;
 }
@@ -107,7 +107,7 @@ export async function leftovers(): Promise<readonly Leftover[]> {
 function stateOf(entry: RunEntry | null): Leftover["state"] | "going on" {
   if (entry === null) return "damaged";
   if (entry.machine !== hostIdentity()) return "elsewhere";
-  if (isAlive(entry.front)) return "going on";
+  if (isAlive(entry.owner)) return "going on";
   return entry.kept && entry.worker !== null && isAlive(entry.worker) ? "kept" : "crashed";
 }
 
@@ -121,8 +121,8 @@ export async function cleanRun(runId: string): Promise<readonly string[]> {
   const folder = runFolder(runId);
   if (!existsSync(folder)) throw new DrillError("usage", "clean", `there is no run ${runId} on record`);
   const entry = await readEntry(runId);
-  if (entry !== null && entry.front.pid !== process.pid && stateOf(entry) === "going on") {
-    throw new DrillError("usage", "clean", `run ${runId} is still going on; end its process ${entry.front.pid}`);
+  if (entry !== null && entry.owner.pid !== process.pid && stateOf(entry) === "going on") {
+    throw new DrillError("usage", "clean", `run ${runId} is still going on; end its process ${entry.owner.pid}`);
   }
   const processes = labelledProcesses(runId);
   const survivors = (await killLabelled(runId, KILL_TIMEOUT_MS)).map(showProcess).join(", ");
@@ -153,7 +153,7 @@ export async function howToEnter(runId: string): Promise<readonly string[] | nul
   return ["nsenter", "--target", String(initPid), ...userFlags, "--pid", "--net", "--mount"];
 }
 
-async function inEngine(runId: string): Promise<readonly string[]> {
+async function inDocker(runId: string): Promise<readonly string[]> {
   const engine = await engineOf(runId);
   if (engine === null) return [];
   try {
@@ -192,7 +192,7 @@ async function diskUsage(folder: string): Promise<number> {
 export async function auditResidue(runId: string): Promise<Omit<ResidueEntry, "kind" | "atMs">> {
   return {
     audited: true,
-    processes: [...labelledProcesses(runId).map(showProcess), ...(await inEngine(runId))],
+    processes: [...labelledProcesses(runId).map(showProcess), ...(await inDocker(runId))],
     folders: [workDirOf(runId), ...groupsOfRun(runId)].filter((path) => existsSync(path)),
   };
 }

@@ -46,7 +46,7 @@ afterEach(async () => {
 });
 
 async function frontHasCrashed(): Promise<void> {
-  const entry = { ...(await readEntry(runId)), front: { pid: 2 ** 22 - 1, startTime: "0" } };
+  const entry = { ...(await readEntry(runId)), owner: { pid: 2 ** 22 - 1, startTime: "0" } };
   await writeFile(join(runFolder(runId), "run.json"), JSON.stringify(entry));
 }
 

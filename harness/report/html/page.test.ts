@@ -153,7 +153,7 @@ describe("text from outside", () => {
     notes: ["note"],
     findings: handMadeResult().findings.map((one) => ({ ...one, outcome: "failed", details: ["detail"] })),
   });
-  const trouble = { kind: "trouble", atMs: 1, outcome: "broken", phase: "fault", message: "m" } as const;
+  const trouble = { kind: "run-error", atMs: 1, outcome: "broken", phase: "fault", message: "m" } as const;
   const ledger: Ledger = { ...LEDGER, entries: [...LEDGER.entries, trouble] };
   const spoil = (by: string): string => renderPage(withHostileText(ledger, by), withHostileText(result, by));
   const namesOf = (html: string): readonly string[] => elements(parsed(html)).map((one) => one.tagName);
@@ -221,7 +221,7 @@ test("entries missing at random never break the page", () => {
 });
 
 test("service, throughput, logs and steps are drawn to the same scale", () => {
-  const log = { kind: "unlike-peers", atMs: AT.detected, node: "n1", clusterId: "1" } as const;
+  const log = { kind: "cluster-id-mismatch", atMs: AT.detected, node: "n1", clusterId: "1" } as const;
   const html = renderPage({ ...LEDGER, entries: [...LEDGER.entries, log] }, judge(LEDGER));
   expect(byId(html, "timeline")).toMatch(/Service.*Throughput.*Latency.*Logs.*Steps/);
   const having = (node: Nodes, name: string) =>

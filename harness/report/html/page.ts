@@ -95,7 +95,7 @@ function faultSection({ entries, header: { plan } }: Ledger, { fault, roles, tim
     terms([
       ["fault", `${fault.id}: ${fault.effect}`],
       ["proof", fault.proof],
-      ["targets", faultEntry === undefined ? "none" : `${faultEntry.targets.join(", ")} (${faultEntry.chosen})`],
+      ["targets", faultEntry === undefined ? "none" : `${faultEntry.targets.join(", ")} (${faultEntry.rationale})`],
       ["may affect", faultEntry?.blastRadius.join("; ") ?? "nothing"],
       ["recovery point", plan.recoveryPoint.description],
     ]),
@@ -112,7 +112,7 @@ function faultSection({ entries, header: { plan } }: Ledger, { fault, roles, tim
     ),
     table(
       ["role", "node", "because"],
-      roles.map(({ because, node, role }) => [role, node ?? "none", because]),
+      roles.map(({ reason, node, role }) => [role, node ?? "none", reason]),
     ),
   ]);
 }

@@ -84,7 +84,7 @@ function timeAxis({ entries, header }: Ledger, { timeline }: DrillResult): Axis 
 
 function serviceGroup({ entries, header }: Ledger, { measurements }: DrillResult, axis: Axis): Group {
   const spares = new Set(
-    entries.flatMap((entry) => (entry.kind === "node" && entry.startsAs === "spare" ? entry.node : [])),
+    entries.flatMap((entry) => (entry.kind === "node" && entry.initialRole === "spare" ? entry.node : [])),
   );
   const probes = entries
     .filter((entry) => entry.kind === "service-probe")

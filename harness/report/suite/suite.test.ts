@@ -12,7 +12,7 @@ const suiteOf = (drills: readonly string[], runs: Parameters<typeof judgeSuite>[
       suiteId: "suite-1",
       startedAt: "2026-01-02T03:04:05.000Z",
       interrupted: false,
-      asked: { drills: [...drills], shard: null, versions: [], seeds, controls: false },
+      request: { drills: [...drills], shard: null, versions: [], seeds, controls: false },
     },
     runs,
   );

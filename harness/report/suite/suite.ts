@@ -18,7 +18,7 @@ export function needsAttention({ outcome }: SuiteDrill): boolean {
 }
 
 /** Returns the suite's headline, e.g. "3 drills: 1 failed, 2 passed, shard 1/2". */
-export function headline({ asked: { shard }, drills }: SuiteResult): string {
+export function headline({ request: { shard }, drills }: SuiteResult): string {
   const counts = Map.groupBy(worstFirst(drills), ({ outcome }) => outcome);
   const tally = [...counts].map(([outcome, group]) => `${group.length} ${outcome}`).join(", ");
   const shardSuffix = shard === null ? "" : `, shard ${shard.index}/${shard.of}`;
@@ -41,11 +41,11 @@ export function runLine({ control, expectsFailure, outcome, runbook, seed }: Sui
 }
 
 /** The reasons for a drill's outcome. */
-export function outcomeReasons({ because, runs }: SuiteDrill): readonly string[] {
+export function outcomeReasons({ reasons, runs }: SuiteDrill): readonly string[] {
   const runReasons = runs.flatMap((run) =>
-    [...run.says, ...run.problems].map((reason) => (runs.length === 1 ? reason : `${runLine(run)}: ${reason}`)),
+    [...run.messages, ...run.problems].map((reason) => (runs.length === 1 ? reason : `${runLine(run)}: ${reason}`)),
   );
-  return [...because, ...runReasons];
+  return [...reasons, ...runReasons];
 }
 
 /** The recovery time. For several runs, the median and an upper bound. */

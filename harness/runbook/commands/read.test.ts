@@ -14,7 +14,7 @@ const read = (commands: string) =>
 
 /** Program and arguments of each command, or why it was not read. */
 const said = (commands: string) =>
-  read(commands).map(({ program, words, unread }) =>
+  read(commands).map(({ program, words, parseError: unread }) =>
     program === null ? `? ${unread}` : [program, ...words, ...(unread === null ? [] : [`? ${unread}`])].join(" "),
   );
 
@@ -66,6 +66,6 @@ describe("commands of a runbook", () => {
 test("the runbook of the main drill is read whole", () => {
   const file = new URL("../../../scenarios/etcd-quorum-loss/runbook.md", import.meta.url);
   const commands = readRunbookCommands(parseRunbook(readFileSync(file, "utf8"), "runbook.md"), LINES);
-  expect(commands.filter(({ unread }) => unread !== null)).toEqual([]);
+  expect(commands.filter(({ parseError: unread }) => unread !== null)).toEqual([]);
   expect(commands.length).toBeGreaterThan(15);
 });

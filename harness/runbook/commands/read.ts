@@ -36,7 +36,11 @@ export function readCommands(
   syntax: CommandLines,
 ): readonly RunbookCommand[] {
   const commands: RunbookCommand[] = [];
-  const addCommand = (pos: number, text: string, rest: Pick<RunbookCommand, "program" | "words" | "unread">): void => {
+  const addCommand = (
+    pos: number,
+    text: string,
+    rest: Pick<RunbookCommand, "program" | "words" | "parseError">,
+  ): void => {
     const line = step.line + countLines(step.text.slice(0, pos));
     commands.push({ step: step.id, line, text: truncateCommand(text), ...rest });
   };
@@ -65,7 +69,7 @@ export function readCommands(
   return commands;
 }
 
-type ParsedCommand = Pick<RunbookCommand, "program" | "words" | "unread">;
+type ParsedCommand = Pick<RunbookCommand, "program" | "words" | "parseError">;
 
 function wordsOf(command: Command): readonly ParsedWord[] {
   const words = [command.name, ...command.args].flatMap((word): readonly ParsedWord[] => {
@@ -82,7 +86,7 @@ function readCommand(command: Command, { programs }: CommandLines): ParsedComman
   const program = posix.basename(head.text);
   if (rest[0]?.text === "help") return null;
   if (Object.hasOwn(programs, program))
-    return { program, words: rest.map(({ text }) => text), unread: wordSplittingNote(rest) };
+    return { program, words: rest.map(({ text }) => text), parseError: wordSplittingNote(rest) };
   if (program.includes(ELLIPSIS)) return unparsableCommand("which program it is only the shell will know");
   if (!INTERPRETERS.has(program)) return null;
   const mentionedProgram = Object.keys(programs).find((name) => rest.some(({ text }) => mentionsProgram(text, name)));
@@ -95,7 +99,7 @@ function wordSplittingNote(words: readonly ParsedWord[]): string | null {
 }
 
 function unparsableCommand(reason: string): ParsedCommand {
-  return { program: null, words: [], unread: reason };
+  return { program: null, words: [], parseError: reason };
 }
 
 function mentionsProgram(text: string, program: string): boolean {

@@ -1,7 +1,7 @@
 /** One member's view of the cluster. These calls are read-only and need no leader. */
-import { MARKER_MISSING, type StoredKey, type MemberView, type StateHash } from "../../ledger/index.ts";
-import type { ScanResult, ScanOptions, ViewOptions } from "../cluster.ts";
-import { EMPTY_VIEW, hashValue, incompleteRead, PAGE_KEYS } from "../members.ts";
+import { MARKER_MISSING, type StoredKey, type MemberStatus, type StateHash } from "../../ledger/index.ts";
+import type { ScanResult, ScanOptions, StatusOptions } from "../cluster.ts";
+import { EMPTY_STATUS, hashValue, incompleteRead, PAGE_KEYS } from "../members.ts";
 import type { Channel, Message, Reply } from "./channel.ts";
 import { failureOf } from "./client.ts";
 import {
@@ -15,11 +15,11 @@ import {
 } from "./rpc.ts";
 
 /** Reads a member's status. If only some calls succeed, the missing fields are null. Never throws. */
-export async function viewMember(
+export async function fetchStatus(
   channel: Pick<Channel, "call" | "page">,
   node: string,
-  { hashAtRevision, timeoutMs }: ViewOptions,
-): Promise<MemberView> {
+  { hashAtRevision, timeoutMs }: StatusOptions,
+): Promise<MemberStatus> {
   const [statusReply, listReply, hashReply] = await Promise.all([
     // Read the alarms from Status, because the Alarm call needs a leader (server/etcdserver/v3_server.go).
     channel.call(RPC.status, {}, timeoutMs),
@@ -35,7 +35,7 @@ export async function viewMember(
     clientUrls: clientURLs,
   }));
   return {
-    ...EMPTY_VIEW,
+    ...EMPTY_STATUS,
     node,
     answered,
     reason: answered ? null : failureOf(statusReply).reason,

@@ -14,11 +14,11 @@ import {
 import { lossRanges, lostTimeMs, type LostWrite } from "./loss-ranges.ts";
 import { readBacks, type MemberReadBack } from "./read-backs.ts";
 import { objectionsToRollback, pointOf, type Point } from "./recovery-point.ts";
-import type { WriteAccount } from "./result.ts";
+import type { WriteTotals } from "./result.ts";
 
 /** What happened to each write, according to all members whose keys could be read completely. */
-export interface Account extends Omit<Examination, "lost"> {
-  readonly totals: WriteAccount;
+export interface WriteAudit extends Omit<Examination, "lost"> {
+  readonly totals: WriteTotals;
   readonly histories: Histories;
   readonly lost: readonly LostWrite[];
   readonly readFaults: readonly ReadFault[];
@@ -35,7 +35,7 @@ export interface Account extends Omit<Examination, "lost"> {
 }
 
 /** Compares the recorded writes with the data read back from `nodes`, the members after the recovery. */
-export function accountOf(ledger: Ledger, timeline: Timeline, nodes: readonly string[]): Account {
+export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly string[]): WriteAudit {
   const histories = keyHistories(entriesOf(ledger, "operation"));
   const members = readBacks(ledger, nodes);
   const violations = [...histories.violations, ...writesAfterTheMarker(ledger), ...missingOperations(ledger)];
@@ -91,14 +91,14 @@ function totalsOf(
   lostWrites: readonly LostWrite[],
   point: Point,
   isComplete: boolean,
-): Omit<WriteAccount, "lostTimeMs"> {
+): Omit<WriteTotals, "lostTimeMs"> {
   const countWrites = (outcome: WriteEntry["outcome"]): number =>
     writes.filter((write) => write.outcome === outcome).length;
   const acknowledged = countWrites("acknowledged");
   const unknown = countWrites("unknown");
   const outcomeCounts = { attempted: writes.length, acknowledged, refused: countWrites("refused"), unknown };
   if (!isComplete) {
-    const nullLosses = { lostToBeKept: null, lostAfterRecoveryPoint: null, lostKeys: null };
+    const nullLosses = { lostGuaranteed: null, lostAfterRecoveryPoint: null, lostKeys: null };
     const nullAnomalies = { resurrected: null, duplicated: null, unknownKept: null, unknownLost: null };
     return { ...outcomeCounts, kept: null, lost: null, ...nullLosses, ...nullAnomalies };
   }

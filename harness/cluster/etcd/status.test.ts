@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { Channel, Message, Reply } from "./channel.ts";
 import { RPC } from "./rpc.ts";
-import { viewMember } from "./view.ts";
+import { fetchStatus } from "./status.ts";
 
 const answer = (body: Message): Reply => ({ kind: "answer", body });
 const header = { cluster_id: "18446744073709551615", member_id: "9", revision: "7", raft_term: "2" };
@@ -36,7 +36,7 @@ function member(replies: Replies): Pick<Channel, "call" | "page"> {
 describe("a view", () => {
   test("of a member that says everything", async () => {
     const channel = member({ status: STATUS, list: LIST, hash: HASH });
-    expect(await viewMember(channel, "n1", { timeoutMs: 1, hashAtRevision: "5" })).toEqual({
+    expect(await fetchStatus(channel, "n1", { timeoutMs: 1, hashAtRevision: "5" })).toEqual({
       node: "n1",
       answered: true,
       reason: null,
@@ -58,23 +58,23 @@ describe("a view", () => {
   });
 
   test.each([{ leader: "0" }, {}])("without a leader: %j", async (leader) => {
-    const view = await viewMember(
+    const status = await fetchStatus(
       member({ status: answer({ header, ...leader, errors: ["etcdserver: no leader"] }) }),
       "n1",
       { timeoutMs: 1 },
     );
-    expect(view).toMatchObject({ answered: true, memberId: "9", leaderId: null, alarms: ["etcdserver: no leader"] });
+    expect(status).toMatchObject({ answered: true, memberId: "9", leaderId: null, alarms: ["etcdserver: no leader"] });
   });
 
   test("with alarms, of whichever member", async () => {
     const errors = ["memberID:10276657743932975437 alarm:NOSPACE ", "alarm:CORRUPT "];
-    const view = await viewMember(member({ status: answer({ header, errors }) }), "n1", { timeoutMs: 1 });
-    expect(view.alarms).toEqual(["NOSPACE", "CORRUPT"]);
+    const status = await fetchStatus(member({ status: answer({ header, errors }) }), "n1", { timeoutMs: 1 });
+    expect(status.alarms).toEqual(["NOSPACE", "CORRUPT"]);
   });
 
   test("of a member that answers in part: null is what it did not say", async () => {
-    const view = await viewMember(member({ list: LIST }), "n1", { timeoutMs: 1 });
-    expect(view).toMatchObject({
+    const status = await fetchStatus(member({ list: LIST }), "n1", { timeoutMs: 1 });
+    expect(status).toMatchObject({
       answered: true,
       reason: null,
       memberId: null,
@@ -83,8 +83,8 @@ describe("a view", () => {
       revision: null,
       quotaBytes: null,
     });
-    expect(view.members).toHaveLength(2);
-    expect(await viewMember(member({ status: STATUS }), "n1", { timeoutMs: 1, hashAtRevision: "5" })).toMatchObject({
+    expect(status.members).toHaveLength(2);
+    expect(await fetchStatus(member({ status: STATUS }), "n1", { timeoutMs: 1, hashAtRevision: "5" })).toMatchObject({
       members: null,
       quotaBytes: "2147483648",
       stateHash: null,
@@ -101,20 +101,20 @@ describe("a view", () => {
     [undefined, null],
   ])("of a member before 3.6, whose quota stands in its metrics: %j", async (metrics, quotaBytes) => {
     const replies = { status: answer({ header, leader: "9" }), ...(metrics === undefined ? {} : { metrics }) };
-    expect((await viewMember(member(replies), "n1", { timeoutMs: 1 })).quotaBytes).toBe(quotaBytes);
+    expect((await fetchStatus(member(replies), "n1", { timeoutMs: 1 })).quotaBytes).toBe(quotaBytes);
   });
 
   test("of a member that answers nothing, or nothing that can be read", async () => {
-    expect(await viewMember(member({}), "n1", { timeoutMs: 1 })).toMatchObject({
+    expect(await fetchStatus(member({}), "n1", { timeoutMs: 1 })).toMatchObject({
       answered: false,
       reason: "deadline",
       alarms: null,
     });
-    expect(await viewMember(member({ status: answer({}) }), "n1", { timeoutMs: 1 })).toMatchObject({
+    expect(await fetchStatus(member({ status: answer({}) }), "n1", { timeoutMs: 1 })).toMatchObject({
       answered: false,
       reason: "unreadable-answer",
     });
-    const noList = await viewMember(
+    const noList = await fetchStatus(
       member({ status: STATUS, list: answer({ header, members: [{ name: "n1" }] }) }),
       "n1",
       { timeoutMs: 1 },

@@ -1,11 +1,11 @@
 /** A runbook can leave decisions to the operator. A "reading" is one interpretation: a value for each decision. */
-import type { Choices, Reading } from "../ledger/index.ts";
+import type { Choices, Variant } from "../ledger/index.ts";
 
 /** Every combination of the choices' values, in the order in which they are declared. */
-export function allReadings(choices: Choices): readonly Reading[] {
-  return Object.entries(choices).reduce<readonly Reading[]>(
-    (readings, [choice, values]) =>
-      readings.flatMap((reading) => values.map((value) => ({ ...reading, [choice]: value }))),
+export function allVariants(choices: Choices): readonly Variant[] {
+  return Object.entries(choices).reduce<readonly Variant[]>(
+    (variants, [choice, values]) =>
+      variants.flatMap((variant) => values.map((value) => ({ ...variant, [choice]: value }))),
     [{}],
   );
 }
@@ -16,33 +16,33 @@ export function allReadings(choices: Choices): readonly Reading[] {
  * @param choices keep them few, since all combinations are enumerated.
  * @param isPossible excludes combinations. Default: all are possible.
  */
-export function pairwiseReadings(
+export function pairwiseVariants(
   choices: Choices,
-  isPossible: (reading: Reading) => boolean = () => true,
-): readonly Reading[] {
-  const candidates = allReadings(choices)
+  isPossible: (variant: Variant) => boolean = () => true,
+): readonly Variant[] {
+  const candidates = allVariants(choices)
     .filter(isPossible)
-    .map((reading) => ({ reading, pairs: pairsOf(reading) }));
+    .map((variant) => ({ variant, pairs: pairsOf(variant) }));
   const uncoveredPairs = new Set(candidates.flatMap(({ pairs }) => pairs));
-  const selectedReadings: Reading[] = [];
+  const selectedVariants: Variant[] = [];
   while (uncoveredPairs.size > 0) {
     const [bestCandidate] = candidates
-      .map(({ reading, pairs }) => ({ reading, pairs, gain: pairs.filter((pair) => uncoveredPairs.has(pair)).length }))
+      .map(({ variant, pairs }) => ({ variant, pairs, gain: pairs.filter((pair) => uncoveredPairs.has(pair)).length }))
       .toSorted((a, b) => b.gain - a.gain);
     if (bestCandidate === undefined) break;
-    selectedReadings.push(bestCandidate.reading);
+    selectedVariants.push(bestCandidate.variant);
     for (const pair of bestCandidate.pairs) uncoveredPairs.delete(pair);
   }
-  return selectedReadings;
+  return selectedVariants;
 }
 
 /** Joins the chosen values into a case name, e.g. `killed-unpacked-over-n2-first`. */
-export function caseOfReading(reading: Reading): string {
-  return Object.values(reading).join("-");
+export function caseOfVariant(variant: Variant): string {
+  return Object.values(variant).join("-");
 }
 
 /** Lists all pairs of chosen values. Each value is also paired with itself, so that a single choice still yields a pair. */
-function pairsOf(reading: Reading): readonly string[] {
-  const settings = Object.entries(reading).map(([choice, value]) => `${choice}=${value}`);
+function pairsOf(variant: Variant): readonly string[] {
+  const settings = Object.entries(variant).map(([choice, value]) => `${choice}=${value}`);
   return settings.flatMap((setting, index) => settings.slice(index).map((other) => `${setting} ${other}`));
 }
