@@ -91,7 +91,7 @@ describe.each(runbooks)("%s", (file) => {
 
   test("no command on a node gives etcdctl its endpoints twice, which it refuses", () => {
     expect(
-      steps.filter(({ text }) => text.includes("--endpoints") && !text.includes("oc exec")).map((step) => step.id),
+      steps.filter(({ text }) => text.includes("--endpoints") && !/\bexec /.test(text)).map((step) => step.id),
     ).toEqual([]);
   });
 

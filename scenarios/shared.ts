@@ -23,3 +23,12 @@ export const ALL_MACHINES_LOST = {
   detection: { kind: "no-member-serves" },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-nobody-answers" } },
 } satisfies Partial<DrillDefinition>;
+
+/** Control run settings for a defragmentation. */
+export const FRAGMENTED_CONTROLS: Drill["controls"] = {
+  selfHealing: "nothing is down: a fragmented database is served as ever, and only its file is larger than it need be",
+  recoveryOnly: {
+    kind: "not-applicable",
+    because: "the runbook expects the file to shrink, and a new cluster has no free pages",
+  },
+};

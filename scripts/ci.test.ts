@@ -51,6 +51,11 @@ interface World {
   readonly dqlite?: readonly string[];
   /** The same of those in containers. */
   readonly contained?: readonly string[];
+  /** The same of those on Kubernetes. */
+  readonly kubernetes?: readonly string[];
+  /** The commit's hash. */
+  readonly commit?: string;
+  readonly args?: readonly string[];
   /** Bash: what `npx --no-install drillbook run` of etcd's does besides; its exit code is that of the drills. */
   readonly drill?: string;
   /** What `npm run docker-engine` does; left out: all is good, and a private one is started. */
@@ -98,23 +103,24 @@ function ci(world: World): Promise<{ code: number | null; output: string; last: 
   );
   // The first drill is run once more as another user only by root.
   program("id", "echo 1000");
+  program("git", `echo ${world.commit ?? "0"}`);
   const write = (outcomes: readonly string[]): string => {
     const drills = outcomes.map((outcome, index) => ({ drillId: `drill-${index}`, outcome, reason: [], runs: [] }));
     const suite = JSON.stringify({ drills });
     return `out="\${@: -1}"; mkdir -p "$out/suite-1"; echo '${suite}' >"$out/suite-1/suite.json";`;
   };
-  const { again = ["inconclusive"], drills = ["passed"], dqlite = [], contained = [] } = world;
+  const { again = ["inconclusive"], drills = ["passed"], dqlite = [], contained = [], kubernetes = [] } = world;
   const etcd = drills === null ? "" : write(drills);
   const group = (outcomes: readonly string[]): string =>
-    `${write(outcomes)} exit ${outcomes.every((outcome) => outcome === "passed") ? 0 : 1}`;
+    `${write(outcomes)} exit ${outcomes.every((outcome) => /passed|skipped/.test(outcome)) ? 0 : 1}`;
   program(
     "npx",
-    `case "$*" in *doctor*|*list*) ;; *"substrate docker"*) ${group(contained)} ;; *"run drill-"*) ${group(again)} ;; *"run etcd-"*) touch '${join(root, "drills-began")}'; ${etcd} ${world.drill ?? "exit 0"} ;; *"run dqlite"*|*"run microk8s-"*) ${group(dqlite)} ;; *) ${group([])} ;; esac`,
+    `case "$*" in *doctor*|*list*) ;; *"substrate docker"*) ${group(contained)} ;; *"run drill-"*) ${group(again)} ;; *"run etcd-"*) touch '${join(root, "drills-began")}'; ${etcd} ${world.drill ?? "exit 0"} ;; *"/dqlite") ${group(dqlite)} ;; *) ${group(kubernetes)} ;; esac`,
   );
   return new Promise((resolve) => {
     const path = `${join(root, "bin")}:${dirname(process.execPath)}:/usr/bin:/bin`;
     const env = { ...process.env, PATH: path, DOCKER_HOST: "" };
-    const child = execFile(join(root, ".ci/run"), { env }, (_error, stdout) => {
+    const child = execFile(join(root, ".ci/run"), world.args ?? [], { env }, (_error, stdout) => {
       resolve({ code: child.exitCode, output: stdout, last: stdout.trimEnd().split("\n").at(-1) });
     });
     if (world.signalled === true) {
@@ -248,19 +254,39 @@ test.each<readonly [string, World["engine"]]>([
   expect(output).toContain("There is no Docker engine with its images");
 });
 
-test("each scenario is run, or is skipped for all to see, with the reason", async () => {
-  const others = catalogue().filter(
-    ({ id }) => !/^(etcd|dqlite|microk8s)-|^rke-image-store-lost$|^hypershift-member-corrupt$/.test(id),
-  );
-  for (const { id } of catalogue()) mkdirSync(join(root, "scenarios", id), { recursive: true });
-  const { code, last, output } = await ci({ tests: GREEN });
-  expect({ code, last }).toEqual({ code: 0, last: `5 passed, 0 failed, ${others.length} skipped` });
-  const told = output.slice(output.indexOf("=== not green\n")).match(/^Skipped: .*$/gm) ?? [];
-  expect(others.length).toBeGreaterThan(0);
-  expect(told).toHaveLength(others.length);
-  expect(told).toEqual(
-    expect.arrayContaining(others.map(({ id }) => expect.stringContaining(`Skipped: ${id}. One drill of each`))),
-  );
+/** Gives the made-up clone the project's scenarios, and returns those on Kubernetes. */
+function addScenarios(): readonly string[] {
+  const ids = catalogue().map(({ id }) => id);
+  for (const id of ids) {
+    mkdirSync(join(root, "scenarios", id), { recursive: true });
+    writeFileSync(join(root, "scenarios", id, "drill.ts"), "");
+  }
+  return ids.filter((id) => !/^(etcd|dqlite|microk8s(?!-api))-/.test(id));
+}
+
+test("each scenario on Kubernetes is run or visibly skipped, and the commit chooses which", async () => {
+  const ids = addScenarios();
+  const runFor = async (commit: string): Promise<readonly string[]> => {
+    const { code, last, output } = await ci({ tests: GREEN, commit });
+    expect({ code, last }).toEqual({ code: 0, last: `5 passed, 0 failed, ${ids.length - 2} skipped` });
+    return ids.filter((id) => !output.includes(`Skipped: ${id}. Each commit runs one`));
+  };
+  const [first, second] = [await runFor("a0"), await runFor("a1")];
+  expect(first).toHaveLength(2);
+  expect(first.filter((id) => second.includes(id))).toEqual(["rke-image-store-lost"]);
+});
+
+test("a skipped drill on Kubernetes is a failure when the images are there", async () => {
+  addScenarios();
+  const { code, last } = await ci({ tests: GREEN, kubernetes: ["passed", "skipped"] });
+  expect({ code, last }).toEqual({ code: 1, last: expect.stringMatching(/^6 passed, 1 failed/) });
+});
+
+test("`kubernetes` runs every scenario on Kubernetes, and no test", async () => {
+  const ids = addScenarios();
+  const { code, last } = await ci({ args: ["kubernetes"], kubernetes: ["passed"] });
+  // The package counts as one more.
+  expect({ code, last }).toEqual({ code: 0, last: `${ids.length + 1} passed, 0 failed, 0 skipped` });
 });
 
 test("addresses of others stay out of the log, loopback addresses stay in", async () => {

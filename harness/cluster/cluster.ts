@@ -116,6 +116,8 @@ export interface Cluster extends AsyncDisposable {
    * @returns false, and starts nothing, if the member no longer runs the drill's original version.
    */
   startNext?: ((node: string) => Promise<boolean>) | undefined;
+  /** Like `Substrate.leftRunning`, for nodes that the cluster creates itself. */
+  leftRunning?(): readonly string[];
   /** Whether a log line is a fatal error or a panic. */
   isFatalLogLine(line: string): boolean;
   /** Extracts the member's cluster id from a mismatch log line, else null. Omitted for systems without cluster ids. */

@@ -107,7 +107,8 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   await recovery?.[Symbol.asyncDispose]();
 
   enterPhase(ctx, "read-back");
-  ledger.record({ kind: "left-running", atMs: run.clock.nowMs(), processes: substrate.leftRunning() });
+  const processes = [...substrate.leftRunning(), ...(cluster.leftRunning?.() ?? [])];
+  ledger.record({ kind: "left-running", atMs: run.clock.nowMs(), processes });
   await workload.stop();
   await readBack(ctx, "after-convergence");
   await secondCluster?.end();

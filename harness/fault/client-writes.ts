@@ -1,6 +1,6 @@
 /** Counts the workload's writes during a fault injection, and writes filler data. */
 import { formatMs, type DrillError, type RunContext } from "../core/index.ts";
-import type { Attempt, ClusterNode, StoreClient } from "../cluster/index.ts";
+import type { Attempt, Cluster, ClusterNode, StoreClient } from "../cluster/index.ts";
 import type { ClusterRun, FaultContext } from "./define-fault.ts";
 import { failed, waitUntil } from "./steps.ts";
 import { membersOf, type ChosenTargets } from "./targets.ts";
@@ -90,6 +90,15 @@ export const LARGE_VALUE_BYTES: number = 512 * 1024;
 export const LARGE_VALUE_WITHIN_MS = 30_000;
 
 const LARGE_VALUE = "x".repeat(LARGE_VALUE_BYTES);
+
+/** Opens a client that bypasses any API server, since objects cannot hold large values. */
+export function openMemberClient(
+  { openClient, openMemberClient: openDirectly }: Cluster,
+  node: string,
+  timeoutMs: number,
+): StoreClient {
+  return (openDirectly ?? openClient)(node, { timeoutMs });
+}
 
 /** Writes one large value to fill the database and the log. */
 export async function putLargeValue(client: StoreClient, keyIndex: number): Promise<Attempt> {

@@ -1,28 +1,38 @@
 /** Corrupts the databases of etcd pods, which then enter CrashLoopBackOff. */
 import { randomFillSync } from "node:crypto";
 import { rename, writeFile } from "node:fs/promises";
-import { defineFault, type Fault } from "./define-fault.ts";
+import type { ClusterNode } from "../cluster/index.ts";
+import { defineFault, type Fault, type ProbeContext } from "./define-fault.ts";
 import { databaseOf } from "./member-files.ts";
 import { eventually, othersAcknowledgeNoWrite } from "./probes.ts";
-import { onWorkstation } from "./steps.ts";
+import { onWorkstation, runOn } from "./steps.ts";
 import { chooseTargets } from "./targets.ts";
 
 const GARBAGE_BYTES = 2 ** 20;
 
-/** The timeout for CrashLoopBackOff, which the kubelet reports after the second crash, normally within 3 to 6 s. */
+/** The kubelet reports CrashLoopBackOff after the second crash (measured: 3 to 6 s). */
 const CRASH_LOOP_TIMEOUT_MS = 12_000;
+/** Each call that the kubelet makes to a stalled API server delays it by up to 10 s. */
+const STATIC_POD_TIMEOUT_MS = 60_000;
 const RESPONSE_TIMEOUT_MS = 10_000;
+
+export interface CrashLoopOptions {
+  readonly target: "one" | "majority";
+  /** Whether the members are the static pods of the cluster's own control plane. Default: false. */
+  readonly staticPods?: boolean;
+}
 
 /**
  * Overwrites the targets' databases with random bytes and kills them. Corrupting the WAL would not work: etcd truncates the unreadable
  * part and catches up.
  */
-export function crashLoop({ target }: { readonly target: "one" | "majority" }): Fault {
+export function crashLoop({ staticPods = false, target }: CrashLoopOptions): Fault {
   const targetLabel = target === "one" ? "one member" : "a majority of the members";
   return defineFault({
     id: `crash-loop-${target}`,
     effect: `the database of ${targetLabel} is replaced by random bytes, so that its pod crashes at every start`,
-    noRestartReason: "the kubelet starts the members again and again, and they crash",
+    whyNoRestart: "the kubelet starts the members again and again, and they crash",
+    hasSlowSymptoms: staticPods,
     choose: (context) => chooseTargets(target, context),
     blastRadius: ({ nodes }) =>
       nodes.map((node) => `${node.name}: kills ${node.process}, replaces its database by garbage`),
@@ -38,16 +48,10 @@ export function crashLoop({ target }: { readonly target: "one" | "majority" }): 
       ),
     symptoms: {
       "targets-crash-loop": async ({ nodes }, context) =>
-        eventually(context, CRASH_LOOP_TIMEOUT_MS, async () => {
-          const reasons = await Promise.all(
-            nodes.map(async ({ name }) => {
-              const pod = `--all-namespaces --field-selector=metadata.name=${name}`;
-              const reason = "{.items[*].status.containerStatuses[*].state.waiting.reason}";
-              const command = `kubectl get pods ${pod} --output=jsonpath='${reason}'`;
-              return `${name}: ${(await onWorkstation(context, command, RESPONSE_TIMEOUT_MS)).trim() || "not waiting"}`;
-            }),
-          );
-          return { seen: reasons.every((reason) => reason.includes("CrashLoopBackOff")), detail: reasons.join(", ") };
+        eventually(context, staticPods ? STATIC_POD_TIMEOUT_MS : CRASH_LOOP_TIMEOUT_MS, async () => {
+          const states = await Promise.all(nodes.map(async (node) => podState(node, staticPods, context)));
+          const detail = nodes.map(({ name }, index) => `${name}: ${states[index] || "not waiting"}`).join(", ");
+          return { seen: states.every((state) => state.includes("CrashLoopBackOff")), detail };
         }),
       ...(target === "majority" && {
         "survivor-acknowledges-no-write": async (targets, context) =>
@@ -55,4 +59,16 @@ export function crashLoop({ target }: { readonly target: "one" | "majority" }): 
       }),
     },
   });
+}
+
+/** The kubelet's reason why the pod is waiting, or "". */
+async function podState({ machine, name }: ClusterNode, isStatic: boolean, context: ProbeContext): Promise<string> {
+  if (isStatic) {
+    // Without a quorum the kubelet cannot report to the API, so read its log.
+    const command = `journalctl --unit=kubelet --since=-1min --output=cat | grep 'pod=etcd-${name}_' | grep -om1 CrashLoopBackOff || true`;
+    return (await runOn(machine, command, { signal: context.run.signal, timeoutMs: RESPONSE_TIMEOUT_MS })).trim();
+  }
+  const reason = "{.items[*].status.containerStatuses[*].state.waiting.reason}";
+  const command = `kubectl get pods --all-namespaces --field-selector=metadata.name=${name} --output=jsonpath='${reason}'`;
+  return (await onWorkstation(context, command, RESPONSE_TIMEOUT_MS)).trim();
 }

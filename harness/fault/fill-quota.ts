@@ -1,6 +1,12 @@
 /** Exhausts etcd's space quota. */
 import { defineFault, type Fault } from "./define-fault.ts";
-import { allDatabases, LARGE_VALUE_BYTES, LARGE_VALUE_WITHIN_MS, putLargeValue } from "./client-writes.ts";
+import {
+  allDatabases,
+  LARGE_VALUE_BYTES,
+  LARGE_VALUE_WITHIN_MS,
+  openMemberClient,
+  putLargeValue,
+} from "./client-writes.ts";
 import { REPLY_TIMEOUT_MS, eventually, onEveryNode, PROBE_KEY } from "./probes.ts";
 import { failed } from "./steps.ts";
 
@@ -20,7 +26,7 @@ export function fillQuota(): Fault {
     blastRadius: ({ nodes }) =>
       nodes.map(({ name }) => `${name}: fills the database to its quota (keys below drillbook/fill/)`),
     inject: async ({ nodes }, { cluster, run }) => {
-      await using client = cluster.openClient(nodes[0]?.name ?? "", { timeoutMs: LARGE_VALUE_WITHIN_MS });
+      await using client = openMemberClient(cluster, nodes[0]?.name ?? "", LARGE_VALUE_WITHIN_MS);
       for (let putIndex = 0; putIndex < MAX_PUTS; putIndex++) {
         run.signal.throwIfAborted();
         const { outcome, reason } = await putLargeValue(client, putIndex % KEY_COUNT);
@@ -38,7 +44,7 @@ export function fillQuota(): Fault {
       "a-write-is-turned-away-for-space": async ({ nodes }, { cluster, run, when }) => {
         // Probe through the last member, because the injector uses the first.
         const probeNode = nodes.at(-1)?.name ?? "";
-        await using client = cluster.openClient(probeNode, { timeoutMs: REPLY_TIMEOUT_MS });
+        await using client = openMemberClient(cluster, probeNode, REPLY_TIMEOUT_MS);
         const { outcome, reason } = await client.put(PROBE_KEY, `${run.runId}/${when}`);
         if (reason === "no-space") return { seen: true, detail: `${probeNode} rejected a write with NOSPACE` };
         const detail = `a write through ${probeNode} was ${outcome}${reason === null ? "" : ` (${reason})`}`;

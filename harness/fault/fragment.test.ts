@@ -5,8 +5,8 @@ import type { Machine } from "../machine/index.ts";
 import { ACKNOWLEDGED, fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { fragment } from "./fragment.ts";
 
-/** A workstation whose shell answers each command with what is given, and notes it. */
-function workstation(said: Readonly<Record<string, string>>, commands: string[]): Machine {
+/** A machine whose shell answers each command with what is given, and notes it. */
+function scriptedMachine(said: Readonly<Record<string, string>>, commands: string[]): Machine {
   const session = {
     run: async (block: string, { output }: { output: (chunk: Uint8Array) => void }) => {
       commands.push(block);
@@ -29,7 +29,7 @@ async function staged(said: Readonly<Record<string, string>>, nodes: readonly st
     nodes,
     put: async (_, key) => (puts.push(key), ACKNOWLEDGED),
     delete: async (_, key) => (deletes.push(key), { ...ACKNOWLEDGED, revision: "77" }),
-    workstation: workstation(said, commands),
+    machine: () => scriptedMachine(said, commands),
   });
   const run: RunContext = {
     runId: "run",

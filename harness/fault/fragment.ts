@@ -1,8 +1,15 @@
 /** Fragments the databases by writing, deleting and compacting. Causes no outage. */
 import type { Attempt } from "../cluster/index.ts";
 import { defineFault, type Fault } from "./define-fault.ts";
-import { allDatabases, LARGE_VALUE_BYTES, LARGE_VALUE_WITHIN_MS, largeKey, putLargeValue } from "./client-writes.ts";
-import { failed, onWorkstation } from "./steps.ts";
+import {
+  allDatabases,
+  LARGE_VALUE_BYTES,
+  LARGE_VALUE_WITHIN_MS,
+  largeKey,
+  openMemberClient,
+  putLargeValue,
+} from "./client-writes.ts";
+import { failed, runOn } from "./steps.ts";
 
 const COMPACT_TIMEOUT_MS = 60_000;
 const STATUS_TIMEOUT_MS = 10_000;
@@ -15,9 +22,8 @@ export function fragment({ freeBytes }: { readonly freeBytes: number }): Fault {
     choose: allDatabases,
     blastRadius: ({ nodes }) =>
       nodes.map(({ name }) => `${name}: writes and deletes keys below drillbook/fill/, compacts all old revisions`),
-    inject: async ({ nodes }, context) => {
-      const { cluster, run } = context;
-      await using client = cluster.openClient(nodes[0]?.name ?? "", { timeoutMs: LARGE_VALUE_WITHIN_MS });
+    inject: async ({ nodes }, { cluster, run }) => {
+      await using client = openMemberClient(cluster, nodes[0]?.name ?? "", LARGE_VALUE_WITHIN_MS);
       let lastRevision = 0n;
       const put = async (key: number): Promise<Attempt> => putLargeValue(client, key);
       const remove = async (key: number): Promise<Attempt> => client.delete(largeKey(key));
@@ -30,18 +36,22 @@ export function fragment({ freeBytes }: { readonly freeBytes: number }): Fault {
           lastRevision = BigInt(revision);
         }
       }
-      // Compact through each member in turn, because `--physical` only waits for the member that was called. Each call
-      // needs its own revision, because etcd refuses to compact the same revision twice.
-      for (const [index, { clientUrl }] of nodes.entries()) {
+      // `--physical` waits only for the member that was called, and a revision compacts only once. So use one per
+      // member.
+      for (const [index, { clientUrl, machine }] of nodes.entries()) {
         const revision = lastRevision - BigInt(nodes.length - 1 - index);
         const compaction = `ETCDCTL_ENDPOINTS=${clientUrl} etcdctl compaction --physical --command-timeout=60s ${revision}`;
-        await onWorkstation(context, compaction, COMPACT_TIMEOUT_MS);
+        await runOn(machine, compaction, { signal: run.signal, timeoutMs: COMPACT_TIMEOUT_MS });
       }
     },
     symptoms: {
-      // Checks that less than half of each database file is in use, as reported by `etcdctl endpoint status`.
-      "databases-are-mostly-free": async ({ nodes }, context) => {
-        const status = await onWorkstation(context, "etcdctl endpoint status --write-out=json", STATUS_TIMEOUT_MS);
+      // Checks that under half of each file is in use. It runs `etcdctl` so as not to rely on the injection's client.
+      "databases-are-mostly-free": async ({ nodes }, { run }) => {
+        const options = { signal: run.signal, timeoutMs: STATUS_TIMEOUT_MS };
+        const replies = nodes.map(async ({ machine }) =>
+          runOn(machine, "etcdctl endpoint status --write-out=json", options),
+        );
+        const status = (await Promise.all(replies)).join("");
         const [sizes, usedSizes] = [numbersIn(status, "dbSize"), numbersIn(status, "dbSizeInUse")];
         if (sizes.length !== nodes.length || usedSizes.length !== nodes.length)
           return { seen: null, detail: `${sizes.length} of ${nodes.length} members reported their sizes` };

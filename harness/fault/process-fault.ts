@@ -1,4 +1,5 @@
-/** Pauses or kills members without touching their data. */
+/** Pauses or kills members, or their whole nodes. */
+import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Fault, type Probe } from "./define-fault.ts";
 import { REPLY_TIMEOUT_MS, onEveryNode, othersAcknowledgeNoWrite, processesGone, processesPaused } from "./probes.ts";
 import { killAll, signalAll, startAll } from "./steps.ts";
@@ -34,6 +35,45 @@ export function kill({ temporary, targets }: ProcessFaultOptions): Fault {
     inject: async ({ nodes }) => killAll(nodes),
     temporary,
     lift: async ({ nodes }) => startAll(nodes),
+    symptoms: { "target-processes-are-gone": processesGone, ...outageSymptoms(targets) },
+  });
+}
+
+/**
+ * Cuts the power of the targets' nodes, or freezes them, with all their processes. They return when the fault ends. The
+ * nodes must be kind's.
+ */
+export function stopNodes({
+  lasts,
+  state,
+  targets,
+}: ProcessFaultOptions & { readonly state: "off" | "paused" }): Fault {
+  const effect = state === "off" ? "nodes killed" : "nodes frozen";
+  const setPower = async (nodes: readonly ClusterNode[], to: typeof state | "on"): Promise<unknown> =>
+    Promise.all(nodes.map(async ({ machine }) => machine.setPower?.(to, "fault")));
+  return defineFault({
+    id: `nodes-${state}`,
+    effect: effectOn(targets, effect, lasts),
+    choose: (context) => chooseTargets(targets, context),
+    blastRadius: ({ nodes }) =>
+      nodes.map(({ name }) => `${name}: ${state === "off" ? "kills" : "freezes"} all its processes`),
+    inject: async ({ nodes }) => setPower(nodes, state),
+    lasts,
+    lift: async ({ nodes }) => setPower(nodes, "on"),
+    symptoms: { ...(state === "off" && { "target-processes-are-gone": processesGone }), ...outageSymptoms(targets) },
+  });
+}
+
+/** Deletes the targets' nodes with their disks. Nothing replaces them. */
+export function deleteNodes({ targets }: Pick<ProcessFaultOptions, "targets">): Fault {
+  return defineFault({
+    id: "delete-nodes",
+    effect: effectOn(targets, "nodes deleted with their disks"),
+    whyNoRestart: "the nodes are gone",
+    hasSlowSymptoms: true,
+    choose: (context) => chooseTargets(targets, context),
+    blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: deletes the node with its disk`),
+    inject: async ({ nodes }) => Promise.all(nodes.map(async ({ machine }) => machine.deleteMachine("fault"))),
     symptoms: { "target-processes-are-gone": processesGone, ...outageSymptoms(targets) },
   });
 }

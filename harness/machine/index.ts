@@ -1,12 +1,23 @@
 /** A substrate provides a drill's machines, using Linux namespaces or Docker. */
 export type * from "./substrate.ts";
-export { engineEnvironment, makeRunNetwork, RUN_LABEL, runDocker, type EngineAddress } from "./containers/engine.ts";
+export {
+  engineEnvironment,
+  makeRunNetwork,
+  RUN_LABEL,
+  removeContainer,
+  runDocker,
+  type EngineAddress,
+  type RunNetwork,
+} from "./containers/engine.ts";
 export { absentInNamespaces, CAPABILITIES, type AbsentCapability, type Capability } from "./capabilities.ts";
 export { processIds, readProc, readProcList } from "./process/labelled-processes.ts";
 export * from "./process/process-log.ts";
 export { openProcessSubstrate, SUBSTRATES, type HostSupport, type OpenOptions, type Prepared } from "./kinds.ts";
 export { isolationCommand, type WorkerIsolation } from "./process/isolation.ts";
 export { tryMachine } from "./process/try-machine.ts";
+export { connectShell } from "./namespaces/enter.ts";
+export { networkPort } from "./namespaces/network.ts";
+export { shellSession } from "./shell-session.ts";
 export { controlGroup } from "./namespaces/group.ts";
 export { atNormalPriority, raiseHarnessPriority, inNewSession } from "./process/own-session.ts";
 export * from "./process/registry.ts";

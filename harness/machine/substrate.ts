@@ -87,6 +87,8 @@ export interface Node extends Machine {
    * if the machine is still running.
    */
   installMachine(): Promise<void>;
+  /** Cuts the power, freezes every process, or undoes either. Only kind's nodes support this. */
+  setPower?(state: "off" | "paused" | "on", actor: Actor): Promise<void>;
   /**
    * Starts a systemd service and records the start. Does not wait for readiness. Throws a `harness` error if the
    * service is already running or fails to start.

@@ -104,6 +104,27 @@ const KIND: ProgramFamily = {
   go: { module: "sigs.k8s.io/kind", takes: "10 seconds" },
 };
 
+/** The command line of a node's container runtime (https://github.com/kubernetes-sigs/cri-tools). */
+const CRICTL: ProgramFamily = {
+  name: "crictl",
+  programs: [
+    {
+      name: "crictl",
+      goPackage: "sigs.k8s.io/cri-tools/cmd/crictl",
+      versionArguments: ["--version"],
+      versionPattern: /^crictl version v?(\S+)/m,
+    },
+  ],
+  minimum: { version: "1.34", because: "only what is pinned here was tried" },
+  places: ["cache", "path"],
+  isOptional: true,
+  go: {
+    module: "sigs.k8s.io/cri-tools",
+    takes: "2 minutes",
+    linkerFlags: (version) => [`-X=sigs.k8s.io/cri-tools/pkg/version.Version=${version}`],
+  },
+};
+
 /** The load generator (https://k6.io). Only drills with a k6 script and the benchmark need it. */
 const K6: ProgramFamily = {
   name: "k6",
@@ -147,4 +168,4 @@ const SUDO: ProgramFamily = {
 };
 
 /** All supported program families. */
-export const FAMILIES: readonly ProgramFamily[] = [ETCD, DQLITE, KUBERNETES, KIND, K6, OPENSSH, SUDO];
+export const FAMILIES: readonly ProgramFamily[] = [ETCD, DQLITE, KUBERNETES, KIND, CRICTL, K6, OPENSSH, SUDO];

@@ -7,7 +7,8 @@ import { basename, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { ETCD_IMAGE } from "../../harness/cluster/hypershift/hypershift.ts";
-import { KIND_NODE_IMAGE } from "../../harness/cluster/kind/kind.ts";
+import { REGISTRY_IMAGE } from "../../harness/cluster/deckhouse/registry.ts";
+import { KIND_NODE_IMAGE, LOAD_BALANCER_IMAGE } from "../../harness/cluster/kind/kind.ts";
 import { runCommand, type CommandResult } from "../../harness/tools/command.ts";
 import { unpackPackages } from "../../harness/tools/debian-packages.ts";
 import { dockerCommand, imageId, type DockerEngine } from "../../harness/tools/docker.ts";
@@ -27,6 +28,7 @@ const TOOLS_IMAGE = "drillbook/node-tools:latest";
 const STORAGE_IMAGE = "drillbook/local-path-provisioner:latest";
 const BASE = "debian:bookworm-slim";
 const EMPTY_NODE = "drillbook/kind-node:empty";
+const INSTALL = "RUN apt-get update && apt-get install --yes --no-install-recommends";
 const ARCHIVE = "images.tar";
 
 const COMPONENTS = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy"];
@@ -71,6 +73,16 @@ const ADDONS = [
   }),
 ];
 
+/** The containers beside the nodes: each image's Debian package, and the rest of its Dockerfile. */
+const SERVICE_IMAGES = {
+  // kind writes the real configuration later. `-n` keeps its 100,000 connections within the limit for open files.
+  [LOAD_BALANCER_IMAGE]: String.raw`haproxy
+RUN mkdir -p /usr/local/etc/haproxy && printf 'listen none\n  bind :6443\n' >/usr/local/etc/haproxy/haproxy.cfg
+ENTRYPOINT ["haproxy", "-n", "4000", "-W", "-db", "-f", "/usr/local/etc/haproxy/haproxy.cfg"]`,
+  [REGISTRY_IMAGE]: `docker-registry
+ENTRYPOINT ["docker-registry", "serve", "/etc/docker/registry/config.yml"]`,
+};
+
 /** Context shared by the build steps. */
 interface Build {
   readonly engine: DockerEngine;
@@ -82,9 +94,18 @@ interface Build {
   docker(...args: readonly string[]): Promise<string>;
 }
 
-/** Builds the image if it is missing. The first build takes 20 minutes on two cores. @throws on failure or abort. */
+/** Builds the missing images of a kind cluster. The first build takes 5 to 20 minutes on two cores. @throws on failure or abort. */
 export async function makeKindNode(engine: DockerEngine, options: Options): Promise<void> {
   const { progress, signal } = options;
+  await ensureBaseImage(engine, "bookworm", options);
+  for (const [image, recipe] of Object.entries(SERVICE_IMAGES)) {
+    if ((await imageId(engine, image, signal)) !== undefined) continue;
+    progress(`making ${image}`);
+    using context = mkdtempDisposableSync(join(engine.machine.cacheDir, ".unfinished-"));
+    writeFileSync(join(context.path, "Dockerfile"), `FROM ${BASE}\n${INSTALL} ${recipe}\n`);
+    const args = ["build", "--network", "host", "--tag", image, context.path];
+    stdoutOf("docker", await dockerCommand(engine, args, { signal }), args);
+  }
   if ((await imageId(engine, KIND_NODE_IMAGE, signal)) !== undefined) return;
   const found = [...(await resolvePrograms([...COMPONENTS, ...NODE_PROGRAMS, ...ETCD], options))];
   for (const item of ADDONS) found.push(...(await resolveFamily(item, engine.machine, options)));
@@ -97,7 +118,6 @@ export async function makeKindNode(engine: DockerEngine, options: Options): Prom
     pathOf: (name) => found.find((program) => program.name === name)?.path ?? name,
     docker: async (...args) => stdoutOf("docker", await dockerCommand(engine, args, { signal }), args),
   };
-  await ensureBaseImage(engine, "bookworm", options);
   progress("making the images of Kubernetes' components and of the node (1 to 2 minutes)");
   const kubeadm = build.pathOf("kubeadm");
   const runKubeadm = async (...args: readonly string[]): Promise<string> =>
@@ -128,8 +148,7 @@ async function saveComponents({ docker, pathOf, work }: Build, images: readonly 
     writeFileSync(join(context, "Dockerfile"), `FROM ${from}\n${run}\n${entry}\n`);
     await docker("build", "--network", "host", "--tag", tag, context);
   };
-  const install = "apt-get install --yes --no-install-recommends conntrack iproute2 iptables";
-  await build(TOOLS_IMAGE, [], BASE, `RUN apt-get update && ${install}`);
+  await build(TOOLS_IMAGE, [], BASE, `${INSTALL} conntrack iproute2 iptables`);
   const pause = join(work, "pause");
   // As process 1 a bare sleep would ignore SIGTERM.
   writeFileSync(pause, "#!/bin/sh\ntrap 'exit 0' INT TERM\nsleep infinity &\nwait\n", { mode: 0o755 });

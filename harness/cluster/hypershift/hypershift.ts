@@ -8,7 +8,6 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { DrillError, formatMs } from "../../core/index.ts";
-import { runDocker } from "../../machine/index.ts";
 import type { KeyPair } from "../authority.ts";
 import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
 import { etcdCluster } from "../etcd/etcd-cluster.ts";
@@ -102,13 +101,7 @@ async function provision(
     name: "workstation",
     programs: { kubectl, oc: kubectl, "kubectl-rsh": rsh },
   });
-  // kind has a separate network, so connect its node to the machines' network too.
-  const address = workstation.address.replace(/\d+$/, "200");
-  const connectArgs = ["network", "connect", `--ip=${address}`, `drillbook-${run.runId}`, cluster.containerId];
-  await runDocker(substrate.engine, connectArgs);
-  const server = `server: https://${address}:6443\n    tls-server-name: kubernetes`;
-  const config = readFileSync(cluster.kubeconfig, "utf8").replace(/server: .*/, server);
-  await workstation.writeFile("root/.kube/config", config, 0o600);
+  await cluster.logIn(workstation);
   const processes = watchPodProcesses({
     cluster,
     run,

@@ -1,16 +1,27 @@
-/** A Kubernetes cluster whose node is a container, made by the unmodified `kind` (https://kind.sigs.k8s.io). */
+/** A Kubernetes cluster whose nodes are containers, made by the unmodified `kind` (https://kind.sigs.k8s.io). */
 import { execFile, type ExecFileException } from "node:child_process";
 import { createHash } from "node:crypto";
-import { mkdir, writeFile } from "node:fs/promises";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { DrillError, RUN_LABEL_VARIABLE, type RunContext } from "../../core/index.ts";
-import { engineEnvironment, makeRunNetwork, RUN_LABEL, runDocker, type EngineAddress } from "../../machine/index.ts";
+import {
+  engineEnvironment,
+  makeRunNetwork,
+  RUN_LABEL,
+  runDocker,
+  type EngineAddress,
+  type Machine,
+  type RunNetwork,
+} from "../../machine/index.ts";
 
 /** The default image of kind 0.30. Without registry access, `npm run docker-engine -- kind-node` builds it. */
 export const KIND_NODE_IMAGE = "kindest/node:v1.34.0";
 
-/** Creating a cluster took 53 s on two cores, and twice that under load. */
+/** The image of the load balancer that kind 0.30 puts in front of several control planes. */
+export const LOAD_BALANCER_IMAGE = "kindest/haproxy:v20230606-42a2262b";
+
+/** Per control plane. One took 53 s on two cores, and twice that under load. */
 const CREATE_TIMEOUT_MS = 300_000;
 const KUBECTL_TIMEOUT_MS = 180_000;
 
@@ -18,33 +29,70 @@ export interface KindOptions {
   readonly run: RunContext;
   readonly engine: EngineAddress;
   readonly programs: Readonly<Record<string, string>>;
+  /** Default: 1. */
+  readonly controlPlanes?: number;
+  /** Extra fields for kind's configuration file, e.g. `kubeadmConfigPatches`. Default: none. */
+  readonly config?: object;
 }
 
-/** A running kind cluster. Its container and network carry the run's label, so the run's cleanup removes them. */
-export interface KindCluster {
-  readonly kubeconfig: string;
-  /** The IP address at which the host reaches NodePorts. */
+/** One node of a kind cluster. */
+export interface KindNode {
+  /** The host name, which is also the name of the Node object. */
+  readonly name: string;
+  /** The IP address at which the host reaches the node. */
   readonly address: string;
   /** Part of the cgroup path of every process on the node. */
   readonly containerId: string;
+  /** The host PID of the node's systemd. Update it when the container restarts. */
+  pid: number;
   /** The node's file system, as seen from the host. */
   readonly rootDir: string;
-  kubectl(args: readonly string[], input?: string): Promise<string>;
 }
 
-export async function createKindCluster({ engine, programs, run }: KindOptions): Promise<KindCluster> {
+/**
+ * A running kind cluster, with the fields of its first node. Its containers and network carry the run's label, so the
+ * run's cleanup removes them.
+ */
+export interface KindCluster extends KindNode {
+  readonly nodes: readonly KindNode[];
+  readonly network: RunNetwork;
+  readonly kubeconfig: string;
+  kubectl(args: readonly string[], input?: string): Promise<string>;
+  /** Makes the API reachable from the workstation, and gives root there an admin kubeconfig. */
+  logIn(workstation: Machine): Promise<void>;
+}
+
+/** The host names of a cluster's control planes. */
+export function controlPlaneNames(count: number): readonly string[] {
+  return Array.from({ length: count }, (_, index) => `master-${index}`);
+}
+
+/** Creates a cluster and waits until its nodes are ready. @throws DrillError `environment` if kind fails. */
+export async function createKindCluster(options: KindOptions): Promise<KindCluster> {
+  const { config, controlPlanes = 1, engine, programs, run } = options;
   const folder = join(run.workDir, "kind");
   await mkdir(folder, { recursive: true, mode: 0o700 });
   // Host names have at most 63 characters.
-  const name = `drill-${createHash("sha256").update(run.runId).digest("hex").slice(0, 8)}`;
+  const clusterName = `drill-${createHash("sha256").update(run.runId).digest("hex").slice(0, 8)}`;
   const network = await makeRunNetwork(engine, run.runId, { name: `drillbook-${run.runId}-kind`, isInternal: false });
-  const address = network.address(1);
-  // kind has no option for labels or addresses, so a `docker` wrapper on PATH adds them.
-  const label = `${RUN_LABEL}=${run.runId}`;
-  const wrapper = `#!/bin/sh
+  const hosts = controlPlaneNames(controlPlanes).map((name, index) => ({
+    name,
+    container: `${clusterName}-control-plane${index === 0 ? "" : index + 1}`,
+    address: network.address(index + 1),
+  }));
+  const balancer = { name: "api", container: `${clusterName}-external-load-balancer`, address: network.address(100) };
+  // kind has no option for labels, addresses or host names, so a `docker` wrapper on PATH sets them.
+  const wrapper = `#!/bin/bash
 docker=$(PATH=\${PATH#*:} command -v '${engine.client}')
-if [ "$1" = run ]; then shift; set -- run --label '${label}' --ip '${address}' "$@"; fi
-exec "$docker" "$@"
+[ "$1" = run ] || exec "$docker" "$@"
+args=(run --label '${RUN_LABEL}=${run.runId}')
+while shift && [ $# -gt 0 ]; do
+  case "$1 $2" in
+${[...hosts, balancer].map(({ address, container, name }) => `  "--hostname ${container}") args+=(--hostname ${name} --ip ${address}); shift ;;`).join("\n")}
+  *) args+=("$1") ;;
+  esac
+done
+exec "$docker" "\${args[@]}"
 `;
   await writeFile(join(folder, "docker"), wrapper, { mode: 0o755 });
   const kubeconfig = join(folder, "kubeconfig");
@@ -70,15 +118,44 @@ exec "$docker" "$@"
       });
     }
   };
-  const createArgs = ["create", "cluster", "--name", name, "--image", KIND_NODE_IMAGE, "--wait", "3m"];
-  await runTool("kind", createArgs, CREATE_TIMEOUT_MS);
-  const inspectArgs = ["inspect", "--format", "{{.Id}} {{.State.Pid}}", `${name}-control-plane`];
-  const [containerId = "", pid = ""] = (await runDocker(engine, inspectArgs)).split(" ");
+  const roles = hosts.map(() => ({ role: "control-plane" }));
+  await runTool(
+    "kind",
+    ["create", "cluster", "--name", clusterName, "--image", KIND_NODE_IMAGE, "--wait", "3m", "--config", "-"],
+    controlPlanes * CREATE_TIMEOUT_MS,
+    JSON.stringify({ kind: "Cluster", apiVersion: "kind.x-k8s.io/v1alpha4", nodes: roles, ...config }),
+  );
+  const inspect = async ({ address, container, name }: typeof balancer): Promise<KindNode> => {
+    const format = "--format={{.Id}} {{.State.Pid}}";
+    const [containerId = "", pid = ""] = (await runDocker(engine, ["inspect", format, container])).split(" ");
+    const node = {
+      name,
+      address,
+      containerId,
+      pid: Number(pid),
+      get rootDir(): string {
+        return `/proc/${node.pid}/root`;
+      },
+    };
+    return node;
+  };
+  const nodes = await Promise.all(hosts.map(inspect));
+  const [first] = nodes;
+  if (first === undefined) throw new RangeError("a cluster needs a control plane");
   return {
+    ...first,
+    nodes,
+    network,
     kubeconfig,
-    address,
-    containerId,
-    rootDir: `/proc/${pid}/root`,
     kubectl: async (args, input) => runTool("kubectl", args, KUBECTL_TIMEOUT_MS, input),
+    logIn: async (workstation) => {
+      // kind has a separate network, so connect its API endpoint to the machines' network too.
+      const address = workstation.address.replace(/\d+$/, "200");
+      const endpoint = controlPlanes === 1 ? first.containerId : balancer.container;
+      await runDocker(engine, ["network", "connect", `--ip=${address}`, `drillbook-${run.runId}`, endpoint]);
+      const server = `server: https://${address}:6443\n    tls-server-name: kubernetes`;
+      const text = (await readFile(kubeconfig, "utf8")).replace(/server: .*/, server);
+      await workstation.writeFile("root/.kube/config", text, 0o600);
+    },
   };
 }

@@ -1,9 +1,9 @@
 /** Presents a pod as a node. It has no shell or network control and cannot be replaced. */
 import { spawn } from "node:child_process";
 import { existsSync, readdirSync, statSync } from "node:fs";
-import { readFile, rm, writeFile } from "node:fs/promises";
-import { basename, join } from "node:path";
-import { DrillError, type RunContext } from "../../core/index.ts";
+import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { DrillError, tryOr, type RunContext } from "../../core/index.ts";
 import { recordedVariable, type Actor, type Recorder } from "../../ledger/index.ts";
 import {
   logStart,
@@ -39,20 +39,37 @@ export function podNode({ cluster, name, processes, volume }: PodNodeOptions): N
     const [newestFolder] = folders.toSorted((a, b) => ctimeOf(b) - ctimeOf(a));
     return join(volumes, newestFolder ?? `none_${volume}`);
   };
-  const hostPath = (path: string): string => join(currentVolume(), path);
+  return kubeletNode({ name, address: cluster.address, processes, diskOf: currentVolume });
+}
+
+interface KubeletNodeOptions extends Pick<Node, "address" | "name"> {
+  readonly processes: PodProcesses;
+  readonly diskOf: () => string;
+}
+
+/** A node whose member the kubelet runs. It has files and a process, but no shell or network control. */
+export function kubeletNode({ address, diskOf, name, processes }: KubeletNodeOptions): Node {
+  const hostPath = (path: string): string => join(diskOf(), path);
   const rejectCall = async (): Promise<never> => {
-    throw new DrillError("harness", "pod", `${name} is a pod and no machine: use kubectl on the workstation`);
+    throw new DrillError(
+      "harness",
+      "pod",
+      `${name} runs in kind, which does not support this: use kubectl on the workstation`,
+    );
   };
   return {
     name,
-    address: cluster.address,
+    address,
     network: { harnessAddress: "", cut: rejectCall, heal: rejectCall, impair: rejectCall },
     get disk() {
-      return currentVolume();
+      return diskOf();
     },
     engine: () => null,
     readFile: async (path) => readFile(hostPath(path), "utf8"),
-    writeFile: async (path, content) => writeFile(hostPath(path), content),
+    writeFile: async (path, content, mode) => {
+      await mkdir(dirname(hostPath(path)), { recursive: true });
+      await writeFile(hostPath(path), content, { mode });
+    },
     exists: async (path) => existsSync(hostPath(path)),
     remove: async (path) => rm(hostPath(path), { recursive: true, force: true }),
     // Nothing to do: the kubelet starts the container.
@@ -78,6 +95,8 @@ export interface PodProcessesOptions {
   /** The pods to watch. In each, `process` is the name of both the container and its program. */
   readonly pods: readonly string[];
   readonly process: string;
+  /** For static pods on the host network, which `pods` names by their node. Only the kubelet restarts them. Default: false. */
+  readonly isStatic?: boolean;
   readonly run: RunContext;
   readonly recorder: Recorder;
 }
@@ -98,7 +117,7 @@ const POLL_INTERVAL_MS = 100;
 const EXEC_WITHIN_MS = 3000;
 
 export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
-  const { cluster, namespace, pods, process: name, recorder, run } = options;
+  const { cluster, isStatic = false, namespace, pods, process: name, recorder, run } = options;
   const processByPod = new Map<string, TrackedProcess>();
   const lastPodUid = new Map<string, string>();
   const deletedBy = new Map<string, Actor>();
@@ -111,9 +130,9 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
     // The IP changes with each pod, so record it as `$(POD_IP)`.
     const address = variables.find((variable) => variable.startsWith("POD_IP="))?.slice("POD_IP=".length) ?? "";
     if (pod === undefined || processByPod.has(pod)) return;
-    const uid = /pod([\da-f][\da-f_-]{35})/.exec(readProc(pid, "cgroup"))?.[1]?.replaceAll("_", "-") ?? "";
+    const uid = /pod([\da-f][\da-f_-]{31,35})/.exec(readProc(pid, "cgroup"))?.[1]?.replaceAll("_", "-") ?? "";
     // The kubelet restarts containers by itself. A new pod means that the old one was deleted.
-    const isRestart = lastPodUid.get(pod) === uid;
+    const isRestart = isStatic || lastPodUid.get(pod) === uid;
     const actor = lastPodUid.has(pod) ? (isRestart ? null : (deletedBy.get(pod) ?? "runbook")) : "harness";
     if (!isRestart) deletedBy.delete(pod);
     lastPodUid.set(pod, uid);
@@ -122,11 +141,15 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
     const stableVariables =
       address === "" ? variables : variables.map((variable) => variable.replaceAll(address, "$(POD_IP)"));
     podProcess.record("started", { actor, command, variables: stableVariables.map(recordedVariable) });
-    copyLog(pod, pid, join(cluster.rootDir, "var/log/pods", `${namespace}_${pod}_${uid}`, name));
+    const podName = isStatic ? `${name}-${pod}` : pod;
+    copyLog(pod, pid, join(cluster.rootDir, "var/log/pods", `${namespace}_${podName}_${uid}`, name));
   };
   /** Copies a container's log as it grows, because the kubelet deletes the log with the pod. */
   const copyLog = (pod: string, pid: number, folder: string): void => {
-    const [file] = readdirSync(folder).toSorted((a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10));
+    // The folder is gone if the pod has just been deleted.
+    const [file] = tryOr(() => readdirSync(folder), []).toSorted(
+      (a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10),
+    );
     using log = logStart({ node: pod, recorder, run }, name);
     // containerd prefixes each line with the time, the stream and a partial-line flag.
     const stripPrefix = String.raw`sed --unbuffered --regexp-extended 's/^\S+ std(out|err) [FP] //'`;
@@ -141,8 +164,8 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
     }
     const nowMs = run.clock.nowMs();
     const watchedPids = new Set([...processByPod.values()].map(({ pid }) => pid));
-    const pids = processIds();
-    for (const pid of firstSeenMs.keys()) if (!pids.includes(pid)) firstSeenMs.delete(pid);
+    const pids = new Set(processIds());
+    for (const pid of firstSeenMs.keys()) if (!pids.has(pid)) firstSeenMs.delete(pid);
     for (const pid of pids) {
       const seenAtMs = firstSeenMs.get(pid) ?? nowMs;
       if (watchedPids.has(pid) || nowMs - seenAtMs > EXEC_WITHIN_MS) continue;

@@ -29,8 +29,8 @@ function nsenterPrefix(initPid: number): readonly [string, ...string[]] {
 
 interface ShellTarget {
   readonly init: number;
-  /** The cgroup for shell sessions. */
-  readonly group: string;
+  /** The cgroup for shell sessions. Default: the harness's own. */
+  readonly group?: string;
   /** A host folder that machines cannot access. */
   readonly controlDir: string;
 }
@@ -50,9 +50,16 @@ export async function connectShell(
   const output = new Socket({ fd: readFd, readable: true, writable: false });
   const writeFd = openSync(fifo, constants.O_WRONLY);
   await rm(fifo);
-  const joinCgroup = 'echo 0 >"$0/cgroup.procs"; exec "$@"';
+  const joinCgroup = '[ -z "$0" ] || echo 0 >"$0/cgroup.procs"; exec "$@"';
   const bash = ["env", "--chdir=/root", "bash", "--noprofile", "--norc", "-c", SHELL_DRIVER, "bash"];
-  const command = inNewSession("bash", ["--norc", "-c", joinCgroup, target.group, ...onMachine(target.init), ...bash]);
+  const command = inNewSession("bash", [
+    "--norc",
+    "-c",
+    joinCgroup,
+    target.group ?? "",
+    ...onMachine(target.init),
+    ...bash,
+  ]);
   const child = atNormalPriority(() => spawn(...command, { env: environment, stdio: ["pipe", writeFd, writeFd] }));
   closeSync(writeFd);
   const ended = once(child, "exit").then(() => {});

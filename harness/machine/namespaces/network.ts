@@ -15,11 +15,11 @@ export interface NetworkPort {
 /** The bridge's name, also the prefix of the veth names. */
 const BRIDGE = "drillbook";
 
-/** The machines' subnet, from the range that RFC 2544 reserves for benchmarks. */
+/** RFC 2544 reserves 198.18.0.0/15 for benchmarks. */
 const NETWORK = "198.18.50";
 const HARNESS_ADDRESS = `${NETWORK}.254`;
 
-/** Creates the bridge in the worker's network namespace, so it is invisible to the host and goes away with the worker. */
+/** The bridge is in the worker's network namespace: invisible to the host, and gone when the worker exits. */
 export const CREATE_BRIDGE: string = `link add ${BRIDGE} type bridge
 addr add ${HARNESS_ADDRESS}/24 dev ${BRIDGE}
 link set ${BRIDGE} up
@@ -27,13 +27,13 @@ link set ${BRIDGE} up
 
 let vethCount = 0;
 
-/** Creates the bridge that connects the machines. @throws DrillError `environment` if that fails. */
+/** @throws DrillError `environment` when the bridge cannot be made. */
 export async function openBridge(): Promise<AsyncDisposable & { newPort(): NetworkPort }> {
   await ip([], CREATE_BRIDGE);
   let machineCount = 0;
   const newPort = (): NetworkPort => {
     const port = networkPort(`${NETWORK}.${++machineCount}`, HARNESS_ADDRESS, { canImpair: false });
-    // A replacement machine keeps the MAC address, because the other machines cache it for 30 s.
+    // A replacement keeps the MAC address, since ARP caches stay stale for 30 s.
     const mac = `02:00:00:00:00:${machineCount.toString(16).padStart(2, "0")}`;
     const attach = async (initPid: number): Promise<void> => {
       // Never reuse a name: the old interface lingers briefly.
@@ -50,15 +50,18 @@ export async function openBridge(): Promise<AsyncDisposable & { newPort(): Netwo
 /** An unused MAC address: packets sent to it vanish silently. */
 const UNUSED_MAC = "02:00:00:00:00:00";
 
-/** Creates a machine's network port. `canImpair` means that tc and iptables are available to degrade it. */
+/**
+ * Creates a port. `attach` expects the machine to have `eth0`. Impairments need tc and iptables from an image.
+ * @param attachedPid the init process of a machine whose interface is already configured.
+ */
 export function networkPort(
   address: string,
   harnessAddress: string,
-  { canImpair }: { canImpair: boolean },
+  { attachedPid = 0, canImpair }: { attachedPid?: number; canImpair: boolean },
 ): NetworkPort {
   const partitions = new Map<string, PartitionMode>();
   let impairment: Impairment | null = null;
-  let initPid = 0;
+  let initPid = attachedPid;
   const applyImpairment = async (change: Impairment | null, action: "start" | "end"): Promise<void> => {
     if (change === null) return;
     if (!canImpair) throw new DrillError("environment", "network", "packet-loss and bandwidth are absent here");
@@ -97,7 +100,7 @@ export function networkPort(
   };
 }
 
-/** Returns the ip(8) commands that cut and restore the link to a peer. Both modes also affect open connections. */
+/** Both modes also cut open connections. `drop` avoids a `blackhole` route, which reports EINVAL (ip-route(8)). */
 function cutCommands(peer: string, mode: PartitionMode): { readonly cut: string; readonly heal: string } {
   return mode === "drop"
     ? { cut: `neigh replace ${peer} lladdr ${UNUSED_MAC} nud permanent dev eth0`, heal: `neigh del ${peer} dev eth0` }
@@ -114,7 +117,7 @@ const BURST = "16kb";
 /** Packets that queue longer are dropped, as in a router. */
 const MAX_QUEUE_DELAY = "400ms";
 
-/** Builds the tc or iptables command. It drops incoming packets, because a sender is told about outgoing drops. */
+/** The tc or iptables command for an impairment. Loss is inbound, because a sender would notice outbound drops. */
 export function commandOf(impairment: Impairment, action: "start" | "end"): readonly [string, ...string[]] {
   if (impairment.kind === "slow") {
     const queue = ["tbf", "rate", `${impairment.bitsPerSecond}bit`, "burst", BURST, "latency", MAX_QUEUE_DELAY];

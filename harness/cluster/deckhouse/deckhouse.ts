@@ -1,0 +1,166 @@
+/**
+ * The control plane of a Deckhouse cluster: etcd and an API server as static pods on each master. Deckhouse uses kubeadm's
+ * layout, and kind runs kubeadm. Deckhouse's own controllers are not there (docs/fidelity.md).
+ */
+import { copyFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { DrillError, formatMs, type RunContext } from "../../core/index.ts";
+import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
+import { etcdCluster } from "../etcd/etcd-cluster.ts";
+import { etcd } from "../etcd/etcd.ts";
+import { controlPlane } from "../kind/control-plane.ts";
+import { controlPlaneNames, createKindCluster, KIND_NODE_IMAGE, LOAD_BALANCER_IMAGE } from "../kind/kind.ts";
+import { OBJECT_SETTINGS, UNSUPPORTED_FOR_OBJECTS } from "../kubernetes/object.ts";
+import { nodeNamed, recordNode, stopMember } from "../members.ts";
+import { REGISTRY_HOSTS_PATCH, REGISTRY_IMAGE, startRegistry } from "./registry.ts";
+
+export interface DeckhouseOptions {
+  /** The number of control planes, named master-0, master-1... Three need 1.4 GiB and half a core. */
+  readonly masters: number;
+  /** etcd's `--quota-backend-bytes`. Default: etcd's own, 2 GiB. */
+  readonly quotaBytes?: number;
+  /** Whether the first master gets its images from a registry that asks for a login. Default: false. */
+  readonly privateRegistry?: boolean;
+}
+
+/** Deckhouse's CLI. Runbooks use only `d8 k`, which is kubectl. */
+const D8 = `#!/bin/sh
+[ "$1" = k ] || { echo "d8: only \\"d8 k\\" exists in a drill" >&2; exit 127; }
+shift
+exec kubectl "$@"
+`;
+
+const NODE_PROGRAMS = ["crictl", "etcdctl", "etcdutl"];
+
+/** Covers the kubelet's back-off after three restarts: 10, 20 and 40 s. */
+const RESTART_TIMEOUT_MS = 120_000;
+const POLL_INTERVAL_MS = 200;
+
+/**
+ * A kubeadm control plane. The workload writes objects through each master's API server. Masters have `d8 k`, `kubectl`,
+ * `crictl`, `etcdctl` and `etcdutl`; the workstation has the first two.
+ */
+export function deckhouse(options: DeckhouseOptions): System {
+  const { masters, privateRegistry = false } = options;
+  const names = controlPlaneNames(masters);
+  return {
+    ...etcd({ members: masters }),
+    id: "deckhouse",
+    files: undefined,
+    programs: ["kind", "kubectl", ...NODE_PROGRAMS],
+    // Skip command validation, since most commands run inside a pod.
+    commandLines: { programs: {} },
+    needs: ["containers"],
+    images: [
+      KIND_NODE_IMAGE,
+      ...(masters > 1 ? [LOAD_BALANCER_IMAGE] : []),
+      ...(privateRegistry ? [REGISTRY_IMAGE] : []),
+    ],
+    nodeNames: names,
+    memberNames: names,
+    unsupported: UNSUPPORTED_FOR_OBJECTS,
+    settings: {
+      ...OBJECT_SETTINGS,
+      // Each probe hashes all of Kubernetes' own data, too.
+      clusterProbePeriodMs: 500,
+      // The kubelet acts on a changed manifest some seconds after the step that changed it.
+      holdForMs: 10_000,
+      steadyWithinMs: 90_000,
+      convergeWithinMs: RESTART_TIMEOUT_MS,
+      restartWithinMs: RESTART_TIMEOUT_MS,
+    },
+    provision: async (context) => provision(options, context),
+  };
+}
+
+async function provision(
+  { masters, privateRegistry = false, quotaBytes }: DeckhouseOptions,
+  { programs, recorder, run, substrate }: ProvisionOptions,
+): Promise<Cluster> {
+  const { engine } = substrate;
+  if (engine === null)
+    throw new DrillError("environment", "provision", "kind needs a Docker engine: --substrate docker");
+  const extraArgs = quotaBytes === undefined ? {} : { "quota-backend-bytes": String(quotaBytes) };
+  const config = {
+    kubeadmConfigPatches: [JSON.stringify({ kind: "ClusterConfiguration", etcd: { local: { extraArgs } } })],
+    containerdConfigPatches: privateRegistry ? [REGISTRY_HOSTS_PATCH] : [],
+  };
+  const cluster = await createKindCluster({ config, controlPlanes: masters, engine, programs, run });
+  const d8 = join(run.workDir, "d8");
+  await writeFile(d8, D8, { mode: 0o755 });
+  const tools = { d8, kubectl: programs["kubectl"] ?? "" };
+  const workstation = await substrate.createWorkstation({ name: "workstation", programs: tools });
+  await cluster.logIn(workstation);
+  for (const { rootDir } of cluster.nodes)
+    for (const name of ["d8", ...NODE_PROGRAMS])
+      await copyFile(programs[name] ?? d8, join(rootDir, "usr/local/bin", name));
+  if (privateRegistry) await startRegistry(cluster, engine, run);
+
+  using watchers = new DisposableStack();
+  const { harnessAddress } = cluster.network;
+  const machines = cluster.nodes.map((node) =>
+    watchers.use(controlPlane(node, { engine, harnessAddress, recorder, run })),
+  );
+  const nodes = machines.map((machine): ClusterNode => {
+    const clientUrl = `https://${machine.address}:2379`;
+    return {
+      name: machine.name,
+      clientUrl,
+      peerUrl: `https://${machine.address}:2380`,
+      startsAs: "member",
+      dataDir: "var/lib/etcd",
+      process: "etcd",
+      configuration: "etc/kubernetes/manifests/etcd.yaml",
+      processTag: `--advertise-client-urls=${clientUrl}`,
+      machine,
+    };
+  });
+  for (const node of nodes) recordNode(node, { recorder, run });
+
+  const { machine } = nodeNamed(nodes, cluster.name);
+  const read = async (path: string): Promise<string> => machine.readFile(`etc/kubernetes/${path}`);
+  const client = {
+    certificate: await read("pki/etcd/healthcheck-client.crt"),
+    key: await read("pki/etcd/healthcheck-client.key"),
+  };
+  const store = etcdCluster({
+    name: "etcd",
+    nodes,
+    workstation,
+    authority: await read("pki/etcd/ca.crt"),
+    client,
+    run,
+  });
+  // This user is in system:masters, so the API server never throttles the workload.
+  const kubeconfig = await read("super-admin.conf");
+  const decode = (field: string): string => atob(new RegExp(`${field}: (\\S+)`).exec(kubeconfig)?.[1] ?? "");
+  // Loaded on demand: the Kubernetes client has a thousand files.
+  const objects = (await import("../kubernetes/object-cluster.ts")).objectCluster({
+    store,
+    apiUrlOf: (node) => `https://${node.machine.address}:6443`,
+    authority: decode("certificate-authority-data"),
+    admin: { certificate: decode("client-certificate-data"), key: decode("client-key-data") },
+    run,
+  });
+  const runningWatchers = watchers.move();
+  return {
+    ...objects,
+    restart: async (name) => restartStaticPod(nodeNamed(nodes, name), run),
+    leftRunning: () => machines.flatMap((master) => master.leftRunning()),
+    [Symbol.asyncDispose]: async () => {
+      runningWatchers.dispose();
+      await objects[Symbol.asyncDispose]();
+    },
+  };
+}
+
+/** Stops etcd gracefully, and waits until the kubelet has started it again. */
+async function restartStaticPod(node: ClusterNode, run: RunContext): Promise<void> {
+  await stopMember(node, run, RESTART_TIMEOUT_MS);
+  for (const deadlineMs = performance.now() + RESTART_TIMEOUT_MS; !node.machine.isRunning(node.process);) {
+    const message = `the kubelet on ${node.name} did not start etcd within ${formatMs(RESTART_TIMEOUT_MS)}`;
+    if (performance.now() > deadlineMs) throw new DrillError("environment", "rolling-restart", message);
+    await delay(POLL_INTERVAL_MS, undefined, { signal: run.signal });
+  }
+}

@@ -1,0 +1,57 @@
+/** Shrinks a control plane to one node in the order that Deckhouse documents: labels, then static pods, then etcd members. */
+import { defineFault, type Fault } from "./define-fault.ts";
+import { eventually, othersAcknowledgeNoWrite, processesGone } from "./probes.ts";
+import { memberIdOf, removeMember } from "./remove-member.ts";
+import { failed, runOn, waitUntil } from "./steps.ts";
+import { chooseTarget, chooseTargets } from "./targets.ts";
+
+const LABEL = "node-role.kubernetes.io/control-plane";
+
+/** The kubelet gives a pod 30 s to stop. */
+const TIMEOUT_MS = 60_000;
+
+/**
+ * Removes the followers' control planes one by one. The last one takes the quorum with it, so its member stays in the
+ * member list, and the leader accepts no writes.
+ */
+export function removeControlPlanes(): Fault {
+  return defineFault({
+    id: "remove-control-planes",
+    effect: "all control planes but one are removed; the last etcd pod stops before its member is removed",
+    whyNoRestart: "the stopped pods have no manifests",
+    hasSlowSymptoms: true,
+    choose: (context) => ({ ...chooseTargets("followers", context), leader: chooseTarget("leader", context).node }),
+    blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: removes its label and its static pods`),
+    inject: async ({ leader, nodes }, context) => {
+      const options = { signal: context.run.signal, timeoutMs: TIMEOUT_MS };
+      for (const node of nodes) {
+        const { machine, name, process } = node;
+        await runOn(
+          leader.machine,
+          `kubectl --server=https://${leader.machine.address}:6443 label node ${name} ${LABEL}-`,
+          options,
+        );
+        await runOn(machine, "rm /etc/kubernetes/manifests/*.yaml", options);
+        if (!(await waitUntil(context.run, TIMEOUT_MS, () => !machine.isRunning(process))))
+          throw failed(`the kubelet on ${name} did not stop ${process}`);
+        if (node !== nodes.at(-1)) await removeMember(node, memberIdOf(name, context), context, leader.machine);
+      }
+    },
+    symptoms: {
+      "target-processes-are-gone": processesGone,
+      "one-node-has-the-label": async ({ leader: { machine } }, { run }) => {
+        // With resourceVersion=0 the API server answers from its cache, also without a quorum.
+        const path = `/api/v1/nodes?resourceVersion=0&labelSelector=${LABEL}`;
+        const command = `kubectl --server=https://${machine.address}:6443 get --raw '${path}' | jq '.items | length'`;
+        const count = (await runOn(machine, command, { signal: run.signal, timeoutMs: TIMEOUT_MS })).trim();
+        return { seen: /^\d+$/.test(count) ? count === "1" : null, detail: `nodes with the label: ${count}` };
+      },
+      "two-members-are-listed": async ({ leader }, { cluster }) => {
+        const { members } = await cluster.view(leader.name, { timeoutMs: TIMEOUT_MS });
+        return { seen: members && members.length === 2, detail: `${leader.name} lists ${members?.length} members` };
+      },
+      "survivor-acknowledges-no-write": async (targets, context) =>
+        eventually(context, TIMEOUT_MS, async () => othersAcknowledgeNoWrite(targets, context)),
+    },
+  });
+}

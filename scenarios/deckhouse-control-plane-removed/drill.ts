@@ -1,0 +1,18 @@
+/** The control plane shrinks from three masters to one. The step from two to one costs the quorum, as Deckhouse warns. */
+import { deckhouse, leaderAndReplacements, survivorAndReplacements } from "../../harness/cluster/index.ts";
+import { defineDrill } from "../../harness/drill/index.ts";
+import { removeControlPlanes } from "../../harness/fault/remove-control-planes.ts";
+
+export default defineDrill({
+  title: "two of three masters are removed, and the last one accepts no writes",
+  proves: "that --force-new-cluster makes the last master writable again without losing an acknowledged write",
+  cluster: deckhouse({ masters: 3 }),
+  fault: removeControlPlanes(),
+  runbook: "../deckhouse-force-new-cluster/runbook.md",
+  choices: { others: ["present", "gone"] },
+  reading: { others: "gone" },
+  roles: survivorAndReplacements,
+  detection: { kind: "no-member-serves" },
+  membership: { voters: 1, clusterId: "kept" },
+  controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndReplacements } },
+});

@@ -1,0 +1,17 @@
+/** Maintenance: defragments etcd on three masters through the API, one at a time. */
+import { deckhouse, leaderAndFollowers } from "../../harness/cluster/index.ts";
+import { defineDrill } from "../../harness/drill/index.ts";
+import { fragment } from "../../harness/fault/fragment.ts";
+import { FRAGMENTED_CONTROLS } from "../shared.ts";
+
+export default defineDrill({
+  title: "etcd is defragmented on three masters, the leader last",
+  proves: "that the runbook shrinks every member's file without losing an acknowledged write",
+  cluster: deckhouse({ masters: 3 }),
+  // Several times the size of Kubernetes' own data.
+  fault: fragment({ freeBytes: 24 * 1024 * 1024 }),
+  roles: leaderAndFollowers,
+  detection: { kind: "none", because: "it is planned maintenance" },
+  membership: { clusterId: "kept" },
+  controls: FRAGMENTED_CONTROLS,
+});

@@ -1,0 +1,31 @@
+/** Two of three masters lose their etcd for good. Deckhouse's runbook forces a new cluster from the third. */
+import { deckhouse, leaderAndReplacements, survivorAndReplacements } from "../../harness/cluster/index.ts";
+import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
+import { crashLoop } from "../../harness/fault/crash-loop.ts";
+import { deleteNodes } from "../../harness/fault/process-fault.ts";
+
+const SHARED: Partial<DrillDefinition> = {
+  proves: "that --force-new-cluster in one manifest brings the API back with every object that the survivor had",
+  cluster: deckhouse({ masters: 3 }),
+  roles: survivorAndReplacements,
+  detection: { kind: "no-member-serves" },
+  recoveryPoint: { kind: "survivor-commit", description: "what the survivor had committed" },
+  // The survivor may be a follower, which learns of a commit one message late.
+  objectives: { rto: "5m", rpo: "1s" },
+  membership: { voters: 1, clusterId: "kept", revisionMayGoBack: true },
+  choices: { others: ["present", "gone"] },
+  controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndReplacements } },
+};
+
+export default defineCases(SHARED, {
+  corrupt: {
+    title: "etcd has a corrupt database on two of three masters and crash-loops",
+    fault: crashLoop({ target: "majority", staticPods: true }),
+    reading: { others: "present" },
+  },
+  deleted: {
+    title: "two of three masters are deleted",
+    fault: deleteNodes({ targets: "majority" }),
+    reading: { others: "gone" },
+  },
+});

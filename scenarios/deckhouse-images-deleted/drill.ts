@@ -1,0 +1,27 @@
+/** The only master loses /var/lib/containerd, and its kubelet has no login for the registry. */
+import { deckhouse, leaderAndFollowers, noRoles } from "../../harness/cluster/index.ts";
+import { defineDrill } from "../../harness/drill/index.ts";
+import { commands } from "../../harness/fault/commands.ts";
+
+export default defineDrill({
+  title: "the only master loses all its images, and the registry asks for a login",
+  proves: "that pulling the images by hand brings the control plane back with every acknowledged write",
+  cluster: deckhouse({ masters: 1, privateRegistry: true }),
+  fault: commands({
+    targets: "all",
+    effect: "all pods are killed, and /var/lib/containerd is deleted",
+    run: `systemctl stop kubelet
+crictl --timeout=60s rmp --all --force
+systemctl stop containerd
+rm -rf /var/lib/containerd
+systemctl start containerd kubelet`,
+    symptom: `[ "$(crictl images --output=json | jq '.images | length')" = 0 ] &&
+journalctl --unit=kubelet --output=cat | grep -q 'no basic auth credentials'`,
+    within: "60s",
+  }),
+  preparation: leaderAndFollowers,
+  roles: noRoles,
+  detection: { kind: "no-member-serves" },
+  membership: { clusterId: "kept" },
+  controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-images" } },
+});

@@ -1,0 +1,16 @@
+/** etcd on the only master reaches its quota. Deckhouse's runbook doubles the quota and disarms the alarm through the API. */
+import { deckhouse, leaderAndFollowers } from "../../harness/cluster/index.ts";
+import { defineDrill } from "../../harness/drill/index.ts";
+import { fillQuota } from "../../harness/fault/fill-quota.ts";
+
+export default defineDrill({
+  title: "etcd on the only master has used up its quota",
+  proves: "that a doubled quota and a disarmed alarm make the API writable again",
+  // Ten times the size of a new cluster's data.
+  cluster: deckhouse({ masters: 1, quotaBytes: 32 * 1024 * 1024 }),
+  fault: fillQuota(),
+  roles: leaderAndFollowers,
+  detection: { kind: "no-member-serves" },
+  membership: { clusterId: "kept", quota: "raised" },
+  controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-alarm" } },
+});
