@@ -26,9 +26,9 @@ export const ALL_MACHINES_LOST = {
 
 /** Control run settings for a defragmentation. */
 export const FRAGMENTED_CONTROLS: Drill["controls"] = {
-  selfHealing: "nothing is down: a fragmented database is served as ever, and only its file is larger than it need be",
+  selfHealing: "fragmentation causes no outage; it only makes the database file larger",
   recoveryOnly: {
     kind: "not-applicable",
-    because: "the runbook expects the file to shrink, and a new cluster has no free pages",
+    reason: "the runbook expects the file to shrink, and a new cluster has no free pages",
   },
 };

@@ -10,7 +10,7 @@ import { chooseTargets } from "./targets.ts";
 
 const GARBAGE_BYTES = 2 ** 20;
 
-/** The kubelet reports CrashLoopBackOff after the second crash (measured: 3 to 6 s). */
+/** The timeout for CrashLoopBackOff, which the kubelet reports after the second crash, normally within 3 to 6 s. */
 const CRASH_LOOP_TIMEOUT_MS = 12_000;
 /** Each call that the kubelet makes to a stalled API server delays it by up to 10 s. */
 const STATIC_POD_TIMEOUT_MS = 60_000;
@@ -31,7 +31,7 @@ export function crashLoop({ staticPods = false, target }: CrashLoopOptions): Fau
   return defineFault({
     id: `crash-loop-${target}`,
     effect: `the database of ${targetLabel} is replaced by random bytes, so that its pod crashes at every start`,
-    whyNoRestart: "the kubelet starts the members again and again, and they crash",
+    noRestartReason: "the kubelet starts the members again and again, and they crash",
     hasSlowSymptoms: staticPods,
     choose: (context) => chooseTargets(target, context),
     blastRadius: ({ nodes }) =>

@@ -36,8 +36,8 @@ export function fragment({ freeBytes }: { readonly freeBytes: number }): Fault {
           lastRevision = BigInt(revision);
         }
       }
-      // `--physical` waits only for the member that was called, and a revision compacts only once. So use one per
-      // member.
+      // Compact through each member in turn, because `--physical` only waits for the member that was called. Each call
+      // needs its own revision, because etcd refuses to compact the same revision twice.
       for (const [index, { clientUrl, machine }] of nodes.entries()) {
         const revision = lastRevision - BigInt(nodes.length - 1 - index);
         const compaction = `ETCDCTL_ENDPOINTS=${clientUrl} etcdctl compaction --physical --command-timeout=60s ${revision}`;
@@ -45,7 +45,7 @@ export function fragment({ freeBytes }: { readonly freeBytes: number }): Fault {
       }
     },
     symptoms: {
-      // Checks that under half of each file is in use. It runs `etcdctl` so as not to rely on the injection's client.
+      // Checks that less than half of each database file is in use, as reported by `etcdctl endpoint status`.
       "databases-are-mostly-free": async ({ nodes }, { run }) => {
         const options = { signal: run.signal, timeoutMs: STATUS_TIMEOUT_MS };
         const replies = nodes.map(async ({ machine }) =>

@@ -44,7 +44,7 @@ export function kill({ temporary, targets }: ProcessFaultOptions): Fault {
  * nodes must be kind's.
  */
 export function stopNodes({
-  lasts,
+  temporary,
   state,
   targets,
 }: ProcessFaultOptions & { readonly state: "off" | "paused" }): Fault {
@@ -53,12 +53,12 @@ export function stopNodes({
     Promise.all(nodes.map(async ({ machine }) => machine.setPower?.(to, "fault")));
   return defineFault({
     id: `nodes-${state}`,
-    effect: effectOn(targets, effect, lasts),
+    effect: effectOn(targets, effect, temporary),
     choose: (context) => chooseTargets(targets, context),
     blastRadius: ({ nodes }) =>
       nodes.map(({ name }) => `${name}: ${state === "off" ? "kills" : "freezes"} all its processes`),
     inject: async ({ nodes }) => setPower(nodes, state),
-    lasts,
+    temporary,
     lift: async ({ nodes }) => setPower(nodes, "on"),
     symptoms: { ...(state === "off" && { "target-processes-are-gone": processesGone }), ...outageSymptoms(targets) },
   });
@@ -69,7 +69,7 @@ export function deleteNodes({ targets }: Pick<ProcessFaultOptions, "targets">): 
   return defineFault({
     id: "delete-nodes",
     effect: effectOn(targets, "nodes deleted with their disks"),
-    whyNoRestart: "the nodes are gone",
+    noRestartReason: "the nodes are gone",
     hasSlowSymptoms: true,
     choose: (context) => chooseTargets(targets, context),
     blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: deletes the node with its disk`),

@@ -18,7 +18,7 @@ export function removeControlPlanes(): Fault {
   return defineFault({
     id: "remove-control-planes",
     effect: "all control planes but one are removed; the last etcd pod stops before its member is removed",
-    whyNoRestart: "the stopped pods have no manifests",
+    noRestartReason: "the stopped pods have no manifests",
     hasSlowSymptoms: true,
     choose: (context) => ({ ...chooseTargets("followers", context), leader: chooseTarget("leader", context).node }),
     blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: removes its label and its static pods`),
@@ -47,7 +47,7 @@ export function removeControlPlanes(): Fault {
         return { seen: /^\d+$/.test(count) ? count === "1" : null, detail: `nodes with the label: ${count}` };
       },
       "two-members-are-listed": async ({ leader }, { cluster }) => {
-        const { members } = await cluster.view(leader.name, { timeoutMs: TIMEOUT_MS });
+        const { members } = await cluster.status(leader.name, { timeoutMs: TIMEOUT_MS });
         return { seen: members && members.length === 2, detail: `${leader.name} lists ${members?.length} members` };
       },
       "survivor-acknowledges-no-write": async (targets, context) =>

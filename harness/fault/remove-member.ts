@@ -4,7 +4,7 @@ import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
 import { processesGone } from "./probes.ts";
 import { runOn, waitForExit } from "./steps.ts";
-import { chooseTarget, describeTargets, viewsOf, type SingleTarget } from "./targets.ts";
+import { chooseTarget, describeTargets, statusesOf, type SingleTarget } from "./targets.ts";
 
 /** Removes a member while it is paused (SIGSTOP), then resumes it. Targeting a follower avoids an election. */
 export function removePausedMember({ target }: { readonly target: SingleTarget }): Fault {
@@ -22,14 +22,14 @@ export function removePausedMember({ target }: { readonly target: SingleTarget }
       await node.machine.signal(node.process, "SIGSTOP", "fault");
       await removeMember(node, memberId, context);
       await node.machine.signal(node.process, "SIGCONT", "fault");
-      // No error on timeout: the symptom probe reports a member that keeps running.
+      // Ignore a timeout here, because a symptom probe reports it if the member keeps running.
       await waitForExit(node, context.run);
     },
     symptoms: {
       "others-do-not-list-the-target": async ({ memberId, node }, context) => {
         const others = context.cluster.nodes.filter((peer) => peer !== node);
-        const views = await viewsOf(others, context);
-        const lists = views.flatMap(({ members }) => (members === null ? [] : [members]));
+        const statuses = await statusesOf(others, context);
+        const lists = statuses.flatMap(({ members }) => (members === null ? [] : [members]));
         if (lists.length < others.length)
           return { seen: null, detail: "not every other member returned its member list" };
         const count = lists.filter((list) => list.some((member) => member.memberId === memberId)).length;
@@ -40,19 +40,19 @@ export function removePausedMember({ target }: { readonly target: SingleTarget }
   });
 }
 
-/** @throws DrillError `harness` when the node reports no member id. */
-export function memberIdOf(node: string, { views }: Pick<FaultContext, "views">): string {
-  const memberId = views.find((view) => view.node === node)?.memberId ?? null;
+/** Returns the node's member id. @throws DrillError `harness` if the node reports none. */
+export function memberIdOf(node: string, { statuses }: Pick<FaultContext, "statuses">): string {
+  const memberId = statuses.find((status) => status.node === node)?.memberId ?? null;
   if (memberId !== null) return memberId;
   throw new DrillError("harness", "fault", `${node} has no member to remove; arm the fault in steady state`);
 }
 
-/** etcd rejects the removal until the remaining members have been connected for 5 s. */
+/** How long to retry the removal. etcd rejects it until the remaining members have been connected for 5 s. */
 const REMOVE_WITHIN_MS = 15_000;
 
 /**
- * Runs `etcdctl member remove` on the machine `from`, retrying while etcd considers the young cluster unhealthy. etcdctl takes the
- * id in hex.
+ * Runs `etcdctl member remove` on the given machine. Retries while etcd reports the cluster as unhealthy, which it does
+ * for the first seconds after a start.
  * @throws DrillError `environment` on timeout or any other error.
  */
 export async function removeMember(

@@ -115,7 +115,7 @@ const CRICTL: ProgramFamily = {
       versionPattern: /^crictl version v?(\S+)/m,
     },
   ],
-  minimum: { version: "1.34", because: "only what is pinned here was tried" },
+  minimum: { version: "1.34", reason: "only what is pinned here was tried" },
   places: ["cache", "path"],
   isOptional: true,
   go: {

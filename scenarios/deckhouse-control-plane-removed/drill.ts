@@ -10,7 +10,7 @@ export default defineDrill({
   fault: removeControlPlanes(),
   runbook: "../deckhouse-force-new-cluster/runbook.md",
   choices: { others: ["present", "gone"] },
-  reading: { others: "gone" },
+  variant: { others: "gone" },
   roles: survivorAndReplacements,
   detection: { kind: "no-member-serves" },
   membership: { voters: 1, clusterId: "kept" },

@@ -11,7 +11,7 @@ export default defineDrill({
   // Several times the size of Kubernetes' own data.
   fault: fragment({ freeBytes: 24 * 1024 * 1024 }),
   roles: leaderAndFollowers,
-  detection: { kind: "none", because: "it is planned maintenance" },
+  detection: { kind: "none", reason: "it is planned maintenance" },
   membership: { clusterId: "kept" },
   controls: FRAGMENTED_CONTROLS,
 });

@@ -21,11 +21,11 @@ export default defineCases(SHARED, {
   corrupt: {
     title: "etcd has a corrupt database on two of three masters and crash-loops",
     fault: crashLoop({ target: "majority", staticPods: true }),
-    reading: { others: "present" },
+    variant: { others: "present" },
   },
   deleted: {
     title: "two of three masters are deleted",
     fault: deleteNodes({ targets: "majority" }),
-    reading: { others: "gone" },
+    variant: { others: "gone" },
   },
 });

@@ -5,7 +5,7 @@ import { partition } from "../../harness/fault/partition.ts";
 import { stopNodes } from "../../harness/fault/process-fault.ts";
 
 /** Longer than an election, and shorter than the 50 s after which Kubernetes marks a node as not ready. */
-const LEADER_FOR_A_WHILE = { targets: "leader", lasts: { forMs: 15_000 } } as const;
+const LEADER_FOR_A_WHILE = { targets: "leader", temporary: { forMs: 15_000 } } as const;
 
 const SHARED: Partial<DrillDefinition> = {
   proves: "that the master rejoins by itself, and that every API server serves every acknowledged write",
@@ -26,6 +26,6 @@ export default defineCases(SHARED, {
   },
   "cut-off": {
     title: "the master with etcd's leader is cut off from the others for a while",
-    fault: partition({ ...LEADER_FOR_A_WHILE, manner: "drop" }),
+    fault: partition({ ...LEADER_FOR_A_WHILE, mode: "drop" }),
   },
 });

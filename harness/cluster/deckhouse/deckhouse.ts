@@ -108,7 +108,7 @@ async function provision(
       name: machine.name,
       clientUrl,
       peerUrl: `https://${machine.address}:2380`,
-      startsAs: "member",
+      initialRole: "member",
       dataDir: "var/lib/etcd",
       process: "etcd",
       configuration: "etc/kubernetes/manifests/etcd.yaml",

@@ -15,11 +15,11 @@ export interface NetworkPort {
 /** The bridge's name, also the prefix of the veth names. */
 const BRIDGE = "drillbook";
 
-/** RFC 2544 reserves 198.18.0.0/15 for benchmarks. */
+/** The machines' subnet, from the range that RFC 2544 reserves for benchmarks. */
 const NETWORK = "198.18.50";
 const HARNESS_ADDRESS = `${NETWORK}.254`;
 
-/** The bridge is in the worker's network namespace: invisible to the host, and gone when the worker exits. */
+/** Creates the bridge in the worker's network namespace, so it is invisible to the host and goes away with the worker. */
 export const CREATE_BRIDGE: string = `link add ${BRIDGE} type bridge
 addr add ${HARNESS_ADDRESS}/24 dev ${BRIDGE}
 link set ${BRIDGE} up
@@ -27,13 +27,13 @@ link set ${BRIDGE} up
 
 let vethCount = 0;
 
-/** @throws DrillError `environment` when the bridge cannot be made. */
+/** Creates the bridge that connects the machines. @throws DrillError `environment` if that fails. */
 export async function openBridge(): Promise<AsyncDisposable & { newPort(): NetworkPort }> {
   await ip([], CREATE_BRIDGE);
   let machineCount = 0;
   const newPort = (): NetworkPort => {
     const port = networkPort(`${NETWORK}.${++machineCount}`, HARNESS_ADDRESS, { canImpair: false });
-    // A replacement keeps the MAC address, since ARP caches stay stale for 30 s.
+    // A replacement machine keeps the MAC address, because the other machines cache it for 30 s.
     const mac = `02:00:00:00:00:${machineCount.toString(16).padStart(2, "0")}`;
     const attach = async (initPid: number): Promise<void> => {
       // Never reuse a name: the old interface lingers briefly.
@@ -51,8 +51,8 @@ export async function openBridge(): Promise<AsyncDisposable & { newPort(): Netwo
 const UNUSED_MAC = "02:00:00:00:00:00";
 
 /**
- * Creates a port. `attach` expects the machine to have `eth0`. Impairments need tc and iptables from an image.
- * @param attachedPid the init process of a machine whose interface is already configured.
+ * Creates a machine's network port. `canImpair` means that tc and iptables are available to degrade it.
+ * `attachedPid` is the init process of a machine whose network is already set up.
  */
 export function networkPort(
   address: string,
@@ -100,7 +100,7 @@ export function networkPort(
   };
 }
 
-/** Both modes also cut open connections. `drop` avoids a `blackhole` route, which reports EINVAL (ip-route(8)). */
+/** Returns the ip(8) commands that cut and restore the link to a peer. Both modes also affect open connections. */
 function cutCommands(peer: string, mode: PartitionMode): { readonly cut: string; readonly heal: string } {
   return mode === "drop"
     ? { cut: `neigh replace ${peer} lladdr ${UNUSED_MAC} nud permanent dev eth0`, heal: `neigh del ${peer} dev eth0` }
@@ -117,7 +117,7 @@ const BURST = "16kb";
 /** Packets that queue longer are dropped, as in a router. */
 const MAX_QUEUE_DELAY = "400ms";
 
-/** The tc or iptables command for an impairment. Loss is inbound, because a sender would notice outbound drops. */
+/** Builds the tc or iptables command. It drops incoming packets, because a sender is told about outgoing drops. */
 export function commandOf(impairment: Impairment, action: "start" | "end"): readonly [string, ...string[]] {
   if (impairment.kind === "slow") {
     const queue = ["tbf", "rate", `${impairment.bitsPerSecond}bit`, "burst", BURST, "latency", MAX_QUEUE_DELAY];
