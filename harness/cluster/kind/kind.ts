@@ -68,8 +68,13 @@ export function controlPlaneNames(count: number): readonly string[] {
 }
 
 /** Creates a cluster and waits until its nodes are ready. @throws DrillError `environment` if kind fails. */
-export async function createKindCluster(options: KindOptions): Promise<KindCluster> {
-  const { config, controlPlanes = 1, engine, programs, run } = options;
+export async function createKindCluster({
+  config,
+  controlPlanes = 1,
+  engine,
+  programs,
+  run,
+}: KindOptions): Promise<KindCluster> {
   const folder = join(run.workDir, "kind");
   await mkdir(folder, { recursive: true, mode: 0o700 });
   // Host names have at most 63 characters.
