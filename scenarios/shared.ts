@@ -3,7 +3,7 @@ import type { Drill, DrillDefinition } from "../harness/drill/index.ts";
 import { loseMachines } from "../harness/fault/lose-machines.ts";
 import { dqlite, noRoles } from "../harness/cluster/index.ts";
 
-/** Three dqlite members recover without a runbook. */
+/** Fields for drills in which three dqlite members recover without a runbook. */
 export const DQLITE_HEALS = {
   cluster: dqlite({ members: 3 }),
   runbook: null,

@@ -53,7 +53,7 @@ console.log(table);
 if (options.write) await writeTrackRecord("catalogue", table);
 process.exitCode = rows.every(({ asExpected }) => asExpected) ? 0 : 1;
 
-/** Ordered by seed, so that an interrupted campaign still covers every drill. */
+/** Lists the runs to make, ordered by seed, so that an interrupted campaign still covers every drill. */
 async function wantedRuns(): Promise<readonly WantedRun[]> {
   const isWanted = picomatch(options.drills);
   const entries = catalogue().filter(({ id }) => isWanted(id));

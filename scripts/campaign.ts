@@ -266,7 +266,7 @@ function end(pid: number, signal: "SIGINT" | "SIGKILL", folder: string | null): 
 /** Returns the verdict of a run that was ended by a signal, and any problems with that verdict. */
 async function endOf(folder: string): Promise<Ended> {
   const [run] = await readdir(folder);
-  // Killed before the record began: there is nothing to judge, and nothing was started.
+  // The run was killed before its ledger existed, so there is nothing to judge and nothing to clean up.
   if (run === undefined || !existsSync(storedAt(join(folder, run, "ledger.ndjson"))))
     return { outcome: "nothing begun", problems: [] };
   const judged = await $`${process.execPath} ${CLI} judge ${join(folder, run)} --json`;

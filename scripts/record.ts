@@ -26,7 +26,7 @@ function row({ id, bug, seenAt, expected }: (typeof PLANTED_BUGS)[number]): stri
   return `| \`${id}\` | ${bug} | ${expected.outcome} | ${caughtBy ?? `\`${expected.caughtBy}\``}: "${expected.message}" | ${seenAt === undefined ? "" : link(seenAt)} |`;
 }
 
-/** `https://github.com/owner/name/issues/1` as `owner/name#1`. */
+/** Formats `https://github.com/owner/name/issues/1` as a Markdown link with the text `owner/name#1`. */
 function link(address: string): string {
   const [, repository, number] = /github\.com\/(.+)\/(?:issues|pull)\/(\d+)$/.exec(address) ?? [];
   return `[${repository}#${number}](${address})`;

@@ -9,7 +9,7 @@ import { namesIn } from "./run-folder.ts";
 
 /** A drill's name and location. */
 export interface CatalogueEntry {
-  /** The drill's full name. A bare folder name means all drills in that folder. */
+  /** The drill's full name. A scenario's folder name alone selects all drills in that folder. */
   readonly id: string;
   /** Absolute path of the scenario's module. */
   readonly file: string;
@@ -109,7 +109,7 @@ function findDrillModule(dir: string): string | undefined {
   );
 }
 
-/** Signals that the requested scenario has several cases. The caller then runs each. */
+/** Thrown if the requested scenario contains several drills (cases). The caller then runs each of them. */
 export class SeveralCases extends Error {
   override readonly name = "SeveralCases";
   /** The full names of the scenario's drills. */

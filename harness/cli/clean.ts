@@ -78,7 +78,7 @@ function selectByRunId(runIds: readonly string[], allLeftovers: readonly Leftove
   });
 }
 
-/** The description of a process includes its whole command line, which can fill a screen. */
+/** Truncates a process description, which includes the whole command line and could fill a screen. */
 function truncateText(description: string): string {
   const text = printable(description);
   return text.length <= MAX_DESCRIPTION_CHARS ? text : `${text.slice(0, MAX_DESCRIPTION_CHARS)}...`;

@@ -13,13 +13,13 @@ import { drillbookVersion, printableLines, type Terminal } from "./terminal.ts";
 
 /** The random generator takes a 32-bit seed, so a larger seed would repeat the run of a smaller one. */
 const MAX_SEED = 2 ** 32 - 1;
-/** Above this rate the harness is the bottleneck. */
+/** The highest `--rate`. Above it, the harness itself is the bottleneck. */
 const MAX_RATE = 5000;
 
-/** A sanity limit: a computer runs out of memory with far fewer parallel drills. */
+/** The highest `--jobs`. A computer runs out of memory with far fewer parallel drills. */
 const MAX_JOBS = 64;
 
-/** This many runs take about half a week, at one minute per run. */
+/** The highest `--repeat`. This many runs take about half a week, at one minute per run. */
 const MAX_REPEATS = 5000;
 
 const EXIT_CODES = `

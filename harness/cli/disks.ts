@@ -28,7 +28,7 @@ export function requireDisks(outDir: string, stage: keyof typeof NEEDED_MB): voi
 function requireSpace(folder: string, neededMb: number, remedy: string): void {
   const { bavail, blocks, bsize } = statfsSync(folder);
   const freeMb = Math.floor((bavail * bsize) / 1e6);
-  // An unlimited file system reports zero blocks.
+  // A file system without a size limit reports zero blocks.
   if (blocks === 0 || freeMb >= neededMb) return;
   throw diskError(`The disk of ${folder} is full: ${freeMb} MB are free, and a run needs ${neededMb}. ${remedy}.`);
 }

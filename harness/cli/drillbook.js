@@ -10,7 +10,7 @@ import { dirname, join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 
-/** Needed for type stripping, `await using` and `process.execve`. */
+/** The oldest usable Node version. Drillbook needs type stripping, `await using` and `process.execve`. */
 const NEEDED_MAJOR = 24;
 /** The npm package with the Node binary, available for Linux x64 and arm64. */
 const NODE_PACKAGE = `node-${process.platform}-${process.arch}`;

@@ -20,7 +20,7 @@ export interface RunSession {
   readonly terminal: Terminal;
   /** Stream for human-readable output: stderr with `--json`. */
   readonly shown: Terminal["stdout"];
-  /** Each drill runs once per seed. */
+  /** The random seeds. Each drill runs once per seed. */
   readonly seeds: readonly number[];
   readonly hostSupport: (kind: SubstrateKind) => Promise<HostSupport>;
   readonly interrupts: Interrupts;

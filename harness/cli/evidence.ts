@@ -32,7 +32,7 @@ export interface EvidenceCommand {
 }
 
 /**
- * Judges every run of the period again and copies it into `folder`, whatever its outcome. Controls are left out.
+ * Judges every run of the period again and copies it into `folder`, whatever its outcome. Leaves out control runs.
  * @throws DrillError if the folder exists, the period has no run, or a ledger was changed. Nothing is written then.
  */
 export async function evidence(

@@ -73,7 +73,7 @@ export async function compare(name: string | undefined, command: CompareCommand,
   return command.failOn === undefined ? 0 : exitCodes[comparison.verdict];
 }
 
-/** Checks out the whole commit, since a binding may use scripts anywhere in it. Returns the runbook's path in the copy. */
+/** Checks out a git ref and returns the runbook's path in it. Takes all files, since the runbook may use scripts. */
 function checkOut(ref: string | undefined, runbook: string, folder: string, cwd: string): string {
   let file = resolve(cwd, runbook);
   if (ref !== undefined) {
@@ -145,7 +145,7 @@ async function selectOneDrill(
   return candidates[0];
 }
 
-/** Returns a function that runs one drill. It throws if the run has no result, or if the runbook or binding was edited meanwhile. */
+/** Returns a function that runs one drill. That throws if the run has no result, or if the runbook was edited meanwhile. */
 function makeRunner(session: RunSession): (runSpec: Pick<RunRequest, "drill" | "runbook" | "seed">) => Promise<Judged> {
   const defaults = {
     substrate: "process",

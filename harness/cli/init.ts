@@ -17,7 +17,7 @@ const CI_SYSTEMS = {
 /** The values of `--ci`. */
 export type CiSystem = keyof typeof CI_SYSTEMS;
 
-/** Each CI shard repeats the whole installation, so more shards save little time. */
+/** The most CI shards to generate. Each shard repeats the whole installation, so more would save little time. */
 const MAX_SHARDS = 4;
 
 /** Creates a drill for `runbook`, or an example. With `ci` and existing drills, it only adds the CI job. */

@@ -193,7 +193,7 @@ function formatPosition({ term, index }: { readonly term: bigint; readonly index
   return `term ${term}, index ${index}`;
 }
 
-/** Bump this for every change that affects consumers of docs/inspect.schema.json. */
+/** The version of docs/inspect.schema.json. Bump it for every change that affects its consumers. */
 const INSPECT_SCHEMA_VERSION = 2;
 
 const text = z.string();

@@ -4,10 +4,10 @@ import { DrillError } from "../core/index.ts";
 /** The signals that interrupt a run. They come from Ctrl-C, `kill` and a closed terminal. */
 export const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
-/** One Ctrl-C can arrive twice: from the terminal, and forwarded by npm. */
+/** Signals this close together count as one, because Ctrl-C can arrive from both the terminal and npm. */
 const DEBOUNCE_MS = 300;
 
-/** Disposing restores Node's default signal handling. */
+/** The abort signals for the first and second Ctrl-C. Disposing restores Node's default signal handling. */
 export interface Interrupts extends Disposable {
   /** First interrupt: shut down gracefully and keep the evidence. */
   readonly soft: AbortSignal;

@@ -112,7 +112,7 @@ function* recoveryProblems({ controls, objectives, recoveryPoint, runbook, syste
   if (!parseDurationMs(rto ?? "")) yield `declares the rto "${rto}": expected a duration such as "2m"`;
   if (kind === "nothing" && rpo !== null) yield "has an rpo but keeps no data: expected objectives.rpo to be null";
   if (kind !== "nothing" && !rpo) yield `declares the rpo ${rpo}: expected a duration, "0s" if no write may be lost`;
-  // Without revisions, there is no way to tell which writes came before the backup.
+  // A store without revisions cannot use a backup as its recovery point, because its writes cannot be ordered.
   if (kind === "backup" && system.unsupported?.revisions !== undefined)
     yield "declares the recovery point backup of a store without revisions: expected everything, nothing or survivor-commit";
 }
@@ -149,7 +149,7 @@ export interface Prepared {
   /** The drill, adjusted to the runbook that this run follows. */
   readonly drill: Drill;
   readonly runbookKind: RunbookKind;
-  /** Null for a self-healing drill. */
+  /** The parsed runbook, or null if the cluster must recover by itself. */
   readonly runbook: Runbook | null;
   readonly load: LoadFile | null;
 }
@@ -190,7 +190,7 @@ function findLoadScript({ load }: Drill, { control, drill, load: loadFile }: Wor
   throw badInput(`There is no k6 script ${shownPath}; nothing was started.`);
 }
 
-/** Whether `file` is the drill's own runbook or its binding. */
+/** Whether `file` is the drill's own runbook or that runbook's `.drill.yaml`. */
 export async function followsRunbook(entry: CatalogueEntry, file: string): Promise<boolean> {
   const runbook = entry.flaw === undefined ? (await loadDrill(entry)).runbook : null;
   return runbook !== null && defaultBindingPath(resolve(dirname(entry.file), runbook)) === defaultBindingPath(file);

@@ -64,7 +64,7 @@ export type FromWorker =
 
 /** The location of a k6 script that is known to exist. */
 export interface LoadFile {
-  /** Absolute path. */
+  /** The script's absolute path. */
   readonly path: string;
   /** The path for display and for the ledger. */
   readonly shown: string;

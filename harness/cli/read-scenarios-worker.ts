@@ -17,7 +17,7 @@ async function loadAndReply(scenario: CatalogueEntry): Promise<void> {
     proves: drill.proves,
     expected: drill.expected.kind,
   }));
-  // Lets an unhandled rejection surface now, so that it is not blamed on the next scenario.
+  // Yield once, so that an unhandled rejection surfaces now and is not blamed on the next scenario.
   await setImmediate();
   parentPort?.postMessage(drills);
 }

@@ -16,7 +16,7 @@ export interface KnownDrill extends CatalogueEntry {
 /** Loading normally takes half a second, but up to 10 s on a heavily loaded host. */
 const LOAD_TIMEOUT_MS = 60_000;
 
-/** A clock that sleeps in 10 ms steps, so that a timeout takes longer on a CPU-starved host. */
+/** A clock that sleeps in 10 ms steps, so that the load timeout stretches automatically on an overloaded host. */
 const LOADING_CLOCK: Clock = {
   ...systemClock(),
   sleep: async (ms, signal) => {

@@ -13,7 +13,7 @@ export interface RunOptions {
   readonly repeat?: number;
   /** The reports folder. */
   readonly out: string;
-  /** Path of a runbook or its binding. */
+  /** The path of a runbook or of its `.drill.yaml`. */
   readonly runbook?: string | undefined;
   /** Path of a k6 script. */
   readonly load?: string | undefined;
@@ -27,9 +27,9 @@ export interface RunOptions {
   readonly keep: boolean;
   /** Runs this control (a variant that tests the drill itself) instead of the drill. */
   readonly control?: ControlKind;
-  /** Runs the drill and all its controls. */
+  /** Also runs the drill's control experiments, which omit the fault or the runbook. */
   readonly controls?: boolean;
-  /** Versions by program family, e.g. `{ etcd: "3.5.21" }`. */
+  /** The program versions to use, e.g. `{ etcd: "3.5.21" }`. */
   readonly with?: Readonly<Record<string, string>>;
   /** Builds the next minor version for the upgrade check if it is not cached. */
   readonly upgrade?: boolean;

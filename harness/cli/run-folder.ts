@@ -30,7 +30,7 @@ export function makeRunFolder(outDir: string, name: string): { readonly runDir: 
   }
 }
 
-/** Also removes `createdOutDir`, but only if it is empty, since another run may be using it by now. */
+/** Removes a run's folder, and also `createdOutDir` unless another run is using it by now. */
 function removeRunFolder(runDir: string, createdOutDir: string | null): void {
   rmSync(runDir, { recursive: true, force: true });
   if (createdOutDir === null) return;

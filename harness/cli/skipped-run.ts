@@ -20,9 +20,9 @@ export interface SkippedRun {
 export class NeedsContainers extends DrillError {}
 
 /**
- * @param unsupportedHere the capabilities that the substrate lacks.
- * @param unsupportedInDocker the capabilities that Docker lacks.
- * @throws DrillError `skipped` if the drill needs a missing capability; NeedsContainers if Docker has it.
+ * Skips the drill if it needs a capability that is missing here (`unsupportedHere`).
+ * @throws NeedsContainers if Docker has the capability, i.e. it is not in `unsupportedInDocker`.
+ * @throws DrillError `skipped` otherwise.
  */
 export function skipUnlessCapable(
   drill: Pick<Drill, "fault" | "needs"> & { readonly system: Pick<Drill["system"], "needs"> },

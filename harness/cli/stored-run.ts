@@ -277,7 +277,7 @@ function readSuite(file: string): SuiteResult {
   }
 }
 
-/** Run ids are unique across shards, so nothing is overwritten. */
+/** Copies run folders. Their names are unique across shards, so nothing is overwritten. */
 function copyRuns(sourceDir: string, targetDir: string): void {
   for (const entry of readdirSync(sourceDir, { withFileTypes: true })) {
     const { name } = entry;

@@ -49,7 +49,7 @@ export interface Supervision {
   readonly clock?: Clock;
 }
 
-/** Teardown takes about a second, so after this long the worker is hung. */
+/** How long an interrupted worker may take to stop before it is killed. Teardown normally takes about a second. */
 const SHUTDOWN_TIMEOUT_MS = 60_000;
 
 /**
@@ -173,7 +173,7 @@ async function concludeRun(
     let removedItems: readonly string[] = [];
     await tryAction(async () => (removedItems = await cleanRun(runId)));
     progress.note(`${crash.message}. Leftovers removed: ${removedItems.join(", ") || "none"}.`);
-    // A worker that exits normally redacts the node logs itself.
+    // The worker normally redacts secrets in the node logs. It did not finish, so do that here.
     await tryAction(() => cleanLogs(join(runDir, EVIDENCE_FOLDER, "nodes"), secrets));
   }
   const residue = kept ? { audited: false, processes: [], folders: [] } : await auditResidue(runId);

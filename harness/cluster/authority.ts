@@ -29,10 +29,10 @@ export interface Authority extends KeyPair {
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 
-/** Long enough for any drill, and short enough that leftover certificates expire soon. */
+/** How long certificates are valid: long enough for any drill, but short enough that leftovers expire soon. */
 const VALID_FOR_MS = 7 * 24 * 3600 * 1000;
 
-/** Certificates are backdated, in case a container's clock is behind the host's. */
+/** How far certificates are backdated, in case a container's clock is behind the host's. */
 const BACKDATE_MS = 3600 * 1000;
 
 const USAGES = { server: x509.ExtendedKeyUsage.serverAuth, client: x509.ExtendedKeyUsage.clientAuth } as const;

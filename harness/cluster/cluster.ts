@@ -19,9 +19,9 @@ export interface System {
   readonly id: string;
   /** The required programs (see tools/). `NAME@next` is the next minor version, for the upgrade check. */
   readonly programs: readonly string[];
-  /** Pinned versions by program family, e.g. `{ etcd: "3.5.0" }`. */
+  /** The program versions that this system requires, e.g. `{ etcd: "3.5.0" }`. */
   readonly versions: Readonly<Record<string, string>>;
-  /** The container image to take programs from, by program family (e.g. `etcd`). */
+  /** The container image from which to take each program, keyed by a name such as `etcd`. */
   readonly programImages?: Readonly<Record<string, string>>;
   /** Server flags from the scenario, validated against `--help` before the start. */
   readonly flags?: readonly string[];
@@ -30,7 +30,7 @@ export interface System {
   /** The data folder, if the scenario has set one. */
   readonly dataDir?: string | undefined;
   readonly commandLines: CommandLines;
-  /** Required substrate capabilities. */
+  /** The capabilities that the test environment must have. */
   readonly needs: readonly Capability[];
   /** Container images to pull if they are missing. Default: none. */
   readonly images?: readonly string[];
@@ -48,7 +48,7 @@ export interface System {
   readonly unsupported: UnsupportedFeatures;
   /** Overrides of the default settings. */
   readonly settings: Readonly<Partial<SystemSettings>>;
-  /** Makes nodes on the substrate, and starts a member on each. Does not wait for steady state. */
+  /** Creates the nodes and starts a member on each. Does not wait until the cluster is healthy. */
   provision(options: ProvisionOptions): Promise<Cluster>;
 }
 
@@ -184,7 +184,7 @@ export interface ScanOptions {
 export interface Marker {
   readonly key: string;
   readonly value: string;
-  /** Null if the store has no revisions. A diverged member may have the marker at another revision. */
+  /** The write's revision, or null if the store has none. A member that has diverged may store it at another one. */
   readonly revision: string | null;
 }
 
@@ -194,7 +194,7 @@ export interface ScanResult {
   readonly complete: boolean;
   /** The revision at which the keys were read. Null if the marker write is missing or the store has no revisions. */
   readonly revision: string | null;
-  /** The hash of this member's value for the marker key; null if the key is absent. */
+  /** The hash of the value that this member has for the final marker write, or null if it lacks that key. */
   readonly markerValueHash: string | null;
   readonly reason: string | null;
   readonly stateHash: StateHash | null;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { codeOf, DrillError, messageOf } from "../core/index.ts";
 import type { FolderView, ViewedFile } from "../inspect/index.ts";
 
-/** Deep enough to reach etcd's files in member/wal. */
+/** How many folder levels to list. This is deep enough to reach etcd's files in member/wal. */
 const MAX_DEPTH = 3;
 
 export interface OpenedFolder extends FolderView, Disposable {
@@ -64,7 +64,7 @@ function openReadOnly(path: string, label: string): number {
     try {
       return openSync(path, constants.O_RDONLY | (constants.O_NOATIME ?? 0));
     } catch (error) {
-      // Only the owner may use O_NOATIME.
+      // Retry without O_NOATIME, which only the file's owner may use.
       if (codeOf(error) !== "EPERM") throw error;
       return openSync(path, constants.O_RDONLY);
     }

@@ -89,7 +89,7 @@ async function runClusterProbes(options: ProbeOptions, context: ProbeContext, { 
     const sentAtMs = run.clock.nowMs();
     const statusOptions = hashAtRevision === undefined ? { timeoutMs } : { timeoutMs, hashAtRevision };
     const replies = await Promise.all(cluster.nodes.map(async (node) => cluster.status(node.name, statusOptions)));
-    // The next probe hashes at the lowest reported revision, which every responding member has reached.
+    // Let the next probe hash the data at the lowest reported revision, which every responding member has reached.
     [hashAtRevision] = replies.flatMap(({ revision }) => revision ?? []).sort((a, b) => Number(BigInt(a) - BigInt(b)));
     const statuses = stalledTooLong(stalledMs() - stalledBeforeMs, timeoutMs) ? replies.map(markStalled) : replies;
     recorder.record({ kind: "cluster-probe", atMs: run.clock.nowMs(), sentAtMs, statuses });
@@ -104,7 +104,7 @@ export function startServiceReads({ cluster, recorder, run }: ClusterContext): A
   const { clock } = run;
   const readFromNode = async (node: string, signal: AbortSignal): Promise<void> => {
     await using client = cluster.openClient(node, { timeoutMs: READ_SCHEDULE.timeoutMs });
-    // The write probes created this key before the fault.
+    // Read the key that the write probes created before the fault.
     const key = `${PROBE_PREFIX}${node}`;
     const keepReading = async (read: ServiceReadEntry["read"]): Promise<void> =>
       runPeriodic(`${read} reads through ${node}`, READ_SCHEDULE, { clock, signal }, async () => {

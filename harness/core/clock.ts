@@ -73,7 +73,7 @@ export async function withTimeout(clock: Clock, work: Promise<unknown>, timeoutM
   }
 }
 
-/** Returns early instead of throwing when the signal aborts. */
+/** Sleeps, but returns early instead of throwing when the signal aborts. */
 export async function sleepUnlessAborted(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
   await clock.sleep(ms, signal).catch((error: unknown) => {
     if (!signal.aborted) throw error;

@@ -4,7 +4,7 @@ import { homedir, userInfo } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";
 import { DrillError, messageOf } from "./error.ts";
 
-/** From the XDG Base Directory Specification. */
+/** The variables and default paths from the XDG Base Directory Specification. */
 const XDG_FOLDERS = {
   cache: { variable: "XDG_CACHE_HOME", otherwise: ".cache" },
   state: { variable: "XDG_STATE_HOME", otherwise: ".local/state" },
@@ -58,7 +58,7 @@ function isOwnedByUser(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.uid === process.getuid?.();
 }
 
-/** Compares with the owner of `/`, because root's uid is not 0 in some sandboxes. */
+/** Whether root owns the path. Compares with the owner of `/`, because root's uid is not 0 in some sandboxes. */
 function isOwnedByRoot(path: string): boolean {
   return statSync(path).uid === statSync("/").uid;
 }

@@ -48,7 +48,7 @@ const SECRET_PATTERNS: readonly { readonly what: string; readonly pattern: RegEx
     ["named a secret", String.raw`${NAME}${QUOTE}(?:=|[ \t]{1,8}=[ \t]{1,8})${VALUE}`, "i"],
     ["named a secret", String.raw`${NAME}${QUOTE}[ \t]{0,8}:[ \t]{0,8}(?=\\?["'][^"'\n]|[^\s"']{6})${VALUE}`, "i"],
     ["named a secret", String.raw`(?<![\w.-])--?[\w.-]{0,64}?${NAME}(?:[ \t]{1,8}|",[ \t]{0,8})(?!-)${VALUE}`, "i"],
-    // Upper case only: etcdctl prints "key=", and test runners print "pass=".
+    // Match only upper case here, because etcdctl prints "key=" and test runners print "pass=".
     ["named a secret", String.raw`(?:_KEY|PASS|PWD)=(?!\d{1,5}\b)${VALUE}`],
     [
       "named a secret",
@@ -170,7 +170,7 @@ function replaceSpans(text: string, spans: readonly SecretSpan[]): Redacted {
   return { text: parts.join(""), replaced: spans.length };
 }
 
-/** The placeholder must not look like a secret, so that redacting twice changes nothing. */
+/** Returns the text that replaces a secret. It does not look like a secret, so redacting twice changes nothing. */
 function placeholder(label: string): string {
   return `[secret left out: ${label}]`;
 }

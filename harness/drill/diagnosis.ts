@@ -99,7 +99,7 @@ function recordRoles(
 export function bindRoles(bind: RoleBinder, statuses: Statuses, prepared: Roles = []): Roles {
   const bindings = bind(statuses, prepared);
   const names = statuses.map(({ node }) => node).sort();
-  // The aliases sort in the same order as the real node names, but equal none of them.
+  // Use aliases that differ from the real node names but sort in the same order.
   const aliases = new Map(names.map((name, index) => [name, `alias-${String(index).padStart(6, "0")}`]));
   const applyAliases = <T extends MemberStatus | RoleBinding>(items: readonly T[]): T[] =>
     items.map((item) => ({ ...item, node: aliases.get(item.node ?? "") ?? item.node }));
@@ -118,7 +118,7 @@ function assertSameRoles(change: string, ...roleLists: [found: Roles, expected: 
 
 type RecoveryPoint = Pick<RecoveryPointEntry, "reason"> & Partial<Pick<RecoveryPointEntry, "revision" | "values">>;
 
-/** This timeout is generous, since the surviving member is otherwise idle. */
+/** The timeout for reading the surviving member's keys. */
 const READ_SURVIVOR_TIMEOUT_MS = 5000;
 
 /** Determines which writes the recovery must preserve. If that cannot be determined, no write may be lost. */

@@ -8,14 +8,14 @@ import type { OldDataAttempt, OldDataEntry } from "../ledger/index.ts";
 import { processLog, stopMember, type ClusterNode } from "../cluster/index.ts";
 import { enterPhase, statusesOf, type Context } from "./stage.ts";
 
-/** A rejected etcd member exits within 2 s. An accepted one joins within two election timeouts. */
+/** How long to observe an old member, on top of two election timeouts. A rejected etcd member exits within 2 s. */
 const OBSERVE_MARGIN_MS = 6000;
 const POLL_EVERY_MS = 500;
 const OPERATION_TIMEOUT_MS = 1000;
 const MAX_REFUSALS = 3;
 const MAX_LINE_LENGTH = 1000;
 
-/** Gives a stopping member time to transfer leadership and close its files; see etcd-cluster.ts. */
+/** The timeout for a graceful stop, in which a member transfers leadership and closes its files. */
 const STOP_WITHIN_MS = 10_000;
 
 /** A machine that is back with its old data. */

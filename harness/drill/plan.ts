@@ -59,7 +59,7 @@ export function judgementPlan(drill: Drill, { settings, control, runbookKind, lo
   };
 }
 
-/** The facts that determine which checks apply. */
+/** Collects the facts about a drill that determine which checks apply to it. */
 function specOf(drill: Drill, control: ControlPlan, load: DrillSpec["load"]): DrillSpec {
   const { recoveryOnly, selfHealing } = drill.controls;
   const { roles: _roles, ...harm } = recoveryOnly.kind === "not-applicable" ? { roles: null } : recoveryOnly;
@@ -103,7 +103,7 @@ export interface HeaderOptions extends PlanOptions {
   /** Wall clock at the run's start, ISO 8601. */
   readonly startedAt: string;
   readonly substrate: string;
-  /** Null if the drill has no runbook. */
+  /** The runbook to record, or null if the drill has none. */
   readonly runbook: Omit<RunbookRecord, "redactions"> | null;
   /** Finds the secrets to redact from the runbook's text. */
   readonly secrets: SecretFinder;

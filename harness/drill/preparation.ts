@@ -59,7 +59,7 @@ interface WriteRate extends Disposable {
 export function watchWriteRate(ctx: Pick<Context, "ledger" | "plan" | "run">): WriteRate {
   const { ledger, plan, run } = ctx;
   const { windowMs, acknowledgedShare } = plan.workload.minimum;
-  // Aim halfway between the minimum rate and the full rate, since the rate can drop again before the injection.
+  // Wait for a rate halfway between the minimum and the full rate, since it can drop again before the injection.
   const requiredShare = (1 + acknowledgedShare) / 2;
   const requiredWrites = (requiredShare * plan.workload.writesPerSecond * windowMs) / 1000;
   let scheduledAtMs: number[] = [];

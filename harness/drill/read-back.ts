@@ -82,7 +82,7 @@ async function awaitProbes(ctx: Context, members: readonly ClusterNode[]): Promi
 /** A watch event that takes longer than this counts as stalled. Even under load, events take well under a second. */
 export const DELIVER_WITHIN_MS = 2000;
 
-/** Extra time, so that the last write's delivery deadline has passed. */
+/** Extra waiting time before the watches are closed, so that the last write's event is certainly due. */
 const DELIVERY_MARGIN_MS = 100;
 
 /** Closes the watches after the last write's delivery deadline. The workload must have stopped. */

@@ -26,7 +26,7 @@ export interface RunDrillOptions extends PlanOptions {
   readonly openSubstrate: () => Promise<Substrate>;
   /** Paths of the required programs, by name. */
   readonly programs: Readonly<Record<string, string>>;
-  /** Null if the drill has no runbook. */
+  /** The parsed runbook, or null if the drill has none. */
   readonly runbook: Runbook | null;
   /** With `--keep`, this is called before teardown and blocks while the user inspects the cluster. Otherwise null. */
   readonly keep: ((cluster: Cluster) => Promise<void>) | null;
@@ -52,7 +52,7 @@ export async function runDrill(drill: Drill, options: RunDrillOptions): Promise<
   ledger.flush();
 }
 
-/** Unwraps suppressed errors, oldest first, since a disposal error hides its cause. */
+/** Unwraps a chain of SuppressedErrors, oldest first, so that an error during cleanup does not hide the original one. */
 function flattenErrors(error: unknown): readonly unknown[] {
   return error instanceof SuppressedError
     ? [...flattenErrors(error.suppressed), ...flattenErrors(error.error)]

@@ -17,7 +17,7 @@ const WORKLOAD: SecondClusterCheckPlan["workload"] = {
   minimum: minimumWorkload(20),
 };
 
-/** A 100 ms period is enough to detect any relevant outage. */
+/** The probe schedule for the second cluster. A 100 ms period is enough to detect any relevant outage. */
 const SERVICE_PROBE: SecondClusterCheckPlan["serviceProbe"] = { periodMs: 100, timeoutMs: 1000 };
 
 /** How the second cluster of a system is watched and judged; null when it has none. */
@@ -29,7 +29,7 @@ export function secondClusterCheck({ secondCluster, electionTimeoutMs }: System)
     voters: secondCluster.memberNames.length,
     serviceProbe: SERVICE_PROBE,
     workload: WORKLOAD,
-    // Tolerate one election (one to two timeouts), since host load alone can trigger it.
+    // Tolerate an outage as long as one election, since host load alone can trigger an election.
     noServiceForMs: 3 * electionTimeoutMs,
   };
 }

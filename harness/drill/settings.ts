@@ -7,9 +7,9 @@ export const DEFAULT_SETTINGS: DrillSettings = {
   // At this rate, losing even 5 ms of writes is detected. Three members on two cores handle about 600 writes/s.
   writesPerSecond: 200,
   readsPerSecond: 50,
-  // Two per member, so that a member still gets traffic if one connection fails.
+  // Two clients per member, so that a member still gets traffic if one connection fails.
   clients: 6,
-  // Longer than healthy latency and shorter than an election, so that an outage causes timeouts.
+  // This timeout is longer than healthy latency and shorter than an election, so that an outage causes timeouts.
   operationTimeoutMs: 1000,
   // The probe period sets the resolution of the recovery time. It adds 150 writes/s to the workload's 200, which three
   // members on two cores serve with a p99 latency of 8 ms.
@@ -21,12 +21,12 @@ export const DEFAULT_SETTINGS: DrillSettings = {
   clusterProbePeriodMs: 250,
   clusterProbeTimeoutMs: 1000,
   steadyWithinMs: 30_000,
-  // The workload makes a few hundred writes in this time, so that the backup is not empty.
+  // The workload makes a few hundred writes in this time, so that a backup is not empty.
   beforePreparationMs: 2000,
   // The workload must run at full rate for the 5 s before the injection.
   warmUpMs: 5500,
   injectionJitterMs: 1000,
-  // Longer than an election (one to two timeouts), so that an ordinary leader change does not fire the alert.
+  // The alert waits longer than an election (one to two timeouts), so that an ordinary leader change does not fire it.
   unavailableForMs: 3000,
   detectWithinMs: 20_000,
   holdForMs: 5000,

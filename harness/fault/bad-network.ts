@@ -48,7 +48,7 @@ export function badNetwork({ how: impairment, temporary, targets }: BadNetworkOp
 const THRESHOLD = 1 / 2;
 /** The minimum transfer size, large enough that the rate limiter's initial burst is negligible. */
 const MIN_BYTES = 64 * 1024;
-/** Allows extra time for the transfer, because the members' own traffic shares the link. */
+/** The time limit for the test transfer. It is generous, because the members' own traffic shares the link. */
 const RECEIVE_WITHIN_MS = 3000;
 
 async function measure(link: Link & Pick<ClusterNode, "machine">, impairment: Impairment): Promise<Observation> {

@@ -49,7 +49,7 @@ export const FILLER = { writes: 1200, valueBytes: 10_000 } as const;
 /** The key prefix for filler data. The workload does not use it. */
 export const FILLER_KEY = "drillbook/fill";
 
-/** Overwriting a few keys grows the raft log without growing the database. */
+/** How many keys the filler writes use. Overwriting a few keys grows the raft log but not the database. */
 const KEY_COUNT = 16;
 const TIMEOUT_MS = 5000;
 
@@ -86,7 +86,7 @@ function tooSlow(progress: string): DrillError {
 
 /** The size of a large value. It stays below etcd's default `--max-request-bytes` (1.5 MiB), even in base64. */
 export const LARGE_VALUE_BYTES: number = 512 * 1024;
-/** A large write can take seconds on a shared disk. */
+/** The timeout for a large write, which can take seconds on a shared disk. */
 export const LARGE_VALUE_WITHIN_MS = 30_000;
 
 const LARGE_VALUE = "x".repeat(LARGE_VALUE_BYTES);

@@ -68,7 +68,7 @@ interface Damage {
   readonly symptoms: Readonly<Record<string, Probe<DamageTarget>>>;
 }
 
-/** Keeps bbolt's two meta pages, assuming a 4096-byte page size. */
+/** The size to which the database is truncated. This keeps only bbolt's two meta pages of 4096 bytes each. */
 const TRUNCATED_DB_BYTES = 8192;
 
 const CRASH_SYMPTOMS = { "target-process-is-gone": processesGone };
@@ -132,7 +132,7 @@ export async function damage(kind: DamageKind, node: ClusterNode, value: string)
   await DAMAGES[kind].apply(node, value);
 }
 
-/** Changes the first byte of every occurrence, since free pages can contain stale copies. */
+/** Changes the first byte of every copy of the value in the file, since free pages can contain stale copies. */
 async function changeValue(file: string, value: Buffer): Promise<void> {
   const content = await readFile(file);
   if (!content.includes(value))
@@ -140,7 +140,7 @@ async function changeValue(file: string, value: Buffer): Promise<void> {
   for (let pos = content.indexOf(value); pos >= 0; pos = content.indexOf(value, pos + 1)) await changeByte(file, pos);
 }
 
-/** In a record of at least this size, the middle byte belongs to the payload and not to the header. */
+/** The smallest WAL record to corrupt. From this size on, its middle byte is in the payload and not in the header. */
 const MIN_RECORD_BYTES = 64;
 
 /** Corrupts a record a quarter of the way into the WAL, so that etcd cannot mistake the damage for a torn write. */

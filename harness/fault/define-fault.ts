@@ -60,7 +60,7 @@ export interface ArmedFault extends AsyncDisposable {
   readonly blastRadius: readonly string[];
   /** The data of lost members, if any. The drill's last phase starts them on it, to check that they are rejected. */
   readonly oldData: OldData | null;
-  /** Null for a permanent fault. */
+  /** How long the fault lasts and how to end it. Null for a permanent fault. */
   readonly temporary: TemporaryFault | null;
   /** Injects the fault. Records `injecting` in the ledger before the first change, and `injected` after the last. */
   inject(): Promise<void>;

@@ -19,7 +19,7 @@ export interface FallBehindOptions {
 const CLIENT_WRITES = 40;
 const STATUS_TIMEOUT_MS = 5000;
 
-/** A member counts as stale from this lag on, which is well above normal replication lag. */
+/** How many entries a member must be behind to count as stale. This is well above normal replication lag. */
 const ENTRIES_BEHIND = 40n;
 
 /** Stops one member, keeps writing to the others, then stops them too. */

@@ -17,7 +17,7 @@ export interface FillDiskOptions {
   readonly writes: number;
 }
 
-/** Few keys suffice, since only the log must grow. */
+/** How many keys the large writes use. A few are enough, because overwrites also grow the log. */
 const KEY_COUNT = 4;
 /** The timeout for one large write, even on a busy host. */
 const OPERATION_TIMEOUT_MS = 5000;
@@ -44,7 +44,7 @@ export function fillDisk({ targets, writes }: FillDiskOptions): Fault {
       for (let putIndex = 0; putIndex < writes; putIndex++) {
         run.signal.throwIfAborted();
         const { outcome, reason } = await putLargeValue(client, putIndex % KEY_COUNT);
-        // A conflict with another write does not mean that the disk is full.
+        // Stop at the first failed write. A lock conflict with another write does not mean that the disk is full.
         if (outcome !== "acknowledged" && reason !== "locked") break;
       }
       // Fill the disks again, because the store frees unused space when it closes a segment.

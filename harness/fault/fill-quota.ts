@@ -10,7 +10,7 @@ import {
 import { REPLY_TIMEOUT_MS, eventually, onEveryNode, PROBE_KEY } from "./probes.ts";
 import { failed } from "./steps.ts";
 
-/** Overwriting a few keys fills the database with old revisions, as happens when compaction is off. */
+/** How many keys to overwrite. Their old revisions fill the database, as happens when compaction is off. */
 const KEY_COUNT = 4;
 /** The limit on puts. They add up to 512 MiB; a larger quota would take too long to fill. */
 const MAX_PUTS = 1024;
@@ -42,7 +42,7 @@ export function fillQuota(): Fault {
       "members-tell-of-no-space": async (targets, context) =>
         eventually(context, ALARM_WITHIN_MS, async () => noSpaceAlarm(targets, context)),
       "a-write-is-turned-away-for-space": async ({ nodes }, { cluster, run, when }) => {
-        // Probe through the last member, because the injector uses the first.
+        // Probe through the last member, because the fault wrote through the first.
         const probeNode = nodes.at(-1)?.name ?? "";
         await using client = openMemberClient(cluster, probeNode, REPLY_TIMEOUT_MS);
         const { outcome, reason } = await client.put(PROBE_KEY, `${run.runId}/${when}`);

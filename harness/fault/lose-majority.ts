@@ -57,7 +57,7 @@ export function loseMajority({ survivor: selector }: LoseMajorityOptions): Fault
       }),
       ...(behind === null ? [] : [`${survivor.name}: stops ${survivor.process} (SIGSTOP) until the others are gone`]),
     ],
-    // The first target's data is moved aside instead of deleted, since drill/old-data.ts restores it at the end.
+    // The first target's data is moved aside instead of deleted, so that the drill can restart it at the end.
     oldData: ({ configuration, first: { name } }) => ({
       kind: "set-aside",
       node: name,
@@ -117,7 +117,7 @@ interface LostMajority extends ChosenTargets {
 interface LostWithData extends LostMajority {
   /** The first target's configuration before the fault. */
   readonly configuration: string;
-  /** Null unless the survivor must be stale. */
+  /** The steps that make the survivor fall behind. Null unless the survivor must be stale. */
   readonly behind: StaleSurvivor | null;
 }
 

@@ -20,7 +20,7 @@ export type PartitionKind = (typeof PARTITION_KINDS)[number];
 export const PARTITION_KINDS = ["refuse", "drop", "drop-sent", "drop-received"] as const;
 
 export interface PartitionOptions {
-  /** Each target is cut off from every other node, including the other targets. */
+  /** The members to isolate. Each is cut off from every other node, including the other targets. */
   readonly targets: Targets;
   readonly mode: PartitionKind;
   /** The fault is lifted after this duration. Null: permanent. */
@@ -76,7 +76,7 @@ export function partition({ temporary, mode, targets }: PartitionOptions): Fault
     symptoms: {
       "targets-reach-no-other-node": noConnectionProbe("from"),
       "no-other-node-reaches-the-targets": noConnectionProbe("to"),
-      // In a one-way partition the SYN arrives but the reply is lost.
+      // In a one-way partition, a connection stays half open: the SYN arrives but the reply is lost.
       ...(mode === "drop-sent" && {
         "requests-of-the-others-arrive": async ({ nodes }, context) =>
           checkHalfOpen((await measureOnce(context)).filter(({ node }) => nodes.includes(node))),

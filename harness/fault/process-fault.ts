@@ -78,7 +78,7 @@ export function deleteNodes({ targets }: Pick<ProcessFaultOptions, "targets">): 
   });
 }
 
-/** Symptoms: the targets do not respond and, if they are a majority, writes through the others fail. */
+/** Probes that confirm an outage: the targets do not respond and, if they are a majority, writes fail everywhere. */
 function outageSymptoms(targets: Targets): Readonly<Record<string, Probe>> {
   return {
     "targets-do-not-answer": probeUnresponsive,

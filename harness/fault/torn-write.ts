@@ -9,7 +9,7 @@ import type { ProcessFaultOptions } from "./process-fault.ts";
 import { killAll, startAll } from "./steps.ts";
 import { chooseTargets, effectOn } from "./targets.ts";
 
-/** etcd treats a record with an all-zero sector as torn (server/storage/wal/decoder.go, isTornEntry). */
+/** The disk sector size. etcd treats a record with an all-zero sector as torn (server/storage/wal/decoder.go). */
 const SECTOR_BYTES = 512;
 
 /**

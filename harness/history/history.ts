@@ -91,9 +91,9 @@ export function changesIn(nightsMs: readonly number[]): readonly Change[] {
   return changes;
 }
 
-/** The runs of one drill with one version, substrate and runbook. */
+/** The history of one drill in one configuration: the same version, runbook and kind of machines. */
 export interface Trend {
-  /** Oldest first. */
+  /** The drill's runs, oldest first. */
   readonly runs: readonly HistoryRecord[];
   readonly last: HistoryRecord;
   readonly lastValid: HistoryRecord | undefined;

@@ -104,7 +104,7 @@ const METRICS: Readonly<Record<string, readonly [help: string, samples: (trend: 
     ({ lastValid }) => [[lastValid?.recoveryMs && lastValid.recoveryMs.high / 1000]],
   ],
   lost_writes: ["Acknowledged writes that the last valid run lost.", ({ lastValid }) => [[lastValid?.lostWrites]]],
-  // Export a timestamp, because an age would go stale once the drills stop running.
+  // Export a timestamp and not an age, because an age would go stale once the drills stop running.
   last_valid_timestamp_seconds: [
     "Start of the last run that passed or failed, or 0. Subtract it from time() for its age.",
     ({ lastValid }) => [[lastValid ? Date.parse(lastValid.startedAt) / 1000 : 0]],

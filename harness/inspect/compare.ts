@@ -6,7 +6,7 @@ import { comparePositions, isDamaged, max, min, type Position, type StoreReport 
 
 export interface Candidate {
   readonly folder: string;
-  /** Entries lost by choosing this store instead of the freshest. Null if unknown, and for the freshest itself. */
+  /** The entries that are lost by choosing this store instead of the freshest. Null if unknown or not applicable. */
   readonly loss: Loss | null;
   /** Entries of this store that are lost by choosing the freshest store. */
   readonly droppedByFreshest: Loss | null;
@@ -15,7 +15,7 @@ export interface Candidate {
 export interface Comparison {
   /** The folder of the freshest undamaged store. Several on a tie; empty if the stores cannot be ranked. */
   readonly freshest: readonly string[];
-  /** Like `freshest`, but it also considers damaged stores and their entries after the damage. */
+  /** Like `freshest`, but also counting damaged stores and their entries after the damage. */
   readonly furthest: readonly string[];
   /** Why there is no freshest store, or warnings about it. */
   readonly reasons: readonly string[];
@@ -181,8 +181,8 @@ function lossOf(chosenStore: StoreReport, other: StoreReport, otherEnd: Position
 }
 
 /**
- * Returns the index up to which both logs are known to be equal. That includes the staler store's committed entries,
- * which every fresher store has too (raft paper, section 5.4.3).
+ * Returns the index up to which both logs are known to be equal. That includes the older store's committed entries,
+ * because raft guarantees that every fresher store has them too (raft paper, section 5.4.3).
  */
 function lastCommonIndex(chosenStore: StoreReport, other: StoreReport): readonly [index: bigint, because: string] {
   const match = matchIndex(chosenStore, other);

@@ -12,9 +12,9 @@ export type FindingKind = "damage" | "cannot-tell" | "note";
 
 export interface Finding {
   readonly kind: FindingKind;
-  /** Null if the finding concerns several files. */
+  /** The affected file, or null if the finding concerns several files. */
   readonly file: string | null;
-  /** Null if the finding concerns the whole file. */
+  /** The offset in the file, or null if the finding concerns the whole file. */
   readonly atByte: number | null;
   readonly what: string;
 }
@@ -50,7 +50,7 @@ export interface Backend {
   readonly appliedIndex: bigint | null;
   readonly appliedTerm: bigint | null;
   readonly revision: bigint | null;
-  /** Written by etcd 3.6 and later. */
+  /** The database's storage version, which only etcd 3.6 and later write. */
   readonly storageVersion: string | null;
 }
 

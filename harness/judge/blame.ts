@@ -1,4 +1,4 @@
-/** Decides whether the runbook caused a failure, or whether the harness or the host may have. */
+/** Decides whether the runbook is responsible for a failure, or whether the harness or the host may have caused it. */
 import { formatMs } from "../core/index.ts";
 import { steadyBeforeFault, type Span } from "../measure/index.ts";
 import type { Judged } from "./check.ts";
@@ -58,7 +58,7 @@ function failedPrecondition(evidence: Evidence): string | null {
 
 export interface ProvenFault {
   readonly proof: FaultProof;
-  /** One message for each symptom that the probes contradicted or did not observe. */
+  /** One message for each symptom of the fault that the probes did not confirm. */
   readonly open: readonly string[];
 }
 

@@ -16,7 +16,7 @@ export type Judged = Omit<Finding, "checkId"> & {
 
 export type PlanOf<K extends CheckId> = Extract<CheckPlan, { readonly id: K }>;
 
-/** Lets a check apply other checks. */
+/** Lets a check run other checks, as `harm-as-expected` does. */
 export interface Others {
   readonly checks: Checks;
   apply(plan: CheckPlan, evidence: Evidence): Judged;
@@ -91,7 +91,7 @@ export function proven(summary: string, details: readonly string[] = []): Judged
   return { ...makeResult("failed", summary, details), isProven: true };
 }
 
-/** The harness or its environment failed. */
+/** The result of a check when the harness or its environment has failed. */
 export function broken(summary: string, details: readonly string[] = [], during?: Span): Judged {
   return makeResult("broken", summary, details, during);
 }

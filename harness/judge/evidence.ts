@@ -28,7 +28,7 @@ export interface Evidence {
   readonly ledger: Ledger;
   readonly plan: JudgementPlan;
   readonly unsupported: UnsupportedFeatures;
-  /** The members' nodes just before the read-back. The runbook may have moved members to other nodes. */
+  /** The nodes that have a member after the recovery. The runbook may have moved members to other nodes. */
   readonly nodes: readonly string[];
   readonly startingNodes: readonly string[];
   /** All nodes, including spares. */
@@ -37,7 +37,7 @@ export interface Evidence {
   readonly timeline: Timeline;
   readonly audit: WriteAudit;
   all<K extends EntryKind>(kind: K): readonly EntryOf<K>[];
-  /** The entries of a kind between the injection and the read-back. */
+  /** Returns the ledger entries of one kind that were recorded between the fault and the end of the recovery. */
   inRecovery<K extends EntryKind>(kind: K): readonly EntryOf<K>[];
 }
 

@@ -28,7 +28,7 @@ export interface Anomaly {
 }
 
 export interface Examination {
-  /** Maps each lost acknowledged write to the read-backs in which it is missing. */
+  /** Maps each lost write to the places where it is missing, e.g. `n2 after-convergence`. */
   readonly lost: Map<WriteEntry, readonly string[]>;
   /** Unanswered writes that are missing on a member. */
   readonly unknownLost: Set<WriteEntry>;
@@ -52,7 +52,7 @@ type Keys = MemberReadBack["held"];
 
 export function examine(members: readonly MemberReadBack[], rules: Rules): Examination {
   const all: Examination = { lost: new Map(), unknownLost: new Set(), anomalies: [], torn: [], showsDuplicates: false };
-  // Members with identical data share one map (read-backs.ts), so it is examined once.
+  // Members with identical data share one map (read-backs.ts), so cache the analysis per map.
   const explainCached = memoize((keys: Keys) => explainAll(keys, rules, []));
   for (const { held: storedKeys, duplicateKeys, node, pass } of members) {
     const location = `${node} ${pass}`;
@@ -80,7 +80,7 @@ export function examine(members: readonly MemberReadBack[], rules: Rules): Exami
 function explainAll(keys: Keys, rules: Rules, disprovedDeletes: readonly WriteEntry[]) {
   const { histories, isExempt, isAfterPoint, runbookBeganAtMs } = rules;
   const ignoredDeletes = new Set(disprovedDeletes);
-  /** Holds only the keys with an anomaly or an unanswered write. */
+  /** The results by key. Only keys with an anomaly or an unanswered write have an entry. */
   const verdicts = new Map<string, KeyVerdict>();
   const duplicates = new Map<string, string>();
   let showsDuplicates = false;

@@ -55,7 +55,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
     control: header.plan.control.kind,
     runbookKind: header.plan.runbookKind,
     variant: header.plan.variant,
-    // A runbook that is expected to fail must not pass.
+    // If the drill expects a failure, a run that passes all checks counts as failed.
     outcome: overallOutcome === "passed" && expected !== null ? "failed" : overallOutcome,
     expected,
     startedAt: header.startedAt,

@@ -83,7 +83,7 @@ export function lateWrites(ledger: Ledger, writes: readonly WriteEntry[]): Reado
   const isRecorded = (node: string): boolean => events.some((event) => event.node === node);
   if (stoppedMs === undefined || !startingNodes(nodeInfosOf(ledger)).every(isRecorded))
     return new Set(unansweredWrites);
-  // The start of the oldest process that outlived the workload; -Infinity if only its exit is recorded.
+  // When the oldest process that outlived the workload was started. -Infinity if only its exit is recorded.
   let oldestStartMs = Infinity;
   for (const processEvents of Map.groupBy(events, ({ node, pid, process }) => `${node} ${process} ${pid}`).values()) {
     for (const [index, { atMs, event }] of processEvents.entries()) {
@@ -103,11 +103,11 @@ export interface KeyVerdict {
   readonly lost: readonly WriteEntry[];
   /** The member holds a value that a later acknowledged write had replaced or deleted. */
   readonly resurrected: boolean;
-  /** No client wrote this value to this key. */
+  /** True if the member holds a value that no client wrote to this key. */
   readonly phantom: boolean;
   /** A write recorded as refused whose value is stored, which means that the harness misclassified an error. */
   readonly visibleRefusal: WriteEntry | null;
-  /** The acknowledged put, if its value is stored at another revision. */
+  /** The acknowledged put, if the member stores its value at a different revision than was acknowledged. */
   readonly rewritten: WriteEntry | null;
   /** The last write, if it is unanswered. */
   readonly unknown: { readonly write: WriteEntry; readonly applied: boolean } | null;

@@ -6,7 +6,7 @@ import { unique } from "../core/index.ts";
 import type { OperationEntry } from "../ledger/index.ts";
 import type { Histories, WriteEntry } from "./key-histories.ts";
 
-/** `undecided`: the search hit its step limit. */
+/** The result of the search. `undecided` means that it hit its step limit. */
 export type Linearizability = "linearizable" | "not-linearizable" | "undecided";
 
 /** The search limit. A key with one writer needs far fewer steps; reaching the limit takes under 0.1 s. */
@@ -120,7 +120,7 @@ export type Value = string | null;
 export interface RegisterOperation {
   readonly id: number;
   readonly callMs: number;
-  /** Infinity if the operation got no reply. */
+  /** When the reply arrived, or Infinity if there was none. */
   readonly returnMs: number;
   /** An unanswered write, which may never take effect. */
   readonly optional: boolean;
@@ -158,7 +158,7 @@ export function minimalCounterexample(history: RegisterHistory): readonly Regist
     linearizability({ ...history, operations }) === "not-linearizable";
   let keptOps = failingPrefix(history.operations, isViolation);
   if (keptOps.length > MAX_OPS_TO_MINIMIZE) return keptOps.slice(-MAX_OPS_TO_MINIMIZE);
-  // Reads first, because that makes more writes removable.
+  // Try to remove the reads first, because a write can only be removed once no read depends on it.
   for (const op of keptOps.toSorted((a, b) => Number(a.act.kind === "write") - Number(b.act.kind === "write"))) {
     const otherOps = keptOps.filter((other) => other !== op);
     const isRead = valuesRead(otherOps);
@@ -189,7 +189,7 @@ function failingPrefix(
   return isViolation(prefix) ? prefix : operations;
 }
 
-/** A part of the drill in which the store must be linearizable. */
+/** A period of the drill in which the store must be linearizable. */
 export interface Epoch {
   readonly name: "before the fault" | "after convergence";
   readonly fromMs: number;

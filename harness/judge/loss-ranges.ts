@@ -3,7 +3,7 @@ import type { LossRange, WriteTotals } from "./result.ts";
 
 export interface LostWrite {
   readonly write: WriteEntry;
-  /** The read-backs that lack the write, e.g. `n2 after-convergence`. */
+  /** Where the write is missing: each member and phase, e.g. `n2 after-convergence`. */
   readonly missingOn: readonly string[];
   /** Whether the write came after the recovery point, so that rolling back to that point explains its loss. */
   readonly afterRecoveryPoint: boolean;

@@ -1,4 +1,4 @@
-/** The keys that each member returned in each read-back, and whether the list is complete. */
+/** Collects the keys that were read back from each member, and decides whether each list is complete. */
 import { isDeepStrictEqual } from "node:util";
 import {
   entriesOf,
@@ -30,13 +30,13 @@ export interface MemberReadBack {
   /** Keys with several values; only in stores without revisions. */
   readonly duplicateKeys: readonly string[];
   readonly stateHash: StateHash | null;
-  /** The marker's revision, as acknowledged and as stored on this member. */
+  /** The revision of the final marker write, as acknowledged to the client and as stored on this member. */
   readonly marker: { readonly acknowledgedAt: string; readonly storedAt: string } | null;
-  /** The member reached the marker write's revision but lacks its key, so it lost an acknowledged write. */
+  /** True if the member reached the revision of the final marker write but lacks that write. */
   readonly lacksMarker: boolean;
 }
 
-/** Returns both read-backs of every node. A node that was never read gets incomplete ones. */
+/** Returns each node's keys as read after the recovery and after the restart. A missing read counts as incomplete. */
 export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly MemberReadBack[] {
   const keyMapCache: (ReturnType<typeof keyMap> & { readonly pages: readonly Page[] })[] = [];
   return PASSES.flatMap((pass) => nodes.map((node) => readBack(pass, node)));

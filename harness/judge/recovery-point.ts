@@ -96,7 +96,7 @@ function afterPointPredicate(ledger: Ledger, point: RecoveryPointEntry, { byKey 
 export interface Objections {
   /** Why a rollback cannot explain this loss, or null. */
   readonly whyNotRollback: (write: WriteEntry, missingOn: readonly string[]) => string | null;
-  /** Whether the write was certainly present after the runbook. */
+  /** Whether the write is known to have survived the runbook. */
   readonly wasPresent: (write: WriteEntry) => boolean;
 }
 

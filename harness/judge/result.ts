@@ -31,7 +31,7 @@ const expected = z.strictObject({
   asExpected: z.boolean().nullable(),
   /** The run's outcome within a suite: `passed` if it failed as expected. */
   countsAs: outcome,
-  /** The checks that are undecided because of the expected failures. */
+  /** The checks that are inconclusive as a consequence of the expected failures. */
   undecidedChecks: z.array(checkId),
   /** Why the run did or did not match the expectation. */
   details: z.array(text),
@@ -137,7 +137,7 @@ const RESULT = z.strictObject({
   control: z.enum(["none", ...CONTROLS]),
   /** Which runbook was followed. */
   runbookKind: z.enum(RUNBOOK_KINDS),
-  /** The selected value of each runbook choice. Null if the runbook has no choices. */
+  /** The runbook variant: the value selected for each of its choices. Null if the runbook has no variants. */
   variant: z.record(text, text).nullable(),
   /** The actual outcome, which is `failed` even if the failure was expected. */
   outcome,
@@ -158,7 +158,7 @@ const RESULT = z.strictObject({
   }),
   /** k6 results before, during and after the outage. Omitted without a k6 script. */
   load: z.exactOptional(z.array(LOAD_PHASE)),
-  /** Null if the drill has no runbook, because the cluster must recover by itself. */
+  /** The runbook and its step results. Null if the cluster must recover by itself. */
   runbook: runbook.nullable(),
   roles: z.array(z.strictObject({ role: text, node: text.nullable(), reason: text })),
   findings: z.array(finding),

@@ -1,4 +1,4 @@
-/** One verdict over many runs (drills, seeds, versions, controls, shards). The worst result wins. */
+/** Combines many runs (of different drills, seeds, versions or shards) into one verdict. The worst result wins. */
 import { z } from "zod";
 import { OUTCOMES_WORST_FIRST, worstOutcome, type Outcome } from "../core/index.ts";
 import { CONTROLS, isOfShard, RUNBOOK_KINDS, type CheckId } from "../ledger/index.ts";
@@ -16,7 +16,7 @@ const outcome = z.enum([...OUTCOMES_WORST_FIRST, "skipped"]);
 
 const RUN = z.strictObject({
   drillId: text,
-  /** From `--matrix`, such as `etcd 3.5.21`; null for the default. */
+  /** The program version set by `--matrix`, such as `etcd 3.5.21`. Null for the default version. */
   version: text.nullable(),
   seed: z.int(),
   /** The kind of control run, or `none` for a normal run. */
@@ -39,7 +39,7 @@ const DRILL = z.strictObject({
   drillId: text,
   version: text.nullable(),
   outcome,
-  /** Reasons for the outcome that concern the drill as a whole, such as a missing run. */
+  /** The reasons for the outcome that concern the drill as a whole, such as a missing run. */
   reasons: z.array(text),
   /** Recovery time statistics, without control runs and expected failures. */
   recovery: z.strictObject({
@@ -89,7 +89,7 @@ const PRECONDITIONS: readonly CheckId[] = [
   "time-trustworthy",
 ];
 
-/** Summarizes a run for the suite. For a corrected runbook, `before` is the run of the original runbook. */
+/** Summarizes a run for the suite. If it used a corrected runbook, `before` is the run with the original one. */
 export function suiteRun(
   result: DrillResult,
   { before, problems, version }: Pick<SuiteRun, "problems" | "version"> & { readonly before: DrillResult | null },

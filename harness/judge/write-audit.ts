@@ -117,7 +117,7 @@ export function countKeys(items: readonly { readonly key: string }[]): number {
   return new Set(items.map(({ key }) => key)).size;
 }
 
-/** Every node must be read after convergence, and again after a rolling restart. */
+/** Lists the missing read-backs. Every node must be read after the recovery, and again after a rolling restart. */
 function gapsOfReadBacks(ledger: Ledger, members: readonly MemberReadBack[]): readonly Gap[] {
   const wasRestarted =
     entriesOf(ledger, "restart").length > 0 || entriesOf(ledger, "marker").some(({ pass }) => pass === "after-restart");

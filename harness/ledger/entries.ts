@@ -87,7 +87,7 @@ const runbookCommand = z.strictObject({
   step: text,
   /** The line of the runbook, from 1. */
   line: z.int().positive(),
-  /** Null if the program name depends on shell expansion. */
+  /** The program's name, or null if it depends on shell expansion. */
   program: text.nullable(),
   /** The source text, at most 200 characters. */
   text,
@@ -206,7 +206,7 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
   "cluster-probe": { sentAtMs: atMs, statuses: z.array(memberStatus) },
   /** The longest delay of one of the harness's own event loops since its last such entry. */
   "loop-lag": {
-    /** `drill`: the thread for the runbook, workload and cluster probes. `probes`: the service probe thread. */
+    /** Which event loop: `probes` is the thread that sends write probes, and `drill` the main thread. */
     loop: z.enum(["drill", "probes"]),
     sinceMs: atMs,
     maxLagMs: z.number().nonnegative(),
@@ -219,7 +219,7 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
     /** The key and the hash of the value that was acknowledged; null when none was. */
     key: text.nullable(),
     valueHash: text.nullable(),
-    /** Null if the write was not acknowledged, or if the store has no revisions. */
+    /** The write's revision. Null if it was not acknowledged, or if the store has no revisions. */
     revision: decimal.nullable(),
     reason: text.nullable(),
   },
@@ -261,7 +261,7 @@ export const ENTRIES = {
       targets: z.array(text),
       /** How the targets were chosen: selector, cluster state and seed. */
       rationale: text,
-      /** Affected resources, e.g. destroyed folders. */
+      /** The resources that the fault affects, e.g. the folders that it destroys. */
       blastRadius: z.array(text),
     },
     /** One observation of a symptom of the fault, made independently of the code that injected the fault. */
@@ -282,7 +282,7 @@ export const ENTRIES = {
     role: {
       part,
       role: text,
-      /** Null unless exactly one node matches. */
+      /** The node that got the role, or null unless exactly one node matches. */
       node: text.nullable(),
       /** Why this node was chosen for the role, or why none was. */
       reason: text,
@@ -309,7 +309,7 @@ export const ENTRIES = {
       program: text,
       /** The arguments, always including `--help`. */
       args: z.array(text),
-      /** Null if the program could not be run or did not answer. */
+      /** The exit code, or null if the program could not be run or did not answer. */
       exitCode: z.int().nullable(),
       /** Standard output and error, at most 100,000 characters. */
       output: text,
@@ -335,13 +335,13 @@ export const ENTRIES = {
       line: z.int().positive(),
       /** The step's command, if the step came from a plain Markdown runbook. `line` is then the line of this command. */
       command: text.exactOptional(),
-      /** The role that the runbook names. */
+      /** The role of the machine that runs the step, e.g. `survivor`. */
       role: text,
       /** The node (or `workstation`) that the step ran on. Null if the step was skipped. */
       node: text.nullable(),
       /** False if the runbook declares the step read-only. */
       mutates: z.boolean(),
-      /** The choice that enables this step. Null if it always runs. */
+      /** The runbook variants in which this step runs. Null if it always runs. */
       onlyIf: stepCondition.nullable(),
       /** `skipped`: an earlier step failed. `not-chosen`: the step belongs to another runbook variant. */
       status: z.enum(["ran", "timed-out", "skipped", "not-chosen", "session-ended"]),
@@ -366,11 +366,11 @@ export const ENTRIES = {
     },
     /** A fatal error or panic in a process's log. */
     "log-line": {
-      /** When the log was last polled. The line was written between that time and `atMs`. */
+      /** When the log was last read before this. The line was written between that time and `atMs`. */
       notBeforeMs: atMs,
       node: text,
       process: text,
-      /** Truncated to 1,000 characters. */
+      /** The log line, truncated to 1,000 characters. */
       line: text,
     },
     /** A member logged a cluster id mismatch. Recorded at most every few seconds. */
@@ -446,7 +446,7 @@ export const ENTRIES = {
     },
     /** k6 exited, because its script finished (it is then restarted), it failed, or the harness stopped it. */
     "load-ended": {
-      /** Null if k6 was killed or could not be started. */
+      /** k6's exit code, or null if it was killed or could not be started. */
       exitCode: z.int().nullable(),
       /** The end of k6's stderr. */
       stderrTail: text,
@@ -460,12 +460,12 @@ export const ENTRIES = {
        * - `starting`, then `ended`: the test ran. `failed`: the harness could not start the member.
        */
       event: z.enum(["none", "nothing-to-start", "in-use", "starting", "failed", "ended"]),
-      /** The node that the data was lost on; null for `none`. */
+      /** The node whose old data is tested, or null if there is no old data. */
       node: text.nullable(),
-      /** The service name of the restarted member, e.g. `etcd`; null for `none`. */
+      /** The service name of the restarted member, e.g. `etcd`, or null if there is no old data. */
       process: text.nullable(),
       detail: text,
-      /** For `ended`: whether the process was still running. Otherwise null. */
+      /** For the event `ended`, whether the process was still running. Otherwise null. */
       isRunning: z.boolean().nullable(),
       /** For `ended`: up to three log lines that show the member's rejection, 1,000 characters each. */
       refusals: z.array(text),
@@ -474,7 +474,7 @@ export const ENTRIES = {
     "old-data-probe": { sentAtMs: atMs, statuses: z.array(memberStatus), attempts: z.array(oldDataAttempt) },
     /** The result of upgrading the recovered members to the next minor version, or why that was skipped. */
     upgrade: { skipReason: text.nullable(), members: z.array(upgradedMember) },
-    /** Wraps an entry of the second cluster, to keep it apart from the drilled cluster's. */
+    /** Wraps an entry about the second cluster, to keep it apart from those about the cluster under test. */
     "second-cluster": { cluster: text, entry: z.union(Object.values(PER_CLUSTER_ENTRIES)) },
     /** The harness or its environment failed, or the run was interrupted. A run with this entry cannot pass. */
     "run-error": { outcome: z.enum(["broken", "interrupted"]), phase: text, message: text },
@@ -482,9 +482,9 @@ export const ENTRIES = {
     end: {},
     /** The processes and folders that the run left behind, as found from outside its worker process. */
     residue: {
-      /** False if `--keep` left the cluster running. */
+      /** Whether the harness looked for leftovers. It does not if `--keep` left the cluster running. */
       audited: z.boolean(),
-      /** `PID COMMAND`. With Docker, also container and network names. */
+      /** The leftover processes as `PID COMMAND`, and the names of leftover Docker containers and networks. */
       processes: z.array(text),
       /** Leftover folders, including cgroups. */
       folders: z.array(text),

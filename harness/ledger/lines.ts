@@ -6,10 +6,10 @@ import { pipeline } from "node:stream/promises";
 import { createGunzip, createGzip } from "node:zlib";
 
 const NEWLINE = 0x0a;
-/** Large chunks need fewer read calls. Lines may be longer than a chunk. */
+/** How much to read at a time. A line may be longer than this. */
 const CHUNK_BYTES = 256 * 1024;
 
-/** Far above any real line. Keeps a file without newlines from exhausting memory. */
+/** The longest accepted line. The limit keeps a file without newlines from exhausting memory. */
 export const MAX_LINE_BYTES: number = 64 * 1024 * 1024;
 
 /** Thrown if a line exceeds `MAX_LINE_BYTES`. */
@@ -58,7 +58,7 @@ export async function compressLedger(path: string): Promise<void> {
  */
 export async function readLines(path: string, onLine: (line: Buffer) => void): Promise<{ readonly torn: boolean }> {
   let bytes = Buffer.allocUnsafe(2 * CHUNK_BYTES);
-  /** The length of the incomplete line at the start of the buffer. */
+  /** The length of the incomplete line that is left at the start of the buffer. */
   let pendingBytes = 0;
   for await (const chunk of openLedgerStream(path) as AsyncIterable<Buffer>) {
     if (pendingBytes + chunk.length > bytes.length) bytes = Buffer.concat([bytes], bytes.length * 2);

@@ -47,10 +47,10 @@ export type StateHash = Infer<typeof stateHash>;
 
 const listedMember = z.strictObject({
   memberId: text,
-  /** Empty until the member has started for the first time, and where the store does not support `member-names`. */
+  /** The member's name. Empty until its first start, or if the store has no member names. */
   name: text,
   peerUrls: z.array(text),
-  /** Empty where the store does not support `member-names`. */
+  /** The member's client URLs. Empty if the store does not list them. */
   clientUrls: z.array(text),
   isLearner: z.boolean(),
 });
@@ -88,7 +88,7 @@ export const memberStatus = z.strictObject({
   members: z.array(listedMember).nullable(),
   /** The backend quota in bytes, or null if not reported. */
   quotaBytes: decimal.nullable(),
-  /** Null if unavailable. Hashes are comparable only at the same revision and compact revision. */
+  /** The hash of the member's data, if available. It is only comparable at the same revision and compact revision. */
   stateHash: stateHash.nullable(),
   /** The state of the Raft log on disk. Null if the data folder was not inspected. */
   stored: storedLog.nullable(),

@@ -78,7 +78,7 @@ const PARAMETERS = tagged("id")({
   "load-within-thresholds": {
     /** The k6 script. */
     script: z.strictObject({ file: text, sha256: text }),
-    /** Each has a metric, e.g. `http_req_duration{name:login}`, and an expression, e.g. `p(95)<200`. May be empty. */
+    /** The thresholds, each with a metric such as `http_req_duration` and an expression such as `p(95)<200`. */
     thresholds: z.array(z.strictObject({ metric: text, expression: text })),
   },
   /** `selfHealing` says why the cluster should recover without a runbook. Null if it should stay down. */
@@ -97,7 +97,7 @@ export type CheckId = (typeof CHECK_IDS)[number];
 /** The schema of a check's id. */
 export const checkId = z.enum(CHECK_IDS);
 
-/** The step at which the runbook detects a healthy cluster and stops. Null if it runs to the end. */
+/** The step at which the runbook should detect a healthy cluster and stop. Null if it should run to the end. */
 const stopsAt = text.nullable();
 const expectedHarm = z.union([
   z.strictObject({ kind: z.literal("harmless"), stopsAt }),
@@ -162,7 +162,7 @@ const expectedFailure = z
     kind: z.literal("failed"),
     /** The checks that must fail. */
     findings: z.array(checkId).min(1),
-    /** Checks that may or may not fail because of the same defect. Any other failure is unexpected. */
+    /** Checks that the same defect fails only sometimes. A failure of any other check is unexpected. */
     mayAlsoFail: z.array(checkId),
     /** The steps at which the runbook may stop. Null unless `every-step-ran` may fail. */
     stopsAt: z.array(text.min(1)).min(1).nullable(),
@@ -217,7 +217,7 @@ export type UnsupportedFeatures = StorePlan["unsupported"];
 const recoveryPoint = z.union([
   z.strictObject({
     kind: z.enum(["everything", "survivor-commit", "nothing"]),
-    /** One sentence for the report. */
+    /** Describes the recovery point in one sentence, for the report. */
     description: text,
   }),
   z.strictObject({ kind: z.literal("backup"), step: text.min(1), description: text }),
@@ -248,7 +248,7 @@ const plan = z.strictObject({
   control,
   /** Which runbook is followed. */
   runbookKind: z.enum(RUNBOOK_KINDS),
-  /** The selected value of each runbook choice. Null if the runbook has no choices. */
+  /** The runbook variant: the value selected for each of its choices. Null if the runbook has no variants. */
   variant: z.record(text.min(1), text.min(1)).nullable(),
   /** The expected outcome. Control runs and user-supplied runbooks are always expected to pass. */
   expected,
@@ -282,9 +282,9 @@ const plan = z.strictObject({
 export type JudgementPlan = Infer<typeof plan>;
 /** The membership conditions for steady state. */
 export type SteadyStatePlan = JudgementPlan["steadyState"];
-/** A runbook variant: one value for each choice. */
+/** A variant of a runbook: one value for each decision that the runbook leaves to the operator. */
 export type Variant = Readonly<Record<string, string>>;
-/** A runbook's choices and their possible values. */
+/** The decisions that a runbook leaves to the operator, each with its possible values. */
 export type Choices = Readonly<Record<string, readonly string[]>>;
 
 /** The host and the program versions of a run. */
@@ -307,7 +307,7 @@ export type EnvironmentRecord = Infer<typeof environment>;
 export type ProgramRecord = EnvironmentRecord["programs"][number];
 
 const runbook = z.strictObject({
-  /** Relative to the project or the working directory. */
+  /** The runbook's path, relative to the project or the working directory. */
   file: text,
   /** Digest of the runbook before redaction. */
   sha256: text,
@@ -348,7 +348,7 @@ export const HEADER = z.strictObject({
   /** Wall-clock start time (ISO 8601, UTC). Never used for durations. */
   startedAt: z.iso.datetime(),
   fault: z.strictObject({ id: text, effect: text }),
-  /** Null if the drill has no runbook, because the cluster must recover by itself. */
+  /** A copy of the runbook. Null if the cluster must recover by itself. */
   runbook: runbook.nullable(),
   plan,
   environment,

@@ -10,7 +10,7 @@ import { HEADER, LEDGER_SCHEMA_VERSION, type LedgerHeader } from "./plan.ts";
 /** A parsed ledger. */
 export interface Ledger {
   readonly header: LedgerHeader;
-  /** In recording order. */
+  /** The entries, in the order in which they were recorded. */
   readonly entries: readonly LedgerEntry[];
   /** Whether a torn last line was dropped, which means that the writer crashed. */
   readonly tornTail: boolean;
@@ -71,7 +71,7 @@ function readHeader(path: string, value: unknown): LedgerHeader {
   return result.data;
 }
 
-/** Lists in shorter lines are not deduplicated, since hashing them would not pay off. */
+/** The line length from which lists are deduplicated. For shorter lines, hashing would not pay off. */
 const LONG_LINE_BYTES = 1024;
 
 /**

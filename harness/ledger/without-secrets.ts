@@ -43,7 +43,7 @@ export function recordedRunbook(runbook: Omit<RunbookRecord, "redactions">, secr
   return { file, sha256, text, redactions: spans.length, ...bindingFields };
 }
 
-/** Formats an environment variable for `ProcessEntry.variables`. */
+/** Formats an environment variable for the ledger. Only etcd's variables keep their values. */
 export function recordedVariable(variable: string): string {
   return variable.startsWith("ETCD_") ? variable : variable.replace(/=.*/s, "");
 }

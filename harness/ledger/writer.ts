@@ -60,7 +60,7 @@ export function openLedger(path: string, header: LedgerHeader, options: { write?
   let failure: DrillError | undefined;
   let isClosed = false;
 
-  /** Never throws: a write error is stored, and the next record(), flush() or close() throws it. */
+  /** Writes the buffered entries. It stores a write error, which the next record(), flush() or close() throws. */
   const writePending = (): void => {
     clearTimeout(timer);
     timer = undefined;
@@ -101,7 +101,7 @@ export function openLedger(path: string, header: LedgerHeader, options: { write?
     },
     flush,
     subscribe: (listener) => {
-      // Wrapped, so that the same listener can subscribe twice.
+      // Wrap the listener, so that the same function can subscribe twice.
       const wrapper = (entry: LedgerEntry): void => listener(entry);
       listeners.add(wrapper);
       return { [Symbol.dispose]: () => listeners.delete(wrapper) };

@@ -61,7 +61,7 @@ export function absentInContainers(
   };
   return listAbsent({
     "network-faults": lacksCommands("iproute2 and util-linux", "ip", "nsenter"),
-    // The image has the commands, so only kernel support matters.
+    // The image provides the commands, so only the kernel's support needs checking.
     "packet-loss": lacksOption("NETFILTER_XT_MATCH_STATISTIC"),
     bandwidth: lacksOption("NET_SCH_TBF"),
     "own-disks": lacksCommands("perl and util-linux", "perl", "nsenter"),

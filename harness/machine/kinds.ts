@@ -7,7 +7,7 @@ import type { SubstrateOptions } from "./namespaces/substrate-on.ts";
 import { findNamespaces, skipped, type WorkerIsolation } from "./process/isolation.ts";
 import type { Substrate, SubstrateKind } from "./substrate.ts";
 
-/** What the host provides for a substrate. */
+/** What the host offers for running a drill's machines. */
 export interface HostSupport {
   /** How workers are isolated from the host. */
   readonly isolation: WorkerIsolation;
@@ -25,17 +25,14 @@ export interface Prepared {
 
 /** A machine backend. The parent CLI process calls `find`, and the drill's worker calls the rest. */
 export interface SubstrateDriver {
-  /**
-   * Probes the host.
-   * @throws DrillError `skipped`, with the fix, if the substrate is unavailable.
-   */
+  /** Checks that the host can run this kind of machine. @throws DrillError `skipped`, with the fix, if it cannot. */
   readonly find: () => Promise<HostSupport>;
   /** Reports how the current worker process is isolated, and which capabilities it lacks. */
   readonly describeHost: () => Pick<Substrate, "absentCapabilities"> & Pick<EnvironmentRecord, "isolation">;
   readonly open: (options: OpenOptions) => Promise<Substrate>;
 }
 
-/** Options for opening a substrate. */
+/** Options for setting up a run's machines. */
 export interface OpenOptions extends SubstrateOptions, Pick<HostSupport, "engine">, Prepared {}
 
 interface PrepareOptions {
@@ -47,7 +44,7 @@ interface PrepareOptions {
   readonly signal: AbortSignal;
 }
 
-/** The substrates by kind. */
+/** The two ways to run a drill's machines: in Linux namespaces (`process`) or in Docker. */
 export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
   process: {
     find: async () => ({ isolation: await findNamespaces(), engine: null, prepare: async () => ({ image: null }) }),
@@ -86,7 +83,7 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
 
 const NEEDS_ROOT_MESSAGE = "the docker substrate needs root on the engine's Linux host, to reach files and processes";
 
-/** Loads the substrate lazily, to keep the command's startup fast. */
+/** Opens the backend that uses Linux namespaces. It is imported only now, to keep the command's startup fast. */
 export async function openProcessSubstrate(options: SubstrateOptions): Promise<Substrate> {
   return (await import("./namespaces/substrate-on.ts")).processSubstrate(options);
 }

@@ -134,7 +134,7 @@ function lateOutputBuffer(): { readonly keep: Sink; readonly take: () => Buffer 
   };
 }
 
-/** A chunk of shell output, split at the end marker. */
+/** A chunk of shell output, split at the marker that the shell prints when a block of commands ends. */
 interface MarkedOutput {
   /** Output that certainly comes before the marker. */
   readonly output: Buffer;

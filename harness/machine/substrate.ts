@@ -128,8 +128,8 @@ export interface NodeNetwork {
   /** Unblocks an address. Idempotent. */
   heal(address: string): Promise<void>;
   /**
-   * Replaces the current impairment; null clears it. Throws an `environment` error if the substrate lacks the
-   * `packet-loss` or `bandwidth` capability.
+   * Sets packet loss or a bandwidth limit, replacing the current one. Null clears it.
+   * @throws DrillError `environment` if the host lacks the `packet-loss` or `bandwidth` capability.
    */
   impair(impairment: Impairment | null): Promise<void>;
 }

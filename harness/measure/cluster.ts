@@ -162,7 +162,7 @@ export function isInconclusiveProbe(entry: LedgerEntry): boolean {
 }
 
 export interface LoopLag {
-  /** Null if no entry covers the span. */
+  /** The longest event-loop lag in the period, or null if it was not measured. */
   readonly maxMs: number | null;
   /** The longest stretch of the span that no entry covers. */
   readonly uncoveredMs: number;

@@ -17,7 +17,7 @@ export interface CommandNote {
 
 /** The results of validating a runbook's commands. */
 export interface KnownCommands {
-  /** Null if the runbook was not parsed. */
+  /** The runbook's commands, or null if the runbook was not parsed. */
   readonly runbook: EntryOf<"runbook-commands"> | null;
   /** The `--help` calls whose output is not recorded yet. */
   readonly questions: HelpQuery[];

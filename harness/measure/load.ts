@@ -18,7 +18,7 @@ export const LOAD_PHASE = z.strictObject({
   phase: z.enum(LOAD_PHASES),
   requests: z.int().nonnegative(),
   failedShare: z.number().nullable(),
-  /** The latency of successful requests only, since refused connections would lower it during an outage. */
+  /** The median latency of successful requests. Refused connections are left out, since they would lower it. */
   medianMs: z.number().nullable(),
   p95Ms: z.number().nullable(),
   checks: z.array(z.strictObject({ name: z.string(), passedShare: z.number() })),

@@ -44,9 +44,9 @@ export type RecoveryPart = Infer<typeof RECOVERY_PART>;
 export const RECOVERY_TIME = z.strictObject({
   /** The lower bound of the recovery time. Null if no fault was injected. */
   low: ms.nullable(),
-  /** Null if the cluster did not converge. */
+  /** The upper bound of the recovery time. Null if the cluster did not recover. */
   high: ms.nullable(),
-  /** The cluster did not converge, so only `low` is known. */
+  /** True if the cluster did not recover, so that only `low` is known. */
   censored: z.boolean(),
 });
 /** The recovery time, counted from the fault, as an interval: from last seen down to first seen up. */
@@ -61,7 +61,7 @@ export interface Recovery {
   /** The cluster's status when the wait for recovery ended. Null if no fault was injected. */
   readonly status: SteadyStatus | null;
   readonly endProblems: ProblemsAtEnd | null;
-  /** Entries between the injection and the read-back. */
+  /** The ledger entries from the fault until the end of the wait for recovery. */
   readonly watched: readonly LedgerEntry[];
   /** False if the run was cut short while waiting for the recovery. */
   readonly waitEnded: boolean;
@@ -117,7 +117,7 @@ export function measureRecovery(ledger: Ledger): Recovery {
     endProblems: tracker?.endProblems(waitEndedAtMs) ?? null,
     watched: waitEntries,
     watchedForMs: injectedAtMs === null ? null : waitEndedAtMs - injectedAtMs,
-    // A teardown before the read-back means that the drill was cut short.
+    // If the teardown follows the wait directly, the drill was cut short.
     waitEnded: injectedIndex >= 0 && endEntry?.kind === "phase" && endEntry.phase !== "teardown",
   };
 }
@@ -249,7 +249,7 @@ function replayProbes(ledger: Ledger, endIndex: number, notBeforeMs: number, vot
   let wasSteady = false;
   for (const entry of entries) {
     tracker.observe(entry);
-    // The status is evaluated only at cluster probes, so steady state counts only if it lasts until such a probe.
+    // Evaluate the status only at cluster probes. Steady state must last until such a probe to count.
     if (!wasSteady && entry.kind === "cluster-probe") wasSteady = tracker.status().holdComplete;
   }
   const status = tracker.status();
@@ -278,7 +278,7 @@ const WAITS_FOR_THE_CLUSTER: ReadonlySet<Phase> = new Set([
   "upgrade",
 ]);
 
-/** Breaks down the run's duration. The 0.5 s waits before the fault and between restarts count as `cluster`. */
+/** Breaks down the run's duration. The short settling waits before the fault and between restarts count as `cluster`. */
 export function timeSpent(
   entries: readonly LedgerEntry[],
   plan: Pick<JudgementPlan, "checks" | "holdForMs" | "detection">,
@@ -296,10 +296,10 @@ export function timeSpent(
     const untilMs = phases[index + 1]?.atMs ?? totalUs / 1000;
     const plannedWaitMs: Partial<Record<Phase, number>> = {
       workload: Infinity,
-      // The warm-up begins when the last step of the preparation is over.
+      // In the preparation phase, only the warm-up after the last step is a planned wait.
       preparation: untilMs - (preparationEnd?.atMs ?? untilMs),
       detection: plan.detection.kind === "none" ? 0 : plan.detection.unavailableForMs,
-      // The stability period can begin during the runbook's last read-only step.
+      // Count only the part of the required steady time that falls into this phase. It can begin during the runbook.
       convergence:
         Math.max(0, (faultEndedAtMs ?? fromMs) - fromMs) +
         Math.min(plan.holdForMs, untilMs - (steadyAgainSinceMs ?? untilMs)),

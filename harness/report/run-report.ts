@@ -298,7 +298,7 @@ function reliabilityNote({ control, findings }: DrillResult): string {
   return isChecked || control !== "none" ? "" : " (unreliable: see time-trustworthy)";
 }
 
-/** What a pass of each control shows. */
+/** For each kind of control run, what it shows if it passes. */
 const CONTROL_MEANING: Readonly<Record<ControlKind, string>> = {
   "no-fault": "the cluster stays steady when nothing is broken",
   "no-recovery": "the cluster does not recover by itself",

@@ -54,7 +54,7 @@ export function requestBuckets(entries: readonly LedgerEntry[], { fromMs, toMs }
     if (entry.metric === ANSWERED_DURATION)
       return entry.samples.map(([, atMs, tookMs]) => ({ outcome: "acknowledged", scheduledAtMs: atMs - tookMs, atMs }));
     if (entry.metric !== REQUEST_FAILED) return [];
-    // A failed request has no useful latency: a refused connection reports 0.
+    // Give a failed request no latency, because k6 reports 0 for a refused connection.
     return entry.samples.flatMap(([, atMs, failed]) =>
       failed === 0 ? [] : [{ outcome: "refused", scheduledAtMs: atMs, atMs }],
     );
@@ -111,7 +111,7 @@ export interface ServiceSpan extends Span {
   readonly state: "up" | "down" | "not-probed";
 }
 
-/** A pause of more probe intervals than this is drawn as a gap. Shorter pauses are jitter. */
+/** How many probes in a row may be missing before the chart shows a gap. */
 const MAX_MISSED_PROBES = 2;
 
 /** Splits `range` into spans in which a member was up, down or not probed, based on when each probe was sent. */

@@ -8,7 +8,7 @@ import { firstItems, firstPart, visibleLine } from "./visible.ts";
 
 /** The most details listed per check. report.html and result.json have the rest. */
 const MAX_DETAILS = 10;
-/** Longer external text is truncated. */
+/** The length limit for untrusted text. */
 const MAX_TEXT_CHARS = 500;
 
 /** The summary in GitHub-flavoured Markdown. */

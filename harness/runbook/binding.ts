@@ -6,10 +6,10 @@ import { parse } from "yaml";
 import { z } from "zod";
 import { badInput, DrillError, messageOf, ownFolder, parseInput, type Duration } from "../core/index.ts";
 
-/** The placeholder for an unanswered question in a draft binding. */
+/** The placeholder for an unanswered question in a generated `.drill.yaml`. */
 export const UNANSWERED = "?";
 
-/** A duration as users write it. */
+/** The schema of a duration such as `90s` or `5m`. */
 export const DURATION = z
   .string()
   .regex(/^\d+(?:\.\d+)?(?:ms|s|m|h)$/, "expected a duration such as 90s or 5m.") as z.ZodType<Duration>;
@@ -63,7 +63,7 @@ export function bindingJsonSchema(): object {
   return z.toJSONSchema(BINDING);
 }
 
-/** A runbook with its binding. */
+/** A runbook together with its binding file (`NAME.drill.yaml`). */
 export interface Source {
   /** The runbook's path or address, for messages. */
   readonly file: string;
@@ -72,7 +72,7 @@ export interface Source {
   readonly binding: Binding;
   /** The path of the binding file, or null if there is none. */
   readonly bindingFile: string | null;
-  /** Scripts in the binding's folder that `do:` calls, keyed by `./name`. */
+  /** The scripts next to the `.drill.yaml` that its `do:` entries call, keyed by `./name`. */
   readonly scripts: Readonly<Record<string, string>>;
 }
 

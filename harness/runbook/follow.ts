@@ -18,7 +18,7 @@ export interface Subject {
 export interface FollowOptions extends Subject {
   readonly runbook: Runbook;
   readonly part: RunbookPart;
-  /** The selected value of each runbook choice. Null if the runbook has no choices. */
+  /** The runbook variant: the value selected for each of its choices. Null if the runbook has no variants. */
   readonly variant: Variant | null;
   /** Looks up the cluster selected by a `names=cluster` step. Returns null for an unknown name. */
   readonly findCluster?: (name: string) => Promise<Subject | null>;
@@ -42,7 +42,7 @@ export async function followRunbook(options: FollowOptions): Promise<boolean> {
   const firstStepNumber = part === "preparation" ? 1 : stepsOf(runbook, "preparation").length + 1;
   const recordRunbook = (event: "started" | "ended"): void => {
     const { length: blocks } = runbook.blocks;
-    // Count prose blocks independently, because a check verifies that steps and prose add up to the total.
+    // Count the blocks that are not steps, so that a check can verify that no block was overlooked.
     const proseBlocks = runbook.blocks.filter((block) => block.kind === "prose").length;
     recorder.record({
       kind: "runbook",
@@ -147,7 +147,7 @@ class Sessions implements AsyncDisposable {
       ...variablesToUnset(this.#options.runbook),
     };
     const session = this.#stack.use(await machine.openSession(environment));
-    // Shells do not inherit the harness's environment, but its secrets could still reach their output.
+    // Shells do not inherit the harness's environment, but redact its secrets anyway in case they reach the output.
     const secrets = secretFinder(process.env, machine.environment, environment);
     const shell = { name, session, secrets, environment };
     this.#open.set(name, shell);
@@ -159,7 +159,7 @@ class Sessions implements AsyncDisposable {
   }
 }
 
-/** etcdctl rejects a flag if the matching environment variable is set, so omit variables that the runbook passes as flags. */
+/** Lists the ETCDCTL_* variables to unset because the runbook passes them as flags. etcdctl rejects getting both. */
 function variablesToUnset(runbook: Runbook): Readonly<Record<string, string>> {
   const commands = stepsOf(runbook)
     .map(({ command = "" }) => command)

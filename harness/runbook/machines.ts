@@ -1,7 +1,7 @@
 /** Infers from a runbook's prose which machine runs a command. If that is ambiguous, it asks instead of guessing. */
 import { stripMarkup, sentencesOf } from "./passages.ts";
 
-/** A phrase that names a machine, and the machine that the binding maps it to, or null. */
+/** A phrase that names a machine, and the drill's machine that the `.drill.yaml` maps it to, or null. */
 export interface MachineRef {
   readonly words: string;
   readonly on: string | null;
@@ -14,7 +14,7 @@ const HOST = String.raw`(?!v\d|s3\b|k[38]s\b)(?:[a-z][\w.-]*\d(?:[\w.-]*\w)?|(?:
 const SEPARATOR = "(?:,? and(?: then)?(?: on)? |, | ?[&/+] ?)";
 const EXCEPT = String.raw`,? \(?(?:except|but|other than|apart from|besides)\b[^,:.)]*`;
 const PHRASE = String.raw`(?:${HOST}(?:${SEPARATOR}${HOST})*|(?:[\w-]+ ){0,5}?${NOUN}(?: ${NOUN})?(?: (?:\d+|${HOST})(?:${SEPARATOR}(?:\d+|${HOST}))*)?|(?:all|both|each)(?: three| of them)?)\b(?:${EXCEPT})?`;
-/** Matches synonyms such as "all nodes" and "each member", which share one entry in the binding. */
+/** Matches phrases such as "all nodes" and "each member", which all mean the same machines. */
 const ALL_MACHINES = /^(?:all|each|every)(?: (?:of|the|three|3|etcd))* (?:node|member|server|host|machine)s?$/i;
 const MACHINE_PHRASE = new RegExp(
   `(?<!(?:depend(?:s|ing)?|based|not|never) )(?:${LOCATION_PREFIX}|^from|(?<=\\b(?:run|do|promote|announce|add|check|verify) (?:\\S+ )?)from|\\bfrom(?= any)) (${PHRASE})`,

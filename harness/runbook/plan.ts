@@ -30,16 +30,16 @@ export interface Row {
 
 /** A question that the user must resolve before the runbook can run. */
 export interface Question {
-  /** Null if the question concerns the binding file. */
+  /** The runbook line that raises the question, or null if it concerns the `.drill.yaml`. */
   readonly line: number | null;
   readonly message: string;
   /** Where the answer belongs in the `.drill.yaml`, e.g. `["values", "<namespace>"]`. Omitted for errors in that file. */
   readonly answer?: readonly [keyof Binding, string?];
-  /** The suggested answer, prefilled in a draft binding. */
+  /** The suggested answer, which is written into a generated `.drill.yaml`. */
   readonly suggestion?: string | readonly string[] | undefined;
 }
 
-/** Formats a question as `file:line: message`, followed by the binding key under which to answer it. */
+/** Formats a question as `file:line: message`, followed by the `.drill.yaml` key for its answer. */
 export function formatQuestion({ answer, line, message }: Question, { bindingFile, file }: Source): string {
   const location = line === null ? (bindingFile ?? file) : `${file}:${line}`;
   const alternative = answer?.[0] === "do" ? ', or give a reason under "skip:"' : "";
@@ -322,7 +322,7 @@ function planSection(
     if (passage === overriddenBlock?.block) {
       const { command, how, quote } = overriddenBlock.by;
       const skippedRow = { block: line, part, on: null, inside: [], how: "skipped", quote } as const;
-      // The paragraph's row already covers the first command.
+      // The paragraph's own row already stands for the block's first command.
       for (const candidate of commands.slice(1))
         rows.push({ ...skippedRow, line: candidate.line, command: how === "skipped" ? command : "replaced above" });
       continue;
@@ -375,7 +375,7 @@ function planSection(
       const noOverride = { command: command.text, how: "as written", on: null } as const;
       for (const override of exceptions.get(kind === "text" ? passage : command) ?? [noOverride]) {
         const isElsewhere = override.how === "skipped" || override.on !== null;
-        // An inline command that the binding maps to itself does not count as replaced.
+        // If the `.drill.yaml` only repeats the paragraph's inline command, the step still counts as run "as written".
         const status =
           override.how === "replaced" &&
           text.split("`").some((code, at) => at % 2 === 1 && withPause(text, code) === override.command)

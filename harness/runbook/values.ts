@@ -1,4 +1,4 @@
-/** Substitutes a binding's values into a plan, and reports anything that the drill's environment cannot provide. */
+/** Substitutes the values from a `.drill.yaml` into a plan, and reports anything that the drill's machines lack. */
 import { unknownName } from "../core/index.ts";
 import type { Variant, RunbookPart } from "../ledger/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../cluster/index.ts";
@@ -131,7 +131,7 @@ export function filledPlan(originalSource: Source, site: Site | null): Plan {
   };
 }
 
-/** Maps each host's IP address to the same machine that the binding gives for the host's name. */
+/** Maps each host's IP address to the same machine as the host's name. */
 function withAddresses(source: Source, hostNames: ReadonlyMap<string, string>): Source {
   const { machines } = source.binding;
   if (machines === undefined) return source;

@@ -8,7 +8,7 @@ export interface CommandOptions {
   readonly cwd?: string;
   readonly environment?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal | undefined;
-  /** Default: no timeout, since builds can take a long time. */
+  /** The timeout. Default: none, since builds can take a long time. */
   readonly timeoutMs?: number;
   readonly onErrorLine?: (line: string) => void;
 }
@@ -62,7 +62,7 @@ const RESPONSE_TIMEOUT_MS = 10_000;
 const MAX_CHARACTERS = 100_000;
 
 export interface ProgramAnswer {
-  /** Null if the program could not start or timed out. */
+  /** The exit code, or null if the program could not start or timed out. */
   readonly exitCode: number | null;
   /** stdout and stderr, or the error if there is no exit code. */
   readonly output: string;

@@ -72,7 +72,7 @@ interface SourceEntry {
   readonly signedBy: string | undefined;
 }
 
-/** Other archives also have a `stable` suite, so check the key or the URI. */
+/** Whether an apt source is a Debian mirror. Other archives also have a `stable` suite, so check the key or the URI. */
 function isDebianMirror({ components, signedBy, suites, uri }: SourceEntry): boolean {
   const isRelease = /(^|\s)(bullseye|bookworm|trixie|forky|sid|oldstable|stable|testing|unstable)(\s|$)/.test(suites);
   const isSigned = signedBy === undefined ? uri.includes("debian") : signedBy.includes("/debian-archive-");

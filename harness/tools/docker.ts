@@ -7,7 +7,7 @@ import { runCommand, type CommandOptions, type CommandResult } from "./command.t
 import { findOnPath, thisMachine, type ObtainOptions, type ToolMachine } from "./program.ts";
 
 const RESPONSE_TIMEOUT_MS = 10_000;
-/** Long enough to install packages in an image build, or to pull kind's 400 MB node image. */
+/** The timeout for building an image, or for pulling one as large as kind's 400 MB node image. */
 const IMAGE_WITHIN_MS = 600_000;
 
 export const BASE_IMAGE = "debian:trixie-slim";
@@ -69,7 +69,7 @@ export async function dockerCommand(
 }
 
 export interface DockerImage {
-  /** `drillbook/<name>:<digest of its Dockerfile>`. */
+  /** The image's name and tag: `drillbook/<name>:<digest of its Dockerfile>`. */
   readonly reference: string;
   readonly id: string;
 }
@@ -91,7 +91,7 @@ export async function dockerImage(
   const { ok, stderr, stdout, trouble } = await dockerCommand(engine, args, { signal, timeoutMs: IMAGE_WITHIN_MS });
   const id = ok ? await imageId(engine, reference, signal) : undefined;
   if (id !== undefined) return { reference, id };
-  // The classic builder writes errors to both streams.
+  // Docker's classic builder writes errors to both stdout and stderr.
   const lines = `${stdout}\n${stderr}`.split("\n").filter((line) => line.trim() !== "");
   const logTail = lines.slice(-6).join("\n") || trouble;
   const remedy = `Where no registry gives ${BASE_IMAGE}: \`npm run docker-engine -- images\` in a clone of Drillbook.`;

@@ -1,7 +1,7 @@
 /** Every program that a drill may need: its sources, and how to read its version. */
 import type { ProgramFamily, ProgramKind } from "./program.ts";
 
-/** fixtures/programs/etcd/go.mod pins the version. */
+/** etcd and its tools. fixtures/programs/etcd/go.mod pins the default version. */
 export const ETCD: ProgramFamily = {
   name: "etcd",
   programs: [
@@ -46,7 +46,7 @@ export const DQLITE: ProgramFamily = {
   },
 };
 
-/** fixtures/programs/kubernetes/go.mod pins the version. That file needs a `replace` for each k8s.io staging module. */
+/** The Kubernetes programs. fixtures/programs/kubernetes/go.mod pins the version. */
 export const KUBERNETES: ProgramFamily = {
   name: "kubernetes",
   programs: [
@@ -167,5 +167,5 @@ const SUDO: ProgramFamily = {
   },
 };
 
-/** All supported program families. */
+/** All external programs that Drillbook can provide, grouped by project. */
 export const FAMILIES: readonly ProgramFamily[] = [ETCD, DQLITE, KUBERNETES, KIND, CRICTL, K6, OPENSSH, SUDO];

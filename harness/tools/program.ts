@@ -55,7 +55,7 @@ export interface ProgramFamily {
 }
 
 export interface GoBuild {
-  /** The module whose version in the pinned go.mod is the family's version. */
+  /** The Go module whose version in the pinned go.mod counts as the version of these programs. */
   readonly module: string;
   /** The approximate build time to show to the user, e.g. `1-2 minutes`. */
   readonly takes: string;

@@ -17,11 +17,11 @@ export interface ResolveOptions {
   /** Reports builds and downloads. */
   progress(line: string): void;
   readonly signal?: AbortSignal;
-  /** Default: this machine. */
+  /** The host on which to look for programs. Default: this one. */
   readonly machine?: ToolMachine;
-  /** Versions by family, e.g. `{ etcd: "3.5.21" }`. Default: what the first source has. */
+  /** The versions to use, e.g. `{ etcd: "3.5.21" }`. Default: whichever version is found first. */
   readonly versions?: Readonly<Record<string, string>>;
-  /** The container image to take each family's programs from. `versions` takes precedence. */
+  /** The container image from which to take each program, e.g. for `etcd`. `versions` takes precedence. */
   readonly images?: Readonly<Record<string, string>> | undefined;
   /** Whether to build the next minor version (`NAME@next`) if it is missing. Default: false, since that takes minutes. */
   readonly buildNext?: boolean | undefined;
@@ -57,7 +57,7 @@ export async function resolvePrograms(names: readonly string[], options: Resolve
   return names.flatMap((name) => programsByName.get(name) ?? []);
 }
 
-/** Returns the named program and the others of its family. Empty if they need a build or download first. */
+/** Returns the named program and related ones (e.g. etcdctl for etcd). Empty if they need a build or download first. */
 export async function installedPrograms(name: string): Promise<Programs> {
   const family = familyOf(name);
   for (const source of family.places) {
@@ -109,7 +109,7 @@ function validateVersions(versions: Readonly<Record<string, string>>, names: rea
   }
 }
 
-/** Finds, builds or downloads all programs of a family. Throws the same errors as `resolvePrograms`. */
+/** Finds, builds or downloads a group of related programs. Throws the same errors as `resolvePrograms`. */
 export async function resolveFamily(
   family: ProgramFamily,
   machine: ToolMachine,

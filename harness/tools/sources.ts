@@ -81,7 +81,7 @@ async function lookUpConda(family: ProgramFamily, machine: ToolMachine): Promise
     const [prefix, packages] = [join(folder, "prefix"), join(folder, "packages")];
     const args = [
       ...["create", "--yes", "--quiet", "--prefix", prefix, "--root-prefix", packages],
-      // Skip dependencies: the host already has the libraries that these programs need.
+      // Skip the packages' dependencies, because the host already has the libraries that these programs need.
       ...["--channel", "conda-forge", "--override-channels", "--no-deps"],
       ...Object.entries(sha256).map(([name, digest]) => `${name}[version=${version},sha256=${digest}]`),
     ];
@@ -136,7 +136,7 @@ async function lookUpDebian(family: ProgramFamily, machine: ToolMachine): Promis
   });
 }
 
-/** Runs a program with its unpacked libraries. The script also works through a symlink, and `exec` replaces the shell. */
+/** A wrapper script that runs a program with its unpacked libraries. It also works through a symlink. */
 const WRAPPER_SCRIPT = `#!/bin/sh
 here=$(dirname -- "$(readlink -f -- "$0")")
 LD_LIBRARY_PATH="$here/libraries" exec "$here/programs/$(basename -- "$0")" "$@"

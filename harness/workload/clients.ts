@@ -62,7 +62,7 @@ export interface ClientKeys {
 
 export function clientKeys(client: string, random: Random, unsupported: UnsupportedFeatures = {}): ClientKeys {
   const idleKeys: string[] = [];
-  /** The last acknowledged revision of each key, for compares; `0` after a delete. */
+  /** The last acknowledged revision of each key, for conditional writes. It is `0` after a delete. */
   const revisions = new Map<string, string>();
   const writtenKeys: string[] = [];
   let keyCount = 0;

@@ -37,7 +37,7 @@ const RESTART_DELAY_MS = 1000;
 /** Time for the script's teardown before SIGKILL. */
 const EXIT_TIMEOUT_MS = 5000;
 
-/** k6's system tags, since a threshold may filter on any of them. `vu` links a sample to its iteration. */
+/** The tags that k6 adds to samples: any that a threshold may filter on, plus `vu` to identify the virtual user. */
 const SYSTEM_TAGS =
   "proto,subproto,status,method,url,name,group,check,error,error_code,tls_version,scenario,service,expected_response,ip,ocsp_status,vu";
 
@@ -160,7 +160,7 @@ export function loadSamples(
   const iterationEndedAtMs = new Map<string, number>();
   let readyBatches = new Map<string, { type: LoadMetricType; samples: LoadSample[] }>();
 
-  /** Adds the start time to a virtual user's samples. k6 reveals that time only when the iteration ends. */
+  /** Adds the iteration's start time to a virtual user's samples. k6 only reports that time when the iteration ends. */
   const finishIteration = (user: string, beganAtMs: number): void => {
     for (const [metric, type, atMs, value] of samplesByUser.get(user) ?? []) {
       const batch = readyBatches.get(metric) ?? { type, samples: [] };

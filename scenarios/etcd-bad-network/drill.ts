@@ -5,7 +5,7 @@ import { etcd } from "../../harness/cluster/index.ts";
 
 /** The fault lasts several election timeouts (1 s each), so that the leader can change repeatedly. */
 const temporary = { forMs: 8000 };
-/** At this loss rate, TCP still makes slow progress. */
+/** The share of packets that are lost. At this rate, TCP still makes slow progress. */
 const LOST_SHARE = 0.4;
 /** The bandwidth limit. It is a fraction of what the members need to replicate the drill's writes. */
 const BITS_PER_SECOND = 256_000;

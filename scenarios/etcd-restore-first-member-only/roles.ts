@@ -5,7 +5,7 @@ import { leaderAndReplacements, survivorAndReplacements, type RoleBinder } from 
 const ORDINALS = ["first", "second", "third"] as const;
 type Ordinal = (typeof ORDINALS)[number];
 
-/** In which order the three are started. */
+/** The order in which the three members are started. */
 export type StartOrder = readonly [Ordinal, Ordinal, Ordinal];
 
 /** Assigns `survivor` to the only responding member, `first` to `third` by name, and `starts-N` by start order. */

@@ -58,7 +58,7 @@ const DATA_LOSS = {
 function expectedOf(variant: StaleNode): Drill["expected"] {
   const { behind, leftovers, missed, order, others } = variant;
   if (picksStaleNode(variant)) {
-    // The other nodes' leftover open segments contain the entries that the archive lacks.
+    // The missing writes survive if the other nodes keep their open segments, which contain those entries.
     if (leftovers !== "emptied" || order === "last") return { kind: "passed" };
     return {
       ...DATA_LOSS,

@@ -5,7 +5,7 @@ import { parseResult } from "../../harness/judge/index.ts";
 import { bareCluster } from "./bare-cluster.ts";
 import { resultRow, median, sum } from "./figures.ts";
 
-/** A step that takes this much longer than its fastest round has waited for an election, which is down to chance. */
+/** A step that takes this much longer than its fastest round is assumed to have waited for an election. */
 const ELECTION_MS = 2500;
 
 type StepTimes = Record<string, number>;

@@ -84,7 +84,7 @@ async function launch(signal: AbortSignal): Promise<DockerEngine> {
     env: { ...process.env, ...environmentOf(thisMachine()) },
   });
   child.on("error", () => {
-    // A failed spawn has no pid, which is reported below.
+    // Ignore the error event. A failed spawn has no pid, which is reported below.
   });
   closeSync(log);
   child.unref();
@@ -189,7 +189,7 @@ async function pruneEngine(engine: DockerEngine | undefined): Promise<void> {
   await docker("volume", "prune", "--all", "--force");
 }
 
-/** Undefined if the file is missing or truncated. The cgroup still identifies running processes. */
+/** Reads a JSON file. Returns undefined if it is missing or truncated. */
 function readJson(file: string): unknown {
   return tryOr(() => JSON.parse(readFileSync(file, "utf8")) as unknown, undefined);
 }

@@ -18,7 +18,7 @@ const ROW = z.strictObject({
   /** True if the run passed or, with an empty runbook, failed. */
   asExpected: z.boolean(),
   recoveryHighMs: z.number().nullable(),
-  /** Why it did not pass. */
+  /** Why the run did not pass. */
   summary: z.string(),
 });
 

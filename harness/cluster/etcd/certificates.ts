@@ -29,14 +29,15 @@ export async function makeCertificates({ authority: userCa, nodes, runId }: Cert
   const { issue, ...authority } = await makeAuthority(`drillbook ${runId}`, userCa);
   const members = await Promise.all(
     nodes.map(async ({ address, name }) => {
-      // A member is also a TLS client: it dials its peers, and its HTTP gateway dials its own gRPC server.
+      // The certificate also serves as a client's: a member dials its peers, and its HTTP gateway dials its gRPC
+      // server.
       const addresses = [...new Set([address, LOOPBACK_SOURCE, name, "localhost"])];
       return [name, await issue({ name, addresses, usages: ["server", "client"] })] as const;
     }),
   );
   return {
     authority,
-    // No SANs: clients may connect from any address.
+    // The client certificate lists no addresses, because clients may connect from anywhere.
     client: await issue({ name: "drillbook client", usages: ["client"] }),
     members: Object.fromEntries(members),
   };

@@ -89,7 +89,7 @@ export function messageReader(responseType: Type): (chunk: Buffer) => readonly (
 /** A protobuf message. Default values may be omitted. 64-bit integers are decimal strings, and enums are names. */
 export type Message = Readonly<Record<string, unknown>>;
 
-/** Pass Buffers for bytes fields: protobufjs reads strings as base64. */
+/** Encodes a protobuf message. Pass Buffers for bytes fields, because protobufjs reads strings as base64. */
 export function encode(type: Type, message: Message): Uint8Array {
   return type.encode(type.fromObject(message)).finish();
 }

@@ -29,7 +29,7 @@ export function etcdClient(channel: Channel, timeoutMs: number): StoreClient {
   };
 }
 
-/** A write counts as acknowledged only if the response has a revision. */
+/** Converts the reply to a write. It counts as acknowledged only if the response has a revision. */
 function writeAttempt(reply: Reply): Attempt {
   const revision = parseReply(RESPONSE, reply)?.header.revision ?? null;
   return revision === null ? notAcknowledged(failureOf(reply)) : acknowledged(revision);
@@ -68,7 +68,7 @@ function matchGrpcError(codes: readonly number[], message?: string): (reply: Rep
     reply.kind === "error" && codes.includes(reply.code) && (message === undefined || reply.message === message);
 }
 
-/** gRPC codes and messages: etcd, api/v3rpc/rpctypes/error.go. */
+/** Maps gRPC errors to write outcomes. The codes and messages come from etcd's api/v3rpc/rpctypes/error.go. */
 export const OUTCOME_TABLE: readonly OutcomeRow<Reply>[] = [
   ...TRANSPORT_FAILURES,
   // An `answer` reaches this table only if it lacks a required field.

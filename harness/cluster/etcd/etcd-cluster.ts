@@ -43,7 +43,7 @@ export function etcdCluster(options: EtcdClusterOptions): Cluster {
     openChannels.push(channel);
     return channel;
   };
-  /** Separate connections, so that a stalled client cannot delay cluster probes. */
+  /** Status requests use their own connections, so that a stalled client cannot delay them. */
   const statusChannels = new Map(nodes.map((node) => [node.name, channelTo(node.name)]));
 
   return {
@@ -57,7 +57,7 @@ export function etcdCluster(options: EtcdClusterOptions): Cluster {
     watches: { open: (node, watch) => openWatch({ clientUrl: dial(nodeOf(node)), credentials }, watch) },
     status: async (node, statusOptions) => {
       const status = await fetchStatus(statusChannels.get(node) ?? channelTo(node), node, statusOptions);
-      // A runbook may add a member by its host name.
+      // Translate host names in peer URLs to addresses, because a runbook may add a member by its host name.
       const resolvePeerUrl = (url: string): string =>
         nodes.find(({ name }) => url === `https://${name}:2380`)?.peerUrl ?? url;
       const members =
@@ -89,10 +89,10 @@ async function startNextVersion({ configuration: file, machine }: ClusterNode): 
   return true;
 }
 
-/** zap levels that end the process. */
+/** The log levels (of etcd's logger, zap) that end the process. */
 const FATAL_LEVELS: ReadonlySet<unknown> = new Set(["fatal", "panic", "dpanic"]);
 
-/** etcd logs JSON lines (https://etcd.io/docs/v3.6/dev-internal/logging/); Go panics are plain text. */
+/** Detects a fatal error in etcd's JSON log, or a Go panic, which is plain text. */
 export function isFatalLogLine(line: string): boolean {
   if (/^(panic|fatal error): /.test(line)) return true;
   // etcd exits after a bad flag or configuration file, but logs no fatal level (etcdmain/etcd.go).
@@ -100,7 +100,7 @@ export function isFatalLogLine(line: string): boolean {
     return true;
   // This cheap test avoids parsing most lines as JSON.
   if (!line.startsWith("{") || !/"level":\s*"(fatal|panic|dpanic)"/.test(line)) return false;
-  // A dying process can leave a truncated line.
+  // If the line is not valid JSON, rely on its prefix. A dying process can leave a truncated line.
   const hasFatalPrefix = /^\{"level":\s*"(fatal|panic|dpanic)"/.test(line);
   return tryOr(() => FATAL_LEVELS.has((JSON.parse(line) as { level?: unknown }).level), hasFatalPrefix);
 }

@@ -6,7 +6,7 @@ import type { KeyPair } from "../authority.ts";
 /** The name of etcd's systemd service. */
 export const ETCD_SERVICE = "etcd";
 
-/** Paths relative to a machine's root. */
+/** The paths of a member's files, relative to its machine's root. */
 export const LAYOUT = {
   dataDir: "var/lib/etcd",
   configuration: "etc/etcd/etcd.conf.yml",
@@ -136,5 +136,5 @@ export async function writeCredentials(
   await machine.writeFile(LAYOUT.clientKey, client.key, SECRET_MODE);
 }
 
-/** Only its owner may read a private key. */
+/** The file mode for private keys, which only their owner may read. */
 export const SECRET_MODE = 0o600;

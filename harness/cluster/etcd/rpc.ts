@@ -114,7 +114,7 @@ export const RESPONSE = z.object({ header });
 export const RANGE_RESPONSE = z.object({ header, kvs, more: flag });
 export const MEMBER_LIST_RESPONSE = z.object({ members: z.array(member).min(1) });
 
-/** Protobuf omits `succeeded: false`, so only the else branch's response proves that the compare failed. */
+/** The response to a failed compare. Protobuf omits `succeeded: false`, so this matches on the else branch's result. */
 export const FAILED_TXN_RESPONSE = z.object({
   header: header.extend({ revision: int64 }),
   succeeded: z.never().optional(),

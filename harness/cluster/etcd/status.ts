@@ -58,11 +58,11 @@ export async function fetchStatus(
 function stateHashOf(reply: Reply, revision: string): StateHash | null {
   const body = parseReply(HASH_RESPONSE, reply);
   if (body === undefined) return null;
-  // `hash_revision` exists since 3.6; older versions hash at the requested revision.
+  // Use the requested revision if the response has no `hash_revision`, which only exists since 3.6.
   return { revision: body.hash_revision ?? revision, compactRevision: body.compact_revision, hash: String(body.hash) };
 }
 
-/** Before 3.6, only the metrics report the quota. */
+/** Matches the backend quota in etcd's metrics, the only place that reports it before 3.6. */
 const QUOTA_METRIC = /^etcd_server_quota_backend_bytes (\S+)$/m;
 
 /** Reads the backend quota from the member's metrics. Each call costs the member about 3 ms. */

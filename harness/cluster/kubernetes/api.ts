@@ -48,7 +48,7 @@ export function openApi(options: LinkOptions): Api {
         const body = await invoke(new CoreV1Api(configuration));
         return { kind: "answer", body };
       } catch (error) {
-        // An error before the request was sent is a harness bug.
+        // If no request was sent, the error is a bug in the harness, so rethrow it.
         const { reply } = lastCall;
         if (reply === null) throw error;
         return reply.kind === "whole" ? parseApiError(reply) : reply;

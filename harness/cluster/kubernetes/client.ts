@@ -17,7 +17,7 @@ import { NAMESPACE, objectNameOf, objectOf, RESOURCE, parseObject } from "./obje
 
 export function objectClient(api: Api, timeoutMs: number): StoreClient {
   return {
-    // Server-side apply is the API's only upsert. It creates no revision if the value is unchanged.
+    // Use server-side apply, the API's only call that creates or updates. An unchanged value creates no revision.
     put: async (key, value) => {
       const patch = { name: objectNameOf(key), namespace: NAMESPACE, fieldManager: "drillbook", force: true };
       const apply = async (core: CoreV1Api) =>
@@ -43,7 +43,7 @@ async function readObject(api: Api, key: string, options: CallOptions): Promise<
   return readAttempt(await api.call(async (core) => core.readNamespacedPodTemplate(target), options), target.name);
 }
 
-/** A write counts as acknowledged only if the response has a revision. */
+/** Converts the reply to a write. It counts as acknowledged only if the response has a revision. */
 export function writeAttempt(reply: Reply<V1PodTemplate>): Attempt {
   const storedObject = reply.kind === "answer" ? parseObject(reply.body) : null;
   if (storedObject === null) return notAcknowledged(failureOf(reply));

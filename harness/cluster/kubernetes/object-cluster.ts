@@ -99,7 +99,7 @@ async function* scanObjects(
   };
 }
 
-/** An object that the workload did not write gets an empty value, so that the checks report it. */
+/** Converts an object to a key. One that the workload did not write gets an empty value, so that the checks report it. */
 function toKeyRecord(object: Parameters<typeof parseObject>[0]): readonly StoredKey[] {
   const storedObject = parseObject(object);
   const name = object.metadata?.name;

@@ -7,7 +7,7 @@ import type { V1PodTemplate } from "@kubernetes/client-node";
 import type { UnsupportedFeatures } from "../../ledger/index.ts";
 import type { SystemSettings } from "../cluster.ts";
 
-/** This namespace exists as soon as the API server is up. */
+/** The namespace for the workload's objects. It exists as soon as the API server is up. */
 export const NAMESPACE = "default";
 
 export const RESOURCE = "podtemplates";
@@ -15,7 +15,7 @@ export const RESOURCE = "podtemplates";
 const VALUE_ANNOTATION = "drillbook/value";
 
 export interface StoredObject {
-  /** Null if the workload did not write this object. */
+  /** The stored value, or null if the workload did not write this object. */
   readonly value: string | null;
   readonly revision: string;
   readonly version: string | null;
@@ -46,7 +46,7 @@ export function parseObject({ kind, metadata, template }: V1PodTemplate): Stored
   };
 }
 
-/** https://kubernetes.io/docs/concepts/overview/working-with-objects/names */
+/** The pattern for a DNS label (https://kubernetes.io/docs/concepts/overview/working-with-objects/names). */
 const DNS_LABEL = "[a-z0-9](?:[-a-z0-9]*[a-z0-9])?";
 const KEY_PATTERN = new RegExp(`^${DNS_LABEL}(?:/${DNS_LABEL})*$`);
 const MAX_NAME_LENGTH = 253;

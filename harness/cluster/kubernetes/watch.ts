@@ -47,7 +47,7 @@ export async function* openObjectWatch(
   });
 }
 
-// https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
+// The watch stream's format: https://kubernetes.io/docs/reference/using-api/api-concepts/
 
 export type WatchLine = { readonly event: WatchEvent } | { readonly end: WatchItem };
 

@@ -144,7 +144,7 @@ export interface RestartState {
 
 /** Detects starts caused by Docker's restart policy. Call `isAutomatic` for every start, in order. */
 export function policyRestarts(): { isAutomatic(id: string, state: RestartState): boolean } {
-  /** Count restarts here, because a delayed `docker inspect` can include later ones. */
+  /** Count the restarts as they are seen, because a delayed `docker inspect` can already include later ones. */
   const restartCounts = new Map<string, number>();
   return {
     isAutomatic: (id, { isRestarting, restarts }) => {

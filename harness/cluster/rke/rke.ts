@@ -176,7 +176,7 @@ const ADMIN_KUBECONFIG = kubeconfig("kube-admin", {
   key: `/${LAYOUT.clientKey}`,
 });
 
-/** A node whose services are Docker containers. Dispose the node before the substrate. */
+/** A node whose services are Docker containers. It must be disposed before its machine is removed. */
 interface VmNode extends Node, AsyncDisposable {
   runService(service: Service, actor: Actor): Promise<void>;
 }

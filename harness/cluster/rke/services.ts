@@ -207,7 +207,7 @@ export const KUBERNETES_PROGRAMS = ["kube-apiserver", "kube-controller-manager",
 /** These components are replaced by scripts that only sleep (docs/fidelity.md). */
 const STUBS = ["kubelet", "kube-proxy"];
 
-/** Building the images takes about 3 s on two idle cores. */
+/** The timeout for building the images, which takes about 3 s on two idle cores. */
 const BUILD_TIMEOUT_MS = 120_000;
 
 const buildScript = (images: ServiceImages): string => `set -e

@@ -6,11 +6,11 @@ import { crc32HighestBitFirst } from "../checksums.ts";
 import { firstNonZero, type Inspection, type ViewedFile } from "../folder-view.ts";
 import { digestOf, type LogEntry } from "../report.ts";
 
-/** A closed segment's file name holds its first and last index (canonical/raft src/uv.h). */
+/** Matches a closed segment's file name, which holds its first and last index (canonical/raft src/uv.h). */
 export const CLOSED_SEGMENT = /^(\d{16,20})-(\d{16,20})$/;
 const OPEN_SEGMENT = /^open-\d{1,20}$/;
 
-/** dqlite's UV__MAX_SEGMENT_SIZE. A segment with one large entry can exceed this size. */
+/** The size of an open segment (dqlite's UV__MAX_SEGMENT_SIZE). A single large entry can exceed it. */
 const OPEN_SEGMENT_BYTES = 8 * 1024 * 1024;
 
 /** The entry kinds are RAFT_COMMAND (1), RAFT_BARRIER (2) and RAFT_CHANGE (canonical/raft include/raft.h). */

@@ -3,7 +3,7 @@ import { crc32HighestBitFirst, xxhash32 } from "../checksums.ts";
 import { check, WHOLE_FILE_LIMIT_BYTES, type Inspection } from "../folder-view.ts";
 import type { StoredServer, StoredSnapshot } from "../report.ts";
 
-/** A snapshot's file name holds its term, index and timestamp. dqlite sorts snapshots by these, in that order. */
+/** Matches a snapshot's file name: term, index and timestamp. dqlite sorts snapshots by these, in that order. */
 export const SNAPSHOT = /^snapshot-(\d{1,20})-(\d{1,20})-\d{1,20}(?=(\.meta)?$)/;
 
 /** The snapshots that dqlite can load, oldest first. */

@@ -13,10 +13,10 @@ export const CHECKSUM = 4n;
 export const SNAPSHOT = 5n;
 
 const WORD_BYTES = 8;
-/** A write reaches the disk in whole sectors, so a crash leaves whole sectors unwritten (decoder.go, isTornEntry). */
+/** The disk sector size. A crash during a write leaves whole sectors unwritten (decoder.go, isTornEntry). */
 const SECTOR_BYTES = 512;
 
-/** A WAL record whose checksum is not verified yet. */
+/** A WAL record whose checksum has not been verified yet. */
 export interface WalRecord {
   readonly type: bigint;
   readonly checksum: number;

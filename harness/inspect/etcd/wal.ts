@@ -13,7 +13,7 @@ import {
   type WalRecord,
 } from "./wal-frame.ts";
 
-/** etcd preallocates this size and truncates a file when it starts the next (wal.go, SegmentSizeBytes). */
+/** The size to which etcd preallocates a WAL file (wal.go, SegmentSizeBytes). */
 const ALLOCATED_BYTES = 64_000_000;
 
 /** The WAL or snapshot files in a subfolder, oldest first, with the two numbers in their names. */

@@ -18,7 +18,7 @@ import { gapOfRestart, type Gap, type DataGap } from "../gaps.ts";
 import { endMs, quietPeriods } from "./quiet-periods.ts";
 
 export const AFTER_RECOVERY = {
-  /** Only lines written after convergence count. A line of uncertain time makes the check inconclusive. */
+  /** Only log lines written after the recovery count. If a line's time is uncertain, the check is inconclusive. */
   "no-fatal-log-line": {
     proves: "No member logged a fatal error or a panic between convergence and the end of the drill.",
     reason:
@@ -140,7 +140,7 @@ export const AFTER_RECOVERY = {
 /** How often the members' logs are read. It must match harness/drill/log-watch.ts. */
 const POLL_INTERVAL_MS = 500;
 
-/** Describes the part of the node's log that was not scanned, or returns null. */
+/** Describes the part of the node's log that was not scanned for errors, or returns null if there is none. */
 function unscannedLog(evidence: Evidence, node: string, sinceMs: number): DataGap | null {
   const { all, ledger } = evidence;
   const makeGap = (text: string, gap: Gap = "unexplained"): DataGap => ({ what: `${node}: ${text}`, gap });

@@ -30,7 +30,7 @@ export const CONSISTENCY = {
       const epochs: Epoch[] = [
         { name: "before the fault", fromMs: -Infinity, untilMs: faultMs, knownFromMs: -Infinity },
       ];
-      // The restore may have dropped writes from before the runbook's end.
+      // Writes from before the runbook's end have an unknown effect, because a restore may have dropped them.
       const knownFromMs = runbookEndedAtMs ?? Infinity;
       if (steadyAgainSinceMs !== null)
         epochs.push({ name: "after convergence", fromMs: steadyAgainSinceMs, untilMs: Infinity, knownFromMs });
@@ -72,7 +72,7 @@ export const CONSISTENCY = {
           uncertainties.push(`${pass}: not every member was read back`);
         const readGaps = members.flatMap(({ gap }) => gap ?? []);
         gaps.push(...readGaps);
-        // The marker is a single write, so all members must report the same revision for it.
+        // The final marker write happened only once, so all members must report the same revision for it.
         for (const { marker, node } of fullReads)
           if (marker !== null && marker.storedAt !== marker.acknowledgedAt)
             differences.push(
@@ -142,8 +142,8 @@ export const CONSISTENCY = {
   },
 
   /**
-   * A revision that goes back breaks watches and caches even if no key is lost. With `mayGoBack`, the order is checked
-   * separately before and after the runbook's start.
+   * A revision that goes back breaks watches and caches even if no key is lost. If the drill allows that (`mayGoBack`),
+   * the order of revisions is checked separately before and after the runbook's start.
    */
   "revision-not-back": {
     proves:

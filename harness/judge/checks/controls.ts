@@ -25,7 +25,7 @@ export const CONTROL_CHECKS = {
       if (fault !== undefined) return broken(`A fault was injected: ${fault.fault} on ${fault.targets.join(", ")}.`);
       if (timeline.detectedAtMs !== null)
         return failed("An alert was raised although nothing was broken.", [], waitSpan);
-      // Without a recorded end of the wait, failures during the later rolling restart would count too.
+      // The end of the wait must be known. Otherwise, failures during the later rolling restart would count too.
       if (!waitEnded && recovery.watched.some(isPostWaitEvent))
         return inconclusive("The ledger does not show when the watch ended.");
       if (status.sawBad || status.laterOutages > 0)
@@ -119,7 +119,7 @@ export const CONTROL_CHECKS = {
       "Recovery procedures such as a forced new cluster are meant for clusters that have lost their quorum, and harm those that have not.",
     source: "https://etcd.io/docs/v3.6/op-guide/recovery/",
     judges: ["recovery-only"],
-    // The nested checks omit every-step-ran, since a runbook may rightly stop when it finds a healthy cluster.
+    // The nested checks omit every-step-ran, because a runbook is allowed to stop when it finds a healthy cluster.
     parameters: ({ harm }, checksOf) => (harm === null ? null : { expected: harm, checks: checksOf("harm") }),
     judge: (evidence, { expected, checks }, others) => {
       const stopResult = whereStopped(evidence);

@@ -18,7 +18,7 @@ import { quietPeriods } from "./quiet-periods.ts";
 
 /** The membership checks. Each one fails if even a single member reports a wrong status. */
 export const MEMBERS = {
-  /** Uses the last cluster probe before the read-back. */
+  /** Judges the member lists of the last cluster probe before the keys are read back. */
   "membership-as-promised": {
     proves: "After the recovery every member lists the promised voters and nobody else, with their nodes' addresses.",
     reason:
@@ -134,7 +134,7 @@ export const MEMBERS = {
       const names = members.map(({ name }) => name).filter((name) => name !== "");
       const duplicates = unique(names.filter((name, index) => names.indexOf(name) !== index));
       if (names.length > 0 && duplicates.length === 0) return passed(`All ${names.length} member names are unique.`);
-      // Without convergence, the list may still have both a lost member and its replacement.
+      // If the cluster never recovered, the list may still have both a lost member and its replacement.
       if (duplicates.length === 0 || timeline.steadyAgainSinceMs === null) return neverSteadyAgain();
       return failed(`Several members are named ${duplicates.join(", ")}. Give each member its own --name.`);
     },
@@ -175,7 +175,7 @@ export const MEMBERS = {
     },
   },
 
-  /** Compares node by node. A member on a new node must have the quota that all others had. */
+  /** Compares each node's quota before and after. A member on a new node must have the quota that all others had. */
   "quota-as-promised": {
     proves:
       "After the recovery and after the restart every node's member reports the database quota from before the fault, or a higher one where the runbook raises it.",

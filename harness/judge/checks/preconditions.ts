@@ -93,7 +93,7 @@ export const PRECONDITIONS = {
         );
       const fromMs = timeline.runbookStartedAtMs ?? Infinity;
       const untilMs = (timeline.runbookEndedAtMs ?? Infinity) + EVENT_DELAY_MS;
-      // These actions are attributed to the runbook, but it was not running, so their real cause is unknown.
+      // Find actions that are attributed to the runbook although it was not running. Their real cause is unknown.
       const strayActions = actions.filter(
         ({ actor, atMs }) => actor === "runbook" && (atMs < fromMs || atMs > untilMs),
       );

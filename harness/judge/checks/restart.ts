@@ -66,7 +66,7 @@ export const RESTART = {
       "A recovery mistake may show only at the next start: a flag in the start command, or a member whose data is not what its log says.",
     source: "https://github.com/etcd-io/etcd/issues/14139",
     judges: FULL_RUNS,
-    // A failed restart explains only the evidence that is missing after the restart.
+    // If this check fails, other checks are expected to lack their data from after the restart.
     explains: ["restart-not-survived"],
     judge: (evidence) => {
       const { all, ledger, nodes } = evidence;
@@ -119,7 +119,7 @@ export const RESTART = {
   },
 } satisfies Partial<Checks>;
 
-/** A member reads these settings only at its first start, so a runbook may change them freely. */
+/** Matches settings that a member reads only at its first start, so that a runbook may change them freely. */
 const BOOTSTRAP_SETTINGS = /^(initial-.+|join)$/;
 /** A new member may choose these settings freely, because the cluster identifies members by id. */
 const NEW_MEMBER_SETTINGS = /^(name|data-dir)$/;

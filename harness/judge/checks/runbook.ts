@@ -150,7 +150,7 @@ function judgePart(part: RunbookPart, evidence: Evidence): Judged | null {
     : null;
 }
 
-/** Timeouts and our own disconnects (harness/cluster/etcd/client.ts) do not prove that a member is down. */
+/** Errors that do not prove that a member is down: timeouts, and connections that the harness closed. */
 const AMBIGUOUS_ERRORS: ReadonlySet<string> = new Set(["deadline", "server-deadline", "client-closed"]);
 
 /** Why the node's state is uncertain; empty if it is certain. */
@@ -169,7 +169,7 @@ function uncertainty(node: string, status: MemberStatus | undefined, { unsupport
   return isPartial ? [`${node} answered in part only`] : [];
 }
 
-/** Whether the step applies to the selected runbook variant. Unconditional steps always apply. */
+/** Whether the step runs in the selected runbook variant. A step without a condition always runs. */
 function isInVariant({ onlyIf }: StepEntry, variant: Variant | null): boolean {
   return onlyIf === null || onlyIf.values.includes(variant?.[onlyIf.choice] ?? "");
 }

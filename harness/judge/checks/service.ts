@@ -88,7 +88,7 @@ export const SERVICE = {
     },
   },
 
-  /** A threshold that already failed before the fault does not count against the recovery. */
+  /** A k6 threshold that already failed before the fault does not count against the recovery. */
   "load-within-thresholds": {
     proves: "After the recovery the user's own load (k6) met every threshold of its script.",
     reason:

@@ -11,7 +11,7 @@ const MAX_DRILL_LAG_MS = 250;
 /** The longest tolerated gap between probes. The shortest real outage, an election, lasts five times as long. */
 const MAX_PROBE_GAP_MS = 200;
 
-/** If the measured recovery time is unreliable, the RTO check is inconclusive. */
+/** The checks of the recovery time. If its measurement is unreliable, the RTO check is inconclusive. */
 export const TIME = {
   "time-trustworthy": {
     proves: `The members got a CPU within ${MAX_CPU_WAIT_MS} ms on average, the harness itself did not delay the recovery by more than ${MAX_DRILL_LAG_MS} ms at a time, its probes paused for no more than ${MAX_PROBE_GAP_MS} ms from the last failure to the end of the hold, and the runbook started after a real alert.`,
@@ -50,7 +50,7 @@ function judgeTime(evidence: Evidence): Judged {
   const fromMs = timeline.injectedAtMs;
   if (fromMs === null) return inconclusive("No fault was injected, so no time was measured.");
   const { high, low } = recovery.recoveryTimeMs;
-  // If the cluster never recovered, the span ends when it was last seen down.
+  // If the cluster never recovered, the period ends when it was last seen down.
   const span = { fromMs, untilMs: fromMs + (high ?? low ?? 0) };
   const overloadReason = overload(evidence, span);
   if (overloadReason !== null) return inconclusive(`The recovery time is unreliable: ${overloadReason}.`);
@@ -102,7 +102,7 @@ function prematureAlert({ all, places, plan, recovery, startingNodes, timeline }
   const lastSuccess = probes.findLast(({ atMs, ok }) => ok === true && atMs <= detectedAtMs);
   if (lastSuccess !== undefined)
     return `A service probe was acknowledged ${formatMs(detectedAtMs - lastSuccess.atMs)} before the alert, which says that none was for ${formatMs(detection.unavailableForMs)}: an early alert makes the recovery time too short.`;
-  // The alert is confirmed only if each member failed a probe that was sent before it.
+  // The alert was justified only if every member had failed a probe before it fired.
   const failedProbes = probes.filter(({ ok, sentAtMs }) => ok === false && sentAtMs <= detectedAtMs);
   const unprobedNodes = startingNodes.filter((node) => !failedProbes.some((probe) => probe.node === node));
   if (unprobedNodes.length === 0) return null;

@@ -8,7 +8,7 @@ import { gapOfMember, ackedNoWrite, type DataGap } from "../gaps.ts";
 import type { KeyHistory, WriteEntry } from "../key-histories.ts";
 import { keysByRevision, revisionOf, type Revision } from "../revision.ts";
 
-/** Clients can handle a broken, cancelled or compacted watch. They cannot detect an open watch that skips events. */
+/** The watch check. It accepts a watch that breaks or is cancelled, but not one that silently skips events. */
 export const WATCHES = {
   "watches-told": {
     proves:
@@ -163,7 +163,7 @@ function describeWatcher({ watcher, sessions, attempts }: WatchRecord): string {
 function judgeWatcher(record: WatchRecord, expected: readonly ExpectedEvent[], withinMs: number, resetAtMs: number) {
   /** Duplicates, gaps and wrong order among the delivered events. */
   const faults: string[] = [];
-  /** Open watches that stopped delivering. They count as failures only if the harness did not stall. */
+  /** Open watches that stopped delivering events. They count as failures only if the harness itself did not stall. */
   const silences: string[] = [];
   /** Writes that the watch missed because revisions went back below its start revision. */
   const eventsBelowStart: ExpectedEvent[] = [];
@@ -198,7 +198,7 @@ function judgeWatcher(record: WatchRecord, expected: readonly ExpectedEvent[], w
     });
     if (end?.how === "ended") finalDueCount = dueEvents.length;
     const unseenEvents = dueEvents.filter(({ revision, write }) => !seenEvents.has(revision, write.key));
-    // A restore rolls the revision back, so a later watch's start revision cannot be compared with writes before it.
+    // A write precedes the watch's start if its revision is lower, or if a restore reset the revisions in between.
     const isBelowStart = ({ revision, write }: ExpectedEvent): boolean =>
       startRevision !== null && (revision < startRevision || (opening.atMs >= resetAtMs && write.sentAtMs < resetAtMs));
     eventsBelowStart.push(...unseenEvents.filter(isBelowStart));

@@ -87,7 +87,7 @@ async function startContainer(engine: EngineAddress, name: string, container: Ge
 }
 
 class MachineContainer extends GenericContainer {
-  /** `folders` are bind-mounted at the same paths. */
+  /** Defines a machine's container. The host's `folders` are bind-mounted at the same paths. */
   constructor(image: string, network: string, address: string, folders: readonly string[]) {
     super(image);
     this.withPrivilegedMode().withNetworkMode(network).withCommand(["sleep", "infinity"]);

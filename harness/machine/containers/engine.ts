@@ -10,7 +10,7 @@ import { DrillError, messageOf } from "../../core/index.ts";
 /** How to reach a Docker engine. Must be serializable, because it is sent to the worker process. */
 export interface EngineAddress {
   readonly client: string;
-  /** As in `DOCKER_HOST`; null for the client's default. */
+  /** The engine's address in DOCKER_HOST format, or null for the client's default. */
   readonly host: string | null;
 }
 
@@ -19,7 +19,7 @@ const COMMAND_TIMEOUT_MS = 60_000;
 
 export function engineEnvironment({ host }: EngineAddress): Readonly<Record<string, string>> {
   return {
-    // Set the path explicitly, because HOME may point to a drill machine's home folder.
+    // Set Docker's config folder explicitly, because HOME may point to the home folder of a drill's machine.
     DOCKER_CONFIG: process.env["DOCKER_CONFIG"] ?? join(homedir(), ".docker"),
     ...(host === null ? {} : { DOCKER_HOST: host }),
   };
@@ -94,7 +94,7 @@ export async function removeContainer(engine: EngineAddress, name: string): Prom
 async function thawContainer(engine: EngineAddress, name: string): Promise<void> {
   const id = await runDocker(engine, ["inspect", "--format", "{{.Id}}", name]).catch(() => null);
   if (id === null) return;
-  // The parent cgroup depends on the engine's settings.
+  // Search all cgroups for the container, because its parent cgroup depends on the engine's settings.
   for await (const stateFile of glob(`/sys/fs/cgroup/freezer/**/${id}/freezer.state`))
     await writeFile(stateFile, "THAWED").catch(() => {});
 }

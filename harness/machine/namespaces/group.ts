@@ -30,7 +30,7 @@ export async function openGroup(runId: string, workDir: string): Promise<string>
 
 function createGroup(root: string, runId: string): string {
   const parent = /^0::(.*)$/m.exec(readProc("self", "cgroup"))?.[1] ?? "/";
-  // Never reuse a name: a stale cgroup makes systemd fail silently.
+  // Include the run id in the name, because reusing an old cgroup makes systemd fail silently.
   const folder = join(root, parent, cgroupName(runId));
   mkdirSync(folder);
   return folder;

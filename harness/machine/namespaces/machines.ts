@@ -51,7 +51,7 @@ export interface MachinesOptions {
   readonly group: string;
 }
 
-/** Disposing powers off all machines and removes their disks. */
+/** A run's machines. Disposing powers them all off and removes their disks. */
 export interface Machines extends AsyncDisposable {
   createNode(options: NodeOptions): Promise<Node>;
   createWorkstation(options: MachineOptions): Promise<Machine>;
@@ -261,7 +261,7 @@ function openMachine({ controlDir, folder, group, hosts, key, options, slot, rec
     disk,
     node,
     install,
-    // Processes started over ssh are in ssh.service's cgroup.
+    // Also look in ssh.service's cgroup, which holds the processes that were started over ssh.
     leftRunning: () =>
       [join(cgroup, SESSIONS), join(cgroup, "system.slice/ssh.service")]
         .flatMap(programsIn)

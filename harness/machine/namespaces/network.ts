@@ -36,7 +36,7 @@ export async function openBridge(): Promise<AsyncDisposable & { newPort(): Netwo
     // A replacement machine keeps the MAC address, because the other machines cache it for 30 s.
     const mac = `02:00:00:00:00:${machineCount.toString(16).padStart(2, "0")}`;
     const attach = async (initPid: number): Promise<void> => {
-      // Never reuse a name: the old interface lingers briefly.
+      // Use a new interface name each time, because the previous machine's interface lingers briefly.
       const hostVeth = `${BRIDGE}${++vethCount}`;
       const addVethCommand = `link add ${hostVeth} type veth peer name eth0 address ${mac} netns ${initPid}`;
       await ip([], addVethCommand, `link set ${hostVeth} master ${BRIDGE} up`);
@@ -114,7 +114,7 @@ export async function ip(enter: readonly string[], ...commands: readonly string[
 
 /** The token bucket holds only a few full packets, so that bursts cannot bypass the rate limit (tc-tbf(8)). */
 const BURST = "16kb";
-/** Packets that queue longer are dropped, as in a router. */
+/** How long a packet may wait in the rate limiter's queue before it is dropped. */
 const MAX_QUEUE_DELAY = "400ms";
 
 /** Builds the tc or iptables command. It drops incoming packets, because a sender is told about outgoing drops. */

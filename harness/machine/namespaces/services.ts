@@ -88,7 +88,7 @@ export function watchServices(options: ServicesOptions): Services {
     void (queue = queue.then(event).catch((error: unknown) => void (recorderError ??= error as Error)));
 
   const isRestarted = async (invocation: string): Promise<boolean> => {
-    // Waits until pending journal messages are written.
+    // Wait until pending journal messages are written.
     await exec(["journalctl", "--sync"]).catch(() => {});
     return (await awaitServiceExit(disk, invocation))?.isRestarted === true;
   };
@@ -127,7 +127,7 @@ export function watchServices(options: ServicesOptions): Services {
       const exit = poweredOffBy === null ? await awaitServiceExit(disk, service.invocation) : null;
       const { exitCode = null, isStopped = false, signal = poweredOffBy === null ? null : "SIGKILL" } = exit ?? {};
       const actor = service.killedBy() ?? poweredOffBy;
-      // If the service was stopped or killed without the harness knowing, a shell command did it.
+      // If the service was stopped or killed and the harness did not do it, attribute that to a shell command.
       const isEndedByShell = actor === null && (isStopped || signal !== null);
       if (isEndedByShell) service.record("signalled", { actor: shellActor, signal: isStopped ? "SIGTERM" : signal });
       service.record("exited", { actor: isEndedByShell ? shellActor : actor, exitCode, signal });
@@ -260,7 +260,7 @@ interface ServiceExit {
   readonly isStopped: boolean;
   /** Whether systemd will restart the service because of the unit's `Restart=`. */
   readonly isRestarted: boolean;
-  /** Null after a clean exit or a signal. */
+  /** The exit code. Null after a clean exit or a signal. */
   readonly exitCode: number | null;
   /** The terminating signal, e.g. `SIGKILL`. */
   readonly signal: string | null;

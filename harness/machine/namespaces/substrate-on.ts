@@ -46,7 +46,7 @@ async function claimWorkFolder({ runId, workDir }: RunContext): Promise<() => Pr
   };
 }
 
-/** The substrate without Docker: machines inside the worker's namespaces (isolation.ts). */
+/** Runs a drill's machines without Docker, inside the worker's Linux namespaces (isolation.ts). */
 export async function processSubstrate(options: SubstrateOptions): Promise<Substrate> {
   return createSubstrate({ engine: null, absentCapabilities: absentInNamespaces() }, options, async () => {
     const bridge = await openBridge();

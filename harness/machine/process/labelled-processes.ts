@@ -26,7 +26,7 @@ function hasLabel(pid: number, runId: string): boolean {
   return readProcList(pid, "environ").includes(`${RUN_LABEL_VARIABLE}=${runId}`);
 }
 
-/** Null if the process is dead or a zombie. */
+/** Returns a process's pid and start time, or null if it is dead or a zombie. */
 export function identityOf(pid: number): ProcessIdentity | null {
   const { 0: state, 19: startTime } = statFields(pid);
   return startTime === undefined || state === "Z" || state === "X" ? null : { pid, startTime };
@@ -105,7 +105,7 @@ export function readProcList(pid: number, file: "cmdline" | "environ"): readonly
   return readProc(pid, file).split("\0").slice(0, -1);
 }
 
-/** Does nothing if the process is already gone. */
+/** Sends a signal. Does nothing if the process is already gone. */
 export function sendSignal(pid: number, signal: NodeJS.Signals): void {
   tryOr(() => process.kill(pid, signal), null);
 }

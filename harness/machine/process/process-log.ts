@@ -52,7 +52,7 @@ export function logStart(
   return { fd, [Symbol.dispose]: () => closeSync(fd) };
 }
 
-/** Bounds memory use when a process floods its log. */
+/** The limit for one read, which bounds memory use when a process floods its log. */
 const MAX_READ_BYTES = 1024 * 1024;
 
 /** Reads a log from a byte offset. Returns at most 1 MiB, and nothing if the file does not exist yet. */
@@ -80,7 +80,7 @@ export async function cleanLogs(dir: string, secrets: SecretFinder): Promise<voi
 }
 
 async function redactFile(file: string, secrets: SecretFinder): Promise<void> {
-  // Scan first: most logs have no secret, and a full disk has no room for a copy.
+  // Scan before copying, because most logs have no secret and a full disk has no room for a copy.
   let secretCount = 0;
   await streamRedacted(file, secrets, async (_bytes, redactionCount) => void (secretCount = redactionCount));
   if (secretCount === 0) return;

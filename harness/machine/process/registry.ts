@@ -30,7 +30,7 @@ const RUN_ENTRY = z.object({
   machine: z.string(),
   /** The supervisor process. */
   owner: IDENTITY,
-  /** Null if the worker exited before registration. */
+  /** The worker process, or null if it exited before the run was registered. */
   worker: IDENTITY.nullable(),
   kept: z.boolean(),
   /** The Docker engine, with `host` in the format of DOCKER_HOST. Null without Docker. */
@@ -42,7 +42,7 @@ export interface Leftover {
   readonly runId: string;
   /** `kept`: left running by `--keep`. `damaged` (bad run.json) and `elsewhere` (another host) may still be active. */
   readonly state: "crashed" | "kept" | "damaged" | "elsewhere";
-  /** `PID COMMAND` of each living process with the run's label. */
+  /** The run's processes that are still alive, each as `PID COMMAND`. */
   readonly processes: readonly string[];
   readonly folder: string;
   readonly bytes: number;
@@ -70,7 +70,7 @@ export async function registerRun(run: {
 
 export async function unregisterRun(runId: string): Promise<void> {
   const folder = runFolder(runId);
-  // Remove the entry last, so that `clean` can retry after a failure.
+  // Remove run.json last, so that `clean` can retry after a failure.
   for (const name of existsSync(folder) ? await readdir(folder) : [])
     if (name !== ENTRY_FILE) await removeTree(join(folder, name));
   await removeTree(folder);

@@ -29,7 +29,7 @@ const SPLITTABLE_PARTS: ReadonlySet<WordPart["type"]> = new Set([
   "BraceExpansion",
 ]);
 
-/** `"$@"` and `"${list[@]}"` expand to several words despite the quotes. */
+/** Whether this is `"$@"` or `"${list[@]}"`, which expand to several words despite the quotes. */
 function isList(part: WordPart): boolean {
   return part.type === "DoubleQuoted" && part.parts.some(({ text }) => text === "$@" || text.includes("[@]"));
 }
