@@ -105,7 +105,7 @@ function ci(world: World): Promise<{ code: number | null; output: string; last: 
   program("id", "echo 1000");
   program("git", `echo ${world.commit ?? "0"}`);
   const write = (outcomes: readonly string[]): string => {
-    const drills = outcomes.map((outcome, index) => ({ drillId: `drill-${index}`, outcome, reason: [], runs: [] }));
+    const drills = outcomes.map((outcome, index) => ({ drillId: `drill-${index}`, outcome, reasons: [], runs: [] }));
     const suite = JSON.stringify({ drills });
     return `out="\${@: -1}"; mkdir -p "$out/suite-1"; echo '${suite}' >"$out/suite-1/suite.json";`;
   };
