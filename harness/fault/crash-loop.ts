@@ -12,7 +12,7 @@ const GARBAGE_BYTES = 2 ** 20;
 
 /** The timeout for CrashLoopBackOff, which the kubelet reports after the second crash, normally within 3 to 6 s. */
 const CRASH_LOOP_TIMEOUT_MS = 12_000;
-/** Each call that the kubelet makes to a stalled API server delays it by up to 10 s. */
+/** A longer timeout for static pods, because each call to a stalled API server delays the kubelet by up to 10 s. */
 const STATIC_POD_TIMEOUT_MS = 60_000;
 const RESPONSE_TIMEOUT_MS = 10_000;
 

@@ -7,7 +7,7 @@ import { chooseTarget, chooseTargets } from "./targets.ts";
 
 const LABEL = "node-role.kubernetes.io/control-plane";
 
-/** The kubelet gives a pod 30 s to stop. */
+/** The timeout, which is twice the 30 s that the kubelet gives a pod to stop. */
 const TIMEOUT_MS = 60_000;
 
 /**

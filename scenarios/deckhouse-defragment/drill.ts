@@ -8,7 +8,7 @@ export default defineDrill({
   title: "etcd is defragmented on three masters, the leader last",
   proves: "that the runbook shrinks every member's file without losing an acknowledged write",
   cluster: deckhouse({ masters: 3 }),
-  // Several times the size of Kubernetes' own data.
+  // The free space is several times the size of Kubernetes' own data.
   fault: fragment({ freeBytes: 24 * 1024 * 1024 }),
   roles: leaderAndFollowers,
   detection: { kind: "none", reason: "it is planned maintenance" },

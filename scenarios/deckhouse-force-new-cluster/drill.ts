@@ -10,7 +10,7 @@ const SHARED: Partial<DrillDefinition> = {
   roles: survivorAndReplacements,
   detection: { kind: "no-member-serves" },
   recoveryPoint: { kind: "survivor-commit", description: "what the survivor had committed" },
-  // The survivor may be a follower, which learns of a commit one message late.
+  // The RPO allows a small loss, because a surviving follower can lack the last committed writes.
   objectives: { rto: "5m", rpo: "1s" },
   membership: { voters: 1, clusterId: "kept", revisionMayGoBack: true },
   choices: { others: ["present", "gone"] },

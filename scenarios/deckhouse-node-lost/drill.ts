@@ -4,7 +4,7 @@ import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts"
 import { partition } from "../../harness/fault/partition.ts";
 import { stopNodes } from "../../harness/fault/process-fault.ts";
 
-/** Longer than an election, and shorter than the 50 s after which Kubernetes marks a node as not ready. */
+/** The leader is away for longer than an election, but less than the 50 s after which its node counts as not ready. */
 const LEADER_FOR_A_WHILE = { targets: "leader", temporary: { forMs: 15_000 } } as const;
 
 const SHARED: Partial<DrillDefinition> = {

@@ -6,7 +6,7 @@ import { fillQuota } from "../../harness/fault/fill-quota.ts";
 export default defineDrill({
   title: "etcd on the only master has used up its quota",
   proves: "that a doubled quota and a disarmed alarm make the API writable again",
-  // Ten times the size of a new cluster's data.
+  // The quota is ten times the size of a new cluster's data.
   cluster: deckhouse({ masters: 1, quotaBytes: 32 * 1024 * 1024 }),
   fault: fillQuota(),
   roles: leaderAndFollowers,

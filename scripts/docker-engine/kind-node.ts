@@ -23,7 +23,7 @@ interface Options {
 
 const FOLDER = fileURLToPath(new URL("kind-node", import.meta.url));
 
-/** Provides iptables and a shell. Also runs the substitutes for kind's network plugin and volume helper. */
+/** An image with iptables and a shell. It also runs the stand-ins for kind's network plugin and volume helper. */
 const TOOLS_IMAGE = "drillbook/node-tools:latest";
 const STORAGE_IMAGE = "drillbook/local-path-provisioner:latest";
 const BASE = "debian:bookworm-slim";
@@ -87,7 +87,7 @@ ENTRYPOINT ["docker-registry", "serve", "/etc/docker/registry/config.yml"]`,
 interface Build {
   readonly engine: DockerEngine;
   readonly signal: AbortSignal;
-  /** A temporary folder. */
+  /** The path of a temporary folder. */
   readonly work: string;
   readonly pathOf: (name: string) => string;
   /** Runs `docker`. @throws if it fails. */
@@ -150,7 +150,7 @@ async function saveComponents({ docker, pathOf, work }: Build, images: readonly 
   };
   await build(TOOLS_IMAGE, [], BASE, `${INSTALL} conntrack iproute2 iptables`);
   const pause = join(work, "pause");
-  // As process 1 a bare sleep would ignore SIGTERM.
+  // Trap SIGTERM, because a plain sleep would ignore it as PID 1.
   writeFileSync(pause, "#!/bin/sh\ntrap 'exit 0' INT TERM\nsleep infinity &\nwait\n", { mode: 0o755 });
   const others: Readonly<Record<string, readonly string[]>> = { etcd: ETCD.map(pathOf), pause: [pause] };
   for (const image of images) {
@@ -169,7 +169,7 @@ async function buildNode({ docker, engine, pathOf, signal, work }: Build, versio
   writeFileSync(join(context, "files/kind/version"), `${version}\n`);
   mkdirSync(join(context, "programs"));
   for (const name of NODE_PROGRAMS) cpSync(pathOf(name), join(context, "programs", name));
-  // bookworm's containerd is too old for this Kubernetes. trixie's runs on bookworm's libc, its runc does not.
+  // Take containerd from Debian trixie, since bookworm's is too old. Keep bookworm's runc: trixie's needs a newer libc.
   const folder = join(work, "apt");
   mkdirSync(folder);
   const trixie = { release: "trixie", packages: ["containerd"], folder, signal };

@@ -33,7 +33,7 @@ exec kubectl "$@"
 
 const NODE_PROGRAMS = ["crictl", "etcdctl", "etcdutl"];
 
-/** Covers the kubelet's back-off after three restarts: 10, 20 and 40 s. */
+/** The timeout for a pod's restart. It covers the kubelet's back-off of 10, 20 and 40 s. */
 const RESTART_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 200;
 
@@ -62,9 +62,9 @@ export function deckhouse(options: DeckhouseOptions): System {
     unsupported: UNSUPPORTED_FOR_OBJECTS,
     settings: {
       ...OBJECT_SETTINGS,
-      // Each probe hashes all of Kubernetes' own data, too.
+      // Probe less often, because each probe also hashes all of Kubernetes' own data.
       clusterProbePeriodMs: 500,
-      // The kubelet acts on a changed manifest some seconds after the step that changed it.
+      // Require a longer steady period, because the kubelet acts on a changed manifest only after some seconds.
       holdForMs: 10_000,
       steadyWithinMs: 90_000,
       convergeWithinMs: RESTART_TIMEOUT_MS,
@@ -135,7 +135,7 @@ async function provision(
   // This user is in system:masters, so the API server never throttles the workload.
   const kubeconfig = await read("super-admin.conf");
   const decode = (field: string): string => atob(new RegExp(`${field}: (\\S+)`).exec(kubeconfig)?.[1] ?? "");
-  // Loaded on demand: the Kubernetes client has a thousand files.
+  // Import the Kubernetes client only when needed, because it is slow to load.
   const objects = (await import("../kubernetes/object-cluster.ts")).objectCluster({
     store,
     apiUrlOf: (node) => `https://${node.machine.address}:6443`,

@@ -13,7 +13,7 @@ import { openHttp, type HttpExchange } from "./http.ts";
 
 export interface DqliteClientOptions {
   readonly clientUrl: string;
-  /** Includes the wait for the write lock. */
+  /** The timeout per request, including the wait for the write lock. */
   readonly timeoutMs: number;
   readonly lock: WriteLock;
   /** Reads the member's local copy. */
@@ -81,22 +81,22 @@ export const OUTCOME_TABLE: readonly OutcomeRow<HttpExchange>[] = [
   ...TRANSPORT_FAILURES,
   unknown("locked", matchError("database is locked")),
   unknown("no-leader", matchError("no available dqlite leader")),
-  // SQLite reports any replication failure this way.
+  // SQLite reports any replication failure as a disk I/O error.
   unknown("disk-error", matchError("disk I/O error")),
   unknown("unreadable-answer", (reply) => reply.kind === "whole" && !reply.text.startsWith(ERROR_PREFIX)),
 ];
 
 export const failureOf = (reply: HttpExchange): Failure => classify(OUTCOME_TABLE, reply);
 
-// A write lock across threads. dqlite rejects concurrent writers (`database is locked`: two of three writes with six
-// clients), and unlike MicroK8s, `dqlite-demo` does not retry. The lock expires, so that a hung member cannot block the
-// others.
+// A lock that lets only one thread write at a time. dqlite rejects concurrent writes with `database is locked`, and
+// unlike MicroK8s, `dqlite-demo` does not retry them. The lock expires, so that a write to a hung member cannot block
+// the others.
 
-/** Longer than a healthy write on a busy host (p99: 35 ms), and shorter than the probe timeout. */
+/** When the lock expires: later than a healthy write on a busy host (p99: 35 ms), but before a probe times out. */
 const LOCK_TIMEOUT_MS = 400;
 
 const UNLOCKED = 0;
-/** Each holder has a random token, so that it cannot release another's lock. */
+/** Each lock holder has a random token up to this value, so that it cannot release another holder's lock. */
 const MAX_TOKEN = 2 ** 31 - 1;
 
 interface WriteLock {
@@ -105,7 +105,7 @@ interface WriteLock {
 }
 
 export interface LockGuard extends Disposable {
-  /** False if the wait timed out. */
+  /** Whether the caller got the lock. False if the wait timed out. */
   readonly isOurs: boolean;
   readonly waitedMs: number;
 }

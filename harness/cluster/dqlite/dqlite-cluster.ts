@@ -18,7 +18,7 @@ import {
   type WireReply,
 } from "./wire.ts";
 
-/** A stopping member spends up to a minute looking for a leader (go-dqlite app/app.go, Handover). */
+/** The stop timeout. On SIGTERM, a member may look for a leader for a minute (go-dqlite app/app.go, Handover). */
 const GRACEFUL_STOP_MS = 75_000;
 
 export function dqliteCluster(nodes: readonly ClusterNode[], workstation: Machine, run: RunContext): Cluster {
@@ -88,7 +88,7 @@ function toListedMember({ address, id, role }: WireMember): ListedMember {
   return { memberId: id, name: "", peerUrls: [peerUrlOf(address)], clientUrls: [], isLearner: role !== "voter" };
 }
 
-/** Go panics, signals, C assertions, and cobra's exit message. */
+/** Matches fatal log lines: Go panics, fatal signals, failed C assertions, and the CLI's error message. */
 const FATAL = [/^(panic|fatal error): /, /^SIG(ABRT|SEGV|BUS|ILL|FPE): /, /: Assertion `.*' failed\.$/, /^Error: /];
 
 export function isFatalLogLine(line: string): boolean {

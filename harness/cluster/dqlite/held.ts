@@ -1,6 +1,6 @@
 /**
- * Reads a member's in-memory database with `dump` (dqlite src/gateway.c). The read-back after the rolling restart
- * verifies the copy on disk.
+ * Reads a member's keys from its in-memory database, using dqlite's `dump` request (src/gateway.c). The copy on disk is
+ * verified later, by reading again after a restart.
  */
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -22,7 +22,7 @@ export interface DumpTarget {
 /** The database of `dqlite-demo` (go-dqlite cmd/dqlite-demo). */
 const DATABASE = "demo";
 const POLL_INTERVAL_MS = 100;
-/** No attempt starts with less time left than this: its timeout would hide the real reason for the failure. */
+/** Do not retry with less time left than this, because that attempt would only time out and hide the real error. */
 const MIN_ATTEMPT_MS = 1000;
 
 /** Reads a member's keys. Waits for the marker write first, so that replication lag does not look like data loss. */
@@ -66,7 +66,7 @@ async function dumpTable(target: DumpTarget, timeoutMs: number): Promise<Table |
   await mkdir(target.folder, { recursive: true });
   const folder = await mkdtemp(join(target.folder, "dump-"));
   try {
-    // Never use an arbitrary file name from the member as a path.
+    // Accept only the expected file names, so that a member's reply cannot write to other paths.
     for (const { bytes, name } of parseDump(reply.bodies[0]) ?? [])
       if (name === DATABASE || name === `${DATABASE}-wal`) await writeFile(join(folder, name), bytes);
     using database = new DatabaseSync(join(folder, DATABASE));

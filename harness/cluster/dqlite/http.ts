@@ -28,7 +28,7 @@ export function openHttp(clientUrl: string): HttpConnections {
       let stage: CallStage = "connecting";
       httpRequest.once("socket", (socket) => {
         if (socket.connecting) socket.once("connect", () => (stage = "sent"));
-        // If in doubt, assume that the request was sent.
+        // The connection was already open, so assume that the request was sent.
         else stage = "sent";
       });
       let isPending = true;

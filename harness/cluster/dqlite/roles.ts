@@ -3,8 +3,8 @@ import type { MemberStatus } from "../../ledger/index.ts";
 import type { RoleBinder } from "../cluster.ts";
 
 /**
- * How the operator picks the good node. `names`: highest number in a file name, then modification time; this misses
- * open segments and damage. `log`: last term and index among undamaged folders. `mistaken`: the shortest log.
+ * How the operator picks the good node. `names`: by the highest number in a file name, then by modification time.
+ * `log`: by the last term and index among undamaged folders. `mistaken`: picks the shortest log.
  */
 export type SourceStrategy = "names" | "log" | "mistaken";
 
@@ -92,8 +92,8 @@ export const goodAndNew: RoleBinder = (statuses) => {
 const ROLE_RENAMES: Readonly<Record<string, string>> = { behind: "failed", good: "healthy" };
 
 /**
- * Binds `failed` to the shortest log and `healthy` to the longest. Even healthy members differ slightly, so the runbook
- * must check the machine before it acts.
+ * Assigns `failed` to the member with the shortest log and `healthy` to the one with the longest. Even healthy members
+ * differ slightly, so the runbook must check the machine before it acts.
  */
 export const laggingAndHealthy: RoleBinder = (statuses) =>
   goodAndBehind("log")(statuses).flatMap(({ reason, node, role }) => {

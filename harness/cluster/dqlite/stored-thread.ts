@@ -1,6 +1,6 @@
 /**
- * Hashes data folders in a thread, so that the drill's event loop does not stall. One thread starts with the cluster:
- * starting three on demand slowed writes from 4 ms to 110 ms.
+ * Reads data folders in a separate thread, so that the drill's event loop does not stall. The thread starts with the
+ * cluster, because starting threads during the drill slowed the workload's writes.
  */
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
@@ -9,7 +9,7 @@ import type { StoredLog } from "../../ledger/index.ts";
 
 const WORKER_URL = new URL(`./stored-thread-worker${extname(import.meta.url)}`, import.meta.url);
 
-/** Disposing rejects pending requests. */
+/** A thread that reads data folders. Disposing it rejects pending requests. */
 export interface InspectorThread extends AsyncDisposable {
   inspectFolder(folder: string): Promise<StoredLog | null>;
 }

@@ -1,4 +1,4 @@
-/** The dqlite requests that a node answers from its own state, even without a leader. */
+/** A client for dqlite's wire protocol. It sends only requests that a node can answer without a leader. */
 import { connect } from "node:net";
 import { codeOf, tryOr } from "../../core/index.ts";
 import { classify, TRANSPORT_FAILURES, type CallStage, type Failure, type TransportFailure } from "../outcomes.ts";
@@ -88,7 +88,7 @@ export async function callNode(
   socket.on("data", (chunk: Buffer) => {
     chunks.push(chunk);
     receivedBytes += chunk.length;
-    // Concatenate only complete replies: a dump arrives in a thousand chunks.
+    // Read only the header until the whole reply has arrived, because a dump comes in a thousand chunks.
     const header = Buffer.concat(chunks.slice(0, HEADER_BYTES), HEADER_BYTES);
     const messageBytes = HEADER_BYTES + header.readUInt32LE(0) * WORD_BYTES;
     if (receivedBytes < messageBytes) return;

@@ -21,7 +21,7 @@ export const KIND_NODE_IMAGE = "kindest/node:v1.34.0";
 /** The image of the load balancer that kind 0.30 puts in front of several control planes. */
 export const LOAD_BALANCER_IMAGE = "kindest/haproxy:v20230606-42a2262b";
 
-/** Per control plane. One took 53 s on two cores, and twice that under load. */
+/** The timeout for creating one control plane, which takes one to two minutes on two cores. */
 const CREATE_TIMEOUT_MS = 300_000;
 const KUBECTL_TIMEOUT_MS = 180_000;
 
@@ -29,7 +29,7 @@ export interface KindOptions {
   readonly run: RunContext;
   readonly engine: EngineAddress;
   readonly programs: Readonly<Record<string, string>>;
-  /** Default: 1. */
+  /** The number of control plane nodes. Default: 1. */
   readonly controlPlanes?: number;
   /** Extra fields for kind's configuration file, e.g. `kubeadmConfigPatches`. Default: none. */
   readonly config?: object;
@@ -77,7 +77,7 @@ export async function createKindCluster({
 }: KindOptions): Promise<KindCluster> {
   const folder = join(run.workDir, "kind");
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  // Host names have at most 63 characters.
+  // Use a hash of the run id, because host names have at most 63 characters.
   const clusterName = `drill-${createHash("sha256").update(run.runId).digest("hex").slice(0, 8)}`;
   const network = await makeRunNetwork(engine, run.runId, { name: `drillbook-${run.runId}-kind`, isInternal: false });
   const hosts = controlPlaneNames(controlPlanes).map((name, index) => ({

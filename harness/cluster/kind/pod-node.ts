@@ -95,7 +95,7 @@ export interface PodProcessesOptions {
   /** The pods to watch. In each, `process` is the name of both the container and its program. */
   readonly pods: readonly string[];
   readonly process: string;
-  /** For static pods on the host network, which `pods` names by their node. Only the kubelet restarts them. Default: false. */
+  /** Whether the pods are static pods on the host network. `pods` then lists their nodes' names. Default: false. */
   readonly isStatic?: boolean;
   readonly run: RunContext;
   readonly recorder: Recorder;
@@ -111,9 +111,9 @@ export interface PodProcesses extends Disposable {
   logFileOf(pod: string): string;
 }
 
-/** Shorter than a container restart, so that no restart is missed. */
+/** How often to look for processes. This is shorter than a container restart, so that none is missed. */
 const POLL_INTERVAL_MS = 100;
-/** A container starts as a shell and execs its program within milliseconds. */
+/** How long to wait for a container's start shell to exec its program, which normally takes milliseconds. */
 const EXEC_WITHIN_MS = 3000;
 
 export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
@@ -127,7 +127,7 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
     const command = readProcList(pid, "cmdline");
     const variables = readProcList(pid, "environ");
     const pod = pods.find((podName) => variables.includes(`HOSTNAME=${podName}`));
-    // The IP changes with each pod, so record it as `$(POD_IP)`.
+    // The pod's IP changes on every restart, so record it as `$(POD_IP)`.
     const address = variables.find((variable) => variable.startsWith("POD_IP="))?.slice("POD_IP=".length) ?? "";
     if (pod === undefined || processByPod.has(pod)) return;
     const uid = /pod([\da-f][\da-f_-]{31,35})/.exec(readProc(pid, "cgroup"))?.[1]?.replaceAll("_", "-") ?? "";

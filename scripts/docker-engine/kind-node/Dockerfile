@@ -1,4 +1,4 @@
-# What kind's own node image holds, of Debian's packages: bookworm, since its systemd still boots on cgroup v1.
+# Recreates kind's node image from Debian packages. It uses bookworm, whose systemd still boots on cgroup v1.
 FROM debian:bookworm-slim
 RUN apt-get update \
   && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
@@ -7,7 +7,7 @@ RUN apt-get update \
   && rm -rf /var/lib/apt/lists/* /var/cache/apt/archives/*.deb
 COPY files /
 COPY programs /usr/bin/
-# Only containerd and the kubelet are started: a container has no devices, terminals or temporary folders to set up.
+# Start only containerd and the kubelet. A container needs none of the units for devices, terminals or temporary files.
 RUN ctr oci spec | jq 'del(.process.rlimits)' >/etc/containerd/cri-base.json \
   && mkdir -p /opt/cni /etc/kubernetes/manifests /var/lib/kubelet && ln -s /usr/lib/cni /opt/cni/bin \
   && rm -f /etc/systemd/system/*.wants/* /lib/systemd/system/multi-user.target.wants/* /lib/systemd/system/local-fs.target.wants/* \
