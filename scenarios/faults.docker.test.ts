@@ -28,8 +28,8 @@ describe.skipIf(none !== null)(`faults on containers${none === null ? "" : ` (${
       signal: new AbortController().signal,
       ownEngines,
     });
-    const where = { substrate: "docker", engine: hostSupport.engine, image } as const;
-    const assignment = { drill, programs, where };
+    const host = { substrate: "docker", engine: hostSupport.engine, image } as const;
+    const assignment = { drill, programs, host };
     expect(await isolatedFaults(assignment, hostSupport.isolation)).toEqual(PROOFS);
   });
 });

@@ -26,8 +26,8 @@ const drills = [
 
 async function provesItself(context: TestContext, drill: CatalogueEntry): Promise<void> {
   const programs = await prepareFault(context, drill);
-  const where = { substrate: "process", engine: null, image: null } as const;
-  expect(await isolatedFaults({ drill, programs, where })).toEqual(PROOFS);
+  const host = { substrate: "process", engine: null, image: null } as const;
+  expect(await isolatedFaults({ drill, programs, host })).toEqual(PROOFS);
 }
 
 const TITLE = "the fault of $id is a mismatch each time that its injector does nothing, and confirmed when it acts";

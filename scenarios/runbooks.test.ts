@@ -5,7 +5,7 @@ import { basename, dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { catalogue } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
-import { drillName, drillWithRunbook, planIn, siteOf, type Drill } from "../harness/drill/index.ts";
+import { drillName, drillWithRunbook, planFor, runEnvOf, type Drill } from "../harness/drill/index.ts";
 import { parseRunbook, readSource, stepsOf, type RunbookStep } from "../harness/runbook/index.ts";
 
 /** The runbooks that each scenario's drills are about, and the corrected ones, by the scenario's folder. */
@@ -54,7 +54,7 @@ test.each([...declared])("the runbooks in %s are those that its drills declare",
 });
 
 test.each(fitted)("%s: its runbook leaves nothing open", (_name, drill, file) => {
-  expect(planIn(drill, readSource(file, basename), siteOf(drill, false)).questions).toEqual([]);
+  expect(planFor(drill, readSource(file, basename), runEnvOf(drill, false)).questions).toEqual([]);
 });
 
 test.each(stories)("the expected failure of %s has its story: %s", (_drill, docsHeading) => {

@@ -20,7 +20,7 @@ import { catalogueTable, RUN_KINDS, readRow, type CatalogueRow } from "./record/
 import { writeTrackRecord } from "./record/track-record.ts";
 import { scriptOptions } from "./script-options.ts";
 
-type WantedRun = Pick<CatalogueRow, "drillId" | "runKind" | "seed">;
+type PlannedRun = Pick<CatalogueRow, "drillId" | "runKind" | "seed">;
 
 /** The source of the table in docs/track-record.md. */
 const RESULTS_FILE = fileURLToPath(new URL("../docs/catalogue-runs.ndjson", import.meta.url));
@@ -38,9 +38,9 @@ const emptyRunbook = join(scratch.path, "empty.md");
 // A runbook needs at least one step to pass validation.
 await writeFile(emptyRunbook, "```sh step=nothing on=workstation\ntrue\n```\n");
 
-const done = new Set(rowsOf(options.record).map(keyOf));
-const wanted = (await wantedRuns()).filter((run) => !done.has(keyOf(run)));
-await mapConcurrently(wanted, Number(options.jobs), async (run) => {
+const recordedKeys = new Set(rowsOf(options.record).map(keyOf));
+const pendingRuns = (await plannedRuns()).filter((run) => !recordedKeys.has(keyOf(run)));
+await mapConcurrently(pendingRuns, Number(options.jobs), async (run) => {
   const row = await runOnce(run);
   appendFileSync(options.record, `${JSON.stringify(row)}\n`);
   console.log(
@@ -54,9 +54,9 @@ if (options.write) await writeTrackRecord("catalogue", table);
 process.exitCode = rows.every(({ asExpected }) => asExpected) ? 0 : 1;
 
 /** Lists the runs to make, ordered by seed, so that an interrupted campaign still covers every drill. */
-async function wantedRuns(): Promise<readonly WantedRun[]> {
-  const isWanted = picomatch(options.drills);
-  const entries = catalogue().filter(({ id }) => isWanted(id));
+async function plannedRuns(): Promise<readonly PlannedRun[]> {
+  const isSelected = picomatch(options.drills);
+  const entries = catalogue().filter(({ id }) => isSelected(id));
   const scenarios = await Promise.all(entries.map(loadScenario));
   const first = Number(options.first);
   const counts = { drill: options.seeds, controls: options.controls, "empty runbook": options["empty-runbooks"] };
@@ -71,10 +71,10 @@ async function wantedRuns(): Promise<readonly WantedRun[]> {
   );
 }
 
-async function runOnce({ drillId, runKind, seed }: WantedRun): Promise<CatalogueRow> {
-  const extra = { drill: [], controls: ["--controls"], "empty runbook": ["--runbook", emptyRunbook] }[runKind];
+async function runOnce({ drillId, runKind, seed }: PlannedRun): Promise<CatalogueRow> {
+  const extraArgs = { drill: [], controls: ["--controls"], "empty runbook": ["--runbook", emptyRunbook] }[runKind];
   const { exitCode, stdout, stderr } =
-    await $`${process.execPath} harness/cli/drillbook.js run ${drillId} ${extra} --seed ${seed} --out ${reports} --json`;
+    await $`${process.execPath} harness/cli/drillbook.js run ${drillId} ${extraArgs} --seed ${seed} --out ${reports} --json`;
   const { outcome, summary, recoveryHighMs } = readVerdict(stdout, stderr);
   const passed = outcome === "passed" && exitCode === 0;
   // An empty runbook must fail; inconclusive is not enough.
@@ -84,15 +84,15 @@ async function runOnce({ drillId, runKind, seed }: WantedRun): Promise<Catalogue
 
 function readVerdict(stdout: string, stderr: string): Pick<CatalogueRow, "outcome" | "summary" | "recoveryHighMs"> {
   if (stdout === "") return { outcome: "no verdict", summary: stderr.trim().slice(-300), recoveryHighMs: null };
-  const printed = JSON.parse(stdout) as DrillResult | SuiteResult;
-  const { outcome } = printed;
+  const result = JSON.parse(stdout) as DrillResult | SuiteResult;
+  const { outcome } = result;
   const summary =
-    "drills" in printed
-      ? printed.drills.flatMap(outcomeReasons)
-      : printed.findings
+    "drills" in result
+      ? result.drills.flatMap(outcomeReasons)
+      : result.findings
           .filter((finding) => finding.outcome !== "passed" && finding.outcome !== "skipped")
           .map((item) => `${item.checkId}: ${item.outcome}: ${item.summary}`);
-  const time = "drills" in printed ? printed.drills[0]?.recovery.medianMs : printed.measurements.recoveryTimeMs;
+  const time = "drills" in result ? result.drills[0]?.recovery.medianMs : result.measurements.recoveryTimeMs;
   return {
     outcome,
     summary: outcome === "passed" ? "" : summary.join(" ").slice(0, 1000),
@@ -105,6 +105,6 @@ function rowsOf(file: string): readonly CatalogueRow[] {
   return readFileSync(file, "utf8").split("\n").filter(Boolean).map(readRow);
 }
 
-function keyOf({ drillId, runKind, seed }: WantedRun): string {
+function keyOf({ drillId, runKind, seed }: PlannedRun): string {
   return `${drillId} ${runKind} ${seed}`;
 }

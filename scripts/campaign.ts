@@ -26,13 +26,13 @@ const DRILL = "etcd-quorum-loss";
 const CLI = ["harness/cli/drillbook.js"];
 
 /** A low write rate, so that three parallel runs fit on two cores. */
-const LIGHT = ["--rate", "20"];
+const LOW_RATE = ["--rate", "20"];
 
 /** The checks that may be inconclusive on a busy host. */
 const TIME_CHECKS: ReadonlySet<string> = new Set(["time-trustworthy", "recovery-time-within-objective"]);
 
 interface Row {
-  readonly what: string;
+  readonly label: string;
   readonly runs: number;
   readonly asExpected: number;
   readonly notes: string;
@@ -61,19 +61,19 @@ $.nothrow = true;
 $.quiet = true;
 
 const out = await mkdtemp(join(tmpdir(), "drillbook-campaign-"));
-const instantsSeed = Number(options.instants);
-console.log(`instants of ending are drawn with --instants ${instantsSeed}`);
-const random = seededRandom(instantsSeed);
+const timingSeed = Number(options.instants);
+console.log(`instants of ending are drawn with --instants ${timingSeed}`);
+const random = seededRandom(timingSeed);
 try {
   const saved = options.from.split(",").filter((file) => file !== "");
   const rows = [
     ...(await Promise.all(saved.map(async (file) => JSON.parse(await readFile(file, "utf8")) as Row[]))).flat(),
-    await manySeeds(Number(options.first), Number(options.seeds)),
-    ...(await withControls(Number(options.controls))),
-    await twoAtOnce(Number(options.pairs)),
-    await judgedRunbooks(Number(options.runbooks)),
-    ...(await endedEarly("Ctrl-C at a random instant", "SIGINT", Number(options.interrupts))),
-    ...(await endedEarly(
+    await runSeeds(Number(options.first), Number(options.seeds)),
+    ...(await runControls(Number(options.controls))),
+    await runPairs(Number(options.pairs)),
+    await runJudgedRunbooks(Number(options.runbooks)),
+    ...(await runInterrupted("Ctrl-C at a random instant", "SIGINT", Number(options.interrupts))),
+    ...(await runInterrupted(
       "SIGKILL at a random instant, of the command or of everything in turn",
       "SIGKILL",
       Number(options.kills),
@@ -89,8 +89,8 @@ try {
 }
 
 /** Runs the drill with `count` consecutive seeds. Each run must pass. */
-async function manySeeds(first: number, count: number): Promise<Row> {
-  const highs: number[] = [];
+async function runSeeds(first: number, count: number): Promise<Row> {
+  const upperBoundsMs: number[] = [];
   let passed = 0;
   for (let seed = first; seed < first + count; seed++) {
     const result = await drill(["--seed", String(seed)]);
@@ -101,14 +101,14 @@ async function manySeeds(first: number, count: number): Promise<Row> {
     for (const finding of result.findings)
       if (finding.outcome !== "passed") console.log(`  ${finding.checkId}: ${finding.outcome}: ${finding.summary}`);
     if (result.outcome === "passed") passed++;
-    if (high !== null) highs.push(high);
+    if (high !== null) upperBoundsMs.push(high);
   }
   const notes =
-    highs.length === 0
+    upperBoundsMs.length === 0
       ? "no recovery"
-      : `recovery time (high end) ${seconds(Math.min(...highs))} to ${seconds(Math.max(...highs))}`;
+      : `recovery time (high end) ${seconds(Math.min(...upperBoundsMs))} to ${seconds(Math.max(...upperBoundsMs))}`;
   return {
-    what: `\`${DRILL}\`, seeds ${first} to ${first + count - 1}: passed`,
+    label: `\`${DRILL}\`, seeds ${first} to ${first + count - 1}: passed`,
     runs: count,
     asExpected: passed,
     notes,
@@ -116,8 +116,8 @@ async function manySeeds(first: number, count: number): Promise<Row> {
 }
 
 /** Runs the drill with all its control runs, `rounds` times. Returns one row for each kind of run. */
-async function withControls(rounds: number): Promise<readonly Row[]> {
-  const rows = new Map<string, { asExpected: number; shows: string }>();
+async function runControls(rounds: number): Promise<readonly Row[]> {
+  const rows = new Map<string, { asExpected: number; summary: string }>();
   for (let seed = 1; seed <= rounds; seed++) {
     const { stdout, stderr } =
       await $`${process.execPath} ${CLI} run ${DRILL} --controls --seed ${seed} --out ${out} --json`;
@@ -126,14 +126,14 @@ async function withControls(rounds: number): Promise<readonly Row[]> {
     console.log(`controls, seed ${seed}: ${verdict} ${drills.flatMap(({ reasons }) => reasons).join(" ")}`);
     for (const { control, outcome, messages } of drills.flatMap(({ runs }) => runs)) {
       const before = rows.get(control)?.asExpected ?? 0;
-      rows.set(control, { asExpected: before + (outcome === "passed" ? 1 : 0), shows: messages.join("; ") });
+      rows.set(control, { asExpected: before + (outcome === "passed" ? 1 : 0), summary: messages.join("; ") });
     }
   }
-  return [...rows].map(([control, { asExpected, shows }]) => ({
-    what: control === "none" ? `\`${DRILL}\` with its controls: the drill itself` : `control \`${control}\``,
+  return [...rows].map(([control, { asExpected, summary }]) => ({
+    label: control === "none" ? `\`${DRILL}\` with its controls: the drill itself` : `control \`${control}\``,
     runs: rounds,
     asExpected,
-    notes: shows,
+    notes: summary,
   }));
 }
 
@@ -141,31 +141,31 @@ async function withControls(rounds: number): Promise<readonly Row[]> {
  * Runs two drills in parallel, with the same addresses in separate namespaces. They must not affect each other. On two
  * cores, only the timing checks may be inconclusive.
  */
-async function twoAtOnce(pairs: number): Promise<Row> {
-  let sound = 0;
+async function runPairs(pairs: number): Promise<Row> {
+  let cleanCount = 0;
   let passed = 0;
   for (let pair = 0; pair < pairs; pair++) {
     for (const result of await Promise.all([drill(["--seed", "1"]), drill(["--seed", "2"])])) {
-      const wrong = result.findings
+      const failures = result.findings
         .filter(({ outcome }) => outcome !== "passed" && outcome !== "skipped")
         .map(({ checkId }) => checkId);
-      console.log(`pair ${pair + 1}: ${result.outcome} ${wrong.join(", ")}`);
+      console.log(`pair ${pair + 1}: ${result.outcome} ${failures.join(", ")}`);
       if (result.outcome === "passed") passed++;
-      if (wrong.every((checkId) => TIME_CHECKS.has(checkId))) sound++;
+      if (failures.every((checkId) => TIME_CHECKS.has(checkId))) cleanCount++;
     }
   }
   return {
-    what: "two runs at once: everything but the time proven",
+    label: "two runs at once: everything but the time proven",
     runs: pairs * 2,
-    asExpected: sound,
+    asExpected: cleanCount,
     notes: `${passed} passed; the others were inconclusive about the time alone`,
   };
 }
 
 /** Runs the faulty and the alternative runbooks in fixtures/runbooks/judged. Each must get its expected verdict. */
-async function judgedRunbooks(rounds: number): Promise<Row> {
-  const wrong: string[] = [];
-  const follow = async ({ drillId, file, outcome, message }: JudgedRunbook): Promise<void> => {
+async function runJudgedRunbooks(rounds: number): Promise<Row> {
+  const failures: string[] = [];
+  const runRunbook = async ({ drillId, file, outcome, message }: JudgedRunbook): Promise<void> => {
     const runbook = `fixtures/runbooks/judged/${file}`;
     const folder = join(options.keep === "" ? out : options.keep, file.replace(".md", ""));
     await $`${process.execPath} ${CLI} run ${drillId} --runbook ${runbook} --substrate ${options.substrate} --rate 50 --seed 1 --out ${folder}`;
@@ -174,15 +174,15 @@ async function judgedRunbooks(rounds: number): Promise<Row> {
     const result = judge(ledger);
     const { summary } = runReport(ledger, result);
     console.log(`${file}: ${result.outcome}: ${summary}`);
-    if (result.outcome !== outcome || !message.test(summary)) wrong.push(file);
+    if (result.outcome !== outcome || !message.test(summary)) failures.push(file);
   };
-  for (let round = 0; round < rounds; round++) await mapConcurrently(JUDGED_RUNBOOKS, 2, follow);
+  for (let round = 0; round < rounds; round++) await mapConcurrently(JUDGED_RUNBOOKS, 2, runRunbook);
   const runs = rounds * JUDGED_RUNBOOKS.length;
   return {
-    what: `deceptive and sound runbooks (${options.substrate})`,
+    label: `deceptive and sound runbooks (${options.substrate})`,
     runs,
-    asExpected: runs - wrong.length,
-    notes: wrong.join(", "),
+    asExpected: runs - failures.length,
+    notes: failures.join(", "),
   };
 }
 
@@ -190,60 +190,60 @@ async function judgedRunbooks(rounds: number): Promise<Row> {
  * Ends runs with a signal, two at a time, while normal runs go on in parallel and must still pass. An ended run must
  * have a readable ledger and a correct verdict, and `clean` must remove all its leftovers.
  */
-async function endedEarly(what: string, signal: "SIGINT" | "SIGKILL", count: number): Promise<readonly Row[]> {
+async function runInterrupted(label: string, signal: "SIGINT" | "SIGKILL", count: number): Promise<readonly Row[]> {
   if (count === 0) return [];
   const startedMs = Date.now();
-  await drill(LIGHT);
+  await drill(LOW_RATE);
   const drillMs = Date.now() - startedMs;
   let isOver = false;
-  const ending = mapConcurrently([...Array(count).keys()], 2, async (index) => endOne(signal, index, drillMs)).finally(
-    () => (isOver = true),
-  );
-  const beside: DrillResult[] = [];
-  while (!isOver) beside.push(await drill([...LIGHT, "--seed", String(beside.length + 1)]));
+  const ending = mapConcurrently([...Array(count).keys()], 2, async (index) =>
+    interruptOne(signal, index, drillMs),
+  ).finally(() => (isOver = true));
+  const parallelRuns: DrillResult[] = [];
+  while (!isOver) parallelRuns.push(await drill([...LOW_RATE, "--seed", String(parallelRuns.length + 1)]));
   const ended = await ending;
   const outcomes = Object.entries(Object.groupBy(ended, ({ outcome }) => outcome));
-  const passed = beside.filter(({ outcome }) => outcome === "passed").length;
-  const wrongOf = ({ findings }: DrillResult): readonly string[] =>
+  const passed = parallelRuns.filter(({ outcome }) => outcome === "passed").length;
+  const failuresOf = ({ findings }: DrillResult): readonly string[] =>
     findings.filter(({ outcome }) => outcome !== "passed" && outcome !== "skipped").map(({ checkId }) => checkId);
-  for (const run of beside)
-    if (run.outcome !== "passed") console.log(`beside: ${run.outcome} ${wrongOf(run).join(", ")}`);
+  for (const run of parallelRuns)
+    if (run.outcome !== "passed") console.log(`beside: ${run.outcome} ${failuresOf(run).join(", ")}`);
   return [
     {
-      what,
+      label,
       runs: count,
       asExpected: ended.filter(({ problems }) => problems.length === 0).length,
-      notes: `${outcomes.map(([outcome, those = []]) => `${outcome} ${those.length}`).join(", ")}; nothing left after \`clean\``,
+      notes: `${outcomes.map(([outcome, group = []]) => `${outcome} ${group.length}`).join(", ")}; nothing left after \`clean\``,
     },
     {
-      what: `whole runs beside these (${signal})`,
-      runs: beside.length,
-      asExpected: beside.filter((run) => wrongOf(run).every((checkId) => TIME_CHECKS.has(checkId))).length,
+      label: `whole runs beside these (${signal})`,
+      runs: parallelRuns.length,
+      asExpected: parallelRuns.filter((run) => failuresOf(run).every((checkId) => TIME_CHECKS.has(checkId))).length,
       notes: `${passed} passed; the others were inconclusive about the time alone`,
     },
   ];
 }
 
-interface Ended {
+interface InterruptedRun {
   readonly outcome: string;
   readonly problems: readonly string[];
 }
 
-async function endOne(signal: "SIGINT" | "SIGKILL", index: number, drillMs: number): Promise<Ended> {
+async function interruptOne(signal: "SIGINT" | "SIGKILL", index: number, drillMs: number): Promise<InterruptedRun> {
   const folder = await mkdtemp(join(out, "early-"));
   // Without a shell, which could swallow an early signal.
   const running = execa({
     reject: false,
-  })`${process.execPath} ${CLI} run ${DRILL} ${LIGHT} --seed ${index + 1} --out ${folder}`;
+  })`${process.execPath} ${CLI} run ${DRILL} ${LOW_RATE} --seed ${index + 1} --out ${folder}`;
   const afterMs = 500 + random.integer(drillMs);
-  const everything = signal === "SIGKILL" && index % 2 === 1;
-  const timer = setTimeout(() => end(running.pid ?? 0, signal, everything ? folder : null), afterMs);
+  const killsWorker = signal === "SIGKILL" && index % 2 === 1;
+  const timer = setTimeout(() => end(running.pid ?? 0, signal, killsWorker ? folder : null), afterMs);
   const { exitCode } = await running;
   clearTimeout(timer);
   await settled(folder);
   await $`${process.execPath} ${CLI} clean`;
-  const ended = await endOf(folder);
-  const how = `${signal}${everything ? " of everything" : ""} after ${afterMs} ms: exit ${exitCode ?? "by signal"}`;
+  const ended = await inspectRun(folder);
+  const how = `${signal}${killsWorker ? " of everything" : ""} after ${afterMs} ms: exit ${exitCode ?? "by signal"}`;
   console.log(`${how}, ${ended.outcome} ${ended.problems.join("; ")}`);
   if (ended.problems.length > 0 && options.keep !== "")
     await cp(folder, join(options.keep, `${signal}-${index + 1}`), { recursive: true });
@@ -254,9 +254,9 @@ async function endOne(signal: "SIGINT" | "SIGKILL", index: number, drillMs: numb
 /** Signals the command and, if `folder` is given, all processes of the runs in it, as the OOM killer might. */
 function end(pid: number, signal: "SIGINT" | "SIGKILL", folder: string | null): void {
   const runs = folder === null ? [] : readdirSync(folder);
-  for (const one of [pid, ...runs.flatMap((run) => labelledProcesses(run).map((found) => found.pid))]) {
+  for (const item of [pid, ...runs.flatMap((run) => labelledProcesses(run).map((match) => match.pid))]) {
     try {
-      process.kill(one, signal);
+      process.kill(item, signal);
     } catch {
       // The process has already exited.
     }
@@ -264,22 +264,24 @@ function end(pid: number, signal: "SIGINT" | "SIGKILL", folder: string | null): 
 }
 
 /** Returns the verdict of a run that was ended by a signal, and any problems with that verdict. */
-async function endOf(folder: string): Promise<Ended> {
+async function inspectRun(folder: string): Promise<InterruptedRun> {
   const [run] = await readdir(folder);
   // The run was killed before its ledger existed, so there is nothing to judge and nothing to clean up.
   if (run === undefined || !existsSync(storedAt(join(folder, run, "ledger.ndjson"))))
     return { outcome: "nothing begun", problems: [] };
   const judged = await $`${process.execPath} ${CLI} judge ${join(folder, run)} --json`;
-  const left = labelledProcesses(run).map(({ command }) => command);
-  const problems = left.length > 0 ? [`left running: ${left.join(", ")}`] : [];
+  const leftovers = labelledProcesses(run).map(({ command }) => command);
+  const problems = leftovers.length > 0 ? [`left running: ${leftovers.join(", ")}`] : [];
   if (judged.stdout === "") return { outcome: "not judged", problems: [...problems, judged.stderr] };
   const { findings, outcome } = JSON.parse(judged.stdout) as DrillResult;
   // A `residue` entry means that the drill had finished, so the signal can only have interrupted its reports.
-  const over = (await readLedger(join(folder, run, "ledger.ndjson"))).entries.some(({ kind }) => kind === "residue");
-  if (outcome === "passed" && !over) problems.push("passed without its audit");
+  const isFinished = (await readLedger(join(folder, run, "ledger.ndjson"))).entries.some(
+    ({ kind }) => kind === "residue",
+  );
+  if (outcome === "passed" && !isFinished) problems.push("passed without its audit");
   if (outcome === "failed") problems.push("accuses a cluster that was only interrupted");
   // An overloaded host can fail `steady-before-fault`. Any other broken check, such as leftovers, is a problem.
-  for (const { checkId, summary } of findings.filter((one) => one.outcome === "broken"))
+  for (const { checkId, summary } of findings.filter((item) => item.outcome === "broken"))
     if (checkId !== "steady-before-fault") problems.push(`${checkId}: ${summary}`);
   return { outcome, problems };
 }
@@ -301,6 +303,6 @@ function seconds(durationMs: number): string {
 }
 
 function markdownTable(rows: readonly Row[]): string {
-  const lines = rows.map((row) => `| ${row.what} | ${row.asExpected} of ${row.runs} | ${row.notes} |`);
+  const lines = rows.map((row) => `| ${row.label} | ${row.asExpected} of ${row.runs} | ${row.notes} |`);
   return ["| what | as expected | |", "|---|---|---|", ...lines].join("\n");
 }

@@ -1,16 +1,16 @@
 /**
  * Summarizes drill results for .ci/run: prints `passed failed skipped`, with details on stderr. Arguments: the results folder (one suite
- * or run), the CLI's exit code, and optionally `again`, which lists inconclusive drills for a retry instead of counting them. A nonzero
+ * or run), the CLI's exit code, and optionally `rerunCommand`, which lists inconclusive drills for a retry instead of counting them. A nonzero
  * exit code without a failed drill counts as one failure.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 
-const [folder, exitCode, again] = process.argv.slice(2);
+const [folder, exitCode, rerunCommand] = process.argv.slice(2);
 const names = readdirSync(folder);
-const [subfolder, ...more] = names.length === 1 ? names : names.filter((name) => name.startsWith("suite-"));
-if (subfolder === undefined || more.length > 0) throw new Error(`${folder} holds no single suite`);
+const [subfolder, ...others] = names.length === 1 ? names : names.filter((name) => name.startsWith("suite-"));
+if (subfolder === undefined || others.length > 0) throw new Error(`${folder} holds no single suite`);
 const read = (file) => JSON.parse(readFileSync(join(folder, subfolder, file), "utf8"));
 const drills = subfolder.startsWith("suite-")
   ? read("suite.json").drills
@@ -26,7 +26,7 @@ for (const { drillId, outcome, reasons, runs } of drills) {
     warn(`  ${line}`);
 }
 
-const inconclusive = again === "again" ? drills.filter(({ outcome }) => outcome === "inconclusive") : [];
+const inconclusive = rerunCommand === "again" ? drills.filter(({ outcome }) => outcome === "inconclusive") : [];
 let failed = drills.length - passed - skipped - inconclusive.length;
 if (failed + inconclusive.length === 0 && exitCode !== "0") {
   failed = 1;

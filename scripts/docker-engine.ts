@@ -7,7 +7,7 @@
 import { readdirSync } from "node:fs";
 import { messageOf } from "../harness/core/index.ts";
 import { dockerImage, findEngine, PRIVATE_HOST, type DockerEngine } from "../harness/tools/docker.ts";
-import { thisMachine } from "../harness/tools/program.ts";
+import { localHost } from "../harness/tools/program.ts";
 import { ensureBaseImage } from "./docker-engine/base.ts";
 import { start, status, stop } from "./docker-engine/private.ts";
 import { whyUnavailable } from "./docker-engine/programs.ts";
@@ -54,15 +54,15 @@ try {
 }
 
 async function startEngine(): Promise<number> {
-  const found = await findEngine();
-  if ("version" in found) {
-    log(`a Docker engine ${found.version} answers already (${found.whose}); none is started`);
-    if (found.whose === "private") process.stdout.write(`DOCKER_HOST=${PRIVATE_HOST}\n`);
+  const engine = await findEngine();
+  if ("version" in engine) {
+    log(`a Docker engine ${engine.version} answers already (${engine.origin}); none is started`);
+    if (engine.origin === "private") process.stdout.write(`DOCKER_HOST=${PRIVATE_HOST}\n`);
     return 0;
   }
-  const why = whyUnavailable(thisMachine());
-  if (why !== undefined) {
-    log(`no Docker engine answers (${found.reason}), and none can be started: ${why}. Or set DOCKER_HOST to one.`);
+  const reason = whyUnavailable(localHost());
+  if (reason !== undefined) {
+    log(`no Docker engine answers (${engine.reason}), and none can be started: ${reason}. Or set DOCKER_HOST to one.`);
     return 4;
   }
   const before = status().kind;

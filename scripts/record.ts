@@ -21,9 +21,9 @@ export function plantedTable(): string {
   ].join("\n");
 }
 
-function row({ id, bug, seenAt, expected }: (typeof PLANTED_BUGS)[number]): string {
+function row({ id, bug, upstreamIssue, expected }: (typeof PLANTED_BUGS)[number]): string {
   const caughtBy = { note: "a note of the verdict", refused: "the command's own message" }[expected.caughtBy as string];
-  return `| \`${id}\` | ${bug} | ${expected.outcome} | ${caughtBy ?? `\`${expected.caughtBy}\``}: "${expected.message}" | ${seenAt === undefined ? "" : link(seenAt)} |`;
+  return `| \`${id}\` | ${bug} | ${expected.outcome} | ${caughtBy ?? `\`${expected.caughtBy}\``}: "${expected.message}" | ${upstreamIssue === undefined ? "" : link(upstreamIssue)} |`;
 }
 
 /** Formats `https://github.com/owner/name/issues/1` as a Markdown link with the text `owner/name#1`. */

@@ -18,8 +18,8 @@ if (manifest === undefined || lock === undefined) {
 }
 
 // Compare the files' full text with the last install's copy. That is faster than loading node:crypto for a hash.
-const wanted = `${manifest}\n${lock}`;
-if (read(stampFile) !== wanted || !existsSync(node24)) await install();
+const expectedStamp = `${manifest}\n${lock}`;
+if (read(stampFile) !== expectedStamp || !existsSync(node24)) await install();
 
 async function install() {
   if (Number(process.versions.node.split(".")[0]) < 20) {
@@ -32,7 +32,7 @@ async function install() {
         "See that `npm config get omit` does not name optional packages, and start again.",
     );
   }
-  writeFileSync(stampFile, wanted);
+  writeFileSync(stampFile, expectedStamp);
 }
 
 /** Whether node_modules already matches the lockfile, e.g. after a manual `npm ci`. */
@@ -40,11 +40,11 @@ function installedAsLocked() {
   const installedLock = read(join(modules, ".package-lock.json"));
   if (installedLock === undefined) return false;
   const installed = JSON.parse(installedLock).packages;
-  const { "": self, ...locked } = JSON.parse(lock).packages;
+  const { "": _root, ...locked } = JSON.parse(lock).packages;
   const dependenciesOf = ({ dependencies, devDependencies, optionalDependencies }) =>
     JSON.stringify([dependencies, devDependencies, optionalDependencies]);
   return (
-    dependenciesOf(self) === dependenciesOf(JSON.parse(manifest)) &&
+    dependenciesOf(_root) === dependenciesOf(JSON.parse(manifest)) &&
     Object.entries(installed).every(([path, entry]) => locked[path]?.version === entry.version) &&
     Object.entries(locked).every(([path, entry]) => installed[path] !== undefined || entry.optional === true)
   );

@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { systemClock } from "../core/index.ts";
 import { defineDrill, drillName } from "../drill/index.ts";
-import { catalogue, scenarioAtPath, SeveralCases } from "./catalogue.ts";
+import { catalogue, scenarioAtPath, MultipleCasesError } from "./catalogue.ts";
 import { loadDrill, loadScenario } from "./load-scenario.ts";
 import { readScenarios } from "./read-scenarios.ts";
 
@@ -64,7 +64,7 @@ test("a scenario may have cases, each a drill of its own", async () => {
   expect((await loadScenario({ id: "sound", file })).map(drillName)).toEqual(["sound.torn", "sound.empty"]);
   expect((await loadDrill({ id: "sound.empty", file })).case).toBe("empty");
   const all = loadDrill({ id: "sound", file });
-  await expect(all).rejects.toBeInstanceOf(SeveralCases);
+  await expect(all).rejects.toBeInstanceOf(MultipleCasesError);
   await expect(all).rejects.toMatchObject({ drillIds: ["sound.torn", "sound.empty"] });
   const unknown = loadDrill({ id: "sound.emtpy", file });
   await expect(unknown).rejects.toThrow("Did you mean sound.empty?");
@@ -78,7 +78,7 @@ test("one scenario that cannot be loaded keeps no other from being read, and has
   scenario("c-syntax", `const a = 1;\nconst b = { c: 1 d: 2 };`);
   scenario("sound", cases(`"torn"`, `"empty"`));
   const read = await readScenarios(catalogue(dir), { ...systemClock(), sleep: untilOneHangs });
-  expect(read.map(({ id, flaw, title }) => [id, flaw, title])).toEqual([
+  expect(read.map(({ id, loadError, title }) => [id, loadError, title])).toEqual([
     ["a-loop", expect.stringMatching(/a-loop\/drill.js was not loaded within 60 s/), undefined],
     ["b-rejection", "nobody listens", undefined],
     ["c-syntax", expect.stringMatching(/c-syntax\/drill.js could not be imported: .*drill.js:2/), undefined],

@@ -14,7 +14,7 @@ export interface CatalogueEntry {
   /** Absolute path of the scenario's module. */
   readonly file: string;
   /** The error message, if the scenario failed to load. */
-  readonly flaw?: string;
+  readonly loadError?: string;
   /** True if loading failed because the scenario is invalid, false if the scenario crashed. */
   readonly isBadInput?: boolean;
 }
@@ -110,8 +110,8 @@ function findDrillModule(dir: string): string | undefined {
 }
 
 /** Thrown if the requested scenario contains several drills (cases). The caller then runs each of them. */
-export class SeveralCases extends Error {
-  override readonly name = "SeveralCases";
+export class MultipleCasesError extends Error {
+  override readonly name = "MultipleCasesError";
   /** The full names of the scenario's drills. */
   readonly drillIds: readonly string[];
 
@@ -127,14 +127,14 @@ export interface Selection {
   readonly known: readonly CatalogueEntry[];
   readonly cwd: string;
   /** Loads the scenarios and lists their drills, which is slow. A scenario that fails to load yields one entry. */
-  readonly drillsIn: (scenarios: readonly CatalogueEntry[]) => Promise<readonly CatalogueEntry[]>;
+  readonly loadDrills: (scenarios: readonly CatalogueEntry[]) => Promise<readonly CatalogueEntry[]>;
   /** If false, a single scenario given by name or path is returned without loading it. */
   readonly expand: boolean;
 }
 
 /**
  * Resolves names, patterns and paths to drills, in order and without duplicates. A scenario selects all its drills.
- * @throws DrillError `usage` if there is no argument or one matches nothing; any error from `drillsIn`.
+ * @throws DrillError `usage` if there is no argument or one matches nothing; any error from `loadDrills`.
  */
 export async function selectDrills(
   selectors: readonly string[],
@@ -162,13 +162,13 @@ function scenarioOf(arg: string, { known, cwd }: Selection): CatalogueEntry | un
 
 async function drillsFor(arg: string, selection: Selection): Promise<readonly CatalogueEntry[]> {
   const scenario = scenarioOf(arg, selection);
-  if (scenario !== undefined) return selection.drillsIn([scenario]);
+  if (scenario !== undefined) return selection.loadDrills([scenario]);
   if (picomatch.scan(arg).isGlob) return findByPattern(arg, selection);
   const names = selection.known.map((entry) => entry.id);
   const parentScenario = selection.known.find((entry) => entry.id === folderOf(arg));
   if (parentScenario === undefined)
     throw badInput(`There is no drill ${JSON.stringify(arg)}.${didYouMean(arg, names)}\n${knownNames(selection)}`);
-  const drills = await selection.drillsIn([parentScenario]);
+  const drills = await selection.loadDrills([parentScenario]);
   const drill = drills.find((entry) => entry.id === arg);
   if (drill !== undefined) return [drill];
   const cases = drills.map((entry) => entry.id);
@@ -177,7 +177,7 @@ async function drillsFor(arg: string, selection: Selection): Promise<readonly Ca
 
 async function findByPattern(pattern: string, selection: Selection): Promise<readonly CatalogueEntry[]> {
   const isMatch = picomatch(pattern);
-  const allDrills = await selection.drillsIn(selection.known);
+  const allDrills = await selection.loadDrills(selection.known);
   const matchingDrills = allDrills.filter(({ id }) => isMatch(id) || isMatch(folderOf(id)));
   if (matchingDrills.length === 0)
     throw badInput(`No drill fits the pattern ${JSON.stringify(pattern)}.\n${knownNames(selection)}`);

@@ -311,8 +311,8 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     .option("--json", "print result.json to stdout and all else to stderr", false)
     .addHelpText("after", EXIT_CODES)
     .action(async (folder: string, flags: { json: boolean }) => {
-      const { judgeAgain } = await import("./stored-run.ts");
-      exitWith(await judgeAgain(folder, flags, terminal));
+      const { judgeCommand } = await import("./stored-run.ts");
+      exitWith(await judgeCommand(folder, flags, terminal));
     });
 
   program
@@ -323,8 +323,8 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     )
     .argument("<run folder>", "e.g. reports/<run>, or a copy of it")
     .action(async (folder: string) => {
-      const { reportAgain } = await import("./stored-run.ts");
-      exitWith(await reportAgain(folder, terminal));
+      const { reportCommand } = await import("./stored-run.ts");
+      exitWith(await reportCommand(folder, terminal));
     });
 
   program

@@ -8,8 +8,8 @@ import { drillbookVersion, printable, writeText, type Terminal } from "./termina
 /** Prints the checks. Returns 0 if drills can run (even if programs must be built first), else 3. */
 export async function doctor({ json }: { readonly json: boolean }, terminal: Terminal): Promise<number> {
   const bootAttempt = tryMachine().then(
-    (bootMs) => ({ bootMs, trouble: null }),
-    (error: unknown) => ({ bootMs: null, trouble: messageOf(error) }),
+    (bootMs) => ({ bootMs, error: null }),
+    (error: unknown) => ({ bootMs: null, error: messageOf(error) }),
   );
   const [tools, docker, bootResult, leftoverRuns] = await Promise.all([
     inspectTools(),
@@ -26,7 +26,7 @@ export async function doctor({ json }: { readonly json: boolean }, terminal: Ter
     "",
     ...dockerLines(docker),
     "",
-    `machines without Docker: ${machines.trouble ?? `ready, one booted in ${machines.bootMs} ms`}`,
+    `machines without Docker: ${machines.error ?? `ready, one booted in ${machines.bootMs} ms`}`,
     ...machines.absentCapabilities.map(({ capability, reason }) => `  cannot: ${capability} (${reason})`),
     "",
     leftoverRuns.length === 0 ? "leftovers: none" : "leftovers:",
@@ -49,11 +49,11 @@ function lastLine(ready: boolean, tools: readonly ToolReport[]): string {
 
 function toolLines(tool: ToolReport): readonly string[] {
   const stateLabels = { ready: "ready", obtainable: "will be built by the next run that needs it", missing: "MISSING" };
-  const usedLocation = tool.places.find((location) => location.state !== "absent");
+  const usedLocation = tool.sources.find((location) => location.state !== "absent");
   return [
     "",
     `${tool.family} (${tool.programs.join(", ")}): ${stateLabels[tool.state]}`,
-    ...tool.places.flatMap((location, index) => [
+    ...tool.sources.flatMap((location, index) => [
       `  ${index + 1}. ${location.title}: ${location.state}${location === usedLocation ? ", used" : ""}`,
       `     ${location.detail}`,
       ...(location.remedy === null ? [] : [`     to install it: ${location.remedy}`]),
@@ -70,16 +70,16 @@ function versionLines(tool: ToolReport): readonly string[] {
   ];
 }
 
-function dockerLines({ client, engine, trouble, base }: DockerReport): readonly string[] {
+function dockerLines({ client, engine, error, base }: DockerReport): readonly string[] {
   const engineLabel = {
     named: "named by DOCKER_HOST",
     default: "the client's own",
     private: "private, of npm run docker-engine",
   };
   return [
-    `docker: ${engine === null ? "no engine answers" : `engine ${engine.version} (${engineLabel[engine.whose]})`}`,
+    `docker: ${engine === null ? "no engine answers" : `engine ${engine.version} (${engineLabel[engine.origin]})`}`,
     `  client: ${client ?? "none"}${engine === null ? "" : ` ${engine.clientVersion}`}`,
-    ...(trouble === null ? [] : [`  reason: ${trouble.reason}`, `  to get one: ${trouble.remedy}`]),
+    ...(error === null ? [] : [`  reason: ${error.reason}`, `  to get one: ${error.remedy}`]),
     `  base image ${base.reference}: ${base.id ?? "pulled by the first run that needs it; where no registry answers, `npm run docker-engine -- images` makes it"}`,
   ];
 }

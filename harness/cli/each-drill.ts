@@ -1,9 +1,9 @@
 /** Expands a `run` command into single runs: one per drill, version, seed, corrected runbook and control. */
 import { DrillError, messageOf, PROGRAM, type DrillErrorCode } from "../core/index.ts";
 import type { DrillResult, SuiteResult, SuiteRun } from "../judge/index.ts";
-import { CONTROLS, isOfShard } from "../ledger/index.ts";
+import { CONTROLS, isInShard } from "../ledger/index.ts";
 import type { HostSupport, SubstrateKind } from "../machine/index.ts";
-import { historyDir, SeveralCases, type CatalogueEntry } from "./catalogue.ts";
+import { historyDir, MultipleCasesError, type CatalogueEntry } from "./catalogue.ts";
 import type { FinishedRun } from "./supervisor.ts";
 import type { Interrupts } from "./interrupts.ts";
 import { mapConcurrently } from "./map-concurrently.ts";
@@ -19,7 +19,7 @@ export interface RunSession {
   readonly options: RunOptions;
   readonly terminal: Terminal;
   /** Stream for human-readable output: stderr with `--json`. */
-  readonly shown: Terminal["stdout"];
+  readonly output: Terminal["stdout"];
   /** The random seeds. Each drill runs once per seed. */
   readonly seeds: readonly number[];
   readonly hostSupport: (kind: SubstrateKind) => Promise<HostSupport>;
@@ -32,15 +32,15 @@ export interface RunSession {
 export async function runDrills(drills: readonly CatalogueEntry[], session: RunSession): Promise<SuiteResult> {
   const { options, interrupts, seeds } = session;
   const startedAt = new Date().toISOString();
-  const shardDrills = drills.filter((_, index) => options.shard === undefined || isOfShard(index, options.shard));
+  const shardDrills = drills.filter((_, index) => options.shard === undefined || isInShard(index, options.shard));
   const runJob = (drill: CatalogueEntry, index: number): Promise<readonly SuiteRun[]> =>
     runDrill(session, drill, index === 0);
   let runs: readonly (readonly SuiteRun[])[];
   try {
-    runs = await mapConcurrently(shardDrills, options.jobs ?? 1, runJob, () => !interrupts.soft.aborted);
+    runs = await mapConcurrently(shardDrills, options.jobs ?? 1, runJob, () => !interrupts.graceful.aborted);
   } catch (error) {
     const [scenario] = drills;
-    if (!(error instanceof SeveralCases) || scenario === undefined) throw error;
+    if (!(error instanceof MultipleCasesError) || scenario === undefined) throw error;
     const cases = error.drillIds.map((id) => ({ id, file: scenario.file }));
     return runDrills(cases, session);
   }
@@ -52,7 +52,7 @@ export async function runDrills(drills: readonly CatalogueEntry[], session: RunS
     controls: options.controls === true,
   };
   const { judgeSuite } = await import("../judge/index.ts");
-  const suite = { suiteId: newSuiteId(), startedAt, interrupted: interrupts.soft.aborted, request: suiteRequest };
+  const suite = { suiteId: newSuiteId(), startedAt, interrupted: interrupts.graceful.aborted, request: suiteRequest };
   return judgeSuite(suite, runs.flat());
 }
 
@@ -69,7 +69,7 @@ async function runDrill(session: RunSession, drill: CatalogueEntry, isFirst: boo
   const runs: SuiteRun[] = [];
   for (const version of versionsOf(session)) {
     for (const seed of session.seeds) {
-      if (session.interrupts.soft.aborted) return runs;
+      if (session.interrupts.graceful.aborted) return runs;
       const seedRuns = await runWithSeed(session, { drill, seed, version, isFirst: isFirst && runs.length === 0 });
       runs.push(...seedRuns);
       // A drill that cannot start with one seed will not start with the other seeds either.
@@ -105,7 +105,7 @@ async function runWithSeed(
       runs.push(suiteRun(runOrError.result, { before: previousResult, problems: [...runOrError.problems], version }));
       previousResult = runOrError.result;
     } else {
-      const outcome = interrupts.soft.aborted ? "interrupted" : OUTCOME_BY_ERROR[runOrError.code];
+      const outcome = interrupts.graceful.aborted ? "interrupted" : OUTCOME_BY_ERROR[runOrError.code];
       runs.push(runWithout({ drillId: drill.id, version, seed, control, outcome }, runOrError.message));
     }
   };
@@ -115,13 +115,13 @@ async function runWithSeed(
   }
   await recordRun("none", "as-written");
   if (options.keep) return runs;
-  if (runs[0]?.expectsFailure === true && !interrupts.soft.aborted) await recordRun("none", "that-must-pass");
+  if (runs[0]?.expectsFailure === true && !interrupts.graceful.aborted) await recordRun("none", "that-must-pass");
   // Control runs are needed only if the drill passed.
   if (options.controls !== true || runs.some(({ outcome }) => outcome !== "passed")) return runs;
   const { runWithout } = await import("../judge/index.ts");
   const { whyNoControl } = await import("./load-scenario.ts");
   for (const control of CONTROLS) {
-    if (interrupts.soft.aborted) break;
+    if (interrupts.graceful.aborted) break;
     const reason = await whyNoControl(drill, control, options.runbook !== undefined);
     if (reason === null) await recordRun(control, "that-must-pass");
     else runs.push(runWithout({ drillId: drill.id, version, seed, control, outcome: "skipped" }, reason));
@@ -143,10 +143,10 @@ export async function runOne(
   request: RunRequest,
   isFirst = false,
 ): Promise<FinishedRun | DrillError> {
-  const { options, interrupts, shown, terminal } = session;
+  const { options, interrupts, output, terminal } = session;
   const { drill, seed, control, substrate } = request;
-  const usualMs = usualDurationMs(drill.id, options.out, historyDir(terminal.cwd));
-  await using progress = openProgress(shown, { show: progressMode(session), drillId: drill.id, usualMs });
+  const typicalMs = usualDurationMs(drill.id, options.out, historyDir(terminal.cwd));
+  await using progress = openProgress(output, { show: progressMode(session), drillId: drill.id, typicalMs });
   if (isFirst) void mentionLeftovers(progress);
   // This module is slow to load, so import it only after the arguments are validated.
   const { runInWorker } = await import("./supervisor.ts");
@@ -155,8 +155,8 @@ export async function runOne(
     await progress[Symbol.asyncDispose]();
     session.documents.push(run.resultText);
     const { showVerdict } = await import("./stored-run.ts");
-    await showVerdict(run, run.runDir, shown, terminal);
-    for (const line of run.reach ?? []) shown.write(`${printableLines(line)}\n`);
+    await showVerdict(run, run.runDir, output, terminal);
+    for (const line of run.connectionInfo ?? []) output.write(`${printableLines(line)}\n`);
     for (const problem of run.problems) terminal.stderr.write(`drillbook: broken: ${printableLines(problem)}\n`);
     return run;
   } catch (error) {
@@ -165,16 +165,16 @@ export async function runOne(
     if (error instanceof NeedsContainers && options.substrate === undefined)
       return runOne(session, { ...request, substrate: "docker" });
     if (error.code === "skipped") {
-      shown.write(`SKIPPED  ${drill.id}: ${printableLines(error.message)}\n`);
+      output.write(`SKIPPED  ${drill.id}: ${printableLines(error.message)}\n`);
       await writeSkipped(options.out, { drillId: drill.id, control, seed, reason: error.message });
     } else terminal.stderr.write(`drillbook: ${drill.id}: ${printableLines(error.message)}\n`);
     return error;
   }
 }
 
-function progressMode({ options, shown, terminal }: RunSession): ShownProgress {
+function progressMode({ options, output, terminal }: RunSession): ShownProgress {
   if ((options.jobs ?? 1) > 1) return "notes";
-  return isLive(shown, terminal.environment) ? "live" : "lines";
+  return isLive(output, terminal.environment) ? "live" : "lines";
 }
 
 async function mentionLeftovers(progress: Progress): Promise<void> {

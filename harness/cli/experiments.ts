@@ -23,7 +23,7 @@ import { readScenarios } from "./read-scenarios.ts";
 import type { RunOptions, RunRequest } from "./request.ts";
 import { makeRunFolder, newRunId, writeAtomically } from "./run-folder.ts";
 import { openSession } from "./run.ts";
-import type { Judged } from "./stored-run.ts";
+import type { JudgedRun } from "./stored-run.ts";
 import { printableLines, displayFolder, type Terminal } from "./terminal.ts";
 
 /** The arguments of `compare`. Without `head`, the working tree is compared. */
@@ -55,7 +55,7 @@ export async function compare(name: string | undefined, command: CompareCommand,
   const runOnce = makeRunner(session);
   const pairs: Pair[] = [];
   const runSide = async (side: keyof Pair): Promise<Pair["base"]> => {
-    session.shown.write(`\nPair ${pairs.filter(isValidPair).length + 1} of ${command.pairs}: ${side}\n`);
+    session.output.write(`\nPair ${pairs.filter(isValidPair).length + 1} of ${command.pairs}: ${side}\n`);
     const { ledger, result } = await runOnce({ drill, seed: seed + pairs.length, runbook: files[side] });
     const summary = runReport(ledger, result).summary.replaceAll(relative(cwd, files[side]), runbook);
     return { result, summary, runbook: ledger.header.runbook?.text ?? "" };
@@ -113,7 +113,7 @@ export async function rto(name: string, command: RtoCommand, terminal: Terminal)
   const runOnce = makeRunner(session);
   const results: DrillResult[] = [];
   for (;;) {
-    session.shown.write(`\nRun ${results.length + 1}; ${runs} valid ones are planned.\n`);
+    session.output.write(`\nRun ${results.length + 1}; ${runs} valid ones are planned.\n`);
     const { ledger, result } = await runOnce({ drill, seed: seed + results.length });
     results.push(result);
     const decision = decideRto(results, { objectiveMs, percentile, runs });
@@ -135,7 +135,7 @@ async function selectOneDrill(
   { runbook = "", scenariosDir }: RunOptions,
   { cwd }: Terminal,
 ): Promise<CatalogueEntry> {
-  const selection = { known: knownScenarios(cwd, scenariosDir), cwd, expand: true, drillsIn: readScenarios };
+  const selection = { known: knownScenarios(cwd, scenariosDir), cwd, expand: true, loadDrills: readScenarios };
   const candidates: CatalogueEntry[] = [];
   for (const entry of await selectDrills([name ?? "*"], selection))
     if (name !== undefined || (await followsRunbook(entry, resolve(cwd, runbook)))) candidates.push(entry);
@@ -146,7 +146,9 @@ async function selectOneDrill(
 }
 
 /** Returns a function that runs one drill. That throws if the run has no result, or if the runbook was edited meanwhile. */
-function makeRunner(session: RunSession): (runSpec: Pick<RunRequest, "drill" | "runbook" | "seed">) => Promise<Judged> {
+function makeRunner(
+  session: RunSession,
+): (runSpec: Pick<RunRequest, "drill" | "runbook" | "seed">) => Promise<JudgedRun> {
   const defaults = {
     substrate: "process",
     ...session.options,
@@ -157,7 +159,7 @@ function makeRunner(session: RunSession): (runSpec: Pick<RunRequest, "drill" | "
   const versions: Record<string, string> = {};
   return async (runSpec) => {
     const run = await runOne(session, { ...defaults, ...runSpec, seed: runSpec.seed % 2 ** 32 });
-    if (session.interrupts.soft.aborted)
+    if (session.interrupts.graceful.aborted)
       throw new DrillError("interrupted", "repeat", "Interrupted before a decision.");
     if ("code" in run || run.problems.length > 0)
       throw new DrillError("code" in run ? run.code : "environment", "repeat", "Stopped without a decision.");

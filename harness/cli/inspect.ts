@@ -153,7 +153,7 @@ function verdictLines(stores: readonly StoreReport[], comparison: Comparison): r
         ? []
         : candidateLines(folder, bestStore.folder, loss, droppedByFreshest),
     ),
-    ...sameNames.map(sameNameLine),
+    ...sameNames.map(conflictLine),
     ...(stores.length < 2
       ? []
       : [
@@ -183,7 +183,7 @@ function formatMinimumLoss({ atMost, atLeast: minimum, knownCommitted }: Loss): 
   return knownCommitted === 0n ? minimumText : `${minimumText}; ${knownCommitted} of them are known to be committed`;
 }
 
-function sameNameLine({ file, folders, entriesDiffer }: Comparison["sameNames"][number]): string {
+function conflictLine({ file, folders, entriesDiffer }: Comparison["sameNames"][number]): string {
   const [firstFolder, secondFolder] = folders;
   const entryLabels = { true: "and other entries", false: "but the same entries, written in other batches" } as const;
   return `  ${file} has the same name in ${firstFolder} and ${secondFolder}, other content${entriesDiffer === null ? "" : `, ${entryLabels[`${entriesDiffer}`]}`}.`;

@@ -7,10 +7,10 @@ test("the first interrupt ends in order, the second at once", () => {
   let nowMs = 0;
   using interrupts = watchInterrupts(source, () => nowMs);
   source.emit("SIGINT", "SIGINT");
-  expect([interrupts.soft.aborted, interrupts.hard.aborted]).toEqual([true, false]);
+  expect([interrupts.graceful.aborted, interrupts.forced.aborted]).toEqual([true, false]);
   nowMs = 1000;
   source.emit("SIGTERM", "SIGTERM");
-  expect(interrupts.hard.aborted).toBe(true);
+  expect(interrupts.forced.aborted).toBe(true);
 });
 
 test("one key press that arrives twice, from the terminal and from npm, counts once", () => {
@@ -20,7 +20,7 @@ test("one key press that arrives twice, from the terminal and from npm, counts o
   source.emit("SIGINT", "SIGINT");
   nowMs = 5;
   source.emit("SIGINT", "SIGINT");
-  expect([interrupts.soft.aborted, interrupts.hard.aborted]).toEqual([true, false]);
+  expect([interrupts.graceful.aborted, interrupts.forced.aborted]).toEqual([true, false]);
 });
 
 test("disposing gives the signals back", () => {

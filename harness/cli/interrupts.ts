@@ -10,9 +10,9 @@ const DEBOUNCE_MS = 300;
 /** The abort signals for the first and second Ctrl-C. Disposing restores Node's default signal handling. */
 export interface Interrupts extends Disposable {
   /** First interrupt: shut down gracefully and keep the evidence. */
-  readonly soft: AbortSignal;
+  readonly graceful: AbortSignal;
   /** Second interrupt: kill the worker. */
-  readonly hard: AbortSignal;
+  readonly forced: AbortSignal;
 }
 
 /** Installs handlers for SIGINT, SIGTERM and SIGHUP, which stay until the returned object is disposed. */
@@ -33,8 +33,8 @@ export function watchInterrupts(
   };
   for (const signal of SIGNALS) source.on(signal, onSignal);
   return {
-    soft: gracefulStop.signal,
-    hard: forcedStop.signal,
+    graceful: gracefulStop.signal,
+    forced: forcedStop.signal,
     [Symbol.dispose]: () => {
       for (const signal of SIGNALS) source.off(signal, onSignal);
     },

@@ -21,10 +21,10 @@ export async function list(command: ListCommand, terminal: Terminal): Promise<nu
     describeDrill(drill, runs),
   );
   await writeText(terminal.stdout, command.json ? `${JSON.stringify(drills, null, 2)}\n` : formatTable(drills));
-  return drills.some(({ flaw }) => flaw !== null) ? exitCodeOf("broken") : 0;
+  return drills.some(({ loadError }) => loadError !== null) ? exitCodeOf("broken") : 0;
 }
 
-/** Builds one entry of the list. A scenario that fails to load has no description, and its error is in `flaw`. */
+/** Builds one entry of the list. A scenario that fails to load has no description, and its error is in `loadError`. */
 function describeDrill(drill: KnownDrill, runs: readonly PastRun[]) {
   const drillId = drill.id;
   const drillRuns = runs.filter((run) => run.drillId === drillId && run.control === "none");
@@ -40,7 +40,7 @@ function describeDrill(drill: KnownDrill, runs: readonly PastRun[]) {
     title: drill.title ?? null,
     system: drill.system ?? null,
     proves: drill.proves ?? null,
-    flaw: drill.flaw ?? null,
+    loadError: drill.loadError ?? null,
     usualDurationMs: asWrittenMs === null ? null : asWrittenMs + (correctedMs ?? 0),
     runs: defaultRuns.length,
     lastRunId: lastRun?.runId ?? null,
@@ -58,7 +58,7 @@ function formatTable(drills: readonly ListedDrill[]): string {
       drill.system ?? "not known",
       drill.usualDurationMs === null ? "not known" : formatMs(drill.usualDurationMs),
       outcomeText(drill),
-      drill.proves ?? `BROKEN: ${drill.flaw}`,
+      drill.proves ?? `BROKEN: ${drill.loadError}`,
     ]),
   ].map((row) => row.map(printable));
   const widths = [0, 1, 2, 3].map((column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));

@@ -9,16 +9,16 @@ import {
   controlPlan,
   drillName,
   drillWithRunbook,
-  planIn,
+  planFor,
   runbookKindOf,
-  siteOf,
-  whyNotRun,
+  runEnvOf,
+  controlSkipReason,
   type Drill,
   type ExpectedFailure,
 } from "../drill/index.ts";
 import { mayStop, type ControlKind, type RunbookKind } from "../ledger/index.ts";
 import { defaultBindingPath, formatQuestion, readSource, type Runbook } from "../runbook/index.ts";
-import { folderOf, NAME, SCENARIOS_DIR, SeveralCases, displayPath, type CatalogueEntry } from "./catalogue.ts";
+import { folderOf, NAME, SCENARIOS_DIR, MultipleCasesError, displayPath, type CatalogueEntry } from "./catalogue.ts";
 import type { LoadFile } from "./messages.ts";
 import type { WorkerRequest } from "./request.ts";
 
@@ -61,7 +61,7 @@ export async function loadScenario({ id, file }: CatalogueEntry): Promise<readon
 
 /**
  * Loads a single drill.
- * @throws SeveralCases if the entry has several cases.
+ * @throws MultipleCasesError if the entry has several cases.
  * @throws DrillError as `loadScenario`, and `usage` for an unknown case.
  */
 export async function loadDrill(entry: CatalogueEntry): Promise<Drill> {
@@ -69,7 +69,7 @@ export async function loadDrill(entry: CatalogueEntry): Promise<Drill> {
   const exactMatch = drills.find((drill) => drillName(drill) === entry.id);
   if (exactMatch !== undefined) return exactMatch;
   const names = drills.map(drillName);
-  if (entry.id === folderOf(entry.id)) throw new SeveralCases(names);
+  if (entry.id === folderOf(entry.id)) throw new MultipleCasesError(names);
   throw badInput(
     `There is no drill ${JSON.stringify(entry.id)}.${didYouMean(entry.id, names)}\nIts scenario has: ${names.join(", ")}.`,
   );
@@ -82,7 +82,7 @@ export async function whyNoControl(
   hasCustomRunbook: boolean,
 ): Promise<string | null> {
   const drill = await loadDrill(entry);
-  return whyNotRun(drillWithRunbook(drill, runbookKindOf(drill, "that-must-pass", hasCustomRunbook)), control);
+  return controlSkipReason(drillWithRunbook(drill, runbookKindOf(drill, "that-must-pass", hasCustomRunbook)), control);
 }
 
 /** Checks the rules that involve several fields or cases. The caller puts the file name before each message. */
@@ -145,7 +145,7 @@ function* expectationProblems({ expected }: Drill): Generator<string> {
 }
 
 /** The validated inputs of a run. */
-export interface Prepared {
+export interface PreparedRun {
   /** The drill, adjusted to the runbook that this run follows. */
   readonly drill: Drill;
   readonly runbookKind: RunbookKind;
@@ -156,11 +156,11 @@ export interface Prepared {
 
 /**
  * Loads the requested drill and binds its runbook.
- * @throws SeveralCases if the request names a scenario with several drills.
+ * @throws MultipleCasesError if the request names a scenario with several drills.
  * @throws DrillError `harness` if the scenario fails to load; `usage` for an inapplicable control, a missing k6 script or an
  * unusable runbook.
  */
-export async function prepare(request: WorkerRequest): Promise<Prepared> {
+export async function prepare(request: WorkerRequest): Promise<PreparedRun> {
   const declaredDrill = await loadDrill(request.drill);
   const runbookKind = runbookKindOf(declaredDrill, request.runbookKind, request.runbook !== undefined);
   const drill = drillWithRunbook(declaredDrill, runbookKind);
@@ -172,9 +172,9 @@ export async function prepare(request: WorkerRequest): Promise<Prepared> {
   }
   const file = request.runbook ?? resolve(dirname(request.drill.file), drill.runbook);
   const source = readSource(file, (path) => displayPath(path, process.cwd()));
-  const site = siteOf(drill, request.substrate === "process");
-  const plan = planIn(drill, source, site);
-  if (plan.questions.length === 0) return { ...bindRunbook(drill, source, plan, site), runbookKind, load };
+  const env = runEnvOf(drill, request.substrate === "process");
+  const plan = planFor(drill, source, env);
+  if (plan.questions.length === 0) return { ...bindRunbook(drill, source, plan, env), runbookKind, load };
   const draftHint = `To see the plan and draft the answers: ${PROGRAM} read ${relative(".", file)} --drill ${drillName(drill)} --write`;
   const lines = plan.questions.map((question) => formatQuestion(question, source));
   if (plan.questions.some(({ answer }) => answer !== undefined)) lines.push(draftHint);
@@ -186,12 +186,12 @@ function findLoadScript({ load }: Drill, { control, drill, load: loadFile }: Wor
   const path = loadFile ?? (load === undefined ? null : join(dirname(drill.file), load.k6));
   if (path === null || control !== "none") return null;
   const shownPath = displayPath(path, process.cwd());
-  if (statSync(path, { throwIfNoEntry: false })?.isFile() === true) return { path, shown: shownPath };
+  if (statSync(path, { throwIfNoEntry: false })?.isFile() === true) return { path, displayPath: shownPath };
   throw badInput(`There is no k6 script ${shownPath}; nothing was started.`);
 }
 
 /** Whether `file` is the drill's own runbook or that runbook's `.drill.yaml`. */
 export async function followsRunbook(entry: CatalogueEntry, file: string): Promise<boolean> {
-  const runbook = entry.flaw === undefined ? (await loadDrill(entry)).runbook : null;
+  const runbook = entry.loadError === undefined ? (await loadDrill(entry)).runbook : null;
   return runbook !== null && defaultBindingPath(resolve(dirname(entry.file), runbook)) === defaultBindingPath(file);
 }

@@ -2,12 +2,12 @@
 import { PROGRAM, type DrillErrorCode } from "../core/index.ts";
 import type { LedgerEntry, RunbookKind } from "../ledger/index.ts";
 import type { Address } from "../runbook/index.ts";
-import type { Prepared } from "../machine/index.ts";
+import type { HostSetup } from "../machine/index.ts";
 import type { ResolvedProgram } from "../tools/index.ts";
 import type { LoadScript } from "../workload/index.ts";
 
 /** Payload of the `start` message. */
-export interface Start extends Prepared {
+export interface StartPayload extends HostSetup {
   readonly programs: readonly ResolvedProgram[];
   /** The k6 script to run during the drill, or null if there is none. */
   readonly load: LoadScript | null;
@@ -16,7 +16,7 @@ export interface Start extends Prepared {
 /** A message from the supervisor to the worker. */
 export type ToWorker =
   /** Starts the drill. Carries the programs that the worker requested in its `ready` message. */
-  | ({ readonly kind: "start" } & Start)
+  | ({ readonly kind: "start" } & StartPayload)
   /** Shut down gracefully. */
   | { readonly kind: "interrupt" };
 
@@ -58,7 +58,7 @@ export type FromWorker =
   /** The drill has ended and its ledger is closed. Carries the ledger's hex SHA-256. */
   | { readonly kind: "closed"; readonly ledgerSha256: string }
   /** Sent after `closed` if `--keep` leaves the cluster running. */
-  | { readonly kind: "kept"; readonly reach: ConnectionInfo }
+  | { readonly kind: "kept"; readonly connectionInfo: ConnectionInfo }
   /** The worker hit an error that may be missing from the ledger, e.g. because the ledger could not be written. */
   | { readonly kind: "failed"; readonly code: DrillErrorCode; readonly message: string };
 
@@ -67,7 +67,7 @@ export interface LoadFile {
   /** The script's absolute path. */
   readonly path: string;
   /** The path for display and for the ledger. */
-  readonly shown: string;
+  readonly displayPath: string;
 }
 
 /** A step of the runbook, for the progress display. */

@@ -30,7 +30,7 @@ test("a k6 script that is not there is refused with its name", async () => {
 
 test("the drill has the load, its controls have none", async () => {
   const load = fileURLToPath(new URL("../../fixtures/k6/etcd.js", import.meta.url));
-  expect((await prepare({ ...REQUEST, load })).load).toEqual({ path: load, shown: "fixtures/k6/etcd.js" });
+  expect((await prepare({ ...REQUEST, load })).load).toEqual({ path: load, displayPath: "fixtures/k6/etcd.js" });
   expect((await prepare({ ...REQUEST, load, control: "no-fault" })).load).toBeNull();
   expect((await prepare(REQUEST)).load).toBeNull();
 });

@@ -108,11 +108,11 @@ test.for([
   ["lines", false, 60_000, "service down; about 40 s left"],
   ["notes", true, 15_000, "service up on 1 of 1; 5 s longer than usual"],
   ["live", false, undefined, "service down; 20 s so far"],
-] as const)("%s: the status names the step, the service and the time left", async ([show, ok, usualMs, status]) => {
+] as const)("%s: the status names the step, the service and the time left", async ([show, ok, typicalMs, status]) => {
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
   onTestFinished(() => void vi.useRealTimers());
   const to = stream(show === "live");
-  await using progress = openProgress(to.stream, { show, usualMs });
+  await using progress = openProgress(to.stream, { show, typicalMs });
   progress.begin([step("stop", 12), step("start", 20)], () => 20_000);
   for (const entry of DRILL.slice(0, 6)) progress.entry(entry);
   progress.entry({ kind: "service-probe", atMs: 1, sentAtMs: 0, node: "n1", ok, reason: null });

@@ -40,11 +40,11 @@ interface ProgressOptions {
   readonly show: ShownProgress;
   readonly drillId?: string;
   /** How long earlier runs of this drill took. */
-  readonly usualMs?: number | undefined;
+  readonly typicalMs?: number | undefined;
 }
 
 /** Opens a progress display on `stream`. Timestamps are in UTC, like run ids and members' logs. */
-export function openProgress(stream: OutputStream, { drillId, show, usualMs }: ProgressOptions): Progress {
+export function openProgress(stream: OutputStream, { drillId, show, typicalMs }: ProgressOptions): Progress {
   const isUpByNode = new Map<string, boolean>();
   let phase: Phase | undefined;
   let remainingSteps: readonly StepName[] = [];
@@ -61,9 +61,9 @@ export function openProgress(stream: OutputStream, { drillId, show, usualMs }: P
     const parts = [`waiting for ${step ? `${step.id} (line ${step.line})` : WAITING_FOR[phase]}`];
     if (isUpByNode.size > 0)
       parts.push(servingCount === 0 ? "service down" : `service up on ${servingCount} of ${isUpByNode.size}`);
-    if (usualMs === undefined) parts.push(`${Math.round(nowMs / 1000)} s so far`);
-    else if (nowMs < usualMs) parts.push(`about ${Math.ceil((usualMs - nowMs) / 1000)} s left`);
-    else parts.push(`${Math.ceil((nowMs - usualMs) / 1000)} s longer than usual`);
+    if (typicalMs === undefined) parts.push(`${Math.round(nowMs / 1000)} s so far`);
+    else if (nowMs < typicalMs) parts.push(`about ${Math.ceil((typicalMs - nowMs) / 1000)} s left`);
+    else parts.push(`${Math.ceil((nowMs - typicalMs) / 1000)} s longer than usual`);
     if (show === "live") stream.write(clearLine + printable(parts.join("; ")).slice(0, (stream.columns ?? 80) - 1));
     else print(`${show === "notes" ? `${drillId}:` : " "} ${parts.join("; ")}`);
   };

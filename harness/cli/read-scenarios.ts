@@ -5,7 +5,7 @@ import { Worker } from "node:worker_threads";
 import { DrillError, withTimeout, messageOf, systemClock, type Clock } from "../core/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 
-/** A drill, or a placeholder for a scenario that failed to load (`flaw`). */
+/** A drill, or a placeholder for a scenario that failed to load (`loadError`). */
 export interface KnownDrill extends CatalogueEntry {
   readonly title?: string;
   readonly system?: string;
@@ -44,7 +44,7 @@ export async function readScenarios(
       drills.push(...scenarioDrills);
     } catch (error) {
       const isBadInput = (error as Partial<DrillError> | null)?.code === "usage";
-      drills.push({ ...scenario, isBadInput, flaw: messageOf(error) });
+      drills.push({ ...scenario, isBadInput, loadError: messageOf(error) });
       await thread.terminate();
       thread = null;
     }

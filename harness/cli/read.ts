@@ -4,13 +4,13 @@ import { basename, relative, resolve } from "node:path";
 import { diff } from "node:util";
 import { Document, isScalar, parseDocument } from "yaml";
 import { badInput, EXIT_USAGE, PROGRAM } from "../core/index.ts";
-import { askPrograms, planIn, siteOf } from "../drill/index.ts";
+import { fetchHelpTexts, planFor, runEnvOf } from "../drill/index.ts";
 import { knownCommands } from "../measure/index.ts";
 import {
   defaultBindingPath,
   download,
   etcdCalls,
-  filledPlan,
+  resolvePlan,
   formatQuestion,
   lint,
   machineNames,
@@ -22,7 +22,7 @@ import {
   type Lint,
   type Plan,
   type Row,
-  type Site,
+  type RunEnv,
   type Source,
 } from "../runbook/index.ts";
 import { etcd } from "../cluster/index.ts";
@@ -51,18 +51,18 @@ export async function read(command: ReadCommand, terminal: Terminal): Promise<nu
   const { cwd } = terminal;
   const entry = command.drill === undefined ? null : await findDrill(command.drill, cwd);
   const drill = entry && (await loadDrill(entry));
-  const site = drill && siteOf(drill, true);
+  const env = drill && runEnvOf(drill, true);
   const buildPlan = (version: Source): Plan =>
-    drill && site ? planIn(drill, version, site) : filledPlan(version, null);
+    drill && env ? planFor(drill, version, env) : resolvePlan(version, null);
   const initialSource = await loadSource(command.file, cwd);
   const questionsWithSuggestion = command.write
     ? buildPlan(initialSource).questions.filter(({ suggestion }) => suggestion !== undefined)
     : [];
-  const draftPath = command.write ? writeDraft(initialSource, questionsWithSuggestion, site, cwd) : null;
+  const draftPath = command.write ? writeDraft(initialSource, questionsWithSuggestion, env, cwd) : null;
   const source = draftPath === null ? initialSource : await loadSource(command.file, cwd);
   const plan = buildPlan(source);
   // Write the open questions last, because the suggested answers can settle them or raise new ones.
-  if (draftPath !== null) writeDraft(source, plan.questions, site, cwd);
+  if (draftPath !== null) writeDraft(source, plan.questions, env, cwd);
   const suggestionLines = questionsWithSuggestion.map(
     ({ answer = [], suggestion }) =>
       `  ${answer.join(": ")} -> ${[suggestion].flat().join("\n").replaceAll("\n", "\n      ")}`,
@@ -121,7 +121,7 @@ async function findDrill(name: string, cwd: string): Promise<CatalogueEntry> {
     known: knownScenarios(cwd),
     cwd,
     expand: true,
-    drillsIn: readScenarios,
+    loadDrills: readScenarios,
   });
   if (entry === undefined || secondMatch !== undefined)
     throw badInput(`--drill ${name} fits several drills. Name one, such as ${entry?.id}.`);
@@ -148,7 +148,7 @@ async function unknownCommands({
     readCommands({ id: call.level, line: call.line, text: call.text }, commandLines),
   );
   const programs = Object.fromEntries(etcdPrograms.map(({ name, path }) => [name, path]));
-  const helpOutput = await askPrograms({ commands, steps: 0 }, commandLines, programs, {
+  const helpOutput = await fetchHelpTexts({ commands, steps: 0 }, commandLines, programs, {
     nowMs: () => 0,
     signal: new AbortController().signal,
   });
@@ -161,8 +161,8 @@ async function unknownCommands({
   return { checkedWith: etcdPrograms[0]?.version ?? null, unknown: unknownFindings };
 }
 
-function machineOf({ how, inside, on, part }: Row): string {
-  const machine = [on ?? "?", ...inside.map((shell) => shell.replace(/^(\S+) .* /, "$1 "))].join(" > ");
+function machineOf({ how, shells, on, part }: Row): string {
+  const machine = [on ?? "?", ...shells.map((shell) => shell.replace(/^(\S+) .* /, "$1 "))].join(" > ");
   return how === "skipped" ? "skipped" : `${part === "preparation" ? "before: " : ""}${machine}`;
 }
 
@@ -177,10 +177,10 @@ function table(rows: readonly Row[]): readonly string[] {
   ];
 }
 
-function planSummary({ notFollowed, rows, samples }: Plan): string {
+function planSummary({ unusedLines, rows, samples }: Plan): string {
   const countRows = (status: Row["how"]): number => rows.filter((row) => row.how === status).length;
   const lines = samples.length === 0 ? "" : ` (line ${samples.join(", ")})`;
-  return `Commands: ${countRows("as written")} as written, ${countRows("replaced")} replaced, ${countRows("skipped")} skipped. Other blocks: ${samples.length} of output or settings${lines}, ${notFollowed.length} in sections that are not followed.`;
+  return `Commands: ${countRows("as written")} as written, ${countRows("replaced")} replaced, ${countRows("skipped")} skipped. Other blocks: ${samples.length} of output or settings${lines}, ${unusedLines.length} in sections that are not followed.`;
 }
 
 /** Lists the plan's removed (`-`) and added (`+`) commands. Ignores changed line numbers. */
@@ -212,7 +212,7 @@ function toSarif({ file }: Source, findings: readonly Lint[]): object {
 function writeDraft(
   { bindingFile, file, text }: Source,
   questions: Plan["questions"],
-  site: Site | null,
+  env: RunEnv | null,
   cwd: string,
 ): string {
   const name = bindingFile ?? defaultBindingPath(file);
@@ -223,7 +223,7 @@ function writeDraft(
   if (!existsSync(path)) {
     const headings = new Set(passagesOf(text, file).flatMap((passage) => passage.headings));
     const hints = [
-      ...(site === null ? [] : [`Machines: ${machineNames(site, "recovery").join(", ")}.`]),
+      ...(env === null ? [] : [`Machines: ${machineNames(env, "recovery").join(", ")}.`]),
       "Values may use each machine's variables: $N1_NAME, $SURVIVOR_ADDRESS, $REPLACEMENT_1_PEER_URL, $N2_CLIENT_URL.",
       "`on: MACHINE` answers for all blocks that name no machine.",
       "To leave a step out, put its quote and your reason under `skip:` instead of `do:`.",

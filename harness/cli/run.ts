@@ -36,7 +36,7 @@ export async function run(selectors: readonly string[], options: RunOptions, ter
   let [document = ""] = session.documents;
   if (!isSingleRun) {
     const { showSuite } = await import("./stored-run.ts");
-    document = await showSuite(suite, session.options.out, session.shown, terminal);
+    document = await showSuite(suite, session.options.out, session.output, terminal);
   }
   if (options.json) await writeText(terminal.stdout, document);
   return exitCodeOf(suite.outcome);
@@ -60,7 +60,7 @@ export function openSession(flags: RunOptions, seeds: readonly number[], termina
   return {
     options,
     terminal,
-    shown: textStream,
+    output: textStream,
     seeds,
     hostSupport,
     interrupts,
@@ -87,7 +87,7 @@ async function drillsOf(
     known: knownScenarios(cwd, options.scenariosDir),
     cwd,
     expand: !canDeferLoading,
-    drillsIn: async (scenarios) => (await import("./read-scenarios.ts")).readScenarios(scenarios),
+    loadDrills: async (scenarios) => (await import("./read-scenarios.ts")).readScenarios(scenarios),
   });
 }
 

@@ -10,12 +10,12 @@ const CASES: Readonly<Record<string, readonly string[]>> = {
   "etcd-bad-snapshot": ["etcd-bad-snapshot.empty", "etcd-bad-snapshot.torn"],
 };
 const loaded: string[] = [];
-const drillsIn = async (scenarios: readonly CatalogueEntry[]): Promise<readonly CatalogueEntry[]> => {
+const loadDrills = async (scenarios: readonly CatalogueEntry[]): Promise<readonly CatalogueEntry[]> => {
   loaded.push(...scenarios.map(({ id }) => id));
   return Promise.resolve(scenarios.flatMap(({ id, file }) => (CASES[id] ?? [id]).map((name) => ({ id: name, file }))));
 };
 const selecting = async (wanted: readonly string[], expand: boolean): Promise<readonly string[]> =>
-  (await selectDrills(wanted, { known, cwd: "/nowhere", drillsIn, expand })).map((entry) => entry.id);
+  (await selectDrills(wanted, { known, cwd: "/nowhere", loadDrills, expand })).map((entry) => entry.id);
 const select = async (...wanted: string[]): Promise<readonly string[]> => selecting(wanted, true);
 
 async function usageOf(act: () => Promise<unknown>): Promise<string> {

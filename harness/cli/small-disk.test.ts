@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { afterAll, expect, test } from "vitest";
-import type { OnSmallDisk } from "../../fixtures/workers/on-small-disk.ts";
+import type { SmallDiskResult } from "../../fixtures/workers/on-small-disk.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../fixtures/workers/on-small-disk.ts", import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), "drillbook-disk-"));
@@ -25,7 +25,7 @@ interface SmallDisk {
 }
 
 /** A fake drill with its reports, or the state folder, on such a disk. */
-async function runOn({ mount, holds, leftKib }: SmallDisk): Promise<OnSmallDisk> {
+async function runOn({ mount, holds, leftKib }: SmallDisk): Promise<SmallDiskResult> {
   const other = mkdtempSync(join(tmpdir(), "drillbook-other-"));
   const [reports, state] = holds === "reports" ? [folder, other] : [join(other, "reports"), folder];
   const script = 'mount -t tmpfs -o "$1" small "$2" && exec "$3" "$4" "$5"';
@@ -37,7 +37,7 @@ async function runOn({ mount, holds, leftKib }: SmallDisk): Promise<OnSmallDisk>
   };
   try {
     const { stdout } = await promisify(execFile)("unshare", ["--mount", "--map-root-user", ...args], { env });
-    return JSON.parse(stdout) as OnSmallDisk;
+    return JSON.parse(stdout) as SmallDiskResult;
   } finally {
     rmSync(other, { recursive: true, force: true });
   }

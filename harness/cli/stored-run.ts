@@ -34,7 +34,7 @@ import { printableLines, displayFolder, wantsColor, writeText, type Terminal } f
  * @returns the verdict's exit code.
  * @throws DrillError if the ledger is missing or unreadable.
  */
-export async function judgeAgain(path: string, { json }: { json: boolean }, terminal: Terminal): Promise<number> {
+export async function judgeCommand(path: string, { json }: { json: boolean }, terminal: Terminal): Promise<number> {
   const { folder, isSuite } = findStored(path, terminal.cwd);
   const stream = json ? terminal.stderr : terminal.stdout;
   const judgement = await (isSuite ? judgeStoredSuite(folder) : judgeStoredRun(folder));
@@ -56,7 +56,7 @@ export async function judgeAgain(path: string, { json }: { json: boolean }, term
  * @returns 0 when they are written, whatever the verdict.
  * @throws DrillError when there is no ledger, it cannot be read, or the reports cannot be written.
  */
-export async function reportAgain(path: string, terminal: Terminal): Promise<number> {
+export async function reportCommand(path: string, terminal: Terminal): Promise<number> {
   const { folder, isSuite } = findStored(path, terminal.cwd);
   if (isSuite) {
     const suite = await judgeStoredSuite(folder, writeRunFiles);
@@ -96,7 +96,7 @@ function isFile(path: string): boolean {
 
 /** Shows the short verdict of a run. */
 export async function showVerdict(
-  { ledger, result }: Judged,
+  { ledger, result }: JudgedRun,
   runDir: string,
   stream: Terminal["stdout"],
   terminal: Terminal,
@@ -110,7 +110,7 @@ export async function showVerdict(
 }
 
 /** A judged run. */
-export interface Judged {
+export interface JudgedRun {
   readonly ledger: Ledger;
   readonly result: DrillResult;
   /** The content of result.json, byte for byte. */
@@ -121,7 +121,7 @@ export interface Judged {
  * Judges a run's ledger, plus any entries that could not be appended (e.g. on a full disk). Writes nothing.
  * @throws DrillError `environment` or `usage` when the ledger cannot be read; the message names the line.
  */
-export async function judgeRun(runDir: string, unwrittenEntries: readonly LedgerEntry[] = []): Promise<Judged> {
+export async function judgeRun(runDir: string, unwrittenEntries: readonly LedgerEntry[] = []): Promise<JudgedRun> {
   const file = join(runDir, LEDGER_FILE);
   const storedLedger = await readLedger(file);
   const ledger = { ...storedLedger, entries: [...storedLedger.entries, ...unwrittenEntries] };
@@ -133,7 +133,7 @@ export async function judgeRun(runDir: string, unwrittenEntries: readonly Ledger
  * Judges a stored run again.
  * @throws DrillError as `judgeRun`, and `environment` if the ledger was changed after the run.
  */
-export async function judgeStoredRun(runDir: string): Promise<Judged> {
+export async function judgeStoredRun(runDir: string): Promise<JudgedRun> {
   await assertLedgerUnchanged(runDir);
   return judgeRun(runDir);
 }
@@ -161,7 +161,7 @@ function recordedDigest(runDir: string): string | null {
  * Writes result.json and, if keys were lost, lost-keys.txt. Skips unchanged files.
  * @throws DrillError `environment` if writing fails.
  */
-function writeResult(runDir: string, { ledger, resultText }: Judged): void {
+function writeResult(runDir: string, { ledger, resultText }: JudgedRun): void {
   const lostKeys = lostKeysText(ledger);
   writeIfChanged(join(runDir, RESULT_FILE), resultText);
   if (lostKeys === "") rmSync(join(runDir, LOST_KEYS_FILE), { force: true });
@@ -169,7 +169,7 @@ function writeResult(runDir: string, { ledger, resultText }: Judged): void {
 }
 
 /** Writes the result and all report formats. @throws file system errors. */
-export async function writeRunFiles(runDir: string, judgedRun: Judged): Promise<void> {
+export async function writeRunFiles(runDir: string, judgedRun: JudgedRun): Promise<void> {
   writeResult(runDir, judgedRun);
   await writeReports({ ledger: judgedRun.ledger, result: judgedRun.result, runDir });
 }

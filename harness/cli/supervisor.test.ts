@@ -45,7 +45,7 @@ function supervision(): Supervision {
   return {
     hostSupport: SUBSTRATES.process.find(),
     progress: openProgress(terminal.stdout, { show: "lines" }),
-    interrupts: { soft: never, hard: never, [Symbol.dispose]: () => {} },
+    interrupts: { graceful: never, forced: never, [Symbol.dispose]: () => {} },
   };
 }
 
@@ -65,7 +65,7 @@ async function interrupted(how: "soft" | "soft, then hard"): Promise<FinishedRun
   return runInWorker(requestOf("waits"), {
     ...supervision(),
     progress,
-    interrupts: { soft: soft.signal, hard: hard.signal, [Symbol.dispose]: () => {} },
+    interrupts: { graceful: soft.signal, forced: hard.signal, [Symbol.dispose]: () => {} },
   });
 }
 
@@ -89,7 +89,7 @@ test("an interrupt before the start leaves nothing at all", async () => {
   const soft = AbortSignal.abort(new Error("at once"));
   const run = runInWorker(requestOf("passes"), {
     ...supervision(),
-    interrupts: { soft, hard: new AbortController().signal, [Symbol.dispose]: () => {} },
+    interrupts: { graceful: soft, forced: new AbortController().signal, [Symbol.dispose]: () => {} },
   });
   await expect(run).rejects.toThrow("at once");
   expectNothingLeft();

@@ -21,10 +21,10 @@ import {
   type HostSupport,
 } from "../machine/index.ts";
 import { resolvePrograms } from "../tools/index.ts";
-import { SeveralCases } from "./catalogue.ts";
+import { MultipleCasesError } from "./catalogue.ts";
 import { requireDisks } from "./disks.ts";
 import { rejection, type Interrupts } from "./interrupts.ts";
-import { connectionLines, type FromWorker, type Start } from "./messages.ts";
+import { connectionLines, type FromWorker, type StartPayload } from "./messages.ts";
 import type { Progress } from "./progress.ts";
 import { withLoadTimeout } from "./read-scenarios.ts";
 import type { RunRequest, WorkerRequest } from "./request.ts";
@@ -37,7 +37,7 @@ import {
   writeAtomically,
 } from "./run-folder.ts";
 import { NeedsContainers } from "./skipped-run.ts";
-import type { Judged } from "./stored-run.ts";
+import type { JudgedRun } from "./stored-run.ts";
 import { WorkerProcess } from "./worker-process.ts";
 
 /** The supervisor's dependencies. */
@@ -54,14 +54,14 @@ const SHUTDOWN_TIMEOUT_MS = 60_000;
 
 /**
  * Runs one drill in a new worker and judges it.
- * @throws SeveralCases, before starting, if the scenario has several drills.
+ * @throws MultipleCasesError, before starting, if the scenario has several drills.
  * @throws DrillError if the run cannot start (its folder is removed) or its ledger cannot be judged.
  */
 export async function runInWorker(request: RunRequest, supervision: Supervision): Promise<FinishedRun> {
   const { drill } = request;
   const { clock, progress, interrupts } = supervision;
-  if (drill.flaw !== undefined)
-    throw new DrillError(drill.isBadInput === true ? "usage" : "harness", "load scenario", drill.flaw);
+  if (drill.loadError !== undefined)
+    throw new DrillError(drill.isBadInput === true ? "usage" : "harness", "load scenario", drill.loadError);
   const runId = newRunId(drill.id);
   const folder = makeRunFolder(request.out, runId);
   const { runDir } = folder;
@@ -71,7 +71,7 @@ export async function runInWorker(request: RunRequest, supervision: Supervision)
     const { engine, isolation } = await supervision.hostSupport;
     const workerRequest = { ...request, runId, runDir, engine };
     using worker = new WorkerProcess(workerRequest, isolation, progress.entry);
-    await withLoadTimeout(drill.file, Promise.race([worker.loaded, rejection(interrupts.soft)]), clock);
+    await withLoadTimeout(drill.file, Promise.race([worker.loaded, rejection(interrupts.graceful)]), clock);
     const { cases, ready, refused } = worker.received;
     if (refused?.download !== undefined) {
       progress.note(`downloading ${refused.download.url}`);
@@ -81,9 +81,9 @@ export async function runInWorker(request: RunRequest, supervision: Supervision)
     }
     if (refused !== undefined)
       throw new (refused.needsContainers ? NeedsContainers : DrillError)(refused.code, "prepare", refused.message);
-    if (ready === undefined) throw new SeveralCases(cases?.drillIds ?? []);
+    if (ready === undefined) throw new MultipleCasesError(cases?.drillIds ?? []);
     const startPayload = await installPrograms(workerRequest, ready, supervision);
-    interrupts.soft.throwIfAborted();
+    interrupts.graceful.throwIfAborted();
 
     await registerRun({ runId, workerPid: worker.child.pid ?? 0, engine });
     hasStarted = true;
@@ -96,12 +96,12 @@ export async function runInWorker(request: RunRequest, supervision: Supervision)
       const reason = `The run was killed because it did not stop within ${formatMs(SHUTDOWN_TIMEOUT_MS)}`;
       handlers.use(setTimeout(() => worker.kill(reason), SHUTDOWN_TIMEOUT_MS));
     };
-    handlers.use(addAbortListener(interrupts.soft, stopGracefully));
-    handlers.use(addAbortListener(interrupts.hard, () => worker.kill("The run was killed by a second interrupt")));
+    handlers.use(addAbortListener(interrupts.graceful, stopGracefully));
+    handlers.use(addAbortListener(interrupts.forced, () => worker.kill("The run was killed by a second interrupt")));
     worker.send({ kind: "start", ...startPayload });
     await worker.finished;
     handlers.dispose();
-    return await concludeRun(workerRequest, worker, progress);
+    return await finishRun(workerRequest, worker, progress);
   } catch (error) {
     if (!hasStarted) folder.undo();
     throw error;
@@ -112,8 +112,8 @@ export async function runInWorker(request: RunRequest, supervision: Supervision)
 async function installPrograms(
   request: WorkerRequest,
   drillInfo: Extract<FromWorker, { readonly kind: "ready" }>,
-  { hostSupport, interrupts: { soft: signal }, progress }: Supervision,
-): Promise<Start> {
+  { hostSupport, interrupts: { graceful: signal }, progress }: Supervision,
+): Promise<StartPayload> {
   const { control, drill, runId, seed } = request;
   const kind = control === "none" ? "drill" : `control ${control} of`;
   const runbook = drillInfo.runbookKind === "corrected" ? ", with its corrected runbook" : "";
@@ -141,10 +141,10 @@ async function installPrograms(
 }
 
 /** A judged run, plus any errors that occurred during cleanup or reporting. */
-export interface FinishedRun extends Judged {
+export interface FinishedRun extends JudgedRun {
   readonly runDir: string;
   /** Instructions for connecting to a cluster left running by `--keep`, else null. */
-  readonly reach: readonly string[] | null;
+  readonly connectionInfo: readonly string[] | null;
   /** Failures outside the ledger, such as a full disk. Any of them makes the run broken. */
   readonly problems: readonly string[];
 }
@@ -153,7 +153,7 @@ export interface FinishedRun extends Judged {
  * Cleans up if the worker crashed, looks for leftover processes and files, judges the run and writes the reports.
  * @throws DrillError if the ledger is missing or unreadable.
  */
-async function concludeRun(
+async function finishRun(
   { runId, runDir }: WorkerRequest,
   worker: WorkerProcess,
   progress: Progress,
@@ -199,7 +199,7 @@ async function concludeRun(
     for (; unwrittenEntries[0] !== undefined; unwrittenEntries.shift()) appendToLedger(ledgerFile, unwrittenEntries[0]);
   });
   if (kept) await markKept(runId);
-  const connection = kept ? connectionLines(kept.reach, await howToEnter(runId), runId) : null;
+  const connection = kept ? connectionLines(kept.connectionInfo, await howToEnter(runId), runId) : null;
 
   const { judgeRun, writeRunFiles } = await import("./stored-run.ts");
   const judgedRun = await judgeRun(runDir, unwrittenEntries);
@@ -209,7 +209,7 @@ async function concludeRun(
     await tryAction(() => writeRunFiles(runDir, judgedRun));
     await compressLedger(ledgerFile);
   }
-  return { ...judgedRun, runDir, reach: connection, problems };
+  return { ...judgedRun, runDir, connectionInfo: connection, problems };
 }
 
 /** Describes why the worker ended abnormally, or returns null if it finished normally. */

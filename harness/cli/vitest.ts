@@ -49,10 +49,10 @@ export async function runAsTest(
     options: { out: join(terminal.cwd, REPORTS_DIR), keep: false, ...options },
     terminal,
     // Print to stderr, because Vitest's reporters use stdout.
-    shown: terminal.stderr,
+    output: terminal.stderr,
     seeds: [randomInt(2 ** 32)],
     hostSupport: async (kind) => SUBSTRATES[kind].find(),
-    interrupts: { soft: signal, hard: new AbortController().signal, [Symbol.dispose]: () => {} },
+    interrupts: { graceful: signal, forced: new AbortController().signal, [Symbol.dispose]: () => {} },
     documents: [],
   };
   const pendingSuite = runDrills([drill], session);

@@ -32,11 +32,11 @@ import {
 } from "../machine/index.ts";
 import type { Cluster } from "../cluster/index.ts";
 import type { ResolvedProgram } from "../tools/index.ts";
-import { SeveralCases } from "./catalogue.ts";
+import { MultipleCasesError } from "./catalogue.ts";
 import { requireDisks } from "./disks.ts";
 import { rejection, SIGNALS } from "./interrupts.ts";
-import { prepare, type Prepared } from "./load-scenario.ts";
-import { isShown, type FromWorker, type Start, type ToWorker } from "./messages.ts";
+import { prepare, type PreparedRun } from "./load-scenario.ts";
+import { isShown, type FromWorker, type StartPayload, type ToWorker } from "./messages.ts";
 import type { WorkerRequest } from "./request.ts";
 import { EVIDENCE_FOLDER, LEDGER_FILE } from "./run-folder.ts";
 import { NeedsContainers, skipUnlessCapable } from "./skipped-run.ts";
@@ -66,7 +66,7 @@ async function send(message: FromWorker): Promise<void> {
 }
 
 async function runWorker(): Promise<never> {
-  const startMessage = Promise.withResolvers<Start>();
+  const startMessage = Promise.withResolvers<StartPayload>();
   process.on("message", (message: ToWorker) => {
     if (message.kind === "start") startMessage.resolve(message);
     else interrupt("the run was interrupted");
@@ -101,13 +101,13 @@ async function runWorker(): Promise<never> {
     // The supervisor normally unregisters the run. If the supervisor is gone, the worker does it.
     if (!process.connected) await unregisterRun(request.runId);
   } catch (error) {
-    if (error instanceof SeveralCases) await send({ kind: "cases", drillIds: error.drillIds });
+    if (error instanceof MultipleCasesError) await send({ kind: "cases", drillIds: error.drillIds });
     else await send({ kind: "refused", ...errorPayload(error) });
   }
   process.exit(0);
 }
 
-async function runWithLedger({ drill, runbook, runbookKind }: Prepared, payload: Start): Promise<void> {
+async function runWithLedger({ drill, runbook, runbookKind }: PreparedRun, payload: StartPayload): Promise<void> {
   const { image, load, programs } = payload;
   const { rate, reaction, runId, runDir, seed } = request;
   const settings = settingsOf(drill, {
@@ -172,7 +172,7 @@ async function runWithLedger({ drill, runbook, runbookKind }: Prepared, payload:
     await closeLedger();
     process.off("disconnect", onOrphaned);
     const nodes = cluster.nodes.map(({ clientUrl, name }) => ({ name, clientUrl }));
-    await send({ kind: "kept", reach: { nodes, workstation: cluster.workstation.enter() } });
+    await send({ kind: "kept", connectionInfo: { nodes, workstation: cluster.workstation.enter() } });
     await rejection(stopController.signal).catch(() => {});
   };
   await runDrill(drill, {
@@ -241,7 +241,7 @@ function stackOf(error: unknown): string {
 
 /** Describes the host, the programs and the node image for the ledger header. */
 function environmentRecord(
-  { image, programs }: Pick<Start, "image" | "programs">,
+  { image, programs }: Pick<StartPayload, "image" | "programs">,
   isolationInfo: Pick<EnvironmentRecord, "isolation" | "absentCapabilities">,
 ): EnvironmentRecord {
   return {

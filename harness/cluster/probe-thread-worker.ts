@@ -6,14 +6,14 @@ import type { ProbeAccess, StoreClient } from "./cluster.ts";
 import { dqliteClient, writeLock } from "./dqlite/client.ts";
 import { openChannel } from "./etcd/channel.ts";
 import { etcdClient } from "./etcd/client.ts";
-import type { FromProbeThread, ProbeThreadTask } from "./probe-thread.ts";
+import type { ProbeThreadMessage, ProbeThreadTask } from "./probe-thread.ts";
 import { runServiceProbes, watchLoopLag } from "./service-probes.ts";
 
 const { baseInstantNs, schedule: grid, members } = workerData as ProbeThreadTask;
 const stopController = new AbortController();
 parentPort?.once("message", () => stopController.abort());
 
-const record = (entry: FromProbeThread): void => parentPort?.postMessage(entry);
+const record = (entry: ProbeThreadMessage): void => parentPort?.postMessage(entry);
 const context = { clock: systemClock(baseInstantNs), record, signal: stopController.signal };
 const lagMonitor = watchLoopLag({ loop: "probes", ...context });
 const clients = members.map(async ({ access, node }) => ({ node, client: await openClient(access, grid.timeoutMs) }));
@@ -25,7 +25,7 @@ async function openClient(access: ProbeAccess, timeoutMs: number): Promise<Store
   const { clientUrl } = access;
   if (access.kind === "dqlite") {
     const rejectRead = async (): Promise<never> => Promise.reject(new RangeError("a probe reads nothing"));
-    return dqliteClient({ clientUrl, timeoutMs, lock: writeLock(access.lock), local: rejectRead });
+    return dqliteClient({ clientUrl, timeoutMs, lock: writeLock(access.lock), readLocal: rejectRead });
   }
   const credentials = createSecureContext({ ca: access.authority, cert: access.certificate, key: access.privateKey });
   if (access.kind === "etcd") return etcdClient(openChannel({ clientUrl, credentials }), timeoutMs);

@@ -5,7 +5,7 @@ import type { MemberTask } from "../../fixtures/cluster/member-worker.ts";
 import { systemClock } from "../core/index.ts";
 import type { ProbeAccess } from "./cluster.ts";
 import { makeCertificates } from "./etcd/certificates.ts";
-import { runProbeThread, type FromProbeThread } from "./probe-thread.ts";
+import { runProbeThread, type ProbeThreadMessage } from "./probe-thread.ts";
 
 const grid = { periodMs: 5, timeoutMs: 60_000 };
 const calls = new Int32Array(new SharedArrayBuffer(4));
@@ -38,8 +38,8 @@ test("the probes go on, on the same clock, while the drill's own loop stands sti
   const clock = systemClock();
   const baseInstantNs = clock.baseInstantNs ?? 0n;
   const stopping = new AbortController();
-  const entries: FromProbeThread[] = [];
-  const record = (entry: FromProbeThread): void => void entries.push(entry);
+  const entries: ProbeThreadMessage[] = [];
+  const record = (entry: ProbeThreadMessage): void => void entries.push(entry);
   const running = runProbeThread({
     members: [{ node: "n1", access }],
     schedule: grid,

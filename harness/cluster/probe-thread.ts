@@ -13,7 +13,7 @@ export interface ProbeThreadTask {
   readonly baseInstantNs: bigint;
 }
 
-export type FromProbeThread = ServiceProbeEntry | LoopLagEntry;
+export type ProbeThreadMessage = ServiceProbeEntry | LoopLagEntry;
 
 /** How long the thread may take to stop, in addition to the last probe's timeout. */
 const STOP_GRACE_MS = 5000;
@@ -28,7 +28,7 @@ export async function runProbeThread(options: ProbeThreadTask & Omit<ProbeContex
   const fail = (problem: string, cause?: unknown): void =>
     failure.abort(new DrillError("harness", "probes", `the thread of the service probes ${problem}`, { cause }));
   thread.on("error", (error) => fail(`failed: ${messageOf(error)}`, error));
-  thread.on("message", (entry: FromProbeThread) => {
+  thread.on("message", (entry: ProbeThreadMessage) => {
     try {
       if (!failure.signal.aborted) record(entry);
     } catch (error) {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
-import { driveToEnd, manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
+import { runToCompletion, manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, Recorder } from "../ledger/index.ts";
 import { ACKNOWLEDGED, fakeCluster, healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { startProbes } from "./probes.ts";
@@ -140,7 +140,7 @@ describe("probes", () => {
     await clock.advance(100);
     const told = { put: "3 write probes through n2", status: "2 cluster probes" }[hanging];
     const ended = Promise.resolve(probes[Symbol.asyncDispose]()).then(() => "in silence", String);
-    expect(await driveToEnd(clock, ended)).toContain(told);
+    expect(await runToCompletion(clock, ended)).toContain(told);
     expect(closed.toSorted()).toEqual(NODES);
   });
 

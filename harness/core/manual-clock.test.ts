@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { driveToEnd, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
+import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 
 /** A clock that somebody moves on all the time, by sleeping again and again. */
 function ticking(): ReturnType<typeof manualClock> {
@@ -48,9 +48,9 @@ test("drives work to its end, gives its value and its error, and tells of work t
   const clock = ticking();
   const later = async (): Promise<number> => clock.sleep(700).then(() => clock.nowMs());
   const fails = async (): Promise<number> => clock.sleep(10).then(() => Promise.reject(new Error("planted")));
-  expect(await driveToEnd(clock, later())).toBe(700);
-  await expect(driveToEnd(clock, fails())).rejects.toThrow("planted");
-  await expect(driveToEnd(clock, new Promise(() => undefined), 1000)).rejects.toThrow(
+  expect(await runToCompletion(clock, later())).toBe(700);
+  await expect(runToCompletion(clock, fails())).rejects.toThrow("planted");
+  await expect(runToCompletion(clock, new Promise(() => undefined), 1000)).rejects.toThrow(
     "not over after 1000 ms of its own clock",
   );
 });

@@ -6,15 +6,15 @@ import { DrillError, messageOf } from "./error.ts";
 
 /** The variables and default paths from the XDG Base Directory Specification. */
 const XDG_FOLDERS = {
-  cache: { variable: "XDG_CACHE_HOME", otherwise: ".cache" },
-  state: { variable: "XDG_STATE_HOME", otherwise: ".local/state" },
+  cache: { variable: "XDG_CACHE_HOME", fallback: ".cache" },
+  state: { variable: "XDG_STATE_HOME", fallback: ".local/state" },
 } as const;
 
 const REMEDY = "Set XDG_CACHE_HOME and XDG_STATE_HOME to folders that only you can write";
 
 /** Creates the folder and returns its real path, since a symlink could change later. Throws if it is unsafe. */
 export function ownFolder(kind: keyof typeof XDG_FOLDERS, environment: NodeJS.ProcessEnv = process.env): string {
-  const { variable, otherwise: fallback } = XDG_FOLDERS[kind];
+  const { variable, fallback } = XDG_FOLDERS[kind];
   const fromEnv = environment[variable];
   const folder = join(fromEnv !== undefined && isAbsolute(fromEnv) ? fromEnv : join(ownHome(), fallback), "drillbook");
   try {

@@ -13,7 +13,7 @@ interface SecretSpan {
   readonly from: number;
   readonly start: number;
   readonly end: number;
-  readonly instead: string;
+  readonly replacement: string;
 }
 
 /** Finds and redacts secrets. Pass `latin1` if the text holds raw bytes, one per character. */
@@ -43,7 +43,7 @@ const PEM_KEY = "[A-Z0-9 ]{0,40}PRIVATE KEY[A-Z ]{0,10}-----";
  * Patterns that find secrets. The secret is the last capture group, or else the whole match. Required context must be
  * part of the match and not a lookbehind, because a stream may already have written out the earlier text.
  */
-const SECRET_PATTERNS: readonly { readonly what: string; readonly pattern: RegExp }[] = (
+const SECRET_PATTERNS: readonly { readonly name: string; readonly pattern: RegExp }[] = (
   [
     ["named a secret", String.raw`${NAME}${QUOTE}(?:=|[ \t]{1,8}=[ \t]{1,8})${VALUE}`, "i"],
     ["named a secret", String.raw`${NAME}${QUOTE}[ \t]{0,8}:[ \t]{0,8}(?=\\?["'][^"'\n]|[^\s"']{6})${VALUE}`, "i"],
@@ -97,7 +97,7 @@ const SECRET_PATTERNS: readonly { readonly what: string; readonly pattern: RegEx
     ["password", String.raw`machine[ \t]\S{1,256}[ \t]login[ \t]\S{1,256}[ \t]password[ \t]${VALUE}`],
     ["password", String.raw`\$(?:1|2[abxy]|5|6|y|apr1)\$[\w./$=,]{8,512}`],
   ] as const
-).map(([label, pattern, flags = ""]) => ({ what: label, pattern: new RegExp(pattern, `g${flags}`) }));
+).map(([label, pattern, flags = ""]) => ({ name: label, pattern: new RegExp(pattern, `g${flags}`) }));
 
 /** The part of secretlint's rule API that is used here. */
 interface Rule {
@@ -120,7 +120,7 @@ const VENDOR_SCANNERS = (rules as readonly Rule[])
     const scanner = rule.create(
       {
         createTranslator: () => () => ({}),
-        report: ({ range: [start, end] }) => void spans.push({ from: start, start, end, instead: replacement }),
+        report: ({ range: [start, end] }) => void spans.push({ from: start, start, end, replacement }),
       },
       {},
     );
@@ -137,32 +137,29 @@ export function secretFinder(...environments: readonly Environment[]): SecretFin
   const buildPatterns = (knownSecrets: readonly string[]): typeof SECRET_PATTERNS =>
     knownSecrets.length === 0
       ? SECRET_PATTERNS
-      : [...SECRET_PATTERNS, { what: "value of a variable", pattern: literalsPattern(knownSecrets) }];
+      : [...SECRET_PATTERNS, { name: "value of a variable", pattern: literalsPattern(knownSecrets) }];
   const textPatterns = buildPatterns(values);
   const bytePatterns = buildPatterns(values.map((value) => Buffer.from(value).toString("latin1")));
   const find: SecretFinder["find"] = (text, encoding = "text") =>
     mergeOverlaps([
-      ...(encoding === "text" ? textPatterns : bytePatterns).flatMap(({ what: label, pattern }) =>
+      ...(encoding === "text" ? textPatterns : bytePatterns).flatMap(({ name: label, pattern }) =>
         Array.from(text.matchAll(pattern), ({ 0: fullMatch, 1: secret = fullMatch, index }) => ({
           from: index,
           start: index + fullMatch.length - secret.length,
           end: index + fullMatch.length,
-          instead: placeholder(label),
+          replacement: placeholder(label),
         })),
       ),
       ...VENDOR_SCANNERS.flatMap((scanText) => scanText(text)),
     ]);
-  return {
-    find,
-    redact: (text, encoding) => replaceSpans(text, find(text, encoding)),
-  };
+  return { find, redact: (text, encoding) => replaceSpans(text, find(text, encoding)) };
 }
 
 /** Replaces each span of the text with its placeholder. The spans must be sorted and must not overlap. */
 function replaceSpans(text: string, spans: readonly SecretSpan[]): Redacted {
   let offset = 0;
   const parts: string[] = [];
-  for (const { start, end, instead: replacement } of spans) {
+  for (const { start, end, replacement } of spans) {
     parts.push(text.slice(offset, start), replacement);
     offset = end;
   }

@@ -4,14 +4,14 @@ import { basename } from "node:path";
 import { millisecondsOf } from "../core/index.ts";
 import type { MemberStatus } from "../ledger/index.ts";
 import {
-  filledPlan,
+  resolvePlan,
   runbookOf,
   stepsOf,
   unknownChoices,
   type Plan,
   type Question,
   type Runbook,
-  type Site,
+  type RunEnv,
   type Source,
 } from "../runbook/index.ts";
 import { variablePrefix, type RoleBinder } from "../cluster/index.ts";
@@ -21,7 +21,7 @@ const BUILTINS =
   /^(?:\W+|cd|export|set|unset|source|eval|read|wait|exit|logout|return|trap|type|alias|local|declare|readonly|shift|shopt|break|continue|pushd|popd|umask|ulimit|mapfile|readarray|disown|let|hash)$/;
 
 /** Describes the drill's machines and roles. `sharesHostUsr` is true if the machines use the host's /usr (no Docker). */
-export function siteOf({ fault, preparation, variant, roles, system }: Drill, sharesHostUsr: boolean): Site {
+export function runEnvOf({ fault, preparation, variant, roles, system }: Drill, sharesHostUsr: boolean): RunEnv {
   const { dataDir, files, memberNames: members, nodeNames: nodes, programs } = system;
   // Only the role names are needed here. They do not depend on real member status, so placeholders are enough.
   const statuses = nodes.map((node) => placeholderStatus(node, members.includes(node)));
@@ -66,12 +66,12 @@ function placeholderStatus(node: string, answered: boolean): MemberStatus {
 }
 
 /** Builds the runbook's plan for this drill, and lists the problems that prevent the runbook from running. */
-export function planIn(drill: Drill, source: Source, site: Site): Plan {
-  const plan = filledPlan(source, site);
+export function planFor(drill: Drill, source: Source, env: RunEnv): Plan {
+  const plan = resolvePlan(source, env);
   const { before, promises } = source.binding;
   const questions: Question[] = [
     ...plan.questions,
-    ...unknownChoices(runbookOf(source, plan, site, 0), drill.choices ?? null),
+    ...unknownChoices(runbookOf(source, plan, env, 0), drill.choices ?? null),
   ];
   if (before !== undefined && promises?.rpo === undefined && drill.objectives.rpo === "0s") {
     const message = "Writes after the backup are lost, and the drill allows no loss. State your RPO, such as 1h.";
@@ -85,19 +85,19 @@ export function bindRunbook(
   drill: Drill,
   source: Source,
   plan: Plan,
-  site: Site,
+  env: RunEnv,
 ): { readonly drill: Drill; readonly runbook: Runbook } {
   const { before, promises = {} } = source.binding;
   const { rpo = drill.objectives.rpo, rto = drill.objectives.rto, members = drill.membership.voters, quota } = promises;
   // Use the RTO as the step timeout, since a slower step fails the drill anyway.
-  const runbook = runbookOf(source, plan, site, Math.max(60_000, millisecondsOf(rto)));
+  const runbook = runbookOf(source, plan, env, Math.max(60_000, millisecondsOf(rto)));
   const backupSteps = stepsOf(runbook, "preparation");
   const usesRole = (steps: typeof backupSteps, role: string): boolean =>
     steps.some((step) => step.role === role || step.text.includes(`${variablePrefix(role)}_`));
   // Ignore unassigned roles that the runbook never uses.
   const usedRoles: RoleBinder = (statuses, earlyRoles) =>
     drill.roles(statuses, earlyRoles).filter(({ node, role }) => node !== null || usesRole(stepsOf(runbook), role));
-  const predictedRoles = site.roles.preparation.some((role) => usesRole(backupSteps, role))
+  const predictedRoles = env.roles.preparation.some((role) => usesRole(backupSteps, role))
     ? drill.fault.predictedRoles
     : null;
   const step = before === undefined ? undefined : backupSteps[0]?.id;

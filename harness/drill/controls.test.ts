@@ -1,6 +1,6 @@
 /** The controls on a cluster in memory, by the real runDrill and judged by the real judge. */
 import { describe, expect, test } from "vitest";
-import { baselineDrill } from "../../fixtures/defects/sound.ts";
+import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
 import type { ControlPlan, ExpectedHarm } from "../ledger/index.ts";
 import { leaderAndReplacements } from "../cluster/index.ts";

@@ -1,7 +1,7 @@
 /** Assigns the runbook's roles to nodes and records the recovery point, based only on member status. */
 import { DrillError } from "../core/index.ts";
 import type { MemberStatus, RecoveryPointEntry } from "../ledger/index.ts";
-import type { Subject } from "../runbook/index.ts";
+import type { Target } from "../runbook/index.ts";
 import type { RoleBinder, RoleBinding } from "../cluster/index.ts";
 import { WORKLOAD_PREFIX } from "../workload/index.ts";
 import { rolesOf } from "./plan.ts";
@@ -27,11 +27,11 @@ export async function diagnoseForPreparation(ctx: Context): Promise<Roles> {
  * @param prepared the roles already assigned before the fault.
  * @param runbookNamesCluster true if a runbook step selects the cluster. The roles are then assigned after that step.
  */
-export async function diagnose(ctx: Context, prepared: Roles, runbookNamesCluster: boolean): Promise<Subject> {
+export async function diagnose(ctx: Context, prepared: Roles, runbookNamesCluster: boolean): Promise<Target> {
   const { cluster, drill, ledger, run } = ctx;
   const statuses = await recordStatuses(ctx);
   const name = drill.suspectedCluster ?? cluster.name;
-  let subject: Subject | null;
+  let subject: Target | null;
   if (runbookNamesCluster) subject = { cluster, bindings: prepared };
   else if (name === cluster.name) subject = recordRoles(ctx, prepared, statuses, "");
   else subject = await selectCluster(ctx, prepared, name, "the operator believes it is the broken one");
@@ -42,7 +42,7 @@ export async function diagnose(ctx: Context, prepared: Roles, runbookNamesCluste
 }
 
 /** Queries the named cluster and assigns the runbook's roles to its nodes. Returns null for an unknown cluster. */
-export async function selectCluster(ctx: Context, prepared: Roles, name: string, why: string): Promise<Subject | null> {
+export async function selectCluster(ctx: Context, prepared: Roles, name: string, why: string): Promise<Target | null> {
   const cluster = [ctx.cluster, ctx.cluster.secondCluster].find((item) => item?.name === name);
   if (!cluster) return null;
   const clusterCtx = { ...ctx, cluster };
@@ -70,7 +70,7 @@ function recordRoles(
   prepared: Roles,
   statuses: Statuses,
   why: string,
-): Subject {
+): Target {
   const assignedRoles = bindRoles(rolesOf(drill, plan.control), statuses, prepared);
   const changedRole = prepared.find(({ node, role }) =>
     assignedRoles.some((binding) => binding.role === role && (binding.node ?? node) !== node),

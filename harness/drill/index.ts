@@ -12,10 +12,10 @@ export {
   type Load,
   type WantedRunbook,
 } from "./drill.ts";
-export { controlPlan, ledgerHeader, whyNotRun, type HeaderOptions, type ObservedRecovery } from "./plan.ts";
+export { controlPlan, ledgerHeader, controlSkipReason, type HeaderOptions, type ObservedRecovery } from "./plan.ts";
 export { runDrill, type RunDrillOptions } from "./run-drill.ts";
 export { allVariants, caseOfVariant, pairwiseVariants } from "./variants.ts";
 export { settingsOf } from "./settings.ts";
-export { bindRunbook, planIn, siteOf } from "./bind-runbook.ts";
+export { bindRunbook, planFor, runEnvOf } from "./bind-runbook.ts";
 export { defineCases, defineDrill, type DrillDefinition } from "./define-drill.ts";
-export { askPrograms, inspectLoad, refuseUnknownFlags } from "./preflight.ts";
+export { fetchHelpTexts, inspectLoad, refuseUnknownFlags } from "./preflight.ts";

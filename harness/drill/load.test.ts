@@ -12,10 +12,10 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const inspected = async (bash: string): ReturnType<typeof inspectLoad> => {
   const program = join(folder, "k6");
   writeFileSync(program, `#!/usr/bin/env bash\n${bash}\n`, { mode: 0o755 });
-  const { k6: shown }: Load = k6("checkout.ts");
-  const path = join(folder, shown);
+  const { k6: displayPath }: Load = k6("checkout.ts");
+  const path = join(folder, displayPath);
   writeFileSync(path, "export default () => {};\n");
-  return inspectLoad(program, { path, shown, signal: new AbortController().signal });
+  return inspectLoad(program, { path, displayPath, signal: new AbortController().signal });
 };
 
 const options = (thresholds: unknown): string => `echo '${JSON.stringify({ thresholds })}'`;

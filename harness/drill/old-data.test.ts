@@ -1,6 +1,6 @@
 /** The last phase on a cluster in memory, by the real runDrill and judged by the real judge: dark machines come back. */
 import { describe, expect, test } from "vitest";
-import { baselineDrill } from "../../fixtures/defects/sound.ts";
+import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
 import { majorityPoweredOff } from "../../fixtures/in-memory/faults.ts";
 import type { ControlPlan, Phase } from "../ledger/index.ts";

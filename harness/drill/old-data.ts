@@ -31,7 +31,7 @@ interface RevivedMember {
  * Starts lost members on their old data, records cluster status and client results for a while, then kills them. If a
  * current member has to be stopped to free its machine, it is not started again.
  */
-export async function tryOldData(ctx: Context, oldData: OldData | null, keepCluster: boolean): Promise<void> {
+export async function testOldData(ctx: Context, oldData: OldData | null, keepCluster: boolean): Promise<void> {
   enterPhase(ctx, "old-data");
   ctx.run.signal.throwIfAborted();
   if (keepCluster)

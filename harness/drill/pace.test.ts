@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { withClient } from "../../fixtures/defects/plant.ts";
-import { baselineDrill } from "../../fixtures/defects/sound.ts";
+import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
 import type { Attempt } from "../cluster/index.ts";
 import { WORKLOAD_PREFIX } from "../workload/index.ts";

@@ -144,7 +144,7 @@ export interface ObservedRecovery {
  * @throws DrillError `usage` if the control does not apply.
  */
 export function controlPlan(drill: Drill, kind: ControlPlan["kind"], observed: ObservedRecovery | null): ControlPlan {
-  const skipReason = whyNotRun(drill, kind);
+  const skipReason = controlSkipReason(drill, kind);
   const message = `The control ${kind} is not applicable to ${drillName(drill)}: ${skipReason}.`;
   if (skipReason !== null) throw new DrillError("usage", "control", message);
   if (kind !== "no-recovery" && kind !== "restart-only") return { kind };
@@ -156,7 +156,7 @@ export function controlPlan(drill: Drill, kind: ControlPlan["kind"], observed: O
 }
 
 /** Why a control run does not apply to this drill, or null. */
-export function whyNotRun(drill: Drill, kind: ControlPlan["kind"]): string | null {
+export function controlSkipReason(drill: Drill, kind: ControlPlan["kind"]): string | null {
   const { recoveryOnly, selfHealing } = drill.controls;
   if (drill.runbook === null && kind === "no-recovery") return "the drill has no runbook, so it equals this control";
   if (kind === "recovery-only" && recoveryOnly.kind === "not-applicable") return recoveryOnly.reason;

@@ -7,7 +7,7 @@ import type { LedgerEntry, RunbookCommandsEntry, ProgramOutputEntry } from "../l
 import { knownCommands, readThreshold } from "../measure/index.ts";
 import { readRunbookCommands, stepsOf } from "../runbook/index.ts";
 import { makeAuthority, type CommandLines } from "../cluster/index.ts";
-import { askProgram, inspectK6Script } from "../tools/index.ts";
+import { queryProgram, inspectK6Script } from "../tools/index.ts";
 import { loadEnvironment, type LoadScript } from "../workload/index.ts";
 import type { Drill } from "./drill.ts";
 import type { RunDrillOptions } from "./run-drill.ts";
@@ -27,7 +27,7 @@ export async function validateCommands(
   if (runbook === null || (control.kind !== "none" && control.kind !== "recovery-only")) return true;
   const { commandLines } = drill.system;
   const parsedRunbook = { steps: stepsOf(runbook).length, commands: readRunbookCommands(runbook, commandLines) };
-  const entries = await askPrograms(parsedRunbook, commandLines, programs, {
+  const entries = await fetchHelpTexts(parsedRunbook, commandLines, programs, {
     nowMs: () => run.clock.nowMs(),
     signal: run.signal,
   });
@@ -38,7 +38,7 @@ export async function validateCommands(
 /** Checks etcd's flags against its `--help`, since etcd ignores unknown settings in a file. @throws DrillError `usage`. */
 export async function refuseUnknownFlags(flags: readonly string[], etcd: string, signal: AbortSignal): Promise<void> {
   const commands = [{ step: "", line: 1, text: "", program: "etcd", words: flags, parseError: null }];
-  const entries = await askPrograms(
+  const entries = await fetchHelpTexts(
     { steps: 0, commands },
     { programs: { etcd: "flags" } },
     { etcd },
@@ -49,7 +49,7 @@ export async function refuseUnknownFlags(flags: readonly string[], etcd: string,
 }
 
 /** Fetches `--help` output until every command can be validated. @returns the commands and the help texts. */
-export async function askPrograms(
+export async function fetchHelpTexts(
   parsedRunbook: Pick<RunbookCommandsEntry, "commands" | "steps">,
   commandLines: CommandLines,
   paths: Readonly<Record<string, string>>,
@@ -61,7 +61,7 @@ export async function askPrograms(
     const { questions } = knownCommands(entries);
     if (questions.length === 0) break;
     const answers = questions.map(async ({ program, args }): Promise<ProgramOutputEntry> => {
-      const answer = await askProgram(paths[program], args, signal);
+      const answer = await queryProgram(paths[program], args, signal);
       return { kind: "program-help", atMs: nowMs(), program, args, ...answer };
     });
     entries.push(...(await Promise.all(answers)));
@@ -72,12 +72,12 @@ export async function askPrograms(
 
 /**
  * Validates a script with `k6 inspect`, using dummy certificates and endpoints.
- * @param shown the file's name in the ledger and in messages.
+ * @param displayPath the file's name in the ledger and in messages.
  * @throws DrillError `usage` if k6 rejects the script, or if a threshold cannot be evaluated for a single phase.
  */
 export async function inspectLoad(
   program: string,
-  { path, shown, signal }: { readonly path: string; readonly shown: string; readonly signal: AbortSignal },
+  { path, displayPath, signal }: { readonly path: string; readonly displayPath: string; readonly signal: AbortSignal },
 ): Promise<LoadScript> {
   const folder = await mkdtemp(join(tmpdir(), "drillbook-load-"));
   try {
@@ -86,7 +86,8 @@ export async function inspectLoad(
     const dummyAccess = { clientUrl: "https://127.0.0.1:1", authority, certificate, privateKey };
     const environment = await loadEnvironment(folder, [dummyAccess]);
     const inspection = await inspectK6Script(program, path, { environment, signal });
-    if ("refusal" in inspection) throw usageError(`k6 refuses ${shown}; nothing was started.\n${inspection.refusal}`);
+    if ("refusal" in inspection)
+      throw usageError(`k6 refuses ${displayPath}; nothing was started.\n${inspection.refusal}`);
     const thresholds = Object.entries(inspection.options.thresholds ?? {}).flatMap(([metric, definitions]) =>
       definitions.map((definition) => ({
         metric,
@@ -96,10 +97,10 @@ export async function inspectLoad(
     const badThreshold = thresholds.find(({ expression }) => readThreshold(expression) === null);
     if (badThreshold !== undefined)
       throw usageError(
-        `${shown}: the threshold ${badThreshold.metric} ${badThreshold.expression} cannot be judged on a part of the run: how much is counted depends on how long that lasts. Use \`rate\`, which is per second; nothing was started.`,
+        `${displayPath}: the threshold ${badThreshold.metric} ${badThreshold.expression} cannot be judged on a part of the run: how much is counted depends on how long that lasts. Use \`rate\`, which is per second; nothing was started.`,
       );
     const sha256 = await digestOf(path);
-    return { path, plan: { script: { file: shown, sha256 }, thresholds } };
+    return { path, plan: { script: { file: displayPath, sha256 }, thresholds } };
   } finally {
     await rm(folder, { recursive: true, force: true });
   }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { baselineDrill } from "../../fixtures/defects/sound.ts";
+import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
 import { leaderAndReplacements } from "../cluster/index.ts";
 

@@ -11,7 +11,7 @@ import { awaitEntry, enterPhase, nodeRecords, repeat, type Context } from "./sta
  * @param earlierRoles the roles already assigned before the fault.
  * @returns a handle that stops the restart loop of a `restart-only` control run; null for other runs.
  */
-export async function respond(
+export async function runRecovery(
   ctx: Context,
   runbook: Runbook,
   earlierRoles: readonly RoleBinding[],
@@ -67,6 +67,6 @@ async function waitForAlert(ctx: Context): Promise<boolean> {
     rule.observe(entry);
     return rule.firedAtMs() !== null;
   });
-  if (hasFired) ledger.record({ kind: "detection", atMs: run.clock.nowMs(), rule: rule.words });
+  if (hasFired) ledger.record({ kind: "detection", atMs: run.clock.nowMs(), rule: rule.description });
   return hasFired;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { runInMemory } from "../../fixtures/in-memory/drive.ts";
-import { baselineDrill } from "../../fixtures/defects/sound.ts";
+import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 
 test("of a store without revisions the survivor is read key by key, before the runbook begins", async () => {
   const { ledger, result } = await runInMemory((world, run) => {

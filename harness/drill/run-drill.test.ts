@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { memoryWorld, type MemoryOptions, type MemoryWorld } from "../../fixtures/in-memory/cluster.ts";
 import { SETTINGS } from "../../fixtures/in-memory/drive.ts";
-import { driveToEnd, manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
+import { runToCompletion, manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import { DrillError, seededRandom, type RunContext } from "../core/index.ts";
 import { PHASES, type ControlPlan, type LedgerEntry } from "../ledger/index.ts";
 import { parseRunbook } from "../runbook/index.ts";
@@ -109,7 +109,7 @@ async function stage({
     runbookKind: "as-written",
     keep: null,
   });
-  await driveToEnd(clock, done);
+  await runToCompletion(clock, done);
   const phases = entries.filter((entry) => entry.kind === "phase").map((entry) => entry.phase);
   return { world, entries, phases };
 }
@@ -165,7 +165,7 @@ describe("runDrill", () => {
   });
 
   it("does not follow the runbook when nothing was detected, because nothing was broken", async () => {
-    const { entries } = await stage({ plant: { injectorDoesNothing: true } });
+    const { entries } = await stage({ plant: { skipInjection: true } });
     expect(ofKind(entries, "detection")).toEqual([]);
     expect(ofKind(entries, "runbook").filter(({ part }) => part === "recovery")).toEqual([]);
     expect(ofKind(entries, "witness").find((entry) => entry.when === "after")?.seen).toBe(false);

@@ -9,13 +9,13 @@ import { assertSteadyBefore, awaitSteady } from "./convergence.ts";
 import type { Drill } from "./drill.ts";
 import { injectFault } from "./inject.ts";
 import { watchLogs } from "./log-watch.ts";
-import { tryOldData } from "./old-data.ts";
+import { testOldData } from "./old-data.ts";
 import { convergeWithinMs, judgementPlan, type PlanOptions } from "./plan.ts";
 import { validateCommands } from "./preflight.ts";
 import { prepare, watchWriteRate } from "./preparation.ts";
 import { watchProcessorWait } from "./processor-wait.ts";
 import { endWatches, readBack } from "./read-back.ts";
-import { respond } from "./recover.ts";
+import { runRecovery } from "./recover.ts";
 import { watchSecondCluster } from "./second-cluster.ts";
 import { enterPhase, currentMembers, type Context } from "./stage.ts";
 import { tryUpgrade } from "./upgrade.ts";
@@ -97,7 +97,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   enterPhase(ctx, "fault");
   await using fault = await injectFault(ctx);
 
-  await using recovery = runbook === null ? null : await respond(ctx, runbook, preparationRoles);
+  await using recovery = runbook === null ? null : await runRecovery(ctx, runbook, preparationRoles);
 
   enterPhase(ctx, "convergence");
   await fault.ended();
@@ -124,7 +124,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   await probes[Symbol.asyncDispose]();
   await logs[Symbol.asyncDispose]();
   if (survivedRestart) {
-    await tryOldData(ctx, fault.oldData, options.keep !== null);
+    await testOldData(ctx, fault.oldData, options.keep !== null);
     await tryUpgrade(ctx, options.keep !== null);
   }
   await options.keep?.(cluster);

@@ -1,6 +1,6 @@
 /** A drill with a second cluster beside the one that is broken, in memory, by the real runDrill and judged by the real judge. */
 import { expect, test } from "vitest";
-import { baselineDrill } from "../../fixtures/defects/sound.ts";
+import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type Build, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
 import type { ControlPlan, LedgerEntry } from "../ledger/index.ts";
 import { nodesByName } from "../cluster/index.ts";

@@ -1,6 +1,6 @@
 /** Drills in which nobody acts, on a cluster in memory, by the real runDrill and judged by the real judge. */
 import { describe, expect, test } from "vitest";
-import { baselineDrill } from "../../fixtures/defects/sound.ts";
+import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
 import { majorityRestarted } from "../../fixtures/in-memory/faults.ts";
 import type { ControlPlan } from "../ledger/index.ts";

@@ -8,7 +8,7 @@ import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Fault, type Observation } from "./define-fault.ts";
 import { onEveryNode } from "./probes.ts";
 import { runOn } from "./steps.ts";
-import { chooseTargets, effectOn, type Targets } from "./targets.ts";
+import { chooseTargets, effectOf, type Targets } from "./targets.ts";
 
 interface BadNetworkOptions {
   readonly targets: Targets;
@@ -28,7 +28,7 @@ export function badNetwork({ how: impairment, temporary, targets }: BadNetworkOp
     Promise.all(nodes.map(async ({ machine }) => machine.network.impair(newImpairment)));
   return defineFault({
     id: "bad-network",
-    effect: effectOn(targets, label, temporary),
+    effect: effectOf(targets, label, temporary),
     needs: ["network-faults", isLossy ? "packet-loss" : "bandwidth"],
     choose: (context) => chooseTargets(targets, context),
     blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: its network (${label})`),

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { committingMembers, type CommittingMembers } from "../../fixtures/in-memory/committing-members.ts";
 import { seededRandom } from "../core/index.ts";
-import { driveToEnd, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
+import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import { killBetweenCommits } from "./removed-then-restarted.ts";
 
 let home: string;
@@ -17,7 +17,7 @@ async function kill({ cluster, clients }: CommittingMembers): Promise<void> {
   const clock = manualClock();
   const signal = new AbortController().signal;
   const run = { runId: "r", clock, random: seededRandom(1), signal, workDir: "", evidenceDir: "" };
-  await driveToEnd(clock, killBetweenCommits(cluster.nodes, { cluster, run, clients }));
+  await runToCompletion(clock, killBetweenCommits(cluster.nodes, { cluster, run, clients }));
 }
 
 const CALM = Array.from({ length: 5 }, () => ["put through n1", "put through n2"]).flat();

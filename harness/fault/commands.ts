@@ -3,7 +3,7 @@ import { millisecondsOf, type Duration } from "../core/index.ts";
 import { defineFault, type Fault, type Probe } from "./define-fault.ts";
 import { eventually } from "./probes.ts";
 import { runOn } from "./steps.ts";
-import { chooseTargets, effectOn, type ChosenTargets, type Targets } from "./targets.ts";
+import { chooseTargets, effectOf, type ChosenTargets, type Targets } from "./targets.ts";
 
 export interface CommandsOptions {
   /** What is broken, for the report. */
@@ -37,7 +37,7 @@ export function commands({ effect, run, symptom, targets, within = "5s" }: Comma
     });
   return defineFault({
     id: "commands",
-    effect: effectOn(targets, effect),
+    effect: effectOf(targets, effect),
     choose: (context) => chooseTargets(targets, context),
     blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: ${effect}`),
     inject: async ({ nodes }, { cluster, run: { signal } }) => {

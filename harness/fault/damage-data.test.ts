@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { committingMembers } from "../../fixtures/in-memory/committing-members.ts";
 import { seededRandom } from "../core/index.ts";
-import { driveToEnd, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
+import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import { healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { damageData } from "./damage-data.ts";
@@ -48,7 +48,7 @@ test.each([
   await clock.advance(8000);
   expect(log).toEqual(["armed", "injecting", "SIGKILL n1", "n1 exited", "fault starts n1"]);
   if (ends) runs = false;
-  await driveToEnd(clock, injected);
+  await runToCompletion(clock, injected);
   expect(log.at(-1)).toBe("injected");
   expect(clock.nowMs() >= 15_000).toBe(!ends);
 });

@@ -78,8 +78,8 @@ const DAMAGES: Readonly<Record<DamageKind, Damage>> = {
     effect: "one byte of a value in its database is changed",
     apply: async (node, value) => changeValue(databaseOf(node), Buffer.from(value)),
     symptoms: {
-      "target-serves-another-value": onceServing(valueDiffers),
-      "target-has-another-hash": onceServing(hashDiffers),
+      "target-serves-another-value": whenServing(valueDiffers),
+      "target-has-another-hash": whenServing(hashDiffers),
     },
   },
   "damaged-wal": {
@@ -182,7 +182,7 @@ async function hashPrefix(path: string, bytes: number): Promise<string | null> {
 /** How long to wait for the restarted member to serve, which takes 1 to 3 s. */
 const READY_TIMEOUT_MS = 4000;
 
-function onceServing(probe: (canary: CanaryValue, context: ProbeContext) => Promise<Observation>): Probe<DamageTarget> {
+function whenServing(probe: (canary: CanaryValue, context: ProbeContext) => Promise<Observation>): Probe<DamageTarget> {
   return async ({ canary }, context) => {
     if (canary === null) return { seen: null, detail: "no value was planted" };
     return eventually(context, READY_TIMEOUT_MS, async () => probe(canary, context));

@@ -9,7 +9,7 @@ import { defineFault, type Fault, type FaultDefinition, type Observation } from 
 import { putLargeValue } from "./client-writes.ts";
 import { onEveryNode } from "./probes.ts";
 import { failed } from "./steps.ts";
-import { chooseTargets, effectOn, membersOf, type ChosenTargets, type Targets } from "./targets.ts";
+import { chooseTargets, effectOf, membersOf, type ChosenTargets, type Targets } from "./targets.ts";
 
 export interface FillDiskOptions {
   readonly targets: Targets;
@@ -26,7 +26,7 @@ const OPERATION_TIMEOUT_MS = 5000;
 export function fillDisk({ targets, writes }: FillDiskOptions): Fault {
   return defineFault({
     id: "fill-disk",
-    effect: effectOn(targets, "the data disk is full, and clients keep writing"),
+    effect: effectOf(targets, "the data disk is full, and clients keep writing"),
     needs: ["own-disks"],
     choose: async (context) => {
       const selection = chooseTargets(targets, context);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
-import { manualClock, driveToEnd } from "../../fixtures/in-memory/manual-clock.ts";
+import { manualClock, runToCompletion } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import { ACKNOWLEDGED, fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { Attempt } from "../cluster/index.ts";
@@ -44,7 +44,7 @@ async function staged({
   const seen = (when: "before" | "after") =>
     entries.flatMap((one) => (one.kind === "witness" && one.when === when ? [[one.symptom, one.seen]] : []));
   const look = async (when: "before" | "after") => {
-    await driveToEnd(clock, armed.observe(when));
+    await runToCompletion(clock, armed.observe(when));
     return Object.fromEntries(seen(when)) as Record<string, boolean | null>;
   };
   return { armed, entries, puts, look };

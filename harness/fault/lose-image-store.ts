@@ -5,9 +5,9 @@
 import { DrillError } from "../core/index.ts";
 import { runDocker, type EngineAddress } from "../machine/index.ts";
 import { defineFault, type Fault } from "./define-fault.ts";
-import { engineListsNone, PORTS_CLOSED } from "./probes.ts";
+import { dockerListsNone, PORTS_CLOSED } from "./probes.ts";
 import { endMember } from "./steps.ts";
-import { chooseTarget, effectOn, type SingleTarget } from "./targets.ts";
+import { chooseTarget, effectOf, type SingleTarget } from "./targets.ts";
 
 /**
  * Kills the target member and removes its machine's containers, anonymous volumes and images. Nothing can start there until the images are
@@ -16,7 +16,7 @@ import { chooseTarget, effectOn, type SingleTarget } from "./targets.ts";
 export function loseImageStore({ target }: { readonly target: SingleTarget }): Fault {
   return defineFault({
     id: "lose-image-store",
-    effect: effectOn(target, "all containers of its machine's engine are removed (SIGKILL), and all images"),
+    effect: effectOf(target, "all containers of its machine's engine are removed (SIGKILL), and all images"),
     needs: ["own-engines"],
     noRestartReason: "what stopped was in containers that are removed, and the images to make them from are gone",
     choose: (context) => {
@@ -35,8 +35,8 @@ export function loseImageStore({ target }: { readonly target: SingleTarget }): F
       await removeAll(engine, ["image", "ls", "--quiet"], ["image", "rm", "--force"]);
     },
     symptoms: {
-      "engine-of-the-target-lists-no-container": async ({ node }) => engineListsNone(node, "containers"),
-      "engine-of-the-target-lists-no-image": async ({ node }) => engineListsNone(node, "images"),
+      "engine-of-the-target-lists-no-container": async ({ node }) => dockerListsNone(node, "containers"),
+      "engine-of-the-target-lists-no-image": async ({ node }) => dockerListsNone(node, "images"),
       ...PORTS_CLOSED,
     },
   });

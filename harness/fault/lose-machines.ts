@@ -5,20 +5,20 @@ import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Fault, type Observation } from "./define-fault.ts";
 import {
   dataFoldersGone,
-  engineListsNone,
+  dockerListsNone,
   existsOn,
   onEveryNode,
   processesGone,
   refusesConnections,
 } from "./probes.ts";
 import { killAll } from "./steps.ts";
-import { chooseTargets, effectOn, type Targets } from "./targets.ts";
+import { chooseTargets, effectOf, type Targets } from "./targets.ts";
 
 /** Kills the members of the targets (SIGKILL) and destroys their data folders; certificates and settings stay. */
 export function loseDisks({ targets }: { readonly targets: Targets }): Fault {
   return defineFault({
     id: "lose-disks",
-    effect: effectOn(targets, "processes killed, their data destroyed"),
+    effect: effectOf(targets, "processes killed, their data destroyed"),
     choose: (context) => chooseTargets(targets, context),
     blastRadius: ({ nodes }) =>
       nodes.map(({ dataDir, name, process }) => `${name}: kills ${process}, deletes /${dataDir}`),
@@ -34,7 +34,7 @@ export function loseDisks({ targets }: { readonly targets: Targets }): Fault {
 export function loseMachines({ targets }: { readonly targets: Targets }): Fault {
   return defineFault({
     id: "lose-machines",
-    effect: effectOn(targets, "processes killed, their machines deleted; empty ones stand at their addresses"),
+    effect: effectOf(targets, "processes killed, their machines deleted; empty ones stand at their addresses"),
     noRestartReason: "what stopped was on machines that are gone, with their start files",
     choose: (context) => chooseTargets(targets, context),
     blastRadius: ({ nodes }) =>
@@ -64,5 +64,5 @@ async function isEmptyMachine(node: ClusterNode): Promise<Observation> {
   const homeFiles = (await readdir(join(machine.disk, "root"))).filter((name) => !name.startsWith("."));
   const leftovers = [...homeFiles, ...[dataDir, configuration].filter((path) => existsOn(node, path))];
   if (leftovers.length > 0) return { seen: false, detail: `still has ${leftovers.join(", ")}` };
-  return machine.engine() === null ? { seen: true, detail: "empty" } : engineListsNone(node, "containers");
+  return machine.engine() === null ? { seen: true, detail: "empty" } : dockerListsNone(node, "containers");
 }

@@ -15,7 +15,7 @@ import {
   dataFoldersGone,
   eventually,
   notAcknowledged,
-  noWriteThrough,
+  rejectsWrites,
   PROBE_KEY,
   processesGone,
 } from "./probes.ts";
@@ -155,7 +155,7 @@ function quorumLossSymptoms(marginMs: number): Readonly<Record<string, Probe<Los
       await using client = cluster.openClient(survivor.name, { timeoutMs: REPLY_TIMEOUT_MS });
       return notAcknowledged(await client.get(PROBE_KEY), "a read");
     },
-    "survivor-acknowledges-no-write": async ({ survivor }, context) => noWriteThrough(survivor, context),
+    "survivor-acknowledges-no-write": async ({ survivor }, context) => rejectsWrites(survivor, context),
   };
 }
 

@@ -6,7 +6,7 @@ import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Observation, type Probe, type ProbeContext, type Fault } from "./define-fault.ts";
 import { eventually } from "./probes.ts";
 import { runOn } from "./steps.ts";
-import { chooseTargets, effectOn, electedWithinMs, statusesOf, type ChosenTargets, type Targets } from "./targets.ts";
+import { chooseTargets, effectOf, electedWithinMs, statusesOf, type ChosenTargets, type Targets } from "./targets.ts";
 
 /**
  * How the targets are cut off.
@@ -55,7 +55,7 @@ export function partition({ temporary, mode, targets }: PartitionOptions): Fault
     };
   return defineFault<ChosenTargets & { readonly cuts: readonly Link[] }>({
     id: "partition",
-    effect: effectOn(targets, EFFECTS[mode], temporary),
+    effect: effectOf(targets, EFFECTS[mode], temporary),
     needs: ["network-faults"],
     choose: (context) => {
       const selection = chooseTargets(targets, context);

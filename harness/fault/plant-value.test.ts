@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
-import { driveToEnd, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
+import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { Attempt, Cluster, ClusterNode } from "../cluster/index.ts";
 import { ACKNOWLEDGED, fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { databaseOf } from "./member-files.ts";
@@ -36,7 +36,8 @@ async function planted(times: number, answer: Attempt = ACKNOWLEDGED) {
   await mkdir(dirname(file), { recursive: true });
   await writeFile(file, "");
   const results = [];
-  for (let time = 0; time < times; time++) results.push(await driveToEnd(clock, writeCanary(node, { cluster, run })));
+  for (let time = 0; time < times; time++)
+    results.push(await runToCompletion(clock, writeCanary(node, { cluster, run })));
   return { results, values, content: async () => readFile(file, "utf8"), nowMs: clock.nowMs() };
 }
 

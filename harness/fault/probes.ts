@@ -40,18 +40,15 @@ export const PROBE_KEY = "drillbook/witness/write";
 export const REPLY_TIMEOUT_MS = 1000;
 
 /** Checks that the member is reachable but does not acknowledge a write. */
-export async function noWriteThrough(
-  { name }: ClusterNode,
-  { cluster, run, when }: ProbeContext,
-): Promise<Observation> {
+export async function rejectsWrites({ name }: ClusterNode, { cluster, run, when }: ProbeContext): Promise<Observation> {
   await using client = cluster.openClient(name, { timeoutMs: REPLY_TIMEOUT_MS });
   return notAcknowledged(await client.put(PROBE_KEY, `${run.runId}/${when}`), `a write through ${name}`);
 }
 
-/** Runs `noWriteThrough` on the first member that is not a target. */
+/** Runs `rejectsWrites` on the first member that is not a target. */
 export const othersAcknowledgeNoWrite: Probe = async ({ nodes }, context) => {
   const peer = context.cluster.nodes.find((node) => !nodes.includes(node));
-  return peer === undefined ? { seen: null, detail: "there is no other member" } : noWriteThrough(peer, context);
+  return peer === undefined ? { seen: null, detail: "there is no other member" } : rejectsWrites(peer, context);
 };
 
 /** Checks that a request reached the member but was not acknowledged. An unreachable member says nothing about quorum. */
@@ -148,7 +145,7 @@ const LIST_TIMEOUT_MS = 5000;
  * of the CLI that the fault uses. The result is unknown if the node has no engine.
  * @throws on a timeout or an API error.
  */
-export async function engineListsNone({ machine, name }: ClusterNode, kind: keyof typeof PATHS): Promise<Observation> {
+export async function dockerListsNone({ machine, name }: ClusterNode, kind: keyof typeof PATHS): Promise<Observation> {
   const [, socketPath] = /^unix:\/\/(.+)$/.exec(machine.engine()?.host ?? "") ?? [];
   if (socketPath === undefined) return { seen: null, detail: `${name} has no Docker socket` };
   const request = get({ socketPath, path: PATHS[kind], signal: AbortSignal.timeout(LIST_TIMEOUT_MS) });

@@ -3,7 +3,7 @@ import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Fault, type Probe } from "./define-fault.ts";
 import { REPLY_TIMEOUT_MS, onEveryNode, othersAcknowledgeNoWrite, processesGone, processesPaused } from "./probes.ts";
 import { killAll, signalAll, startAll } from "./steps.ts";
-import { chooseTargets, effectOn, type Targets } from "./targets.ts";
+import { chooseTargets, effectOf, type Targets } from "./targets.ts";
 
 export interface ProcessFaultOptions {
   readonly targets: Targets;
@@ -15,7 +15,7 @@ export interface ProcessFaultOptions {
 export function pause({ temporary, targets }: ProcessFaultOptions): Fault {
   return defineFault({
     id: "pause",
-    effect: effectOn(targets, "processes paused (SIGSTOP)", temporary),
+    effect: effectOf(targets, "processes paused (SIGSTOP)", temporary),
     choose: (context) => chooseTargets(targets, context),
     blastRadius: ({ nodes }) => nodes.map(({ name, process }) => `${name}: pauses ${process} (SIGSTOP)`),
     inject: async ({ nodes }) => signalAll(nodes, "SIGSTOP"),
@@ -29,7 +29,7 @@ export function pause({ temporary, targets }: ProcessFaultOptions): Fault {
 export function kill({ temporary, targets }: ProcessFaultOptions): Fault {
   return defineFault({
     id: "kill",
-    effect: effectOn(targets, "processes killed (SIGKILL)", temporary),
+    effect: effectOf(targets, "processes killed (SIGKILL)", temporary),
     choose: (context) => chooseTargets(targets, context),
     blastRadius: ({ nodes }) => nodes.map(({ name, process }) => `${name}: kills ${process}`),
     inject: async ({ nodes }) => killAll(nodes),
@@ -53,7 +53,7 @@ export function stopNodes({
     Promise.all(nodes.map(async ({ machine }) => machine.setPower?.(to, "fault")));
   return defineFault({
     id: `nodes-${state}`,
-    effect: effectOn(targets, effect, temporary),
+    effect: effectOf(targets, effect, temporary),
     choose: (context) => chooseTargets(targets, context),
     blastRadius: ({ nodes }) =>
       nodes.map(({ name }) => `${name}: ${state === "off" ? "kills" : "freezes"} all its processes`),
@@ -68,7 +68,7 @@ export function stopNodes({
 export function deleteNodes({ targets }: Pick<ProcessFaultOptions, "targets">): Fault {
   return defineFault({
     id: "delete-nodes",
-    effect: effectOn(targets, "nodes deleted with their disks"),
+    effect: effectOf(targets, "nodes deleted with their disks"),
     noRestartReason: "the nodes are gone",
     hasSlowSymptoms: true,
     choose: (context) => chooseTargets(targets, context),

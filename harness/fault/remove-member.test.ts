@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { committingMembers } from "../../fixtures/in-memory/committing-members.ts";
 import { seededRandom } from "../core/index.ts";
-import { driveToEnd, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
+import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import { healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { removePausedMember } from "./remove-member.ts";
@@ -44,7 +44,7 @@ test("is injected when the removed member has ended, however late it hears of it
   await clock.advance(8000);
   expect(log).toEqual(ACTS);
   ends();
-  await driveToEnd(clock, injected);
+  await runToCompletion(clock, injected);
   expect(log).toEqual([...ACTS, "injected"]);
 });
 

@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { committingMembers, type CommittingMembers } from "../../fixtures/in-memory/committing-members.ts";
 import { seededRandom } from "../core/index.ts";
-import { driveToEnd, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
+import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import { healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { FaultContext } from "./define-fault.ts";
@@ -65,7 +65,7 @@ describe("injecting", () => {
     await clock.advance(500);
     await takeSnapshots(members, "0000000000000002-00000000000000c8");
     await meanwhile();
-    return driveToEnd(clock, injected);
+    return runToCompletion(clock, injected);
   }
 
   test("waits for a snapshot, removes, waits for the end of the removed, kills the others and starts them", async () => {
@@ -91,7 +91,7 @@ describe("injecting", () => {
     const members = await committingMembers(home, { names: NODES });
     const clock = manualClock();
     const armed = await fault.arm(arming(members, clock));
-    await expect(driveToEnd(clock, armed.inject())).rejects.toThrow("--snapshot-count");
+    await expect(runToCompletion(clock, armed.inject())).rejects.toThrow("--snapshot-count");
     expect(members.log).toEqual(["armed"]);
   });
 

@@ -39,7 +39,7 @@ export interface TargetContext extends Pick<FaultContext, "statuses"> {
 }
 
 /** What a fault does to its targets, for the report. */
-export function effectOn(
+export function effectOf(
   targets: Targets,
   effect: string,
   temporary: { readonly forMs: number } | null = null,

@@ -7,7 +7,7 @@ import { logRecords, logSegmentsOf } from "./member-files.ts";
 import { onEveryNode, processesGone } from "./probes.ts";
 import type { ProcessFaultOptions } from "./process-fault.ts";
 import { killAll, startAll } from "./steps.ts";
-import { chooseTargets, effectOn } from "./targets.ts";
+import { chooseTargets, effectOf } from "./targets.ts";
 
 /** The disk sector size. etcd treats a record with an all-zero sector as torn (server/storage/wal/decoder.go). */
 const SECTOR_BYTES = 512;
@@ -19,7 +19,7 @@ const SECTOR_BYTES = 512;
 export function tornWrite({ temporary, targets }: ProcessFaultOptions): Fault {
   return defineFault({
     id: "torn-write",
-    effect: effectOn(targets, "processes killed (SIGKILL), with a half-written WAL record", temporary),
+    effect: effectOf(targets, "processes killed (SIGKILL), with a half-written WAL record", temporary),
     choose: (context) => chooseTargets(targets, context),
     blastRadius: ({ nodes }) =>
       nodes.map(({ name, process }) => `${name}: kills ${process}, appends half a WAL record`),

@@ -77,9 +77,9 @@ export function compareRuns(allPairs: readonly Pair[]): Comparison {
     VERDICTS.find((candidate) => candidate === timeDiff.verdict || candidate === lossDiff.verdict) ?? "inconclusive";
   if (failures.verdict === "worse" || failures.verdict === "better") verdict = failures.verdict;
   else if (reasons.length > 0 && verdict !== "worse") verdict = "inconclusive";
-  const doubts = findDoubts(allPairs);
-  if (doubts.length > 0 && verdict !== "worse") verdict = "inconclusive";
-  reasons.push(...doubts);
+  const caveats = findCaveats(allPairs);
+  if (caveats.length > 0 && verdict !== "worse") verdict = "inconclusive";
+  reasons.push(...caveats);
   if (timeDiff.verdict === "worse" || timeDiff.verdict === "better")
     reasons.push(...contributingSteps(timeDiff.difference.median, pairs));
   if (lossDiff.verdict === "worse") reasons.push("The head loses more acknowledged writes.");
@@ -104,7 +104,7 @@ export function compareRuns(allPairs: readonly Pair[]): Comparison {
 }
 
 /** Lists the reasons why these runs could hide a regression in the new runbook. */
-function findDoubts(pairs: readonly Pair[]): readonly string[] {
+function findCaveats(pairs: readonly Pair[]): readonly string[] {
   const countInvalid = (side: keyof Pair): number => pairs.filter((pair) => !isValid(pair[side].result)).length;
   const objectivesOf = (side: keyof Pair): string =>
     String(pairs[0]?.[side].result.objectives.map(({ limit }) => limit));

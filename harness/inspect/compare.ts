@@ -20,29 +20,29 @@ export interface Comparison {
   /** Why there is no freshest store, or warnings about it. */
   readonly reasons: readonly string[];
   readonly candidates: readonly Candidate[];
-  readonly sameNames: readonly SameName[];
+  readonly sameNames: readonly FileConflict[];
   /** True if two logs contradict each other, so that they cannot come from one healthy cluster. */
   readonly contradicts: boolean;
 }
 
 export function compareStores(stores: readonly StoreReport[]): Comparison {
   const contradictions = pairs(stores).flatMap(([a, b]) => contradictionOf(a, b) ?? []);
-  const obstacles = [...contradictions, ...obstaclesOf(stores)];
-  const rankableStores = obstacles.length > 0 ? [] : stores;
+  const blockers = [...contradictions, ...blockersOf(stores)];
+  const rankableStores = blockers.length > 0 ? [] : stores;
   const freshest = furthestStores(rankableStores, (store) => (isDamaged(store) ? null : store.last));
   const [bestStore] = freshest;
-  if (bestStore === undefined && obstacles.length === 0)
-    obstacles.push(stores.every(isDamaged) ? "every store is damaged" : "no undamaged store has an entry");
+  if (bestStore === undefined && blockers.length === 0)
+    blockers.push(stores.every(isDamaged) ? "every store is damaged" : "no undamaged store has an entry");
   return {
     freshest: freshest.map(({ folder }) => folder),
     furthest: furthestStores(rankableStores, lastReadable).map(({ folder }) => folder),
-    reasons: bestStore === undefined ? obstacles : [...warningsOf(stores, bestStore)],
+    reasons: bestStore === undefined ? blockers : [...warningsOf(stores, bestStore)],
     candidates: stores.map((store) => ({
       folder: store.folder,
       loss: bestStore && bestStore !== store ? lossOf(store, bestStore, bestStore.last) : null,
       droppedByFreshest: bestStore && bestStore !== store ? lossOf(bestStore, store, lastReadable(store)) : null,
     })),
-    sameNames: pairs(stores).flatMap(([a, b]) => sameNamesOf(a, b)),
+    sameNames: pairs(stores).flatMap(([a, b]) => findConflicts(a, b)),
     contradicts: contradictions.length > 0,
   };
 }
@@ -75,7 +75,7 @@ function* warningsOf(stores: readonly StoreReport[], bestStore: StoreReport): Ge
 }
 
 /** Reasons why these stores cannot be ranked. */
-function* obstaclesOf(stores: readonly StoreReport[]): Generator<string> {
+function* blockersOf(stores: readonly StoreReport[]): Generator<string> {
   const kinds = new Set(stores.map(({ store }) => store));
   if (kinds.size > 1) return yield `stores of ${[...kinds].join(" and ")} cannot be compared`;
   for (const [a, b] of pairs(stores)) {
@@ -97,14 +97,14 @@ function clusterIdsDiffer({ identity: a }: StoreReport, { identity: b }: StoreRe
 }
 
 /** Files with the same name but different content in two stores. */
-interface SameName {
+interface FileConflict {
   readonly file: string;
   readonly folders: readonly [string, string];
   /** Whether the files hold different raft entries, as opposed to the same entries in other batches. Null if unknown. */
   readonly entriesDiffer: boolean | null;
 }
 
-function sameNamesOf(a: StoreReport, b: StoreReport): readonly SameName[] {
+function findConflicts(a: StoreReport, b: StoreReport): readonly FileConflict[] {
   const differingFiles = [...a.digests].filter(([file, digest]) => (b.digests.get(file) ?? digest) !== digest);
   return differingFiles.map(([file]) => {
     const isCorrupt = [...a.findings, ...b.findings].some(

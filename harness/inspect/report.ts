@@ -72,7 +72,7 @@ export interface StoreReport {
   readonly reconfiguredAt: bigint | null;
   /** The usable snapshots, oldest first. */
   readonly snapshots: readonly StoredSnapshot[];
-  readonly log: readonly LogRun[];
+  readonly log: readonly LogRange[];
   /** The state of etcd's bbolt database. Null for dqlite. */
   readonly backend: Backend | null;
   readonly findings: readonly Finding[];
@@ -100,7 +100,7 @@ export interface LogEntry extends Position {
 }
 
 /** A non-empty sequence of log entries with consecutive indexes. */
-export interface LogRun {
+export interface LogRange {
   readonly firstIndex: bigint;
   readonly entries: LogEntry[];
 }
@@ -110,11 +110,11 @@ export function digestOf(entryKind: number, data: Uint8Array): string {
 }
 
 /** Splits sorted entries at each gap, and finds the last entry that follows the snapshot without a gap. */
-export function followLog(
+export function splitLog(
   entries: readonly LogEntry[],
   snapshot: StoredSnapshot | undefined,
 ): Pick<StoreReport, "log" | "last" | "lastIn" | "beyond"> {
-  const log: LogRun[] = [];
+  const log: LogRange[] = [];
   let last = snapshot?.position ?? null;
   let lastIn = snapshot?.file ?? null;
   let lastAfterGap: Position | null = null;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { healthyLedger } from "../../fixtures/ledgers/build.ts";
-import { expectedFailure } from "../../fixtures/ledgers/expecting.ts";
+import { expectedFailure } from "../../fixtures/ledgers/expected-failures.ts";
 import {
   changed,
   cutAt,
@@ -13,7 +13,7 @@ import {
 import { MUTANTS } from "../../fixtures/mutants/index.ts";
 import type { CheckId, Ledger, StepEntry } from "../ledger/index.ts";
 import { asExpected } from "./as-expected.ts";
-import { evidenceOf, whereStopped } from "./evidence.ts";
+import { evidenceOf, findStoppingStep } from "./evidence.ts";
 import { judge, type ExpectedResult, type DrillResult, type Finding } from "./index.ts";
 
 /** The synthetic drill with a runbook that is expected to fail so. */
@@ -188,7 +188,7 @@ describe("it is not decided when", () => {
     const findings = judge(stopped).findings.map((one): Finding =>
       one.checkId === "no-alarm" ? { ...one, outcome: "interrupted" } : one,
     );
-    const stop = whereStopped(evidenceOf(stopped));
+    const stop = findStoppingStep(evidenceOf(stopped));
     expect(asExpected(plan, { findings, gapsOf: () => [], reasons: [], stop })).toMatchObject({
       asExpected: null,
       countsAs: "interrupted",

@@ -4,7 +4,7 @@ import type { ExpectedPlan, StepEntry } from "../ledger/index.ts";
 import { CHECKS } from "./checks/index.ts";
 import type { Gap } from "./gaps.ts";
 import type { ExpectedResult, Finding } from "./result.ts";
-import { couldNotRun, type Stop } from "./evidence.ts";
+import { couldNotRun, type RunbookStop } from "./evidence.ts";
 
 /** A problem that no check covers, such as a harness error, and the outcome that it causes. */
 export interface Reason {
@@ -17,7 +17,7 @@ export interface JudgedRun {
   readonly gapsOf: (finding: Finding) => readonly Gap[];
   /** Problems that no check covers. If there are any, the run does not count as having failed as expected. */
   readonly reasons: readonly Reason[];
-  readonly stop: Stop;
+  readonly stop: RunbookStop;
 }
 
 /**
@@ -107,6 +107,6 @@ function describeExit({ exitCode, status }: StepEntry): string {
 
 /** Whether the failures explain all the data that an inconclusive check is missing. */
 export function explainsAllGaps(failures: readonly Finding[], gaps: readonly Gap[]): boolean {
-  const explainedGaps = new Set(failures.flatMap(({ checkId }) => CHECKS[checkId].explains ?? []));
+  const explainedGaps = new Set(failures.flatMap(({ checkId }) => CHECKS[checkId].explainsGaps ?? []));
   return gaps.length > 0 && gaps.every((gap) => explainedGaps.has(gap));
 }

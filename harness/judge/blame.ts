@@ -1,7 +1,7 @@
 /** Decides whether the runbook is responsible for a failure, or whether the harness or the host may have caused it. */
 import { formatMs } from "../core/index.ts";
 import { steadyBeforeFault, type Span } from "../measure/index.ts";
-import type { Judged } from "./check.ts";
+import type { CheckResult } from "./check.ts";
 import type { Evidence } from "./evidence.ts";
 import type { FaultProof } from "./result.ts";
 
@@ -12,15 +12,15 @@ import type { FaultProof } from "./result.ts";
 export const MAX_CPU_WAIT_MS = 5;
 
 /** Downgrades a failure to inconclusive if a precondition failed or the host was overloaded. */
-export function applyBlameRules(evidence: Evidence, { during, isProven, ...result }: Judged): Judged {
-  const downgrade = (reason: string): Judged => ({
+export function applyBlameRules(evidence: Evidence, { period, isProven, ...result }: CheckResult): CheckResult {
+  const downgrade = (reason: string): CheckResult => ({
     ...result,
     outcome: "inconclusive",
     summary: `${result.summary} ${reason}.`,
   });
   const precondition = result.outcome === "failed" && isProven !== true ? failedPrecondition(evidence) : null;
   if (precondition !== null) return downgrade(`This does not count against the runbook: ${precondition}`);
-  const overloadReason = during === undefined ? null : overload(evidence, during);
+  const overloadReason = period === undefined ? null : overload(evidence, period);
   return overloadReason === null ? result : downgrade(`That proves nothing: ${overloadReason}`);
 }
 
@@ -51,7 +51,7 @@ function failedPrecondition(evidence: Evidence): string | null {
   if (evidence.all("run-error").some(({ outcome }) => outcome === "broken"))
     return "the harness or its host failed during the run";
   const preFaultStatus = steadyBeforeFault(evidence.ledger).status;
-  if (evidence.timeline.injectedAtMs !== null && !preFaultStatus.steady && preFaultStatus.sawBad)
+  if (evidence.timeline.injectedAtMs !== null && !preFaultStatus.steady && preFaultStatus.sawError)
     return "the cluster was not steady when the fault was injected";
   return faultProof(evidence) === "mismatch" ? "the probes contradict the injector" : null;
 }
@@ -59,7 +59,7 @@ function failedPrecondition(evidence: Evidence): string | null {
 export interface ProvenFault {
   readonly proof: FaultProof;
   /** One message for each symptom of the fault that the probes did not confirm. */
-  readonly open: readonly string[];
+  readonly unproven: readonly string[];
 }
 
 export function faultProof(evidence: Evidence): FaultProof {
@@ -73,8 +73,8 @@ export function faultProof(evidence: Evidence): FaultProof {
  */
 export function proveFault({ all, timeline }: Evidence, symptoms: readonly string[]): ProvenFault {
   const { injectedAtMs, runbookStartedAtMs } = timeline;
-  if (injectedAtMs === null) return { proof: "inconclusive", open: ["nothing was injected"] };
-  if (symptoms.length === 0) return { proof: "inconclusive", open: ["the fault has no symptom"] };
+  if (injectedAtMs === null) return { proof: "inconclusive", unproven: ["nothing was injected"] };
+  if (symptoms.length === 0) return { proof: "inconclusive", unproven: ["the fault has no symptom"] };
   const stepStartsMs = all("step").flatMap(({ part, startMs }) => (part === "recovery" ? (startMs ?? []) : []));
   const observationEndMs = Math.min(
     ...(stepStartsMs.length > 0 ? stepStartsMs : [runbookStartedAtMs ?? Infinity]),
@@ -98,10 +98,10 @@ export function proveFault({ all, timeline }: Evidence, symptoms: readonly strin
     if (afterFault === undefined)
       missingObservations.push(`${symptom}: not observed between the injection and the runbook or the fault's end`);
   }
-  if (contradictions.length > 0) return { proof: "mismatch", open: [...contradictions, ...missingObservations] };
+  if (contradictions.length > 0) return { proof: "mismatch", unproven: [...contradictions, ...missingObservations] };
   return missingObservations.length > 0
-    ? { proof: "inconclusive", open: missingObservations }
-    : { proof: "confirmed", open: [] };
+    ? { proof: "inconclusive", unproven: missingObservations }
+    : { proof: "confirmed", unproven: [] };
 }
 
 /** Detects an edited or concatenated ledger: repeated one-time events, or roles bound to unknown nodes. */

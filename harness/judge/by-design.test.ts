@@ -1,7 +1,7 @@
 /** Planted ledgers: losses beyond the recovery point that the recovery cannot have caused by going back. */
 import { describe, expect, test } from "vitest";
 import { changed, entriesOf, healthyLedger, withoutItems, withPlan } from "../../fixtures/ledgers/build.ts";
-import { rolledBack } from "../../fixtures/ledgers/gone-back.ts";
+import { rolledBack } from "../../fixtures/ledgers/rolled-back.ts";
 import type { CheckId, Ledger, OperationEntry } from "../ledger/index.ts";
 import { judge, type Finding } from "./index.ts";
 

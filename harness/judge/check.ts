@@ -5,11 +5,11 @@ import type { Evidence } from "./evidence.ts";
 import type { Gap, DataGap } from "./gaps.ts";
 import type { Finding } from "./result.ts";
 
-export type Judged = Omit<Finding, "checkId"> & {
+export type CheckResult = Omit<Finding, "checkId"> & {
   /** The kinds of missing data that made the check inconclusive, if known. */
   readonly gaps?: readonly Gap[];
   /** The period in which the failure occurred. If the host was overloaded then, the result becomes inconclusive. */
-  readonly during?: Span;
+  readonly period?: Span;
   /** Set if the failure counts even on an overloaded host or after a failed precondition. */
   readonly isProven?: true;
 };
@@ -17,9 +17,9 @@ export type Judged = Omit<Finding, "checkId"> & {
 export type PlanOf<K extends CheckId> = Extract<CheckPlan, { readonly id: K }>;
 
 /** Lets a check run other checks, as `harm-as-expected` does. */
-export interface Others {
+export interface CheckRunner {
   readonly checks: Checks;
-  apply(plan: CheckPlan, evidence: Evidence): Judged;
+  apply(plan: CheckPlan, evidence: Evidence): CheckResult;
 }
 
 /** The kinds of run. `none` is a normal run, and `harm` is a run of the runbook on a healthy cluster. */
@@ -60,58 +60,58 @@ export interface Check<K extends CheckId = CheckId> {
   /** Link to a public document or issue, or to this project's docs. */
   readonly source: string;
   /** The kinds of run that the check applies to. Default: normal runs only, no control runs. */
-  readonly judges?: readonly RunKind[];
+  readonly appliesTo?: readonly RunKind[];
   /** Returns the check's parameters for a drill, or null if the check does not apply. Default: always applies. */
   parameters?(settings: DrillSpec, checksOf: (runKind: RunKind) => readonly CheckPlan[]): Omit<PlanOf<K>, "id"> | null;
   /** The check is skipped if the store lacks this feature. */
   readonly needs?: StoreFeature;
   /** If this check fails, other checks are expected to lack data for these reasons. */
-  readonly explains?: readonly Gap[];
+  readonly explainsGaps?: readonly Gap[];
   /** Checks that fail as a consequence of this check. Reports show them nested below their cause. */
   readonly causes?: readonly CheckId[];
   /** Set if the check looks only at acknowledged writes, so that it can miss harm to writes that got no reply. */
-  readonly needsReplies?: true;
+  readonly acknowledgedOnly?: true;
   /** Evaluates the check. It must return `inconclusive`, and not pass, when data is missing. */
-  judge(evidence: Evidence, plan: PlanOf<K>, others: Others): Judged;
+  judge(evidence: Evidence, plan: PlanOf<K>, others: CheckRunner): CheckResult;
 }
 
 export type Checks = { readonly [Id in CheckId]: Check<Id> };
 
-export function passed(summary: string, details: readonly string[] = [], during?: Span): Judged {
-  return makeResult("passed", summary, details, during);
+export function passed(summary: string, details: readonly string[] = [], period?: Span): CheckResult {
+  return makeResult("passed", summary, details, period);
 }
 
-/** A failure. It becomes inconclusive if a precondition failed, or if the host was overloaded in the span `during`. */
-export function failed(summary: string, details: readonly string[] = [], during?: Span): Judged {
-  return makeResult("failed", summary, details, during);
+/** A failure. It becomes inconclusive if a precondition failed, or if the host was overloaded in the span `period`. */
+export function failed(summary: string, details: readonly string[] = [], period?: Span): CheckResult {
+  return makeResult("failed", summary, details, period);
 }
 
 /** A failure that counts even on an overloaded host, because stored data or program output proves it. */
-export function proven(summary: string, details: readonly string[] = []): Judged {
+export function proven(summary: string, details: readonly string[] = []): CheckResult {
   return { ...makeResult("failed", summary, details), isProven: true };
 }
 
 /** The result of a check when the harness or its environment has failed. */
-export function broken(summary: string, details: readonly string[] = [], during?: Span): Judged {
-  return makeResult("broken", summary, details, during);
+export function broken(summary: string, details: readonly string[] = [], period?: Span): CheckResult {
+  return makeResult("broken", summary, details, period);
 }
 
 /** The result of a check that does not apply. It does not count as a pass. */
-export function skipped(summary: string, details: readonly string[] = []): Judged {
+export function skipped(summary: string, details: readonly string[] = []): CheckResult {
   return makeResult("skipped", summary, details);
 }
 
 /** The result of a check that cannot decide. Pass `gaps` only if that missing data is the sole reason. */
-export function inconclusive(summary: string, details: readonly string[] = [], gaps: readonly Gap[] = []): Judged {
+export function inconclusive(summary: string, details: readonly string[] = [], gaps: readonly Gap[] = []): CheckResult {
   return { ...makeResult("inconclusive", summary, details), gaps };
 }
 
-export function inconclusiveAt(summary: string, dataGaps: readonly DataGap[]): Judged {
-  const details = dataGaps.map(({ what }) => what);
+export function inconclusiveAt(summary: string, dataGaps: readonly DataGap[]): CheckResult {
+  const details = dataGaps.map(({ description }) => description);
   return { ...makeResult("inconclusive", summary, details), gaps: dataGaps.map(({ gap }) => gap) };
 }
 
-export function neverSteadyAgain(): Judged {
+export function neverSteadyAgain(): CheckResult {
   const summary = "The cluster did not recover, so this was not checked.";
   return inconclusive(summary, [], ["never-steady-again"]);
 }
@@ -119,11 +119,16 @@ export function neverSteadyAgain(): Judged {
 /** Limits the detail lines per check, to keep reports readable. lost-keys.txt lists all lost keys. */
 const MAX_DETAILS = 50;
 
-function makeResult(outcome: Judged["outcome"], summary: string, allDetails: readonly string[], during?: Span): Judged {
+function makeResult(
+  outcome: CheckResult["outcome"],
+  summary: string,
+  allDetails: readonly string[],
+  period?: Span,
+): CheckResult {
   const omittedCount = allDetails.length - MAX_DETAILS;
   const details =
     omittedCount <= 0
       ? allDetails
       : [...allDetails.slice(0, MAX_DETAILS), `and ${omittedCount} more (any lost keys are in lost-keys.txt)`];
-  return { outcome, summary, details, ...(during === undefined ? {} : { during }) };
+  return { outcome, summary, details, ...(period === undefined ? {} : { period }) };
 }

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { AT, changed, entriesOf, healthyLedger, withItems, withPlan } from "../../fixtures/ledgers/build.ts";
 import { shortHistory as history } from "../../fixtures/ledgers/short-history.ts";
 import type { StoredKey, Ledger } from "../ledger/index.ts";
-import { duplicateOf } from "./examine.ts";
+import { duplicateOf } from "./analyze-keys.ts";
 import { explainKey, type WriteEntry } from "./key-histories.ts";
 import { judge, type Finding } from "./index.ts";
 

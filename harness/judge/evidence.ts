@@ -32,7 +32,7 @@ export interface Evidence {
   readonly nodes: readonly string[];
   readonly startingNodes: readonly string[];
   /** All nodes, including spares. */
-  readonly places: readonly NodeInfo[];
+  readonly nodeInfos: readonly NodeInfo[];
   readonly recovery: Recovery;
   readonly timeline: Timeline;
   readonly audit: WriteAudit;
@@ -44,7 +44,7 @@ export interface Evidence {
 /** Derives the checks' input from a ledger. Cached, because a million operations take seconds to process. */
 export const evidenceOf = memoize((ledger: Ledger): Evidence => {
   const recovery = measureRecovery(ledger);
-  const recoveryLedger = { ...ledger, entries: recovery.watched };
+  const recoveryLedger = { ...ledger, entries: recovery.windowEntries };
   const nodeInfos = nodeInfosOf(ledger);
   const memberLists = entriesOf(recoveryLedger, "cluster-probe").map((probe) =>
     isInconclusiveProbe(probe) ? null : memberNodes(probe.statuses, nodeInfos),
@@ -56,7 +56,7 @@ export const evidenceOf = memoize((ledger: Ledger): Evidence => {
     unsupported: unsupportedOf(ledger).unsupported,
     nodes,
     startingNodes: startingNodes(nodeInfos),
-    places: nodeInfos,
+    nodeInfos,
     recovery,
     timeline: recovery.timeline,
     audit: auditWrites(ledger, recovery.timeline, nodes),
@@ -66,12 +66,12 @@ export const evidenceOf = memoize((ledger: Ledger): Evidence => {
 });
 
 /** Where the runbook stopped: at its first failed step, or nowhere (`at: null`), or the reason why that is unknown. */
-export type Stop =
+export type RunbookStop =
   | { readonly known: true; readonly at: StepEntry | null }
   | { readonly known: false; readonly reason: string };
 
 /** Finds the step at which the runbook stopped. Ignores steps of other runbook variants. */
-export function whereStopped({ all }: Evidence): Stop {
+export function findStoppingStep({ all }: Evidence): RunbookStop {
   const recordedSteps = all("step");
   const failedPreparation = recordedSteps.find((step) => step.part === "preparation" && isFailedStep(step));
   if (failedPreparation !== undefined)
@@ -96,9 +96,9 @@ function isFailedStep({ exitCode, status }: StepEntry): boolean {
   return status !== "not-chosen" && (status !== "ran" || exitCode !== 0);
 }
 
-export function describeLoss({ write, missingOn, afterRecoveryPoint, objection }: LostWrite): string {
-  const objectionText = objection === null ? "" : `, and not by design: ${escapeNonAscii(objection)}`;
-  const suffix = afterRecoveryPoint ? ", after the recovery point" : objectionText;
+export function describeLoss({ write, missingOn, afterRecoveryPoint, rollbackProblem }: LostWrite): string {
+  const problemText = rollbackProblem === null ? "" : `, and not by design: ${escapeNonAscii(rollbackProblem)}`;
+  const suffix = afterRecoveryPoint ? ", after the recovery point" : problemText;
   const revision = write.revision === null ? "" : ` at revision ${write.revision}`;
   return `${printable(write.key)}: ${write.op} #${write.id}${revision} is missing on ${missingOn.map(escapeNonAscii).join(", ")}${suffix}`;
 }

@@ -61,7 +61,7 @@ describe("explainKey", () => {
       lost: verdict.lost.map((write) => write.id),
       resurrected: verdict.resurrected,
       phantom: verdict.phantom,
-      visible: verdict.visibleRefusal?.id ?? null,
+      visible: verdict.appliedRefusal?.id ?? null,
       applied: verdict.unknown?.applied ?? null,
     }).toEqual({ lost: [], resurrected: false, phantom: false, visible: null, applied: null, ...expected });
   });

@@ -9,7 +9,7 @@ import type { Span } from "../measure/index.ts";
 export type Gap = "never-steady-again" | "never-restarted" | "restart-not-survived" | "member-unwell" | "unexplained";
 
 export interface DataGap {
-  readonly what: string;
+  readonly description: string;
   readonly gap: Gap;
 }
 

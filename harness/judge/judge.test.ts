@@ -11,7 +11,7 @@ import {
   withEntries,
   withPlan,
 } from "../../fixtures/ledgers/build.ts";
-import { rolledBack } from "../../fixtures/ledgers/gone-back.ts";
+import { rolledBack } from "../../fixtures/ledgers/rolled-back.ts";
 import { ENTRIES, type CheckPlan, type StoredKey, type Ledger, type OperationEntry } from "../ledger/index.ts";
 import { judge, lostKeysText, parseResult, serializeResult } from "./index.ts";
 

@@ -8,7 +8,7 @@ import { loadPhases, loopLag, timeSpent } from "../measure/index.ts";
 import { asExpected, type Reason } from "./as-expected.ts";
 import { faultProof, ledgerProblems } from "./blame.ts";
 import { applyCheck } from "./checks/index.ts";
-import { evidenceOf, whereStopped, type Evidence } from "./evidence.ts";
+import { evidenceOf, findStoppingStep, type Evidence } from "./evidence.ts";
 import type { Gap } from "./gaps.ts";
 import {
   RESULT_SCHEMA_VERSION,
@@ -38,7 +38,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
   const reasons = reasonsAgainstPass(evidence, outcomes);
   const overallOutcome = worstOutcome([...outcomes, ...reasons.map(({ outcome }) => outcome)]);
   const gapsOf = (finding: Finding): readonly Gap[] => gaps.get(finding) ?? [];
-  const stop = whereStopped(evidence);
+  const stop = findStoppingStep(evidence);
   const load = loadPhases(ledger.entries, timeline);
   const expected = asExpected(header.plan.expected, { findings, gapsOf, reasons, stop });
   return {

@@ -106,7 +106,7 @@ export interface KeyVerdict {
   /** True if the member holds a value that no client wrote to this key. */
   readonly phantom: boolean;
   /** A write recorded as refused whose value is stored, which means that the harness misclassified an error. */
-  readonly visibleRefusal: WriteEntry | null;
+  readonly appliedRefusal: WriteEntry | null;
   /** The acknowledged put, if the member stores its value at a different revision than was acknowledged. */
   readonly rewritten: WriteEntry | null;
   /** The last write, if it is unanswered. */
@@ -130,10 +130,10 @@ export function explainKey(
       : writes.findLastIndex(
           (write) => write.valueHash === storedKey.valueHash && write.op === "put" && mayBeApplied(write),
         );
-  let visibleRefusal: WriteEntry | null = null;
+  let appliedRefusal: WriteEntry | null = null;
   if (storedKey !== null && index < 0) {
     index = writes.findLastIndex((write) => write.valueHash === storedKey.valueHash && write.op === "put");
-    visibleRefusal = writes[index] ?? null;
+    appliedRefusal = writes[index] ?? null;
   }
   const phantom = storedKey !== null && index < 0;
   const lost = writes.filter((write, position) => write.outcome === "acknowledged" && position > index);
@@ -148,15 +148,15 @@ export function explainKey(
     lost,
     resurrected: storedKey !== null && !phantom && lost.length > 0,
     phantom,
-    visibleRefusal,
+    appliedRefusal,
     rewritten: revisionDiffers ? (sourceWrite ?? null) : null,
     unknown: lastWrite?.outcome === "unknown" ? { write: lastWrite, applied: index === writes.length - 1 } : null,
   };
 }
 
 /** Whether the key has nothing to report: no lost, unexpected or unanswered write. */
-export function isPlain({ lost, phantom, visibleRefusal, rewritten, unknown }: KeyVerdict): boolean {
-  return lost.length === 0 && !phantom && visibleRefusal === null && rewritten === null && unknown === null;
+export function isPlain({ lost, phantom, appliedRefusal, rewritten, unknown }: KeyVerdict): boolean {
+  return lost.length === 0 && !phantom && appliedRefusal === null && rewritten === null && unknown === null;
 }
 
 /**

@@ -12,14 +12,14 @@ import {
   NEVER_STEADY_FAILS,
   neverRestarted,
   neverSteadyLedger,
-  notRead,
-  openedLast,
+  withFailedReadBack,
+  withLateWatch,
   restartFailedLedger,
   restartNotSurvivedLedger,
   withWatchRefused,
   withoutOldData,
   withoutServiceLedger,
-} from "../../fixtures/ledgers/expecting.ts";
+} from "../../fixtures/ledgers/expected-failures.ts";
 import { AT } from "../../fixtures/ledgers/world.ts";
 import { MUTANTS } from "../../fixtures/mutants/index.ts";
 import { HARNESS_STALLED, type CheckId, type Ledger, type MemberStatus, type ReadBackPass } from "../ledger/index.ts";
@@ -37,7 +37,7 @@ const neverSteady = neverSteadyLedger();
 
 /** Keys that this member holds no more, and the harness gave up its read-back: nobody can prove the loss. */
 function hiddenLoss(ledger: Ledger, node: string, pass: ReadBackPass): Ledger {
-  return notRead(
+  return withFailedReadBack(
     withItems(ledger, (items) => items.slice(1), { node }),
     node,
     pass,
@@ -97,7 +97,7 @@ describe("stays as expected", () => {
   });
 
   test("a watcher is taken in when nobody takes a write any more, so that there is nothing to tell it", () => {
-    const { asExpected, undecidedChecks, details: why } = expectedOf(openedLast(withoutServiceLedger()));
+    const { asExpected, undecidedChecks, details: why } = expectedOf(withLateWatch(withoutServiceLedger()));
     expect([asExpected, why]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
     expect(undecidedChecks).toContain("watches-told");
   });
@@ -245,7 +245,7 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
   [
     "a watcher that was open in the end, to be told nothing, though members took writes",
     "watches-told",
-    () => openedLast(neverSteady),
+    () => withLateWatch(neverSteady),
   ],
   [
     "a start command that may hide a setting",
@@ -267,7 +267,7 @@ const BEHIND_THE_RESTART: readonly Hidden[] = [
   [
     "a loss on a member that came back, whose read-back after the restart the harness gave up",
     "acknowledged-writes-kept",
-    () => notRead(restartNotSurvivedLedger(), "n2", "after-restart", "deadline"),
+    () => withFailedReadBack(restartNotSurvivedLedger(), "n2", "after-restart", "deadline"),
   ],
   ["that no read was answered before the fault", "linearizable", () => unansweredReads(restartNotSurvivedLedger())],
   [

@@ -31,7 +31,7 @@ function history(text: string, initial: Readonly<Record<string, Value>> = { x: n
       callMs: Number(call),
       returnMs: optional ? Infinity : Number(end),
       optional,
-      act: kind === "r" ? { kind: "read", key: register, value: of(value) } : { kind: "write", writes },
+      action: kind === "r" ? { kind: "read", key: register, value: of(value) } : { kind: "write", writes },
     };
   });
   return { operations, initial: new Map(Object.entries(initial)) };
@@ -95,9 +95,9 @@ function byAllOrders({ operations, initial }: RegisterHistory): boolean {
     return left.some((one) => {
       const rest = left.filter((other) => other !== one);
       if (rest.some((other) => !other.optional && other.returnMs < one.callMs)) return false;
-      const { act } = one;
-      if (act.kind === "read") return (state.get(act.key) ?? null) === act.value && goOn(rest, state);
-      return goOn(rest, new Map([...state, ...act.writes.map(({ key, value }) => [key, value] as const)]));
+      const { action } = one;
+      if (action.kind === "read") return (state.get(action.key) ?? null) === action.value && goOn(rest, state);
+      return goOn(rest, new Map([...state, ...action.writes.map(({ key, value }) => [key, value] as const)]));
     });
   };
   return goOn(operations, initial);
@@ -105,7 +105,7 @@ function byAllOrders({ operations, initial }: RegisterHistory): boolean {
 
 const value = fc.constantFrom<Value>("1", "2", null);
 const key = fc.constantFrom("x", "y");
-const act: fc.Arbitrary<RegisterOperation["act"]> = fc.oneof(
+const action: fc.Arbitrary<RegisterOperation["action"]> = fc.oneof(
   fc.record({ kind: fc.constant("read" as const), key, value }),
   fc.record({ kind: fc.constant("write" as const), writes: fc.record({ key, value }).map((one) => [one]) }),
   fc.record({
@@ -117,11 +117,11 @@ const act: fc.Arbitrary<RegisterOperation["act"]> = fc.oneof(
   }),
 );
 const small: fc.Arbitrary<RegisterHistory> = fc
-  .array(fc.record({ act, callMs: fc.nat(12), lastsMs: fc.nat(6), unanswered: fc.boolean() }), { maxLength: 7 })
+  .array(fc.record({ action, callMs: fc.nat(12), lastsMs: fc.nat(6), unanswered: fc.boolean() }), { maxLength: 7 })
   .map((drawn) => ({
-    operations: drawn.map(({ act: drawnAct, callMs, lastsMs, unanswered }, id) => {
+    operations: drawn.map(({ action: drawnAct, callMs, lastsMs, unanswered }, id) => {
       const optional = unanswered && drawnAct.kind === "write";
-      return { id, act: drawnAct, callMs, returnMs: optional ? Infinity : callMs + lastsMs, optional };
+      return { id, action: drawnAct, callMs, returnMs: optional ? Infinity : callMs + lastsMs, optional };
     }),
     initial: new Map([
       ["x", null],
@@ -147,7 +147,7 @@ test("knowing less accuses no more: a write without its answer", () => {
     fc.property(small, fc.nat(), (one, which) => {
       fc.pre(linearizability(one) === "linearizable");
       const operations = one.operations.map((operation, index) =>
-        index === which % one.operations.length && operation.act.kind === "write"
+        index === which % one.operations.length && operation.action.kind === "write"
           ? { ...operation, optional: true, returnMs: Infinity }
           : operation,
       );

@@ -33,9 +33,11 @@ export function linearizability({ operations, initial }: RegisterHistory, maxSte
   if (optionalOps.length === 0 && isValidSequentially(requiredOps, initial)) return "linearizable";
   if (optionalOps.length > MAX_UNANSWERED_OPS) return "undecided";
   const keys = unique(
-    operations.flatMap(({ act }) => (act.kind === "read" ? act.key : act.writes.map(({ key }) => key))),
+    operations.flatMap(({ action }) => (action.kind === "read" ? action.key : action.writes.map(({ key }) => key))),
   );
-  const writtenValues = new Set(operations.flatMap(({ act }) => (act.kind === "write" ? act.writes.map(idOf) : [])));
+  const writtenValues = new Set(
+    operations.flatMap(({ action }) => (action.kind === "write" ? action.writes.map(idOf) : [])),
+  );
   const visitedKeys = new Set<string>();
   const stack: PartialOrder[] = [{ from: 0, ahead: [], optional: 0, state: initial }];
   for (let steps = 0; stack.length > 0; steps++) {
@@ -63,19 +65,19 @@ export function linearizability({ operations, initial }: RegisterHistory, maxSte
 function isValidSequentially(sortedOps: readonly RegisterOperation[], initial: ReadonlyMap<string, Value>): boolean {
   const state = new Map(initial);
   let lastReturnMs = -Infinity;
-  return sortedOps.every(({ act, callMs, returnMs }) => {
+  return sortedOps.every(({ action, callMs, returnMs }) => {
     if (callMs < lastReturnMs) return false;
     lastReturnMs = returnMs;
-    if (act.kind === "read") return state.get(act.key) === act.value;
-    for (const { key, value } of act.writes) state.set(key, value);
+    if (action.kind === "read") return state.get(action.key) === action.value;
+    for (const { key, value } of action.writes) state.set(key, value);
     return true;
   });
 }
 
 /** Appends all reads that match the current state. This needs no backtracking, since reads change nothing. */
 function withReads(order: PartialOrder, requiredOps: readonly RegisterOperation[]): PartialOrder {
-  const isMatchingRead = ({ act }: RegisterOperation): boolean =>
-    act.kind === "read" && order.state.get(act.key) === act.value;
+  const isMatchingRead = ({ action }: RegisterOperation): boolean =>
+    action.kind === "read" && order.state.get(action.key) === action.value;
   for (let extendedOrder = order; ;) {
     const read = findCandidates(extendedOrder, requiredOps).next.find(({ operation }) => isMatchingRead(operation));
     if (read === undefined) return extendedOrder;
@@ -107,11 +109,12 @@ function withOperation(order: PartialOrder, index: number): PartialOrder {
 }
 
 /** Returns the next state, or null if the operation cannot come here. */
-function stateAfter(state: State, { act }: RegisterOperation, writtenValues: ReadonlySet<string>): State | null {
-  if (act.kind === "write") return act.writes.reduce((copy, { key, value }) => copy.set(key, value), new Map(state));
+function stateAfter(state: State, { action }: RegisterOperation, writtenValues: ReadonlySet<string>): State | null {
+  if (action.kind === "write")
+    return action.writes.reduce((copy, { key, value }) => copy.set(key, value), new Map(state));
   // If the key's initial value is unknown, the first read defines it, unless a write in this history produces it.
-  if (state.has(act.key) || (act.value !== null && writtenValues.has(idOf(act)))) return null;
-  return new Map(state).set(act.key, act.value);
+  if (state.has(action.key) || (action.value !== null && writtenValues.has(idOf(action)))) return null;
+  return new Map(state).set(action.key, action.value);
 }
 
 /** A key's value, or null if the key does not exist. */
@@ -124,7 +127,7 @@ export interface RegisterOperation {
   readonly returnMs: number;
   /** An unanswered write, which may never take effect. */
   readonly optional: boolean;
-  readonly act:
+  readonly action:
     | { readonly kind: "read"; readonly key: string; readonly value: Value }
     | { readonly kind: "write"; readonly writes: readonly RegisterWrite[] };
 }
@@ -141,7 +144,7 @@ export interface RegisterHistory {
 }
 
 export function valuesRead(operations: readonly RegisterOperation[]): (write: RegisterWrite) => boolean {
-  const readValueIds = new Set(operations.flatMap(({ act }) => (act.kind === "read" ? [idOf(act)] : [])));
+  const readValueIds = new Set(operations.flatMap(({ action }) => (action.kind === "read" ? [idOf(action)] : [])));
   return (write) => readValueIds.has(idOf(write));
 }
 
@@ -159,10 +162,10 @@ export function minimalCounterexample(history: RegisterHistory): readonly Regist
   let keptOps = failingPrefix(history.operations, isViolation);
   if (keptOps.length > MAX_OPS_TO_MINIMIZE) return keptOps.slice(-MAX_OPS_TO_MINIMIZE);
   // Try to remove the reads first, because a write can only be removed once no read depends on it.
-  for (const op of keptOps.toSorted((a, b) => Number(a.act.kind === "write") - Number(b.act.kind === "write"))) {
+  for (const op of keptOps.toSorted((a, b) => Number(a.action.kind === "write") - Number(b.action.kind === "write"))) {
     const otherOps = keptOps.filter((other) => other !== op);
     const isRead = valuesRead(otherOps);
-    if (op.act.kind === "write" && op.act.writes.some(isRead)) continue;
+    if (op.action.kind === "write" && op.action.writes.some(isRead)) continue;
     if (isViolation(otherOps)) keptOps = otherOps;
   }
   return keptOps;
@@ -173,10 +176,10 @@ function failingPrefix(
   operations: readonly RegisterOperation[],
   isViolation: (operations: readonly RegisterOperation[]) => boolean,
 ): readonly RegisterOperation[] {
-  const readEndsMs = operations.flatMap((op) => (op.act.kind === "read" ? [op.returnMs] : [])).sort((a, b) => a - b);
+  const readEndsMs = operations.flatMap((op) => (op.action.kind === "read" ? [op.returnMs] : [])).sort((a, b) => a - b);
   const truncateAt = (atMs: number): readonly RegisterOperation[] =>
     operations.flatMap((op) => {
-      if (op.callMs > atMs || (op.act.kind === "read" && op.returnMs > atMs)) return [];
+      if (op.callMs > atMs || (op.action.kind === "read" && op.returnMs > atMs)) return [];
       return [op.returnMs > atMs ? { ...op, returnMs: Infinity, optional: true } : op];
     });
   let [low, high] = [0, readEndsMs.length - 1];
@@ -229,11 +232,11 @@ export function historyOf(
     const isRelevant = isAcked || writes.some((isRead ??= valuesRead(readOps)));
     if (!isRelevant || (write.outcome === "refused" && write.op === "delete")) return [];
     const returnMs = isAcked ? write.atMs : Infinity;
-    return [{ id: write.id, callMs: write.sentAtMs, returnMs, optional: !isAcked, act: { kind: "write", writes } }];
+    return [{ id: write.id, callMs: write.sentAtMs, returnMs, optional: !isAcked, action: { kind: "write", writes } }];
   });
   return { operations: [...operations, ...readOps], initial };
 }
 
 function readOperation({ id, key, valueHash, sentAtMs, atMs }: OperationEntry): RegisterOperation {
-  return { id, callMs: sentAtMs, returnMs: atMs, optional: false, act: { kind: "read", key, value: valueHash } };
+  return { id, callMs: sentAtMs, returnMs: atMs, optional: false, action: { kind: "read", key, value: valueHash } };
 }

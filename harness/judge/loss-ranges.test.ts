@@ -19,17 +19,17 @@ const lost = (one: WriteEntry, afterRecoveryPoint = false): MissingWrites["lost"
   write: { ...one, outcome: "acknowledged", revision: "5" },
   missingOn: ["n1 after-convergence"],
   afterRecoveryPoint,
-  objection: null,
+  rollbackProblem: null,
 });
 const ranges = (gone: Partial<MissingWrites>) =>
-  lossRanges({ lost: [], unknown: [], sidesOf: () => BOTH, pointIsKnown: true, ...gone });
+  lossRanges({ lost: [], unknown: [], sidesOf: () => BOTH, isPointKnown: true, ...gone });
 
 describe("lossRanges", () => {
   test("nothing gone is nothing lost", () => {
     const none = { low: 0, high: 0 };
     const all = { lost: none, lostGuaranteed: none, lostAfterRecoveryPoint: none, lostKeys: none };
     expect(ranges({})).toEqual(all);
-    expect(ranges({ pointIsKnown: false })).toEqual(all);
+    expect(ranges({ isPointKnown: false })).toEqual(all);
   });
 
   test("acknowledged writes make both ends, unknown ones the high end only", () => {
@@ -46,9 +46,9 @@ describe("lossRanges", () => {
   });
 
   test("without a known point a proven loss lies on no side", () => {
-    const unparted = ranges({ lost: [lost(write(1, 10, 12))], pointIsKnown: false });
+    const unparted = ranges({ lost: [lost(write(1, 10, 12))], isPointKnown: false });
     expect(unparted).toMatchObject({ lost: { low: 1, high: 1 }, lostGuaranteed: null, lostAfterRecoveryPoint: null });
-    const open = ranges({ unknown: [write(1, 10, 12)], pointIsKnown: false });
+    const open = ranges({ unknown: [write(1, 10, 12)], isPointKnown: false });
     expect(open).toMatchObject({ lostGuaranteed: { low: 0, high: 1 }, lostAfterRecoveryPoint: { low: 0, high: 1 } });
   });
 });

@@ -8,11 +8,11 @@ export interface LostWrite {
   /** Whether the write came after the recovery point, so that rolling back to that point explains its loss. */
   readonly afterRecoveryPoint: boolean;
   /** For a write after the recovery point: why the rollback does not explain its loss. Otherwise null. */
-  readonly objection: string | null;
+  readonly rollbackProblem: string | null;
 }
 
 /** Whether a write may lie before the recovery point (`guaranteed`), after it, or both if that is uncertain. */
-export interface Sides {
+export interface PointSides {
   readonly guaranteed: boolean;
   readonly afterRecoveryPoint: boolean;
 }
@@ -21,28 +21,25 @@ export interface MissingWrites {
   readonly lost: readonly LostWrite[];
   /** Missing writes that got no reply. They were either lost or never applied. */
   readonly unknown: readonly WriteEntry[];
-  readonly sidesOf: (write: WriteEntry) => Sides;
-  readonly pointIsKnown: boolean;
+  readonly sidesOf: (write: WriteEntry) => PointSides;
+  readonly isPointKnown: boolean;
 }
 
 export type LossRanges = Pick<WriteTotals, "lost" | "lostGuaranteed" | "lostAfterRecoveryPoint" | "lostKeys">;
 
 /** Computes bounds on the loss: `low` counts proven losses, and `high` adds missing writes that got no reply. */
-export function lossRanges({ lost, unknown, sidesOf, pointIsKnown }: MissingWrites): LossRanges {
+export function lossRanges({ lost, unknown, sidesOf, isPointKnown }: MissingWrites): LossRanges {
   const afterCount = lost.filter((loss) => loss.afterRecoveryPoint).length;
   const sides = unknown.map(sidesOf);
   const lostKeys = new Set(lost.map((loss) => loss.write.key));
   const range = (low: number, uncertainCount: number): LossRange => ({ low, high: low + uncertainCount });
   // If the recovery point is unknown, losses cannot be split into those before and after it.
-  const canSplit = pointIsKnown || lost.length === 0;
+  const canSplit = isPointKnown || lost.length === 0;
   return {
     lost: range(lost.length, unknown.length),
     lostGuaranteed: canSplit ? range(lost.length - afterCount, sides.filter((side) => side.guaranteed).length) : null,
     lostAfterRecoveryPoint: canSplit ? range(afterCount, sides.filter((side) => side.afterRecoveryPoint).length) : null,
-    lostKeys: {
-      low: lostKeys.size,
-      high: new Set([...lostKeys, ...unknown.map((write) => write.key)]).size,
-    },
+    lostKeys: { low: lostKeys.size, high: new Set([...lostKeys, ...unknown.map((write) => write.key)]).size },
   };
 }
 

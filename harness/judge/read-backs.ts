@@ -26,7 +26,7 @@ export interface MemberReadBack {
   /** Whether the ledger entries of this read-back contradict each other, which means a harness bug. */
   readonly contradiction: boolean;
   /** The member's keys. If a key occurs several times, the map holds its newest row. */
-  readonly held: ReadonlyMap<string, StoredKey>;
+  readonly stored: ReadonlyMap<string, StoredKey>;
   /** Keys with several values; only in stores without revisions. */
   readonly duplicateKeys: readonly string[];
   readonly stateHash: StateHash | null;
@@ -79,7 +79,7 @@ export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly Me
       reason,
       gap: reason === null ? null : findGap(),
       contradiction,
-      held: keys.held,
+      stored: keys.stored,
       duplicateKeys: keys.duplicateKeys,
       stateHash: end?.stateHash ?? null,
       marker: acknowledgedAt === null || storedAt === null ? null : { acknowledgedAt, storedAt },
@@ -99,7 +99,7 @@ function keyMap(pages: readonly Page[]) {
     itemsByKey.set(item.key, item);
   }
   return {
-    held: itemsByKey,
+    stored: itemsByKey,
     duplicateKeys: [...repeatedKeys],
     rows: items.length,
     lacksRevision: items.some((item) => item.revision === null),

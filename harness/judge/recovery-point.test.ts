@@ -1,7 +1,7 @@
 /** Planted ledgers: what a backup must hold follows from when its step began, and not from what it turned out to hold. */
 import { describe, expect, test } from "vitest";
 import { entriesOf, healthyLedger, withEntries, withPlan } from "../../fixtures/ledgers/build.ts";
-import { rolledBack } from "../../fixtures/ledgers/gone-back.ts";
+import { rolledBack } from "../../fixtures/ledgers/rolled-back.ts";
 import type { CheckId, Ledger, StepEntry } from "../ledger/index.ts";
 import { judge, type Finding } from "./index.ts";
 

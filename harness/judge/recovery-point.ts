@@ -1,26 +1,26 @@
 import { memoize } from "../core/index.ts";
 import { entriesOf, type StoredKey, type Ledger, type RecoveryPointEntry } from "../ledger/index.ts";
 import type { Timeline } from "../measure/index.ts";
-import type { Rules } from "./examine.ts";
+import type { Rules } from "./analyze-keys.ts";
 import { explainKey, isApplied, type Histories, type WriteEntry } from "./key-histories.ts";
-import type { Sides } from "./loss-ranges.ts";
+import type { PointSides } from "./loss-ranges.ts";
 import type { MemberReadBack } from "./read-backs.ts";
 import { revisionOf, type Revision } from "./revision.ts";
 import { hasRevisions } from "./unsupported-features.ts";
 
-export interface Point {
+export interface RecoveryPoint {
   /** The revision up to which writes must survive. Null if unknown; undefined if the drill recorded none. */
   readonly revision: string | null | undefined;
   readonly isKnown: boolean;
   /** Whether an acknowledged write came after the recovery point. */
   readonly isAfter: (write: WriteEntry) => boolean;
   /** On which sides of the recovery point a write without a reply may lie. */
-  readonly sidesOf: (write: WriteEntry) => Sides;
+  readonly sidesOf: (write: WriteEntry) => PointSides;
 }
 
-export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histories: Histories): Point {
+export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histories: Histories): RecoveryPoint {
   const { recoveryPoint } = ledger.header.plan;
-  const requireAllWrites = (afterRecoveryPoint: boolean): Pick<Point, "isAfter" | "sidesOf"> => ({
+  const requireAllWrites = (afterRecoveryPoint: boolean): Pick<RecoveryPoint, "isAfter" | "sidesOf"> => ({
     isAfter: () => false,
     sidesOf: () => ({ guaranteed: true, afterRecoveryPoint }),
   });
@@ -69,7 +69,11 @@ function minBackupRevision(ledger: Ledger, step: string, { writes }: Histories):
 }
 
 /** Returns a function that tells whether a write came after the recovery point, or null if that point is unknown. */
-function afterPointPredicate(ledger: Ledger, point: RecoveryPointEntry, { byKey }: Histories): Point["isAfter"] | null {
+function afterPointPredicate(
+  ledger: Ledger,
+  point: RecoveryPointEntry,
+  { byKey }: Histories,
+): RecoveryPoint["isAfter"] | null {
   if (hasRevisions(ledger)) {
     if (point.revision === null) return null;
     const limit = revisionOf(point.revision);
@@ -93,9 +97,9 @@ function afterPointPredicate(ledger: Ledger, point: RecoveryPointEntry, { byKey 
   };
 }
 
-export interface Objections {
+export interface RollbackChecks {
   /** Why a rollback cannot explain this loss, or null. */
-  readonly whyNotRollback: (write: WriteEntry, missingOn: readonly string[]) => string | null;
+  readonly whyNotRolledBack: (write: WriteEntry, missingOn: readonly string[]) => string | null;
   /** Whether the write is known to have survived the runbook. */
   readonly wasPresent: (write: WriteEntry) => boolean;
 }
@@ -104,12 +108,12 @@ export interface Objections {
  * Finds losses that a restore cannot explain. A restore rolls the store back, so it loses all writes after some point.
  * Any other pattern of loss is a failure, even after the recovery point.
  */
-export function objectionsToRollback(
+export function rollbackChecks(
   ledger: Ledger,
   { runbookEndedAtMs }: Timeline,
   members: readonly MemberReadBack[],
   { histories, isAfterPoint, isExempt, runbookBeganAtMs }: Rules,
-): Objections {
+): RollbackChecks {
   const readsAfterRunbook = new Map<string | null, number>();
   for (const { id, op, outcome, sentAtMs, valueHash } of entriesOf(ledger, "operation"))
     if (op === "get" && outcome === "acknowledged" && valueHash !== null && sentAtMs > (runbookEndedAtMs ?? Infinity))
@@ -118,7 +122,7 @@ export function objectionsToRollback(
   const position = (write: WriteEntry, time: "sentAtMs" | "atMs"): Revision =>
     hasRevisions(ledger) ? revisionOf(write.revision ?? "0") : write[time];
   /** Find the newest put from before the runbook that survived. The store cannot have rolled back further than that. */
-  const newestPut = memoize((storedKeys: MemberReadBack["held"]) => {
+  const newestPut = memoize((storedKeys: MemberReadBack["stored"]) => {
     let newestWrite: WriteEntry | null = null;
     for (const write of histories.writes) {
       const { outcome, op, atMs, revision, key, valueHash } = write;
@@ -129,16 +133,16 @@ export function objectionsToRollback(
     }
     return newestWrite;
   });
-  const findLaterPut = (storedKeys: MemberReadBack["held"], write: WriteEntry): WriteEntry | null => {
+  const findLaterPut = (storedKeys: MemberReadBack["stored"], write: WriteEntry): WriteEntry | null => {
     const put = newestPut(storedKeys);
     return put !== null && position(put, "sentAtMs") > position(write, "atMs") ? put : null;
   };
   return {
-    whyNotRollback: (write, missingOn) => {
-      for (const { held, node, pass } of members) {
+    whyNotRolledBack: (write, missingOn) => {
+      for (const { stored, node, pass } of members) {
         const isMissing = missingOn.includes(`${node} ${pass}`);
         if (!isMissing && missingOn.includes(`${node} after-restart`)) return `${node} had kept it until the restart`;
-        const laterPut = isMissing ? findLaterPut(held, write) : null;
+        const laterPut = isMissing ? findLaterPut(stored, write) : null;
         if (laterPut !== null) return `${node} holds ${laterPut.op} ${laterPut.id} ${describeOrder(laterPut)}`;
       }
       const readId = readsAfterRunbook.get(write.valueHash);
@@ -146,7 +150,9 @@ export function objectionsToRollback(
     },
     wasPresent: (write) =>
       readsAfterRunbook.has(write.valueHash) ||
-      members.some(({ held }) => isApplied(write, held, histories, isAfterPoint) || findLaterPut(held, write) !== null),
+      members.some(
+        ({ stored }) => isApplied(write, stored, histories, isAfterPoint) || findLaterPut(stored, write) !== null,
+      ),
   };
 }
 

@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { handMadeResult } from "../../fixtures/reports/hand-made-result.ts";
+import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { schemaErrors } from "../../fixtures/reports/published-schema.ts";
 import { OUTCOMES_WORST_FIRST, type Outcome } from "../core/index.ts";
-import { CONTROLS, isOfShard, type CheckId } from "../ledger/index.ts";
+import { CONTROLS, isInShard, type CheckId } from "../ledger/index.ts";
 import type { ExpectedResult, DrillResult, Finding, RecoveryTime } from "./result.ts";
 import {
   judgeSuite,
@@ -16,12 +16,12 @@ import {
   type SuiteRun,
 } from "./suite.ts";
 
-const A = handMadeResult().drillId;
+const A = sampleResult().drillId;
 const NOW = { suiteId: "suite-1", startedAt: "2026-01-02T03:04:05.000Z", interrupted: false };
 const ONE = { drills: [A], shard: null, versions: [], seeds: 1, controls: false };
 
 const ran = (result: Partial<DrillResult> = {}, more: Partial<Parameters<typeof suiteRun>[1]> = {}): SuiteRun =>
-  suiteRun(handMadeResult(result), { before: null, problems: [], version: null, ...more });
+  suiteRun(sampleResult(result), { before: null, problems: [], version: null, ...more });
 const judged = (runs: readonly SuiteRun[], asked: Partial<SuiteResult["request"]> = {}): SuiteResult =>
   judgeSuite({ ...NOW, request: { ...ONE, ...asked } }, runs);
 const reasons = ({ drills }: SuiteResult): string =>
@@ -71,7 +71,7 @@ describe("several drills", () => {
     fc.assert(
       fc.property(fc.uniqueArray(fc.string()), fc.integer({ min: 1, max: 9 }), (drills, of) => {
         const all = Array.from({ length: of }, (_, index) =>
-          drills.filter((_drill, place) => isOfShard(place, { index: index + 1, of })),
+          drills.filter((_drill, place) => isInShard(place, { index: index + 1, of })),
         ).flat();
         expect(all.toSorted()).toEqual(drills.toSorted());
       }),
@@ -87,7 +87,7 @@ describe("several versions", () => {
       { name, version: number, source: "cache", sha256: "ab" },
       { name: "etcd-next", version: "3.6.14", source: "cache", sha256: "cd" },
     ];
-    return ran({ environment: { ...handMadeResult().environment, programs } }, { version });
+    return ran({ environment: { ...sampleResult().environment, programs } }, { version });
   };
 
   test.each<readonly [string, readonly SuiteRun[], Outcome]>([
@@ -136,14 +136,14 @@ describe("a runbook that is expected to fail", () => {
     details: ["Exactly what is expected failed: converged."],
   };
   const first = (expected: Partial<ExpectedResult> = {}, outcome: Outcome = "failed"): DrillResult =>
-    handMadeResult({ outcome, expected: { ...DECLARED, ...expected } });
+    sampleResult({ outcome, expected: { ...DECLARED, ...expected } });
   const both = (before: DrillResult, corrected: Partial<DrillResult> | null, problems: string[] = []): SuiteResult =>
     judged([
       suiteRun(before, { before: null, problems: [], version: null }),
       ...(corrected === null ? [] : [ran({ runbookKind: "corrected", ...corrected }, { before, problems })]),
     ]);
   const withOutcome = (checkId: CheckId, outcome: Finding["outcome"]): readonly Finding[] =>
-    handMadeResult().findings.map((one) => (one.checkId === checkId ? { ...one, outcome } : one));
+    sampleResult().findings.map((one) => (one.checkId === checkId ? { ...one, outcome } : one));
 
   test("passes when it failed exactly so, and the corrected one passed", () => {
     expect(both(first(), {})).toMatchObject({ outcome: "passed", drills: [{ recovery: { runs: 1 }, reasons: [] }] });
@@ -213,12 +213,12 @@ describe("the recovery time of several runs", () => {
     expect(ran().recoveryTimeMs).not.toBeNull();
     expect(ran({ notes: ["The ledger is incomplete"] }).recoveryTimeMs).toBeNull();
     expect(ran({}, { problems: ["no space"] }).recoveryTimeMs).toBeNull();
-    const lagged = handMadeResult().findings.filter(({ checkId }) => checkId !== "time-trustworthy");
+    const lagged = sampleResult().findings.filter(({ checkId }) => checkId !== "time-trustworthy");
     expect(ran({ findings: lagged }).recoveryTimeMs).toBeNull();
   });
 
   test("runs with different runbooks say nothing together", () => {
-    const { runbook } = handMadeResult();
+    const { runbook } = sampleResult();
     if (runbook === null) throw new Error("no runbook");
     const edited = ran({ seed: 8, runbook: { ...runbook, sha256: "0" } });
     expect(judged([ran(), edited], { seeds: 2 }).outcome).toBe("broken");

@@ -1,7 +1,7 @@
 /** Combines many runs (of different drills, seeds, versions or shards) into one verdict. The worst result wins. */
 import { z } from "zod";
 import { OUTCOMES_WORST_FIRST, worstOutcome, type Outcome } from "../core/index.ts";
-import { CONTROLS, isOfShard, RUNBOOK_KINDS, type CheckId } from "../ledger/index.ts";
+import { CONTROLS, isInShard, RUNBOOK_KINDS, type CheckId } from "../ledger/index.ts";
 import type { DrillResult, RecoveryTime } from "./result.ts";
 
 const SUITE_SCHEMA_VERSION = 5;
@@ -144,22 +144,17 @@ export function runWithout(
 
 /** Combines all runs into one verdict. A requested run that is missing counts as inconclusive. */
 export function judgeSuite(
-  {
-    request: args,
-    interrupted,
-    startedAt,
-    suiteId,
-  }: Pick<SuiteResult, "request" | "interrupted" | "startedAt" | "suiteId">,
+  { request, interrupted, startedAt, suiteId }: Pick<SuiteResult, "request" | "interrupted" | "startedAt" | "suiteId">,
   runs: readonly SuiteRun[],
 ): SuiteResult {
-  const { shard } = args;
-  const versions = args.versions.length === 0 ? [null] : args.versions;
-  const drills = args.drills
-    .filter((_, index) => shard === null || isOfShard(index, shard))
+  const { shard } = request;
+  const versions = request.versions.length === 0 ? [null] : request.versions;
+  const drills = request.drills
+    .filter((_, index) => shard === null || isInShard(index, shard))
     .flatMap((drillId) => versions.map((version) => ({ drillId, version })))
     .map((drill) => {
       const drillRuns = runs.filter((run) => run.drillId === drill.drillId && run.version === drill.version);
-      return judgeDrill(drill, drillRuns, args);
+      return judgeDrill(drill, drillRuns, request);
     });
   const outcomes = drills.flatMap((drill) => (drill.outcome === "skipped" ? [] : [drill.outcome]));
   return {
@@ -168,7 +163,7 @@ export function judgeSuite(
     startedAt,
     outcome: worstOutcome(interrupted ? [...outcomes, "interrupted"] : outcomes),
     interrupted,
-    request: args,
+    request,
     drills,
   };
 }

@@ -10,8 +10,8 @@ import type { CheckId, StoredKey, Ledger, LedgerEntry, OperationEntry, StoreFeat
 import { evidenceOf } from "./evidence.ts";
 import { CHECKS, judge } from "./index.ts";
 
-const sound = ledgerWithoutRevisions();
-const operations = entriesOf(sound, "operation");
+const baseline = ledgerWithoutRevisions();
+const operations = entriesOf(baseline, "operation");
 const puts = operations.filter((one) => one.op === "put" && one.outcome === "acknowledged");
 const isLast = (put: OperationEntry): boolean =>
   !operations.some((one) => one.key === put.key && one.op !== "get" && one.id > put.id);
@@ -27,7 +27,7 @@ const everywhere = (change: KeysTransform): Ledger =>
   NODES.reduce(
     (ledger, node) =>
       withStoredKeys(withStoredKeys(ledger, node, plainly(change)), node, plainly(change), "after-restart"),
-    sound,
+    baseline,
   );
 
 const NOT_JUDGED: readonly CheckId[] = [
@@ -41,7 +41,7 @@ const NOT_JUDGED: readonly CheckId[] = [
 ];
 
 describe("without anything planted", () => {
-  const result = judge(sound);
+  const result = judge(baseline);
 
   test("the drill passes, and what is lacking is not judged, with the reason", () => {
     expect(result.findings.filter(({ outcome }) => outcome !== "passed" && outcome !== "skipped")).toEqual([]);
@@ -55,7 +55,7 @@ describe("without anything planted", () => {
   });
 
   test("the account is the same as with revisions, but for what only they tell", () => {
-    const etcd = withPlan(healthyLedger(), { recoveryPoint: sound.header.plan.recoveryPoint });
+    const etcd = withPlan(healthyLedger(), { recoveryPoint: baseline.header.plan.recoveryPoint });
     const { duplicated: _one, ...withRevisions } = judge(etcd).measurements.writes;
     const { duplicated: _other, ...byValues } = result.measurements.writes;
     expect(byValues).toEqual(withRevisions);
@@ -66,7 +66,7 @@ const planted: readonly Planted[] = [
   [
     "acknowledged-writes-kept",
     "a key is gone on one member",
-    withStoredKeys(sound, "n2", omitKey(early.key)),
+    withStoredKeys(baseline, "n2", omitKey(early.key)),
     "failed",
     /is missing on n2 after-convergence/,
   ],
@@ -81,7 +81,7 @@ const planted: readonly Planted[] = [
   [
     "nothing-resurrected",
     "a value of nobody is there",
-    withStoredKeys(sound, "n3", plainly(withValue(early.key, "ff".repeat(16)))),
+    withStoredKeys(baseline, "n3", plainly(withValue(early.key, "ff".repeat(16)))),
     "failed",
     /nobody wrote/,
   ],
@@ -89,7 +89,7 @@ const planted: readonly Planted[] = [
     "nothing-resurrected",
     "one member holds two values of one key at once",
     withStoredKeys(
-      sound,
+      baseline,
       "n2",
       plainly((held) => [{ key: early.key, valueHash: "ee".repeat(16), revision: null, version: null }, ...held]),
     ),
@@ -99,42 +99,42 @@ const planted: readonly Planted[] = [
   [
     "members-agree",
     "one member holds another value",
-    withStoredKeys(sound, "n3", plainly(withValue(early.key, "ff".repeat(16)))),
+    withStoredKeys(baseline, "n3", plainly(withValue(early.key, "ff".repeat(16)))),
     "failed",
     /the value [^ ]{8} on n1, the value ffffffff on n3/,
   ],
   [
     "restart-keeps-data",
     "a value is another one after the restart",
-    withStoredKeys(sound, "n3", plainly(withValue(early.key, "ff".repeat(16))), "after-restart"),
+    withStoredKeys(baseline, "n3", plainly(withValue(early.key, "ff".repeat(16))), "after-restart"),
     "failed",
     /the value ffffffff after it/,
   ],
   [
     "read-back-complete",
     "one member does not hold the marker",
-    changed(sound, "read-back-end", (one) => (one.node === "n2" ? { ...one, markerValueHash: null } : one)),
+    changed(baseline, "read-back-end", (one) => (one.node === "n2" ? { ...one, markerValueHash: null } : one)),
     "inconclusive",
     /n2 after-convergence: it does not hold the marker write/,
   ],
   [
     "read-back-complete",
     "one member holds the marker of another pass",
-    changed(sound, "read-back-end", (one) => (one.node === "n2" ? { ...one, markerValueHash: "ab" } : one)),
+    changed(baseline, "read-back-end", (one) => (one.node === "n2" ? { ...one, markerValueHash: "ab" } : one)),
     "inconclusive",
     /does not hold the marker write/,
   ],
   [
     "acknowledged-writes-kept",
     "one member does not hold the marker",
-    changed(sound, "read-back-end", (one) => (one.node === "n2" ? { ...one, markerValueHash: null } : one)),
+    changed(baseline, "read-back-end", (one) => (one.node === "n2" ? { ...one, markerValueHash: null } : one)),
     "inconclusive",
     /lost writes cannot be ruled out/,
   ],
   [
     "read-back-complete",
     "the marker was not acknowledged",
-    changed(sound, "marker", (one) => ({ ...one, acknowledged: false, key: null, valueHash: null })),
+    changed(baseline, "marker", (one) => ({ ...one, acknowledged: false, key: null, valueHash: null })),
     "inconclusive",
     /no marker write before the read-back/,
   ],
@@ -142,7 +142,7 @@ const planted: readonly Planted[] = [
     "read-back-complete",
     "one member was never read",
     without(
-      without(sound, "read-back", ({ node }) => node === "n1"),
+      without(baseline, "read-back", ({ node }) => node === "n1"),
       "read-back-end",
       ({ node }) => node === "n1",
     ),
@@ -171,11 +171,11 @@ describePlanted(planted);
 /** The last read before the fault found what this write had put, which was replaced long before. */
 function reading({ key, valueHash }: OperationEntry): Ledger {
   const last = operations.findLast((one) => one.op === "get" && one.valueHash !== null && one.atMs < AT.injecting);
-  return changed(sound, "operation", (one) => (one.id === last?.id ? { ...one, key, valueHash } : one));
+  return changed(baseline, "operation", (one) => (one.id === last?.id ? { ...one, key, valueHash } : one));
 }
 
 function atAddressOfNobody(): Ledger {
-  return changed(sound, "cluster-probe", (look) => ({
+  return changed(baseline, "cluster-probe", (look) => ({
     ...look,
     statuses: look.statuses.map((status) => ({
       ...status,
@@ -188,7 +188,7 @@ function atAddressOfNobody(): Ledger {
 }
 
 function leaderless(): Ledger {
-  return changed(sound, "cluster-probe", (look) => ({
+  return changed(baseline, "cluster-probe", (look) => ({
     ...look,
     statuses: look.statuses.map((status) =>
       status.node === "n3" && look.atMs > AT.runbookEnded ? { ...status, leaderId: null } : status,
@@ -197,7 +197,7 @@ function leaderless(): Ledger {
 }
 
 describe("a runbook that promises to keep nothing", () => {
-  const keepsNothing = withPlan(sound, {
+  const keepsNothing = withPlan(baseline, {
     recoveryPoint: { kind: "nothing", description: "it begins anew" },
     objectives: { rtoMs: 30_000, rpoMs: null },
   });
@@ -237,7 +237,7 @@ describe("a runbook that promises to keep nothing", () => {
 });
 
 describe("the point that is what the survivor itself held", () => {
-  const heldAtEnd = entriesOf(sound, "read-back").flatMap((one) =>
+  const heldAtEnd = entriesOf(baseline, "read-back").flatMap((one) =>
     one.node === "n1" && one.pass === "after-convergence" ? one.items : [],
   );
   const writtenAt = new Map(puts.map((one) => [one.valueHash, one]));
@@ -249,8 +249,8 @@ describe("the point that is what the survivor itself held", () => {
     .map(({ key }) => key);
   const survivorHeld = (items: readonly StoredKey[], keys = items.length): Ledger => {
     const plan = { kind: "survivor-commit", description: "what the survivor held" } as const;
-    const at = entriesOf(sound, "recovery-point")[0]?.atMs ?? 0;
-    const pointed = changed(sound, "recovery-point", (one) => ({ ...one, values: { node: "n1", keys } }));
+    const at = entriesOf(baseline, "recovery-point")[0]?.atMs ?? 0;
+    const pointed = changed(baseline, "recovery-point", (one) => ({ ...one, values: { node: "n1", keys } }));
     return withPlan(
       withEntriesBefore(pointed, "recovery-point", { kind: "recovery-point-keys", atMs: at, node: "n1", items }),
       {
@@ -338,7 +338,7 @@ describe("a declaration that the record contradicts excuses nothing", () => {
   });
 
   test.each(Object.entries(MUTANTS) as [CheckId, Mutant][])("%s still sees what breaks it", (check, mutant) => {
-    const ledger = mutant.plant((mutant.sound ?? healthyLedger)());
+    const ledger = mutant.plant((mutant.baseline ?? healthyLedger)());
     expect(findingOf(lying(ledger, ...shown), check)).toEqual(findingOf(ledger, check));
   });
 });

@@ -1,7 +1,7 @@
 /** Works out what happened to every write on every member. The checks decide which results are acceptable. */
 import { entriesOf, type Ledger, type OperationEntry } from "../ledger/index.ts";
 import { type Timeline } from "../measure/index.ts";
-import { examine, type Examination, type Rules } from "./examine.ts";
+import { analyzeKeys, type KeyAnalysis, type Rules } from "./analyze-keys.ts";
 import type { Gap } from "./gaps.ts";
 import {
   explainKey,
@@ -13,15 +13,15 @@ import {
 } from "./key-histories.ts";
 import { lossRanges, lostTimeMs, type LostWrite } from "./loss-ranges.ts";
 import { readBacks, type MemberReadBack } from "./read-backs.ts";
-import { objectionsToRollback, pointOf, type Point } from "./recovery-point.ts";
+import { rollbackChecks, pointOf, type RecoveryPoint } from "./recovery-point.ts";
 import type { WriteTotals } from "./result.ts";
 
 /** What happened to each write, according to all members whose keys could be read completely. */
-export interface WriteAudit extends Omit<Examination, "lost"> {
+export interface WriteAudit extends Omit<KeyAnalysis, "lost"> {
   readonly totals: WriteTotals;
   readonly histories: Histories;
   readonly lost: readonly LostWrite[];
-  readonly readFaults: readonly ReadFault[];
+  readonly invalidReads: readonly InvalidRead[];
   /** Writes that got no reply and may have been applied after the keys were first read back. */
   readonly late: ReadonlySet<WriteEntry>;
   /** Rules that the workload itself broke, which means a harness bug. If there are any, no data check can fail. */
@@ -38,7 +38,7 @@ export interface WriteAudit extends Omit<Examination, "lost"> {
 export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly string[]): WriteAudit {
   const histories = keyHistories(entriesOf(ledger, "operation"));
   const members = readBacks(ledger, nodes);
-  const violations = [...histories.violations, ...writesAfterTheMarker(ledger), ...missingOperations(ledger)];
+  const violations = [...histories.violations, ...writesAfterMarker(ledger), ...missingOperations(ledger)];
   const recoveryPoint = pointOf(ledger, timeline, histories);
   const runbookAtMs = timeline.runbookStartedAtMs;
   const mayGoBack = ledger.header.plan.checks.some((plan) => plan.id === "revision-not-back" && plan.mayGoBack);
@@ -51,31 +51,31 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
     late: lateWrites(ledger, histories.writes),
   };
   const fullyReadMembers = isWorkloadValid ? members.filter((member) => member.complete) : [];
-  const examination = examine(fullyReadMembers, rules);
-  const objections = objectionsToRollback(ledger, timeline, fullyReadMembers, rules);
-  const lostWrites = [...examination.lost].map(([write, missingOn]): LostWrite => {
+  const analysis = analyzeKeys(fullyReadMembers, rules);
+  const rollback = rollbackChecks(ledger, timeline, fullyReadMembers, rules);
+  const lostWrites = [...analysis.lost].map(([write, missingOn]): LostWrite => {
     const isAfterPoint = recoveryPoint.isAfter(write);
-    const objection = isAfterPoint ? objections.whyNotRollback(write, missingOn) : null;
-    return { write, missingOn, afterRecoveryPoint: isAfterPoint && objection === null, objection };
+    const rollbackProblem = isAfterPoint ? rollback.whyNotRolledBack(write, missingOn) : null;
+    return { write, missingOn, afterRecoveryPoint: isAfterPoint && rollbackProblem === null, rollbackProblem };
   });
   lostWrites.sort((a, b) => a.write.id - b.write.id);
   const isRolledBack = new Map(lostWrites.map((loss) => [loss.write, loss.afterRecoveryPoint]));
   const isLostByDesign = (write: WriteEntry): boolean =>
-    recoveryPoint.isAfter(write) && (isRolledBack.get(write) ?? !objections.wasPresent(write));
+    recoveryPoint.isAfter(write) && (isRolledBack.get(write) ?? !rollback.wasPresent(write));
   const reads = entriesOf(ledger, "operation").filter(({ op, outcome }) => op === "get" && outcome === "acknowledged");
   const gaps = isWorkloadValid ? gapsOfReadBacks(ledger, members) : (["unexplained"] as const);
   const isComplete = gaps.length === 0;
   const wronglyLostKeys = new Set(lostWrites.filter((loss) => !loss.afterRecoveryPoint).map((loss) => loss.write.key));
   return {
-    ...examination,
+    ...analysis,
     totals: {
-      ...totalsOf(histories, examination, lostWrites, recoveryPoint, isComplete),
+      ...totalsOf(histories, analysis, lostWrites, recoveryPoint, isComplete),
       lostTimeMs: isComplete ? lostTimeMs(lostWrites, timeline.injectedAtMs) : null,
     },
     histories,
     lost: lostWrites,
-    anomalies: examination.anomalies.filter(({ key, kind }) => kind !== "resurrected" || wronglyLostKeys.has(key)),
-    readFaults: isWorkloadValid ? reads.flatMap((read) => faultOf(read, rules, isLostByDesign) ?? []) : [],
+    anomalies: analysis.anomalies.filter(({ key, kind }) => kind !== "resurrected" || wronglyLostKeys.has(key)),
+    invalidReads: isWorkloadValid ? reads.flatMap((read) => faultOf(read, rules, isLostByDesign) ?? []) : [],
     late: rules.late,
     violations,
     complete: isComplete,
@@ -87,9 +87,9 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
 
 function totalsOf(
   { writes }: Histories,
-  { anomalies, unknownLost }: Examination,
+  { anomalies, unknownLost }: KeyAnalysis,
   lostWrites: readonly LostWrite[],
-  point: Point,
+  point: RecoveryPoint,
   isComplete: boolean,
 ): Omit<WriteTotals, "lostTimeMs"> {
   const countWrites = (outcome: WriteEntry["outcome"]): number =>
@@ -105,7 +105,7 @@ function totalsOf(
   return {
     ...outcomeCounts,
     kept: acknowledged - lostWrites.length,
-    ...lossRanges({ lost: lostWrites, unknown: [...unknownLost], sidesOf: point.sidesOf, pointIsKnown: point.isKnown }),
+    ...lossRanges({ lost: lostWrites, unknown: [...unknownLost], sidesOf: point.sidesOf, isPointKnown: point.isKnown }),
     resurrected: countKeys(anomalies.filter(({ kind }) => kind === "resurrected")),
     duplicated: countKeys(anomalies.filter(({ kind }) => kind === "duplicated")),
     unknownKept: unknown - unknownLost.size,
@@ -126,7 +126,7 @@ function gapsOfReadBacks(ledger: Ledger, members: readonly MemberReadBack[]): re
 }
 
 /** Lists writes that were answered after the final marker write. The read-back may legitimately lack them. */
-function writesAfterTheMarker(ledger: Ledger): readonly string[] {
+function writesAfterMarker(ledger: Ledger): readonly string[] {
   const markerMs = entriesOf(ledger, "marker")[0]?.atMs ?? Infinity;
   return entriesOf(ledger, "operation")
     .filter(({ atMs, op }) => op !== "get" && atMs > markerMs)
@@ -142,14 +142,18 @@ function writesAfterTheMarker(ledger: Ledger): readonly string[] {
  * - `refused`: it found the value of a refused write, so the table of outcomes is wrong.
  * - `rewritten`: it found the value of an acknowledged put at another revision than the one acknowledged.
  */
-export interface ReadFault {
+export interface InvalidRead {
   readonly read: OperationEntry;
   readonly kind: "absent" | "old" | "foreign" | "refused" | "rewritten";
   /** The acknowledged write that the read should have seen. */
   readonly missed: WriteEntry | null;
 }
 
-function faultOf(read: OperationEntry, rules: Rules, isLostByDesign: (write: WriteEntry) => boolean): ReadFault | null {
+function faultOf(
+  read: OperationEntry,
+  rules: Rules,
+  isLostByDesign: (write: WriteEntry) => boolean,
+): InvalidRead | null {
   const { key, valueHash } = read;
   // A write that overlaps the read may or may not be visible, so treat it as unanswered. Equal times count as overlap.
   const writes = (rules.histories.byKey.get(key)?.writes ?? [])
@@ -163,7 +167,7 @@ function faultOf(read: OperationEntry, rules: Rules, isLostByDesign: (write: Wri
   const isBeforeRunbook = read.atMs < rules.runbookBeganAtMs;
   const missedWrite = verdict.lost.find((write) => isBeforeRunbook || !isLostByDesign(write)) ?? null;
   if (verdict.phantom) return { read, kind: "foreign", missed: missedWrite };
-  if (verdict.visibleRefusal !== null) return { read, kind: "refused", missed: null };
+  if (verdict.appliedRefusal !== null) return { read, kind: "refused", missed: null };
   if (missedWrite !== null) return { read, kind: readValue === null ? "absent" : "old", missed: missedWrite };
   const { rewritten } = verdict;
   return rewritten !== null && read.revision !== null && (isBeforeRunbook || !rules.isExempt(rewritten))

@@ -501,10 +501,10 @@ export type EntryOf<K extends EntryKind> = EntryByKind[K];
 /** Any line after the header. */
 export type LedgerEntry = EntryByKind[EntryKind];
 /** An entry that a second-cluster entry can wrap. */
-export type EntryOfSecondCluster = EntryByKind[keyof typeof PER_CLUSTER_ENTRIES];
+export type PerClusterEntry = EntryByKind[keyof typeof PER_CLUSTER_ENTRIES];
 
 /** Whether this entry kind is also recorded for a second cluster. */
-export function isOfSecondCluster(entry: LedgerEntry): entry is EntryOfSecondCluster {
+export function isPerClusterEntry(entry: LedgerEntry): entry is PerClusterEntry {
   return Object.hasOwn(PER_CLUSTER_ENTRIES, entry.kind);
 }
 

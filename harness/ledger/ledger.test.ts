@@ -16,7 +16,7 @@ import { gunzipSync } from "node:zlib";
 import fc from "fast-check";
 import { afterAll, describe, expect, test } from "vitest";
 import { healthyLedger } from "../../fixtures/ledgers/build.ts";
-import { loadedLedger } from "../../fixtures/ledgers/loaded.ts";
+import { ledgerWithLoad } from "../../fixtures/ledgers/with-load.ts";
 import { digestOf, DrillError, tryOr } from "../core/index.ts";
 import {
   appendToLedger,
@@ -90,7 +90,7 @@ test("what is written is read back, every kind of entry", async () => {
   };
   const beside: LedgerEntry = { kind: "second-cluster", atMs: 5, cluster: "events", entry: node };
   const held: LedgerEntry = { kind: "recovery-point-keys", atMs: 5, node: "n1", items: [] };
-  const load = loadedLedger().entries.filter(({ kind }) => kind.startsWith("load"));
+  const load = ledgerWithLoad().entries.filter(({ kind }) => kind.startsWith("load"));
   const entries = [...healthy.entries, trouble, fatal, stranger, unwatched, stretch, read, beside, held, ...load];
   const path = write(entries);
   expect(await readLedger(path)).toEqual({ ...healthy, entries });

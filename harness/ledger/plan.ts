@@ -361,7 +361,7 @@ export const FRONT_MATTER: RegExp = /^\ufeff?---[ \t]*\r?\n([^]*?\n)??---[ \t]*(
 const frontMatter = z.object({ changes: z.array(z.string()).default([]) }).nullable();
 
 /** The server flags that a runbook declares it changes (`changes: [quota-backend-bytes]`). Null if the front matter is invalid. */
-export function announcedChanges(markdown: string): readonly string[] | null {
+export function declaredChanges(markdown: string): readonly string[] | null {
   try {
     const { data, success } = frontMatter.safeParse(parse(FRONT_MATTER.exec(markdown)?.[1] ?? ""));
     return success ? (data?.changes ?? []).map((flag) => flag.replace(/^--/, "")) : null;
@@ -376,6 +376,6 @@ export interface Shard {
 }
 
 /** Whether the drill at this 0-based position belongs to the shard. Drills are assigned to shards round-robin. */
-export function isOfShard(position: number, { index, of }: Shard): boolean {
+export function isInShard(position: number, { index, of }: Shard): boolean {
   return position % of === index - 1;
 }

@@ -31,7 +31,7 @@ export function withoutSecrets(entry: LedgerEntry, secrets: SecretFinder): Ledge
 /** Builds the runbook's record with secrets redacted. Line numbers are preserved. */
 export function recordedRunbook(runbook: Omit<RunbookRecord, "redactions">, secrets: SecretFinder): RunbookRecord {
   const spans = secrets.find(runbook.text);
-  const text = spans.reduceRight((redactedText, { start, end, instead: placeholder }) => {
+  const text = spans.reduceRight((redactedText, { start, end, replacement: placeholder }) => {
     const lineBreaks = runbook.text.slice(start, end).replace(/[^\n]/g, "");
     return redactedText.slice(0, start) + placeholder + lineBreaks + redactedText.slice(end);
   }, runbook.text);

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import fs from "node:fs";
 import { DrillError, messageOf } from "../core/index.ts";
-import { isOfSecondCluster, type LedgerEntry } from "./entries.ts";
+import { isPerClusterEntry, type LedgerEntry } from "./entries.ts";
 import type { LedgerHeader } from "./plan.ts";
 
 /** Records ledger entries during a drill. */
@@ -151,7 +151,7 @@ function moveTornTail(path: string): void {
 export function recorderOfSecondCluster(recorder: Recorder, cluster: string): Recorder {
   return {
     record: (entry) => {
-      if (isOfSecondCluster(entry)) recorder.record({ kind: "second-cluster", atMs: entry.atMs, cluster, entry });
+      if (isPerClusterEntry(entry)) recorder.record({ kind: "second-cluster", atMs: entry.atMs, cluster, entry });
       else if (entry.kind === "run-error") recorder.record(entry);
       else
         throw new DrillError("harness", "ledger", `"${entry.kind}" is not recorded of the second cluster ${cluster}`);

@@ -12,7 +12,7 @@ export {
 export { absentInNamespaces, CAPABILITIES, type AbsentCapability, type Capability } from "./capabilities.ts";
 export { processIds, readProc, readProcList } from "./process/labelled-processes.ts";
 export * from "./process/process-log.ts";
-export { openProcessSubstrate, SUBSTRATES, type HostSupport, type OpenOptions, type Prepared } from "./kinds.ts";
+export { openProcessSubstrate, SUBSTRATES, type HostSupport, type OpenOptions, type HostSetup } from "./kinds.ts";
 export { isolationCommand, type WorkerIsolation } from "./process/isolation.ts";
 export { tryMachine } from "./process/try-machine.ts";
 export { connectShell } from "./namespaces/enter.ts";

@@ -3,7 +3,7 @@ import { DrillError } from "../core/index.ts";
 import type { EnvironmentRecord, ProgramRecord } from "../ledger/index.ts";
 import { absentInContainers, absentInNamespaces } from "./capabilities.ts";
 import type { EngineAddress } from "./containers/engine.ts";
-import type { SubstrateOptions } from "./namespaces/substrate-on.ts";
+import type { SubstrateOptions } from "./namespaces/create-substrate.ts";
 import { findNamespaces, skipped, type WorkerIsolation } from "./process/isolation.ts";
 import type { Substrate, SubstrateKind } from "./substrate.ts";
 
@@ -14,11 +14,11 @@ export interface HostSupport {
   /** The Docker engine that runs the nodes; null without Docker. */
   readonly engine: EngineAddress | null;
   /** Does the slow first-time setup and reports progress. */
-  prepare(options: PrepareOptions): Promise<Prepared>;
+  prepare(options: PrepareOptions): Promise<HostSetup>;
 }
 
 /** The result of `HostSupport.prepare`. */
-export interface Prepared {
+export interface HostSetup {
   /** The nodes' container image; null without Docker. */
   readonly image: ProgramRecord | null;
 }
@@ -33,7 +33,7 @@ export interface SubstrateDriver {
 }
 
 /** Options for setting up a run's machines. */
-export interface OpenOptions extends SubstrateOptions, Pick<HostSupport, "engine">, Prepared {}
+export interface OpenOptions extends SubstrateOptions, Pick<HostSupport, "engine">, HostSetup {}
 
 interface PrepareOptions {
   /** Whether each machine runs a Docker engine (`NodeOptions.hasDocker`). */
@@ -85,5 +85,5 @@ const NEEDS_ROOT_MESSAGE = "the docker substrate needs root on the engine's Linu
 
 /** Opens the backend that uses Linux namespaces. It is imported only now, to keep the command's startup fast. */
 export async function openProcessSubstrate(options: SubstrateOptions): Promise<Substrate> {
-  return (await import("./namespaces/substrate-on.ts")).processSubstrate(options);
+  return (await import("./namespaces/create-substrate.ts")).processSubstrate(options);
 }

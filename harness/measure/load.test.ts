@@ -1,7 +1,7 @@
 /** k6's thresholds on one phase of a drill, and which sample belongs to which. */
 import { expect, test } from "vitest";
 import type { LedgerEntry, LoadMetricType, LoadSample } from "../ledger/index.ts";
-import { loadMeasured, readThreshold } from "./load.ts";
+import { measureLoad, readThreshold } from "./load.ts";
 
 const entry = (type: LoadMetricType, samples: readonly LoadSample[]): LedgerEntry => ({
   kind: "load",
@@ -28,8 +28,8 @@ test.each<[string, LoadMetricType, readonly number[], number | null, boolean]>([
 ])("%s of a %s of %j is %s", (expression, type, values, value, holds) => {
   const samples = values.map((one, index): LoadSample => [0, (500 * (index + 1)) / values.length, one]);
   const threshold = readThreshold(expression);
-  expect(threshold?.valueIn("m", loadMeasured([entry(type, samples)], before).before)).toBe(value);
-  if (value !== null) expect(threshold?.holds(value)).toBe(holds);
+  expect(threshold?.valueIn("m", measureLoad([entry(type, samples)], before).before)).toBe(value);
+  if (value !== null) expect(threshold?.isMet(value)).toBe(holds);
 });
 
 test.each(["count>100", "p(95)", "p(101)<1", "avg<", "avg<fast", "avg=3", "now<3", ""])(
@@ -46,6 +46,6 @@ test.each<[string, LoadSample, "before" | "outage" | "after"]>([
   ["answered after an iteration that began in the outage", [1999, 5000, 1], "outage"],
   ["of an iteration after the recovery", [2000, 2001, 1], "after"],
 ])("a sample %s", (_what, sample, phase) => {
-  const measured = loadMeasured([entry("trend", [sample])], { injectedAtMs: 1000, steadyAgainSinceMs: 2000 });
+  const measured = measureLoad([entry("trend", [sample])], { injectedAtMs: 1000, steadyAgainSinceMs: 2000 });
   expect(Object.entries(measured).flatMap(([name, { metrics }]) => (metrics.size > 0 ? [name] : []))).toEqual([phase]);
 });

@@ -26,22 +26,22 @@ export const LOAD_PHASE = z.strictObject({
 /** k6 statistics for one phase. Shares range from 0 to 1. A value is null if there are no samples. */
 export type LoadPhase = Infer<typeof LOAD_PHASE>;
 
-export interface LoadMeasured {
-  readonly lastedMs: number;
+export interface LoadMeasurement {
+  readonly elapsedMs: number;
   readonly metrics: ReadonlyMap<string, Pick<LoadEntry, "type" | "samples">>;
 }
 
 /** Groups k6 samples by phase. Only iterations that began after the recovery count as "after". */
-export function loadMeasured(
+export function measureLoad(
   entries: readonly LedgerEntry[],
   { injectedAtMs, steadyAgainSinceMs }: Pick<Timeline, "injectedAtMs" | "steadyAgainSinceMs">,
-): Readonly<Record<LoadPhaseName, LoadMeasured>> {
+): Readonly<Record<LoadPhaseName, LoadMeasurement>> {
   const phaseOf = ([beganAtMs, atMs]: LoadSample): LoadPhaseName => {
     if (injectedAtMs === null || atMs <= injectedAtMs) return "before";
     return steadyAgainSinceMs !== null && beganAtMs >= steadyAgainSinceMs ? "after" : "outage";
   };
   const loads = entries.filter((entry) => entry.kind === "load");
-  const measurePhase = (phase: LoadPhaseName): LoadMeasured => {
+  const measurePhase = (phase: LoadPhaseName): LoadMeasurement => {
     const metrics = new Map<string, { type: LoadMetricType; samples: LoadSample[] }>();
     let [fromMs, untilMs] = [Infinity, -Infinity];
     for (const { metric, samples, type } of loads) {
@@ -55,14 +55,14 @@ export function loadMeasured(
         untilMs = Math.max(untilMs, sample[1]);
       }
     }
-    return { lastedMs: Math.max(0, untilMs - fromMs), metrics };
+    return { elapsedMs: Math.max(0, untilMs - fromMs), metrics };
   };
   return { before: measurePhase("before"), outage: measurePhase("outage"), after: measurePhase("after") };
 }
 
 export function loadPhases(entries: readonly LedgerEntry[], timeline: Timeline): readonly LoadPhase[] | null {
   if (!entries.some(({ kind }) => kind === "load" || kind === "load-ended")) return null;
-  const loadByPhase = loadMeasured(entries, timeline);
+  const loadByPhase = measureLoad(entries, timeline);
   return LOAD_PHASES.map((phase): LoadPhase => {
     const { metrics } = loadByPhase[phase];
     const valuesOf = (metric: string): readonly number[] =>
@@ -84,8 +84,8 @@ export function loadPhases(entries: readonly LedgerEntry[], timeline: Timeline):
 }
 
 export interface ParsedThreshold {
-  valueIn(metric: string, phaseLoad: LoadMeasured): number | null;
-  holds(value: number): boolean;
+  valueIn(metric: string, phaseLoad: LoadMeasurement): number | null;
+  isMet(value: number): boolean;
 }
 
 const THRESHOLD = /^\s*(avg|min|max|med|rate|value|p\(([\d.]+)\))\s*(<=|>=|===?|!=|<|>)\s*([-+\d.e]+)\s*$/i;
@@ -110,7 +110,7 @@ export function readThreshold(expression: string): ParsedThreshold | null {
   const limit = Number(limitText);
   if (compare === undefined || Number.isNaN(limit) || Number(percent ?? 0) > 100) return null;
   return {
-    valueIn: (metric, { lastedMs, metrics }) => {
+    valueIn: (metric, { elapsedMs, metrics }) => {
       const { type, samples } = metrics.get(metric) ?? { type: "trend", samples: [] };
       const values = samples.map(([, , value]) => value);
       if (values.length === 0) return null;
@@ -120,9 +120,9 @@ export function readThreshold(expression: string): ParsedThreshold | null {
       if (method === "max") return percentile(values, 100);
       if (method === "value") return values.at(-1) ?? null;
       // A counter's rate is per second.
-      return type === "counter" ? (mean(values) ?? 0) * (values.length / (lastedMs / 1000)) : mean(values);
+      return type === "counter" ? (mean(values) ?? 0) * (values.length / (elapsedMs / 1000)) : mean(values);
     },
-    holds: (value) => compare(value, limit),
+    isMet: (value) => compare(value, limit),
   };
 }
 

@@ -60,7 +60,7 @@ describe("the marks", () => {
 
   test("service that was never gone does not come back", () => {
     const always = [[0, Infinity]] as const;
-    const ledger = healthyLedger({ serves: { ...SERVING_SPANS, n1: always } });
+    const ledger = healthyLedger({ servingSpans: { ...SERVING_SPANS, n1: always } });
     expect(measureRecovery(ledger).timeline.firstServiceAtMs).toBeNull();
   });
 });
@@ -68,7 +68,7 @@ describe("the marks", () => {
 describe("the recovery time", () => {
   test("is an interval from the runbook's last act to the first whole success", () => {
     expect(measureRecovery(healthy).recoveryTimeMs).toEqual({
-      low: AT.lastAct - AT.injecting,
+      low: AT.lastAction - AT.injecting,
       high: 18_010 - AT.injecting,
       censored: false,
     });
@@ -78,7 +78,7 @@ describe("the recovery time", () => {
     fc.assert(
       fc.property(fc.integer({ min: 17_000, max: 18_400 }), (backAtMs) => {
         const ledger = healthyLedger({
-          serves: {
+          servingSpans: {
             ...SERVING_SPANS,
             n3: [
               [0, AT.down],
@@ -89,7 +89,7 @@ describe("the recovery time", () => {
         });
         const { low, high } = measureRecovery(ledger).recoveryTimeMs;
         // Not before the runbook has last acted: that is what "again" means.
-        const trueMs = Math.max(backAtMs, AT.lastAct) - AT.injecting;
+        const trueMs = Math.max(backAtMs, AT.lastAction) - AT.injecting;
         expect(low).toBeLessThanOrEqual(trueMs);
         expect(high).toBeGreaterThanOrEqual(trueMs);
       }),
@@ -109,7 +109,7 @@ describe("the recovery time", () => {
 
   test("claims no more than was seen when the hold was cut short", () => {
     expect(measureRecovery(cutAt(healthy, 19_000)).recoveryTimeMs).toEqual({
-      low: AT.lastAct - AT.injecting,
+      low: AT.lastAction - AT.injecting,
       high: null,
       censored: true,
     });

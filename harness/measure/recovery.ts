@@ -62,7 +62,7 @@ export interface Recovery {
   readonly status: SteadyStatus | null;
   readonly endProblems: ProblemsAtEnd | null;
   /** The ledger entries from the fault until the end of the wait for recovery. */
-  readonly watched: readonly LedgerEntry[];
+  readonly windowEntries: readonly LedgerEntry[];
   /** False if the run was cut short while waiting for the recovery. */
   readonly waitEnded: boolean;
   readonly watchedForMs: number | null;
@@ -73,7 +73,7 @@ export function measureRecovery(ledger: Ledger): Recovery {
   const injectedIndex = entries.findIndex(isInjecting);
   const injection = entries[injectedIndex];
   const injectedAtMs = injection?.atMs ?? null;
-  const endIndex = entries.findIndex((entry, index) => index > injectedIndex && endsTheWait(entry));
+  const endIndex = entries.findIndex((entry, index) => index > injectedIndex && endsWait(entry));
   const waitEntries =
     injection === undefined ? [] : entries.slice(injectedIndex + 1, endIndex < 0 ? undefined : endIndex);
   const nodeInfos = nodeInfosOf(ledger);
@@ -87,9 +87,9 @@ export function measureRecovery(ledger: Ledger): Recovery {
   const runbookStartedAtMs = runbook.find(({ event }) => event === "started")?.atMs ?? null;
   const runbookEndedAtMs = runbook.find(({ event }) => event === "ended")?.atMs ?? null;
   // The cluster cannot count as recovered while the runbook is still running or the fault is still being lifted.
-  const runbookIsOver = runbookStartedAtMs === null || runbookEndedAtMs !== null;
+  const runbookEnded = runbookStartedAtMs === null || runbookEndedAtMs !== null;
   const isHealing = waitEntries.findLast((entry) => entry.kind === "fault")?.event === "lifting";
-  const steadySince = status?.holdComplete === true && runbookIsOver && !isHealing ? status.since : null;
+  const steadySince = status?.holdComplete === true && runbookEnded && !isHealing ? status.since : null;
   const sinceInjection = (atMs: number | undefined): number | null =>
     injectedAtMs === null || atMs === undefined ? null : microseconds(atMs - injectedAtMs) / 1000;
 
@@ -115,7 +115,7 @@ export function measureRecovery(ledger: Ledger): Recovery {
     laterOutages: status?.laterOutages ?? 0,
     status,
     endProblems: tracker?.endProblems(waitEndedAtMs) ?? null,
-    watched: waitEntries,
+    windowEntries: waitEntries,
     watchedForMs: injectedAtMs === null ? null : waitEndedAtMs - injectedAtMs,
     // If the teardown follows the wait directly, the drill was cut short.
     waitEnded: injectedIndex >= 0 && endEntry?.kind === "phase" && endEntry.phase !== "teardown",
@@ -127,7 +127,7 @@ function isInjecting(entry: LedgerEntry): boolean {
   return entry.kind === "fault" && entry.event === "injecting";
 }
 
-export function endsTheWait(entry: LedgerEntry): boolean {
+export function endsWait(entry: LedgerEntry): boolean {
   return entry.kind === "phase" && ["read-back", "rolling-restart", "teardown"].includes(entry.phase);
 }
 
@@ -223,7 +223,7 @@ export function steadyWhileWaiting(ledger: Ledger): SteadyWindow | null {
   const index = ledger.entries.findIndex(isInjecting);
   const injection = ledger.entries[index];
   if (injection === undefined) return null;
-  const endIndex = ledger.entries.findIndex((entry, position) => position > index && endsTheWait(entry));
+  const endIndex = ledger.entries.findIndex((entry, position) => position > index && endsWait(entry));
   return replayProbes(ledger, endIndex, injection.atMs);
 }
 
@@ -268,7 +268,7 @@ export const TIME_SPENT = z.strictObject({
 /** A breakdown of the run's duration, in milliseconds. Only the report uses it. */
 export type TimeSpent = Infer<typeof TIME_SPENT>;
 
-const WAITS_FOR_THE_CLUSTER: ReadonlySet<Phase> = new Set([
+const WAITING_PHASES: ReadonlySet<Phase> = new Set([
   "steady-state",
   "detection",
   "convergence",
@@ -315,7 +315,7 @@ export function timeSpent(
     const runbookUs = Math.min(lengthUs - waitsUs, stepsUs);
     spentUs.waits += waitsUs;
     spentUs.runbook += runbookUs;
-    if (WAITS_FOR_THE_CLUSTER.has(phase)) spentUs.cluster += lengthUs - waitsUs - runbookUs;
+    if (WAITING_PHASES.has(phase)) spentUs.cluster += lengthUs - waitsUs - runbookUs;
   }
   const { runbook, cluster, waits } = spentUs;
   const harness = totalUs - runbook - cluster - waits;

@@ -49,7 +49,7 @@ const tracker = (notBeforeMs = 0): SteadyTracker => steadyTracker(PLAN, PLACES, 
 describe("the hold", () => {
   test("nothing is steady without a sample, and says what is missing", () => {
     const status = tracker().status();
-    expect(status).toMatchObject({ steady: false, since: null, holdComplete: false, sawBad: false });
+    expect(status).toMatchObject({ steady: false, since: null, holdComplete: false, sawError: false });
     expect(status.problems).toHaveLength(4);
   });
 
@@ -120,7 +120,7 @@ describe("the hold", () => {
       (one) => !(one.kind === "service-probe" && one.node === "n2" && one.sentAtMs >= 500),
     );
     const status = feed(tracker(), silent).status();
-    expect(status).toMatchObject({ steady: false, holdComplete: false, sawBad: false });
+    expect(status).toMatchObject({ steady: false, holdComplete: false, sawError: false });
     expect(status.problems).toEqual(["writes through n2: no probe result for too long"]);
   });
 
@@ -152,7 +152,7 @@ describe("the hold", () => {
     const allAsleep = grid(0, 3000).map((entry): LedgerEntry =>
       entry.kind === "service-probe" ? { ...entry, ok: null, reason: HARNESS_STALLED } : entry,
     );
-    expect(feed(tracker(), allAsleep).status()).toMatchObject({ steady: false, holdComplete: false, sawBad: false });
+    expect(feed(tracker(), allAsleep).status()).toMatchObject({ steady: false, holdComplete: false, sawError: false });
   });
 
   const partly = (sentAtMs: number, change: Partial<MemberStatus>, from: readonly LedgerEntry[]): LedgerEntry[] =>
@@ -169,9 +169,9 @@ describe("the hold", () => {
     "a look in which a member leaves out its %s begins the hold anew, and is no bad one",
     (field) => {
       const one = feed(tracker(), partly(2000, { [field]: null }, grid(0, 2250)));
-      expect(one.status()).toMatchObject({ steady: false, sawBad: false, laterOutages: 0, lastErrors: [] });
+      expect(one.status()).toMatchObject({ steady: false, sawError: false, laterOutages: 0, lastErrors: [] });
       expect(one.status().problems.join()).toMatch(/n2 does not report its/);
-      expect(one.endProblems(2300)).toEqual({ standing: [], late: [] });
+      expect(one.endProblems(2300)).toEqual({ ongoing: [], late: [] });
       feed(one, grid(2250, 3000));
       expect(one.status()).toMatchObject({ steady: true, holdComplete: false, since: { lowMs: 0, highMs: 2255 } });
       // One that was sent before it and is heard of later does not count.
@@ -182,7 +182,7 @@ describe("the hold", () => {
 
   test("a look that leaves something out does not keep an older bad one standing", () => {
     const one = feed(tracker(), partly(1250, { alarms: ["NOSPACE"] }, partly(2000, { alarms: null }, grid(0, 2250))));
-    expect(one.endProblems(2300)).toEqual({ standing: [], late: ["n2 has alarms: NOSPACE"] });
+    expect(one.endProblems(2300)).toEqual({ ongoing: [], late: ["n2 has alarms: NOSPACE"] });
   });
 
   test("a look in part while the harness stood still is as if nobody had looked", () => {
@@ -210,7 +210,7 @@ describe("what counts", () => {
       tracker(5000),
       grid(0, 5000, (node) => node !== "n1"),
     );
-    expect(one.status()).toMatchObject({ steady: false, sawBad: false, notSteadyBeforeMs: 5000 });
+    expect(one.status()).toMatchObject({ steady: false, sawError: false, notSteadyBeforeMs: 5000 });
     expect(feed(one, grid(5000, 5300)).status().since).toEqual({ lowMs: 5000, highMs: 5005 });
   });
 

@@ -22,7 +22,7 @@ export interface SteadyStatus {
   /** Why the cluster does not count as steady yet, for display. Empty once it has been steady long enough. */
   readonly problems: readonly string[];
   readonly laterOutages: number;
-  readonly sawBad: boolean;
+  readonly sawError: boolean;
   /** The errors of the last failed probe of each node and of the cluster, however old. */
   readonly lastErrors: readonly string[];
 }
@@ -30,8 +30,8 @@ export interface SteadyStatus {
 /** The probe failures at the end of a wait. Omits probes that had stopped reporting results. */
 export interface ProblemsAtEnd {
   /** The problems of the nodes (and of the cluster probe) whose last probe failed. */
-  readonly standing: readonly string[];
-  /** Like `standing`, plus problems that ended too recently for the cluster to count as steady. */
+  readonly ongoing: readonly string[];
+  /** Like `ongoing`, plus problems that ended too recently for the cluster to count as steady. */
   readonly late: readonly string[];
 }
 
@@ -143,7 +143,7 @@ export function steadyTracker(
         holdComplete: interval !== null && problems.length === 0,
         problems: members.length === 0 ? ["no node is known"] : problems,
         laterOutages,
-        sawBad: streams.some((stream) => stream.lastBad !== null),
+        sawError: streams.some((stream) => stream.lastBad !== null),
         lastErrors: streams.flatMap((stream) => stream.lastBad?.flaws ?? []),
       };
     },
@@ -154,12 +154,10 @@ export function steadyTracker(
         if (last === null || endMs - lastReplyMs > stream.silentAfterMs) return [];
         // The failure may be over if a later probe was incomplete, because that probe may have been healthy.
         const ongoing = stream.streak.length === 0 && last.sentAtMs > sentAt(stream.lastIncomplete);
-        return [
-          { last, stands: ongoing, late: ongoing || endMs - last.sentAtMs <= plan.holdForMs + stream.settledAfterMs },
-        ];
+        return [{ last, ongoing, late: ongoing || endMs - last.sentAtMs <= plan.holdForMs + stream.settledAfterMs }];
       });
       return {
-        standing: failures.filter((failure) => failure.stands).flatMap((failure) => failure.last.flaws),
+        ongoing: failures.filter((failure) => failure.ongoing).flatMap((failure) => failure.last.flaws),
         late: failures.filter((failure) => failure.late).flatMap((failure) => failure.last.flaws),
       };
     },
@@ -240,7 +238,7 @@ export type AlertPlan = SteadyPlan & Pick<JudgementPlan, "detection">;
 export interface AlertRule {
   observe(entry: LedgerEntry): void;
   firedAtMs(): number | null;
-  readonly words: string;
+  readonly description: string;
 }
 
 /** Creates the plan's alert rule, which ignores probes sent before `notBeforeMs`. */
@@ -250,7 +248,8 @@ export function alertRule(
   { notBeforeMs }: { readonly notBeforeMs: number },
 ): AlertRule {
   const { detection } = plan;
-  if (detection.kind === "none") return { observe: () => undefined, firedAtMs: () => null, words: detection.reason };
+  if (detection.kind === "none")
+    return { observe: () => undefined, firedAtMs: () => null, description: detection.reason };
   // The alert compares the cluster with its original membership, since the runbook has not run yet.
   const steadyState = { voters: startingNodes(nodeInfos).length };
   const tracker = steadyTracker({ ...plan, steadyState }, nodeInfos, { notBeforeMs });
@@ -259,7 +258,7 @@ export function alertRule(
   let problemSinceMs = isOutage ? notBeforeMs : Infinity;
   let firedAtMs: number | null = null;
   return {
-    words: `${problem} for ${formatMs(detection.unavailableForMs)}`,
+    description: `${problem} for ${formatMs(detection.unavailableForMs)}`,
     observe: (entry) => {
       if (isOutage) {
         // A probe with an unknown result does not indicate an outage.
@@ -269,7 +268,7 @@ export function alertRule(
         tracker.observe(entry);
         if (entry.kind !== "service-probe" && entry.kind !== "cluster-probe") return;
         // Only failed probes raise this alert; missing or incomplete ones do not.
-        if (tracker.endProblems(entry.atMs).standing.length === 0) problemSinceMs = Infinity;
+        if (tracker.endProblems(entry.atMs).ongoing.length === 0) problemSinceMs = Infinity;
         // Keep the earliest time, because the probe thread's entries can reach the ledger out of order.
         else problemSinceMs = Math.min(problemSinceMs, entry.atMs);
       }

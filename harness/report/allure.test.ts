@@ -1,13 +1,13 @@
 import { InMemoryWriter } from "allure-js-commons/sdk/reporter";
 import { expect, test } from "vitest";
 import { changed, healthyLedger } from "../../fixtures/ledgers/build.ts";
-import { handMadeResult } from "../../fixtures/reports/hand-made-result.ts";
+import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { HOSTILE, withHostileText } from "../../fixtures/reports/hostile.ts";
 import type { DrillResult } from "../judge/index.ts";
 import type { Ledger } from "../ledger/index.ts";
 import { addRun, ALLURE_CATEGORIES, allureVerdict } from "./allure.ts";
 import { runReport } from "./run-report.ts";
-import { visible } from "./visible.ts";
+import { escapeControls } from "./escape.ts";
 
 function written(result: DrillResult, ledger: Ledger = healthyLedger()) {
   const writer = new InMemoryWriter();
@@ -36,7 +36,7 @@ test.each([
 });
 
 test("the history goes on with another seed, date and version, and is another one for each control and runbook", () => {
-  const result = handMadeResult();
+  const result = sampleResult();
   const idsOf = (changes: Partial<DrillResult>) => {
     const { historyId, testCaseId, parameters } = written({ ...result, ...changes }).drill;
     // Generators add to the id what is not excluded.
@@ -61,7 +61,7 @@ test("a step has its time on the wall clock, its output and how it ended", () =>
       ? { ...step, exitCode: 3, startMs: 1000.4, endMs: 2500, outputTail: "\u001b[31mno quorum\u001b[0m" }
       : { ...step, status: "skipped", node: null, exitCode: null, startMs: null, endMs: null, outputTail: "" },
   );
-  const result = handMadeResult({ startedAt: "2026-01-02T03:04:05.000Z" });
+  const result = sampleResult({ startedAt: "2026-01-02T03:04:05.000Z" });
   const { drill, writer } = written(result, ledger);
   const [first, second] = drill.steps;
   const start = Date.parse("2026-01-02T03:04:06.000Z");
@@ -79,7 +79,7 @@ test("the duration is the recovery time; without one, it lasts until the run end
     const { start = 0, stop = 0 } = written(result).drill;
     return stop - start;
   };
-  const result = handMadeResult();
+  const result = sampleResult();
   expect(temporary(result)).toBe(8508);
   const recoveryTimeMs = { low: 8005, high: null, censored: true };
   const spentMs = Object.values(result.measurements.timeSpentMs).reduce((sum, ms) => sum + ms, 0);
@@ -88,19 +88,19 @@ test("the duration is the recovery time; without one, it lasts until the run end
 });
 
 test("what did not pass is in the message, and the same record gives the same files", () => {
-  const [finding, ...others] = handMadeResult().findings;
+  const [finding, ...others] = sampleResult().findings;
   if (finding === undefined) throw new Error("no finding");
   const findings = [...others, { ...finding, outcome: "inconclusive" as const, summary: "nobody was asked" }];
-  const result = handMadeResult({ outcome: "inconclusive", findings, notes: ["a note"] });
+  const result = sampleResult({ outcome: "inconclusive", findings, notes: ["a note"] });
   const { drill, writer } = written(result);
   expect(drill.statusDetails.message).toMatch(/^inconclusive: A note\. .*\ninconclusive [a-z-]+: nobody was asked$/);
   expect(written(result).writer).toEqual(writer);
 });
 
 test.each(HOSTILE)("%j everywhere stays text", (text) => {
-  const { drill, writer } = written(withHostileText(handMadeResult(), text), withHostileText(healthyLedger(), text));
+  const { drill, writer } = written(withHostileText(sampleResult(), text), withHostileText(healthyLedger(), text));
   const said = [drill.name, drill.description, drill.statusDetails.message, ...drill.steps.map(({ name }) => name)];
-  for (const one of said) expect(one).toBe(visible(one ?? ""));
+  for (const one of said) expect(one).toBe(escapeControls(one ?? ""));
   expect(drill.description).not.toMatch(/<|(?<!\\)[`*[]/);
   for (const file of [drill.uuid, ...Object.keys(writer.attachments)]) expect(file).toMatch(/^[a-z0-9.-]+$/);
 });

@@ -18,7 +18,7 @@ import type { DrillResult } from "../judge/index.ts";
 import type { EnvironmentRecord, Ledger, StepEntry } from "../ledger/index.ts";
 import { stepOutcome, ciOutcome, type RunReport } from "./run-report.ts";
 import { escaped } from "./summary.ts";
-import { visible, visibleLine, visibleOutput } from "./visible.ts";
+import { escapeControls, escapeLine, escapeOutput } from "./escape.ts";
 import { notWritten } from "./write.ts";
 
 /** Allure's plugins for CI systems look for a folder of this name. */
@@ -70,7 +70,7 @@ export function addRun(
   const steps = ledger.entries
     .filter((entry) => entry.kind === "step")
     .map((entry, index): StepResult => {
-      const output = visibleOutput(entry.outputTail);
+      const output = escapeOutput(entry.outputTail);
       const source = `${test.uuid}-${index + 1}-attachment.txt`;
       const attachments = output === "" ? [] : [attachFile("output", ContentType.TEXT, source, output)];
       return { ...allureStep(entry, result), attachments };
@@ -97,11 +97,11 @@ function allureTest({ logs, problems, remarks, result, summary }: RunReport): Te
     description: `${escaped(result.title)}. A pass proves ${escaped(result.proves)}.\n\n${escaped(summary)}`,
     start: toEpochMs(result, startMs),
     stop: toEpochMs(result, high === null ? runEndedMs : startMs + high),
-    labels: [{ name: LabelName.SUITE, value: visibleLine(system) }],
+    labels: [{ name: LabelName.SUITE, value: escapeLine(system) }],
     // Exclude the seed and the versions from Allure's history id, so that all runs of a drill share one history.
     parameters: [
       { name: "seed", value: String(seed), excluded: true },
-      { name: "versions", value: visibleLine(versions), excluded: true },
+      { name: "versions", value: escapeLine(versions), excluded: true },
     ],
   };
 }
@@ -112,7 +112,7 @@ export function allureVerdict(
   outcome: Outcome | "skipped",
   reasons: readonly string[],
 ): TestResult {
-  const name = visibleLine(test.name);
+  const name = escapeLine(test.name);
   const caseId = md5(name);
   return {
     // Hash the id, because it comes from an untrusted ledger and becomes part of file names.
@@ -122,7 +122,7 @@ export function allureVerdict(
     testCaseId: caseId,
     stage: Stage.FINISHED,
     status: STATUS[outcome],
-    statusDetails: { message: visible(`${outcome}: ${reasons.join("\n")}`) },
+    statusDetails: { message: escapeControls(`${outcome}: ${reasons.join("\n")}`) },
   };
 }
 
@@ -136,12 +136,12 @@ function allureStep(entry: StepEntry, result: DrillResult): StepResult {
   const didRun = entry.status !== "skipped" && entry.status !== "not-chosen";
   return {
     ...createStepResult(),
-    name: visibleLine(
+    name: escapeLine(
       [entry.id, ...(entry.node === null ? [] : [`on ${entry.node}`]), ...(ok ? [] : [`(${text})`])].join(" "),
     ),
     stage: Stage.FINISHED,
     status: didRun ? STATUS[ok ? "passed" : "failed"] : Status.SKIPPED,
-    parameters: [{ name: "line", value: visibleLine(`${result.runbook?.file}:${entry.line}`) }],
+    parameters: [{ name: "line", value: escapeLine(`${result.runbook?.file}:${entry.line}`) }],
     ...(entry.startMs === null ? {} : { start: toEpochMs(result, entry.startMs) }),
     ...(entry.endMs === null ? {} : { stop: toEpochMs(result, entry.endMs) }),
   };

@@ -4,9 +4,9 @@ import type { DrillResult, Finding } from "../judge/index.ts";
 import { renderJunit } from "./junit.ts";
 import { runReport } from "./run-report.ts";
 import { healthyLedger } from "../../fixtures/ledgers/build.ts";
-import { handMadeResult } from "../../fixtures/reports/hand-made-result.ts";
+import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { HOSTILE, withHostileText } from "../../fixtures/reports/hostile.ts";
-import { visible, visibleLine } from "./visible.ts";
+import { escapeControls, escapeLine } from "./escape.ts";
 
 interface Case {
   readonly "@name": string;
@@ -46,12 +46,12 @@ const isGreen = (one: Case): boolean =>
   one.failure === undefined && one.error === undefined && one.skipped === undefined;
 
 function withFinding(changes: Partial<Finding>): DrillResult {
-  const result = handMadeResult();
+  const result = sampleResult();
   return { ...result, findings: result.findings.map((one, index) => (index === 0 ? { ...one, ...changes } : one)) };
 }
 
 test("a case for the verdict and for each check, with the recovery time", () => {
-  const result = handMadeResult();
+  const result = sampleResult();
   const suite = suiteOf(junitOf(result));
   expect(suite.testcase.map((one: Case) => one["@name"])).toEqual([
     "verdict",
@@ -81,16 +81,16 @@ test("only passed is green", () => {
 
 test("a drill that is not passed is red even if no check gave a finding", () => {
   for (const outcome of ["failed", "broken", "interrupted", "inconclusive"] as const) {
-    const suite = suiteOf(junitOf(handMadeResult({ outcome, findings: [], notes: ["no record"] })));
+    const suite = suiteOf(junitOf(sampleResult({ outcome, findings: [], notes: ["no record"] })));
     expect(Number(suite["@failures"]) + Number(suite["@errors"])).toBe(1);
     expect(JSON.stringify(suite.testcase)).toMatch(/no record/i);
   }
 });
 
 test("a drill that never recovered has no time", () => {
-  const { measurements } = handMadeResult();
+  const { measurements } = sampleResult();
   const xml = junitOf(
-    handMadeResult({
+    sampleResult({
       measurements: { ...measurements, recoveryTimeMs: { low: 300_000, high: null, censored: true }, parts: [] },
     }),
   );
@@ -103,8 +103,8 @@ test.each(HOSTILE)("%j everywhere stays text", (text) => {
   const suite = suiteOf(junitOf(withHostileText(withFinding({ outcome: "failed", details: ["d"] }), text)));
   expect(shapeOf(suite)).toEqual(shapeOf(plain));
   const bad = suite.testcase.find((one: Case) => one.failure !== undefined)?.failure;
-  expect(bad?.["#text"].replaceAll("\r\n", "\n")).toContain(visible(text));
-  expect(suite["@name"]).toBe(visibleLine(text));
+  expect(bad?.["#text"].replaceAll("\r\n", "\n")).toContain(escapeControls(text));
+  expect(suite["@name"]).toBe(escapeLine(text));
 });
 
 /** Names of elements and attributes, without what they hold. */

@@ -5,26 +5,21 @@
 import junitReportBuilder, { type Builder, type TestSuite } from "junit-report-builder";
 import type { Finding } from "../judge/index.ts";
 import { ciOutcome, type RunReport } from "./run-report.ts";
-import { visible, visibleLine } from "./visible.ts";
+import { escapeControls, escapeLine } from "./escape.ts";
 
 /** The drill as JUnit XML 1.0. Characters that XML forbids are shown as `\u{…}`. */
 export function renderJunit({ facts, failedStep, logs, remarks, result, source, summary }: RunReport): string {
   const report = newReport();
   const { control, drillId, findings, measurements, runId, seed, startedAt } = result;
   const name = control === "none" ? drillId : `${drillId} (control ${control})`;
-  const suite = report.testSuite().name(visibleLine(name)).timestamp(visibleLine(startedAt));
+  const suite = report.testSuite().name(escapeLine(name)).timestamp(escapeLine(startedAt));
   const recoveryMs = measurements.recoveryTimeMs.high;
   if (recoveryMs !== null) suite.time(recoveryMs / 1000);
   for (const [key, value] of [["run", runId], ["seed", String(seed)], ...facts] as const) {
-    suite.property(key, visibleLine(value));
+    suite.property(key, escapeLine(value));
   }
   const details = [...(source?.lines ?? []), ...(failedStep === null ? [] : [failedStep.output]), ...logs, ...remarks];
-  const verdict = {
-    name: "verdict",
-    outcome: ciOutcome(result, result),
-    summary,
-    details: [...details, result.title],
-  };
+  const verdict = { name: "verdict", outcome: ciOutcome(result, result), summary, details: [...details, result.title] };
   addCase(suite, name, verdict, recoveryMs);
   for (const finding of findings) {
     addCase(suite, name, { ...finding, outcome: ciOutcome(result, finding), name: finding.checkId }, null);
@@ -35,7 +30,7 @@ export function renderJunit({ facts, failedStep, logs, remarks, result, source, 
 /** A drill that was not run, as JUnit XML 1.0: one case that is skipped. */
 export function renderSkipped(skippedRun: { readonly drillId: string; readonly reason: string }): string {
   const report = newReport();
-  const suite = report.testSuite().name(visibleLine(skippedRun.drillId));
+  const suite = report.testSuite().name(escapeLine(skippedRun.drillId));
   const verdict: Verdict = {
     name: "verdict",
     outcome: "skipped",
@@ -59,10 +54,10 @@ export interface Verdict extends Pick<Finding, "outcome" | "summary" | "details"
 
 /** Adds a test case with the status of its outcome. */
 export function addCase(suite: TestSuite, className: string, verdict: Verdict, timeMs: number | null): void {
-  const testCase = suite.testCase().className(visibleLine(className)).name(visibleLine(verdict.name));
+  const testCase = suite.testCase().className(escapeLine(className)).name(escapeLine(verdict.name));
   if (timeMs !== null) testCase.time(timeMs / 1000);
   const { details, outcome, summary } = verdict;
-  const message = `${outcome}: ${visible(summary)}`;
+  const message = `${outcome}: ${escapeControls(summary)}`;
   const text = escapeCdata([message, ...details].join("\n"));
   if (outcome === "passed") testCase.standardOutput(text);
   // The builder cannot give <skipped> a message, so the reason goes into the output.
@@ -76,6 +71,6 @@ export function addCase(suite: TestSuite, className: string, verdict: Verdict, t
  * escapes the later ones.
  */
 function escapeCdata(text: string): string {
-  const [first = "", ...rest] = visible(text).split("]]>");
+  const [first = "", ...rest] = escapeControls(text).split("]]>");
   return rest.length === 0 ? first : `${first}]]>${rest.join("]]]]><![CDATA[>")}`;
 }

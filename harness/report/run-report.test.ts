@@ -1,25 +1,25 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { AT, changed, healthyLedger, without } from "../../fixtures/ledgers/build.ts";
-import { loadedLedger } from "../../fixtures/ledgers/loaded.ts";
-import { handMadeResult } from "../../fixtures/reports/hand-made-result.ts";
+import { ledgerWithLoad } from "../../fixtures/ledgers/with-load.ts";
+import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { judge, type DrillResult, type Finding, type WriteTotals } from "../judge/index.ts";
 import { readLedger, TOLERATED } from "../ledger/index.ts";
-import { count, recoveryTime, secondsNumber, sentence } from "./words.ts";
+import { count, recoveryTime, secondsNumber, sentence } from "./format.ts";
 import { runReport, stepOutcome } from "./run-report.ts";
 
 const LEDGER = healthyLedger();
-const report = (changes: Partial<DrillResult> = {}) => runReport(LEDGER, handMadeResult(changes));
+const report = (changes: Partial<DrillResult> = {}) => runReport(LEDGER, sampleResult(changes));
 const fact = (label: string, changes: Partial<DrillResult> = {}): string | undefined =>
   new Map(report(changes).facts).get(label);
 
 function withWrites(changes: Partial<WriteTotals>): Pick<DrillResult, "measurements"> {
-  const { measurements } = handMadeResult();
+  const { measurements } = sampleResult();
   return { measurements: { ...measurements, writes: { ...measurements.writes, ...changes } } };
 }
 
 function withFinding(checkId: string, outcome: Finding["outcome"], summary = "it is so"): readonly Finding[] {
-  return handMadeResult().findings.map((one) => (one.checkId === checkId ? { ...one, outcome, summary } : one));
+  return sampleResult().findings.map((one) => (one.checkId === checkId ? { ...one, outcome, summary } : one));
 }
 
 test("a bound is rounded so that what is printed is still true", () => {
@@ -123,7 +123,7 @@ test("a recovery time that the harness's own delays spoiled is not stated as if 
 });
 
 test("where nobody acts, the recovery time says how long it took after the fault had ended", () => {
-  const timeline = { ...handMadeResult().timeline, faultEndedAtMs: 15_000 };
+  const timeline = { ...sampleResult().timeline, faultEndedAtMs: 15_000 };
   expect(report({ runbook: null, timeline }).summary).toContain("8.51 s, 0.57 s after the fault had ended;");
 });
 
@@ -134,7 +134,7 @@ test("an assumed reaction time stands beside the measured one, and never in it",
 });
 
 test("each phase of the user's own load has its numbers", () => {
-  const ledger = loadedLedger();
+  const ledger = ledgerWithLoad();
   const facts = new Map(runReport(ledger, judge(ledger)).facts);
   expect(facts.get("load, before")).toMatch(/^50 requests, .*paid: 100 %/);
   expect(facts.get("load, outage")).toMatch(/^67 requests, .*paid: 0 %/);
@@ -162,10 +162,10 @@ test("a failure shows the last fatal line of a member, unless the member accepte
   const entries = [...down.entries, fatal("n1", "panic: healed"), fatal("n3", "panic: earlier"), fatal("n3", json)];
   entries.sort((a, b) => a.atMs - b.atMs);
   entries.push({ kind: "phase", atMs: AT.end, phase: "old-data" }, fatal("n3", "panic: provoked"));
-  expect(runReport({ ...down, entries }, handMadeResult({ outcome: "failed" })).logs).toEqual([
+  expect(runReport({ ...down, entries }, sampleResult({ outcome: "failed" })).logs).toEqual([
     expect.stringMatching(/^\+[\d.]+ s {2}etcd on n3 exited: discovery failed: no name "x"$/),
   ]);
-  expect(runReport({ ...down, entries }, handMadeResult()).logs).toEqual([]);
+  expect(runReport({ ...down, entries }, sampleResult()).logs).toEqual([]);
 });
 
 test("a status check that may fail shows its own exit code", () => {

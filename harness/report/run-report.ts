@@ -16,8 +16,8 @@ import {
   type ObjectiveResult,
   type RecoveryPart,
 } from "../judge/index.ts";
-import { count, NOT_KNOWN, offset, OUTCOME_MEANING, recoveryTime, seconds, sentence } from "./words.ts";
-import { lastPart, visibleOutput } from "./visible.ts";
+import { count, UNKNOWN_TEXT, offset, OUTCOME_MEANING, recoveryTime, seconds, sentence } from "./format.ts";
+import { lastPart, escapeOutput } from "./escape.ts";
 
 /** The content of one run's report. All text is untrusted, so each output format must escape it. */
 export interface RunReport {
@@ -110,7 +110,7 @@ export function stepOutcome({
   readonly ok: boolean;
 } {
   if (status === "ran" && exitCode === 0) return { text: toleratedExit(outputTail) ?? "exit 0", ok: true };
-  if (status === "ran") return { text: `exit ${exitCode ?? `code ${NOT_KNOWN}`}`, ok: false };
+  if (status === "ran") return { text: `exit ${exitCode ?? `code ${UNKNOWN_TEXT}`}`, ok: false };
   const text = {
     "timed-out": "timed out",
     "not-chosen": "not chosen",
@@ -128,7 +128,7 @@ export function stepDurationMs({ endMs, startMs }: Pick<StepEntry, "endMs" | "st
 function failedStepOf({ entries, header }: Ledger): FailedStep | null {
   const step = entries.find((entry): entry is StepEntry => entry.kind === "step" && !stepOutcome(entry).ok);
   if (step === undefined) return null;
-  const output = lastPart(visibleOutput(step.outputTail), MAX_OUTPUT_CHARS).replaceAll("\t", "  ").trimEnd();
+  const output = lastPart(escapeOutput(step.outputTail), MAX_OUTPUT_CHARS).replaceAll("\t", "  ").trimEnd();
   return { step, at: `${header.runbook?.file}:${step.line}`, output };
 }
 
@@ -403,12 +403,12 @@ function objectiveNote({ objectives }: DrillResult, id: ObjectiveResult["id"]): 
 function lostWrites({ measurements: { writes } }: DrillResult): string {
   const { acknowledged, lost, lostTimeMs, lostGuaranteed } = writes;
   if (lost === null)
-    return `${NOT_KNOWN}, since not every member could be read; ${count(acknowledged)} were acknowledged`;
-  const guaranteedLost = lostGuaranteed === null ? NOT_KNOWN : count(lostGuaranteed.low);
+    return `${UNKNOWN_TEXT}, since not every member could be read; ${count(acknowledged)} were acknowledged`;
+  const guaranteedLost = lostGuaranteed === null ? UNKNOWN_TEXT : count(lostGuaranteed.low);
   const breakdown =
     lost.low === 0
       ? ""
-      : `; not allowed by the recovery point: ${guaranteedLost}; oldest: ${lostTimeMs === null ? NOT_KNOWN : seconds(lostTimeMs, "up")} before the fault`;
+      : `; not allowed by the recovery point: ${guaranteedLost}; oldest: ${lostTimeMs === null ? UNKNOWN_TEXT : seconds(lostTimeMs, "up")} before the fault`;
   return `${count(lost.low)} of ${count(acknowledged)}${breakdown}`;
 }
 

@@ -2,7 +2,7 @@ import type { Nodes } from "mdast";
 import { fromMarkdown } from "mdast-util-from-markdown";
 import { expect, test } from "vitest";
 import { changed, healthyLedger } from "../../fixtures/ledgers/build.ts";
-import { handMadeResult } from "../../fixtures/reports/hand-made-result.ts";
+import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { HOSTILE, withHostileText } from "../../fixtures/reports/hostile.ts";
 import type { DrillResult } from "../judge/index.ts";
 import { runReport } from "./run-report.ts";
@@ -21,15 +21,15 @@ function textOf(node: Nodes): string {
   return "value" in node ? node.value : "children" in node ? node.children.map(textOf).join("") : "";
 }
 
-const CHECKED = handMadeResult().findings.length;
-const failed = handMadeResult({
+const CHECKED = sampleResult().findings.length;
+const failed = sampleResult({
   outcome: "failed",
-  findings: handMadeResult().findings.map((one) => ({ ...one, outcome: "failed", details: ["detail"] })),
+  findings: sampleResult().findings.map((one) => ({ ...one, outcome: "failed", details: ["detail"] })),
   notes: ["note"],
 });
 
 test("says outcome, numbers, and what did not pass", () => {
-  const text = textOf(fromMarkdown(summaryOf(handMadeResult())));
+  const text = textOf(fromMarkdown(summaryOf(sampleResult())));
   for (const part of ["PASSED: etcd loses its quorum for good", "8.00 to 8.51 s", `${CHECKED} of ${CHECKED} passed`]) {
     expect(text).toContain(part);
   }
@@ -49,10 +49,10 @@ test("what a failed step printed is code, whatever it is", () => {
 });
 
 test("long lists are cut, and say so", () => {
-  const [first] = handMadeResult().findings;
+  const [first] = sampleResult().findings;
   if (first === undefined) throw new Error("the hand-made result has findings");
   const details = Array.from({ length: 1000 }, (_, index) => `key-${index}`);
-  const text = summaryOf(handMadeResult({ findings: [{ ...first, outcome: "failed", details }] }));
+  const text = summaryOf(sampleResult({ findings: [{ ...first, outcome: "failed", details }] }));
   expect(text).toContain("and 990 more");
   expect(text.length).toBeLessThan(5000);
 });

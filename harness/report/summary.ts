@@ -2,9 +2,9 @@
  * Renders `summary.md` for a CI job's summary page: the failures, then the numbers, then collapsed details. Untrusted
  * text is escaped, so it cannot create links, HTML elements or table cells.
  */
-import { secondsOr } from "./words.ts";
+import { secondsOr } from "./format.ts";
 import { stepDurationMs, stepOutcome, type RunReport } from "./run-report.ts";
-import { firstItems, firstPart, visibleLine } from "./visible.ts";
+import { firstItems, firstPart, escapeLine } from "./escape.ts";
 
 /** The most details listed per check. report.html and result.json have the rest. */
 const MAX_DETAILS = 10;
@@ -52,7 +52,7 @@ export function blocks(blockTexts: readonly string[]): string {
 
 /** Renders an indented code block, in which Markdown interprets no markup. */
 function codeBlock(lines: readonly string[] = []): string {
-  return lines.map((line) => `    ${visibleLine(line)}`).join("\n");
+  return lines.map((line) => `    ${escapeLine(line)}`).join("\n");
 }
 
 function foldedTable(title: string, head: readonly string[], rows: readonly (readonly string[])[]): string {
@@ -68,7 +68,7 @@ export function table(head: readonly string[], rows: readonly (readonly string[]
 
 /** Escapes Markdown and HTML in one line of text. Also encodes `@` and `://`, which GitHub would turn into mentions and links. */
 export function escaped(text: string): string {
-  return visibleLine(firstPart(text, MAX_TEXT_CHARS))
+  return escapeLine(firstPart(text, MAX_TEXT_CHARS))
     .replace(/[\\`*_{}[\]()#+!|~$^]/g, "\\$&")
     .replaceAll("&", "&amp;")
     .replaceAll("<", "&lt;")

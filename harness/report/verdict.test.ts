@@ -1,13 +1,13 @@
 import { stripVTControlCharacters } from "node:util";
 import { expect, test } from "vitest";
-import { handMadeResult } from "../../fixtures/reports/hand-made-result.ts";
+import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { HOSTILE, withHostileText } from "../../fixtures/reports/hostile.ts";
 import { changed, healthyLedger } from "../../fixtures/ledgers/build.ts";
 import type { DrillResult } from "../judge/index.ts";
 import { runReport } from "./run-report.ts";
 import { renderVerdict, type VerdictOptions } from "./verdict.ts";
 
-const CHECKED = handMadeResult().findings.length;
+const CHECKED = sampleResult().findings.length;
 const LEDGER = healthyLedger();
 const PLAIN = { color: false, reportFile: "reports/run/report.html" };
 
@@ -15,7 +15,7 @@ const verdictOf = (result: DrillResult, options: VerdictOptions = PLAIN, ledger 
   renderVerdict(runReport(ledger, result), options);
 
 test("the verdict of a drill that passed fits a small screen and holds its numbers", () => {
-  const text = verdictOf(handMadeResult());
+  const text = verdictOf(sampleResult());
   expect(text.trimEnd().split("\n").length).toBeLessThanOrEqual(12);
   expect(text).toMatch(
     /^PASSED .*\nRecovered in 8\.51 s; writes were possible after 4\.60 s\. No acknowledged write was lost\.\n/,
@@ -26,12 +26,12 @@ test("the verdict of a drill that passed fits a small screen and holds its numbe
 });
 
 test("a failed drill names the failed checks and counts those that could not be decided", () => {
-  const findings = handMadeResult().findings.map((one, index) => ({
+  const findings = sampleResult().findings.map((one, index) => ({
     ...one,
     outcome:
       index === 3 ? ("inconclusive" as const) : one.checkId === "every-step-ran" ? ("failed" as const) : one.outcome,
   }));
-  const text = verdictOf(handMadeResult({ outcome: "failed", findings, notes: ["the record was cut"] }));
+  const text = verdictOf(sampleResult({ outcome: "failed", findings, notes: ["the record was cut"] }));
   expect(text).toContain("failed every-step-ran");
   expect(text).toContain("could not be decided: 1");
   expect(text).not.toContain("only-the-runbook-acted");
@@ -41,27 +41,27 @@ test("a failed drill names the failed checks and counts those that could not be 
 test("the source of a failed step and the end of its output follow the reason", () => {
   const outputTail = `${"first\n".repeat(9)}no \u001b[31mquorum\n`;
   const ledger = changed(LEDGER, "step", (one) => ({ ...one, exitCode: 1, outputTail }));
-  const text = verdictOf(handMadeResult({ outcome: "failed" }), PLAIN, ledger);
+  const text = verdictOf(sampleResult({ outcome: "failed" }), PLAIN, ledger);
   expect(text).toMatch(/\nStep .*\n(    \d+ \| .*\n)+(    first\n){4}    no quorum\n/);
 });
 
 test("a control run says that it is one", () => {
-  expect(verdictOf(handMadeResult({ control: "no-fault" }))).toContain("Control run “no-fault”");
+  expect(verdictOf(sampleResult({ control: "no-fault" }))).toContain("Control run “no-fault”");
 });
 
 test("colour is an addition, and only on request", () => {
-  const colored = verdictOf(handMadeResult(), { ...PLAIN, color: true });
+  const colored = verdictOf(sampleResult(), { ...PLAIN, color: true });
   expect(colored).toContain("\u001b[");
-  expect(stripVTControlCharacters(colored)).toBe(verdictOf(handMadeResult()));
+  expect(stripVTControlCharacters(colored)).toBe(verdictOf(sampleResult()));
 });
 
 test.each(HOSTILE)("%j everywhere neither acts on the terminal nor adds a line", (text) => {
-  const failed = handMadeResult({ outcome: "failed", notes: ["note"] });
+  const failed = sampleResult({ outcome: "failed", notes: ["note"] });
   const spoil = (by: string): string => verdictOf(withHostileText(failed, by));
   expect(spoil(text)).not.toMatch(/[^\P{C}\n]|[\p{Zl}\p{Zp}]/u);
   expect(spoil(text).split("\n").length).toBe(spoil("x").split("\n").length);
 });
 
 test("a text of a megabyte is cut", () => {
-  expect(verdictOf(withHostileText(handMadeResult(), "x".repeat(1_000_000))).length).toBeLessThan(10_000);
+  expect(verdictOf(withHostileText(sampleResult(), "x".repeat(1_000_000))).length).toBeLessThan(10_000);
 });

@@ -2,7 +2,7 @@
 import { styleText } from "node:util";
 import type { Outcome } from "../core/index.ts";
 import type { RunReport } from "./run-report.ts";
-import { firstItems, firstPart, visibleLine } from "./visible.ts";
+import { firstItems, firstPart, escapeLine } from "./escape.ts";
 
 export interface VerdictOptions {
   /** Whether to colour with escape sequences. */
@@ -38,7 +38,7 @@ export function renderVerdict(report: RunReport, options: VerdictOptions): strin
   const omittedCount = problems.length - MAX_FINDINGS;
   const lines = [
     `${colorize(result.outcome, report.verdict.toUpperCase())}  ${toSafeLine(result.title)} (${toSafeLine(result.drillId)}, seed ${result.seed})`,
-    visibleLine(firstPart(report.summary, 2 * MAX_TEXT_CHARS)),
+    escapeLine(firstPart(report.summary, 2 * MAX_TEXT_CHARS)),
     ...indentLines(firstItems(source?.lines ?? [], MAX_LINES)),
     ...indentLines(output?.slice(-MAX_LINES)),
     ...[...report.logs, ...report.remarks].map((text) => `  ${toSafeLine(text)}`),
@@ -54,7 +54,7 @@ export function renderVerdict(report: RunReport, options: VerdictOptions): strin
       : []),
     ...(undecided.length > 0 ? [`  checks that could not be decided: ${undecided.length}`] : []),
     ...facts.map(([label, value]) => formatFact(label, toSafeLine(value))),
-    formatFact("report", options.reportFile === null ? "not written" : visibleLine(options.reportFile)),
+    formatFact("report", options.reportFile === null ? "not written" : escapeLine(options.reportFile)),
   ];
   return `${lines.join("\n")}\n`;
 }
@@ -65,5 +65,5 @@ function formatFact(label: string, text: string): string {
 
 /** Untrusted text, escaped to one line. */
 function toSafeLine(text: string): string {
-  return visibleLine(firstPart(text, MAX_TEXT_CHARS));
+  return escapeLine(firstPart(text, MAX_TEXT_CHARS));
 }

@@ -7,7 +7,7 @@ import { renderJunit } from "./junit.ts";
 import { runReport } from "./run-report.ts";
 import { renderSummary } from "./summary.ts";
 import { renderHtml, writeReports } from "./write.ts";
-import { handMadeResult } from "../../fixtures/reports/hand-made-result.ts";
+import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 
 async function folder(): Promise<string> {
   const dir = await mkdtemp(join(tmpdir(), "drillbook-report-"));
@@ -17,7 +17,7 @@ async function folder(): Promise<string> {
 
 test("the three files lie in the run's folder", async () => {
   const runDir = join(await folder(), "new");
-  const [ledger, result] = [healthyLedger(), handMadeResult()];
+  const [ledger, result] = [healthyLedger(), sampleResult()];
   await writeReports({ ledger, result, runDir });
   const read = (name: string): Promise<string> => readFile(join(runDir, name), "utf8");
   expect(await read("report.html")).toBe(await renderHtml(ledger, result));
@@ -28,6 +28,6 @@ test("the three files lie in the run's folder", async () => {
 test("a folder that cannot be written is trouble of the environment, said with its path", async () => {
   const runDir = join(await folder(), "file");
   await writeFile(runDir, "");
-  const written = writeReports({ ledger: healthyLedger(), result: handMadeResult(), runDir });
+  const written = writeReports({ ledger: healthyLedger(), result: sampleResult(), runDir });
   await expect(written).rejects.toMatchObject({ code: "environment", message: expect.stringContaining(runDir) });
 });

@@ -8,7 +8,7 @@ import type { LedgerEntry, StepEntry } from "../ledger/index.ts";
 import type { BlockOptions, BlockResult, Node, ShellSession } from "../machine/index.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { RoleBinding } from "../cluster/index.ts";
-import { followRunbook, type FollowOptions, type Subject } from "./follow.ts";
+import { followRunbook, type FollowOptions, type Target } from "./follow.ts";
 import { parseRunbook } from "./parse.ts";
 
 /** What happens when the fake shells are given a block; `log` tells what was done to them, in order. */
@@ -358,7 +358,7 @@ describe("a runbook that names the cluster that it is about", () => {
 
   test("goes on with that cluster's roles, in new shells", async () => {
     const { cluster } = options([], () => RAN);
-    const findCluster = async (name: string): Promise<Subject | null> => {
+    const findCluster = async (name: string): Promise<Target | null> => {
       log.push(`point at ${name}`);
       return Promise.resolve({ cluster, bindings: [{ role: "survivor", node: "n3", reason: "it answers there" }] });
     };

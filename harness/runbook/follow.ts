@@ -8,20 +8,20 @@ import { formatProblem, isChosen, stepsOf, WORKSTATION_ROLE, type Runbook, type 
 import { openStepOutput } from "./step-output.ts";
 
 /** The cluster that the steps operate on. */
-export interface Subject {
+export interface Target {
   /** Maps roles to nodes. A role without a node is unbound. */
   readonly bindings: readonly RoleBinding[];
   /** The cluster's machines. They are only used to run steps, since nothing but the runbook may change the cluster. */
   readonly cluster: Pick<Cluster, "nodes" | "workstation" | "roleEnvironment">;
 }
 
-export interface FollowOptions extends Subject {
+export interface FollowOptions extends Target {
   readonly runbook: Runbook;
   readonly part: RunbookPart;
   /** The runbook variant: the value selected for each of its choices. Null if the runbook has no variants. */
   readonly variant: Variant | null;
   /** Looks up the cluster selected by a `names=cluster` step. Returns null for an unknown name. */
-  readonly findCluster?: (name: string) => Promise<Subject | null>;
+  readonly findCluster?: (name: string) => Promise<Target | null>;
   readonly recorder: Recorder;
   readonly run: RunContext;
 }
@@ -91,7 +91,7 @@ function assertValid(runbook: Runbook): void {
 }
 
 /** A role's machine and its name in the ledger. Null if the role is unbound or ambiguous. */
-function machineFor(role: string, { cluster, bindings }: Subject): NamedMachine | null {
+function machineFor(role: string, { cluster, bindings }: Target): NamedMachine | null {
   if (role === WORKSTATION_ROLE) return { name: WORKSTATION_ROLE, machine: cluster.workstation };
   const [binding, ...otherBindings] = bindings.filter((candidate) => candidate.role === role);
   if (otherBindings.length > 0) return null;
@@ -118,7 +118,7 @@ class Sessions implements AsyncDisposable {
   readonly #open = new Map<string, NamedShell>();
   #stack = new AsyncDisposableStack();
   /** The cluster that the next step operates on. */
-  subject: Subject;
+  subject: Target;
 
   constructor(options: FollowOptions) {
     this.#options = options;
@@ -199,8 +199,8 @@ async function runStep(
   }
   // Do not record an interrupted step: it would look like a runbook failure.
   if (run.signal.aborted && !(result.status === "ran" && result.exitCode === 0)) run.signal.throwIfAborted();
-  if (capturedOutput.trouble !== null) {
-    const message = `the output of step "${step.id}" could not be kept in ${fileName}: ${capturedOutput.trouble}; free space there, or choose another folder with --out`;
+  if (capturedOutput.error !== null) {
+    const message = `the output of step "${step.id}" could not be kept in ${fileName}: ${capturedOutput.error}; free space there, or choose another folder with --out`;
     recorder.record({ kind: "run-error", atMs: run.clock.nowMs(), outcome: "broken", phase: "runbook", message });
   }
   return {
@@ -214,7 +214,7 @@ async function runStep(
     outputTail: capturedOutput.tail,
     outputBytes: capturedOutput.bytes,
     redactions: capturedOutput.redactions,
-    outputFile: capturedOutput.trouble === null ? posix.join(basename(run.evidenceDir), "steps", fileName) : null,
+    outputFile: capturedOutput.error === null ? posix.join(basename(run.evidenceDir), "steps", fileName) : null,
   };
 }
 

@@ -22,10 +22,11 @@ const MACHINE_PHRASE = new RegExp(
 );
 
 /** An opening phrase that always names a machine: "On ctl:", "Then, on the box that is left, ...". */
-const OPENING = /^(?:(?:then|now|next|back|first|finally|still),? )*on (?!success|failure|error)([^,:]+)(?=[,:])/i;
+const OPENING_PHRASE =
+  /^(?:(?:then|now|next|back|first|finally|still),? )*on (?!success|failure|error)([^,:]+)(?=[,:])/i;
 
 /** Matches a remark in parentheses after "On HOST", such as "(once etcd-2 is up)". Hosts in it are not targets. */
-const ASIDE = new RegExp(
+const PARENTHETICAL = new RegExp(
   String.raw`(?<=\bon \W*${HOST}\W*) \((?![^)]*\b(?:on|also|then|too|same|repeat)\b|and |or )[^)]*\b(?:until|once|after|because|while|when)\b[^)]*\)`,
   "gi",
 );
@@ -55,7 +56,7 @@ export function machineIn(
     .map(([phrase, machine]) => ({ words: stripMarkup(phrase), on: machine }))
     .toSorted((a, b) => b.words.length - a.words.length);
   for (const sentence of texts.flatMap((text) =>
-    sentencesOf(text.replace(/^[-=#\s]{2,}/, "").replace(ASIDE, "")).toReversed(),
+    sentencesOf(text.replace(/^[-=#\s]{2,}/, "").replace(PARENTHETICAL, "")).toReversed(),
   )) {
     const openingRef = knownRefs.find(({ words }) => {
       const label = words.split(" ").length > 2 ? "" : String.raw`\W*$|^\(${wholeWord(words)}|^${wholeWord(words)}:`;
@@ -70,7 +71,7 @@ export function machineIn(
     );
     const findRefsAfter = (prefix: string): readonly MachineRef[] =>
       knownRefs.filter(({ words }) => new RegExp(prefix + wholeWord(words), "i").test(sentence));
-    const openingPhrase = OPENING.exec(sentence)?.[1];
+    const openingPhrase = OPENING_PHRASE.exec(sentence)?.[1];
     const [
       firstRef = findRefsAfter(`${LOCATION_PREFIX} (?:the )?`)[0] ??
         (openingPhrase === undefined ? undefined : { words: openingPhrase, on: null }),

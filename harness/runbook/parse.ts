@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { basename } from "node:path";
 import { messageOf } from "../core/index.ts";
-import { announcedChanges } from "../ledger/index.ts";
+import { declaredChanges } from "../ledger/index.ts";
 import { readFence } from "./attributes.ts";
 import { readMarkdown, type CodeBlock, type MarkdownRunbook } from "./markdown.ts";
 import { type Runbook, type RunbookBlock, type RunbookProblem, type RunbookProblemCode } from "./runbook.ts";
@@ -25,7 +25,7 @@ export function parseRunbook(text: string, file: string): Runbook {
     report("unreadable", 1, `the Markdown cannot be read (${messageOf(error)}); simplify the runbook`);
   }
 
-  if (announcedChanges(text) === null)
+  if (declaredChanges(text) === null)
     report(
       "bad-front-matter",
       1,

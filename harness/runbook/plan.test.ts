@@ -4,9 +4,9 @@ import { bindingJsonSchema, type Binding, type Source } from "./binding.ts";
 import { lint } from "./lint.ts";
 import { stepsOf } from "./runbook.ts";
 import { runbookOf } from "./steps.ts";
-import { filledPlan, type Site } from "./values.ts";
+import { resolvePlan, type RunEnv } from "./values.ts";
 
-const SITE: Site = {
+const SITE: RunEnv = {
   nodes: ["n1", "n2", "n3"],
   members: ["n1", "n2", "n3"],
   roles: { preparation: [], recovery: ["survivor", "replacement-1", "replacement-2"] },
@@ -23,16 +23,16 @@ const source = (text: string, binding: Binding): Source => ({
   scripts: {},
 });
 const rows = (text: string, binding: Binding = ON): string[] =>
-  filledPlan(source(text, binding), SITE).rows.map(
-    ({ command, inside, on }) => `${[on ?? "?", ...inside].join(" > ")}: ${command}`,
+  resolvePlan(source(text, binding), SITE).rows.map(
+    ({ command, shells, on }) => `${[on ?? "?", ...shells].join(" > ")}: ${command}`,
   );
 const open = (text: string, binding: Binding = ON): string =>
-  filledPlan(source(text, binding), SITE)
+  resolvePlan(source(text, binding), SITE)
     .questions.map(({ message }) => message)
     .join("\n");
 const steps = (text: string, binding: Binding = ON): string[] => {
   const read = source(text, binding);
-  return stepsOf(runbookOf(read, filledPlan(read, SITE), SITE, 1)).map((step) => `${step.role}: ${step.text}`);
+  return stepsOf(runbookOf(read, resolvePlan(read, SITE), SITE, 1)).map((step) => `${step.role}: ${step.text}`);
 };
 
 test.each([
@@ -139,9 +139,9 @@ test("values replace assignments, set variables, and turn hosts into machines", 
 });
 
 test("attributes and a binding give the same plan", () => {
-  const marked = filledPlan(source("```sh step=a on=survivor\nrm a\nrm b\n```", {}), SITE);
+  const marked = resolvePlan(source("```sh step=a on=survivor\nrm a\nrm b\n```", {}), SITE);
   expect(marked.rows).toHaveLength(2);
-  expect(filledPlan(source("```sh\nrm a\nrm b\n```", { on: "survivor" }), SITE)).toEqual(marked);
+  expect(resolvePlan(source("```sh\nrm a\nrm b\n```", { on: "survivor" }), SITE)).toEqual(marked);
 });
 
 test("a block runs whole on one machine after another; the starts wait for the quorum together", () => {
@@ -173,7 +173,7 @@ test("whatever the text, a command without a machine is asked about", () => {
   );
   fc.assert(
     fc.property(fc.array(line, { size: "medium" }), (lines) => {
-      const plan = filledPlan(source(lines.join("\n"), {}), SITE);
+      const plan = resolvePlan(source(lines.join("\n"), {}), SITE);
       expect(plan.questions.length > 0 || plan.rows.every(({ on }) => on !== null)).toBe(true);
     }),
   );
@@ -196,7 +196,7 @@ test.each([
 ])("after a block on etcd-1, %j is on %s", (words, machine) => {
   const text = `On etcd-1:${sh("ls")}${words}${sh("rm a")}`;
   expect(rows(text, HOSTS).at(-1)).toBe(`${machine}: rm a`);
-  const asked = filledPlan(source(text, HOSTS), SITE).questions.flatMap(({ answer }) => answer?.[1] ?? []);
+  const asked = resolvePlan(source(text, HOSTS), SITE).questions.flatMap(({ answer }) => answer?.[1] ?? []);
   const machines = { ...HOSTS.machines, ...Object.fromEntries(asked.map((key) => [key, "n3"])) };
   expect(rows(text, { machines }).at(-1)).toBe(`${machine.replace("?", "n3")}: rm a`);
 });
@@ -224,7 +224,7 @@ test.each([
   "<pre>rm b</pre>",
 ])("%j is a step of its own, and its answer leaves the block in the plan", (words) => {
   const text = words + sh("sync");
-  const quote = filledPlan(source(text, ON), SITE).questions[0]?.answer?.[1] ?? "not asked";
+  const quote = resolvePlan(source(text, ON), SITE).questions[0]?.answer?.[1] ?? "not asked";
   expect(rows(text, { ...ON, do: { [quote]: "ls" } })).toEqual(["n1: ls", "n1: sync"]);
 });
 
@@ -248,7 +248,7 @@ test.each([
   [{ "-rf": "-f" }, "replaced"],
   [{ "/a": "/b; ls" }, "replaced"],
 ])("with the values %j a step counts as %s", (values, how) =>
-  expect(filledPlan(source(sh("rm -rf /a"), { ...ON, values }), SITE).rows).toMatchObject([{ how }]),
+  expect(resolvePlan(source(sh("rm -rf /a"), { ...ON, values }), SITE).rows).toMatchObject([{ how }]),
 );
 
 test.each([sh('A="--a=1\n  --b=2"'), "a –take-it-all– step"])("no lint: %j", (text) =>
@@ -281,12 +281,14 @@ test("an address is asked about wherever it stands, unless a host table names it
 
 test("an introduction that places all commands leaves one question", () => {
   const text = `Run everything from the bastion.\n# A${sh("rm a")}# B${sh("rm b")}`;
-  expect(filledPlan(source(text, {}), SITE).questions).toMatchObject([{ answer: ["on"], suggestion: "workstation" }]);
+  expect(resolvePlan(source(text, {}), SITE).questions).toMatchObject([{ answer: ["on"], suggestion: "workstation" }]);
 });
 
 test("a section for when things go wrong is left out of the suggested headings", () => {
   const text = `# Title\nText.\n## Restore${sh("rm a")}## If it does not join${sh("rm b")}`;
-  expect(filledPlan(source(text, ON), SITE).questions).toMatchObject([{ answer: ["follow"], suggestion: ["Restore"] }]);
+  expect(resolvePlan(source(text, ON), SITE).questions).toMatchObject([
+    { answer: ["follow"], suggestion: ["Restore"] },
+  ]);
 });
 
 test.each([
@@ -294,8 +296,8 @@ test.each([
   ["Wait 1 minute. Then run `systemctl start etcd`.", "sleep 60\nsystemctl start etcd"],
   ["Run `systemctl start etcd` and wait until it has joined.", undefined],
 ])("a suggested command drops no wait: %s", (text, suggestion) => {
-  expect(filledPlan(source(text, ON), SITE).questions).toMatchObject([{ suggestion }]);
-  const how = (run: string): unknown => filledPlan(source(text, { ...ON, do: { systemctl: run } }), SITE).rows[0]?.how;
+  expect(resolvePlan(source(text, ON), SITE).questions).toMatchObject([{ suggestion }]);
+  const how = (run: string): unknown => resolvePlan(source(text, { ...ON, do: { systemctl: run } }), SITE).rows[0]?.how;
   expect([how("systemctl start etcd"), how(suggestion ?? "true")]).toEqual([
     "replaced",
     suggestion ? "as written" : "replaced",

@@ -18,7 +18,7 @@ export interface Row {
   /** The machine that runs the command. Null if the machine is unknown or the command is skipped. */
   readonly on: string | null;
   /** The nested shells in which the command runs, outermost first, each given by its opening command, e.g. `ssh n2`. */
-  readonly inside: readonly string[];
+  readonly shells: readonly string[];
   /** The command before substitution or, if skipped, the reason. */
   readonly command: string;
   readonly how: "as written" | "replaced" | "skipped";
@@ -52,7 +52,7 @@ export interface Plan {
   readonly questions: readonly Question[];
   /** The line numbers of code blocks that the plan does not use. */
   readonly samples: readonly number[];
-  readonly notFollowed: readonly number[];
+  readonly unusedLines: readonly number[];
 }
 
 /** Whether the runbook was written for Drillbook, with attributes on its fences. */
@@ -88,7 +88,7 @@ export function planOf(source: Source): Plan {
     const questions = missingHeadings.map((path) =>
       bindingError(`There is no heading "${path}".${suggestLines(path, headings)}`),
     );
-    return { rows: [], questions, samples: [], notFollowed: [] };
+    return { rows: [], questions, samples: [], unusedLines: [] };
   }
   const passagesUnder = (paths: readonly string[]): Passage[] =>
     paths.flatMap((path) => allPassages.filter((passage) => isUnder(path, passage)));
@@ -106,7 +106,7 @@ export function planOf(source: Source): Plan {
       block: 0,
       part: "preparation",
       on,
-      inside: [],
+      shells: [],
       command: run,
       how: "replaced",
       quote: "before",
@@ -143,7 +143,7 @@ export function planOf(source: Source): Plan {
     rows,
     questions: questions.map((question) => mergeMachineQuestion(question, text)),
     samples: unusedBlocks.filter((passage) => activePassages.includes(passage)).map(({ line }) => line),
-    notFollowed: unusedBlocks.filter((passage) => !activePassages.includes(passage)).map(({ line }) => line),
+    unusedLines: unusedBlocks.filter((passage) => !activePassages.includes(passage)).map(({ line }) => line),
   };
 }
 
@@ -177,7 +177,7 @@ function planOfAttributes({ binding, file, text }: Source): Plan {
       part,
       on: role,
       ...(onlyIf && { onlyIf }),
-      inside: [],
+      shells: [],
       command,
       how: "as written",
     })),
@@ -193,7 +193,7 @@ function planOfAttributes({ binding, file, text }: Source): Plan {
     rows,
     questions,
     samples: runbook.blocks.flatMap(({ kind, line }) => (kind === "prose" ? [line] : [])),
-    notFollowed: [],
+    unusedLines: [],
   };
 }
 
@@ -211,7 +211,7 @@ const APPLY_SETTINGS = "apply these settings";
 type Answer = Partial<{ on: string | null; run: string; repeat: string; with: Record<string, string> }>;
 type Override = Pick<Row, "command" | "how" | "on"> & {
   readonly quote: string;
-  readonly repeats?: { readonly again: readonly Passage[]; readonly instead: Readonly<Record<string, string>> };
+  readonly repeats?: { readonly passages: readonly Passage[]; readonly renames: Readonly<Record<string, string>> };
 };
 type Overrides = ReadonlyMap<Passage | Command, readonly Override[]>;
 
@@ -274,7 +274,7 @@ function overridesOf({ binding, text }: Source, activePassages: readonly Passage
             on,
             command,
             how: bindingKey === "do" ? "replaced" : "skipped",
-            ...(repeat !== "" && { repeats: { again: passagesToRepeat, instead: substitutions } }),
+            ...(repeat !== "" && { repeats: { passages: passagesToRepeat, renames: substitutions } }),
           },
         ]);
     }
@@ -300,7 +300,7 @@ function planSection(
   const { machines = {} } = binding;
   const previousRow = rows.at(-1);
   const wasLoggedIn = previousRow?.part === part && shellsAfter(previousRow).some((shell) => shell.startsWith("ssh "));
-  let shell: Pick<Row, "inside" | "on"> = { on: null, inside: [] };
+  let shell: Pick<Row, "shells" | "on"> = { on: null, shells: [] };
   let currentRef: MachineRef | null = null;
   let overriddenBlock: { readonly block: Passage; readonly by: Override } | undefined;
   let paragraphs: string[] = [];
@@ -311,7 +311,7 @@ function planSection(
     const overrides = exceptions.get(passage) ?? [];
     if (overrides[0]?.repeats !== undefined) {
       rows.push(...repeatRows(rows, overrides[0].repeats, machines));
-      [currentRef, shell, paragraphs] = [null, { on: null, inside: [] }, []];
+      [currentRef, shell, paragraphs] = [null, { on: null, shells: [] }, []];
       continue;
     }
     const nextPassage = section[index + 1];
@@ -321,7 +321,7 @@ function planSection(
       proseStep(text, blockBelow(section, index), false)?.precedesBlock !== true;
     if (passage === overriddenBlock?.block) {
       const { command, how, quote } = overriddenBlock.by;
-      const skippedRow = { block: line, part, on: null, inside: [], how: "skipped", quote } as const;
+      const skippedRow = { block: line, part, on: null, shells: [], how: "skipped", quote } as const;
       // The paragraph's own row already stands for the block's first command.
       for (const candidate of commands.slice(1))
         rows.push({ ...skippedRow, line: candidate.line, command: how === "skipped" ? command : "replaced above" });
@@ -343,9 +343,9 @@ function planSection(
     let ref: MachineRef | null = machineIn([...paragraphs, ...items.toReversed()], machines);
     if (ref?.on === null && isRemote) ref = null;
     const maySwitchMachine = !isRemote && paragraphs.length > 0 && MENTIONS_MACHINE.test(label);
-    if (ref === null && maySwitchMachine && (currentRef !== null || shell.inside.length > 0))
+    if (ref === null && maySwitchMachine && (currentRef !== null || shell.shells.length > 0))
       ref = { words: label, on: null };
-    if (ref === null && shell.inside.length === 0) {
+    if (ref === null && shell.shells.length === 0) {
       const fallback = headingMachine?.on ?? binding.on;
       const isAmbiguous: boolean =
         currentRef === null
@@ -360,7 +360,7 @@ function planSection(
 
     for (const command of passageCommands) {
       const promptMachine =
-        command.host === null || shell.inside.some((opener) => / (?:rsh|exec) /.test(opener))
+        command.host === null || shell.shells.some((opener) => / (?:rsh|exec) /.test(opener))
           ? null
           : { words: command.host, on: machines[command.host] ?? null };
       ref =
@@ -368,10 +368,10 @@ function planSection(
         machineIn([command.comment, /\s# (.*)$/.exec(command.text)?.[1] ?? ""], machines, false) ??
         ref;
       const staysInShell =
-        shell.inside.length > 0 && (ref === null || ref.on === (machineOfShell(shell, machines) ?? shell.on));
+        shell.shells.length > 0 && (ref === null || ref.on === (machineOfShell(shell, machines) ?? shell.on));
       const defaultMachine =
         isRemote || (OPENS_SHELL.test(command.text) && REMOTE.test(command.text)) ? WORKSTATION_ROLE : null;
-      const target = staysInShell ? shell : { on: ref === null ? (binding.on ?? defaultMachine) : ref.on, inside: [] };
+      const target = staysInShell ? shell : { on: ref === null ? (binding.on ?? defaultMachine) : ref.on, shells: [] };
       const noOverride = { command: command.text, how: "as written", on: null } as const;
       for (const override of exceptions.get(kind === "text" ? passage : command) ?? [noOverride]) {
         const isElsewhere = override.how === "skipped" || override.on !== null;
@@ -387,16 +387,16 @@ function planSection(
           line: command.line,
           block,
           part,
-          ...(isElsewhere ? { inside: [] } : target),
+          ...(isElsewhere ? { shells: [] } : target),
         };
         rows.push(row);
         if (isElsewhere) continue;
         if (row.on === null) questions.push(machineQuestion(row.line, ref?.words ?? label, ref !== null));
-        shell = { on: row.on, inside: shellsAfter(row) };
+        shell = { on: row.on, shells: shellsAfter(row) };
         currentRef = ref;
         // After an ssh command, forget the machine from the prose: it was the login target, not the next command's
         // machine.
-        if (shell.inside.length !== row.inside.length) currentRef = ref = row.command.startsWith("ssh ") ? null : ref;
+        if (shell.shells.length !== row.shells.length) currentRef = ref = row.command.startsWith("ssh ") ? null : ref;
       }
     }
   }
@@ -405,36 +405,36 @@ function planSection(
 /** "Repeat step 4 for etcd-3": copies that step's rows, substituting names and machines. */
 function repeatRows(
   rows: readonly Row[],
-  { again, instead }: NonNullable<Override["repeats"]>,
+  { passages, renames }: NonNullable<Override["repeats"]>,
   machines: Readonly<Record<string, string>>,
 ): readonly Row[] {
-  const words = Object.keys(instead).sort((a, b) => b.length - a.length);
+  const words = Object.keys(renames).sort((a, b) => b.length - a.length);
   const substituteNames = (text: string): string =>
-    text.replaceAll(new RegExp(words.map(wholeWord).join("|"), "g"), (oldName) => instead[oldName] ?? oldName);
+    text.replaceAll(new RegExp(words.map(wholeWord).join("|"), "g"), (oldName) => renames[oldName] ?? oldName);
   const machineMap = new Map(
-    Object.entries(instead).map(([oldName, newName]) => [machines[oldName] ?? oldName, machines[newName] ?? newName]),
+    Object.entries(renames).map(([oldName, newName]) => [machines[oldName] ?? oldName, machines[newName] ?? newName]),
   );
   return rows
-    .filter(({ block }) => again.some(({ line }) => line === block))
+    .filter(({ block }) => passages.some(({ line }) => line === block))
     .map((row) => ({
       ...row,
       command: substituteNames(row.command),
-      inside: row.inside.map(substituteNames),
+      shells: row.shells.map(substituteNames),
       on: row.on && (machineMap.get(row.on) ?? row.on),
     }));
 }
 
 /** Returns the nested shells (e.g. from `ssh n2`) that are open after this command. */
-export function shellsAfter({ command, inside }: Pick<Row, "command" | "inside">): readonly string[] {
-  if (/^(?:exit|logout)$/.test(command)) return inside.slice(0, -1);
-  return OPENS_SHELL.test(command.replaceAll(/<[^<>]+>/g, "x")) ? [...inside, command] : inside;
+export function shellsAfter({ command, shells }: Pick<Row, "command" | "shells">): readonly string[] {
+  if (/^(?:exit|logout)$/.test(command)) return shells.slice(0, -1);
+  return OPENS_SHELL.test(command.replaceAll(/<[^<>]+>/g, "x")) ? [...shells, command] : shells;
 }
 
 function machineOfShell(
-  { inside }: Pick<Row, "inside">,
+  { shells }: Pick<Row, "shells">,
   machines: Readonly<Record<string, string>>,
 ): string | undefined {
-  const host = inside
+  const host = shells
     .findLast((shell) => shell.startsWith("ssh "))
     ?.split(/[ @]/)
     .at(-1);

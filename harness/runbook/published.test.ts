@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { expect, test, type TestContext } from "vitest";
 import type { Binding, Source } from "./binding.ts";
 import { lint } from "./lint.ts";
-import { filledPlan } from "./values.ts";
+import { resolvePlan } from "./values.ts";
 
 const MICROK8S = "000_970eea31aa6609f6.txt";
 const RANCHER = "001_56a30322f9bd206e.txt";
@@ -35,7 +35,7 @@ function expectPlan(
       return [first, on, instead ?? spaced(written)];
     }),
   );
-  const { questions, rows } = filledPlan(read, null);
+  const { questions, rows } = resolvePlan(read, null);
   expect(questions).toEqual([]);
   expect(rows.map(({ command, line, on }) => [line, on, spaced(command)])).toEqual(wanted);
 }
@@ -110,7 +110,7 @@ test.for([
   [DECKHOUSE, "25 31 40 57 86 99 108 128 142 158", "37 52 73 148"],
   [DRUID, "39 47 53 59 63 78 80 96 102 112 113 119 124 130 138", "89"],
 ] as const)("%s: each command is in the plan, or is asked about", ([file, planned, inSentences], context) => {
-  const { questions, rows } = filledPlan(source(context, file), null);
+  const { questions, rows } = resolvePlan(source(context, file), null);
   expect(rows.map(({ line }) => line).join(" ")).toBe(planned);
   expect(questions.map(({ line }) => String(line))).toEqual(expect.arrayContaining(inSentences.split(" ")));
 });

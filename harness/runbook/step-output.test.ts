@@ -24,18 +24,18 @@ async function keep(file: string, chunks: readonly Uint8Array[], keptBytes?: num
 
 test("what a step prints is kept as it came, byte by byte", async () => {
   const chunks = [Buffer.from([0xff, 0x00]), Buffer.from("text\r\n"), Buffer.from([])];
-  await expect(keep("a.txt", chunks)).resolves.toMatchObject({ bytes: 8, trouble: null });
+  await expect(keep("a.txt", chunks)).resolves.toMatchObject({ bytes: 8, error: null });
   await expect(readFile(join(folder, "steps/a.txt"))).resolves.toEqual(Buffer.concat(chunks));
 });
 
 test("a step that prints nothing has an empty file, which is not the same as none", async () => {
-  await expect(keep("a.txt", [])).resolves.toEqual({ bytes: 0, tail: "", redactions: 0, trouble: null });
+  await expect(keep("a.txt", [])).resolves.toEqual({ bytes: 0, tail: "", redactions: 0, error: null });
   await expect(readFile(join(folder, "steps/a.txt"), "utf8")).resolves.toBe("");
 });
 
 test("beyond the limit the file is cut and says by how much; the count and the end stay true", async () => {
   const kept = await keep("a.txt", ["abcd", "efgh", "ijkl"].map(Buffer.from), 6);
-  expect(kept).toEqual({ bytes: 12, tail: "abcdefghijkl", redactions: 0, trouble: null });
+  expect(kept).toEqual({ bytes: 12, tail: "abcdefghijkl", redactions: 0, error: null });
   await expect(readFile(join(folder, "steps/a.txt"), "utf8")).resolves.toBe(
     "abcdef\n[cut here: 6 bytes more were printed and are not kept]\n",
   );
@@ -66,7 +66,7 @@ test("a buffer that its sender uses again does not change what was kept", async 
 test("an older file is never written over", async () => {
   await keep("a.txt", [Buffer.from("old")]);
   const kept = await keep("a.txt", [Buffer.from("new")]);
-  expect(kept).toMatchObject({ bytes: 3, tail: "new", trouble: expect.stringContaining("EEXIST") });
+  expect(kept).toMatchObject({ bytes: 3, tail: "new", error: expect.stringContaining("EEXIST") });
   await expect(readFile(join(folder, "steps/a.txt"), "utf8")).resolves.toBe("old");
 });
 
@@ -93,7 +93,7 @@ test("no secret is written: neither to the file nor, beyond its limit, to the ta
   const key = `-----BEGIN PRIVATE KEY-----\n${"MIIE".repeat(400)}\n-----END PRIVATE KEY-----\n`;
   const printed = Buffer.from(`start hunter2-hunter2\n${key}${"x\n".repeat(50_000)}${key}B_TOKEN=MIIE end\n`);
   const whole = await keep("a.txt", [printed.subarray(0, 30), printed.subarray(30, 50), printed.subarray(50)]);
-  expect(whole).toMatchObject({ bytes: printed.length, redactions: 4, trouble: null });
+  expect(whole).toMatchObject({ bytes: printed.length, redactions: 4, error: null });
   const file = await readFile(join(folder, "steps/a.txt"), "utf8");
   expect(file.replaceAll("x\n", "")).toBe(
     "start [secret left out: value of a variable]\n[secret left out: private key]\n[secret left out: private key]\nB_TOKEN=[secret left out: named a secret] end\n",

@@ -31,7 +31,7 @@ export interface CapturedOutput {
   /** The number of secrets that were redacted. */
   readonly redactions: number;
   /** The write error, or null. Truncation at the size limit is not an error. */
-  readonly trouble: string | null;
+  readonly error: string | null;
 }
 
 /** Creates the output file and its folder. Never throws. */
@@ -87,7 +87,7 @@ export async function openStepOutput(
         bytes,
         tail: lastCharacters(Buffer.from(redactedTail.text, "latin1")),
         redactions: redactor.redactionCount() + (isInFile ? 0 : redactedTail.replaced),
-        trouble: writeError,
+        error: writeError,
       };
     },
   };

@@ -6,7 +6,7 @@ import type { Source } from "./binding.ts";
 import { parseRunbook } from "./parse.ts";
 import { hasAttributes, shellsAfter, type Plan, type Row } from "./plan.ts";
 import type { Runbook, RunbookStep } from "./runbook.ts";
-import { machinesOf, type Site } from "./values.ts";
+import { machinesOf, type RunEnv } from "./values.ts";
 
 const PREFIX = String.raw`^(?:\w+=\S* |sudo (?:-E )?|ssh \S+ ["']?)*`;
 /** Query commands, for which a non-zero exit code is not a failure. */
@@ -28,7 +28,7 @@ const STARTS_MEMBER = new RegExp(
  * Converts a plan without open questions into a runnable runbook.
  * @param timeoutMs the timeout of each step.
  */
-export function runbookOf(source: Source, plan: Plan, site: Site, timeoutMs: number): Runbook {
+export function runbookOf(source: Source, plan: Plan, env: RunEnv, timeoutMs: number): Runbook {
   const { binding, bindingFile, file, scripts, text } = source;
   const { names, quota, settings = [] } = binding.promises ?? {};
   const changes = [
@@ -38,7 +38,7 @@ export function runbookOf(source: Source, plan: Plan, site: Site, timeoutMs: num
   ];
   if (hasAttributes(text)) return { ...parseRunbook(text, file), ...(changes.length > 0 && { changes }) };
 
-  const rows = expandPerMachine(plan.rows, site);
+  const rows = expandPerMachine(plan.rows, env);
   const allCommands = rows.map(({ command }) => command).join("\n");
   const isRolling = /systemctl restart/.test(allCommands) && !/snapshot restore/.test(allCommands);
   const growsOneByOne = isRolling || /member add|force.new.cluster/i.test(allCommands);
@@ -59,14 +59,14 @@ export function runbookOf(source: Source, plan: Plan, site: Site, timeoutMs: num
     // `systemctl start etcd` blocks until there is a quorum. Add --no-block, as if the operator used another terminal.
     if (index < lastStart && part === "recovery" && !growsOneByOne)
       script = script.replace(STARTS_MEMBER, "$& --no-block");
-    const changesShell = shellsAfter(row).length !== row.inside.length;
+    const changesShell = shellsAfter(row).length !== row.shells.length;
     const isDiagnosis = part === "recovery" && index < firstAction && !command.startsWith("cd ");
     // Exit codes of 126 and above still fail the step: the program could not run, or was killed.
     if (!changesShell && !mayChangeState(row) && (isDiagnosis || QUERY_COMMAND.test(command)))
       script = `{ ${script}\n} || { set -- $?; [ $1 -lt 126 ] && echo "exit $1 ${TOLERATED}"; }`;
     script = script.replace(/^((?:\[\[?|test) [^&|\n]*)&&([^|\n]*)$/, "if $1; then $2\nfi");
     const dataPath = MOVES_DATA.exec(command)?.[1];
-    if (dataPath?.replace(/\/member$/, "") === (site.dataDir ?? "/var/lib/etcd") && part === "recovery")
+    if (dataPath?.replace(/\/member$/, "") === (env.dataDir ?? "/var/lib/etcd") && part === "recovery")
       script = `if [ -e ${dataPath} ]; then ${script}\nelse echo "${dataPath} is gone already"; fi`;
     const name = nameOf(command);
     const count = counts.set(name, (counts.get(name) ?? 0) + 1).get(name);
@@ -89,11 +89,11 @@ export function runbookOf(source: Source, plan: Plan, site: Site, timeoutMs: num
   const waitSteps = steps
     .filter(
       (step, index) =>
-        step.text.includes("--no-block") && !/--no-block|\bssh /.test(`${step.command}${rows[index]?.inside.join()}`),
+        step.text.includes("--no-block") && !/--no-block|\bssh /.test(`${step.command}${rows[index]?.shells.join()}`),
     )
     .map((step) => ({ ...step, id: `${step.id}-returns`, command: AWAIT_START, text: AWAIT_START, mutates: false }));
   steps.splice(lastStart + 1, 0, ...waitSteps);
-  const prose = [...plan.samples, ...plan.notFollowed].map((line) => ({ kind: "prose", line, text: "" }) as const);
+  const prose = [...plan.samples, ...plan.unusedLines].map((line) => ({ kind: "prose", line, text: "" }) as const);
   const exceptions = plan.rows.flatMap(({ command, how, line, quote = "" }) =>
     how === "as written" ? [] : [{ line, how, quote, answer: command }],
   );
@@ -115,7 +115,7 @@ export function runbookOf(source: Source, plan: Plan, site: Site, timeoutMs: num
 }
 
 /** Repeats each code block for each of its machines in turn. A command that reads `$?` joins the previous step. */
-function expandPerMachine(rows: readonly Row[], site: Site): readonly Row[] {
+function expandPerMachine(rows: readonly Row[], env: RunEnv): readonly Row[] {
   const blocks: Row[][] = [];
   for (const row of rows.filter(({ how }) => how !== "skipped")) {
     const block = blocks.at(-1) ?? [];
@@ -126,12 +126,12 @@ function expandPerMachine(rows: readonly Row[], site: Site): readonly Row[] {
     else block.push(row);
   }
   return blocks.flatMap((block) =>
-    machinesOf(block[0]?.on ?? "", site).flatMap((machine) => block.map((row) => ({ ...row, on: machine }))),
+    machinesOf(block[0]?.on ?? "", env).flatMap((machine) => block.map((row) => ({ ...row, on: machine }))),
   );
 }
 
 function mayChangeState(row: Row): boolean {
-  if (shellsAfter(row).length !== row.inside.length) return false;
+  if (shellsAfter(row).length !== row.shells.length) return false;
   const command = row.command
     .replace(/^(?:\w+="[^"]*"; )+/, "")
     .replaceAll(/\\\n|2>&1|\| *(?:grep|head|tail|jq|wc)\b/g, " ");
@@ -167,7 +167,7 @@ const STEP_FUNCTION = `__drillbook_step() { [ -z "\${BASH-}" ] || trap 'return $
 
 /** Wraps a command so that it runs in the open nested shell (e.g. `ssh n2`), which reads its commands from a pipe. */
 function wrapForShell(row: Row, command: string): string {
-  const [depthBefore, depthAfter] = [row.inside.length, shellsAfter(row).length];
+  const [depthBefore, depthAfter] = [row.shells.length, shellsAfter(row).length];
   const sendToShell = (text: string): string => `__drillbook_type ${shellQuote(text)}`;
   const echoStatus = `echo ${EXIT_MARKER} $?`;
   if (depthAfter < depthBefore) return sendToShell("exit 0");

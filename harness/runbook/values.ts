@@ -11,7 +11,7 @@ import { isChosen, WORKSTATION_ROLE } from "./runbook.ts";
 import { quoteOf } from "./prose.ts";
 
 /** The drill environment in which a runbook runs. */
-export interface Site {
+export interface RunEnv {
   readonly nodes: readonly string[];
   readonly members: readonly string[];
   readonly roles: Readonly<Record<RunbookPart, readonly string[]>>;
@@ -25,7 +25,7 @@ export interface Site {
 }
 
 /** Expands `survivor`, `n1, n2` or `each replacement` to roles and nodes. Unknown names pass through. */
-export function machinesOf(target: string, { members, roles }: Site): readonly string[] {
+export function machinesOf(target: string, { members, roles }: RunEnv): readonly string[] {
   return target.split(/,\s*/).flatMap((word) => {
     const group = /^each (.+)/.exec(word)?.[1];
     if (/^(?:member|node|server)$/.test(group ?? "")) return members;
@@ -35,7 +35,7 @@ export function machinesOf(target: string, { members, roles }: Site): readonly s
 }
 
 /** Lists the machine names that a step can run on. */
-export function machineNames({ nodes, roles }: Site, part: RunbookPart): readonly string[] {
+export function machineNames({ nodes, roles }: RunEnv, part: RunbookPart): readonly string[] {
   const groups = roles[part].flatMap((role) => (role.endsWith("-1") ? [`each ${role.slice(0, -2)}`] : []));
   return [...new Set([WORKSTATION_ROLE, ...roles[part], ...groups, "each member", ...nodes])];
 }
@@ -64,9 +64,9 @@ const FILES =
 /**
  * Substitutes the values from the `.drill.yaml` into the plan, and collects all open questions. Role variables become
  * `{{NAME}}`, which the drill expands even in single quotes and over ssh.
- * @param site the drill's environment. If null, the checks that depend on it are skipped.
+ * @param env the drill's environment. If null, the checks that depend on it are skipped.
  */
-export function filledPlan(originalSource: Source, site: Site | null): Plan {
+export function resolvePlan(originalSource: Source, env: RunEnv | null): Plan {
   const hostNames = hostTable(originalSource.text);
   const source = withAddresses(originalSource, hostNames);
   const plan = planOf(source);
@@ -78,11 +78,11 @@ export function filledPlan(originalSource: Source, site: Site | null): Plan {
     const row = needsValues
       ? withVariables({ ...rawRow, ...markReplaced(rawRow, source), command: fillValues(rawRow, source) }, rows, source)
       : rawRow;
-    if (needsValues) questions.push(...questionsOf(row, rawRow.quote ?? quoteOf(rawRow.command), rows, site));
-    if (site !== null && row.on !== null && isChosen({ onlyIf: row.onlyIf ?? null }, site.variant ?? null)) {
-      const names = machineNames(site, row.part);
+    if (needsValues) questions.push(...questionsOf(row, rawRow.quote ?? quoteOf(rawRow.command), rows, env));
+    if (env !== null && row.on !== null && isChosen({ onlyIf: row.onlyIf ?? null }, env.variant ?? null)) {
+      const names = machineNames(env, row.part);
       const phasePrefix = row.part === "preparation" ? "Before the fault: " : "";
-      for (const name of (usesBinding ? machinesOf(row.on, site) : [row.on]).filter(
+      for (const name of (usesBinding ? machinesOf(row.on, env) : [row.on]).filter(
         (machine) => !names.includes(machine),
       ))
         questions.push({ line: row.block, message: phasePrefix + unknownName("machine", name, names) });
@@ -106,8 +106,8 @@ export function filledPlan(originalSource: Source, site: Site | null): Plan {
       .map(({ command }) => command)
       .join("\n"),
   );
-  const [dataDir = "/var/lib/etcd", firstDataDir] = [site?.dataDir, runbookDataDirs[0]];
-  if (usesBinding && site?.files !== undefined && firstDataDir !== undefined && !runbookDataDirs.includes(dataDir)) {
+  const [dataDir = "/var/lib/etcd", firstDataDir] = [env?.dataDir, runbookDataDirs[0]];
+  if (usesBinding && env?.files !== undefined && firstDataDir !== undefined && !runbookDataDirs.includes(dataDir)) {
     const line = rows.find(({ command }) => command.includes(firstDataDir))?.line ?? null;
     const message = `The members keep their data in ${dataDir}, not in ${firstDataDir}. Give the drill etcd({ dataDir }), or map the path.`;
     questions.push({ line, message, answer: ["values", firstDataDir], suggestion: dataDir });
@@ -223,10 +223,10 @@ function withVariables(row: Row, previousRows: readonly Row[], source: Source): 
 }
 
 function findUnsetVariables(row: Row, previousRows: readonly Row[]): readonly string[] {
-  const mayShareShell = ({ how, inside, on, part }: Row): boolean =>
+  const mayShareShell = ({ how, shells, on, part }: Row): boolean =>
     how !== "skipped" &&
     part === row.part &&
-    inside.every((shell, depth) => row.inside[depth] === shell) &&
+    shells.every((shell, depth) => row.shells[depth] === shell) &&
     (on === row.on || /each |,|null/.test(`${on}${row.on}`));
   const script = [...previousRows.filter(mayShareShell), row].map(({ command }) => command).join("\n");
   if (/(?:^|[;&] *)(?:source|\.|eval|export "?\$\S*) /m.test(script)) return [];
@@ -241,7 +241,7 @@ function findUnsetVariables(row: Row, previousRows: readonly Row[]): readonly st
   );
 }
 
-function questionsOf(row: Row, quote: string, previousRows: readonly Row[], site: Site | null): readonly Question[] {
+function questionsOf(row: Row, quote: string, previousRows: readonly Row[], env: RunEnv | null): readonly Question[] {
   const { line, part } = row;
   const command = row.command.replace(/\s+# [^"'\n]*$/, "");
   const questions: Question[] = [];
@@ -252,7 +252,7 @@ function questionsOf(row: Row, quote: string, previousRows: readonly Row[], site
       answer,
       suggestion: answer[0] === "values" ? SUGGESTED_VALUES.find(([key]) => key.test(answer[1] ?? ""))?.[1] : undefined,
     });
-  const prefixes = site === null ? null : [...site.roles[part], ...site.nodes].map(variablePrefix);
+  const prefixes = env === null ? null : [...env.roles[part], ...env.nodes].map(variablePrefix);
   const isRoleVariable = (name: string): boolean => prefixes?.includes(ROLE_VARIABLE.exec(name)?.[1] ?? "") === true;
 
   for (const [placeholder] of command.matchAll(PLACEHOLDER)) {
@@ -272,9 +272,9 @@ function questionsOf(row: Row, quote: string, previousRows: readonly Row[], site
     addQuestion(`"${quote}" waits for a person. Say what it changes, as a command.`, "do", quote);
   if (/^(?:alias |(?:function )?(?:etcd[cu]tl|kubectl|systemctl) ?\(\))/.test(command))
     addQuestion(`"${quote}" does not last beyond its step. Skip it, and give the name a value.`, "skip", quote);
-  if (site?.files === undefined) return questions;
+  if (env?.files === undefined) return questions;
 
-  const { files, hasProgram, nodes } = site;
+  const { files, hasProgram, nodes } = env;
   const priorText = previousRows.map((earlierRow) => earlierRow.command).join("\n");
   for (const host of [...command.matchAll(HOSTS)].map((match) => match.slice(1).join("")))
     if (![...nodes, WORKSTATION_ROLE, "localhost", "127.0.0.1", "0.0.0.0"].includes(host))

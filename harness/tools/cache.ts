@@ -26,7 +26,7 @@ import type {
   Programs,
   ProgramSourceId,
   ResolvedProgram,
-  ToolMachine,
+  ToolHost,
 } from "./program.ts";
 
 const STAMPS_FILE = "programs.json";
@@ -56,21 +56,21 @@ export function resolved(stamp: ProgramStamp, source: ProgramSourceId, path: str
 export async function stampProgram(
   { name, versionArguments, versionPattern }: ProgramKind,
   path: string,
-  machine: ToolMachine,
-  { signal, packaged }: { readonly signal?: AbortSignal | undefined; readonly packaged?: PackageInfo | undefined } = {},
+  machine: ToolHost,
+  { signal, pkg }: { readonly signal?: AbortSignal | undefined; readonly pkg?: PackageInfo | undefined } = {},
 ): Promise<ProgramStamp> {
   const stat = statSync(path);
   const file = versionArguments.length === 0 ? "/bin/true" : path;
   const result = await runCommand(machine, file, versionArguments, { signal, timeoutMs: 20_000 });
   const command = [path, ...versionArguments].join(" ");
   const output = `${outputOf(command, result)}\n${result.stderr}`;
-  const version = versionPattern === undefined ? packaged?.version : versionPattern.exec(output)?.[1];
+  const version = versionPattern === undefined ? pkg?.version : versionPattern.exec(output)?.[1];
   if (version === undefined) {
     const detail = versionPattern === undefined ? "no Debian package owns it" : output.trim().slice(0, 200);
     throw new DrillError("environment", "programs", `${command} reports no version: ${detail}`);
   }
-  const sha256 = await digestOf(packaged?.binary ?? path);
-  const libraries = packaged?.libraries ?? [];
+  const sha256 = await digestOf(pkg?.binary ?? path);
+  const libraries = pkg?.libraries ?? [];
   return { name, version, sha256, dataBytes: stat.size, modifiedAtMs: stat.mtimeMs, libraries };
 }
 
@@ -101,7 +101,7 @@ export function trySaveStamps(file: string, stamps: readonly ProgramStamp[]): vo
 /** One folder of the cache. */
 export interface CacheEntry {
   readonly family: ProgramFamily;
-  readonly machine: ToolMachine;
+  readonly machine: ToolHost;
   readonly name: string;
   readonly source: ProgramSourceId;
   /** If set, newly installed programs must report this version. */
@@ -125,7 +125,7 @@ export async function readCached({ family, machine, name, source }: CacheEntry):
   return stamps?.map((stamp) => resolved(stamp, source, join(folder, stamp.name)));
 }
 
-export function cachedFolders({ cacheDir }: Pick<ToolMachine, "cacheDir">, prefix: string): readonly string[] {
+export function cachedFolders({ cacheDir }: Pick<ToolHost, "cacheDir">, prefix: string): readonly string[] {
   const names: readonly string[] = tryOr(() => readdirSync(cacheDir), []);
   return names.filter((name) => name.startsWith(prefix)).toSorted();
 }
@@ -143,7 +143,7 @@ export async function addToCache(entry: CacheEntry, options: ObtainOptions, inst
     const packageInfos = await install(tempDir, options);
     const stamps: ProgramStamp[] = [];
     for (const kind of family.programs) {
-      const details = { signal: options.signal, packaged: packageInfos?.get(kind.name) };
+      const details = { signal: options.signal, pkg: packageInfos?.get(kind.name) };
       const stamp = await stampProgram(kind, join(tempDir, kind.name), machine, details);
       if (version !== undefined && stamp.version !== version)
         throw new DrillError("harness", "programs", `Built ${kind.name} ${version}, but it reports ${stamp.version}.`);

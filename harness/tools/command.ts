@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { createInterface } from "node:readline";
 import { DrillError } from "../core/index.ts";
-import { thisMachine, type ToolMachine } from "./program.ts";
+import { localHost, type ToolHost } from "./program.ts";
 
 export interface CommandOptions {
   readonly cwd?: string;
@@ -18,12 +18,12 @@ export interface CommandResult {
   readonly stdout: string;
   readonly stderr: string;
   /** A one-line error; empty on success. */
-  readonly trouble: string;
+  readonly error: string;
 }
 
 /** Runs a command. A failure is reported in the result; this throws only when the signal aborts. */
 export async function runCommand(
-  machine: ToolMachine,
+  machine: ToolHost,
   file: string,
   args: readonly string[],
   options: CommandOptions = {},
@@ -48,12 +48,12 @@ export async function runCommand(
   const { failed, isCanceled, shortMessage = "it failed", stdout, ...result } = await child;
   const stderr = result.stderr ?? "";
   if (isCanceled) throw abortError;
-  return { ok: !failed, stdout, stderr, trouble: failed ? stderr.trim().split("\n").at(-1) || shortMessage : "" };
+  return { ok: !failed, stdout, stderr, error: failed ? stderr.trim().split("\n").at(-1) || shortMessage : "" };
 }
 
 /** Returns the trimmed stdout. @throws DrillError `environment` if the command failed. */
-export function outputOf(commandLabel: string, { ok, stdout, trouble }: CommandResult): string {
-  if (!ok) throw new DrillError("environment", "programs", `${commandLabel} failed: ${trouble}`);
+export function outputOf(commandLabel: string, { ok, stdout, error }: CommandResult): string {
+  if (!ok) throw new DrillError("environment", "programs", `${commandLabel} failed: ${error}`);
   return stdout.trim();
 }
 
@@ -61,7 +61,7 @@ const RESPONSE_TIMEOUT_MS = 10_000;
 /** The limit on a program's help output. etcd's has about 25,000 characters. */
 const MAX_CHARACTERS = 100_000;
 
-export interface ProgramAnswer {
+export interface ProgramOutput {
   /** The exit code, or null if the program could not start or timed out. */
   readonly exitCode: number | null;
   /** stdout and stderr, or the error if there is no exit code. */
@@ -69,13 +69,13 @@ export interface ProgramAnswer {
 }
 
 /** Runs a program with an empty environment, so that no variable acts as a flag. Never throws. */
-export async function askProgram(
+export async function queryProgram(
   path: string | undefined,
   args: readonly string[],
   signal: AbortSignal,
-): Promise<ProgramAnswer> {
+): Promise<ProgramOutput> {
   if (path === undefined) return { exitCode: null, output: "no such program was resolved" };
-  const { promise, resolve } = Promise.withResolvers<ProgramAnswer>();
+  const { promise, resolve } = Promise.withResolvers<ProgramOutput>();
   const options = { env: {}, signal, timeout: RESPONSE_TIMEOUT_MS, maxBuffer: 10 * MAX_CHARACTERS };
   const child = execFile(path, [...args], options, (error, stdout, stderr) => {
     const exitCode = error === null ? 0 : typeof error.code === "number" ? error.code : null;
@@ -93,10 +93,10 @@ export async function inspectK6Script(
 ): Promise<{ readonly options: K6Options } | { readonly refusal: string }> {
   // With --execution-requirements, k6 also validates the thresholds.
   const args = ["inspect", "--execution-requirements", "--include-system-env-vars", "--log-format=raw", file];
-  const result = await runCommand(thisMachine(), program, args, { environment, signal });
+  const result = await runCommand(localHost(), program, args, { environment, signal });
   return result.ok
     ? { options: JSON.parse(result.stdout) as K6Options }
-    : { refusal: result.stderr.trim() || result.trouble };
+    : { refusal: result.stderr.trim() || result.error };
 }
 
 export interface K6Options {

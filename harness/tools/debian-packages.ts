@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
 import type { PackageInfo } from "./cache.ts";
 import { outputOf, runCommand } from "./command.ts";
-import { findOnPath, type LibraryRecord, type ToolMachine } from "./program.ts";
+import { findOnPath, type LibraryRecord, type ToolHost } from "./program.ts";
 
 const KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg";
 const RESPONSE_TIMEOUT_MS = 20_000;
@@ -16,7 +16,7 @@ export interface UnpackedPackage {
   readonly folder: string;
 }
 
-export function whyAptUnavailable(machine: ToolMachine): string | undefined {
+export function whyAptUnavailable(machine: ToolHost): string | undefined {
   const missingTools = ["apt-get", "dpkg", "dpkg-deb"].filter((name) => findOnPath(machine, name) === undefined);
   if (missingTools.length > 0) return `no ${missingTools.join(", no ")} on PATH`;
   return findMirror(machine.aptDir) === undefined ? `${machine.aptDir} names no mirror of Debian` : undefined;
@@ -24,7 +24,7 @@ export function whyAptUnavailable(machine: ToolMachine): string | undefined {
 
 /** Runs apt with private state in `folder` and accepts only Debian's signatures (apt-secure(8)). */
 export async function unpackPackages(
-  machine: ToolMachine,
+  machine: ToolHost,
   options: {
     readonly release: string;
     readonly packages: readonly string[];
@@ -48,7 +48,7 @@ export async function unpackPackages(
   return unpackedPackages;
 }
 
-export function mirrorOf(machine: ToolMachine): string {
+export function mirrorOf(machine: ToolHost): string {
   const mirror = findMirror(machine.aptDir);
   if (mirror === undefined) throw new DrillError("environment", "programs", `${machine.aptDir} names no mirror.`);
   return mirror;
@@ -122,7 +122,7 @@ function writeAptConfiguration(stateDir: string, mirror: string, release: string
 
 /** Returns the versions of the installed package that owns `program` and of the given library packages. */
 export async function installedPackage(
-  machine: ToolMachine,
+  machine: ToolHost,
   program: string,
   packages: readonly string[] = [],
 ): Promise<PackageInfo> {
@@ -143,13 +143,13 @@ export function digestOfFiles(names: readonly string[]): string {
   return hash.digest("hex");
 }
 
-async function versionOf(machine: ToolMachine, name: string): Promise<string | undefined> {
+async function versionOf(machine: ToolHost, name: string): Promise<string | undefined> {
   // Check the status too, because dpkg also reports a version for a removed package with leftover configuration.
   const output = await dpkgQuery(machine, "-W", "-f", "${db:Status-Status} ${Version}\\n", name);
   return /^installed (\S+)/m.exec(output ?? "")?.[1];
 }
 
-async function dpkgQuery(machine: ToolMachine, ...args: readonly string[]): Promise<string | undefined> {
+async function dpkgQuery(machine: ToolHost, ...args: readonly string[]): Promise<string | undefined> {
   if (findOnPath(machine, "dpkg-query") === undefined) return undefined;
   const result = await runCommand(machine, "dpkg-query", args, { timeoutMs: RESPONSE_TIMEOUT_MS });
   return result.ok ? result.stdout : undefined;

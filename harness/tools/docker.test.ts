@@ -19,10 +19,10 @@ async function image(machine: FakeEngine, signal?: AbortSignal) {
 }
 
 test.each<readonly [string, readonly string[], string | undefined, object]>([
-  ["the client's own", ["default", PRIVATE_HOST], undefined, { whose: "default", host: null }],
-  ["the private one, though nobody named it", [PRIVATE_HOST], undefined, { whose: "private", host: PRIVATE_HOST }],
-  ["the one that is named", ["tcp://x", "default"], "tcp://x", { whose: "named", host: "tcp://x" }],
-  ["the private one by its name", [PRIVATE_HOST], PRIVATE_HOST, { whose: "private", host: PRIVATE_HOST }],
+  ["the client's own", ["default", PRIVATE_HOST], undefined, { origin: "default", host: null }],
+  ["the private one, though nobody named it", [PRIVATE_HOST], undefined, { origin: "private", host: PRIVATE_HOST }],
+  ["the one that is named", ["tcp://x", "default"], "tcp://x", { origin: "named", host: "tcp://x" }],
+  ["the private one by its name", [PRIVATE_HOST], PRIVATE_HOST, { origin: "private", host: PRIVATE_HOST }],
   [
     "no other than the one that is named",
     ["default", PRIVATE_HOST],
@@ -30,8 +30,8 @@ test.each<readonly [string, readonly string[], string | undefined, object]>([
     { reason: "Cannot connect to tcp://x" },
   ],
   ["none", [], undefined, { reason: "Cannot connect to default", remedy: expect.stringContaining("docker-engine") }],
-])("which engine: %s", async (_name, answering, named, expected) => {
-  using engine = fakeEngine({ answering, ...(named === undefined ? {} : { named }) });
+])("which engine: %s", async (_name, answering, dockerHost, expected) => {
+  using engine = fakeEngine({ answering, ...(dockerHost === undefined ? {} : { dockerHost }) });
   expect(await findEngine(engine)).toMatchObject(expected);
 });
 
@@ -83,15 +83,15 @@ test("what doctor says of an engine, and where none answers", async () => {
   const { client } = await found(engine);
   expect(await inspectDocker(engine)).toEqual({
     client,
-    engine: { version: "26.1.5", clientVersion: "28.2.2", whose: "default" },
-    trouble: null,
+    engine: { version: "26.1.5", clientVersion: "28.2.2", origin: "default" },
+    error: null,
     base,
   });
   using machine = fakeMachine();
   expect(await inspectDocker(machine)).toMatchObject({
     client: null,
     engine: null,
-    trouble: { reason: "no docker client on PATH" },
+    error: { reason: "no docker client on PATH" },
     base,
   });
 });

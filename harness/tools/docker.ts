@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
 import { runCommand, type CommandOptions, type CommandResult } from "./command.ts";
-import { findOnPath, thisMachine, type ObtainOptions, type ToolMachine } from "./program.ts";
+import { findOnPath, localHost, type ObtainOptions, type ToolHost } from "./program.ts";
 
 const RESPONSE_TIMEOUT_MS = 10_000;
 /** The timeout for building an image, or for pulling one as large as kind's 400 MB node image. */
@@ -15,7 +15,7 @@ export const BASE_IMAGE = "debian:trixie-slim";
 /** The socket of the private engine that `npm run docker-engine` starts. It is in /run, so that a reboot clears it. */
 export const PRIVATE_HOST = "unix:///run/drillbook-engine/docker.sock";
 
-export function privateProgramsFolder({ cacheDir }: ToolMachine): string {
+export function privateProgramsFolder({ cacheDir }: ToolHost): string {
   return join(cacheDir, "docker-engine", "programs");
 }
 
@@ -23,13 +23,13 @@ const REMEDY =
   "start one, and set DOCKER_HOST to it; or, on a Debian with root, `npm run docker-engine -- start` in a clone of Drillbook";
 
 export interface DockerEngine {
-  readonly machine: ToolMachine;
+  readonly machine: ToolHost;
   readonly client: string;
   /** The engine's address in DOCKER_HOST format; null for the client's default. */
   readonly host: string | null;
   readonly clientVersion: string;
   readonly version: string;
-  readonly whose: "named" | "default" | "private";
+  readonly origin: "named" | "default" | "private";
 }
 
 export interface NoDockerEngine {
@@ -38,24 +38,24 @@ export interface NoDockerEngine {
 }
 
 /** Finds a running Docker engine: DOCKER_HOST if set, else the default engine, else Drillbook's private engine. */
-export async function findEngine(machine: ToolMachine = thisMachine()): Promise<DockerEngine | NoDockerEngine> {
+export async function findEngine(machine: ToolHost = localHost()): Promise<DockerEngine | NoDockerEngine> {
   const client = dockerClient(machine);
   if (client === undefined) return { reason: "no docker client on PATH", remedy: REMEDY };
   const envHost = machine.environment["DOCKER_HOST"] ?? "";
   const errors: string[] = [];
   for (const host of envHost === "" ? [null, PRIVATE_HOST] : [envHost]) {
     const engineKind = host === null ? "default" : host === PRIVATE_HOST ? "private" : "named";
-    const engine = { machine, client, host, whose: engineKind } as const;
+    const engine = { machine, client, host, origin: engineKind } as const;
     const format = "{{.Client.Version}} {{.Server.Version}}";
     const result = await dockerCommand(engine, ["version", "--format", format], { timeoutMs: RESPONSE_TIMEOUT_MS });
     const [clientVersion = "", version = ""] = result.stdout.trim().split(" ");
     if (result.ok && version !== "") return { ...engine, clientVersion, version };
-    errors.push(result.ok ? "it says no version" : result.trouble);
+    errors.push(result.ok ? "it says no version" : result.error);
   }
   return { reason: errors[0] ?? "", remedy: REMEDY };
 }
 
-export function dockerClient(machine: ToolMachine = thisMachine()): string | undefined {
+export function dockerClient(machine: ToolHost = localHost()): string | undefined {
   const bundledClient = join(privateProgramsFolder(machine), "usr/bin/docker");
   return findOnPath(machine, "docker") ?? (existsSync(bundledClient) ? bundledClient : undefined);
 }
@@ -88,12 +88,12 @@ export async function dockerImage(
   progress(`building ${reference} on ${BASE_IMAGE}`);
   // Build on the host network, because containers of Drillbook's private engine have no outside access.
   const args = ["build", "--tag", reference, "--network", "host", folder];
-  const { ok, stderr, stdout, trouble } = await dockerCommand(engine, args, { signal, timeoutMs: IMAGE_WITHIN_MS });
+  const { ok, stderr, stdout, error } = await dockerCommand(engine, args, { signal, timeoutMs: IMAGE_WITHIN_MS });
   const id = ok ? await imageId(engine, reference, signal) : undefined;
   if (id !== undefined) return { reference, id };
   // Docker's classic builder writes errors to both stdout and stderr.
   const lines = `${stdout}\n${stderr}`.split("\n").filter((line) => line.trim() !== "");
-  const logTail = lines.slice(-6).join("\n") || trouble;
+  const logTail = lines.slice(-6).join("\n") || error;
   const remedy = `Where no registry gives ${BASE_IMAGE}: \`npm run docker-engine -- images\` in a clone of Drillbook.`;
   throw new DrillError("environment", "docker", `docker build of ${folder} failed: ${logTail}\n${remedy}`);
 }
@@ -109,7 +109,7 @@ export async function requireImage(
   const result = await dockerCommand(engine, ["pull", "--quiet", reference], { signal, timeoutMs: IMAGE_WITHIN_MS });
   if (result.ok) return;
   const remedy = "where no registry answers, `npm run docker-engine -- kind-node` in a clone of Drillbook makes kind's";
-  throw new DrillError("skipped", "docker", `the engine has no image ${reference} (${result.trouble}); ${remedy}`);
+  throw new DrillError("skipped", "docker", `the engine has no image ${reference} (${result.error}); ${remedy}`);
 }
 
 export async function imageId(

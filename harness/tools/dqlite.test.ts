@@ -58,7 +58,7 @@ test("a machine without them is told of as such, and can drill etcd all the same
   machine.addEtcd("3.6.14");
   const dqlite = (await inspectTools(machine)).find(({ family }) => family === "dqlite");
   expect(dqlite).toMatchObject({ state: "missing", isOptional: true, versions: [] });
-  expect(dqlite?.places.map(({ source }) => source)).toEqual(["path", "debian"]);
+  expect(dqlite?.sources.map(({ source }) => source)).toEqual(["path", "debian"]);
 });
 
 /** As `dpkg -x` leaves it. */

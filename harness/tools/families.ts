@@ -19,9 +19,9 @@ export const ETCD: ProgramFamily = {
     })),
   ],
   minimum: { version: "3.5", reason: "etcdutl, which restores snapshots, does not exist before it" },
-  places: ["cache", "path", "debian"],
+  sources: ["cache", "path", "debian"],
   isOptional: false,
-  go: { module: "go.etcd.io/etcd/server/v3", takes: "1-2 minutes", buildsUnpinned: true },
+  go: { module: "go.etcd.io/etcd/server/v3", buildTime: "1-2 minutes", buildsUnpinned: true },
   debian: {
     release: "trixie",
     reason: "it is the first whose etcd (3.5.16) a drill can use; its programs run on Debian 12 as they are",
@@ -36,7 +36,7 @@ export const DQLITE: ProgramFamily = {
   programs: ["dqlite-demo", "dqlite"].map((name) => ({ name, versionArguments: ["--help"] })),
   minimum: { version: "1.11", reason: "the drills depend on that library's behaviour" },
   // dqlite is not built from source, because the drills test the C library that a distribution ships.
-  places: ["path", "debian"],
+  sources: ["path", "debian"],
   isOptional: true,
   debian: {
     release: "bookworm",
@@ -58,7 +58,7 @@ export const KUBERNETES: ProgramFamily = {
   ],
   minimum: { version: "1.34", reason: "only what is pinned here was tried" },
   // PATH and Debian are not searched, because they usually have only kubectl.
-  places: ["conda", "cache"],
+  sources: ["conda", "cache"],
   isOptional: true,
   conda: {
     version: "1.34.3",
@@ -70,7 +70,7 @@ export const KUBERNETES: ProgramFamily = {
   },
   go: {
     module: "k8s.io/kubernetes",
-    takes: "10 minutes on two idle cores",
+    buildTime: "10 minutes on two idle cores",
     // Without these linker flags, the programs report no version.
     linkerFlags: (version) => {
       const [major = "", minor = ""] = version.split(".");
@@ -91,17 +91,12 @@ function kubernetesProgram(name: string, versionArguments: readonly string[], ve
 const KIND: ProgramFamily = {
   name: "kind",
   programs: [
-    {
-      name: "kind",
-      goPackage: "sigs.k8s.io/kind",
-      versionArguments: ["version"],
-      versionPattern: /^kind v(\S+)/m,
-    },
+    { name: "kind", goPackage: "sigs.k8s.io/kind", versionArguments: ["version"], versionPattern: /^kind v(\S+)/m },
   ],
   minimum: { version: "0.30", reason: "only what is pinned here was tried" },
-  places: ["cache", "path"],
+  sources: ["cache", "path"],
   isOptional: true,
-  go: { module: "sigs.k8s.io/kind", takes: "10 seconds" },
+  go: { module: "sigs.k8s.io/kind", buildTime: "10 seconds" },
 };
 
 /** The command line of a node's container runtime (https://github.com/kubernetes-sigs/cri-tools). */
@@ -116,11 +111,11 @@ const CRICTL: ProgramFamily = {
     },
   ],
   minimum: { version: "1.34", reason: "only what is pinned here was tried" },
-  places: ["cache", "path"],
+  sources: ["cache", "path"],
   isOptional: true,
   go: {
     module: "sigs.k8s.io/cri-tools",
-    takes: "2 minutes",
+    buildTime: "2 minutes",
     linkerFlags: (version) => [`-X=sigs.k8s.io/cri-tools/pkg/version.Version=${version}`],
   },
 };
@@ -130,10 +125,10 @@ const K6: ProgramFamily = {
   name: "k6",
   programs: [{ name: "k6", goPackage: "go.k6.io/k6", versionArguments: ["version"], versionPattern: /^k6 v(\S+)/m }],
   minimum: { version: "1.0", reason: "scripts are written for it" },
-  places: ["conda", "cache", "path"],
+  sources: ["conda", "cache", "path"],
   conda: { version: "1.2.3", sha256: { k6: "ffc500c445c26afabeb83b708b39685fb6057748c2514f619807c089d2dbcdf7" } },
   isOptional: true,
-  go: { module: "go.k6.io/k6", takes: "2-3 minutes" },
+  go: { module: "go.k6.io/k6", buildTime: "2-3 minutes" },
 };
 
 /** OpenSSH's server, which every machine of a run has. */
@@ -141,7 +136,7 @@ const OPENSSH: ProgramFamily = {
   name: "openssh",
   programs: [{ name: "sshd", versionArguments: ["-V"], versionPattern: /OpenSSH_([\d.]+)/ }],
   minimum: { version: "8.0", reason: "older ones know no SetEnv" },
-  places: ["path", "debian"],
+  sources: ["path", "debian"],
   isOptional: true,
   debian: {
     release: "bookworm",
@@ -157,7 +152,7 @@ const SUDO: ProgramFamily = {
   programs: [{ name: "sudo", versionArguments: [] }],
   minimum: { version: "1.9", reason: "older ones have no audit plugin" },
   // Always use Debian's package, because the host's sudo does not work in rootless machines.
-  places: ["debian"],
+  sources: ["debian"],
   isOptional: true,
   debian: {
     release: "bookworm",

@@ -2,30 +2,30 @@
 import { messageOf } from "../core/index.ts";
 import { BASE_IMAGE, dockerClient, findEngine, imageId, type DockerEngine, type NoDockerEngine } from "./docker.ts";
 import { FAMILIES } from "./families.ts";
-import { thisMachine, type Lookup, type ProgramFamily, type ToolMachine } from "./program.ts";
+import { localHost, type Lookup, type ProgramFamily, type ToolHost } from "./program.ts";
 import { knownVersions } from "./source-go.ts";
 import { SOURCES } from "./sources.ts";
 
 export type ToolReport = Awaited<ReturnType<typeof inspectFamily>>;
 
-export async function inspectTools(machine: ToolMachine = thisMachine()): Promise<readonly ToolReport[]> {
+export async function inspectTools(machine: ToolHost = localHost()): Promise<readonly ToolReport[]> {
   return Promise.all(FAMILIES.map(async (family) => inspectFamily(family, machine)));
 }
 
-async function inspectFamily(family: ProgramFamily, machine: ToolMachine) {
+async function inspectFamily(family: ProgramFamily, machine: ToolHost) {
   const failedLookup = (error: unknown): Lookup => ({
     kind: "absent",
     reason: messageOf(error),
     remedy: "reinstall Drillbook",
   });
   let firstUsableLookup: Exclude<Lookup, { kind: "absent" }> | undefined;
-  const places = [];
-  for (const source of family.places) {
+  const sources = [];
+  for (const source of family.sources) {
     const { reason, lookUp, title } = SOURCES[source];
     const lookup = await lookUp(family, machine).catch(failedLookup);
     if (lookup.kind !== "absent") firstUsableLookup ??= lookup;
     const remedy = lookup.kind === "absent" ? lookup.remedy : null;
-    places.push({ source, title, reason, state: lookup.kind, detail: describeLookup(lookup), remedy });
+    sources.push({ source, title, reason, state: lookup.kind, detail: describeLookup(lookup), remedy });
   }
   return {
     family: family.name,
@@ -37,26 +37,25 @@ async function inspectFamily(family: ProgramFamily, machine: ToolMachine) {
     /** The built or pinned versions that `--with` can select. */
     versions: knownVersions(family, machine),
     buildsUnpinned: family.go?.buildsUnpinned === true,
-    places,
+    sources,
   };
 }
 
 export interface DockerReport {
   readonly client: string | null;
-  readonly engine: Pick<DockerEngine, "version" | "clientVersion" | "whose"> | null;
-  readonly trouble: NoDockerEngine | null;
+  readonly engine: Pick<DockerEngine, "version" | "clientVersion" | "origin"> | null;
+  readonly error: NoDockerEngine | null;
   /** The machines' base image. `id` is null if the engine lacks it. */
   readonly base: { readonly reference: string; readonly id: string | null };
 }
 
-export async function inspectDocker(machine: ToolMachine = thisMachine()): Promise<DockerReport> {
+export async function inspectDocker(machine: ToolHost = localHost()): Promise<DockerReport> {
   const engine = await findEngine(machine);
   const client = dockerClient(machine) ?? null;
-  if (!("version" in engine))
-    return { client, engine: null, trouble: engine, base: { reference: BASE_IMAGE, id: null } };
-  const { clientVersion, version, whose } = engine;
+  if (!("version" in engine)) return { client, engine: null, error: engine, base: { reference: BASE_IMAGE, id: null } };
+  const { clientVersion, version, origin } = engine;
   const id = (await imageId(engine, BASE_IMAGE)) ?? null;
-  return { client, engine: { version, clientVersion, whose }, trouble: null, base: { reference: BASE_IMAGE, id } };
+  return { client, engine: { version, clientVersion, origin }, error: null, base: { reference: BASE_IMAGE, id } };
 }
 
 function describeLookup(lookup: Lookup): string {

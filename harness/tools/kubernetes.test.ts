@@ -4,15 +4,15 @@ import { expect, test } from "vitest";
 import { fakeMachine, type FakeMachine } from "../../fixtures/tools/fake-machine.ts";
 import { KUBERNETES } from "./families.ts";
 import { inspectTools } from "./inspect.ts";
-import { thisMachine, type ToolMachine } from "./program.ts";
+import { localHost, type ToolHost } from "./program.ts";
 import { resolvePrograms } from "./resolve.ts";
 import { readPins } from "./source-go.ts";
 
 const NAMES = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"];
-const PINNED = readPins(KUBERNETES, thisMachine()).version;
+const PINNED = readPins(KUBERNETES, localHost()).version;
 
 /** With the project's own pins, and a Go whose programs say what the linker was told, as the real ones do. */
-function withGo(machine: FakeMachine, told = "$1"): ToolMachine {
+function withGo(machine: FakeMachine, told = "$1"): ToolHost {
   machine.addProgram(
     "go",
     `if [ "$1" = version ]; then echo "go version go1.26.8 linux/amd64"; exit; fi
@@ -28,11 +28,11 @@ function withGo(machine: FakeMachine, told = "$1"): ToolMachine {
        printf '#!/bin/bash\\necho "%s %s"\\n' "$label" "$server" >"$folder/$name"; chmod +x "$folder/$name"
      done`,
   );
-  return { ...machine, pinsDir: thisMachine().pinsDir };
+  return { ...machine, pinsDir: localHost().pinsDir };
 }
 
 test("every module that Kubernetes publishes apart is pinned at the same release", () => {
-  const manifest = readFileSync(join(readPins(KUBERNETES, thisMachine()).folder, "go.mod"), "utf8");
+  const manifest = readFileSync(join(readPins(KUBERNETES, localHost()).folder, "go.mod"), "utf8");
   const replaced = [...manifest.matchAll(/^\t(\S+) => (\S+) v(\S+)$/gm)].map(([, from, to, version]) => ({
     same: from === to,
     version,

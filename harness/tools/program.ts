@@ -42,7 +42,7 @@ export interface ProgramFamily {
   /** The lowest version that a drill can use, e.g. `3.5`, and the reason. */
   readonly minimum: { readonly version: string; readonly reason: string };
   /** The sources to search, in order. */
-  readonly places: readonly Exclude<ProgramSourceId, "image">[];
+  readonly sources: readonly Exclude<ProgramSourceId, "image">[];
   /** True if only some drills need these programs. */
   readonly isOptional: boolean;
   readonly conda?: {
@@ -58,7 +58,7 @@ export interface GoBuild {
   /** The Go module whose version in the pinned go.mod counts as the version of these programs. */
   readonly module: string;
   /** The approximate build time to show to the user, e.g. `1-2 minutes`. */
-  readonly takes: string;
+  readonly buildTime: string;
   readonly linkerFlags?: (version: string) => readonly string[];
   /** If true, any published version can be built. Go verifies the modules against its checksum database. */
   readonly buildsUnpinned?: boolean;
@@ -83,7 +83,7 @@ export interface ProgramKind {
 }
 
 /** The host's folders and environment. Tests pass a fake. */
-export interface ToolMachine {
+export interface ToolHost {
   readonly searchPath: readonly string[];
   readonly cacheDir: string;
   /** The folder with the pinned Go modules: `<family>/go.mod`, and `<family>/<version>/go.mod` for other versions. */
@@ -93,7 +93,7 @@ export interface ToolMachine {
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-export function thisMachine(environment: NodeJS.ProcessEnv = process.env): ToolMachine {
+export function localHost(environment: NodeJS.ProcessEnv = process.env): ToolHost {
   return {
     // Ignore relative PATH entries, which depend on the working directory.
     searchPath: (environment["PATH"] ?? "").split(delimiter).filter((folder) => isAbsolute(folder)),
@@ -105,7 +105,7 @@ export function thisMachine(environment: NodeJS.ProcessEnv = process.env): ToolM
   };
 }
 
-export function findOnPath(machine: ToolMachine, name: string): string | undefined {
+export function findOnPath(machine: ToolHost, name: string): string | undefined {
   const isProgram = (path: string): boolean => {
     accessSync(path, constants.X_OK);
     return statSync(path).isFile();

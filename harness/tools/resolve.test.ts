@@ -214,12 +214,12 @@ describe("inspectTools", () => {
     machine.addEtcd("3.5.21");
     const [report] = await inspectTools(machine);
     expect(report?.state).toBe("obtainable");
-    expect(report?.places.map(({ source, state }) => [source, state])).toEqual([
+    expect(report?.sources.map(({ source, state }) => [source, state])).toEqual([
       ["cache", "obtainable"],
       ["path", "ready"],
       ["debian", "absent"],
     ]);
-    expect(report?.places.every(({ state, remedy }) => (state === "absent") === (remedy !== null))).toBe(true);
+    expect(report?.sources.every(({ state, remedy }) => (state === "absent") === (remedy !== null))).toBe(true);
     expect(machine.count("go build")).toBe(0);
     expect(kept(machine)).toEqual([]);
   });

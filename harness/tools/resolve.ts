@@ -4,11 +4,11 @@ import { FAMILIES } from "./families.ts";
 import {
   isAtLeast,
   nextMinor,
-  thisMachine,
+  localHost,
   type ProgramFamily,
   type Programs,
   type ResolvedProgram,
-  type ToolMachine,
+  type ToolHost,
 } from "./program.ts";
 import { knownVersions, lookUpGoBuild } from "./source-go.ts";
 import { programsOfImage, SOURCES } from "./sources.ts";
@@ -18,7 +18,7 @@ export interface ResolveOptions {
   progress(line: string): void;
   readonly signal?: AbortSignal;
   /** The host on which to look for programs. Default: this one. */
-  readonly machine?: ToolMachine;
+  readonly machine?: ToolHost;
   /** The versions to use, e.g. `{ etcd: "3.5.21" }`. Default: whichever version is found first. */
   readonly versions?: Readonly<Record<string, string>>;
   /** The container image from which to take each program, e.g. for `etcd`. `versions` takes precedence. */
@@ -35,7 +35,7 @@ export interface ResolveOptions {
  * `harness` for an unknown name; `interrupted` when the signal aborts.
  */
 export async function resolvePrograms(names: readonly string[], options: ResolveOptions): Promise<Programs> {
-  const { machine = thisMachine(), versions = {} } = options;
+  const { machine = localHost(), versions = {} } = options;
   const plainNames = names.filter((name) => !name.includes("@"));
   validateVersions(versions, plainNames);
   const programsByName = new Map<string, ResolvedProgram>();
@@ -60,8 +60,8 @@ export async function resolvePrograms(names: readonly string[], options: Resolve
 /** Returns the named program and related ones (e.g. etcdctl for etcd). Empty if they need a build or download first. */
 export async function installedPrograms(name: string): Promise<Programs> {
   const family = familyOf(name);
-  for (const source of family.places) {
-    const lookup = await SOURCES[source].lookUp(family, thisMachine());
+  for (const source of family.sources) {
+    const lookup = await SOURCES[source].lookUp(family, localHost());
     if (lookup.kind === "ready") return lookup.programs;
   }
   return [];
@@ -70,7 +70,7 @@ export async function installedPrograms(name: string): Promise<Programs> {
 /** Returns the latest known release of the next minor version. Without `buildNext`, only releases already built count. */
 async function nextVersion(
   baseProgram: ResolvedProgram,
-  machine: ToolMachine,
+  machine: ToolHost,
   { buildNext = false, progress }: ResolveOptions,
 ) {
   const family = familyOf(baseProgram.name);
@@ -112,7 +112,7 @@ function validateVersions(versions: Readonly<Record<string, string>>, names: rea
 /** Finds, builds or downloads a group of related programs. Throws the same errors as `resolvePrograms`. */
 export async function resolveFamily(
   family: ProgramFamily,
-  machine: ToolMachine,
+  machine: ToolHost,
   options: ResolveOptions,
 ): Promise<Programs> {
   const version = options.versions?.[family.name];
@@ -136,7 +136,7 @@ export async function resolveFamily(
   };
   const names = family.programs.map(({ name }) => name).join(", ");
   const lines = [`The drill needs ${names}${version === undefined ? "" : ` ${version}`}; no source has them all:`];
-  for (const source of family.places) {
+  for (const source of family.sources) {
     if (options.signal?.aborted) throw new DrillError("interrupted", "programs", `Stopped while looking for ${names}.`);
     const result = await trySource(source);
     if (typeof result !== "string") return result;

@@ -11,7 +11,7 @@ import {
   type Lookup,
   type ObtainOptions,
   type ProgramFamily,
-  type ToolMachine,
+  type ToolHost,
 } from "./program.ts";
 
 /** The `go` line of the pinned go.mod. */
@@ -23,7 +23,7 @@ const RESPONSE_TIMEOUT_MS = 60_000;
 const GO_ENVIRONMENT = { CGO_ENABLED: "0", GOFLAGS: "", GOWORK: "off", GOTOOLCHAIN: "local" } as const;
 
 /** Finds `go` on PATH and returns its path and version, e.g. `1.26.8`. */
-async function findGo(machine: ToolMachine): Promise<Build["go"] | undefined> {
+async function findGo(machine: ToolHost): Promise<Build["go"] | undefined> {
   const path = findOnPath(machine, "go");
   if (path === undefined) return undefined;
   // Reading the VERSION file is faster than `go version`, which takes 10 to 30 ms.
@@ -75,7 +75,7 @@ interface Pins {
 }
 
 /** Reads the pinned go.mod and go.sum. `subfolder` selects a non-default version. */
-export function readPins(family: ProgramFamily, machine: ToolMachine, subfolder = ""): Pins {
+export function readPins(family: ProgramFamily, machine: ToolHost, subfolder = ""): Pins {
   const folder = join(machine.pinsDir, family.name, subfolder);
   const [manifest = "", sums = ""] = ["go.mod", "go.sum"].map((file) => readFileSync(join(folder, file), "utf8"));
   const requireLine = manifest.split("\n").find((line) => line.trim().startsWith(`${family.go?.module} v`));
@@ -88,7 +88,7 @@ export function readPins(family: ProgramFamily, machine: ToolMachine, subfolder 
 }
 
 /** Lists the versions that have a checked-in go.mod, the default version first. */
-function pinnedVersions(family: ProgramFamily, machine: ToolMachine): readonly string[] {
+function pinnedVersions(family: ProgramFamily, machine: ToolHost): readonly string[] {
   const { folder, version } = readPins(family, machine);
   const others = readdirSync(folder).filter((name) => name !== version && existsSync(join(folder, name, "go.mod")));
   return [version, ...others.toSorted()];
@@ -96,7 +96,7 @@ function pinnedVersions(family: ProgramFamily, machine: ToolMachine): readonly s
 
 const PROGRESS_PERIOD_MS = 3_000;
 
-export async function lookUpGoBuild(family: ProgramFamily, machine: ToolMachine, request?: string): Promise<Lookup> {
+export async function lookUpGoBuild(family: ProgramFamily, machine: ToolHost, request?: string): Promise<Lookup> {
   let pins: Pins | undefined = readPins(family, machine);
   const version = request ?? pins.version;
   if (version !== pins.version)
@@ -114,7 +114,7 @@ export async function lookUpGoBuild(family: ProgramFamily, machine: ToolMachine,
   const remedy = `install Go ${NEEDED_GO} or later; ${family.name} ${version} is then built once`;
   if (go === undefined) return { kind: "absent", reason: "no Go on PATH", remedy };
   if (!canBuild) return { kind: "absent", reason: `Go ${go.version} is older than ${NEEDED_GO}`, remedy };
-  const description = `build ${family.name} ${version} with Go ${go.version}, once, ${family.go?.takes}`;
+  const description = `build ${family.name} ${version} with Go ${go.version}, once, ${family.go?.buildTime}`;
   return obtainable(entry, description, async (folder, options) => build({ ...entry, go, pins }, folder, options));
 }
 
@@ -125,7 +125,7 @@ export interface KnownVersion {
 }
 
 /** Lists the pinned and the cached versions. Cached versions are taken from folder names and are not verified. */
-export function knownVersions(family: ProgramFamily, machine: ToolMachine): readonly KnownVersion[] {
+export function knownVersions(family: ProgramFamily, machine: ToolHost): readonly KnownVersion[] {
   if (family.go === undefined) return [];
   const pinnedList = pinnedVersions(family, machine);
   const builtList = cachedFolders(machine, `${family.name}-`).flatMap(
@@ -149,7 +149,7 @@ async function build(target: Build, folder: string, { progress, signal }: Obtain
     flags.push("-mod=mod");
   }
   const names = `${family.programs.map(({ name }) => name).join(", ")} ${version}`;
-  progress(`building ${names} with Go ${go.version}: only the first time, ${family.go?.takes}`);
+  progress(`building ${names} with Go ${go.version}: only the first time, ${family.go?.buildTime}`);
   const startedMs = performance.now();
   const elapsed = (): string => formatMs(performance.now() - startedMs);
   let moduleCount = 0;

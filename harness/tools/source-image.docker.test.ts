@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
 import { digestOf } from "../core/index.ts";
 import { dockerCommand, findEngine } from "./docker.ts";
-import { thisMachine } from "./program.ts";
+import { localHost } from "./program.ts";
 import { resolvePrograms } from "./resolve.ts";
 
 test("etcd is taken out of the user's image", async (context) => {
@@ -19,7 +19,7 @@ test("etcd is taken out of the user's image", async (context) => {
   await execa("tar", ["-cf", archive, "--transform=s|.*/|usr/bin/|", etcd, etcdctl, etcdutl]);
   await dockerCommand(engine, ["import", archive, image]);
   context.onTestFinished(async () => void (await dockerCommand(engine, ["rmi", image])));
-  const machine = { ...thisMachine(), cacheDir: folder.path };
+  const machine = { ...localHost(), cacheDir: folder.path };
   expect(await resolvePrograms(["etcd"], { images: { etcd: image }, machine, progress: () => {} })).toMatchObject([
     { source: "image", sha256: await digestOf(etcd) },
   ]);

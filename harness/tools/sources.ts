@@ -40,7 +40,7 @@ import {
   type ProgramFamily,
   type ProgramKind,
   type ResolvedProgram,
-  type ToolMachine,
+  type ToolHost,
 } from "./program.ts";
 import { lookUpGoBuild } from "./source-go.ts";
 
@@ -67,7 +67,7 @@ export const SOURCES = {
   },
 };
 
-async function lookUpConda(family: ProgramFamily, machine: ToolMachine): Promise<Lookup> {
+async function lookUpConda(family: ProgramFamily, machine: ToolHost): Promise<Lookup> {
   const { sha256 = {}, version } = family.conda ?? {};
   const entry: CacheEntry = { family, machine, source: "conda", name: `${family.name}-${version}-conda` };
   const programs = await readCached(entry);
@@ -91,7 +91,7 @@ async function lookUpConda(family: ProgramFamily, machine: ToolMachine): Promise
   });
 }
 
-async function lookUpPath({ debian, minimum, programs: kinds }: ProgramFamily, machine: ToolMachine): Promise<Lookup> {
+async function lookUpPath({ debian, minimum, programs: kinds }: ProgramFamily, machine: ToolHost): Promise<Lookup> {
   const installHint = debian ? ` (Debian ${debian.release}: apt-get install ${debian.packages.join(" ")})` : "";
   const remedy = `put ${kinds.map(({ name }) => name).join(", ")} ${minimum.version} or later on PATH${installHint}`;
   const absent = (reason: string): Lookup => ({ kind: "absent", reason, remedy });
@@ -100,8 +100,8 @@ async function lookUpPath({ debian, minimum, programs: kinds }: ProgramFamily, m
     const file = join(machine.cacheDir, "stamps", `${hash("sha256", path).slice(0, 16)}.json`);
     const [cachedStamp] = (await validStamps(file, { [kind.name]: path })) ?? [];
     if (cachedStamp !== undefined) return resolved(cachedStamp, "path", path);
-    const packaged = kind.versionPattern ? undefined : await installedPackage(machine, path, debian?.libraries);
-    const stamp = await stampProgram(kind, path, machine, { packaged });
+    const pkg = kind.versionPattern ? undefined : await installedPackage(machine, path, debian?.libraries);
+    const stamp = await stampProgram(kind, path, machine, { pkg });
     trySaveStamps(file, [stamp]);
     return resolved(stamp, "path", path);
   };
@@ -117,7 +117,7 @@ async function lookUpPath({ debian, minimum, programs: kinds }: ProgramFamily, m
   return absent(`${oldProgram.path} is ${oldProgram.version}; ${minimum.version} is needed: ${minimum.reason}`);
 }
 
-async function lookUpDebian(family: ProgramFamily, machine: ToolMachine): Promise<Lookup> {
+async function lookUpDebian(family: ProgramFamily, machine: ToolHost): Promise<Lookup> {
   if (family.debian === undefined) throw new DrillError("harness", "programs", `${family.name} has no Debian package.`);
   const { reason: note, release } = family.debian;
   const entry: CacheEntry = { family, machine, source: "debian", name: `${family.name}-debian-${release}` };
@@ -202,7 +202,7 @@ const IMAGE_FOLDERS = ["/usr/local/bin", "/usr/bin", "/opt/bitnami/etcd/bin"];
 export async function programsOfImage(
   family: ProgramFamily,
   image: string,
-  machine: ToolMachine,
+  machine: ToolHost,
   options: ObtainOptions,
 ): Promise<readonly ResolvedProgram[]> {
   const engine = await findEngine(machine);

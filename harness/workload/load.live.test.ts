@@ -12,12 +12,12 @@ type Served = Pick<TestCluster, "cluster" | "run">;
 
 const STORE = etcd({ members: 3 });
 
-async function members(context: TestContext, opened: AsyncDisposableStack): Promise<Served> {
-  return provisionedEtcd(STORE, { opened, programs: await programsOrSkip(context, ...STORE.programs) });
+async function members(context: TestContext, cleanup: AsyncDisposableStack): Promise<Served> {
+  return provisionedEtcd(STORE, { cleanup, programs: await programsOrSkip(context, ...STORE.programs) });
 }
 
-async function apiServer(context: TestContext, opened: AsyncDisposableStack): Promise<Served> {
-  const { cluster, stage } = await apiOnEtcd({ opened, programs: await apiProgramsOrSkip(context) });
+async function apiServer(context: TestContext, cleanup: AsyncDisposableStack): Promise<Served> {
+  const { cluster, stage } = await apiOnEtcd({ cleanup, programs: await apiProgramsOrSkip(context) });
   return { cluster, run: stage.run };
 }
 
@@ -25,14 +25,14 @@ test.for([
   { file: "etcd.js", serve: members, checks: ["order written", "order read"] },
   { file: "kubernetes.js", serve: apiServer, checks: ["created", "read", "deleted"] },
 ])("$file is served, and each of its checks passes", async ({ checks, file, serve }, context) => {
-  await using opened = new AsyncDisposableStack();
+  await using cleanup = new AsyncDisposableStack();
   const programs = await programsOrSkip(context, "k6");
-  const served = await serve(context, opened);
+  const served = await serve(context, cleanup);
   const entries: LedgerEntry[] = [];
   const path = fileURLToPath(new URL(`../../fixtures/k6/${file}`, import.meta.url));
   const recorder = { record: (entry: LedgerEntry) => void entries.push(entry), flush: () => undefined };
   const script = { path, plan: { script: { file, sha256: "" }, thresholds: [] } };
-  const load = opened.use(startLoad({ ...served, programs, recorder, script }));
+  const load = cleanup.use(startLoad({ ...served, programs, recorder, script }));
   const passed = (): readonly string[] =>
     checks.filter((name) => entries.some((one) => one.kind === "load" && one.metric === `checks{check:${name}}`));
   await expect.poll(passed, { timeout: 60_000 }).toEqual(checks);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { memoryWorld } from "../../fixtures/in-memory/cluster.ts";
 import { seededRandom, type RunContext } from "../core/index.ts";
-import { driveToEnd, manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
+import { runToCompletion, manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import { isFirstOfRequest, type LedgerEntry, type OperationEntry, type WorkloadPlan } from "../ledger/index.ts";
 import { hashValue, type Cluster, type StoreClient } from "../cluster/index.ts";
 import { startWorkload, type Workload } from "./workload.ts";
@@ -176,7 +176,7 @@ describe("startWorkload", () => {
       await clock.advance(100);
       const told = what === "is never answered" ? "were still under way 6.00 s after" : "could not be closed";
       expect(
-        await driveToEnd(
+        await runToCompletion(
           clock,
           workload.stop().then(() => "in silence", String),
         ),

@@ -6,7 +6,7 @@ import { DQLITE_HEALS } from "../shared.ts";
 /** How long the leader stays down. The others need 4 to 7 s to elect a new one and serve clients again. */
 const DOWNTIME_MS = 10_000;
 /** How long the leader hangs. This is longer than clients were seen to wait for a hung leader. */
-const HANGS_FOR_MS = 30_000;
+const HANG_MS = 30_000;
 
 export default defineCases(DQLITE_HEALS, {
   killed: {
@@ -20,7 +20,7 @@ export default defineCases(DQLITE_HEALS, {
   hangs: {
     title: "the leader of three dqlite members hangs for a while",
     proves: "that dqlite recovers without an operator when a hung leader resumes, and loses no acknowledged write",
-    fault: pause({ targets: "leader", temporary: { forMs: HANGS_FOR_MS } }),
+    fault: pause({ targets: "leader", temporary: { forMs: HANG_MS } }),
     objectives: { rto: "1m", rpo: "0s" },
     controls: { selfHealing: "the hung member resumes" },
   },

@@ -24,7 +24,7 @@ const EMPTY: Partial<DrillDefinition> = {
 };
 
 /** Restores a backup on the first member before it starts, as the vendor's sidecar does. */
-const FROM_A_BACKUP: Partial<DrillDefinition> = {
+const FROM_BACKUP: Partial<DrillDefinition> = {
   runbook: "runbook-with-backup.md",
   recoveryPoint: { kind: "backup", step: "save-backup", description: "the backup from before the fault" },
   objectives: { rto: RTO, rpo: "1m" },
@@ -39,7 +39,7 @@ export default defineCases(SHARED, {
     fault: MAJORITY,
   },
   "majority-lost-with-backup": {
-    ...FROM_A_BACKUP,
+    ...FROM_BACKUP,
     title: "two of three etcd members lose their disks, and the cluster is recreated from a backup",
     proves: "that the runbook restores a three-member cluster from the backup, and loses only later writes",
     fault: MAJORITY,
@@ -51,7 +51,7 @@ export default defineCases(SHARED, {
     fault: ALL,
   },
   "all-lost-with-backup": {
-    ...FROM_A_BACKUP,
+    ...FROM_BACKUP,
     title: "all etcd members lose their disks, and the cluster is recreated from a backup",
     proves: "that the runbook restores a three-member cluster from the backup when no member has any data left",
     fault: ALL,

@@ -121,6 +121,6 @@ const OLD_ENTRIES_WIN: StaleNode = {
   order: "second",
 };
 
-const covered = pairwiseVariants(CHOICES, (variant) => isDeterministic(variant as StaleNode)) as readonly StaleNode[];
-const variants = [OLD_ENTRIES_WIN, ...covered.filter((c) => caseOfVariant(c) !== caseOfVariant(OLD_ENTRIES_WIN))];
+const pairwise = pairwiseVariants(CHOICES, (variant) => isDeterministic(variant as StaleNode)) as readonly StaleNode[];
+const variants = [OLD_ENTRIES_WIN, ...pairwise.filter((c) => caseOfVariant(c) !== caseOfVariant(OLD_ENTRIES_WIN))];
 export default variants.map(staleNode).map(defineDrill);

@@ -15,35 +15,35 @@ const CHOICES = {
 
 type Variant = { readonly [Choice in keyof typeof CHOICES]: (typeof CHOICES)[Choice][number] };
 
-const USUAL: Variant = { folders: "usual", script: "looks", image: "today" };
+const DEFAULT_VARIANT: Variant = { folders: "usual", script: "looks", image: "today" };
 
 interface Case extends Pick<DrillDefinition, "case" | "expected" | "proves"> {
   readonly workloadKind: RkeOptions["workloadKind"];
   readonly variant: Variant;
 }
 
-const CLAIM =
+const PROVES =
   "that one host's folders and its saved container commands are enough to rebuild the cluster with all the data in that backup";
 
 const CASES: readonly Case[] = [
-  { case: "keys", workloadKind: "keys", variant: USUAL, proves: CLAIM },
-  { case: "objects", workloadKind: "objects", variant: USUAL, proves: CLAIM },
+  { case: "keys", workloadKind: "keys", variant: DEFAULT_VARIANT, proves: PROVES },
+  { case: "objects", workloadKind: "objects", variant: DEFAULT_VARIANT, proves: PROVES },
   {
     case: "rancheros",
     workloadKind: "keys",
-    variant: { ...USUAL, folders: "rancheros" },
+    variant: { ...DEFAULT_VARIANT, folders: "rancheros" },
     proves: "that the runbook also rebuilds the cluster from one host if RKE keeps its folders in /opt/rke",
   },
   {
     case: "script-sleeps",
     workloadKind: "keys",
-    variant: { ...USUAL, script: "sleeps", image: "former" },
+    variant: { ...DEFAULT_VARIANT, script: "sleeps", image: "former" },
     proves: "that the runbook also works with the older restore script, as long as the etcd image has its former name",
   },
   {
     case: "script-sleeps-image-renamed",
     workloadKind: "keys",
-    variant: { ...USUAL, script: "sleeps" },
+    variant: { ...DEFAULT_VARIANT, script: "sleeps" },
     proves:
       "that the older restore script reports success but leaves no member if the etcd image was renamed, and that the runbook's member check catches this",
     expected: {
@@ -53,7 +53,7 @@ const CASES: readonly Case[] = [
       reason:
         "the older script does not recognize the image's name, so it stops etcd's container and starts no replacement",
       docsHeading: "A script that knows the image by its name leaves no member, and says that it made one",
-      corrected: { runbook: "runbook.md", variant: USUAL, proves: CLAIM },
+      corrected: { runbook: "runbook.md", variant: DEFAULT_VARIANT, proves: PROVES },
     },
   },
 ];

@@ -12,7 +12,7 @@ import { connect, ETCD_ARGUMENT, layOutMembers, NETWORK, withRelativePaths } fro
 
 const RUNBOOK = "scenarios/etcd-quorum-loss/runbook.md";
 /** About as many writes as a drill makes before its fault: 200 per second for 6 s, plus the probes. */
-const WRITES_BEFORE_THE_FAULT = 1500;
+const WRITES_BEFORE_FAULT = 1500;
 
 /** Runs the script in a new `folder`. Returns each step's duration by id and the elapsed `total`, in milliseconds. */
 export async function bareCluster(folder: string): Promise<Record<string, number>> {
@@ -25,7 +25,7 @@ export async function bareCluster(folder: string): Promise<Record<string, number
   const bash = execa("bash", ["--noprofile", "--norc", "-c", script], { env, extendEnv: false });
   const times: Record<string, number> = {};
   for await (const line of bash) {
-    if (line === "provisioned") await fill(folder).finally(() => bash.stdin.end("\n"));
+    if (line === "provisioned") await writeKeys(folder).finally(() => bash.stdin.end("\n"));
     const [, name, fromNs, toNs] = /^(\S+) (\d{16,}) (\d{16,})$/.exec(line) ?? [];
     if (name !== undefined) times[name] = (Number(toNs) - Number(fromNs)) / 1e6;
   }
@@ -89,9 +89,9 @@ echo "total $begun $(now)"
 }
 
 /** Writes as much as the drill does before its fault, so that a joining member receives the same amount. */
-async function fill(folder: string): Promise<void> {
+async function writeKeys(folder: string): Promise<void> {
   await using store = connect(folder);
-  for (let index = 0; index < WRITES_BEFORE_THE_FAULT; index++) {
+  for (let index = 0; index < WRITES_BEFORE_FAULT; index++) {
     const { outcome } = await store.put(`bench/${index % 1000}`, "".padEnd(128, "."));
     if (outcome !== "acknowledged") throw new Error("the bare cluster did not take a write");
   }

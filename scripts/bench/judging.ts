@@ -15,11 +15,11 @@ export async function benchJudging(folder: string, rounds: number): Promise<read
     const [small, large] = [await judge(smallFile), await judge(largeFile)];
     return { ...large, smallSeconds: small.seconds, smallMb: small.peakMb, growth: large.seconds / small.seconds };
   });
-  const reading = `${median(all.readSeconds).toFixed(1)} s of that for reading`;
+  const readNote = `${median(all.readSeconds).toFixed(1)} s of that for reading`;
   return [
     resultRow("judging 100,000 operations", all.smallSeconds, "s", { atMost: 0.7 }),
     resultRow("its peak memory, Node included", all.smallMb, "MB", { atMost: 150 }),
-    resultRow("judging 1,000,000 operations", all.seconds, "s", { atMost: 3 }, reading),
+    resultRow("judging 1,000,000 operations", all.seconds, "s", { atMost: 3 }, readNote),
     resultRow("its peak memory, Node included", all.peakMb, "MB", { atMost: 300 }),
     resultRow("1,000,000 operations / 100,000 operations", all.growth, "times", { atMost: 11 }),
   ];

@@ -29,7 +29,7 @@ const {
   burstEntries = 0,
 } = JSON.parse(process.argv[2] ?? "") as PutOptions;
 using ledger = openLedger(join(folder, `ledger-${process.pid}.ndjson`), HEADER);
-const report = { putsPerSlice: Array.from({ length: slices }, () => 0), appended: 0, appendMs: 0, lastedMs: 0 };
+const report = { putsPerSlice: Array.from({ length: slices }, () => 0), appended: 0, appendMs: 0, elapsedMs: 0 };
 const stores = Array.from({ length: connections }, () => connect(folder));
 const startMs = performance.now();
 const nowMs = (): number => performance.now() - startMs;
@@ -38,7 +38,7 @@ let last: OperationEntry | undefined;
 
 async function sendPuts(connection: ReturnType<typeof connect>, index: number): Promise<void> {
   await using store = connection;
-  const fixed = { kind: "operation", op: "put", transaction: null, client: `c${index}`, node: "n1" } as const;
+  const commonFields = { kind: "operation", op: "put", transaction: null, client: `c${index}`, node: "n1" } as const;
   while (nowMs() < durationMs) {
     const id = nextId++;
     const key = `drillbook/key/c${index}/${id}`;
@@ -51,7 +51,7 @@ async function sendPuts(connection: ReturnType<typeof connect>, index: number): 
     report.putsPerSlice[slice] = (report.putsPerSlice[slice] ?? 0) + 1;
     if (slice % 2 === 1) continue;
     const valueHash = hashValue(value);
-    last = { ...fixed, atMs, id, key, valueHash, scheduledAtMs: sentAtMs, sentAtMs, outcome, revision, reason };
+    last = { ...commonFields, atMs, id, key, valueHash, scheduledAtMs: sentAtMs, sentAtMs, outcome, revision, reason };
     ledger.record(last);
   }
 }
@@ -66,4 +66,4 @@ async function appendBursts(): Promise<void> {
 }
 
 await Promise.all([...stores.map(sendPuts), appendBursts()]);
-console.log(JSON.stringify({ ...report, lastedMs: nowMs() }));
+console.log(JSON.stringify({ ...report, elapsedMs: nowMs() }));

@@ -46,13 +46,17 @@ export async function benchK6(folder: string, rounds: number): Promise<readonly 
     GODEBUG: "http2client=0",
   };
   const { cpu, rate } = await repeat(rounds, async () => {
-    const ours = await runWorkload({ folder, durationMs: 5000 });
+    const workloadReport = await runWorkload({ folder, durationMs: 5000 });
     const command = [k6?.path ?? "k6", "run", "--quiet", "--no-usage-report", K6_SCRIPT];
-    const theirs = await timed<{ acknowledged: number; others: number; lastedMs: number }>(command, env);
-    if (theirs.others !== 0) throw new Error(`${theirs.others} puts of k6 were not acknowledged`);
-    const puts = sum(ours.putsPerSlice);
-    const ratio = puts / theirs.acknowledged;
-    return { puts, rate: (ratio * theirs.lastedMs) / ours.lastedMs, cpu: ours.cpuMs / theirs.cpuMs / ratio };
+    const k6Report = await runTimed<{ acknowledged: number; others: number; elapsedMs: number }>(command, env);
+    if (k6Report.others !== 0) throw new Error(`${k6Report.others} puts of k6 were not acknowledged`);
+    const puts = sum(workloadReport.putsPerSlice);
+    const ratio = puts / k6Report.acknowledged;
+    return {
+      puts,
+      rate: (ratio * k6Report.elapsedMs) / workloadReport.elapsedMs,
+      cpu: workloadReport.cpuMs / k6Report.cpuMs / ratio,
+    };
   });
   return [
     resultRow(`recorded puts a second / k6 ${k6?.version} (${CONNECTIONS} connections)`, rate, "times", { atLeast: 1 }),
@@ -61,11 +65,11 @@ export async function benchK6(folder: string, rounds: number): Promise<readonly 
 }
 
 async function runWorkload(options: Omit<PutOptions, "connections">): Promise<PutReport & { cpuMs: number }> {
-  return timed<PutReport>([process.execPath, WORKER, JSON.stringify({ ...options, connections: CONNECTIONS })]);
+  return runTimed<PutReport>([process.execPath, WORKER, JSON.stringify({ ...options, connections: CONNECTIONS })]);
 }
 
 /** Runs a command that prints JSON. Bash measures its CPU time, since Node does not report that of a child. */
-async function timed<Report>(command: readonly string[], env = {}): Promise<Report & { cpuMs: number }> {
+async function runTimed<Report>(command: readonly string[], env = {}): Promise<Report & { cpuMs: number }> {
   const { stderr, stdout } = await execa("bash", ["-c", 'TIMEFORMAT="cpu %U %S"; time "$@"', "-", ...command], { env });
   const [, user, system] = /^cpu ([\d.]+) ([\d.]+)$/m.exec(stderr) ?? [];
   return { ...(JSON.parse(stdout) as Report), cpuMs: (Number(user) + Number(system)) * 1000 };

@@ -40,7 +40,7 @@ export async function ensureBaseImage(
     const result = await runCommand(machine, file, args, { environment, signal, timeoutMs: BUILD_TIMEOUT_MS });
     if (result.ok) return;
     // debootstrap prints errors to stdout.
-    const reason = /^E: .*$/m.exec(result.stdout)?.[0] ?? result.trouble;
+    const reason = /^E: .*$/m.exec(result.stdout)?.[0] ?? result.error;
     throw new Error(`No registry gives ${image}, and ${file} failed: ${reason}`);
   };
   const root = join(work, "root");
@@ -56,5 +56,5 @@ export async function ensureBaseImage(
   const excluded = [...EXCLUDED_DOCS, ...APT_CACHES].map((pattern) => `--exclude=${pattern}`);
   await run("tar", "--create", "--file", archive, "--directory", root, ...excluded, ".");
   const imported = await dockerCommand(engine, ["import", archive, image], { signal });
-  if (!imported.ok) throw new Error(`docker import failed: ${imported.trouble}`);
+  if (!imported.ok) throw new Error(`docker import failed: ${imported.error}`);
 }

@@ -43,7 +43,7 @@ function family({ program, ...go }: { readonly program: ProgramKind } & GoBuild)
     name: program.name,
     programs: [program],
     minimum: { version: "0", reason: "only what is pinned here was tried" },
-    places: ["cache"],
+    sources: ["cache"],
     isOptional: true,
     go,
   };
@@ -58,7 +58,7 @@ const ADDONS = [
       versionPattern: /^CoreDNS-(\S+)/m,
     },
     module: "github.com/coredns/coredns",
-    takes: "2 minutes",
+    buildTime: "2 minutes",
   }),
   family({
     program: {
@@ -68,7 +68,7 @@ const ADDONS = [
       versionPattern: /version v(\S+)$/m,
     },
     module: "github.com/rancher/local-path-provisioner",
-    takes: "2 minutes",
+    buildTime: "2 minutes",
     linkerFlags: (version) => [`-X=main.VERSION=v${version}`],
   }),
 ];
@@ -107,15 +107,15 @@ export async function makeKindNode(engine: DockerEngine, options: Options): Prom
     stdoutOf("docker", await dockerCommand(engine, args, { signal }), args);
   }
   if ((await imageId(engine, KIND_NODE_IMAGE, signal)) !== undefined) return;
-  const found = [...(await resolvePrograms([...COMPONENTS, ...NODE_PROGRAMS, ...ETCD], options))];
-  for (const item of ADDONS) found.push(...(await resolveFamily(item, engine.machine, options)));
+  const programs = [...(await resolvePrograms([...COMPONENTS, ...NODE_PROGRAMS, ...ETCD], options))];
+  for (const item of ADDONS) programs.push(...(await resolveFamily(item, engine.machine, options)));
   using scratch = mkdtempDisposableSync(join(engine.machine.cacheDir, ".unfinished-"));
   const work = scratch.path;
   const build: Build = {
     engine,
     signal,
     work,
-    pathOf: (name) => found.find((program) => program.name === name)?.path ?? name,
+    pathOf: (name) => programs.find((program) => program.name === name)?.path ?? name,
     docker: async (...args) => stdoutOf("docker", await dockerCommand(engine, args, { signal }), args),
   };
   progress("making the images of Kubernetes' components and of the node (1 to 2 minutes)");
@@ -132,7 +132,7 @@ export async function makeKindNode(engine: DockerEngine, options: Options): Prom
 /** Returns a command's stdout. @throws if it failed. */
 function stdoutOf(program: string, result: CommandResult, args: readonly string[]): string {
   if (result.ok) return result.stdout.trim();
-  throw new Error(`${program} ${args.slice(0, 2).join(" ")} failed: ${result.trouble}`);
+  throw new Error(`${program} ${args.slice(0, 2).join(" ")} failed: ${result.error}`);
 }
 
 /** Builds the kubeadm, storage and network images, and saves them as one archive. */
@@ -190,7 +190,7 @@ async function loadComponents({ docker, engine, work }: Build): Promise<void> {
     for (const untilMs = performance.now() + CONTAINERD_WITHIN_MS; ; await delay(500)) {
       const answer = await dockerCommand(engine, ["exec", name, "ctr", "version"]);
       if (answer.ok) break;
-      if (performance.now() > untilMs) throw new Error(`containerd: ${answer.trouble}`);
+      if (performance.now() > untilMs) throw new Error(`containerd: ${answer.error}`);
     }
     const load = ["--all-platforms", "--no-unpack", "--digests"];
     await docker("exec", name, "ctr", "--namespace=k8s.io", "images", "import", ...load, `/${ARCHIVE}`);

@@ -19,7 +19,7 @@ function world(answers: Readonly<Record<string, string>>) {
     const call = [file, ...args].join(" ");
     calls.push(call);
     const stdout = Object.entries(answers).find(([begin]) => call.startsWith(begin))?.[1] ?? "";
-    return Promise.resolve({ ok: true, stdout, stderr: "", trouble: "" });
+    return Promise.resolve({ ok: true, stdout, stderr: "", error: "" });
   };
   return { run, calls };
 }

@@ -50,13 +50,13 @@ export async function setUpNetwork(run: Run): Promise<void> {
     ["link", "set", BRIDGE, "up"],
   ]) {
     const result = await run("ip", ...args);
-    if (!result.ok) throw new Error(`ip ${args.join(" ")} failed: ${result.trouble}`);
+    if (!result.ok) throw new Error(`ip ${args.join(" ")} failed: ${result.error}`);
   }
   for (const iptables of iptablesVariants()) {
     const policy = await run(iptables, "-w", "-S", "FORWARD");
     if (!/^-P FORWARD (DROP|REJECT)/m.test(policy.stdout)) continue;
     const added = await run(iptables, "-w", "-I", "FORWARD", ...RULE);
-    if (!added.ok) throw new Error(`${iptables} refuses a rule: ${added.trouble}`);
+    if (!added.ok) throw new Error(`${iptables} refuses a rule: ${added.error}`);
   }
 }
 

@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { identityOf, isAlive, type ProcessIdentity } from "../../harness/machine/process/labelled-processes.ts";
 import { runCommand } from "../../harness/tools/command.ts";
 import { dockerCommand, findEngine, PRIVATE_HOST, type DockerEngine } from "../../harness/tools/docker.ts";
-import { thisMachine } from "../../harness/tools/program.ts";
+import { localHost } from "../../harness/tools/program.ts";
 import { CONTAINERS_GROUP, KERNEL, killGroup, makeGroup, processesOf, removeGroup, thaw, tryOr } from "./group.ts";
 import { ADDRESS_POOL, BRIDGE, tearDownNetwork, setUpNetwork, type Run } from "./network.ts";
 import { environmentOf, fetchPrograms } from "./programs.ts";
@@ -40,8 +40,9 @@ export type Status =
 
 export function status(): Status {
   const state = readJson(stateFile) as State | undefined;
-  const starter = readJson(starterFile) as ProcessIdentity | undefined;
-  if (starter !== undefined && starter.pid !== process.pid && isAlive(starter)) return { kind: "starting" };
+  const starterProcess = readJson(starterFile) as ProcessIdentity | undefined;
+  if (starterProcess !== undefined && starterProcess.pid !== process.pid && isAlive(starterProcess))
+    return { kind: "starting" };
   const processes = processesOf(KERNEL);
   if (state !== undefined && isAlive(state) && processes.includes(state.pid)) return { kind: "running", state };
   return existsSync(runFolder) || processes.length > 0 ? { kind: "left", state } : { kind: "stopped" };
@@ -52,12 +53,12 @@ export async function start(options: {
   progress(line: string): void;
   readonly signal: AbortSignal;
 }): Promise<DockerEngine> {
-  await fetchPrograms(thisMachine(), options);
+  await fetchPrograms(localHost(), options);
   mkdirSync(defaultDataRoot(), { recursive: true });
   mkdirSync(runFolder, { mode: 0o700 });
   writeFileSync(starterFile, JSON.stringify(identityOf(process.pid)));
   try {
-    await setUpNetwork(runner());
+    await setUpNetwork(commandRunner());
     const engine = await launch(options.signal);
     await pruneEngine(engine);
     options.signal.throwIfAborted();
@@ -81,7 +82,7 @@ async function launch(signal: AbortSignal): Promise<DockerEngine> {
     cwd: "/",
     detached: true,
     stdio: ["ignore", log, log],
-    env: { ...process.env, ...environmentOf(thisMachine()) },
+    env: { ...process.env, ...environmentOf(localHost()) },
   });
   child.on("error", () => {
     // Ignore the error event. A failed spawn has no pid, which is reported below.
@@ -140,7 +141,7 @@ export async function stop(): Promise<void> {
   }
   const processes = await killGroup(KERNEL, EXIT_TIMEOUT_MS);
   const groups = removeGroup(KERNEL);
-  const interfaces = await tearDownNetwork(runner(), dataFolder);
+  const interfaces = await tearDownNetwork(commandRunner(), dataFolder);
   const mounts = readFileSync("/proc/self/mounts", "utf8").split("\n");
   const left = [
     ...processes.map((pid) => `process ${pid}`),
@@ -162,21 +163,21 @@ export async function stop(): Promise<void> {
 
 /** Docker's data root for a new start. A running engine's is in state.json, since the cache path can change. */
 function defaultDataRoot(): string {
-  return join(thisMachine().cacheDir, "docker-engine", "data");
+  return join(localHost().cacheDir, "docker-engine", "data");
 }
 
 /** Returns a function that runs commands. It prefers the downloaded iptables to the host's. */
-function runner(): Run {
-  const machine = thisMachine();
+function commandRunner(): Run {
+  const machine = localHost();
   const environment = environmentOf(machine);
   return (file, ...args) => runCommand(machine, file, args, { environment, timeoutMs: 20_000 });
 }
 
 /** The private engine, if it answers. */
 async function findPrivateEngine(): Promise<DockerEngine | undefined> {
-  const machine = thisMachine();
-  const found = await findEngine({ ...machine, environment: { ...machine.environment, DOCKER_HOST: PRIVATE_HOST } });
-  return "version" in found ? found : undefined;
+  const machine = localHost();
+  const engine = await findEngine({ ...machine, environment: { ...machine.environment, DOCKER_HOST: PRIVATE_HOST } });
+  return "version" in engine ? engine : undefined;
 }
 
 /** Removes all containers, networks and volumes, but no images. Ignores errors, since `stop` checks for leftovers. */

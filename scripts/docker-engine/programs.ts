@@ -8,7 +8,7 @@ import { cp } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { whyAptUnavailable, unpackPackages } from "../../harness/tools/debian-packages.ts";
 import { privateProgramsFolder } from "../../harness/tools/docker.ts";
-import { findOnPath, type ToolMachine } from "../../harness/tools/program.ts";
+import { findOnPath, type ToolHost } from "../../harness/tools/program.ts";
 import { hierarchyOf, KERNEL, type KernelFolders } from "./group.ts";
 
 const PACKAGES: Readonly<Record<string, readonly string[]>> = {
@@ -22,7 +22,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
 
 /** Why this host cannot run a private engine and how to fix that, or undefined if it can. */
 export function whyUnavailable(
-  machine: ToolMachine,
+  machine: ToolHost,
   kernel: KernelFolders = KERNEL,
   uid: number | undefined = process.getuid?.(),
 ): string | undefined {
@@ -38,7 +38,7 @@ export function whyUnavailable(
 
 /** Downloads the programs unless they are cached. @throws on failure or abort. */
 export async function fetchPrograms(
-  machine: ToolMachine,
+  machine: ToolHost,
   { progress, signal }: { progress(line: string): void; readonly signal: AbortSignal },
 ): Promise<void> {
   const folder = privateProgramsFolder(machine);
@@ -63,7 +63,7 @@ export async function fetchPrograms(
 }
 
 /** Environment variables for running the unpacked programs. */
-export function environmentOf(machine: ToolMachine): Readonly<Record<string, string>> {
+export function environmentOf(machine: ToolHost): Readonly<Record<string, string>> {
   const folder = privateProgramsFolder(machine);
   // Debian's name of the architecture, in the paths of its libraries.
   const triplet = process.arch === "arm64" ? "aarch64-linux-gnu" : "x86_64-linux-gnu";

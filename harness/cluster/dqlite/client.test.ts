@@ -58,7 +58,7 @@ test("keys are told apart whatever is in them, and each attempt is one request",
     clientUrl: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     timeoutMs: 5000,
     lock: writeLock(),
-    local: async () => Promise.reject(new Error("not asked")),
+    readLocal: async () => Promise.reject(new Error("not asked")),
   });
   await client.put("drillbook/a b?c%/1", "x");
   await client.get("drillbook/1");
@@ -98,7 +98,7 @@ test("a turn that another thread has and gives up is taken", async () => {
   using turn = await waiting;
   await exited;
   // Who had given way to one that hangs would not have it for itself.
-  expect(turn.isOurs).toBe(true);
+  expect(turn.isAcquired).toBe(true);
 });
 
 test("a turn of one who hangs is over after a while, and is not given back twice", async () => {
@@ -109,7 +109,7 @@ test("a turn of one who hangs is over after a while, and is not given back twice
   hanging[Symbol.dispose]();
   const next = lock.take();
   turn[Symbol.dispose]();
-  expect((await next).isOurs).toBe(true);
+  expect((await next).isAcquired).toBe(true);
 });
 
 test("a member that does not answer takes nobody's turn but once", async () => {
@@ -125,7 +125,7 @@ test("a member that does not answer takes nobody's turn but once", async () => {
     clientUrl: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     timeoutMs: 50,
     lock: { shared: lock.shared, take },
-    local: async () => Promise.reject(new Error("not asked")),
+    readLocal: async () => Promise.reject(new Error("not asked")),
   });
   expect(await client.put("a", "1")).toMatchObject({ outcome: "unknown", reason: "deadline" });
   expect(await client.put("b", "1")).toMatchObject({ outcome: "unknown", reason: "deadline" });

@@ -17,7 +17,7 @@ export interface DqliteClientOptions {
   readonly timeoutMs: number;
   readonly lock: WriteLock;
   /** Reads the member's local copy. */
-  readonly local: StoreClient["getLocal"];
+  readonly readLocal: StoreClient["getLocal"];
 }
 
 const ERROR_PREFIX = "Error: ";
@@ -25,7 +25,7 @@ const ERROR_PREFIX = "Error: ";
 /** The reply for a missing key. The text comes from Go's database/sql. */
 const NO_SUCH_KEY = `${ERROR_PREFIX}sql: no rows in result set\n`;
 
-export function dqliteClient({ clientUrl, local, timeoutMs, lock }: DqliteClientOptions): StoreClient {
+export function dqliteClient({ clientUrl, readLocal, timeoutMs, lock }: DqliteClientOptions): StoreClient {
   const http = openHttp(clientUrl);
   /** Writes to an unresponsive member skip the lock, so that they do not block writes to other members. */
   let isUnresponsive = false;
@@ -38,7 +38,7 @@ export function dqliteClient({ clientUrl, local, timeoutMs, lock }: DqliteClient
       return writeAttempt(reply);
     },
     get: async (key) => readAttempt(await http.exchange(pathOf(key), timeoutMs)),
-    getLocal: local,
+    getLocal: readLocal,
     delete: async () => unsupportedCall("deletes"),
     transact: async () => unsupportedCall("transactions"),
     [Symbol.asyncDispose]: async () => http[Symbol.dispose](),
@@ -106,7 +106,7 @@ interface WriteLock {
 
 export interface LockGuard extends Disposable {
   /** Whether the caller got the lock. False if the wait timed out. */
-  readonly isOurs: boolean;
+  readonly isAcquired: boolean;
   readonly waitedMs: number;
 }
 
@@ -121,7 +121,7 @@ export function writeLock(shared: SharedArrayBuffer = new SharedArrayBuffer(Int3
         const holder = Atomics.compareExchange(state, 0, UNLOCKED, token);
         const waitedMs = performance.now() - startMs;
         if (holder === UNLOCKED) return holdLock(state, token, waitedMs);
-        if (waitedMs >= LOCK_TIMEOUT_MS) return { isOurs: false, waitedMs, [Symbol.dispose]: () => undefined };
+        if (waitedMs >= LOCK_TIMEOUT_MS) return { isAcquired: false, waitedMs, [Symbol.dispose]: () => undefined };
         await Atomics.waitAsync(state, 0, holder, LOCK_TIMEOUT_MS - waitedMs).value;
       }
     },
@@ -134,5 +134,5 @@ function holdLock(state: Int32Array, token: number, waitedMs: number): LockGuard
     if (Atomics.compareExchange(state, 0, token, UNLOCKED) === token) Atomics.notify(state, 0, 1);
   };
   const expiryTimer = setTimeout(release, LOCK_TIMEOUT_MS);
-  return { isOurs: true, waitedMs, [Symbol.dispose]: release };
+  return { isAcquired: true, waitedMs, [Symbol.dispose]: release };
 }

@@ -5,8 +5,8 @@ import type { Machine } from "../../machine/index.ts";
 import type { Attempt, Cluster, ClusterNode } from "../cluster.ts";
 import { EMPTY_STATUS, nodeNamed, restartMember, roleEnvironment } from "../members.ts";
 import { dqliteClient, writeLock } from "./client.ts";
-import { scanKeys, readLocal, type DumpTarget } from "./held.ts";
-import { openInspectorThread } from "./stored-thread.ts";
+import { scanKeys, readLocal, type DumpTarget } from "./scan.ts";
+import { openInspectorThread } from "./inspector-thread.ts";
 import {
   LEADER_REQUEST,
   MEMBERS_REQUEST,
@@ -33,7 +33,7 @@ export function dqliteCluster(nodes: readonly ClusterNode[], workstation: Machin
     workstation,
     openClient: (node, { timeoutMs }) => {
       const getLocal = async (key: string): Promise<Attempt> => readLocal(targetOf(node), key, timeoutMs);
-      return dqliteClient({ clientUrl: nodeOf(node).clientUrl, timeoutMs, lock, local: getLocal });
+      return dqliteClient({ clientUrl: nodeOf(node).clientUrl, timeoutMs, lock, readLocal: getLocal });
     },
     openMemberClient: null,
     probeAccess: (node) => ({ kind: "dqlite", clientUrl: nodeOf(node).clientUrl, lock: lock.shared }),

@@ -17,8 +17,8 @@ import { dqlite, DQLITE_SERVICE } from "./dqlite.ts";
 const [LONE_DB, LONE_API] = ["127.0.78.1:9001", "127.0.78.1:8001"] as const;
 
 const system = dqlite({ members: 3 });
-const opened = new AsyncDisposableStack();
-afterAll(async () => opened.disposeAsync());
+const cleanup = new AsyncDisposableStack();
+afterAll(async () => cleanup.disposeAsync());
 
 interface Stage {
   readonly cluster: Cluster;
@@ -27,10 +27,10 @@ interface Stage {
 
 async function provisioned(context: TestContext): Promise<Stage> {
   const programs = await programsOrSkip(context, ...system.programs);
-  const scratch = opened.use(scratchRun());
+  const scratch = cleanup.use(scratchRun());
   const { recorder, run } = scratch;
-  const substrate = opened.use(await openProcessSubstrate({ run, recorder }));
-  const cluster = opened.use(await system.provision({ substrate, run, recorder, programs }));
+  const substrate = cleanup.use(await openProcessSubstrate({ run, recorder }));
+  const cluster = cleanup.use(await system.provision({ substrate, run, recorder, programs }));
   await vi.waitFor(async () => expect(votersOf(await statusesOf(cluster))).toEqual([3, 3, 3]), { timeout: 60_000 });
   return { cluster, scratch };
 }

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { dqliteUnit } from "./dqlite.ts";
-import { openInspectorThread } from "./stored-thread.ts";
+import { openInspectorThread } from "./inspector-thread.ts";
 
 const FIRST = { api: "10.0.0.1:8001", db: "10.0.0.1:9001" };
 const SECOND = { api: "10.0.0.2:8001", db: "10.0.0.2:9001" };

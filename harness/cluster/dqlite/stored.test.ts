@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { inspectFolder } from "./stored-thread-worker.ts";
-import { openInspectorThread } from "./stored-thread.ts";
+import { inspectFolder } from "./inspector-thread-worker.ts";
+import { openInspectorThread } from "./inspector-thread.ts";
 
 let folder: string;
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "drillbook-stored-"))));

@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, test } from "vitest";
 import { systemClock } from "../../core/index.ts";
-import { driveToEnd, manualClock } from "../../../fixtures/in-memory/manual-clock.ts";
+import { runToCompletion, manualClock } from "../../../fixtures/in-memory/manual-clock.ts";
 import { waitUntilReady } from "./dqlite.ts";
 
 const signal = new AbortController().signal;
@@ -27,5 +27,7 @@ test("a member serves from its first answer to a client on, whatever that says",
 test("one that never does is told so by its name", async () => {
   const clock = manualClock();
   const waiting = waitUntilReady({ name: "n1", clientUrl: "http://127.0.0.1:1" }, { clock, signal });
-  await expect(driveToEnd(clock, waiting)).rejects.toThrow("n1 does not listen for clients 30.00 s after its start");
+  await expect(runToCompletion(clock, waiting)).rejects.toThrow(
+    "n1 does not listen for clients 30.00 s after its start",
+  );
 });

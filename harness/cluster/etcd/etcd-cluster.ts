@@ -21,7 +21,7 @@ export interface EtcdClusterOptions {
   /** Overrides a client URL that the harness cannot reach. */
   readonly dial?: (node: ClusterNode) => string;
   /** Whether every node has the next minor version installed as `etcd-next`. */
-  readonly hasNext?: boolean;
+  readonly canUpgrade?: boolean;
 }
 
 export const NEXT_ETCD = "etcd-next";
@@ -33,7 +33,7 @@ const REMOVED_SETTINGS = /^(?:experimental-|enable-v2|proxy).*\n/gm;
 const GRACEFUL_STOP_MS = 30_000;
 
 export function etcdCluster(options: EtcdClusterOptions): Cluster {
-  const { authority, dial = ({ clientUrl }) => clientUrl, hasNext = false, nodes, run, workstation } = options;
+  const { authority, dial = ({ clientUrl }) => clientUrl, canUpgrade = false, nodes, run, workstation } = options;
   const { certificate, key: privateKey } = options.client;
   const credentials = createSecureContext({ ca: authority, cert: certificate, key: privateKey });
   const nodeOf = (name: string): ClusterNode => nodeNamed(nodes, name);
@@ -69,7 +69,7 @@ export function etcdCluster(options: EtcdClusterOptions): Cluster {
       return yield* scanKeys(channel, scanOptions);
     },
     restart: async (name) => restartMember(nodeOf(name), run, GRACEFUL_STOP_MS),
-    startNext: hasNext ? async (name) => startNextVersion(nodeOf(name)) : undefined,
+    startNext: canUpgrade ? async (name) => startNextVersion(nodeOf(name)) : undefined,
     isFatalLogLine,
     mismatchedClusterId,
     roleEnvironment: (bindings) => roleEnvironment(bindings, nodes),

@@ -21,15 +21,15 @@ import { RPC } from "./rpc.ts";
 const system = etcd({ members: 3 });
 
 describe("a healthy cluster", () => {
-  const opened = new AsyncDisposableStack();
-  afterAll(async () => opened.disposeAsync());
+  const cleanup = new AsyncDisposableStack();
+  afterAll(async () => cleanup.disposeAsync());
   let shared: Promise<TestCluster> | undefined;
   /** One cluster for all tests of this group, in their order; provisioned by the first that does not skip. */
   const healthy = async (context: TestContext): Promise<TestCluster> => {
     const programs = await programsOrSkip(context, ...system.programs);
     // The next version may not be here, and any server will do for it.
     return (shared ??= provisionedEtcd(system, {
-      opened,
+      cleanup,
       programs: { ...programs, "etcd-next": programs["etcd"] ?? "" },
     }));
   };
@@ -331,10 +331,10 @@ describe("a healthy cluster", () => {
 });
 
 test("two clusters side by side: each is its own, one workstation reaches both, and every line of the second names it", async (context) => {
-  await using opened = new AsyncDisposableStack();
+  await using cleanup = new AsyncDisposableStack();
   const two = etcd({ name: "main", members: 1, secondCluster: { name: "events", members: 1 } });
   const programs = await programsOrSkip(context, ...two.programs);
-  const { cluster, entries } = await provisionedEtcd(two, { opened, programs });
+  const { cluster, entries } = await provisionedEtcd(two, { cleanup, programs });
   const { secondCluster } = cluster;
   if (secondCluster === null) throw new Error("the second cluster is missing");
   await vi.waitFor(async () => expect(leadersOf(await statusesOf(secondCluster))).toHaveLength(1), { timeout: 60_000 });

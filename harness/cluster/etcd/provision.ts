@@ -105,7 +105,7 @@ export async function provisionEtcd(
       authority: authority.certificate,
       client,
       run,
-      hasNext: programs[NEXT_ETCD] !== undefined,
+      canUpgrade: programs[NEXT_ETCD] !== undefined,
     });
   };
   const cluster = clusterOf(primary, nodes);

@@ -14,14 +14,14 @@ import type { WatchEnd, WatchOptions } from "../watches.ts";
 import { etcd } from "./etcd.ts";
 
 const system = etcd({ members: 3 });
-const opened = new AsyncDisposableStack();
-afterAll(async () => opened.disposeAsync());
+const cleanup = new AsyncDisposableStack();
+afterAll(async () => cleanup.disposeAsync());
 
 let shared: Promise<TestCluster> | undefined;
 /** One cluster for all tests of this file, in their order; provisioned by the first that does not skip. */
 const healthy = async (context: TestContext): Promise<TestCluster> => {
   const programs = await programsOrSkip(context, ...system.programs);
-  return (shared ??= provisionedEtcd(system, { opened, programs }));
+  return (shared ??= provisionedEtcd(system, { cleanup, programs }));
 };
 
 /** A watch that is listened to from now on. */

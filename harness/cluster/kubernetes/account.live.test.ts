@@ -12,8 +12,8 @@ import {
 import { startWorkload, WORKLOAD_PREFIX } from "../../workload/index.ts";
 import { objectNameOf, UNSUPPORTED_FOR_OBJECTS } from "./object.ts";
 
-const opened = new AsyncDisposableStack();
-afterAll(async () => opened.disposeAsync());
+const cleanup = new AsyncDisposableStack();
+afterAll(async () => cleanup.disposeAsync());
 
 const WORKS_FOR_MS = 6000;
 const PLAN = {
@@ -28,7 +28,7 @@ const PLAN = {
 const placeOf = (key: string): string => `/registry/podtemplates/default/${objectNameOf(key)}`;
 
 test("a workload's objects are all kept; one that is taken away is lost, and one that is put back as it was is resurrected", async (context) => {
-  const { client, cluster, stage } = await apiOnEtcd({ opened, programs: await apiProgramsOrSkip(context) });
+  const { client, cluster, stage } = await apiOnEtcd({ cleanup, programs: await apiProgramsOrSkip(context) });
   const { entries, recorder, run } = stage;
   const workload = startWorkload({
     cluster,
@@ -59,8 +59,8 @@ test("a workload's objects are all kept; one that is taken away is lost, and one
     return new Map([...byKey].map(([key, history]) => [key, explainKey(history, keys.get(key) ?? null)]));
   };
   const wrong = (all: ReadonlyMap<string, KeyVerdict>): readonly (readonly [string, number, boolean])[] =>
-    [...all].flatMap(([key, { lost, phantom, resurrected, rewritten, visibleRefusal }]) =>
-      lost.length > 0 || phantom || resurrected || rewritten !== null || visibleRefusal !== null
+    [...all].flatMap(([key, { lost, phantom, resurrected, rewritten, appliedRefusal }]) =>
+      lost.length > 0 || phantom || resurrected || rewritten !== null || appliedRefusal !== null
         ? [[key, lost.length, resurrected] as const]
         : [],
     );

@@ -85,7 +85,7 @@ export interface ApiError {
   readonly kind: "refusal";
   readonly code: number;
   readonly message: string;
-  readonly about: { readonly resource: string; readonly name: string } | null;
+  readonly target: { readonly resource: string; readonly name: string } | null;
 }
 
 const STATUS_SCHEMA = z.object({
@@ -103,8 +103,8 @@ export function toApiError(code: number, object: unknown): ApiError | null {
   const { data } = STATUS_SCHEMA.safeParse(object);
   if (data === undefined) return null;
   const { kind: resource, name } = data.details ?? {};
-  const about = resource === undefined || name === undefined ? null : { resource, name };
-  return { kind: "refusal", code, message: data.message ?? "", about };
+  const target = resource === undefined || name === undefined ? null : { resource, name };
+  return { kind: "refusal", code, message: data.message ?? "", target };
 }
 
 export function parseJson(text: string): unknown {

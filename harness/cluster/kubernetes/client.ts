@@ -67,7 +67,9 @@ function matchStatus(...codes: readonly number[]): (reply: Reply<unknown>) => bo
 
 /** The name of the object, if the server reports it as missing. */
 function missingObjectName(reply: Reply<unknown>): string | null {
-  return reply.kind === "refusal" && reply.code === 404 && reply.about?.resource === RESOURCE ? reply.about.name : null;
+  return reply.kind === "refusal" && reply.code === 404 && reply.target?.resource === RESOURCE
+    ? reply.target.name
+    : null;
 }
 
 /** Maps the API's status codes to outcomes (apimachinery, pkg/api/errors/errors.go). */

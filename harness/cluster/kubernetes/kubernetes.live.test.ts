@@ -5,17 +5,17 @@ import { readAllKeys } from "../../../fixtures/live/etcd-cluster.ts";
 import { MARKER_MISSING, type WatchEvent } from "../../ledger/index.ts";
 import type { Cluster } from "../cluster.ts";
 import { hashValue } from "../members.ts";
-import { runProbeThread, type FromProbeThread } from "../probe-thread.ts";
+import { runProbeThread, type ProbeThreadMessage } from "../probe-thread.ts";
 import type { WatchEnd } from "../watches.ts";
 
-const opened = new AsyncDisposableStack();
-afterAll(async () => opened.disposeAsync());
+const cleanup = new AsyncDisposableStack();
+afterAll(async () => cleanup.disposeAsync());
 
 let shared: Promise<ApiOnEtcd> | undefined;
 /** One server for all tests of this file, in their order; started by the first that does not skip. */
 const served = async (context: TestContext): Promise<ApiOnEtcd> => {
   const programs = await apiProgramsOrSkip(context);
-  return (shared ??= apiOnEtcd({ opened, programs }));
+  return (shared ??= apiOnEtcd({ cleanup, programs }));
 };
 
 test("an object is made, changed, deleted and made anew, each at a revision of etcd's own that nothing else has", async (context) => {
@@ -129,7 +129,7 @@ test("a server is probed from the thread of the probes", async (context) => {
   const access = cluster.probeAccess(N1);
   if (access === null) throw new Error("a server of the API can be probed from everywhere");
   const ending = new AbortController();
-  const said: FromProbeThread[] = [];
+  const said: ProbeThreadMessage[] = [];
   const probed = runProbeThread({
     members: [{ node: N1, access }],
     schedule: { periodMs: 100, timeoutMs: TIMEOUT_MS },

@@ -8,7 +8,7 @@ const refusal = (code: number, resource: string | null = null): Reply<never> => 
   kind: "refusal",
   code,
   message: "said",
-  about: resource === null ? null : { resource, name: "drillbook.key.c1.0000001" },
+  target: resource === null ? null : { resource, name: "drillbook.key.c1.0000001" },
 });
 
 /** At least one reply for each row of the table, and what must come of it. */

@@ -49,7 +49,7 @@ test("what the engine restarts by itself is nobody's, what the harness starts is
   const { recorder, run } = scratch;
   const engine = { client: client(), host: `unix://${dir}/socket` };
   await using containers = watchMemberContainers({ node: "n1", engine, run, recorder });
-  await containers.make("etcd", ["run"], "harness");
+  await containers.create("etcd", ["run"], "harness");
   starts("c1", 0);
   tells("die", "c1");
   starts("c1", 1);

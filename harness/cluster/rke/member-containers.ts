@@ -17,12 +17,12 @@ import { ETCD_SERVICE, NAME_LABEL } from "./services.ts";
 export interface MemberContainers extends AsyncDisposable {
   start(name: string, actor: Actor): Promise<void>;
   /** Creates and starts a container with these `docker` arguments. */
-  make(name: string, args: readonly string[], actor: Actor): Promise<void>;
+  create(name: string, args: readonly string[], actor: Actor): Promise<void>;
   signal(name: string, signal: NodeJS.Signals, actor: Actor): Promise<void>;
   isRunning(name: string): boolean;
   exited(name: string): Promise<void>;
   /** Records the exit of every container. Call after the machine was deleted. */
-  gone(actor: Actor): void;
+  recordExits(actor: Actor): void;
 }
 
 /** A Docker event (https://docs.docker.com/reference/cli/docker/system/events). */
@@ -106,7 +106,7 @@ export function watchMemberContainers(options: NodeContext & { readonly engine: 
   };
   return {
     start: async (name, actor) => startAs(name, ["start", name], actor),
-    make: startAs,
+    create: startAs,
     signal: async (name, signal, actor) => {
       const match = findContainer(name);
       if (match === undefined) return;
@@ -116,7 +116,7 @@ export function watchMemberContainers(options: NodeContext & { readonly engine: 
     },
     isRunning: (name) => findContainer(name) !== undefined,
     exited: async (name) => findContainer(name)?.[1].exited,
-    gone: (actor) => {
+    recordExits: (actor) => {
       for (const id of runningContainers.keys()) recordExit(id, null, actor);
     },
     [Symbol.asyncDispose]: async () => {

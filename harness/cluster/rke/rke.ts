@@ -195,7 +195,7 @@ function vmNode(
   let containers = watchContainers();
   return {
     ...machine,
-    runService: async (service, actor) => containers.make(service.name, dockerRun(service), actor),
+    runService: async (service, actor) => containers.create(service.name, dockerRun(service), actor),
     start: async (process, actor) => containers.start(process, actor),
     signal: async (process, signal, actor) => containers.signal(process, signal, actor),
     isRunning: (process) => containers.isRunning(process),
@@ -203,7 +203,7 @@ function vmNode(
     readLog: async (process, fromByte) => readLogFrom(serviceLog(run, machine.name, process), fromByte),
     deleteMachine: async (actor) => {
       await machine.deleteMachine(actor);
-      containers.gone(actor);
+      containers.recordExits(actor);
       await containers[Symbol.asyncDispose]();
     },
     installMachine: async () => {

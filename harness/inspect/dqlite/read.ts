@@ -1,7 +1,7 @@
 /** Reads a dqlite folder (MicroK8s: `/var/snap/microk8s/current/var/kubernetes/backend`). */
 import { hash } from "node:crypto";
 import { check, Inspection, type FolderView, type ViewedFile } from "../folder-view.ts";
-import { followLog, max, type Identity, type StoreReport } from "../report.ts";
+import { splitLog, max, type Identity, type StoreReport } from "../report.ts";
 import { CLOSED_SEGMENT, MEMBERSHIP_CHANGE, readSegments, type SegmentEntry } from "./segments.ts";
 import { readMembers, readSnapshots, SNAPSHOT } from "./snapshot.ts";
 
@@ -13,7 +13,7 @@ export function readDqlite(view: FolderView): StoreReport {
   const newestSnapshot = snapshots.at(-1);
   const snapshotIndex = newestSnapshot?.position.index ?? 0n;
   const entries = readSegments(folder, snapshotIndex);
-  const log = followLog(entries, newestSnapshot);
+  const log = splitLog(entries, newestSnapshot);
   const hasData = entries.length > 0 || view.files.some(({ name }) => SNAPSHOT.test(name));
   if (hasData && !view.files.some(({ name }) => METADATA.test(name))) {
     const cause = "lost, or left out of a copy (as in MicroK8s's runbook)";

@@ -1,7 +1,7 @@
 /** Reads an etcd data folder (`--data-dir`, or its `member` folder). */
 import { crc32c } from "../checksums.ts";
 import { check, Inspection, type FolderView } from "../folder-view.ts";
-import { comparePositions, followLog, max, type Position, type StoreReport } from "../report.ts";
+import { comparePositions, splitLog, max, type Position, type StoreReport } from "../report.ts";
 import { readBackend } from "./backend.ts";
 import { readMessage } from "./wal-frame.ts";
 import { numberedFiles, readWal } from "./wal.ts";
@@ -18,7 +18,7 @@ export function readEtcd(view: FolderView): StoreReport {
     return isListed && index <= wal.committed ? [{ file: file.name, position }] : [];
   });
   const snapshotIndex = snapshots.at(-1)?.position.index ?? 0n;
-  const log = followLog(wal.entries, snapshots.at(-1));
+  const log = splitLog(wal.entries, snapshots.at(-1));
   const lastIndex = log.last?.index ?? 0n;
   const entryAfterGap = wal.entries.find(({ index }) => index > lastIndex);
   if (entryAfterGap !== undefined && !wal.isTruncatedAtStart) {

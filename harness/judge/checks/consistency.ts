@@ -20,8 +20,8 @@ export const CONSISTENCY = {
     reason:
       "All operations but watches are linearizable: they take effect at one instant between their call and their answer, in one order for all clients.",
     source: "https://etcd.io/docs/v3.6/learning/api_guarantees/",
-    judges: FULL_RUNS,
-    needsReplies: true,
+    appliesTo: FULL_RUNS,
+    acknowledgedOnly: true,
     judge: (evidence) => {
       if (evidence.audit.violations.length > 0)
         return inconclusive("The ledger is inconsistent, so linearizability was not checked.");
@@ -58,7 +58,7 @@ export const CONSISTENCY = {
     reason:
       "etcd 3.5.0 to 3.5.2 could lose applied entries in a crash: members that were all healthy then answered the same question differently, for days.",
     source: "https://github.com/etcd-io/etcd/issues/13766",
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     judge: ({ audit, unsupported, nodes, plan }) => {
       const noHashReason = unsupported["state-hash"];
       const differences: string[] = [];
@@ -112,7 +112,7 @@ export const CONSISTENCY = {
     reason:
       "etcd promises that what is completed is durable, and that a read returns no state that was not: a restart neither takes a key away nor brings an older value back.",
     source: "https://etcd.io/docs/v3.6/learning/api_guarantees/",
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     judge: ({ audit, nodes }) => {
       const { readBacks, violations } = audit;
       if (violations.length > 0) return inconclusive("The ledger is inconsistent, so no state was compared.");
@@ -151,10 +151,10 @@ export const CONSISTENCY = {
     reason:
       "Clients keep revisions: after a restore that goes back their caches are stale, and watches wait for a revision that comes only much later (kubernetes/kubernetes#107457).",
     source: "https://github.com/etcd-io/etcd/issues/16028",
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     parameters: ({ membership }) => ({ mayGoBack: membership.revisionMayGoBack }),
     needs: "revisions",
-    needsReplies: true,
+    acknowledgedOnly: true,
     judge: (evidence, { mayGoBack }) => {
       const { timeline, all } = evidence;
       const boundaryMs = timeline.runbookStartedAtMs ?? timeline.injectedAtMs;
@@ -220,9 +220,9 @@ function describeOp({ id, key, op, node, sentAtMs, atMs, outcome, valueHash, tra
 }
 
 function* differingKeys(member: MemberReadBack, other: MemberReadBack) {
-  if (member.held === other.held) return;
-  for (const key of new Set([...member.held.keys(), ...other.held.keys()])) {
-    const [left, right] = [member.held.get(key), other.held.get(key)];
+  if (member.stored === other.stored) return;
+  for (const key of new Set([...member.stored.keys(), ...other.stored.keys()])) {
+    const [left, right] = [member.stored.get(key), other.stored.get(key)];
     if (left?.valueHash !== right?.valueHash || left?.revision !== right?.revision) yield [key, left, right] as const;
   }
 }

@@ -51,7 +51,7 @@ const harmful = (...findings: readonly CheckId[]): ExpectedHarm => ({
 /** After the runbook nothing is steady any more. */
 const neverSteady = (ledger: Ledger): Ledger =>
   changed(ledger, "service-probe", (probe) =>
-    probe.node === "n2" && probe.sentAtMs > AT.lastAct && probe.sentAtMs < AT.readBack
+    probe.node === "n2" && probe.sentAtMs > AT.lastAction && probe.sentAtMs < AT.readBack
       ? { ...probe, ok: false, reason: "deadline" }
       : probe,
   );

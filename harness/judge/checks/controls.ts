@@ -1,10 +1,10 @@
 /** Checks for control runs, which omit the fault or the runbook to show that the drill's result depends on both. */
 import { formatMs, unique } from "../../core/index.ts";
 import type { CheckId, LedgerEntry } from "../../ledger/index.ts";
-import { endsTheWait, longestProbeGap, steadyWhileWaiting, type Recovery } from "../../measure/index.ts";
+import { endsWait, longestProbeGap, steadyWhileWaiting, type Recovery } from "../../measure/index.ts";
 import { waitAfterFault } from "../blame.ts";
-import { broken, failed, inconclusive, passed, type Checks, type Judged } from "../check.ts";
-import { couldNotRun, whereStopped, type Evidence } from "../evidence.ts";
+import { broken, failed, inconclusive, passed, type Checks, type CheckResult } from "../check.ts";
+import { couldNotRun, findStoppingStep, type Evidence } from "../evidence.ts";
 import { isBeyondRpo } from "./data.ts";
 
 export const CONTROL_CHECKS = {
@@ -14,7 +14,7 @@ export const CONTROL_CHECKS = {
     reason:
       "An experiment compares with a control group: a failure that also occurs without the fault was not caused by it.",
     source: "https://principlesofchaos.org/",
-    judges: ["no-fault"],
+    appliesTo: ["no-fault"],
     judge: (evidence) => {
       const { ledger, nodes, plan, recovery, timeline } = evidence;
       const { injectedAtMs } = timeline;
@@ -26,9 +26,9 @@ export const CONTROL_CHECKS = {
       if (timeline.detectedAtMs !== null)
         return failed("An alert was raised although nothing was broken.", [], waitSpan);
       // The end of the wait must be known. Otherwise, failures during the later rolling restart would count too.
-      if (!waitEnded && recovery.watched.some(isPostWaitEvent))
+      if (!waitEnded && recovery.windowEntries.some(isPostWaitEvent))
         return inconclusive("The ledger does not show when the watch ended.");
-      if (status.sawBad || status.laterOutages > 0)
+      if (status.sawError || status.laterOutages > 0)
         return failed("The cluster did not stay steady although nothing was broken.", status.lastErrors, waitSpan);
       if (timeline.firstFailureAtMs !== null) {
         const summary = `With nothing broken, an operation was not acknowledged, ${formatMs(timeline.firstFailureAtMs - injectedAtMs)} after the watch began.`;
@@ -52,7 +52,7 @@ export const CONTROL_CHECKS = {
     reason:
       "Without a control that leaves the procedure out, a cluster that heals by itself makes every procedure look good.",
     source: "https://principlesofchaos.org/",
-    judges: ["no-recovery"],
+    appliesTo: ["no-recovery"],
     parameters: ({ selfHealing }) => ({ selfHealing }),
     judge: (evidence, { selfHealing }) => {
       const { all, recovery, timeline } = evidence;
@@ -65,7 +65,7 @@ export const CONTROL_CHECKS = {
           ? failed(`The cluster recovered without intervention, ${durationText}. So the runbook cannot be credited.`)
           : judgeStayedDown(evidence, timeline.injectedAtMs ?? 0);
       if (didConverge) return passed(`It healed by itself, as expected (${selfHealing}): ${durationText}.`);
-      const problems = recovery.endProblems?.standing ?? [];
+      const problems = recovery.endProblems?.ongoing ?? [];
       const summary = `It did not heal by itself, as the scenario declares (${selfHealing}).`;
       return recovery.waitEnded && problems.length > 0
         ? failed(summary, problems, waitAfterFault(evidence))
@@ -83,7 +83,7 @@ export const CONTROL_CHECKS = {
     reason:
       "etcd recovers by itself when a majority comes back with its data, so a drill in which a restart is enough says nothing about its runbook.",
     source: "https://etcd.io/docs/v3.6/op-guide/failures/",
-    judges: ["restart-only"],
+    appliesTo: ["restart-only"],
     judge: (evidence) => {
       const { audit, recovery } = evidence;
       if (recovery.status === null) return inconclusive("No fault was injected.");
@@ -118,11 +118,11 @@ export const CONTROL_CHECKS = {
     reason:
       "Recovery procedures such as a forced new cluster are meant for clusters that have lost their quorum, and harm those that have not.",
     source: "https://etcd.io/docs/v3.6/op-guide/recovery/",
-    judges: ["recovery-only"],
+    appliesTo: ["recovery-only"],
     // The nested checks omit every-step-ran, because a runbook is allowed to stop when it finds a healthy cluster.
     parameters: ({ harm }, checksOf) => (harm === null ? null : { expected: harm, checks: checksOf("harm") }),
     judge: (evidence, { expected, checks }, others) => {
-      const stopResult = whereStopped(evidence);
+      const stopResult = findStoppingStep(evidence);
       if (!stopResult.known) return inconclusive(stopResult.reason);
       const { at: failedStep } = stopResult;
       // A runbook may stop on purpose when it finds a healthy cluster, but a timeout or a missing command is not that.
@@ -135,7 +135,7 @@ export const CONTROL_CHECKS = {
       const summaries = results
         .filter(({ outcome }) => outcome !== "passed")
         .map(({ id, outcome, summary }) => `${id}: ${outcome}: ${summary}`);
-      const idsOf = (...outcomes: Judged["outcome"][]): CheckId[] =>
+      const idsOf = (...outcomes: CheckResult["outcome"][]): CheckId[] =>
         results.filter(({ outcome }) => outcomes.includes(outcome)).map(({ id }) => id);
       // On a healthy cluster every lost write is harm, regardless of the recovery point.
       const loss: CheckId[] = evidence.audit.lost.length > 0 ? ["acknowledged-writes-kept"] : [];
@@ -151,7 +151,7 @@ export const CONTROL_CHECKS = {
         );
       const unseenHarm = declaredHarm.filter((id) => !harm.includes(id) && idsOf("passed").includes(id));
       const disprovedHarm = unseenHarm.filter(
-        (id) => evidence.audit.totals.unknown === 0 || others.checks[id].needsReplies !== true,
+        (id) => evidence.audit.totals.unknown === 0 || others.checks[id].acknowledgedOnly !== true,
       );
       if (disprovedHarm.length > 0)
         return failed(`Expected harm did not occur: ${disprovedHarm.join(", ")}.`, summaries);
@@ -198,7 +198,7 @@ function firstStarts({ all, startingNodes, timeline }: Evidence): { lastMs: numb
     return lastEvent?.event === "exited" && lastEvent.atMs >= (timeline.injectedAtMs ?? 0);
   });
   const runbookPhaseMs = all("phase").find(({ phase }) => phase === "runbook")?.atMs;
-  const waitEndMs = all("phase").find(endsTheWait)?.atMs ?? -Infinity;
+  const waitEndMs = all("phase").find(endsWait)?.atMs ?? -Infinity;
   const keptRunning = (node: string): boolean =>
     processes.findLast((entry) => entry.node === node && entry.atMs <= waitEndMs)?.event === "started";
   if (
@@ -249,7 +249,7 @@ function everConverged({ ledger, timeline }: Evidence): boolean {
  * Checks that the cluster stayed down: the probes ran without gaps for the whole wait and still failed at its end.
  * `sinceMs` is the time of the last recovery attempt, or else of the fault.
  */
-function judgeStayedDown(evidence: Evidence, sinceMs: number): Judged {
+function judgeStayedDown(evidence: Evidence, sinceMs: number): CheckResult {
   const { ledger, nodes, plan, recovery } = evidence;
   const { control } = plan;
   const { watchedForMs, endProblems } = recovery;
@@ -265,7 +265,7 @@ function judgeStayedDown(evidence: Evidence, sinceMs: number): Judged {
   // The cluster could have converged during a gap in the probes.
   if (longestMs > plan.holdForMs / 2)
     return inconclusive(`No probe ran for ${formatMs(longestMs)}, in which it could have converged.`);
-  if (endProblems.standing.length === 0) return inconclusive("No probe was failing at the end of the wait.");
+  if (endProblems.ongoing.length === 0) return inconclusive("No probe was failing at the end of the wait.");
   const waitSpan = { fromMs: sinceMs, untilMs };
   return passed(`The cluster did not converge within ${formatMs(waitedMs, "down")}; ${requiredWait}.`, [], waitSpan);
 }

@@ -1,9 +1,9 @@
 /** Checks for lost, resurrected and duplicated writes. */
 import { formatMs } from "../../core/index.ts";
-import { countKeys, type WriteAudit, type ReadFault } from "../write-audit.ts";
-import { broken, inconclusive, passed, proven, FULL_RUNS, type Checks, type Judged } from "../check.ts";
+import { countKeys, type WriteAudit, type InvalidRead } from "../write-audit.ts";
+import { broken, inconclusive, passed, proven, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import { describeLoss, printable, type Evidence } from "../evidence.ts";
-import type { Anomaly } from "../examine.ts";
+import type { Anomaly } from "../analyze-keys.ts";
 import type { WriteEntry } from "../key-histories.ts";
 import { lostTimeMs, type LostWrite } from "../loss-ranges.ts";
 import type { MemberReadBack } from "../read-backs.ts";
@@ -17,7 +17,7 @@ export const DATA = {
       "Every key of every member was read at the revision at which it holds the marker write, after convergence and again after the restart.",
     reason: "A missing key proves nothing unless the member was read completely.",
     source: "docs/architecture.md#the-account-of-writes",
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     judge: ({ audit: { readBacks }, nodes }) => {
       const describeReadBack = ({ node, pass, reason }: MemberReadBack): string => `${node} ${pass}: ${reason}`;
       const contradictions = readBacks.filter((readBack) => readBack.contradiction);
@@ -40,15 +40,15 @@ export const DATA = {
     reason:
       "etcd promises that every completed operation is durable, and that an operation is complete once the client has its answer.",
     source: GUARANTEES,
-    judges: FULL_RUNS,
-    needsReplies: true,
+    appliesTo: FULL_RUNS,
+    acknowledgedOnly: true,
     judge: ({ audit, plan, timeline }) => {
       const { acknowledged } = audit.totals;
       const lostWrites = audit.lost.filter((loss) => !loss.afterRecoveryPoint);
       const missedReads = badReads(audit, "absent").map(describe);
       if (lostWrites.length > 0) {
         const preBackupCount = lostWrites.filter(
-          ({ objection, write }) => objection === null && write.atMs < (timeline.runbookStartedAtMs ?? 0),
+          ({ rollbackProblem, write }) => rollbackProblem === null && write.atMs < (timeline.runbookStartedAtMs ?? 0),
         ).length;
         const backupNote =
           plan.recoveryPoint.kind === "backup" && audit.recoveryPointRevision !== null && preBackupCount > 0
@@ -76,8 +76,8 @@ export const DATA = {
     reason:
       "etcd promises strict serializability: what an acknowledged write has replaced or deleted is never the current value again.",
     source: GUARANTEES,
-    judges: FULL_RUNS,
-    needsReplies: true,
+    appliesTo: FULL_RUNS,
+    acknowledgedOnly: true,
     judge: ({ audit }) => {
       const { anomalies, totals } = audit;
       const {
@@ -116,9 +116,9 @@ export const DATA = {
     reason:
       "Each change of the store has a revision of its own, and a key's version is raised by one with each change of it and starts again with a delete.",
     source: "https://etcd.io/docs/v3.6/learning/api/",
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     needs: "revisions",
-    needsReplies: true,
+    acknowledgedOnly: true,
     judge: ({ audit }) => {
       const { anomalies, showsDuplicates, totals } = audit;
       const duplicates = [...anomalies.filter(({ kind }) => kind === "duplicated"), ...badReads(audit, "rewritten")];
@@ -142,7 +142,7 @@ export const DATA = {
       "Of every transaction over several keys each member holds all writes that were not superseded, at one revision, or none.",
     reason: "An operation is completed in full or not at all, and all writes of one transaction have one revision.",
     source: GUARANTEES,
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     needs: "transactions",
     judge: ({ audit }) => {
       const multiKeyTxns = [...audit.histories.transactions.values()].filter((parts) => parts.length > 1);
@@ -166,8 +166,8 @@ export const DATA = {
     reason:
       "A recovery from one member's data or a snapshot can lose what only the others had; how much is allowed is declared as a time, and every lost write is counted.",
     source: "https://etcd.io/docs/v3.6/op-guide/recovery/",
-    judges: ["none", "harm"],
-    needsReplies: true,
+    appliesTo: ["none", "harm"],
+    acknowledgedOnly: true,
     judge: (evidence) => {
       const { audit, plan, timeline } = evidence;
       if (audit.totals.acknowledged === 0) return inconclusive("No write was acknowledged.");
@@ -192,16 +192,16 @@ export function isBeyondRpo(lost: readonly LostWrite[], { plan, timeline }: Evid
   return lostTimeMs(lost, timeline.injectedAtMs) > (plan.objectives.rpoMs ?? Infinity);
 }
 
-function badReads({ readFaults }: WriteAudit, ...kinds: ReadFault["kind"][]): Omit<Anomaly, "kind">[] {
-  return readFaults.filter(({ kind }) => kinds.includes(kind)).map(explainRead);
+function badReads({ invalidReads }: WriteAudit, ...kinds: InvalidRead["kind"][]): Omit<Anomaly, "kind">[] {
+  return invalidReads.filter(({ kind }) => kinds.includes(kind)).map(explainRead);
 }
 
-function explainRead({ read, kind, missed }: ReadFault): Omit<Anomaly, "kind"> {
+function explainRead({ read, kind, missed }: InvalidRead): Omit<Anomaly, "kind"> {
   const [readRevision, writeRevision] = [read, missed].map((operation) =>
     operation?.revision ? ` at revision ${operation.revision}` : "",
   );
   const write = `${missed?.op} ${missed?.id}${writeRevision}`;
-  const textByKind: Readonly<Record<ReadFault["kind"], string>> = {
+  const textByKind: Readonly<Record<InvalidRead["kind"], string>> = {
     absent: `found nothing, and ${write} had been acknowledged`,
     old: `found an old value${readRevision}, and ${write} had been acknowledged`,
     foreign: `found a value${readRevision} that nobody had written`,
@@ -211,7 +211,7 @@ function explainRead({ read, kind, missed }: ReadFault): Omit<Anomaly, "kind"> {
   return { key: read.key, text: `read ${read.id} through ${read.node} ${textByKind[kind]}` };
 }
 
-function notReadBack({ gaps }: WriteAudit, effect: string): Judged {
+function notReadBack({ gaps }: WriteAudit, effect: string): CheckResult {
   return inconclusive(`Not every member was read back, so ${effect}.`, [], gaps);
 }
 

@@ -1,8 +1,8 @@
 import type { CheckId, CheckPlan, StoreFeature, UnsupportedFeatures } from "../../ledger/index.ts";
-import { broken, skipped, type Check, type Checks, type DrillSpec, type RunKind, type Judged } from "../check.ts";
+import { broken, skipped, type Check, type Checks, type DrillSpec, type RunKind, type CheckResult } from "../check.ts";
 import { applyBlameRules } from "../blame.ts";
 import type { Evidence } from "../evidence.ts";
-import { AFTER_RECOVERY } from "./afterwards.ts";
+import { AFTER_RECOVERY } from "./after-recovery.ts";
 import { SECOND_CLUSTER } from "./second-cluster.ts";
 import { CONSISTENCY } from "./consistency.ts";
 import { CONTROL_CHECKS } from "./controls.ts";
@@ -39,7 +39,7 @@ export const CHECKS: Checks = {
 export function checksOf(settings: DrillSpec): readonly CheckPlan[] {
   const planChecks = (runKind: RunKind): readonly CheckPlan[] =>
     Object.entries<Check>(CHECKS).flatMap(([id, check]) => {
-      if (!(check.judges ?? ["none"]).includes(runKind)) return [];
+      if (!(check.appliesTo ?? ["none"]).includes(runKind)) return [];
       const parameters = check.parameters === undefined ? {} : check.parameters(settings, planChecks);
       return parameters === null ? [] : [{ id, ...parameters } as CheckPlan];
     });
@@ -47,7 +47,7 @@ export function checksOf(settings: DrillSpec): readonly CheckPlan[] {
 }
 
 /** Runs one check. Returns `skipped` if the store lacks a required feature, and `broken` for an unknown id. */
-export function applyCheck(plan: CheckPlan, evidence: Evidence): Judged {
+export function applyCheck(plan: CheckPlan, evidence: Evidence): CheckResult {
   if (!Object.hasOwn(CHECKS, plan.id)) return broken(`There is no check "${plan.id}" in this version.`);
   const check: Check = CHECKS[plan.id];
   const missingFeature = unsupportedFor(plan.id, evidence.unsupported);

@@ -20,7 +20,7 @@ import {
   recoveryOnlyLedger,
   restartOnlyLedger,
 } from "../../../fixtures/ledgers/controls.ts";
-import { rolledBack } from "../../../fixtures/ledgers/gone-back.ts";
+import { rolledBack } from "../../../fixtures/ledgers/rolled-back.ts";
 import { MUTANTS } from "../../../fixtures/mutants/index.ts";
 import { findingOf, findingText } from "../../../fixtures/ledgers/planted.ts";
 import type { CheckId, Ledger, MemberStatus, OperationEntry, RestartEntry } from "../../ledger/index.ts";
@@ -118,7 +118,7 @@ describe("converged", () => {
     ["one early bad probe, then nobody looks any more", stalled(deaf(healthy, "n3", 17_900, 18_000), 18_000, 21_700)],
     [
       "an early bad probe, and hashes that cannot be compared",
-      seenFrom(deaf(healthy, "n3", 17_900, 18_000), AT.lastAct, (status) => ({ ...status, stateHash: null })),
+      seenFrom(deaf(healthy, "n3", 17_900, 18_000), AT.lastAction, (status) => ({ ...status, stateHash: null })),
     ],
   ])("%s: inconclusive, with the reason", (_what, ledger) => {
     const finding = findingOf(ledger, "converged");
@@ -129,7 +129,7 @@ describe("converged", () => {
   test.each<readonly [string, Ledger, RegExp]>([
     [
       "the runbook left a member out",
-      seenFrom(healthy, AT.lastAct, (status) => ({ ...status, members: status.members?.slice(0, 2) ?? null })),
+      seenFrom(healthy, AT.lastAction, (status) => ({ ...status, members: status.members?.slice(0, 2) ?? null })),
       /lists 2 members, not 3/,
     ],
     ["a relapse when the hold should have been under way", deaf(healthy, "n2", 20_000, 20_100), /through n2/],
@@ -138,7 +138,7 @@ describe("converged", () => {
       without(
         deaf(healthy, "n2", 18_000, 22_000),
         "service-probe",
-        (one) => one.node === "n3" && one.sentAtMs > AT.lastAct,
+        (one) => one.node === "n3" && one.sentAtMs > AT.lastAction,
       ),
       /through n2/,
     ],

@@ -208,7 +208,7 @@ const cases: readonly Case[] = [
   [
     "quota-as-promised",
     "not told",
-    seen(AT.lastAct, Infinity, n2({ quotaBytes: null })),
+    seen(AT.lastAction, Infinity, n2({ quotaBytes: null })),
     "inconclusive",
     /n2 did not report/,
   ],
@@ -222,7 +222,7 @@ const cases: readonly Case[] = [
   [
     "cluster-id-as-promised",
     "one member in another cluster",
-    seen(AT.lastAct, Infinity, n2({ clusterId: "5" })),
+    seen(AT.lastAction, Infinity, n2({ clusterId: "5" })),
     "failed",
     /n2 was in cluster .* is in 5; it should have been kept/,
   ],
@@ -256,7 +256,7 @@ const cases: readonly Case[] = [
   [
     "cluster-id-as-promised",
     "a runbook of the user's own leaves two clusters",
-    withPlan(seen(AT.lastAct, Infinity, n2({ clusterId: "5" })), { runbookKind: "given" }),
+    withPlan(seen(AT.lastAction, Infinity, n2({ clusterId: "5" })), { runbookKind: "given" }),
     "failed",
     /n2 was in cluster/,
   ],
@@ -624,7 +624,7 @@ describe("a wait that was cut short decides nothing", () => {
     "every-member-writes",
   ];
   test.each(ids)("%s", (id) => {
-    const spoilt = seen(AT.lastAct, Infinity, (status) =>
+    const spoilt = seen(AT.lastAction, Infinity, (status) =>
       learning({ ...status, alarms: ["CORRUPT"], quotaBytes: "1", clusterId: "5" }),
     );
     expect(findingOf(cutAt(spoilt, 21_000), id).outcome).toBe("inconclusive");

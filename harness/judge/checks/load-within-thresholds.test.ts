@@ -1,44 +1,44 @@
 /** A threshold counts for the time after the recovery, and what was broken before the fault accuses nobody. */
 import { expect, test } from "vitest";
 import { changed, without } from "../../../fixtures/ledgers/edit.ts";
-import { LATENCIES, loadedLedger } from "../../../fixtures/ledgers/loaded.ts";
+import { LATENCIES, ledgerWithLoad } from "../../../fixtures/ledgers/with-load.ts";
 import { findingOf } from "../../../fixtures/ledgers/planted.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { judge } from "../judge.ts";
 
-const threshold = (metric: string, expression: string): Ledger => loadedLedger(LATENCIES, [{ metric, expression }]);
+const threshold = (metric: string, expression: string): Ledger => ledgerWithLoad(LATENCIES, [{ metric, expression }]);
 
 test.each<[string, Ledger, string, RegExp]>([
   [
     "is broken only after the recovery",
-    loadedLedger({ before: 10, outage: 10, after: 600 }),
+    ledgerWithLoad({ before: 10, outage: 10, after: 600 }),
     "failed",
     /p\(95\)<200 \(measured 600\)/,
   ],
-  ["is broken only during the outage", loadedLedger(), "passed", /measured 12/],
+  ["is broken only during the outage", ledgerWithLoad(), "passed", /measured 12/],
   [
     "is broken before the fault already",
-    loadedLedger({ before: 600, after: 600 }),
+    ledgerWithLoad({ before: 600, after: 600 }),
     "inconclusive",
     /before the fault already/,
   ],
   [
     "is broken after, and nothing is known of before",
-    loadedLedger({ after: 600 }),
+    ledgerWithLoad({ after: 600 }),
     "inconclusive",
     /no measurement from before/,
   ],
   [
     "has no measurement after the recovery",
-    loadedLedger({ before: 10, outage: 900 }),
+    ledgerWithLoad({ before: 10, outage: 900 }),
     "inconclusive",
     /no measurement after/,
   ],
   ["is of a metric that counts what never happened", threshold("errors", "rate<0.1"), "passed", /measured nothing/],
-  ["is not there", loadedLedger(LATENCIES, []), "skipped", /declares no thresholds/],
+  ["is not there", ledgerWithLoad(LATENCIES, []), "skipped", /declares no thresholds/],
   [
     "is broken, and nobody knows whether the machine had time for it",
-    without(loadedLedger({ before: 10, after: 600 }), "processor-wait"),
+    without(ledgerWithLoad({ before: 10, after: 600 }), "processor-wait"),
     "inconclusive",
     /CPU wait was not measured/,
   ],
@@ -50,7 +50,7 @@ test.each<[string, Ledger, string, RegExp]>([
 });
 
 test("k6's own words say why nothing was measured", () => {
-  const mute = changed(without(loadedLedger(), "load"), "load-ended", (one) => ({
+  const mute = changed(without(ledgerWithLoad(), "load"), "load-ended", (one) => ({
     ...one,
     exitCode: 107,
     stderrTail: "TypeError: no order",
@@ -59,12 +59,12 @@ test("k6's own words say why nothing was measured", () => {
 });
 
 test("the result tells each phase; that of a drill without a load has no word of it", () => {
-  const { load } = judge(loadedLedger());
+  const { load } = judge(ledgerWithLoad());
   expect(load?.map(({ failedShare, medianMs, phase }) => [phase, failedShare, medianMs])).toEqual([
     ["before", 0, 10],
     ["outage", 1, null],
     ["after", 0, 12],
   ]);
   expect(load?.[2]?.checks).toEqual([{ name: "paid", passedShare: 1 }]);
-  expect(judge(without(without(loadedLedger(), "load"), "load-ended"))).not.toHaveProperty("load");
+  expect(judge(without(without(ledgerWithLoad(), "load"), "load-ended"))).not.toHaveProperty("load");
 });

@@ -10,7 +10,7 @@ import {
   passed,
   FULL_RUNS,
   type Checks,
-  type Judged,
+  type CheckResult,
 } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { gapOfMember, gapOfPass, ackedNoWrite } from "../gaps.ts";
@@ -24,10 +24,10 @@ export const MEMBERS = {
     reason:
       "A lost member stays in the list and counts for the quorum until it is removed, and a member with a wrong address breaks others or the clients that take their endpoints from the list.",
     source: "https://etcd.io/docs/v3.6/op-guide/runtime-configuration/",
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     parameters: ({ membership }) => ({ voters: membership.voters }),
     judge: (evidence, { voters }) => {
-      const { recovery, timeline, ledger, nodes, places } = evidence;
+      const { recovery, timeline, ledger, nodes, nodeInfos } = evidence;
       const { injectedAtMs, runbookStartedAtMs, runbookEndedAtMs } = timeline;
       if (injectedAtMs === null) return inconclusive("No fault was injected.");
       // Members may still be joining until the wait for convergence ends.
@@ -36,7 +36,7 @@ export const MEMBERS = {
       const fromMs = runbookEndedAtMs ?? injectedAtMs;
       const probe = evidence.inRecovery("cluster-probe").findLast((entry) => entry.sentAtMs >= fromMs);
       if (probe === undefined) return inconclusive("No cluster probe ran after the runbook.");
-      const allNodesKnown = probe.statuses.every(({ node }) => places.some((info) => info.node === node));
+      const allNodesKnown = probe.statuses.every(({ node }) => nodeInfos.some((info) => info.node === node));
       const replies = probe.statuses.filter((status) => status.answered);
       const problems = replies.flatMap((status) => {
         const voterCount = status.members?.filter((member) => !member.isLearner).length ?? voters;
@@ -68,7 +68,7 @@ export const MEMBERS = {
     reason:
       "A restore from a snapshot makes a new logical cluster with ids of its own, so that no old member can talk to it; a member that is forced on its own data keeps them.",
     source: "https://etcd.io/docs/v3.6/op-guide/recovery/",
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     parameters: ({ membership }) => ({ clusterId: membership.clusterId }),
     needs: "cluster-id",
     judge: (evidence, expectation) => {
@@ -103,7 +103,7 @@ export const MEMBERS = {
     reason:
       "In a corner case `--force-new-cluster` left other members in the list; members that list each other differently count different quorums.",
     source: "https://github.com/etcd-io/etcd/pull/20071",
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     judge: (evidence) => {
       const mismatches = findInQuietPeriods(evidence, (statuses) => {
         const replies = statuses.filter((status) => status.members !== null);
@@ -145,7 +145,7 @@ export const MEMBERS = {
     reason:
       "A new member may join as a learner, which has no vote and serves no writes; it does not count for the quorum until somebody promotes it.",
     source: "https://etcd.io/docs/v3.6/op-guide/runtime-configuration/",
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     judge: (evidence) => {
       const learnersOf = ({ node, members }: MemberStatus): string[] =>
         (members ?? []).flatMap((member) =>
@@ -164,7 +164,7 @@ export const MEMBERS = {
     reason:
       "An alarm such as NOSPACE is raised for the whole cluster, which then takes reads and deletes only, until somebody disarms it.",
     source: "https://etcd.io/docs/v3.6/op-guide/maintenance/",
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     needs: "alarms",
     judge: (evidence) => {
       const alarmsOf = ({ node, alarms }: MemberStatus): string[] =>
@@ -182,7 +182,7 @@ export const MEMBERS = {
     reason:
       "The space quota is a flag of each member (2 GB unless given): one that is restarted without it raises an alarm for the whole cluster far earlier.",
     source: "https://etcd.io/docs/v3.6/op-guide/maintenance/",
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     parameters: ({ membership }) => ({ quota: membership.quota ?? "kept" }),
     needs: "quota",
     judge: (evidence, { quota }) => {
@@ -236,16 +236,16 @@ function findInQuietPeriods(
 }
 
 /** Passes only if every member reported the field, both after the recovery and after the rolling restart. */
-function passIfReported(evidence: Evidence, field: keyof MemberStatus, summary: string): Judged {
+function passIfReported(evidence: Evidence, field: keyof MemberStatus, summary: string): CheckResult {
   const { ledger, nodes, timeline } = evidence;
   if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
   if (nodes.length === 0) return inconclusive("No node is recorded.");
   const dataGaps = quietPeriods(evidence).flatMap(({ pass, probes, when }) => {
     const probe = probes.at(-1);
-    if (probe === undefined) return [{ what: `${when}: no cluster probe ran`, gap: gapOfPass(ledger, pass) }];
+    if (probe === undefined) return [{ description: `${when}: no cluster probe ran`, gap: gapOfPass(ledger, pass) }];
     const silentNodes = nodes.filter((node) => (statusOf(probe, node)?.[field] ?? null) === null);
     return silentNodes.map((node) => ({
-      what: `${when}: ${node} did not report it in the last probe`,
+      description: `${when}: ${node} did not report it in the last probe`,
       gap: gapOfMember(ledger, pass, ackedNoWrite(ledger, node, { fromMs: probe.sentAtMs, untilMs: probe.atMs })),
     }));
   });

@@ -6,7 +6,7 @@ import {
   LOST_NODES,
   fencedLedger,
   splitBrainLedger,
-} from "../../../fixtures/ledgers/coming-back.ts";
+} from "../../../fixtures/ledgers/returning-members.ts";
 import type { Ledger, MemberStatus, OldDataAttempt, OldDataEntry } from "../../ledger/index.ts";
 import { judge } from "../index.ts";
 

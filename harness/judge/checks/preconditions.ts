@@ -3,7 +3,7 @@ import { formatMs, plural } from "../../core/index.ts";
 import { isFirstOfRequest, type LedgerEntry, type ProcessEntry } from "../../ledger/index.ts";
 import { loopLag, steadyBeforeFault } from "../../measure/index.ts";
 import { justBeforeFault, proveFault } from "../blame.ts";
-import { broken, EVERY_RUN, inconclusive, passed, skipped, type Checks, type Judged } from "../check.ts";
+import { broken, EVERY_RUN, inconclusive, passed, skipped, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { missingOperations } from "../key-histories.ts";
 
@@ -15,13 +15,13 @@ export const PRECONDITIONS = {
     reason:
       "An experiment begins with a measurable steady state: without one there is nothing that the fault can be seen to have broken.",
     source: "https://principlesofchaos.org/",
-    judges: EVERY_RUN,
+    appliesTo: EVERY_RUN,
     judge: (evidence) => {
       const { ledger, timeline, plan } = evidence;
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
       const { status, wasSteady } = steadyBeforeFault(ledger);
       if (!status.steady)
-        return status.sawBad
+        return status.sawError
           ? broken(
               "The cluster was not steady when the fault was injected.",
               status.problems,
@@ -44,7 +44,7 @@ export const PRECONDITIONS = {
     reason:
       "Zero data loss proves nothing with too few writes, so the workload must have been acknowledged as planned.",
     source: VERDICT_RULES_DOC,
-    judges: EVERY_RUN,
+    appliesTo: EVERY_RUN,
     judge: (evidence) => checkWorkloadRecord(evidence) ?? checkLateReplies(evidence) ?? workloadShortfalls(evidence),
   },
 
@@ -53,10 +53,10 @@ export const PRECONDITIONS = {
       "Every symptom of the fault was absent before the injection and seen after it, before the runbook began to act.",
     reason: "An injector's own exit code is no proof; an independent probe must confirm the fault.",
     source: VERDICT_RULES_DOC,
-    judges: ["none", "no-recovery", "restart-only"],
+    appliesTo: ["none", "no-recovery", "restart-only"],
     parameters: ({ symptoms }) => ({ symptoms }),
     judge: (evidence, { symptoms }) => {
-      const { proof, open: problems } = proveFault(evidence, symptoms);
+      const { proof, unproven: problems } = proveFault(evidence, symptoms);
       if (proof === "confirmed")
         return passed(
           `The probes saw all ${symptoms.length} symptoms of the fault after the injection, and none before.`,
@@ -75,7 +75,7 @@ export const PRECONDITIONS = {
     reason:
       "A harness that starts a member while the runbook is being followed would take the credit from the runbook, or hide what it lacks.",
     source: VERDICT_RULES_DOC,
-    judges: EVERY_RUN,
+    appliesTo: EVERY_RUN,
     judge: ({ all, inRecovery, plan, recovery, timeline }) => {
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
       if (all("process").length === 0) return inconclusive("No process is recorded.");
@@ -85,7 +85,7 @@ export const PRECONDITIONS = {
       // The control run that only restarts the members is the one case in which the harness may start them.
       const allowedActors = new Set(["runbook", "fault", ...(plan.control.kind === "restart-only" ? ["control"] : [])]);
       const harnessActions = actions.filter(({ actor }) => !allowedActors.has(actor ?? ""));
-      const interference = [...harnessActions, ...strayFaultActions(recovery.watched)].map(describeAction);
+      const interference = [...harnessActions, ...strayFaultActions(recovery.windowEntries)].map(describeAction);
       if (interference.length > 0)
         return broken(
           `The harness acted on the cluster ${plural(interference.length, "time")} during the recovery.`,
@@ -99,7 +99,7 @@ export const PRECONDITIONS = {
       );
       const unexplainedChanges = [
         ...strayActions.map((action) => `${describeAction(action)}, while no runbook was being followed`),
-        ...answeredWithoutProcess(recovery.watched),
+        ...answeredWithoutProcess(recovery.windowEntries),
       ];
       if (unexplainedChanges.length > 0)
         return inconclusive("The cluster changed in a way that no recorded action explains.", unexplainedChanges);
@@ -119,7 +119,7 @@ export const PRECONDITIONS = {
     proves: "An audit after the end found no process, folder, control group or container of the run.",
     reason: "A process or folder that outlives its run can change the result of the next run.",
     source: VERDICT_RULES_DOC,
-    judges: EVERY_RUN,
+    appliesTo: EVERY_RUN,
     judge: ({ all }) => {
       const audits = all("residue");
       const leftovers = audits.flatMap((entry) => [...entry.processes, ...entry.folders]);
@@ -136,7 +136,7 @@ export const PRECONDITIONS = {
 /** How long after its timeout a reply may still arrive, in addition to event-loop lag. A later one suggests a retry. */
 const DEADLINE_TOLERANCE_MS = 100;
 
-function checkWorkloadRecord({ audit, ledger }: Evidence): Judged | null {
+function checkWorkloadRecord({ audit, ledger }: Evidence): CheckResult | null {
   const [countMismatch] = missingOperations(ledger);
   if (countMismatch !== undefined) return broken(countMismatch);
   return audit.violations.length > 0
@@ -145,7 +145,7 @@ function checkWorkloadRecord({ audit, ledger }: Evidence): Judged | null {
 }
 
 /** Looks for replies that came long after the timeout, which means that the client retried or ignored its deadline. */
-function checkLateReplies({ all, plan }: Evidence): Judged | null {
+function checkLateReplies({ all, plan }: Evidence): CheckResult | null {
   const { timeoutMs } = plan.workload;
   const lags = all("loop-lag");
   for (const entry of all("operation")) {
@@ -161,7 +161,7 @@ function checkLateReplies({ all, plan }: Evidence): Judged | null {
   return null;
 }
 
-function workloadShortfalls({ audit, all, plan, timeline }: Evidence): Judged {
+function workloadShortfalls({ audit, all, plan, timeline }: Evidence): CheckResult {
   const { injectedAtMs } = timeline;
   const { windowMs, acknowledgedShare, lastWriteWithinMs } = plan.workload.minimum;
   const [workloadEnd] = all("workload-stopped");
@@ -200,11 +200,11 @@ function workloadShortfalls({ audit, all, plan, timeline }: Evidence): Judged {
 
 /** Finds process actions by the fault outside its injection and its end. They could have repaired the cluster. */
 function strayFaultActions(entries: readonly LedgerEntry[]): readonly ProcessEntry[] {
-  let mayActNow = true;
+  let isActionAllowed = true;
   return entries.flatMap((entry) => {
-    if (entry.kind === "fault") mayActNow = entry.event === "injecting" || entry.event === "lifting";
+    if (entry.kind === "fault") isActionAllowed = entry.event === "injecting" || entry.event === "lifting";
     const isFaultAction = entry.kind === "process" && entry.event !== "exited" && entry.actor === "fault";
-    return isFaultAction && !mayActNow ? [entry] : [];
+    return isFaultAction && !isActionAllowed ? [entry] : [];
   });
 }
 

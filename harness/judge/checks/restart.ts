@@ -1,8 +1,8 @@
 /** Checks for problems that show only at a member's next start: a leftover flag, or data that contradicts its log. */
 import { parse } from "yaml";
-import { announcedChanges, type EntryOf, type MemberStatus, type ProcessEntry } from "../../ledger/index.ts";
+import { declaredChanges, type EntryOf, type MemberStatus, type ProcessEntry } from "../../ledger/index.ts";
 import { steadyAfterRestart, statusOf } from "../../measure/index.ts";
-import { broken, failed, inconclusive, passed, FULL_RUNS, type Checks, type Judged } from "../check.ts";
+import { broken, failed, inconclusive, passed, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { gapOfRestart } from "../gaps.ts";
 import { endMs, phaseAtMs } from "./quiet-periods.ts";
@@ -15,7 +15,7 @@ export const RESTART = {
     reason:
       "`--force-new-cluster` removes all other members at every start, `--unsafe-no-fsync` may lose data, and without `--client-cert-auth` no client needs a certificate: the cluster looks healthy all the same.",
     source: "https://etcd.io/docs/v3.6/op-guide/configuration/",
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     causes: ["survives-rolling-restart", "every-member-writes", "same-list-from-every-member", "quota-as-promised"],
     judge: (evidence) => {
       const { all, ledger, nodes } = evidence;
@@ -30,7 +30,7 @@ export const RESTART = {
         ...all("left-running").flatMap(({ processes }) => processes.map(strayProcessChange)),
       ];
       const { runbook } = ledger.header;
-      const announcedNames = new Set([...(announcedChanges(runbook?.text ?? "") ?? []), ...(runbook?.changes ?? [])]);
+      const announcedNames = new Set([...(declaredChanges(runbook?.text ?? "") ?? []), ...(runbook?.changes ?? [])]);
       const isAnnounced = ({ setting }: Change): boolean => announcedNames.has(setting);
       const details = [
         ...new Set(changes.map((change) => (isAnnounced(change) ? `announced: ${change.text}` : change.text))),
@@ -65,9 +65,9 @@ export const RESTART = {
     reason:
       "A recovery mistake may show only at the next start: a flag in the start command, or a member whose data is not what its log says.",
     source: "https://github.com/etcd-io/etcd/issues/14139",
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     // If this check fails, other checks are expected to lack their data from after the restart.
-    explains: ["restart-not-survived"],
+    explainsGaps: ["restart-not-survived"],
     judge: (evidence) => {
       const { all, ledger, nodes } = evidence;
       const restarts = all("restart");
@@ -75,7 +75,7 @@ export const RESTART = {
         restarts.flatMap((restart) =>
           restart.event === event ? [`${restart.node ?? "all"}: ${event} ${restart.detail}`.trim()] : [],
         );
-      const restartFailure = (details: readonly string[]): Judged =>
+      const restartFailure = (details: readonly string[]): CheckResult =>
         failed("The cluster did not survive the restart of its members.", details, {
           fromMs: phaseAtMs(evidence, "rolling-restart") ?? 0,
           untilMs: restarts.at(-1)?.atMs ?? 0,
@@ -84,9 +84,9 @@ export const RESTART = {
       const window = steadyAfterRestart(ledger);
       const unsteadyEntry = restarts.findLast((entry) => entry.event === "not-steady");
       if (unsteadyEntry !== undefined) {
-        const ongoingProblems = window?.endProblems.standing ?? [];
+        const ongoingProblems = window?.endProblems.ongoing ?? [];
         const knownIds = (identities(evidence, unsteadyEntry.atMs) ?? []).filter(
-          ({ is, was }) => was !== null && is !== null,
+          ({ newId, oldId }) => oldId !== null && newId !== null,
         );
         const idFailure = identityFailure(knownIds, [...ongoingProblems, ...nodesWithEvent("not-steady")]);
         if (idFailure !== null) return idFailure;
@@ -111,7 +111,7 @@ export const RESTART = {
           problems,
         );
       const memberIds = identities(evidence, steadyMs);
-      if (memberIds === null || memberIds.some(({ was }) => was === null))
+      if (memberIds === null || memberIds.some(({ oldId }) => oldId === null))
         return inconclusive("The members before the restart are not known.");
       const summary = `All ${nodes.length} members were restarted in turn; the same members in the same cluster were steady again.`;
       return identityFailure(memberIds, []) ?? passed(summary);
@@ -299,8 +299,8 @@ function notRestartedNodes({ all, nodes }: Evidence): readonly string[] {
 
 interface Identities {
   readonly node: string;
-  readonly was: string | null;
-  readonly is: string | null;
+  readonly oldId: string | null;
+  readonly newId: string | null;
 }
 
 /** Each member's identity before the restarts and at `untilMs`; null without probes. */
@@ -310,13 +310,15 @@ function identities(evidence: Evidence, untilMs: number): readonly Identities[] 
   if (probeBefore === undefined || probeAfter === undefined) return null;
   return evidence.nodes.map((node) => ({
     node,
-    was: identityOf(statusOf(probeBefore, node), evidence),
-    is: identityOf(statusOf(probeAfter, node), evidence),
+    oldId: identityOf(statusOf(probeBefore, node), evidence),
+    newId: identityOf(statusOf(probeAfter, node), evidence),
   }));
 }
 
-function identityFailure(members: readonly Identities[], details: readonly string[]): Judged | null {
-  const changes = members.flatMap(({ is, node, was }) => (was === is ? [] : [`${node}: was ${was}, is ${is}`]));
+function identityFailure(members: readonly Identities[], details: readonly string[]): CheckResult | null {
+  const changes = members.flatMap(({ newId, node, oldId }) =>
+    oldId === newId ? [] : [`${node}: was ${oldId}, is ${newId}`],
+  );
   return changes.length > 0 ? failed("A member is not the same after its restart.", [...changes, ...details]) : null;
 }
 

@@ -1,7 +1,7 @@
 /** Planted ledgers: revisions that nobody was told, reads that no write explains, wrong names and URLs, an early alert. */
 import { describe, expect, test } from "vitest";
 import { AT, changed, entriesOf, healthyLedger, withEntries, withPlan } from "../../../fixtures/ledgers/build.ts";
-import { rolledBack } from "../../../fixtures/ledgers/gone-back.ts";
+import { rolledBack } from "../../../fixtures/ledgers/rolled-back.ts";
 import { findingOf, findingText } from "../../../fixtures/ledgers/planted.ts";
 import type { CheckId, Ledger, ListedMember, OperationEntry } from "../../ledger/index.ts";
 import { judge, type Finding } from "../index.ts";
@@ -320,7 +320,7 @@ describe("revisions in real time", () => {
 describe("what a member says of itself", () => {
   const listed = (change: (member: ListedMember) => Partial<ListedMember>): Ledger =>
     changed(healthy, "cluster-probe", (probe) =>
-      probe.sentAtMs < AT.lastAct
+      probe.sentAtMs < AT.lastAction
         ? probe
         : {
             ...probe,

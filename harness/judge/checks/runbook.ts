@@ -1,7 +1,7 @@
 /** Checks the runbook itself: its commands exist, each role matches one node, and every step ran. */
 import type { EntryOf, MemberStatus, Variant, RunbookPart, StepCondition, StepEntry } from "../../ledger/index.ts";
 import { knownCommands, statusOf, type CommandNote } from "../../measure/index.ts";
-import { broken, failed, inconclusive, passed, proven, skipped, type Checks, type Judged } from "../check.ts";
+import { broken, failed, inconclusive, passed, proven, skipped, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 
 export const RUNBOOK = {
@@ -12,7 +12,7 @@ export const RUNBOOK = {
     reason:
       "Each minor version adds and takes away flags of the server and subcommands of its tools: what worked with the one before may be an error now.",
     source: "https://etcd.io/docs/v3.6/upgrades/upgrade_3_6/",
-    judges: ["none", "recovery-only"],
+    appliesTo: ["none", "recovery-only"],
     parameters: ({ hasRunbook }) => (hasRunbook ? {} : null),
     judge: ({ all, ledger }) => {
       const { runbook, questions, unknown, deprecated, open: unparsed } = knownCommands(ledger.entries);
@@ -130,7 +130,7 @@ function rolesOf(part: RunbookPart, { all, inRecovery }: Evidence): readonly Ent
 }
 
 /** Checks the roles of the preparation or the recovery. Returns null if there is no problem. */
-function judgePart(part: RunbookPart, evidence: Evidence): Judged | null {
+function judgePart(part: RunbookPart, evidence: Evidence): CheckResult | null {
   const roles = rolesOf(part, evidence);
   const unboundRoles = roles.filter((entry) => entry.node === null);
   const diagnosis = evidence.all("diagnosis").findLast((entry) => entry.part === part);

@@ -7,10 +7,10 @@ import {
   withoutSecondClusterEntries,
   twoClusterLedger,
 } from "../../../fixtures/ledgers/second-cluster.ts";
-import type { EntryOfSecondCluster, Ledger, LedgerEntry, MemberStatus } from "../../ledger/index.ts";
+import type { PerClusterEntry, Ledger, LedgerEntry, MemberStatus } from "../../ledger/index.ts";
 import { judge, lostKeysText, type Finding } from "../index.ts";
 
-const sound = twoClusterLedger();
+const baseline = twoClusterLedger();
 
 const of = (ledger: Ledger): Finding => {
   const finding = judge(ledger).findings.find(({ checkId }) => checkId === "second-cluster-unharmed");
@@ -20,13 +20,13 @@ const of = (ledger: Ledger): Finding => {
 
 /** What its members say in the looks from an instant on. */
 const seen = (fromMs: number, change: (status: MemberStatus) => MemberStatus): Ledger =>
-  mapSecondCluster(sound, (one) =>
+  mapSecondCluster(baseline, (one) =>
     one.kind === "cluster-probe" && one.sentAtMs >= fromMs ? { ...one, statuses: one.statuses.map(change) } : one,
   );
 
 /** Writes of probes through some members are answered so in a time. */
 const probed = (ok: boolean | null, fromMs: number, untilMs: number, through = /./): Ledger =>
-  mapSecondCluster(sound, (one) =>
+  mapSecondCluster(baseline, (one) =>
     one.kind === "service-probe" && one.sentAtMs >= fromMs && one.sentAtMs < untilMs && through.test(one.node)
       ? { ...one, ok, reason: ok === null ? "harness-stood-still" : "unavailable" }
       : one,
@@ -35,7 +35,7 @@ const probed = (ok: boolean | null, fromMs: number, untilMs: number, through = /
 /** It holds these no more. */
 const lacking = (which: (key: string) => boolean): Ledger => {
   let left = 0;
-  return mapSecondCluster(sound, (one): EntryOfSecondCluster => {
+  return mapSecondCluster(baseline, (one): PerClusterEntry => {
     if (one.kind === "read-back") {
       const items = one.items.filter(({ key }) => !which(key));
       left += items.length;
@@ -48,12 +48,12 @@ const lacking = (which: (key: string) => boolean): Ledger => {
   });
 };
 
-const looking = (one: EntryOfSecondCluster): boolean => one.kind === "service-probe" || one.kind === "cluster-probe";
+const looking = (one: PerClusterEntry): boolean => one.kind === "service-probe" || one.kind === "cluster-probe";
 
 test("one that went on is unharmed, and the finding says what was measured of it", () => {
-  expect(of(sound)).toMatchObject({ outcome: "passed" });
-  expect(of(sound).summary).toMatch(/^events went on: all \d+ acknowledged writes are there, .* more than \d+ ms /);
-  expect(judge(sound).outcome).toBe("passed");
+  expect(of(baseline)).toMatchObject({ outcome: "passed" });
+  expect(of(baseline).summary).toMatch(/^events went on: all \d+ acknowledged writes are there, .* more than \d+ ms /);
+  expect(judge(baseline).outcome).toBe("passed");
 });
 
 test.each<readonly [string, Ledger, string]>([
@@ -71,7 +71,7 @@ test.each<readonly [string, Ledger, string]>([
   ],
   [
     "its revisions began again",
-    mapSecondCluster(sound, (one) =>
+    mapSecondCluster(baseline, (one) =>
       one.kind === "marker" || one.kind === "read-back-end" ? { ...one, revision: "7" } : one,
     ),
     "revision went back",
@@ -86,21 +86,21 @@ test.each<readonly [string, Ledger, string]>([
 });
 
 test.each<readonly [string, Ledger]>([
-  ["it is not recorded", without(sound, "second-cluster")],
+  ["it is not recorded", without(baseline, "second-cluster")],
   [
     "nobody looked at it from the injection on",
-    withoutSecondClusterEntries(sound, (one) => looking(one) && one.atMs > AT.injecting),
+    withoutSecondClusterEntries(baseline, (one) => looking(one) && one.atMs > AT.injecting),
   ],
   ["it is not known for a while whether anybody served", probed(null, 13_000, 14_300)],
   [
     "one member was not read back",
-    withoutSecondClusterEntries(sound, (one) => one.kind === "read-back-end" && one.node === "n2"),
+    withoutSecondClusterEntries(baseline, (one) => one.kind === "read-back-end" && one.node === "n2"),
   ],
   [
     "its clients were never stopped in order",
-    withoutSecondClusterEntries(sound, (one) => one.kind === "workload-stopped"),
+    withoutSecondClusterEntries(baseline, (one) => one.kind === "workload-stopped"),
   ],
-  ["nothing was injected", without(sound, "fault")],
+  ["nothing was injected", without(baseline, "fault")],
 ])("not known: %s", (_what, ledger) => {
   expect(of(ledger)).toMatchObject({ outcome: "inconclusive" });
 });
@@ -127,7 +127,7 @@ test("one that was ill before the fault is the harness's trouble, and a harness 
 });
 
 test("the finding says that the runbook was there", () => {
-  const started: EntryOfSecondCluster = {
+  const started: PerClusterEntry = {
     kind: "process",
     atMs: 15_000,
     event: "started",
@@ -155,24 +155,24 @@ test("every write that it lost is in lost-keys.txt, with its name", () => {
   const lines = lostKeysText(lacking(() => true)).split("\n");
   expect(lines.length).toBeGreaterThan(2);
   expect(lines.filter((one) => one !== "" && !one.startsWith("events: drillbook/key/"))).toEqual([]);
-  expect(lostKeysText(sound)).toBe("");
+  expect(lostKeysText(baseline)).toBe("");
 });
 
 test("what happens to the one says nothing of the other", () => {
   const others = (ledger: Ledger): readonly Finding[] =>
     judge(ledger).findings.filter(({ checkId }) => checkId !== "second-cluster-unharmed");
-  expect(others(lacking(() => true))).toEqual(others(sound));
-  expect(of(without(without(sound, "step"), "runbook"))).toEqual(of(sound));
+  expect(others(lacking(() => true))).toEqual(others(baseline));
+  expect(of(without(without(baseline, "step"), "runbook"))).toEqual(of(baseline));
 });
 
 test("knowing less never accuses: answers that nobody saw turn no pass into a fail", () => {
-  const ids = sound.entries.flatMap((one) =>
+  const ids = baseline.entries.flatMap((one) =>
     one.kind === "second-cluster" && one.entry.kind === "operation" && one.entry.op !== "get" ? [one.entry.id] : [],
   );
   fc.assert(
     fc.property(fc.subarray(ids, { maxLength: 20 }), (some) => {
       const lost = new Set(some);
-      const ledger = mapSecondCluster(sound, (one) =>
+      const ledger = mapSecondCluster(baseline, (one) =>
         one.kind === "operation" && lost.has(one.id) && one.transaction === null
           ? { ...one, outcome: "unknown", revision: null, reason: "deadline" }
           : one,

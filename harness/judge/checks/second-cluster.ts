@@ -3,7 +3,7 @@ import { formatMs, worstOutcome, plural } from "../../core/index.ts";
 import type { CheckPlan, MemberStatus, ServiceProbeEntry } from "../../ledger/index.ts";
 import { secondClusterLedger, statusOf, type Span } from "../../measure/index.ts";
 import { applyBlameRules, waitAfterFault } from "../blame.ts";
-import { broken, failed, inconclusive, passed, proven, FULL_RUNS, type Checks, type Judged } from "../check.ts";
+import { broken, failed, inconclusive, passed, proven, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import { evidenceOf, type Evidence } from "../evidence.ts";
 
 const DATA_CHECKS: readonly CheckPlan[] = [
@@ -23,7 +23,7 @@ export const SECOND_CLUSTER = {
     reason:
       "A control plane may keep its events in an etcd cluster of their own, so an operator may recover the wrong one.",
     source: "https://kubernetes.io/docs/setup/best-practices/cluster-large/#etcd-storage",
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     parameters: ({ secondCluster }) => secondCluster,
     judge: (evidence, plan, { apply }) => {
       const clusterEvidence = evidenceOf(secondClusterLedger(evidence.ledger, plan));
@@ -65,9 +65,9 @@ export const SECOND_CLUSTER = {
   },
 } satisfies Partial<Checks>;
 
-function judgeService(clusterEvidence: Evidence, outage: Outage, limitMs: number, waitSpan: Span): Judged {
+function judgeService(clusterEvidence: Evidence, outage: Outage, limitMs: number, waitSpan: Span): CheckResult {
   const { status, waitEnded, endProblems } = clusterEvidence.recovery;
-  const ongoingProblems = endProblems?.standing ?? [];
+  const ongoingProblems = endProblems?.ongoing ?? [];
   if (outage.lowMs > limitMs)
     return failed(`No member acknowledged a write for ${formatMs(outage.lowMs, "down")} or more.`, [], waitSpan);
   if (ongoingProblems.length > 0) return failed("It was not steady at the end.", ongoingProblems, waitSpan);
@@ -109,7 +109,7 @@ interface Outage {
 }
 
 function longestOutage({ recovery, timeline: { injectedAtMs }, nodes, startingNodes }: Evidence): Outage {
-  const probes = recovery.watched.filter((entry) => entry.kind === "service-probe");
+  const probes = recovery.windowEntries.filter((entry) => entry.kind === "service-probe");
   const ackTimesMs = probes.filter(({ ok }) => ok === true).map(({ atMs }) => atMs);
   const failedProbes = probes.filter(({ ok }) => ok === false);
   const lastReplyMs = probes.reduce((latestMs, { atMs }) => Math.max(latestMs, atMs), injectedAtMs ?? 0);

@@ -1,6 +1,6 @@
 /** What was seen of the service in each stretch, against what was promised. */
 import { expect, test } from "vitest";
-import { shrinkingLedger, WINDOW } from "../../../fixtures/ledgers/dwindling.ts";
+import { shrinkingLedger, WINDOW } from "../../../fixtures/ledgers/shrinking.ts";
 import { changed, withEntries, without } from "../../../fixtures/ledgers/edit.ts";
 import type { Ledger, PromisedService, ServiceReadEntry } from "../../ledger/index.ts";
 import { judge } from "../judge.ts";

@@ -1,7 +1,7 @@
 /** Checks that the cluster serves clients again, through every member. */
 import { formatMs, plural } from "../../core/index.ts";
 import type { LoadThreshold, PromisedService } from "../../ledger/index.ts";
-import { LOAD_PHASES, loadMeasured, readThreshold, type LoadPhaseName, type Span } from "../../measure/index.ts";
+import { LOAD_PHASES, measureLoad, readThreshold, type LoadPhaseName, type Span } from "../../measure/index.ts";
 import { waitAfterFault } from "../blame.ts";
 import {
   EVERY_RUN,
@@ -31,9 +31,9 @@ export const SERVICE = {
     reason:
       "A recovery is over when the same measurable steady state as before holds again, not when a command exits with 0.",
     source: "https://principlesofchaos.org/",
-    judges: ["none", "harm"],
+    appliesTo: ["none", "harm"],
     causes: ["every-member-writes", "recovery-time-within-objective"],
-    explains: ["never-steady-again", "never-restarted", "member-unwell"],
+    explainsGaps: ["never-steady-again", "never-restarted", "member-unwell"],
     judge: (evidence) => {
       const { plan, recovery, timeline } = evidence;
       const { laterOutages, status, endProblems } = recovery;
@@ -53,12 +53,12 @@ export const SERVICE = {
       if (!recovery.waitEnded || !didWait)
         return inconclusive("The wait for convergence was cut short.", status.problems);
       if (endProblems.late.length > 0) {
-        const ongoingProblems = [...membersOfOtherClusters(evidence), ...endProblems.standing];
+        const ongoingProblems = [...membersOfOtherClusters(evidence), ...endProblems.ongoing];
         const [mainProblem = `it was not steady for ${holdText} by the end of the wait`] = ongoingProblems;
         const details = ongoingProblems.length > 0 ? ongoingProblems : endProblems.late;
         return failed(`The cluster did not recover: ${mainProblem}.`, details, waitAfterFault(evidence));
       }
-      const timingText = status.sawBad ? " towards the end of the wait" : "";
+      const timingText = status.sawError ? " towards the end of the wait" : "";
       return inconclusive(
         `The probes saw nothing wrong${timingText}, but not enough for a whole hold.`,
         status.problems,
@@ -94,7 +94,7 @@ export const SERVICE = {
     reason:
       "A threshold is a pass criterion for one metric of a load test, such as the 95th percentile of its latency.",
     source: "https://grafana.com/docs/k6/latest/using-k6/thresholds/",
-    judges: EVERY_RUN,
+    appliesTo: EVERY_RUN,
     parameters: ({ load }) => load,
     judge: (evidence, { thresholds }) => {
       if (thresholds.length === 0) return skipped("The script declares no thresholds; its load is only shown.");
@@ -128,7 +128,7 @@ export const SERVICE = {
     reason:
       "With stacked etcd each API server talks to the member on its own node only: a member that takes no writes is an outage of that API server, however well the cluster is as a whole.",
     source: "https://kubernetes.io/docs/setup/production-environment/tools/kubeadm/ha-topology/",
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     judge: (evidence) => {
       const { ledger, nodes, timeline } = evidence;
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
@@ -171,12 +171,12 @@ function* checkServiceLevel(
   }
   const { linearizable = [], local = [] } = Object.groupBy(all("service-read"), ({ read }) => read);
   const requestKinds = [
-    { what: "writes", wanted: service === "writable", probes: all("service-probe") },
-    { what: "linearizable reads", wanted: service === "writable", probes: linearizable },
-    { what: "local reads", wanted: service !== "down", probes: local },
+    { label: "writes", mustSucceed: service === "writable", probes: all("service-probe") },
+    { label: "linearizable reads", mustSucceed: service === "writable", probes: linearizable },
+    { label: "local reads", mustSucceed: service !== "down", probes: local },
   ];
   for (const node of nodes.filter((name) => service === "down" || !end.lost.includes(name))) {
-    for (const { what: label, wanted: mustSucceed, probes } of requestKinds) {
+    for (const { label, mustSucceed, probes } of requestKinds) {
       const requests = probes.filter(
         (probe) => probe.node === node && probe.sentAtMs >= begin.atMs && probe.sentAtMs <= end.atMs,
       );
@@ -198,7 +198,7 @@ function* checkServiceLevel(
 type Threshold = ReturnType<typeof thresholdsOf>[number];
 
 function thresholdsOf({ ledger, timeline }: Evidence, thresholds: readonly LoadThreshold[]) {
-  const loadByPhase = loadMeasured(ledger.entries, timeline);
+  const loadByPhase = measureLoad(ledger.entries, timeline);
   return thresholds.map(({ expression, metric }) => {
     const parsedThreshold = readThreshold(expression);
     const valueIn = (phase: LoadPhaseName): number | null =>
@@ -206,7 +206,7 @@ function thresholdsOf({ ledger, timeline }: Evidence, thresholds: readonly LoadT
     const stateIn = (phase: LoadPhaseName): "held" | "broken" | "unknown" => {
       const value = valueIn(phase);
       if (parsedThreshold === null || loadByPhase[phase].metrics.size === 0) return "unknown";
-      if (value !== null) return parsedThreshold.holds(value) ? "held" : "broken";
+      if (value !== null) return parsedThreshold.isMet(value) ? "held" : "broken";
       // As in k6, a metric without samples passes, unless it had samples before the fault.
       return phase === "after" && valueIn("before") !== null ? "unknown" : "held";
     };
@@ -268,7 +268,7 @@ function judgeNodeWrites({ all, plan }: Evidence, node: string, { fromMs, untilM
 
 /** Members that still logged a cluster id mismatch at the end. */
 function membersOfOtherClusters({ inRecovery, recovery }: Evidence): readonly string[] {
-  const sinceMs = (recovery.watched.at(-1)?.atMs ?? 0) - LOG_REPEAT_MS;
+  const sinceMs = (recovery.windowEntries.at(-1)?.atMs ?? 0) - LOG_REPEAT_MS;
   const mismatches = inRecovery("cluster-id-mismatch").filter(({ atMs }) => atMs >= sinceMs);
   const clusterOf = new Map(mismatches.map(({ clusterId, node }) => [node, clusterId]));
   const clusters = [...Map.groupBy(clusterOf.keys(), (node) => clusterOf.get(node)).values()];

@@ -2,7 +2,7 @@
 import { formatMs } from "../../core/index.ts";
 import { alertRule, longestProbeGap, loopLag, type Span } from "../../measure/index.ts";
 import { overload, MAX_CPU_WAIT_MS } from "../blame.ts";
-import { failed, inconclusive, passed, type Checks, type Judged } from "../check.ts";
+import { failed, inconclusive, passed, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 
 /** The most that the harness's own stalls may add to the recovery time. Measured: 10 to 120 ms, depending on load. */
@@ -45,7 +45,7 @@ export const TIME = {
   },
 } satisfies Partial<Checks>;
 
-function judgeTime(evidence: Evidence): Judged {
+function judgeTime(evidence: Evidence): CheckResult {
   const { all, ledger, nodes, plan, recovery, timeline } = evidence;
   const fromMs = timeline.injectedAtMs;
   if (fromMs === null) return inconclusive("No fault was injected, so no time was measured.");
@@ -80,7 +80,7 @@ function judgeTime(evidence: Evidence): Judged {
 }
 
 /** Checks that the alert and the runbook did not start too early, which would make the recovery time look shorter. */
-function prematureAlert({ all, places, plan, recovery, startingNodes, timeline }: Evidence): string | null {
+function prematureAlert({ all, nodeInfos, plan, recovery, startingNodes, timeline }: Evidence): string | null {
   const { detectedAtMs, injectedAtMs, runbookStartedAtMs } = timeline;
   const { detection } = plan;
   if (detection.kind === "none")
@@ -89,8 +89,8 @@ function prematureAlert({ all, places, plan, recovery, startingNodes, timeline }
     return "The runbook was begun before the fault was detected: the recovery time would be too short.";
   if (detectedAtMs === null) return null;
   if (detection.kind === "not-steady") {
-    const rule = alertRule(plan, places, { notBeforeMs: injectedAtMs ?? 0 });
-    for (const entry of recovery.watched) {
+    const rule = alertRule(plan, nodeInfos, { notBeforeMs: injectedAtMs ?? 0 });
+    for (const entry of recovery.windowEntries) {
       if (entry.kind === "detection") break;
       rule.observe(entry);
     }

@@ -16,10 +16,10 @@ export const WATCHES = {
     reason:
       "Watches are ordered, unique, reliable and resumable: no event is left out or comes twice, and a broken watch goes on after the last event seen. A restore to older revisions breaks that unseen (etcd-io/etcd#14303, #16028).",
     source: "https://etcd.io/docs/v3.6/learning/api_guarantees/#watch-apis",
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     parameters: ({ deliverWithinMs, membership }) => ({ deliverWithinMs, mayGoBack: membership.revisionMayGoBack }),
     needs: "watches",
-    needsReplies: true,
+    acknowledgedOnly: true,
     judge: (evidence, { deliverWithinMs, mayGoBack }) => {
       const [noWatches] = evidence.all("no-watches");
       const records = watchRecords(evidence);
@@ -32,10 +32,10 @@ export const WATCHES = {
       const resetAtMs = mayGoBack ? (evidence.timeline.runbookStartedAtMs ?? Infinity) : Infinity;
       const results = records.map((record) => judgeWatcher(record, requiredEvents, deliverWithinMs, resetAtMs));
       const strays = foreignEvents(evidence, records, mayGoBack);
-      const staleNotes = results.flatMap(({ watcher, overtaken }) =>
-        overtaken.length === 0
+      const staleNotes = results.flatMap(({ watcher, belowStart }) =>
+        belowStart.length === 0
           ? []
-          : `${watcher} waited for a future revision after the store's revision went back: ${describeMissing(overtaken)}`,
+          : `${watcher} waited for a future revision after the store's revision went back: ${describeMissing(belowStart)}`,
       );
       const faults = [...strays, ...results.flatMap((finding) => finding.faults), ...(mayGoBack ? [] : staleNotes)];
       const silences = results.flatMap((finding) => finding.silences);
@@ -105,14 +105,14 @@ function evidenceGaps(evidence: Evidence, watchers: readonly JudgedWatcher[]): r
   const endedAtMs = timeline.runbookEndedAtMs ?? timeline.injectedAtMs ?? -Infinity;
   const gaps: DataGap[] = [];
   const addGap = (description: string, isUnhealthy = false): number =>
-    gaps.push({ what: description, gap: gapOfMember(ledger, "after-convergence", isUnhealthy) });
+    gaps.push({ description, gap: gapOfMember(ledger, "after-convergence", isUnhealthy) });
   const servedNothing = (node: string, untilMs: number): boolean =>
     ackedNoWrite(ledger, node, { fromMs: untilMs, untilMs });
   if (startingNodes.length === 0) addGap("no member is recorded");
   for (const node of startingNodes)
     if (!watchers.some((finding) => finding.node === node)) addGap(`${node} was not watched`);
   const [workloadEnd] = evidence.all("workload-stopped");
-  for (const { watcher, sessions, stopped, dueAtEnd, ...record } of watchers) {
+  for (const { watcher, sessions, stopped, pendingAtEnd, ...record } of watchers) {
     const [firstWatch] = sessions;
     const lastWatch = sessions.at(-1);
     if (firstWatch === undefined || firstWatch.open.atMs > openBeforeMs)
@@ -122,7 +122,7 @@ function evidenceGaps(evidence: Evidence, watchers: readonly JudgedWatcher[]): r
     else if (!nodes.includes(record.node)) continue;
     else if (lastWatch !== undefined && lastWatch.end?.how !== "ended" && (lastWatch.end?.atMs ?? Infinity) < endedAtMs)
       addGap(`${watcher} could not watch again once the runbook was over`, servedNothing(record.node, stopped.atMs));
-    else if (lastWatch?.end?.how === "ended" && dueAtEnd === 0)
+    else if (lastWatch?.end?.how === "ended" && pendingAtEnd === 0)
       addGap(
         `${watcher} was open in the end, but nothing was acknowledged that it had to receive`,
         workloadEnd !== undefined && nodes.every((node) => servedNothing(node, workloadEnd.atMs)),
@@ -209,7 +209,7 @@ function judgeWatcher(record: WatchRecord, expected: readonly ExpectedEvent[], w
     if (skippedEvents.length > 0) faults.push(`${watchLabel} has a gap: ${describeMissing(skippedEvents)}`);
     else if (missedEvents.length > 0) silences.push(`${watchLabel} ${silence}: ${describeMissing(missedEvents)}`);
   }
-  return { ...record, faults, silences, overtaken: eventsBelowStart, dueAtEnd: finalDueCount };
+  return { ...record, faults, silences, belowStart: eventsBelowStart, pendingAtEnd: finalDueCount };
 }
 
 function describeEvent({ watcher }: WatchRecord, { key, op, revision }: WatchEvent): string {

@@ -8,7 +8,7 @@ import { absentInContainers } from "../capabilities.ts";
 import { bootMachine } from "../namespaces/boot.ts";
 import type { Slot } from "../namespaces/machines.ts";
 import { ip, networkPort } from "../namespaces/network.ts";
-import { createSubstrate, type SubstrateOptions } from "../namespaces/substrate-on.ts";
+import { createSubstrate, type SubstrateOptions } from "../namespaces/create-substrate.ts";
 import { runOnHost } from "../process/paths.ts";
 import type { Substrate } from "../substrate.ts";
 import {
@@ -51,7 +51,7 @@ function containerSlot({ engine, image, run }: DockerSubstrateOptions, network: 
     const machine = await bootMachine({
       ...options,
       isPrivileged: hasDocker,
-      inside: ["nsenter", `--target=${pid}`, "--mount", "--"],
+      prefix: ["nsenter", `--target=${pid}`, "--mount", "--"],
       attach: async (initPid) => {
         await ip(["nsenter", `--target=${pid}`, "--net", "--"], `link set eth0 netns ${initPid}`);
         await port.attach(initPid);

@@ -22,7 +22,7 @@ export interface BootOptions {
   /** The machine's cgroup. */
   readonly group: string;
   /** Command prefix that provides the machine's /usr. Default: the host's /usr. */
-  readonly inside?: readonly string[];
+  readonly prefix?: readonly string[];
   /** Grants host root privileges, which a nested Docker engine needs. Default: false. */
   readonly isPrivileged?: boolean;
   /** Connects the machine to the network. Called with the pid of its init process, before any program runs. */
@@ -128,7 +128,7 @@ export interface BootedMachine extends AsyncDisposable {
 
 /** Boots a machine. @throws DrillError `environment` if a mount or namespace cannot be created. */
 export async function bootMachine(options: BootOptions): Promise<BootedMachine> {
-  const { disk, group, inside = [], isPrivileged = false, libraries, local, name, attach, programs, runId } = options;
+  const { disk, group, prefix = [], isPrivileged = false, libraries, local, name, attach, programs, runId } = options;
   const script = 'echo 0 >"$1/cgroup.procs"; shift; exec "$@"';
   const unshare = ["unshare", "--cgroup", "--mount-proc", "--pid", "--propagation=private", "--fork", "--kill-child"];
   // Pass --norc, because with a socket as stdin bash assumes an ssh session and reads ~/.bashrc.
@@ -136,7 +136,7 @@ export async function bootMachine(options: BootOptions): Promise<BootedMachine> 
   const label = `${RUN_LABEL_VARIABLE}=${runId}`;
   const args = [disk, name, programs, local, label, isPrivileged ? "yes" : "", ...libraries];
   const child = atNormalPriority(() =>
-    spawn("bash", [...opts, script, "boot", group, ...inside, ...unshare, "bash", ...opts, BOOT, "boot", ...args], {
+    spawn("bash", [...opts, script, "boot", group, ...prefix, ...unshare, "bash", ...opts, BOOT, "boot", ...args], {
       env: { PATH, [RUN_LABEL_VARIABLE]: runId },
       stdio: ["pipe", "pipe", "pipe"],
     }),

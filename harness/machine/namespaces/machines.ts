@@ -46,7 +46,7 @@ export interface Slot extends Pick<NetworkPort, "address" | "network"> {
 export interface MachinesOptions {
   readonly run: RunContext;
   readonly recorder: Recorder;
-  readonly site: MachineHost;
+  readonly host: MachineHost;
   /** The parent cgroup of all machines. */
   readonly group: string;
 }
@@ -63,7 +63,7 @@ interface RunningMachine extends BootedMachine {
 }
 
 /** Creates an empty set of machines. */
-export async function openMachines({ group, recorder, run, site }: MachinesOptions): Promise<Machines> {
+export async function openMachines({ group, recorder, run, host }: MachinesOptions): Promise<Machines> {
   const key = await generateSshKey(run.workDir);
   const folder = join(run.workDir, "machines");
   const controlDir = join(run.workDir, "control");
@@ -82,7 +82,7 @@ export async function openMachines({ group, recorder, run, site }: MachinesOptio
         "provision",
         `"${name}" cannot be the name of a machine, or is that of another one`,
       );
-    const slot = site.newSlot(name);
+    const slot = host.newSlot(name);
     hosts.set(name, slot.address);
     // Add the new machine to /etc/hosts on every existing machine.
     await Promise.all(
@@ -125,7 +125,7 @@ interface Handle extends AsyncDisposable {
   leftRunning(): readonly string[];
 }
 
-interface OpenOptions extends Omit<MachinesOptions, "site"> {
+interface OpenOptions extends Omit<MachinesOptions, "host"> {
   readonly options: NodeOptions;
   readonly slot: Slot;
   readonly folder: string;

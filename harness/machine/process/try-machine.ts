@@ -19,7 +19,7 @@ export async function tryMachine(): Promise<number> {
 }
 
 async function boot(): Promise<void> {
-  const { processSubstrate } = await import("../namespaces/substrate-on.ts");
+  const { processSubstrate } = await import("../namespaces/create-substrate.ts");
   const runId = `doctor-${crypto.randomUUID()}`;
   process.env[RUN_LABEL_VARIABLE] = runId;
   const folder = await mkdtemp(join(tmpdir(), "drillbook-doctor-"));

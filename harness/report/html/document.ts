@@ -2,7 +2,7 @@
 import type { Element, ElementContent, Root } from "hast";
 import { toHtml } from "hast-util-to-html";
 import { h } from "hastscript";
-import { visible, visibleLine } from "../visible.ts";
+import { escapeControls, escapeLine } from "../escape.ts";
 
 /** This Content-Security-Policy blocks scripts and requests in case some text is not escaped. */
 const SECURITY_POLICY = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'";
@@ -38,10 +38,10 @@ export function renderDocument({ title, main, footer }: DocumentParts): string {
 
 /** Escapes control and bidirectional characters in all text and attributes of the finished HTML tree. */
 function escapeControlChars(node: Root | Element | ElementContent): void {
-  if (node.type === "text") node.value = visible(node.value);
+  if (node.type === "text") node.value = escapeControls(node.value);
   if (node.type === "element") {
     for (const [name, value] of Object.entries(node.properties)) {
-      if (typeof value === "string") node.properties[name] = visibleLine(value);
+      if (typeof value === "string") node.properties[name] = escapeLine(value);
     }
   }
   if (!("children" in node)) return;

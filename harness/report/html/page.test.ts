@@ -3,10 +3,10 @@ import type { Element, Nodes } from "hast";
 import { fromHtml } from "hast-util-from-html";
 import { describe, expect, test } from "vitest";
 import { AT, changed, cutAt, healthyLedger, RUNBOOK_RECORD, without } from "../../../fixtures/ledgers/build.ts";
-import { loadedLedger } from "../../../fixtures/ledgers/loaded.ts";
+import { ledgerWithLoad } from "../../../fixtures/ledgers/with-load.ts";
 import { judge } from "../../judge/index.ts";
 import type { Ledger, StepEntry } from "../../ledger/index.ts";
-import { handMadeResult } from "../../../fixtures/reports/hand-made-result.ts";
+import { sampleResult } from "../../../fixtures/reports/hand-made-result.ts";
 import { HOSTILE, withHostileText } from "../../../fixtures/reports/hostile.ts";
 import { renderPage } from "./page.ts";
 
@@ -65,17 +65,17 @@ function expectInert(html: string): void {
 }
 
 test("the page is inert, whole, and the same every time", () => {
-  const html = renderPage(LEDGER, handMadeResult());
+  const html = renderPage(LEDGER, sampleResult());
   expectInert(html);
   const policy = elements(parsed(html)).find((one) => one.properties["httpEquiv"] !== undefined);
   expect(policy?.properties["content"]).toMatch(/^default-src 'none';/);
-  expect(renderPage(LEDGER, handMadeResult()) === html).toBe(true);
+  expect(renderPage(LEDGER, sampleResult()) === html).toBe(true);
   const ids = elements(parsed(html)).flatMap((one) => one.properties["id"] ?? []);
   expect(new Set(ids).size).toBe(ids.length);
 });
 
 test("sections come in the order in which they are read, and what is green is folded", () => {
-  const all = elements(parsed(renderPage(LEDGER, handMadeResult())));
+  const all = elements(parsed(renderPage(LEDGER, sampleResult())));
   const sections = all.filter(({ tagName }) => tagName === "section" || tagName === "header");
   expect(sections.map((one) => one.properties["id"])).toEqual([
     undefined,
@@ -91,7 +91,7 @@ test("sections come in the order in which they are read, and what is green is fo
 });
 
 test("the numbers are those of the result", () => {
-  const whole = textOf(parsed(renderPage(LEDGER, handMadeResult()))).replace(/\s+/g, " ");
+  const whole = textOf(parsed(renderPage(LEDGER, sampleResult()))).replace(/\s+/g, " ");
   for (const part of ["8.00 to 8.51 s", "0 of 907 (RPO", "211 refused, 123 in flight without a reply"]) {
     expect(whole).toContain(part);
   }
@@ -117,7 +117,7 @@ test("a failed step opens the page with its source lines and its output, and eac
 
 test("a step without a record is not said to have run", () => {
   const missing = without(LEDGER, "step", (one) => one.id === "look");
-  expect(byId(renderPage(missing, handMadeResult()), "runbook")).toContain("Not run.");
+  expect(byId(renderPage(missing, sampleResult()), "runbook")).toContain("Not run.");
 });
 
 test("Markdown of the runbook cannot bring in elements", () => {
@@ -132,7 +132,7 @@ test("Markdown of the runbook cannot bring in elements", () => {
     "- list\n\n  ```sh step=nested on=y\n  nested\n  ```",
   ].join("\n\n");
   const ledger: Ledger = { ...LEDGER, header: { ...LEDGER.header, runbook: { ...RUNBOOK_RECORD, text } } };
-  const html = renderPage(ledger, handMadeResult());
+  const html = renderPage(ledger, sampleResult());
   expectInert(html);
   const links = elements(parsed(html)).flatMap((one) => one.properties["href"] ?? []);
   expect(links).toEqual(["https://example.invalid/d"]);
@@ -148,10 +148,10 @@ test("Markdown of the runbook cannot bring in elements", () => {
 });
 
 describe("text from outside", () => {
-  const result = handMadeResult({
+  const result = sampleResult({
     outcome: "failed",
     notes: ["note"],
-    findings: handMadeResult().findings.map((one) => ({ ...one, outcome: "failed", details: ["detail"] })),
+    findings: sampleResult().findings.map((one) => ({ ...one, outcome: "failed", details: ["detail"] })),
   });
   const trouble = { kind: "run-error", atMs: 1, outcome: "broken", phase: "fault", message: "m" } as const;
   const ledger: Ledger = { ...LEDGER, entries: [...LEDGER.entries, trouble] };
@@ -170,10 +170,10 @@ describe("text from outside", () => {
 
 test("output of a megabyte and ten thousand details are cut, and say so", () => {
   const ledger = changed(LEDGER, "step", (one) => ({ ...one, outputTail: `${"x".repeat(1_000_000)} the end` }));
-  const [first] = handMadeResult().findings;
+  const [first] = sampleResult().findings;
   if (first === undefined) throw new Error("the hand-made result has findings");
   const details = Array.from({ length: 10_000 }, (_, index) => `key-${index}`);
-  const html = renderPage(ledger, handMadeResult({ findings: [{ ...first, outcome: "failed", details }] }));
+  const html = renderPage(ledger, sampleResult({ findings: [{ ...first, outcome: "failed", details }] }));
   expect(html.length).toBeLessThan(500_000);
   expect(html).toContain("996008 characters left out");
   expect(html).toContain("the end");
@@ -240,12 +240,12 @@ test("service, throughput, logs and steps are drawn to the same scale", () => {
 test("100,000 log lines do not bloat the page", () => {
   const crash = { kind: "log-line", notBeforeMs: 0, node: "n1", process: "etcd", line: "panic: x" } as const;
   const lines = Array.from({ length: 100_000 }, (_, index) => ({ ...crash, atMs: AT.injected + index / 10 }));
-  const html = renderPage({ ...LEDGER, entries: [...LEDGER.entries, ...lines] }, handMadeResult({ outcome: "failed" }));
+  const html = renderPage({ ...LEDGER, entries: [...LEDGER.entries, ...lines] }, sampleResult({ outcome: "failed" }));
   expect(html.length).toBeLessThan(200_000);
 });
 
 test("a k6 load gets rows in the timeline; a drill without one has none", () => {
-  const ledger = loadedLedger();
+  const ledger = ledgerWithLoad();
   const html = renderPage(ledger, judge(ledger));
   expectInert(html);
   expect(byId(html, "timeline")).toMatch(/k6 requests peak \d+ per s .* k6 requests peak \d+ ms/);

@@ -4,8 +4,8 @@ import { h } from "hastscript";
 import type { DrillResult, Finding } from "../../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { memberEvent, runReport, type RunReport } from "../run-report.ts";
-import { firstItems } from "../visible.ts";
-import { offset, timeSpentOn } from "../words.ts";
+import { firstItems } from "../escape.ts";
+import { offset, timeSpentOn } from "../format.ts";
 import { renderDocument } from "./document.ts";
 import {
   banner,

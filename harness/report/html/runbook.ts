@@ -9,9 +9,9 @@ import type { Code, Html, Image, ImageReference } from "mdast";
 import { fromMarkdown } from "mdast-util-from-markdown";
 import { type State, toHast } from "mdast-util-to-hast";
 import { FRONT_MATTER, type Ledger, type StepEntry } from "../../ledger/index.ts";
-import { secondsOr } from "../words.ts";
+import { secondsOr } from "../format.ts";
 import { stepDurationMs, stepOutcome } from "../run-report.ts";
-import { lastPart, visibleOutput } from "../visible.ts";
+import { lastPart, escapeOutput } from "../escape.ts";
 import { folded, foldedSection, note, preformatted } from "./parts.ts";
 
 /** The HTML elements allowed in a rendered runbook. `img` is left out, so that the report fetches nothing. */
@@ -63,7 +63,7 @@ function renderBlock(caption: string, commands: string, results: Element[]): Ele
 
 function renderResult(step: StepEntry): Element {
   const { ok, text } = stepOutcome(step);
-  const output = lastPart(visibleOutput(step.outputTail), MAX_OUTPUT_CHARS).trimEnd();
+  const output = lastPart(escapeOutput(step.outputTail), MAX_OUTPUT_CHARS).trimEnd();
   const outputBlock = preformatted(output);
   const caption = [step.node ?? step.role, secondsOr(stepDurationMs(step), "not run")].join(", ");
   const tone = step.status === "not-chosen" || step.status === "skipped" ? "skipped" : ok ? "passed" : "failed";

@@ -5,7 +5,7 @@ import type { DrillResult } from "../../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { memberEvent, stepOutcome } from "../run-report.ts";
 import { requestBuckets, serviceSpans, writeBuckets, type Span, type WriteBucket } from "../series.ts";
-import { count, offset, seconds } from "../words.ts";
+import { count, offset, seconds } from "../format.ts";
 import { section } from "./parts.ts";
 
 interface Axis extends Span {

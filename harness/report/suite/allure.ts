@@ -5,7 +5,7 @@ import type { TestResult } from "allure-js-commons";
 import { md5 } from "allure-js-commons/sdk/reporter";
 import type { SuiteDrill, SuiteResult } from "../../judge/index.ts";
 import { ALLURE_FOLDER, allureVerdict, writeAllure } from "../allure.ts";
-import { OUTCOME_MEANING } from "../words.ts";
+import { OUTCOME_MEANING } from "../format.ts";
 import { nameOf, outcomeReasons } from "./suite.ts";
 
 /**

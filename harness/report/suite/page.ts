@@ -4,7 +4,7 @@ import { h } from "hastscript";
 import type { SuiteDrill, SuiteResult } from "../../judge/index.ts";
 import { renderDocument } from "../html/document.ts";
 import { banner, foldedSection, list, note, outcomeChip } from "../html/parts.ts";
-import { countRange, RECOVERY_TIME_CAVEAT } from "../words.ts";
+import { countRange, RECOVERY_TIME_CAVEAT } from "../format.ts";
 import { headline, lostOf, nameOf, needsAttention, runLine, outcomeReasons, timeOf, worstFirst } from "./suite.ts";
 
 /** Renders the HTML document deterministically. */

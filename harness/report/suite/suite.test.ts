@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { handMadeResult } from "../../../fixtures/reports/hand-made-result.ts";
+import { sampleResult } from "../../../fixtures/reports/hand-made-result.ts";
 import { judgeSuite, runWithout, suiteRun, type SuiteResult } from "../../judge/index.ts";
 import { renderSuitePage } from "./page.ts";
 import { renderSuiteJunit, renderSuiteSummary, renderSuiteVerdict } from "./suite.ts";
@@ -19,8 +19,8 @@ const suiteOf = (drills: readonly string[], runs: Parameters<typeof judgeSuite>[
 const suite = suiteOf(
   ["a", "b", "c", "d"],
   [
-    suiteRun(handMadeResult({ drillId: "a" }), run),
-    suiteRun(handMadeResult({ drillId: "b", outcome: "failed", notes: [HOSTILE] }), run),
+    suiteRun(sampleResult({ drillId: "a" }), run),
+    suiteRun(sampleResult({ drillId: "b", outcome: "failed", notes: [HOSTILE] }), run),
     runWithout({ drillId: "d", version: null, seed: 7, control: "none", outcome: "skipped" }, "no bridge"),
   ],
 );
@@ -61,7 +61,7 @@ describe("the reports of several drills", () => {
 });
 
 test("of several runs they say the median, and what that proves", () => {
-  const runs = [1, 2].map((seed) => suiteRun(handMadeResult({ drillId: "a", seed }), run));
+  const runs = [1, 2].map((seed) => suiteRun(sampleResult({ drillId: "a", seed }), run));
   const said = "median 8.00 to 8.51 s of 2 runs; at least 22 of 100 recoveries take at most 8.51 s (95 % confidence)";
   expect(renderSuiteVerdict(suiteOf(["a"], runs, 2))).toContain(said);
   expect(renderSuiteVerdict(suiteOf(["a"], runs, 3))).toContain("no upper bound");

@@ -2,9 +2,9 @@
 import { OUTCOMES_WORST_FIRST } from "../../core/index.ts";
 import type { SuiteDrill, SuiteResult, SuiteRun } from "../../judge/index.ts";
 import { addCase, newReport } from "../junit.ts";
-import { count, NOT_KNOWN, recoveryTime, seconds } from "../words.ts";
+import { count, UNKNOWN_TEXT, recoveryTime, seconds } from "../format.ts";
 import { blocks, escaped, table } from "../summary.ts";
-import { visibleLine } from "../visible.ts";
+import { escapeLine } from "../escape.ts";
 import { writeReport } from "../write.ts";
 
 /** Sorts drills by outcome: failures first, skipped drills last. */
@@ -50,7 +50,7 @@ export function outcomeReasons({ reasons, runs }: SuiteDrill): readonly string[]
 
 /** The recovery time. For several runs, the median and an upper bound. */
 export function timeOf({ recovery: { bound, medianMs, runs } }: SuiteDrill): string {
-  const median = medianMs === null ? NOT_KNOWN : recoveryTime(medianMs);
+  const median = medianMs === null ? UNKNOWN_TEXT : recoveryTime(medianMs);
   if (runs <= 1) return median;
   const boundText =
     bound === null
@@ -96,7 +96,7 @@ export function renderSuiteSummary(suite: SuiteResult): string {
 /** JUnit XML with one test case per drill. Only `passed` is green. */
 export function renderSuiteJunit({ drills, suiteId }: SuiteResult): string {
   const report = newReport();
-  const suite = report.testSuite().name("drillbook").property("suite", visibleLine(suiteId));
+  const suite = report.testSuite().name("drillbook").property("suite", escapeLine(suiteId));
   for (const drill of drills) {
     const numbers = `recovery time ${timeOf(drill)}; lost writes ${lostOf(drill)}`;
     const [summary = numbers, ...details] = [...outcomeReasons(drill), numbers, ...drill.runs.map(runLine)];

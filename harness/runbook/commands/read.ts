@@ -39,10 +39,10 @@ export function readCommands(
   const addCommand = (
     pos: number,
     text: string,
-    rest: Pick<RunbookCommand, "program" | "words" | "parseError">,
+    fields: Pick<RunbookCommand, "program" | "words" | "parseError">,
   ): void => {
     const line = step.line + countLines(step.text.slice(0, pos));
-    commands.push({ step: step.id, line, text: truncateCommand(text), ...rest });
+    commands.push({ step: step.id, line, text: truncateCommand(text), ...fields });
   };
   const visit = (node: SyntaxNode, source: string, outerPos: number | null): void => {
     const pos = outerPos ?? node.pos;
@@ -81,15 +81,15 @@ function wordsOf(command: Command): readonly ParsedWord[] {
 
 /** Returns null if the command calls none of `programs`. */
 function readCommand(command: Command, { programs }: CommandLines): ParsedCommand | null {
-  const [head, ...rest] = wordsOf(command);
+  const [head, ...fields] = wordsOf(command);
   if (head === undefined) return null;
   const program = posix.basename(head.text);
-  if (rest[0]?.text === "help") return null;
+  if (fields[0]?.text === "help") return null;
   if (Object.hasOwn(programs, program))
-    return { program, words: rest.map(({ text }) => text), parseError: wordSplittingNote(rest) };
+    return { program, words: fields.map(({ text }) => text), parseError: wordSplittingNote(fields) };
   if (program.includes(ELLIPSIS)) return unparsableCommand("which program it is only the shell will know");
   if (!INTERPRETERS.has(program)) return null;
-  const mentionedProgram = Object.keys(programs).find((name) => rest.some(({ text }) => mentionsProgram(text, name)));
+  const mentionedProgram = Object.keys(programs).find((name) => fields.some(({ text }) => mentionsProgram(text, name)));
   return mentionedProgram === undefined ? null : unparsableCommand(`${mentionedProgram} is run through ${program}`);
 }
 
@@ -133,15 +133,15 @@ const WRAPPERS: Readonly<Record<string, readonly string[]>> = {
 
 /** Strips wrappers such as `sudo`, leaving the actual program and its arguments. */
 function withoutWrappers(words: readonly ParsedWord[]): readonly ParsedWord[] {
-  const [head, ...rest] = words;
+  const [head, ...fields] = words;
   const optionsWithValue = head === undefined || !Object.hasOwn(WRAPPERS, head.text) ? undefined : WRAPPERS[head.text];
   if (optionsWithValue === undefined) return words;
   let index = 0;
-  for (; index < rest.length; index++) {
-    const text = rest[index]?.text ?? "";
+  for (; index < fields.length; index++) {
+    const text = fields[index]?.text ?? "";
     if (optionsWithValue.includes(text)) index++;
     // Skip the wrapper's options, `NAME=value` (env) and a duration (timeout). The next word is the program.
     else if (!/^-|^\w+=|^\d+(\.\d+)?[smhd]?$/.test(text)) break;
   }
-  return withoutWrappers(rest.slice(index));
+  return withoutWrappers(fields.slice(index));
 }

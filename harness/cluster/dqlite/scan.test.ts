@@ -9,7 +9,7 @@ import { systemClock } from "../../core/index.ts";
 import type { StoredKey } from "../../ledger/index.ts";
 import type { ScanResult } from "../cluster.ts";
 import { hashValue } from "../members.ts";
-import { scanKeys, readLocal, type DumpTarget } from "./held.ts";
+import { scanKeys, readLocal, type DumpTarget } from "./scan.ts";
 import type { WireMessage } from "./wire.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "drillbook-dqlite-held-"));

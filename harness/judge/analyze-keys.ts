@@ -27,7 +27,7 @@ export interface Anomaly {
   readonly text: string;
 }
 
-export interface Examination {
+export interface KeyAnalysis {
   /** Maps each lost write to the places where it is missing, e.g. `n2 after-convergence`. */
   readonly lost: Map<WriteEntry, readonly string[]>;
   /** Unanswered writes that are missing on a member. */
@@ -48,17 +48,17 @@ export interface Rules {
   readonly runbookBeganAtMs: number;
 }
 
-type Keys = MemberReadBack["held"];
+type Keys = MemberReadBack["stored"];
 
-export function examine(members: readonly MemberReadBack[], rules: Rules): Examination {
-  const all: Examination = { lost: new Map(), unknownLost: new Set(), anomalies: [], torn: [], showsDuplicates: false };
+export function analyzeKeys(members: readonly MemberReadBack[], rules: Rules): KeyAnalysis {
+  const all: KeyAnalysis = { lost: new Map(), unknownLost: new Set(), anomalies: [], torn: [], showsDuplicates: false };
   // Members with identical data share one map (read-backs.ts), so cache the analysis per map.
   const explainCached = memoize((keys: Keys) => explainAll(keys, rules, []));
-  for (const { held: storedKeys, duplicateKeys, node, pass } of members) {
+  for (const { stored: storedKeys, duplicateKeys, node, pass } of members) {
     const location = `${node} ${pass}`;
     const addAnomaly = (kind: Anomaly["kind"], key: string, description: string): number =>
       all.anomalies.push({ kind, key, text: `${location} holds ${description}` });
-    const firstPass = members.find((member) => member.node === node)?.held ?? storedKeys;
+    const firstPass = members.find((member) => member.node === node)?.stored ?? storedKeys;
     const ruledOutDeletes = firstPass === storedKeys ? [] : deletesBeforeFirstPass(firstPass, storedKeys, rules);
     const analysis =
       ruledOutDeletes.length === 0 ? explainCached(storedKeys) : explainAll(storedKeys, rules, ruledOutDeletes);
@@ -66,7 +66,7 @@ export function examine(members: readonly MemberReadBack[], rules: Rules): Exami
       for (const write of verdict.lost) all.lost.set(write, [...(all.lost.get(write) ?? []), location]);
       if (verdict.resurrected) addAnomaly("resurrected", key, "an old value");
       if (verdict.phantom) addAnomaly("phantom", key, "a value that nobody wrote");
-      if (verdict.visibleRefusal !== null) addAnomaly("refused", key, "the value of a refused write");
+      if (verdict.appliedRefusal !== null) addAnomaly("refused", key, "the value of a refused write");
       if (verdict.unknown?.applied === false) all.unknownLost.add(verdict.unknown.write);
     }
     for (const key of duplicateKeys) addAnomaly("ambiguous", key, "several values at once");

@@ -10,18 +10,18 @@ const INVISIBLE =
   /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb\ufffe\uffff]|\p{Surrogate}/gu;
 
 /** Escapes invisible and control characters as `\u{1b}`, except tabs and newlines. */
-export function visible(text: string): string {
+export function escapeControls(text: string): string {
   return text.replace(INVISIBLE, (character) => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`);
 }
 
-/** Like `visible`, but also escapes tabs and newlines as `\t` and `\n`. */
-export function visibleLine(text: string): string {
-  return visible(text).replaceAll("\n", "\\n").replaceAll("\t", "\\t");
+/** Like `escapeControls`, but also escapes tabs and newlines as `\t` and `\n`. */
+export function escapeLine(text: string): string {
+  return escapeControls(text).replaceAll("\n", "\\n").replaceAll("\t", "\\t");
 }
 
 /** The output of a command without its colours and cursor movements, and with carriage returns taken as line ends. */
-export function visibleOutput(output: string): string {
-  return visible(stripVTControlCharacters(output).replace(/\r+\n?/g, "\n"));
+export function escapeOutput(output: string): string {
+  return escapeControls(stripVTControlCharacters(output).replace(/\r+\n?/g, "\n"));
 }
 
 /** Truncates to the last `maxChars` characters, where errors usually appear, and notes how many were omitted. */

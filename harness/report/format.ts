@@ -43,7 +43,7 @@ export function sentence(text: string): string {
 }
 
 /** The text for a missing value, so that readers do not mistake it for 0. */
-export const NOT_KNOWN = "not known";
+export const UNKNOWN_TEXT = "not known";
 const NOT_MEASURED = "not measured";
 
 const ROUND = { nearest: Math.round, down: Math.floor, up: Math.ceil } as const;
@@ -72,11 +72,11 @@ export function secondsOr(ms: number | null, fallback: string): string {
 
 /** Formats a nullable count with thousands separators. */
 export function count(value: number | null): string {
-  return value === null ? NOT_KNOWN : value.toLocaleString("en-US");
+  return value === null ? UNKNOWN_TEXT : value.toLocaleString("en-US");
 }
 
 /** A range of counts, or one number if both ends are equal. */
 export function countRange(range: { readonly low: number; readonly high: number } | null): string {
-  if (range === null) return NOT_KNOWN;
+  if (range === null) return UNKNOWN_TEXT;
   return range.low === range.high ? count(range.low) : `${count(range.low)} to ${count(range.high)}`;
 }

@@ -26,8 +26,8 @@ export async function createSubstrate(
   await using cleanup = new AsyncDisposableStack();
   cleanup.defer(await claimWorkFolder(run));
   const group = cleanup.adopt(await openGroup(run.runId, run.workDir), removeGroup);
-  const site = cleanup.use(await createHost());
-  const machines = cleanup.use(await openMachines({ run, recorder, site, group }));
+  const host = cleanup.use(await createHost());
+  const machines = cleanup.use(await openMachines({ run, recorder, host, group }));
   const resources = cleanup.move();
   let disposal: Promise<void> | undefined;
   return { ...properties, ...machines, [Symbol.asyncDispose]: () => (disposal ??= resources.disposeAsync()) };

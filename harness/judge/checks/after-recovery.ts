@@ -11,7 +11,7 @@ import {
   skipped,
   FULL_RUNS,
   type Checks,
-  type Judged,
+  type CheckResult,
 } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { gapOfRestart, type Gap, type DataGap } from "../gaps.ts";
@@ -24,7 +24,7 @@ export const AFTER_RECOVERY = {
     reason:
       "A badly restored member can start, serve, and panic later, when the leader sends a commit index that its log lacks.",
     source: "https://github.com/etcd-io/etcd/issues/13509",
-    judges: FULL_RUNS,
+    appliesTo: FULL_RUNS,
     judge: (evidence) => {
       const { all, nodes, timeline } = evidence;
       const sinceMs = timeline.steadyAgainSinceMs;
@@ -39,7 +39,7 @@ export const AFTER_RECOVERY = {
         return failed(`${certainLines.length} fatal lines were logged after the recovery.`, certainLines.map(describe));
       const dataGaps = [
         ...linesInWindow.map((entry): DataGap => ({
-          what: `possibly outside that period: ${describe(entry)}`,
+          description: `possibly outside that period: ${describe(entry)}`,
           gap: "unexplained",
         })),
         ...nodes.flatMap((node) => unscannedLog(evidence, node, sinceMs) ?? []),
@@ -143,7 +143,7 @@ const POLL_INTERVAL_MS = 500;
 /** Describes the part of the node's log that was not scanned for errors, or returns null if there is none. */
 function unscannedLog(evidence: Evidence, node: string, sinceMs: number): DataGap | null {
   const { all, ledger } = evidence;
-  const makeGap = (text: string, gap: Gap = "unexplained"): DataGap => ({ what: `${node}: ${text}`, gap });
+  const makeGap = (text: string, gap: Gap = "unexplained"): DataGap => ({ description: `${node}: ${text}`, gap });
   const scan = all("log-scan").find((entry) => entry.node === node);
   if (scan === undefined) return makeGap("its log was not scanned");
   if (scan.reason !== null) return makeGap(scan.reason);
@@ -159,7 +159,7 @@ function unscannedLog(evidence: Evidence, node: string, sinceMs: number): DataGa
   return restartEnd ? null : makeGap("its log does not cover a complete restart", gapOfRestart(ledger));
 }
 
-function judgeOldMember({ all, nodes }: Evidence, { event, node, refusals, isRunning }: OldDataEntry): Judged {
+function judgeOldMember({ all, nodes }: Evidence, { event, node, refusals, isRunning }: OldDataEntry): CheckResult {
   if (event === "nothing-to-start") return passed(`On ${node} there was nothing to start: it is fenced.`);
   if (event === "in-use")
     return nodes.includes(node ?? "")

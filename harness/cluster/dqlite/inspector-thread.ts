@@ -7,7 +7,7 @@ import { Worker } from "node:worker_threads";
 import { DrillError, messageOf } from "../../core/index.ts";
 import type { StoredLog } from "../../ledger/index.ts";
 
-const WORKER_URL = new URL(`./stored-thread-worker${extname(import.meta.url)}`, import.meta.url);
+const WORKER_URL = new URL(`./inspector-thread-worker${extname(import.meta.url)}`, import.meta.url);
 
 /** A thread that reads data folders. Disposing it rejects pending requests. */
 export interface InspectorThread extends AsyncDisposable {
