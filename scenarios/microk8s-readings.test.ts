@@ -13,7 +13,7 @@ function declaredWords({ expected }: Drill): string {
 test("the table has each variant once, with its expected outcome", async () => {
   const drills = await Promise.all(
     catalogue()
-      .filter(({ id }) => id.startsWith("microk8s-"))
+      .filter(({ id }) => /^microk8s-(?!api-)/.test(id))
       .map(loadScenario),
   );
   const page = readFileSync(new URL("../docs/microk8s-variants.md", import.meta.url), "utf8");

@@ -1,9 +1,10 @@
 /** Shared by the drills of MicroK8s' runbook: all three nodes are down, and one store is good. */
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { DrillDefinition } from "../harness/drill/index.ts";
-import { dqlite } from "../harness/cluster/index.ts";
+import type { Drill, DrillDefinition, ExpectedFailure } from "../harness/drill/index.ts";
+import { dqlite, microk8s } from "../harness/cluster/index.ts";
 
-/** Stand-ins for the `microk8s` and `snap` commands, covering only the datastore (docs/fidelity.md). */
+/** Stand-ins for the `microk8s` and `snap` commands (docs/fidelity.md). */
 export const MICROK8S_COMMANDS: Readonly<Record<string, string>> = Object.fromEntries(
   ["microk8s", "snap"].map((name) => [name, fileURLToPath(new URL(`../fixtures/microk8s/${name}`, import.meta.url))]),
 );
@@ -27,3 +28,28 @@ export const MICROK8S_RUNBOOK: Omit<DrillDefinition, "case" | "title" | "proves"
     warmUpMs: 9000,
   },
 };
+
+type DeclaredDrill = Omit<Drill, "id">;
+
+/** The case `name` of the scenario in `folder`, with kube-apiserver on kine in place of `dqlite-demo`. */
+export function withApi(folder: string, drills: readonly DeclaredDrill[], name: string): DeclaredDrill {
+  const drill = drills.find((candidate) => candidate.case === name);
+  if (drill === undefined) throw new RangeError(`${folder} has no case ${name}`);
+  const { expected, runbook, title } = drill;
+  const shared = (file: string): string => join("..", folder, file);
+  return {
+    ...drill,
+    title: `${title}, with its API`,
+    system: microk8s({ members: 3, nodeCommands: MICROK8S_COMMANDS }),
+    runbook: runbook && shared(runbook),
+    expected: expected.kind === "passed" ? expected : failureWithApi(expected, shared(expected.corrected.runbook)),
+  };
+}
+
+/** A store that loses its last writes also reuses their revisions, and watchers may miss the new ones (docs/findings.md). */
+function failureWithApi(expected: ExpectedFailure, correctedRunbook: string): ExpectedFailure {
+  const { mayAlsoFail = [], corrected, findings } = expected;
+  const failure = { ...expected, corrected: { ...corrected, runbook: correctedRunbook } };
+  if (!findings.includes("acknowledged-writes-kept")) return failure;
+  return { ...failure, findings: [...findings, "revision-not-back"], mayAlsoFail: [...mayAlsoFail, "watches-told"] };
+}

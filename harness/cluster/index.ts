@@ -4,6 +4,7 @@ import type * as authority from "./authority.ts";
 export type * from "./cluster.ts";
 export { goodAndBehind, goodAndNew, laggingAndHealthy, type SourceStrategy } from "./dqlite/roles.ts";
 export { dqlite, type DqliteOptions } from "./dqlite/dqlite.ts";
+export { microk8s } from "./dqlite/microk8s.ts";
 export { deckhouse, type DeckhouseOptions } from "./deckhouse/deckhouse.ts";
 export { etcd, type EtcdOptions } from "./etcd/etcd.ts";
 export * from "./etcd/roles.ts";

@@ -63,6 +63,9 @@ async function waitForRevision(ctx: Context, node: string, revision: string): Pr
   const targetRevision = BigInt(revision);
   return awaitEntry(ctx, CATCH_UP_TIMEOUT_MS, (entry) => {
     if (entry.kind !== "cluster-probe") return false;
+    // Under kine, writes have revisions but members report none. The scan then waits for the marker.
+    const answers = entry.statuses.filter(({ answered }) => answered);
+    if (answers.length > 0 && answers.every((status) => status.revision === null)) return true;
     const memberRevision = entry.statuses.find((status) => status.node === node)?.revision ?? null;
     return memberRevision !== null && BigInt(memberRevision) >= targetRevision;
   });

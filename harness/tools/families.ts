@@ -46,6 +46,35 @@ export const DQLITE: ProgramFamily = {
   },
 };
 
+/** kine on a dqlite member, for MicroK8s' k8s-dqlite (fixtures/programs/kine/main.go). */
+const KINE: ProgramFamily = {
+  name: "kine",
+  programs: [
+    {
+      name: "kine-dqlite",
+      goPackage: "drillbook.invalid/programs/kine-dqlite",
+      versionArguments: ["--version"],
+      versionPattern: /^kine (\S+)$/m,
+    },
+  ],
+  minimum: { version: "0.17", reason: "only what is pinned here was tried" },
+  sources: ["cache"],
+  isOptional: true,
+  go: {
+    module: "github.com/k3s-io/kine",
+    buildTime: "2 minutes",
+    linkerFlags: (version) => [`-X=main.version=${version}`],
+    cgo: {
+      // The same dqlite as in `DQLITE`.
+      release: "bookworm",
+      packages: ["libdqlite-dev", "libraft-dev", "libsqlite3-dev", "libuv1-dev", "liblz4-dev"],
+      archives: ["dqlite", "raft", "sqlite3", "uv_a", "lz4"],
+      // Without it, go-sqlite3 brings a second SQLite.
+      tags: "libsqlite3",
+    },
+  },
+};
+
 /** The Kubernetes programs. fixtures/programs/kubernetes/go.mod pins the version. */
 export const KUBERNETES: ProgramFamily = {
   name: "kubernetes",
@@ -163,4 +192,4 @@ const SUDO: ProgramFamily = {
 };
 
 /** All external programs that Drillbook can provide, grouped by project. */
-export const FAMILIES: readonly ProgramFamily[] = [ETCD, DQLITE, KUBERNETES, KIND, CRICTL, K6, OPENSSH, SUDO];
+export const FAMILIES: readonly ProgramFamily[] = [ETCD, DQLITE, KINE, KUBERNETES, KIND, CRICTL, K6, OPENSSH, SUDO];

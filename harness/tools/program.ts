@@ -62,6 +62,11 @@ export interface GoBuild {
   readonly linkerFlags?: (version: string) => readonly string[];
   /** If true, any published version can be built. Go verifies the modules against its checksum database. */
   readonly buildsUnpinned?: boolean;
+  /** C libraries to link statically: Debian's packages with their headers and archives, and the linker's names. */
+  readonly cgo?: Pick<DebianPackages, "packages" | "release"> & {
+    readonly archives: readonly string[];
+    readonly tags: string;
+  };
 }
 
 export interface DebianPackages {

@@ -1,10 +1,20 @@
 /** Builds programs from pinned Go modules, so that every host gets the same version. */
 import { createHash } from "node:crypto";
-import { existsSync, readdirSync, readFileSync, realpathSync, renameSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  globSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { DrillError, formatMs, tryOr } from "../core/index.ts";
 import { cachedFolders, obtainable, readCached, type CacheEntry } from "./cache.ts";
 import { outputOf, runCommand } from "./command.ts";
+import { unpackPackages, whyAptUnavailable } from "./debian-packages.ts";
 import {
   findOnPath,
   isAtLeast,
@@ -13,9 +23,6 @@ import {
   type ProgramFamily,
   type ToolHost,
 } from "./program.ts";
-
-/** The `go` line of the pinned go.mod. */
-const NEEDED_GO = "1.25";
 
 const RESPONSE_TIMEOUT_MS = 60_000;
 
@@ -62,7 +69,8 @@ async function assertPublished({ family, go, machine, version }: Build, signal?:
 /** `-trimpath` and `-buildvcs=false` make builds reproducible. `-s -w` strips debug symbols. */
 function buildFlags({ go }: ProgramFamily, version: string): readonly string[] {
   const linkerFlags = ["-s", "-w", ...(go?.linkerFlags?.(version) ?? [])];
-  return ["-mod=readonly", "-trimpath", "-buildvcs=false", `-ldflags=${linkerFlags.join(" ")}`];
+  const tags = go?.cgo === undefined ? [] : [`-tags=${go.cgo.tags}`];
+  return ["-mod=readonly", "-trimpath", "-buildvcs=false", ...tags, `-ldflags=${linkerFlags.join(" ")}`];
 }
 
 interface Pins {
@@ -70,7 +78,9 @@ interface Pins {
   readonly folder: string;
   /** The module's version, without the leading `v`. */
   readonly version: string;
-  /** A hash of go.mod, go.sum and the build flags. */
+  /** The `go` line of go.mod. */
+  readonly neededGo: string;
+  /** A hash of go.mod, go.sum, main.go if there is one, and the build flags. */
   readonly digest: string;
 }
 
@@ -83,8 +93,10 @@ export function readPins(family: ProgramFamily, machine: ToolHost, subfolder = "
   if (version === undefined)
     throw new DrillError("harness", "programs", `${folder}/go.mod lacks ${family.go?.module}.`);
   const hash = createHash("sha256");
-  for (const part of [manifest, sums, ...buildFlags(family, version)]) hash.update(part).update("\0");
-  return { folder, version, digest: hash.digest("hex").slice(0, 12) };
+  const ownCode = tryOr(() => [readFileSync(join(folder, "main.go"), "utf8")], []);
+  for (const part of [manifest, sums, ...ownCode, ...buildFlags(family, version)]) hash.update(part).update("\0");
+  const neededGo = /^go (\S+?)(?:\.0)?$/m.exec(manifest)?.[1] ?? "1";
+  return { folder, version, neededGo, digest: hash.digest("hex").slice(0, 12) };
 }
 
 /** Lists the versions that have a checked-in go.mod, the default version first. */
@@ -98,11 +110,12 @@ const PROGRESS_PERIOD_MS = 3_000;
 
 export async function lookUpGoBuild(family: ProgramFamily, machine: ToolHost, request?: string): Promise<Lookup> {
   let pins: Pins | undefined = readPins(family, machine);
+  const { neededGo } = pins;
   const version = request ?? pins.version;
   if (version !== pins.version)
     pins = pinnedVersions(family, machine).includes(version) ? readPins(family, machine, version) : undefined;
   const go = await findGo(machine);
-  const canBuild = go !== undefined && isAtLeast(go.version, NEEDED_GO);
+  const canBuild = go !== undefined && isAtLeast(go.version, neededGo);
   // The cache folder's name includes all build inputs, so a stale build is never reused.
   const prefix = `${family.name}-${version}-${pins?.digest ?? "unpinned"}-go`;
   const entry = { family, machine, version, source: "cache", name: `${prefix}${go?.version}` } as const;
@@ -111,9 +124,13 @@ export async function lookUpGoBuild(family: ProgramFamily, machine: ToolHost, re
     const programs = await readCached({ ...entry, name });
     if (programs !== undefined) return { kind: "ready", programs };
   }
-  const remedy = `install Go ${NEEDED_GO} or later; ${family.name} ${version} is then built once`;
+  const remedy = `install Go ${neededGo} or later; ${family.name} ${version} is then built once`;
   if (go === undefined) return { kind: "absent", reason: "no Go on PATH", remedy };
-  if (!canBuild) return { kind: "absent", reason: `Go ${go.version} is older than ${NEEDED_GO}`, remedy };
+  if (!canBuild) return { kind: "absent", reason: `Go ${go.version} is older than ${neededGo}`, remedy };
+  if (family.go?.cgo !== undefined) {
+    const reason = findOnPath(machine, "gcc") === undefined ? "no gcc on PATH" : whyAptUnavailable(machine);
+    if (reason !== undefined) return { kind: "absent", reason, remedy: "use Debian with gcc and an apt mirror" };
+  }
   const description = `build ${family.name} ${version} with Go ${go.version}, once, ${family.go?.buildTime}`;
   return obtainable(entry, description, async (folder, options) => build({ ...entry, go, pins }, folder, options));
 }
@@ -157,17 +174,40 @@ async function build(target: Build, folder: string, { progress, signal }: Obtain
   const reportProgress = (): void =>
     progress(`  ${moduleCount} modules downloaded, ${packageCount} packages compiled, ${elapsed()}`);
   using _progressTimer = setInterval(reportProgress, PROGRESS_PERIOD_MS);
+  const libraries = join(folder, "apt");
   const result = await runCommand(machine, go.path, ["build", "-v", ...flags, "-o", folder, ...packages], {
     cwd: pins?.folder ?? folder,
-    environment: GO_ENVIRONMENT,
+    environment: { ...GO_ENVIRONMENT, ...(await cgoEnvironment(target, libraries, signal)) },
     signal,
     onErrorLine: (line) => void (line.startsWith("go: downloading ") ? moduleCount++ : packageCount++),
   });
   outputOf(`go build of ${names}`, result);
+  rmSync(libraries, { recursive: true, force: true });
   for (const { name, goPackage = name } of family.programs) {
     // Rename the binary, because `go build` names it after its package (e.g. `server` for etcd).
     const binaryPath = join(folder, basename(goPackage.replace(/\/v\d+$/, "")));
     if (existsSync(binaryPath)) renameSync(binaryPath, join(folder, name));
   }
   progress(`built ${names} in ${elapsed()}`);
+}
+
+/** Unpacks the family's C libraries into `folder`, and returns the variables that make Go link them statically. */
+async function cgoEnvironment(
+  { family, machine }: Build,
+  folder: string,
+  signal?: AbortSignal,
+): Promise<Readonly<Record<string, string>>> {
+  const cgo = family.go?.cgo;
+  if (cgo === undefined) return {};
+  const unpacked = await unpackPackages(machine, { ...cgo, folder, signal });
+  const find = (pattern: string): string[] => globSync(unpacked.map((item) => join(item.folder, "usr", pattern)));
+  // The packages' links to shared libraries lead nowhere, or to this computer's.
+  for (const link of find("lib/*/*.so")) rmSync(link);
+  const flags = (flag: string, values: readonly string[]): string =>
+    values.map((value) => `'${flag}${value}'`).join(" ");
+  return {
+    CGO_ENABLED: "1",
+    CGO_CFLAGS: `-O2 ${flags("-I", find("include"))}`,
+    CGO_LDFLAGS: `${flags("-L", find("lib/*-linux-*"))} ${flags("-l", [...cgo.archives, "m"])}`,
+  };
 }

@@ -90,7 +90,8 @@ async function provisionDqlite(
   return dqliteCluster(nodes, workstation, run);
 }
 
-function clusterNode(machine: Node, { runId }: Pick<RunContext, "runId">, isMember: boolean): ClusterNode {
+/** The node that `dqlite-demo` makes of a machine. */
+export function clusterNode(machine: Node, { runId }: Pick<RunContext, "runId">, isMember: boolean): ClusterNode {
   const { api, db } = addressOf(machine);
   return {
     name: machine.name,
@@ -106,7 +107,7 @@ function clusterNode(machine: Node, { runId }: Pick<RunContext, "runId">, isMemb
 }
 
 /** Uses the ports from dqlite's examples. */
-function addressOf({ address }: Node): MemberAddress {
+export function addressOf({ address }: Node): MemberAddress {
   return { api: `${address}:8001`, db: `${address}:9001` };
 }
 
@@ -167,11 +168,18 @@ export interface MemberAddress {
 /** The member's systemd unit. A member without data joins `joinTargets`, or bootstraps a cluster if that is empty. */
 export function dqliteUnit(member: MemberAddress, joinTargets: readonly MemberAddress[]): string {
   const flags = joinTargets.map(({ db }) => ` --join=${db}`);
+  const command = `dqlite-demo --api=${member.api} --db=${member.db} --dir=/${LAYOUT.addresses}${flags.join("")}`;
+  return snapUnit(DQLITE_SERVICE, command);
+}
+
+/** The unit of one of MicroK8s' services. By default, what is killed stays down. */
+export function snapUnit(service: string, command: string, restart: "no" | "on-failure" = "no"): string {
   return `[Unit]
-Description=Service for snap application microk8s.daemon-k8s-dqlite
+Description=Service for snap application ${service.replace("snap.", "")}
 
 [Service]
-ExecStart=/usr/local/bin/dqlite-demo --api=${member.api} --db=${member.db} --dir=/${LAYOUT.addresses}${flags.join("")}
+ExecStart=/usr/local/bin/${command}
+Restart=${restart}
 TimeoutStopSec=30
 
 [Install]

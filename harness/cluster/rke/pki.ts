@@ -90,7 +90,7 @@ export async function makePki(runId: string, hosts: readonly PkiHost[]): Promise
 }
 
 /** Converts a key to SEC1 format. The API server cannot derive a public key from PKCS #8 (client-go util/keyutil). */
-function toSec1(key: string): string {
+export function toSec1(key: string): string {
   return createPrivateKey(key).export({ type: "sec1", format: "pem" }).toString();
 }
 

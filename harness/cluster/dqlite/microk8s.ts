@@ -1,0 +1,154 @@
+/** MicroK8s with its API: on each node, kube-apiserver on kine on a dqlite member (docs/fidelity.md). */
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
+import { DrillError, formatMs, type RunContext } from "../../core/index.ts";
+import type { KeyPair } from "../authority.ts";
+import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
+import { OBJECT_SETTINGS, UNSUPPORTED_FOR_OBJECTS } from "../kubernetes/object.ts";
+import { nodeNamed, recordNode, stopMember } from "../members.ts";
+import { kubeconfig, toSec1 } from "../rke/pki.ts";
+import { dqliteCluster } from "./dqlite-cluster.ts";
+import { addressOf, clusterNode, dqlite, DQLITE_SERVICE, snapUnit, type DqliteOptions } from "./dqlite.ts";
+
+/** In MicroK8s, this service also runs the kubelet and the controllers. */
+const API_SERVICE = "snap.microk8s.daemon-kubelite";
+const API_PORT = 16443;
+const CERTS = "/var/snap/microk8s/current/certs";
+const KUBECONFIG = "/var/snap/microk8s/current/credentials/client.config";
+
+/** A first start takes a second on an idle machine. */
+const START_TIMEOUT_MS = 60_000;
+/** The API server waits up to a minute for open requests. */
+const API_STOP_TIMEOUT_MS = 75_000;
+
+type MicroK8sOptions = Pick<DqliteOptions, "members" | "nodeCommands">;
+
+/** A MicroK8s cluster. Clients write objects, each through one node's API server. */
+export function microk8s(options: MicroK8sOptions): System {
+  const store = dqlite(options);
+  const { revisions: _revisions, deletes: _deletes, watches: _watches, ...unsupported } = store.unsupported;
+  return {
+    ...store,
+    id: "microk8s",
+    programs: ["kine-dqlite", "dqlite", "kube-apiserver", "kubectl"],
+    unsupported: { ...unsupported, ...UNSUPPORTED_FOR_OBJECTS },
+    settings: {
+      ...OBJECT_SETTINGS,
+      // A write or probe adds 20 kB to the log. At these rates the first 8 MiB segment is still open at the fault, so
+      // that chance does not decide which files the nodes have.
+      writesPerSecond: 10,
+      serviceProbePeriodMs: 1000,
+      // Above the period, or the time between two probes counts as an outage.
+      serviceProbeTimeoutMs: 2000,
+      // Three API servers start slowly on two cores.
+      steadyWithinMs: 180_000,
+      convergeWithinMs: 90_000,
+      restartWithinMs: 120_000,
+    },
+    provision: async (context) => provisionMicroK8s(store, options, context),
+  };
+}
+
+async function provisionMicroK8s(
+  { nodeNames }: System,
+  { nodeCommands }: MicroK8sOptions,
+  { programs, recorder, run, substrate }: ProvisionOptions,
+): Promise<Cluster> {
+  const nodeOptions = { programs: { ...programs, ...nodeCommands }, recorder };
+  const machines = await Promise.all(nodeNames.map(async (name) => substrate.createNode({ name, ...nodeOptions })));
+  const nodes = machines.map((machine) => ({
+    ...clusterNode(machine, run, true),
+    clientUrl: `https://${machine.address}:${API_PORT}`,
+  }));
+  for (const node of nodes) recordNode(node, { recorder, run });
+  const workstation = await substrate.createWorkstation({ name: "workstation", programs });
+  const { admin, authority, files } = await makeCredentials(run.runId, nodes);
+  for (const node of nodes) {
+    for (const [path, content] of Object.entries(files)) await node.machine.writeFile(path.slice(1), content, 0o600);
+    await installServices(node, node === nodes[0] ? undefined : nodes[0]);
+    await node.machine.start(DQLITE_SERVICE, "harness");
+    await waitForSocket(node, run);
+  }
+  await Promise.all(machines.map(async (machine) => machine.start(API_SERVICE, "harness")));
+  // Loaded on demand: the Kubernetes client has a thousand files.
+  const { objectCluster } = await import("../kubernetes/object-cluster.ts");
+  const store = dqliteCluster(nodes, workstation, run);
+  return {
+    ...objectCluster({ store, apiUrlOf: ({ clientUrl }) => clientUrl, authority, admin, run }),
+    // kine listens on a socket that only its own node reaches.
+    openMemberClient: null,
+    // Restarts the API server too. Otherwise its cache would answer the read-back, whatever the store has kept.
+    restart: async (name) => {
+      const node = nodeNamed(nodes, name);
+      await stopMember({ ...node, process: API_SERVICE }, run, API_STOP_TIMEOUT_MS);
+      await store.restart(name);
+      await node.machine.start(API_SERVICE, "harness");
+    },
+  };
+}
+
+/** Every node gets the same files, under MicroK8s' names. */
+async function makeCredentials(runId: string, nodes: readonly ClusterNode[]) {
+  const ca = await (await import("../authority.ts")).makeAuthority(`drillbook ${runId} ca`);
+  const addresses = ["127.0.0.1", ...nodes.map(({ machine }) => machine.address)];
+  const server = await ca.issue({ name: "kube-apiserver", addresses, usages: ["server"] });
+  const admin = await ca.issue({ name: "admin", organization: "system:masters", usages: ["client"] });
+  const pair = (name: string, { certificate, key }: KeyPair) => ({
+    [`${CERTS}/${name}.crt`]: certificate,
+    [`${CERTS}/${name}.key`]: key,
+  });
+  const paths = { authority: `${CERTS}/ca.crt`, certificate: `${CERTS}/client.crt`, key: `${CERTS}/client.key` };
+  const files = {
+    ...pair("ca", ca),
+    ...pair("server", server),
+    ...pair("client", admin),
+    [`${CERTS}/serviceaccount.key`]: toSec1((await ca.issue({ name: "service-accounts", usages: ["client"] })).key),
+    [KUBECONFIG]: kubeconfig("admin", paths, `https://127.0.0.1:${API_PORT}`),
+  };
+  return { admin, authority: ca.certificate, files };
+}
+
+/** A member without `joinTarget` starts a new cluster. */
+async function installServices(node: ClusterNode, joinTarget: ClusterNode | undefined): Promise<void> {
+  const { clientUrl, configuration, dataDir, machine } = node;
+  const { db } = addressOf(machine);
+  await machine.export({ CLIENT_URL: clientUrl, DB_ADDRESS: db, MICROK8S_KUBECONFIG: KUBECONFIG });
+  await mkdir(join(machine.disk, dataDir), { recursive: true });
+  const joinFlag = joinTarget === undefined ? "" : ` --join=${addressOf(joinTarget.machine).db}`;
+  const member = `kine-dqlite --storage-dir=/${dataDir} --db=${db}${joinFlag}`;
+  await machine.writeFile(configuration, snapUnit(DQLITE_SERVICE, member));
+  const apiServer = [
+    "kube-apiserver",
+    `--advertise-address=${machine.address}`,
+    `--secure-port=${API_PORT}`,
+    `--etcd-servers=unix:///${socketOf(node)}`,
+    `--client-ca-file=${CERTS}/ca.crt`,
+    `--tls-cert-file=${CERTS}/server.crt`,
+    `--tls-private-key-file=${CERTS}/server.key`,
+    "--service-account-issuer=https://kubernetes.default.svc",
+    `--service-account-key-file=${CERTS}/serviceaccount.key`,
+    `--service-account-signing-key-file=${CERTS}/serviceaccount.key`,
+    "--service-cluster-ip-range=10.152.183.0/24",
+    // Without it, the drill's watches hold every stop up for a minute.
+    "--shutdown-watch-termination-grace-period=1s",
+  ];
+  // An API server exits if its store does not answer soon after its start, as on the first node of a stopped cluster.
+  const unit = snapUnit(API_SERVICE, apiServer.join(" "), "on-failure");
+  await machine.writeFile(`etc/systemd/system/${API_SERVICE}.service`, unit);
+}
+
+function socketOf({ dataDir }: ClusterNode): string {
+  return `${dataDir}/kine.sock`;
+}
+
+/** kine listens only after its member has joined and the table exists. */
+async function waitForSocket(node: ClusterNode, { clock, signal }: RunContext): Promise<void> {
+  const deadlineMs = clock.nowMs() + START_TIMEOUT_MS;
+  while (!(await node.machine.exists(socketOf(node)))) {
+    if (clock.nowMs() >= deadlineMs) {
+      const message = `${node.name} has no kine.sock ${formatMs(START_TIMEOUT_MS)} after its start; see its log in the run's evidence`;
+      throw new DrillError("environment", "provision", message);
+    }
+    await clock.sleep(20, signal);
+  }
+}
