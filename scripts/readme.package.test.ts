@@ -35,7 +35,7 @@ async function shell(
 function isUndecided(output: string): boolean {
   return (
     /^(?:SKIPPED|INCONCLUSIVE)/m.test(output) &&
-    /^SKIPPED|inconclusive (?:time-trustworthy|workload-adequate)/m.test(output)
+    /^SKIPPED|(?:time-trustworthy|workload-adequate) inconclusive/m.test(output)
   );
 }
 

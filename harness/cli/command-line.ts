@@ -38,7 +38,7 @@ Exit codes:
   0    the runbook can run
   1    --fail-on found a mistake
   2    a file cannot be read, or NAME.drill.yaml does not match the runbook
-  3    the runbook has open questions; answer them in NAME.drill.yaml`;
+  3    the runbook leaves questions open, e.g. which machine runs a step; answer them in NAME.drill.yaml`;
 
 const INSPECT_EXIT_CODES = `
 Exit codes:
@@ -110,7 +110,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     .command("read")
     .summary("show what a runbook would run, and find mistakes in it")
     .description(
-      "Prints a runbook's plan (line, machine, command), its mistakes and its open questions. Needs no cluster.",
+      "Prints a runbook's plan (line, machine, command), its mistakes, and the questions that it leaves open, such as which machine runs a step or what a placeholder stands for. Needs no cluster.",
     )
     .argument("<runbook>", "a Markdown file, or its NAME.drill.yaml")
     .argument("[new]", "a newer version of the runbook; prints what changed in the plan")
@@ -120,7 +120,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     .addOption(
       new Option(
         "--fail-on <level>",
-        "exit with 1 on a mistake of this level or worse, and ignore open questions",
+        "exit with 1 on a mistake of this level or worse; open questions then do not cause exit code 3",
       ).choices(["error", "note"]),
     )
     .addHelpText("after", READ_EXIT_CODES)
@@ -171,7 +171,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     )
     .option(
       "--upgrade",
-      "test upgrading the recovered cluster, even if the next etcd version must be built first (1-2 minutes, once)",
+      "build the next etcd version for the upgrade check (1-2 minutes, once); by default the check runs only if that version is already built",
       false,
     )
     .addOption(
@@ -254,7 +254,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     )
     .option(
       "--runs <n>",
-      "number of runs; at percentile 95, 93 runs allow one miss",
+      "number of runs (default: the fewest that --percentile needs, and all must meet the objective); with more, some may miss it, e.g. 1 of 93 at percentile 95",
       integerParser("a number of runs", 1, MAX_REPEATS),
     )
     .option("--runbook <file>", "follow your own runbook instead of the drill's")
@@ -305,7 +305,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     .command("judge")
     .summary("judge a stored run or suite again")
     .description(
-      "Recomputes a stored run's verdict from its ledger (its event log) and writes result.json. For a suite of several runs, their folders must be next to the suite's. Exits with the verdict's code.",
+      "Recomputes a stored run's verdict from its ledger (its event log) and writes result.json. Given a suite's folder (the one with suite.json), judges all of its runs, whose folders must be in the same parent folder. Exits with the verdict's code.",
     )
     .argument("<run folder>", "e.g. reports/<run>, or a copy of it")
     .option("--json", "print result.json to stdout and all else to stderr", false)
@@ -331,7 +331,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     .command("inspect")
     .summary("find the freshest data folder and check for corruption")
     .description(
-      "Reads data folders of dqlite (MicroK8s) or etcd offline: shows each folder's last entry, any damage, and the most entries you would lose by choosing it. " +
+      "Reads data folders of dqlite (MicroK8s) or etcd offline: shows each folder's last Raft log entry, any damage, and how many log entries you would lose at most if you recovered from that folder. " +
         "Stop the members first, or pass copies of the folders. Opens files for reading only, and takes no lock.",
     )
     .argument("<folder...>", "dqlite: the folder with metadata1; etcd: the data folder")

@@ -45,6 +45,6 @@ test("in Vitest only a drill that passes, or fails as expected, is green", async
 
   const said = stripVTControlCharacters(stderr);
   expect(said).toContain("NOT RUN: runbook.md:12: this step names no machine; add on=\n");
-  const [, report] = /^INCONCLUSIVE: inconclusive workload-adequate: .*\nreport: (.*)$/m.exec(said) ?? [];
+  const [, report] = /^INCONCLUSIVE: check workload-adequate inconclusive: .*\nreport: (.*)$/m.exec(said) ?? [];
   expect(existsSync(join(project.cwd, report ?? "none"))).toBe(true);
 });

@@ -69,7 +69,7 @@ test("the runbook on the wrong cluster: that is harmed, and the ill one stays do
   });
   expect(nodesOf(driven)).toEqual(["b1", "b2", "b3"]);
   const finding = driven.result.findings.find(({ checkId }) => checkId === "second-cluster-unharmed");
-  expect(finding?.summary).toMatch(/^events was harmed: \d+ of \d+ acknowledged writes that had to be kept are lost/);
+  expect(finding?.summary).toMatch(/^events was harmed: \d+ of \d+ acknowledged writes are lost but should/);
   expect(finding?.details).toContain("the runbook started or stopped its processes 6 times");
 });
 

@@ -37,7 +37,7 @@ export function overload({ all }: Evidence, { fromMs, untilMs }: Span): string |
   const waitMs = Math.max(...samples.map(({ timeslices, waitedMs }) => waitedMs / Math.max(1, timeslices)));
   return waitMs <= MAX_CPU_WAIT_MS
     ? null
-    : `the machine was overloaded, and its members had to wait for a processor, ${formatMs(waitMs)} each time. Run the drill with fewer parallel jobs, or on a bigger machine`;
+    : `the host was overloaded (in the worst second, the members' average wait for a CPU was ${formatMs(waitMs, "up")}; the limit is ${MAX_CPU_WAIT_MS} ms). Run the drill with fewer parallel jobs, or on a bigger machine`;
 }
 
 export function waitAfterFault({ recovery, timeline }: Evidence): Span {

@@ -158,7 +158,7 @@ describe("a runbook that is expected to fail", () => {
       "the corrected one fails",
       both(first(), { outcome: "failed", findings: withOutcome("converged", "failed") }),
       "failed",
-      "failed converged",
+      "check converged failed",
     ],
     ["the corrected one never ran", both(first(), null), "inconclusive", "was not followed"],
     [

@@ -131,7 +131,7 @@ export function suiteRun(
 function whyNotPassed({ findings, notes, outcome: worst }: DrillResult): string[] {
   if (worst === "passed") return [];
   const causes = findings.filter((finding) => finding.outcome === worst);
-  return causes.length === 0 ? [...notes] : causes.map(({ checkId, summary }) => `${worst} ${checkId}: ${summary}`);
+  return causes.length === 0 ? [...notes] : causes.map((cause) => `check ${cause.checkId} ${worst}: ${cause.summary}`);
 }
 
 export function runWithout(

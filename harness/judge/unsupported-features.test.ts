@@ -70,7 +70,7 @@ const planted: readonly Planted[] = [
     "failed",
     /is missing on n2 after-convergence/,
   ],
-  ["loss-within-objective", "a key is gone everywhere", everywhere(omitKey(late.key)), "failed", /had to be kept/],
+  ["loss-within-objective", "a key is gone everywhere", everywhere(omitKey(late.key)), "failed", /have survived/],
   [
     "nothing-resurrected",
     "a replaced value is back",
@@ -94,7 +94,7 @@ const planted: readonly Planted[] = [
       plainly((held) => [{ key: early.key, valueHash: "ee".repeat(16), revision: null, version: null }, ...held]),
     ),
     "failed",
-    /1 have several values at once[^]*n2 after-convergence holds several values at once/,
+    /^1 key held several values at once[^]*n2 after-convergence holds several values at once/,
   ],
   [
     "members-agree",

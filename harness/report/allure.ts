@@ -92,7 +92,7 @@ function allureTest({ logs, problems, remarks, result, summary }: RunReport): Te
       summary,
       ...logs,
       ...remarks,
-      ...problems.map((problem) => `${problem.outcome} ${problem.checkId}: ${problem.summary}`),
+      ...problems.map((problem) => `check ${problem.checkId} ${problem.outcome}: ${problem.summary}`),
     ]),
     description: `${escaped(result.title)}. A pass proves ${escaped(result.proves)}.\n\n${escaped(summary)}`,
     start: toEpochMs(result, startMs),

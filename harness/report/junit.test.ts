@@ -95,7 +95,7 @@ test("a drill that never recovered has no time", () => {
     }),
   );
   expect(suiteOf(xml)["@time"]).toBeUndefined();
-  expect(xml).toContain("more than 300.00 s");
+  expect(xml).toContain("still missing at 300.00 s");
 });
 
 test.each(HOSTILE)("%j everywhere stays text", (text) => {

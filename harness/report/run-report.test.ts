@@ -49,7 +49,7 @@ test("a pass says how long the recovery took and that nothing was lost", () => {
 
 test("a write without a reply is never called lost", () => {
   expect(fact("acknowledged writes lost")).toMatch(/^0 of 907 /);
-  expect(fact("other writes")).toBe("211 refused, 123 in flight without a reply (applied: 1; none counts as lost)");
+  expect(fact("other writes")).toBe("211 refused; 123 got no reply, of which 1 took effect. These never count as lost");
 });
 
 test("lost writes come first, unless the recovery point allows them", () => {
@@ -59,7 +59,7 @@ test("lost writes come first, unless the recovery point allows them", () => {
     "12 acknowledged writes were lost. Recovered in 8.51 s; writes were possible after 4.60 s.",
   );
   expect(fact("acknowledged writes lost", bad)).toContain(
-    "not allowed by the recovery point: 3; oldest: 1.24 s before the fault",
+    "12 of 907 (1.24 s of data); 3 of the lost writes should have survived",
   );
   expect(report(withWrites({ lost, lostGuaranteed: { low: 0, high: 0 } })).summary).toBe(
     "Recovered in 8.51 s; writes were possible after 4.60 s. 12 acknowledged writes were lost, as the recovery point allows.",
@@ -73,7 +73,7 @@ test("what is not known is never zero", () => {
   expect(fact("acknowledged writes lost", unread)).toMatch(/^not known/);
   expect(
     fact("acknowledged writes lost", withWrites({ lost: { low: 2, high: 2 }, lostGuaranteed: null, lostTimeMs: null })),
-  ).toMatch(/not allowed by the recovery point: not known; oldest: not known/);
+  ).toMatch(/^2 of 907; how many should have survived is not known/);
   const objectives = [{ id: "rto", limit: 1000, measured: null, met: null }] as const;
   expect(fact("full redundancy", { objectives })).toContain("RTO 1 s: not decided");
 });
@@ -178,5 +178,5 @@ test.for([
   ["snapshot-restore", false],
 ] as const)("%s has a second outage: %s", async ([name, hasOne]) => {
   const ledger = await readLedger(`${import.meta.dirname}/../../fixtures/ledgers/recorded/${name}.ndjson`);
-  expect(runReport(ledger, judge(ledger)).remarks.join().includes("Writes stopped again")).toBe(hasOne);
+  expect(runReport(ledger, judge(ledger)).remarks.join().includes("stopped again")).toBe(hasOne);
 });

@@ -316,10 +316,10 @@ function expectedNote({ expected, runbookKind }: DrillResult): string | null {
     return runbookKind === "corrected" ? "The corrected runbook was followed, not the one as written." : null;
   const { asExpected, reason, docsHeading, details: why } = expected;
   const cause = `${sentence(reason)} See docs/findings.md, “${docsHeading}”.`;
-  if (asExpected === true) return `Expected: ${cause}`;
+  if (asExpected === true) return `Expected failure: ${cause}`;
   const verdict =
     asExpected === null ? "It is not certain that this is the expected failure." : "This is not the expected failure.";
-  return `${verdict} ${why.join(" ")} Expected: ${cause}`;
+  return `${verdict} ${why.join(" ")} Expected failure: ${cause}`;
 }
 
 /** Describes outages after writes first resumed, e.g. from a restart or `member add`. Null if there were none. */
@@ -339,30 +339,30 @@ function laterOutagesNote(ledger: Ledger, { outcome, timeline }: DrillResult): s
     [lastWriteMs, hasFailed] = [atMs, false];
   }
   if (downMs === 0) return null;
-  return `Writes stopped again during the recovery, for ${seconds(downMs)} in all. The last outage ended ${seconds(backAtMs - injectedAtMs, "up")} after the fault.`;
+  return `Service was back for good ${seconds(backAtMs - injectedAtMs, "up")} after the fault. Writes had resumed earlier, but stopped again for ${seconds(downMs)} in total.`;
 }
 
 const LABELS: Readonly<Record<RecoveryPart["part"], string>> = {
-  "visible-after": "until the first error",
+  "visible-after": "fault to first error",
   detection: "detection",
-  reaction: "until the first step",
+  reaction: "wait for first step",
   runbook: "runbook",
-  "until-fault-ends": "until the fault ended",
+  "until-fault-ends": "wait for the fault to end",
   settling: "settling",
 };
 
 function factsOf(result: DrillResult): RunReport["facts"] {
   const { assumedReactionMs, findings, load = [], measurements, runbook } = result;
   const { parts, recoveryTimeMs: time, writes } = measurements;
+  const unconfirmed = `not confirmed when observation ended; still missing at ${seconds(time.low ?? 0, "down")}`;
+  const redundancy = time.censored && time.low !== null ? unconfirmed : recoveryTime(time);
+  const caveat = time.high === null ? "" : reliabilityNote(result);
   const facts: (readonly [string, string])[] = [
     ...firstWriteFact(result),
-    [
-      "full redundancy",
-      `${recoveryTime(time)}${objectiveNote(result, "rto")}${time.high === null ? "" : reliabilityNote(result)}`,
-    ],
+    ["full redundancy", `${redundancy}${objectiveNote(result, "rto")}${caveat}`],
   ];
-  if (parts.length > 0)
-    facts.push(["breakdown", parts.map(({ durationMs, part }) => `${LABELS[part]} ${seconds(durationMs)}`).join(", ")]);
+  const phases = parts.map(({ durationMs, part }) => `${LABELS[part]} ${seconds(durationMs)}`);
+  if (phases.length > 0) facts.push(["time by phase", phases.join(" + ")]);
   if (assumedReactionMs !== null && time.low !== null) {
     const high = time.high === null ? null : time.high + assumedReactionMs;
     const totalTime = recoveryTime({ ...time, low: time.low + assumedReactionMs, high });
@@ -373,7 +373,7 @@ function factsOf(result: DrillResult): RunReport["facts"] {
   } else if (time.low !== null) facts.push(["not included", "the time that people need to react"]);
   facts.push(
     ["acknowledged writes lost", `${lostWrites(result)}${objectiveNote(result, "rpo")}`],
-    ["other writes", `${count(writes.refused)} refused, ${describeInFlight(result)}`],
+    ["other writes", `${count(writes.refused)} refused; ${describeInFlight(result)}`],
     ...load.map((phase): readonly [string, string] => [`load, ${phase.phase}`, describeLoad(phase)]),
   );
   if (runbook !== null) facts.push(["slowest steps", listSlowestSteps(result)]);
@@ -404,19 +404,19 @@ function lostWrites({ measurements: { writes } }: DrillResult): string {
   const { acknowledged, lost, lostTimeMs, lostGuaranteed } = writes;
   if (lost === null)
     return `${UNKNOWN_TEXT}, since not every member could be read; ${count(acknowledged)} were acknowledged`;
-  const guaranteedLost = lostGuaranteed === null ? UNKNOWN_TEXT : count(lostGuaranteed.low);
-  const breakdown =
-    lost.low === 0
-      ? ""
-      : `; not allowed by the recovery point: ${guaranteedLost}; oldest: ${lostTimeMs === null ? UNKNOWN_TEXT : seconds(lostTimeMs, "up")} before the fault`;
-  return `${count(lost.low)} of ${count(acknowledged)}${breakdown}`;
+  const span = lost.low === 0 || lostTimeMs === null ? "" : ` (${seconds(lostTimeMs, "up")} of data)`;
+  const loss = `${count(lost.low)} of ${count(acknowledged)}${span}`;
+  if (lost.low === 0) return loss;
+  if (lostGuaranteed === null) return `${loss}; how many should have survived is ${UNKNOWN_TEXT}`;
+  if (lostGuaranteed.low === 0) return `${loss}, as the recovery point allows`;
+  return `${loss}; ${lostGuaranteed.low === lost.low ? "all" : count(lostGuaranteed.low)} of the lost writes should have survived`;
 }
 
 /** Describes the writes that got no reply. They do not count as lost, because they may never have been applied. */
 function describeInFlight({ measurements: { writes } }: DrillResult): string {
   const { unknown, unknownKept } = writes;
-  const appliedNote = unknownKept === null ? "" : `applied: ${count(unknownKept)}; `;
-  return `${count(unknown)} in flight without a reply${unknown === 0 ? "" : ` (${appliedNote}none counts as lost)`}`;
+  const appliedNote = unknownKept === null ? "" : `, of which ${count(unknownKept)} took effect`;
+  return `${count(unknown)} got no reply${unknown === 0 ? "" : `${appliedNote}. These never count as lost`}`;
 }
 
 function describeLoad({ checks, failedShare, medianMs, p95Ms, requests }: LoadPhase): string {

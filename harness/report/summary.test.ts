@@ -34,7 +34,7 @@ test("says outcome, numbers, and what did not pass", () => {
     expect(text).toContain(part);
   }
   const bad = textOf(fromMarkdown(summaryOf(failed)));
-  expect(bad).toContain("acknowledged-writes-kept: acknowledged-writes-kept holds.");
+  expect(bad).toContain("check acknowledged-writes-kept failed: acknowledged-writes-kept holds.");
   expect(bad).toMatch(/^FAILED.*note.*acknowledged-writes-kept.*full redundancy/s);
 });
 

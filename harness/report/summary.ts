@@ -36,7 +36,7 @@ export function renderSummary(report: RunReport): string {
     codeBlock(failedStep?.output.split("\n")),
     codeBlock(report.logs),
     ...report.remarks.map((text) => `> ${escaped(text)}`),
-    ...problems.map(({ checkId, outcome, summary }) => `- **${outcome}** ${escaped(checkId)}: ${escaped(summary)}`),
+    ...problems.map((item) => `- check ${escaped(item.checkId)} **${item.outcome}**: ${escaped(item.summary)}`),
     foldedTable("Details", ["check", "detail"], details),
     table(["measurement", "value"], report.facts).join("\n"),
     foldedTable("Other checks that did not pass", ["check", "outcome", "reason"], otherCheckRows),

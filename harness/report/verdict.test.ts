@@ -32,7 +32,7 @@ test("a failed drill names the failed checks and counts those that could not be 
       index === 3 ? ("inconclusive" as const) : one.checkId === "every-step-ran" ? ("failed" as const) : one.outcome,
   }));
   const text = verdictOf(sampleResult({ outcome: "failed", findings, notes: ["the record was cut"] }));
-  expect(text).toContain("failed every-step-ran");
+  expect(text).toContain("check every-step-ran failed");
   expect(text).toContain("could not be decided: 1");
   expect(text).not.toContain("only-the-runbook-acted");
   expect(text).toContain("the record was cut");

@@ -45,7 +45,7 @@ export function renderVerdict(report: RunReport, options: VerdictOptions): strin
     ...problems
       .slice(0, MAX_FINDINGS)
       .flatMap(({ checkId, details, outcome, summary }, index) => [
-        `  ${colorize(outcome, outcome)} ${toSafeLine(checkId)}${report.summary.startsWith(summary) ? "" : `: ${toSafeLine(summary)}`}`,
+        `  check ${toSafeLine(checkId)} ${colorize(outcome, outcome)}${report.summary.startsWith(summary) ? "" : `: ${toSafeLine(summary)}`}`,
         ...indentLines(index === 0 && source === null ? firstItems(details, MAX_LINES) : []),
       ]),
     ...(omittedCount > 0 ? [`  and ${omittedCount} more, in the report`] : []),

@@ -6,16 +6,16 @@
       <property name="seed" value="1"/>
       <property name="writes possible again" value="8.11 s"/>
       <property name="full redundancy" value="30.98 to 31.08 s (RTO 120 s: met)"/>
-      <property name="breakdown" value="until the first error 0.00 s, detection 3.05 s, until the first step 0.01 s, runbook 28.01 s, settling 0.00 s"/>
+      <property name="time by phase" value="fault to first error 0.00 s + detection 3.05 s + wait for first step 0.01 s + runbook 28.01 s + settling 0.00 s"/>
       <property name="not included" value="the time that people need to react"/>
       <property name="acknowledged writes lost" value="0 of 5,119 (RPO 0 s: met)"/>
-      <property name="other writes" value="3,729 refused, 1,517 in flight without a reply (applied: 81; none counts as lost)"/>
+      <property name="other writes" value="3,729 refused; 1,517 got no reply, of which 81 took effect. These never count as lost"/>
       <property name="slowest steps" value="remove-flag 7.95 s, start-replacement-2 7.16 s, start-replacement-1 7.10 s"/>
       <property name="checks" value="34 of 35 passed, 1 skipped"/>
     </properties>
     <testcase classname="etcd-quorum-loss" name="verdict" time="31.073795999999998">
       <system-out><![CDATA[passed: Recovered in 31.08 s; writes were possible after 8.11 s. No acknowledged write was lost.
-Writes stopped again during the recovery, for 7.93 s in all. The last outage ended 16.10 s after the fault.
+Service was back for good 16.10 s after the fault. Writes had resumed earlier, but stopped again for 7.93 s in total.
 Upgrade not checked: the next minor version is not here. `npx --no-install drillbook run etcd-quorum-loss --upgrade` gets it, once for all drills.
 etcd loses its majority for good and is recovered from the one survivor]]></system-out>
     </testcase>

@@ -28,7 +28,7 @@ test.each<readonly [string, readonly LedgerEntry[], readonly string[]]>([
   [
     "its only process has ended, and it answers, twice",
     [process("started", 0, 1), process("exited", 3, 1), look(5), look(25)],
-    ["n1 answers at 15 ms without a recorded restart; it exited at 3 ms"],
+    ["n1 exited 3 ms into the run, yet answered at 15 ms with no restart recorded"],
   ],
 ])("%s", (_, entries, expected) => {
   expect(answeredWithoutProcess(entries)).toEqual(expected);

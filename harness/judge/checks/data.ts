@@ -1,5 +1,5 @@
 /** Checks for lost, resurrected and duplicated writes. */
-import { formatMs } from "../../core/index.ts";
+import { formatMs, plural } from "../../core/index.ts";
 import { countKeys, type WriteAudit, type InvalidRead } from "../write-audit.ts";
 import { broken, inconclusive, passed, proven, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import { describeLoss, printable, type Evidence } from "../evidence.ts";
@@ -54,7 +54,7 @@ export const DATA = {
           plan.recoveryPoint.kind === "backup" && audit.recoveryPointRevision !== null && preBackupCount > 0
             ? ` The backup lacks ${preBackupCount} that were acknowledged before it began, or they were not restored from it.`
             : "";
-        const summary = `${lostWrites.length} of ${acknowledged} acknowledged writes that had to be kept are lost.${backupNote}`;
+        const summary = `${lostWrites.length} of ${acknowledged} acknowledged writes are lost but should have survived.${backupNote}`;
         return proven(summary, [...lostWrites.map(describeLoss), ...missedReads]);
       }
       if (missedReads.length > 0)
@@ -91,12 +91,12 @@ export const DATA = {
       const violations = [...resurrected, ...phantom, ...ambiguous, ...reads];
       if (violations.length > 0) {
         const countTexts = [
-          `${countKeys(resurrected)} keys hold an old value again`,
-          `${countKeys(phantom)} hold one that nobody wrote`,
-          ...(ambiguous.length > 0 ? [`${countKeys(ambiguous)} have several values at once`] : []),
-          ...(reads.length > 0 ? [`${reads.length} of the reads found such a value`] : []),
-        ];
-        return proven(`${countTexts.join(", ")}.`, violations.map(describe));
+          `${plural(countKeys(resurrected), "key")} reverted to an old value`,
+          `${plural(countKeys(phantom), "key")} held a value that nobody wrote`,
+          `${plural(countKeys(ambiguous), "key")} held several values at once`,
+          `${plural(reads.length, "read")} returned a value that was outdated or never written`,
+        ].filter((text) => !text.startsWith("0 "));
+        return proven(`${countTexts.join("; ")}.`, violations.map(describe));
       }
       const appliedRefusals = [...refused, ...badReads(audit, "refused")];
       const summary = `${countKeys(appliedRefusals)} writes that count as refused were applied: the table of outcomes is wrong.`;
@@ -173,10 +173,10 @@ export const DATA = {
       if (audit.totals.acknowledged === 0) return inconclusive("No write was acknowledged.");
       const { rpoMs } = plan.objectives;
       const lostCount = audit.lost.length;
-      const lostBeforePoint = audit.lost.filter((lostWrite) => !lostWrite.afterRecoveryPoint).length;
-      const objective = rpoMs === null ? "the runbook promises to keep nothing" : `the objective is ${formatMs(rpoMs)}`;
+      const requiredCount = audit.lost.filter((lostWrite) => !lostWrite.afterRecoveryPoint).length;
+      const objective = rpoMs === null ? "the runbook promises to keep nothing" : `the RPO is ${formatMs(rpoMs)}`;
       const loss = `${lostCount} acknowledged writes are lost (${formatMs(lostTimeMs(audit.lost, timeline.injectedAtMs), "up")} of data)`;
-      if (lostBeforePoint > 0) return proven(`${loss}, and ${lostBeforePoint} of them had to be kept; ${objective}.`);
+      if (requiredCount > 0) return proven(`${loss}, of which ${requiredCount} should have survived; ${objective}.`);
       if (isBeyondRpo(audit.lost, evidence)) return proven(`${loss}, all after the recovery point; ${objective}.`);
       if (plan.recoveryPoint.kind !== "everything" && audit.recoveryPointRevision === undefined)
         return inconclusive("No recovery point is recorded.");

@@ -233,8 +233,8 @@ export function answeredWithoutProcess(entries: readonly LedgerEntry[]): readonl
     for (const { node, answered } of entry.statuses) {
       const exitMs = endedAtMs.get(node);
       if (!answered || exitMs === undefined || entry.sentAtMs <= exitMs || messages.has(node)) continue;
-      const [answeredAt, endedAt] = [entry.atMs.toFixed(0), exitMs.toFixed(0)];
-      messages.set(node, `${node} answers at ${answeredAt} ms without a recorded restart; it exited at ${endedAt} ms`);
+      const [exit, answer] = [exitMs, entry.atMs].map((atMs) => formatMs(atMs));
+      messages.set(node, `${node} exited ${exit} into the run, yet answered at ${answer} with no restart recorded`);
     }
   }
   return [...messages.values()];

@@ -57,7 +57,7 @@ test("one that went on is unharmed, and the finding says what was measured of it
 });
 
 test.each<readonly [string, Ledger, string]>([
-  ["every key is gone", lacking(() => true), "acknowledged writes that had to be kept are lost"],
+  ["every key is gone", lacking(() => true), "acknowledged writes are lost but should have survived"],
   ["another cluster id", seen(AT.runbookEnded, (status) => ({ ...status, clusterId: "4711" })), "not the same cluster"],
   [
     "a member was replaced at its address",

@@ -44,7 +44,7 @@ export const WATCHES = {
       const waitSpan = faults.length === 0 ? waitAfterFault(evidence) : undefined;
       if (provenFaults.length > 0)
         return failed(
-          `Watchers missed events or received wrong ones: ${plural(provenFaults.length, "time")}.`,
+          `Watchers missed events or received wrong ones in ${plural(provenFaults.length, "case")}.`,
           provenFaults,
           waitSpan,
         );

@@ -175,7 +175,7 @@ const planted: readonly Planted[] = [
     "a write up to the point is lost",
     withStoredKeys(healthy, "n1", omitKey(victim.key)),
     "failed",
-    /and 1 of them had to be kept/,
+    /of which 1 should have survived/,
   ],
   [
     "loss-within-objective",

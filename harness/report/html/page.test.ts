@@ -92,7 +92,7 @@ test("sections come in the order in which they are read, and what is green is fo
 
 test("the numbers are those of the result", () => {
   const whole = textOf(parsed(renderPage(LEDGER, sampleResult()))).replace(/\s+/g, " ");
-  for (const part of ["8.00 to 8.51 s", "0 of 907 (RPO", "211 refused, 123 in flight without a reply"]) {
+  for (const part of ["8.00 to 8.51 s", "0 of 907 (RPO", "211 refused; 123 got no reply"]) {
     expect(whole).toContain(part);
   }
 });
