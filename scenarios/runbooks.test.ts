@@ -5,8 +5,15 @@ import { basename, dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { catalogue } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
-import { drillName, drillWithRunbook, planFor, runEnvOf, type Drill } from "../harness/drill/index.ts";
-import { parseRunbook, readSource, stepsOf, type RunbookStep } from "../harness/runbook/index.ts";
+import { bindRunbook, drillName, drillWithRunbook, planFor, runEnvOf, type Drill } from "../harness/drill/index.ts";
+import {
+  NotCached,
+  parseRunbook,
+  readSource,
+  stepsOf,
+  type RunbookStep,
+  type Source,
+} from "../harness/runbook/index.ts";
 
 /** The runbooks that each scenario's drills are about, and the corrected ones, by the scenario's folder. */
 const declared = new Map<string, ReadonlySet<string>>();
@@ -14,8 +21,8 @@ const declared = new Map<string, ReadonlySet<string>>();
 const stories: (readonly [drill: string, story: string])[] = [];
 /** The steps that make the backups which are restored, each with its drill and the drill's runbook. */
 const backups: (readonly [drill: string, step: string, file: string])[] = [];
-/** The steps at which runbooks are expected to stop, each with its drill, the drill's runbook, and how that is read. */
-const stops: (readonly [drill: string, step: string, file: string, reading: Readonly<Record<string, string>>])[] = [];
+/** The steps at which runbooks are expected to stop, each with its drill and the drill's runbook. */
+const stops: (readonly [name: string, step: string, file: string, drill: Drill])[] = [];
 const fitted: (readonly [name: string, drill: Drill, file: string])[] = [];
 for (const entry of catalogue()) {
   const own = new Set<string>();
@@ -34,7 +41,7 @@ for (const entry of catalogue()) {
     if (expected.kind === "passed") continue;
     add(expected.corrected.runbook);
     stories.push([drillName(drill), expected.docsHeading]);
-    for (const step of expected.stopsAt ?? []) stops.push([drillName(drill), step, file, drill.variant ?? {}]);
+    for (const step of expected.stopsAt ?? []) stops.push([drillName(drill), step, file, drill]);
   }
   declared.set(dirname(entry.file), own);
 }
@@ -42,19 +49,31 @@ const runbooks = [...declared]
   .flatMap(([folder, own]) => [...own].map((runbook) => join(folder, runbook)))
   .filter((file) => file.endsWith(".md") && existsSync(file));
 
+const NOT_DOWNLOADED = "the vendor's runbook is not in the cache; `drillbook read` of its binding downloads it";
+
+/** Null for a runbook on the web that was not downloaded. */
+function cachedSource(file: string): Source | null {
+  try {
+    return readSource(file, basename);
+  } catch (error) {
+    if (error instanceof NotCached) return null;
+    throw error;
+  }
+}
+
 /** Commands that change a member, its files, or the cluster. */
 const ACTING =
   /(systemctl|snap|microk8s) (re)?(start|stop|kill)|member (add|remove|update|promote)|move-leader|sed -i|>\/etc\/|\b(rm|mv|cp|put|del)\b/;
 
 test.each([...declared])("the runbooks in %s are those that its drills declare", (folder, own) => {
   const there = readdirSync(folder).filter((name) => name.endsWith(".md"));
-  expect(there.toSorted()).toEqual(
-    [...new Set([...own].map((name) => readSource(join(folder, name), basename).file))].toSorted(),
-  );
+  const files = [...own].flatMap((name) => cachedSource(join(folder, name))?.file ?? []);
+  expect(there.toSorted()).toEqual([...new Set(files.filter((file) => !URL.canParse(file)))].toSorted());
 });
 
-test.each(fitted)("%s: its runbook leaves nothing open", (_name, drill, file) => {
-  expect(planFor(drill, readSource(file, basename), runEnvOf(drill, false)).questions).toEqual([]);
+test.for(fitted)("%s: its runbook leaves nothing open", ([, drill, file], { skip }) => {
+  const source = cachedSource(file) ?? skip(NOT_DOWNLOADED);
+  expect(planFor(drill, source, runEnvOf(drill, false)).questions).toEqual([]);
 });
 
 test.each(stories)("the expected failure of %s has its story: %s", (_drill, docsHeading) => {
@@ -62,13 +81,21 @@ test.each(stories)("the expected failure of %s has its story: %s", (_drill, docs
   expect(findings.split("\n")).toContain(`## ${docsHeading}`);
 });
 
-test.each(stops)("%s is expected to stop at %s, a step of its runbook in its reading", (_drill, id, file, variant) => {
-  const steps = stepsOf(parseRunbook(readFileSync(file, "utf8"), file), "recovery");
-  const step = steps.find((one) => one.id === id);
-  expect(step).toBeDefined();
-  const { onlyIf } = step ?? { onlyIf: null };
-  expect(onlyIf === null || onlyIf.values.includes(variant[onlyIf.choice] ?? "")).toBe(true);
-});
+test.for(stops)(
+  "%s is expected to stop at %s, a step of its runbook in its reading",
+  ([, id, file, drill], { skip }) => {
+    const [source, site, variant] = [
+      cachedSource(file) ?? skip(NOT_DOWNLOADED),
+      runEnvOf(drill, false),
+      drill.variant ?? {},
+    ];
+    const steps = stepsOf(bindRunbook(drill, source, planFor(drill, source, site), site).runbook, "recovery");
+    const step = steps.find((one) => one.id === id);
+    expect(step).toBeDefined();
+    const { onlyIf } = step ?? { onlyIf: null };
+    expect(onlyIf === null || onlyIf.values.includes(variant[onlyIf.choice] ?? "")).toBe(true);
+  },
+);
 
 test.each(backups)("the backup of %s is made by %s, a step of its runbook's preparation", (_drill, id, file) => {
   const steps = stepsOf(parseRunbook(readFileSync(file, "utf8"), file), "preparation");

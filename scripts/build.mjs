@@ -19,9 +19,11 @@ const ENTRIES = [
 /** Files read at run time. */
 const ASSETS = [
   "harness/cli/drillbook.js",
-  "scenarios/**/*.{md,yaml}",
+  "scenarios/**/*.{md,sh,yaml}",
   "docs/*.{md,json,yml}",
-  ...["init", "programs", "images", "microk8s", "rke", "hypershift"].map((folder) => `fixtures/${folder}/**`),
+  ...["init", "programs", "images", "microk8s", "rke", "kind", "hypershift", "druid"].map(
+    (folder) => `fixtures/${folder}/**`,
+  ),
 ];
 
 /** Bundling moves code into chunks, so rewrite `import.meta.url` to each module's original path under dist/. */

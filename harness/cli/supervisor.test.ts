@@ -49,6 +49,16 @@ function supervision(): Supervision {
   };
 }
 
+test.each([
+  [{}, "skipped"],
+  [{ runbook: "mine.drill.yaml" }, "environment"],
+])("a runbook that cannot be downloaded skips the drill, unless the user named it: %o", async (options, code) => {
+  await expect(runInWorker({ ...requestOf("is-offline"), ...options }, supervision())).rejects.toMatchObject({
+    code,
+    message: expect.stringContaining("Without a network, copy it to"),
+  });
+});
+
 /** Runs the fake drill that waits, and interrupts it as soon as its first phase is shown. */
 async function interrupted(how: "soft" | "soft, then hard"): Promise<FinishedRun> {
   const soft = new AbortController();

@@ -75,7 +75,11 @@ export async function runInWorker(request: RunRequest, supervision: Supervision)
     const { cases, ready, refused } = worker.received;
     if (refused?.download !== undefined) {
       progress.note(`downloading ${refused.download.url}`);
-      await (await import("../runbook/index.ts")).download(refused.download);
+      await (await import("../runbook/index.ts")).download(refused.download).catch((error: unknown) => {
+        // A drill's own runbook is a prerequisite like any other. One that the user named is not.
+        const isMissing = request.runbook === undefined && error instanceof DrillError && error.code === "environment";
+        throw isMissing ? new DrillError("skipped", "prepare", error.message) : error;
+      });
       folder.undo();
       return runInWorker(request, supervision);
     }

@@ -6,9 +6,10 @@ export { goodAndBehind, goodAndNew, laggingAndHealthy, type SourceStrategy } fro
 export { dqlite, type DqliteOptions } from "./dqlite/dqlite.ts";
 export { microk8s } from "./dqlite/microk8s.ts";
 export { deckhouse, type DeckhouseOptions } from "./deckhouse/deckhouse.ts";
+export { druid } from "./druid/druid.ts";
 export { etcd, type EtcdOptions } from "./etcd/etcd.ts";
 export * from "./etcd/roles.ts";
-export { hypershift, type HyperShiftOptions } from "./hypershift/hypershift.ts";
+export { hypershift } from "./hypershift/hypershift.ts";
 export { rke, type RkeOptions } from "./rke/rke.ts";
 export { openStoreFolder, type OpenedFolder } from "./open-store-folder.ts";
 export { hashValue, nodesByName, processLog, ROLE_VARIABLE, stopMember, variablePrefix } from "./members.ts";

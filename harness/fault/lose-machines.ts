@@ -8,26 +8,47 @@ import {
   dockerListsNone,
   existsOn,
   onEveryNode,
+  othersAcknowledgeNoWrite,
   processesGone,
   refusesConnections,
 } from "./probes.ts";
 import { killAll } from "./steps.ts";
-import { chooseTargets, effectOf, type Targets } from "./targets.ts";
+import { chooseTargets, effectOf, type ChosenTargets, type TargetContext, type Targets } from "./targets.ts";
 
 /** Kills the members of the targets (SIGKILL) and destroys their data folders; certificates and settings stay. */
 export function loseDisks({ targets }: { readonly targets: Targets }): Fault {
   return defineFault({
+    ...diskLoss(targets),
     id: "lose-disks",
+    symptoms: { ...DOWN_SYMPTOMS, "target-data-folders-are-gone": dataFoldersGone },
+  });
+}
+
+/** As `loseDisks`, for pods: their addresses change and cannot be probed, so a write shows that the quorum is lost. */
+export function loseVolumes({ targets }: { readonly targets: Targets }): Fault {
+  return defineFault({
+    ...diskLoss(targets),
+    id: "lose-volumes",
+    noRestartReason: "the kubelet starts the containers again, and they wait for a quorum",
+    symptoms: {
+      "target-processes-are-gone": processesGone,
+      "target-data-folders-are-gone": dataFoldersGone,
+      "others-acknowledge-no-write": othersAcknowledgeNoWrite,
+    },
+  });
+}
+
+function diskLoss(targets: Targets) {
+  return {
     effect: effectOf(targets, "processes killed, their data destroyed"),
-    choose: (context) => chooseTargets(targets, context),
-    blastRadius: ({ nodes }) =>
+    choose: (context: TargetContext) => chooseTargets(targets, context),
+    blastRadius: ({ nodes }: ChosenTargets) =>
       nodes.map(({ dataDir, name, process }) => `${name}: kills ${process}, deletes /${dataDir}`),
-    inject: async ({ nodes }) => {
+    inject: async ({ nodes }: ChosenTargets) => {
       await killAll(nodes);
       await Promise.all(nodes.map(async ({ dataDir, machine }) => machine.remove(dataDir)));
     },
-    symptoms: { ...DOWN_SYMPTOMS, "target-data-folders-are-gone": dataFoldersGone },
-  });
+  };
 }
 
 /** Deletes the target machines and replaces each with an empty one at the same address. */

@@ -143,7 +143,7 @@ export async function addToCache(entry: CacheEntry, options: ObtainOptions, inst
     const packageInfos = await install(tempDir, options);
     const stamps: ProgramStamp[] = [];
     for (const kind of family.programs) {
-      const details = { signal: options.signal, pkg: packageInfos?.get(kind.name) };
+      const details = { signal: options.signal, pkg: packageInfos?.get(kind.name) ?? { version, libraries: [] } };
       const stamp = await stampProgram(kind, join(tempDir, kind.name), machine, details);
       if (version !== undefined && stamp.version !== version)
         throw new DrillError("harness", "programs", `Built ${kind.name} ${version}, but it reports ${stamp.version}.`);

@@ -149,6 +149,19 @@ const CRICTL: ProgramFamily = {
   },
 };
 
+/** Gardener's operator for etcd, and what stands in for its members' containers (fixtures/programs/etcd-druid/main.go). */
+const DRUID: ProgramFamily = {
+  name: "etcd-druid",
+  programs: [
+    { name: "etcd-druid", goPackage: "github.com/gardener/etcd-druid", versionArguments: [] },
+    { name: "druid-stand-in", goPackage: "drillbook.invalid/programs/druid-stand-in", versionArguments: [] },
+  ],
+  minimum: { version: "0.25", reason: "only what is pinned here was tried" },
+  sources: ["cache"],
+  isOptional: true,
+  go: { module: "github.com/gardener/etcd-druid", buildTime: "3 minutes", assets: "charts/druid" },
+};
+
 /** The load generator (https://k6.io). Only drills with a k6 script and the benchmark need it. */
 const K6: ProgramFamily = {
   name: "k6",
@@ -192,4 +205,15 @@ const SUDO: ProgramFamily = {
 };
 
 /** All external programs that Drillbook can provide, grouped by project. */
-export const FAMILIES: readonly ProgramFamily[] = [ETCD, DQLITE, KINE, KUBERNETES, KIND, CRICTL, K6, OPENSSH, SUDO];
+export const FAMILIES: readonly ProgramFamily[] = [
+  ETCD,
+  DQLITE,
+  KINE,
+  KUBERNETES,
+  KIND,
+  CRICTL,
+  DRUID,
+  K6,
+  OPENSSH,
+  SUDO,
+];

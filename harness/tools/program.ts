@@ -59,6 +59,8 @@ export interface GoBuild {
   readonly module: string;
   /** The approximate build time to show to the user, e.g. `1-2 minutes`. */
   readonly buildTime: string;
+  /** A folder of the module to copy beside the programs, as `assets`. */
+  readonly assets?: string;
   readonly linkerFlags?: (version: string) => readonly string[];
   /** If true, any published version can be built. Go verifies the modules against its checksum database. */
   readonly buildsUnpinned?: boolean;
@@ -83,7 +85,7 @@ export interface ProgramKind {
   readonly goPackage?: string;
   /** The arguments that make the program print its version. If empty, the program is not run. */
   readonly versionArguments: readonly string[];
-  /** Capture group 1 extracts the version from the output. Without a pattern, the Debian package's version is used. */
+  /** Capture group 1 extracts the version from the output. Without a pattern, the package's or module's version is used. */
   readonly versionPattern?: RegExp;
 }
 

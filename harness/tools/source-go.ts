@@ -1,6 +1,7 @@
 /** Builds programs from pinned Go modules, so that every host gets the same version. */
 import { createHash } from "node:crypto";
 import {
+  cpSync,
   existsSync,
   globSync,
   readdirSync,
@@ -187,6 +188,13 @@ async function build(target: Build, folder: string, { progress, signal }: Obtain
     // Rename the binary, because `go build` names it after its package (e.g. `server` for etcd).
     const binaryPath = join(folder, basename(goPackage.replace(/\/v\d+$/, "")));
     if (existsSync(binaryPath)) renameSync(binaryPath, join(folder, name));
+  }
+  if (family.go?.assets !== undefined) {
+    const options = { cwd: pins?.folder ?? folder, environment: GO_ENVIRONMENT, signal };
+    const listing = await runCommand(machine, go.path, ["list", "-m", "-f={{.Dir}}", family.go.module], options);
+    const source = join(outputOf("go list", listing).trim(), family.go.assets);
+    // File by file, because Go's folders are read-only and their copies could not be removed.
+    for (const file of globSync("**/*.*", { cwd: source })) cpSync(join(source, file), join(folder, "assets", file));
   }
   progress(`built ${names} in ${elapsed()}`);
 }

@@ -6,8 +6,8 @@ import { cpSync, mkdirSync, mkdtempDisposableSync, mkdtempSync, writeFileSync } 
 import { basename, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { ETCD_IMAGE } from "../../harness/cluster/hypershift/hypershift.ts";
 import { REGISTRY_IMAGE } from "../../harness/cluster/deckhouse/registry.ts";
+import { ETCD_IMAGE } from "../../harness/cluster/kind/hosted-etcd.ts";
 import { KIND_NODE_IMAGE, LOAD_BALANCER_IMAGE } from "../../harness/cluster/kind/kind.ts";
 import { runCommand, type CommandResult } from "../../harness/tools/command.ts";
 import { unpackPackages } from "../../harness/tools/debian-packages.ts";

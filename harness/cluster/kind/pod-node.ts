@@ -140,7 +140,10 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
     processByPod.set(pod, podProcess);
     const stableVariables =
       address === "" ? variables : variables.map((variable) => variable.replaceAll(address, "$(POD_IP)"));
-    podProcess.record("started", { actor, command, variables: stableVariables.map(recordedVariable) });
+    const configFile = command.find((_, index) => command[index - 1] === "--config-file");
+    const configuration = configFile === undefined ? "" : readProc(pid, `root${configFile}`);
+    const configField = configuration === "" ? {} : { configuration };
+    podProcess.record("started", { actor, command, variables: stableVariables.map(recordedVariable), ...configField });
     const podName = isStatic ? `${name}-${pod}` : pod;
     copyLog(pod, pid, join(cluster.rootDir, "var/log/pods", `${namespace}_${podName}_${uid}`, name));
   };

@@ -1,0 +1,143 @@
+/**
+ * Gardener's two etcd clusters of a control plane, `etcd-main` and `etcd-events`, run by the real etcd-druid on kind.
+ * docs/fidelity.md says what stands in for the members' containers.
+ */
+import { execFile } from "node:child_process";
+import { globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { promisify } from "node:util";
+import { digestOf } from "../../core/index.ts";
+import { recorderOfSecondCluster } from "../../ledger/index.ts";
+import { runDocker } from "../../machine/index.ts";
+import type { Cluster, ProvisionOptions, System } from "../cluster.ts";
+import {
+  createHost,
+  ETCD_IMAGE,
+  hostedEtcd,
+  startApiServers,
+  startEtcd,
+  tlsSecret,
+  type Host,
+  type HostedEtcdOptions,
+} from "../kind/hosted-etcd.ts";
+
+/** As in the examples of etcd-druid's runbook, where some commands name no namespace. */
+const NAMESPACE = "default";
+const MAIN = { name: "etcd-main", memberNames: ["etcd-main-0", "etcd-main-1", "etcd-main-2"] };
+/** One member is enough to show harm, and saves CPU. */
+const EVENTS = { name: "etcd-events", memberNames: ["etcd-events-0"] };
+
+const IMAGE = "drillbook/druid:latest";
+const IMAGE_PROGRAMS = ["etcd", "etcdctl", "etcdutl", "etcd-druid", "druid-stand-in"];
+const MANIFESTS = new URL("../../../fixtures/druid/", import.meta.url);
+
+/** The operator's default folder for the backup provider `Local`, and the bucket in etcd.yaml. */
+const BUCKET = "etc/gardener/local-backupbuckets/backups";
+
+/** etcd-druid with the `Etcd` resources etcd-main (three members) and etcd-events. The workstation has `kubectl`. */
+export function druid({ workloadKind }: HostedEtcdOptions): System {
+  const system = hostedEtcd(workloadKind, MAIN.memberNames);
+  return {
+    ...system,
+    id: "druid",
+    programs: [...system.programs, ...IMAGE_PROGRAMS],
+    secondCluster: EVENTS,
+    // The operator's readiness probes make a recovery last minutes, so fewer and more patient probes lose nothing.
+    settings: {
+      ...system.settings,
+      writesPerSecond: 20,
+      readsPerSecond: 5,
+      serviceProbePeriodMs: 500,
+      clusterProbePeriodMs: 1000,
+      operationTimeoutMs: 3000,
+      serviceProbeTimeoutMs: 3000,
+      clusterProbeTimeoutMs: 3000,
+    },
+    provision: async (options) => provision(workloadKind, options),
+  };
+}
+
+async function provision(workloadKind: HostedEtcdOptions["workloadKind"], options: ProvisionOptions): Promise<Cluster> {
+  const host = await createHost(options, NAMESPACE);
+  await loadImage(host, options.programs);
+  mkdirSync(join(host.cluster.rootDir, BUCKET), { recursive: true });
+  await installChart(host, join(dirname(options.programs["etcd-druid"] ?? ""), "assets"));
+  // Before the operator starts: a running one at times missed a new `Etcd` and never reconciled it.
+  await Promise.all([createEtcd(host, MAIN), createEtcd(host, EVENTS)]);
+  const [SHELL_REPOSITORY = "", SHELL_TAG = ""] = ETCD_IMAGE.split(":");
+  const [store, secondCluster] = await Promise.all([
+    awaitMembers(host, MAIN),
+    awaitMembers({ ...host, recorder: recorderOfSecondCluster(host.recorder, EVENTS.name) }, EVENTS),
+    host.applyFile(new URL("operator.yaml", MANIFESTS), { IMAGE, SHELL_REPOSITORY, SHELL_TAG }),
+  ]);
+  const main =
+    workloadKind === "keys"
+      ? store
+      : await (
+          await startApiServers(host, store, `${MAIN.name}-client`, store.nodes.length)
+        )();
+  return {
+    ...main,
+    secondCluster,
+    [Symbol.asyncDispose]: async () => {
+      await secondCluster[Symbol.asyncDispose]();
+      await main[Symbol.asyncDispose]();
+    },
+  };
+}
+
+/** Imports an image of the static programs into the node. It is written as `docker save` would, so the engine keeps nothing. */
+async function loadImage({ cluster, engine, run }: Host, programs: ProvisionOptions["programs"]): Promise<void> {
+  const folder = join(cluster.rootDir, "image");
+  mkdirSync(folder);
+  const tar = async (archive: string, args: readonly string[]): Promise<unknown> =>
+    promisify(execFile)("tar", ["--create", "--dereference", `--file=${archive}`, ...args], { cwd: folder });
+  const paths = IMAGE_PROGRAMS.map((name) => programs[name] ?? "");
+  await tar("layer.tar", ["--mode=755", ...paths.flatMap((path) => ["-C", dirname(path), basename(path)])]);
+  const files = {
+    "manifest.json": [{ Config: "config.json", RepoTags: [IMAGE], Layers: ["layer.tar"] }],
+    "config.json": {
+      os: "linux",
+      architecture: process.arch === "x64" ? "amd64" : process.arch,
+      config: { Entrypoint: ["/druid-stand-in"], Env: ["PATH=/", `DRILL=${run.runId}`] },
+      rootfs: { type: "layers", diff_ids: [`sha256:${await digestOf(join(folder, "layer.tar"))}`] },
+    },
+  };
+  for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), JSON.stringify(content));
+  await tar("image.tar", ["layer.tar", ...Object.keys(files)]);
+  const load = ["ctr", "--namespace=k8s.io", "images", "import", "/image/image.tar"];
+  await runDocker(engine, ["exec", cluster.containerId, ...load]);
+}
+
+/** Installs the CRDs, permissions and webhook rules of the operator's own Helm chart. */
+async function installChart(host: Host, chart: string): Promise<void> {
+  const templates = "{charts/crds/templates/*,templates/{clusterrole,rolebinding,serviceaccount,validating-*}}.yaml";
+  const manifests = globSync(join(chart, templates)).map((file) =>
+    readFileSync(file, "utf8")
+      // These files need no Helm: each condition is true with the webhook enabled, and there are two values.
+      .replaceAll(/^ *\{\{.*\}\}$/gm, "")
+      .replaceAll("{{ .Release.Namespace }}", NAMESPACE)
+      .replaceAll(/\{\{ \S+\.webhook\.port \}\}/g, "9443")
+      .replaceAll(/(?<=caBundle: ).*/g, btoa(host.authority.certificate)),
+  );
+  await host.apply(manifests.join("\n---\n"));
+  await host.apply([await tlsSecret(host, "etcd-druid", [`etcd-druid.${NAMESPACE}.svc`])]);
+  await host.cluster.kubectl(["wait", "crd", "--all", "--for=condition=Established"]);
+}
+
+/** Creates an `Etcd` resource and its certificates. */
+async function createEtcd(host: Host, { memberNames, name }: typeof MAIN): Promise<void> {
+  const peers = memberNames.map((pod) => `${pod}.${name}-peer.${NAMESPACE}.svc`);
+  await host.apply([
+    await tlsSecret(host, `${name}-tls`, ["127.0.0.1", host.cluster.address, `${name}-client`]),
+    await tlsSecret(host, `${name}-peer-tls`, peers),
+  ]);
+  await host.applyFile(new URL("etcd.yaml", MANIFESTS), { IMAGE, NAME: name, MEMBERS: String(memberNames.length) });
+}
+
+/** Waits until the operator has started the members of an `Etcd` resource. */
+async function awaitMembers(host: Host, { memberNames: members, name }: typeof MAIN): Promise<Cluster> {
+  const processTagOf = (pod: string): string => `/var/etcd/data/${host.run.runId}-${pod}.json`;
+  const layout = { name, members, service: `${name}-peer`, claim: name, dataDir: "new.etcd", processTagOf };
+  return startEtcd(host, layout, async () => host.awaitReady(name, members.length));
+}

@@ -1,0 +1,239 @@
+/** The etcd of a hosted control plane: a StatefulSet on a kind cluster, and API servers that use it. */
+import { generateKeyPairSync } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { setTimeout as delay } from "node:timers/promises";
+import { DrillError, formatMs } from "../../core/index.ts";
+import type { EngineAddress, Machine } from "../../machine/index.ts";
+import type { Authority } from "../authority.ts";
+import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
+import { etcdCluster } from "../etcd/etcd-cluster.ts";
+import { etcd } from "../etcd/etcd.ts";
+import { OBJECT_SETTINGS, UNSUPPORTED_FOR_OBJECTS } from "../kubernetes/object.ts";
+import { recordNode } from "../members.ts";
+import { createKindCluster, KIND_NODE_IMAGE, type KindCluster } from "./kind.ts";
+import { podNode, watchPodProcesses, type PodProcesses } from "./pod-node.ts";
+
+/** OKD's image of etcd: HyperShift's runbook wants bash and the tools in /usr/bin, which registry.k8s.io/etcd lacks. */
+export const ETCD_IMAGE = "quay.io/openshift/origin-etcd:4.20";
+
+const PROCESS = "etcd";
+const API_SERVERS = new URL("../../../fixtures/kind/api-servers.yaml", import.meta.url);
+
+/** In measurements, a pod restart took 3 to 12 s. */
+const RESTART_TIMEOUT_MS = 90_000;
+const POLL_INTERVAL_MS = 200;
+
+export interface HostedEtcdOptions {
+  /** Whether the workload writes keys to etcd or objects to three API servers. */
+  readonly workloadKind: "keys" | "objects";
+}
+
+/** What all systems with a hosted etcd declare. */
+export function hostedEtcd(
+  workloadKind: HostedEtcdOptions["workloadKind"],
+  members: readonly string[],
+): Omit<System, "id" | "provision"> {
+  return {
+    ...etcd({ members: members.length }),
+    files: undefined,
+    programs: ["kind", "kubectl"],
+    // Skip command validation, since kubectl's help format differs from etcd's.
+    commandLines: { programs: {} },
+    needs: ["containers"],
+    images: [KIND_NODE_IMAGE],
+    nodeNames: members,
+    memberNames: members,
+    unsupported: workloadKind === "objects" ? UNSUPPORTED_FOR_OBJECTS : {},
+    settings: {
+      // Low rates, because the members share the CPUs with Kubernetes.
+      writesPerSecond: 50,
+      readsPerSecond: 20,
+      serviceProbePeriodMs: 100,
+      // Longer than the kubelet needs to find a crash loop.
+      unavailableForMs: 15_000,
+      steadyWithinMs: 60_000,
+      convergeWithinMs: 60_000,
+      restartWithinMs: 60_000,
+      ...(workloadKind === "objects" ? OBJECT_SETTINGS : {}),
+    },
+  };
+}
+
+/** The kind cluster that hosts a control plane in one namespace. */
+export interface Host extends Pick<ProvisionOptions, "recorder" | "run"> {
+  readonly cluster: KindCluster;
+  readonly engine: EngineAddress;
+  readonly namespace: string;
+  readonly workstation: Machine;
+  readonly authority: Authority;
+  /** Applies objects, or manifests in YAML. */
+  apply(manifests: readonly object[] | string): Promise<unknown>;
+  /** Applies a file, with values for each `${NAME}` in it. */
+  applyFile(file: URL, values?: Readonly<Record<string, string>>): Promise<unknown>;
+  /** Waits until the StatefulSet exists and has this many ready pods. */
+  awaitReady(statefulSet: string, pods: number): Promise<void>;
+}
+
+/** Creates the cluster, and a workstation that is logged in to it and has `kubectl` and `tools`. */
+export async function createHost(
+  { programs, recorder, run, substrate }: ProvisionOptions,
+  namespace: string,
+  tools: Readonly<Record<string, string>> = {},
+): Promise<Host> {
+  const { engine } = substrate;
+  if (engine === null)
+    throw new DrillError("environment", "provision", "kind needs a Docker engine: --substrate docker");
+  const cluster = await createKindCluster({ run, programs, engine });
+  const workstation = await substrate.createWorkstation({
+    name: "workstation",
+    programs: { kubectl: programs["kubectl"] ?? "", ...tools },
+  });
+  await cluster.logIn(workstation);
+  const apply: Host["apply"] = async (items) => {
+    const text = typeof items === "string" ? items : JSON.stringify({ apiVersion: "v1", kind: "List", items });
+    return cluster.kubectl(["apply", `--namespace=${namespace}`, "-f", "-"], text);
+  };
+  return {
+    ...{ cluster, engine, namespace, workstation, recorder, run, apply },
+    authority: await (await import("../authority.ts")).makeAuthority("etcd-ca"),
+    applyFile: async (file, values = {}) =>
+      apply(readFileSync(file, "utf8").replaceAll(/\$\{(\w+)\}/g, (text, name: string) => values[name] ?? text)),
+    awaitReady: async (name, pods) => {
+      const wait = ["wait", `statefulset/${name}`, `--namespace=${namespace}`, "--timeout=170s"];
+      for (const state of ["create", `jsonpath={.status.readyReplicas}=${pods}`])
+        await cluster.kubectl([...wait, `--for=${state}`]);
+    },
+  };
+}
+
+/** An object of the core API group. */
+export function resource(kind: string, name: string, fields: object = {}): object {
+  return { apiVersion: "v1", kind, metadata: { name }, ...fields };
+}
+
+/** The names in a StatefulSet of etcd. */
+export interface EtcdLayout extends Pick<Cluster, "name">, Pick<ClusterNode, "dataDir"> {
+  /** The pods. */
+  readonly members: readonly string[];
+  /** The headless service. */
+  readonly service: string;
+  /** The volume claim template. */
+  readonly claim: string;
+  /** Default: the pod's name. */
+  readonly processTagOf?: (pod: string) => string;
+}
+
+/** Presents the pods that `deploy` starts as a cluster. */
+export async function startEtcd(host: Host, layout: EtcdLayout, deploy: () => Promise<void>): Promise<Cluster> {
+  const { authority, cluster, namespace, workstation, run } = host;
+  const { claim, dataDir, members, service } = layout;
+  using onError = new DisposableStack();
+  const processes = onError.use(watchPodProcesses({ ...host, pods: members, process: PROCESS }));
+  await deploy();
+  const urls = await expose(host, members, 2379);
+  const nodes = members.map((name): ClusterNode => ({
+    name,
+    clientUrl: `https://${name}.${service}.${namespace}.svc:2379`,
+    peerUrl: `https://${name}.${service}.${namespace}.svc:2380`,
+    initialRole: "member",
+    dataDir,
+    process: PROCESS,
+    configuration: "",
+    processTag: layout.processTagOf?.(name) ?? name,
+    machine: podNode({ name, cluster, processes, volume: `${namespace}_${claim}-${name}` }),
+  }));
+  for (const node of nodes) recordNode(node, host);
+  const client = await authority.issue({ name: "drillbook", usages: ["client"] });
+  const access = {
+    authority: authority.certificate,
+    client,
+    dial: (node: ClusterNode) => urls[nodes.indexOf(node)] ?? "",
+  };
+  const store = etcdCluster({ name: layout.name, nodes, workstation, run, ...access });
+  const watching = onError.move();
+  return {
+    ...store,
+    restart: async (name) => restartPod(name, host, processes),
+    [Symbol.asyncDispose]: async () => {
+      watching.dispose();
+      await store[Symbol.asyncDispose]();
+    },
+  };
+}
+
+/**
+ * Starts API servers that reach `store` through its client service.
+ * @returns a function that sends the workload through them; it needs one server for each member.
+ */
+export async function startApiServers(
+  host: Host,
+  store: Cluster,
+  service: string,
+  count: number,
+): Promise<() => Promise<Cluster>> {
+  const { authority, cluster, run } = host;
+  const name = "kube-apiserver";
+  const tokenKeys = generateKeyPairSync("rsa", {
+    modulusLength: 2048,
+    publicKeyEncoding: { type: "spki", format: "pem" },
+    privateKeyEncoding: { type: "pkcs8", format: "pem" },
+  });
+  await host.apply([
+    await tlsSecret(host, name, [cluster.address], { "sa.pub": tokenKeys.publicKey, "sa.key": tokenKeys.privateKey }),
+  ]);
+  const image = await cluster.kubectl([
+    ...["get", "pods", "--namespace=kube-system", `--selector=component=${name}`],
+    "--output=jsonpath={.items[0].spec.containers[0].image}",
+  ]);
+  const values = { API_SERVER_IMAGE: image, API_SERVERS: String(count), ETCD_URL: `https://${service}:2379` };
+  await host.applyFile(API_SERVERS, values);
+  await host.awaitReady(name, count);
+  return async () => {
+    const pods = store.nodes.map((_, ordinal) => `${name}-${ordinal}`);
+    const urls = await expose(host, pods, 6443);
+    const admin = await authority.issue({ name: "admin", organization: "system:masters", usages: ["client"] });
+    // Loaded on demand: the Kubernetes client has a thousand files.
+    const { objectCluster } = await import("../kubernetes/object-cluster.ts");
+    const apiUrlOf = (node: ClusterNode): string => urls[store.nodes.indexOf(node)] ?? "";
+    return objectCluster({ store, apiUrlOf, authority: authority.certificate, admin, run });
+  };
+}
+
+/** A secret with `ca.crt`, and with `tls.crt` and `tls.key` for a server and client at these addresses. */
+export async function tlsSecret(
+  { authority }: Host,
+  name: string,
+  addresses: readonly string[],
+  otherFiles: object = {},
+): Promise<object> {
+  const { certificate, key } = await authority.issue({ name, addresses, usages: ["server", "client"] });
+  const stringData = { "ca.crt": authority.certificate, "tls.crt": certificate, "tls.key": key, ...otherFiles };
+  return resource("Secret", name, { stringData });
+}
+
+/** Gives each pod a NodePort, which also works while the pod is not ready. Returns their URLs. */
+async function expose({ cluster, namespace }: Host, pods: readonly string[], port: number): Promise<readonly string[]> {
+  const items = pods.map((pod) => {
+    const selector = { "statefulset.kubernetes.io/pod-name": pod };
+    const spec = { type: "NodePort", publishNotReadyAddresses: true, selector, ports: [{ port }] };
+    return JSON.stringify(resource("Service", `drillbook-${pod}`, { spec }));
+  });
+  const output = '--output=jsonpath={.spec.ports[0].nodePort}{" "}';
+  const ports = await cluster.kubectl(["create", `--namespace=${namespace}`, output, "-f", "-"], items.join("\n"));
+  return ports.split(" ", pods.length).map((nodePort) => `https://${cluster.address}:${nodePort}`);
+}
+
+/** Deletes the pod, as a rolling restart does; its StatefulSet makes it again with the same volume. */
+async function restartPod(name: string, { cluster, namespace }: Host, processes: PodProcesses): Promise<void> {
+  processes.markDeleted(name, "harness");
+  await cluster.kubectl(["delete", "pod", `--namespace=${namespace}`, name]);
+  for (const deadlineMs = performance.now() + RESTART_TIMEOUT_MS; processes.pidOf(name) === null;) {
+    if (performance.now() > deadlineMs)
+      throw new DrillError(
+        "environment",
+        "rolling-restart",
+        `${name} did not restart in ${formatMs(RESTART_TIMEOUT_MS)}`,
+      );
+    await delay(POLL_INTERVAL_MS);
+  }
+}

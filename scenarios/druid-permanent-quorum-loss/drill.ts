@@ -1,0 +1,39 @@
+/** Two of three members of Gardener's etcd-main lose their data, and etcd-druid's own runbook is followed, untouched. */
+import { defineCases } from "../../harness/drill/index.ts";
+import { loseVolumes } from "../../harness/fault/lose-machines.ts";
+import { druid, noRoles } from "../../harness/cluster/index.ts";
+
+export default defineCases(
+  {
+    cluster: druid({ workloadKind: "keys" }),
+    runbook: "upstream.drill.yaml",
+    roles: noRoles,
+    detection: { kind: "no-member-serves" },
+    membership: { clusterId: "changed" },
+    objectives: { rto: "5m", rpo: "2m" },
+    settings: { detectWithinMs: 30_000 },
+  },
+  {
+    "first-member-lost": {
+      title: "the first two members of etcd-main lose their data",
+      proves:
+        "that etcd-druid's runbook brings back three members with all that the backup holds, and spares etcd-events",
+      fault: loseVolumes({ targets: { nodes: ["etcd-main-0", "etcd-main-1"] } }),
+    },
+    "first-member-survives": {
+      title: "all members of etcd-main but the first lose their data",
+      proves:
+        "that etcd-druid's runbook deletes no volume claim, so that the first member never gets ready, and that another selector recovers",
+      fault: loseVolumes({ targets: { nodes: ["etcd-main-1", "etcd-main-2"] } }),
+      expected: {
+        kind: "failed",
+        findings: ["every-step-ran", "converged", "every-member-writes"],
+        stopsAt: ["timeout-sh-kubectl"],
+        reason:
+          "step 03 selects volume claims by a label that they lack, so the first member keeps its data and waits for two peers",
+        docsHeading: "etcd-druid's runbook deletes no volume claim",
+        corrected: { runbook: "corrected.drill.yaml" },
+      },
+    },
+  },
+);
