@@ -16,6 +16,9 @@ config_path = "/etc/containerd/certs.d"`;
 const LOGIN = "drill:drill";
 const HTPASSWD = "drill:$2b$04$drillbookdrillbookdrieJQhAtANp/iAejoZ6/XMfvkE42hYo9wW";
 
+/** The images have 600 MB. */
+const PUSH_TIMEOUT_MS = 300_000;
+
 const CONFIG_DIR = "/etc/docker/registry";
 
 /** Starts the registry, moves the first node's control plane images there, and stores the login in Deckhouse's secret. */
@@ -44,7 +47,7 @@ for image in $images; do
   echo 'server = "http://${address}:5000"' >"/etc/containerd/certs.d/\${image%%/*}/hosts.toml"
 done
 echo "\${image%%/*}"`;
-  const host = await runDocker(engine, ["exec", cluster.containerId, "bash", "-ec", publish]);
+  const host = await runDocker(engine, ["exec", cluster.containerId, "bash", "-ec", publish], PUSH_TIMEOUT_MS);
   const [user, password] = LOGIN.split(":");
   await cluster.kubectl(["create", "namespace", "d8-system"]);
   await cluster.kubectl([

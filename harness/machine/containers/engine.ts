@@ -26,11 +26,15 @@ export function engineEnvironment({ host }: EngineAddress): Readonly<Record<stri
 }
 
 /** Runs `docker` and returns its output. Throws with Docker's error message. */
-export async function runDocker(engine: EngineAddress, args: readonly string[]): Promise<string> {
+export async function runDocker(
+  engine: EngineAddress,
+  args: readonly string[],
+  timeoutMs: number = COMMAND_TIMEOUT_MS,
+): Promise<string> {
   try {
     const { stdout } = await promisify(execFile)(engine.client, [...args], {
       env: { ...process.env, ...engineEnvironment(engine) },
-      timeout: COMMAND_TIMEOUT_MS,
+      timeout: timeoutMs,
       killSignal: "SIGKILL",
       maxBuffer: 16 * 1024 * 1024,
     });
