@@ -73,10 +73,10 @@ const ADDONS = [
   }),
 ];
 
-/** The containers beside the nodes: each image's Debian package, and the rest of its Dockerfile. */
+/** The containers beside the nodes: each image's Debian packages, and the rest of its Dockerfile. */
 const SERVICE_IMAGES = {
   // kind writes the real configuration later. `-n` keeps its 100,000 connections within the limit for open files.
-  [LOAD_BALANCER_IMAGE]: String.raw`haproxy
+  [LOAD_BALANCER_IMAGE]: String.raw`haproxy procps
 RUN mkdir -p /usr/local/etc/haproxy && printf 'listen none\n  bind :6443\n' >/usr/local/etc/haproxy/haproxy.cfg
 ENTRYPOINT ["haproxy", "-n", "4000", "-W", "-db", "-f", "/usr/local/etc/haproxy/haproxy.cfg"]`,
   [REGISTRY_IMAGE]: `docker-registry
