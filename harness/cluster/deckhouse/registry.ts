@@ -39,12 +39,13 @@ export async function startRegistry(cluster: KindCluster, engine: EngineAddress,
     ...[`--volume=${folder}:${CONFIG_DIR}:ro`, REGISTRY_IMAGE],
   ]);
   // The images keep their names. `server` replaces their public registry, so the node cannot fall back to it.
+  // containerd 1.7 ignores a hosts.toml that has no `[host]` table.
   const publish = `until curl --silent ${address}:5000; do sleep 0.2; done >/dev/null
 images=$(awk '$1 == "image:" { print $2 }' /etc/kubernetes/manifests/*; containerd config dump | grep -o '[^ "]*/pause:[^"]*')
 for image in $images; do
   ctr --namespace=k8s.io images push --plain-http --user=${LOGIN} "${address}:5000/\${image#*/}" "$image" >/dev/null
   mkdir -p "/etc/containerd/certs.d/\${image%%/*}"
-  echo 'server = "http://${address}:5000"' >"/etc/containerd/certs.d/\${image%%/*}/hosts.toml"
+  printf '%s\\n' 'server = "http://${address}:5000"' '[host]' >"/etc/containerd/certs.d/\${image%%/*}/hosts.toml"
 done
 echo "\${image%%/*}"`;
   const host = await runDocker(engine, ["exec", cluster.containerId, "bash", "-ec", publish], PUSH_TIMEOUT_MS);
