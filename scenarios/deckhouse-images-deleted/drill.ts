@@ -5,7 +5,7 @@ import { commands } from "../../harness/fault/commands.ts";
 
 export default defineDrill({
   title: "the only master loses all its images, and the registry asks for a login",
-  proves: "that pulling the images by hand brings the control plane back with every acknowledged write",
+  proves: "that the control plane returns only if the sandbox image is pulled too, and then has every acknowledged write",
   cluster: deckhouse({ masters: 1, privateRegistry: true }),
   fault: commands({
     targets: "all",
@@ -23,5 +23,12 @@ journalctl --unit=kubelet --output=cat | grep -q 'no basic auth credentials'`,
   roles: noRoles,
   detection: { kind: "no-member-serves" },
   membership: { clusterId: "kept" },
+  expected: {
+    kind: "failed",
+    findings: ["converged", "every-member-writes"],
+    reason: "No manifest names the sandbox image, so the runbook does not pull it, and no pod can start.",
+    docsHeading: "The sandbox image is in no manifest",
+    corrected: { runbook: "corrected.md" },
+  },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-images" } },
 });
