@@ -33,12 +33,12 @@ const UNSUPPORTED_FEATURES: UnsupportedFeatures = {
 };
 
 const SETTINGS: Partial<SystemSettings> = {
-  // Writes are serial and take up to 160 ms on a shared disk. 40 per second plus probes overloaded dqlite.
+  // Low rates, because dqlite handles one write at a time and each can take 160 ms on a shared disk.
   writesPerSecond: 15,
   readsPerSecond: 10,
   // A long period, because probes add to the write load.
   serviceProbePeriodMs: 300,
-  // Leader discovery backs off (go-dqlite internal/protocol/connector.go).
+  // Long timeouts, because clients back off while they look for the leader (go-dqlite internal/protocol/connector.go).
   convergeWithinMs: 60_000,
   restartWithinMs: 60_000,
 };
@@ -54,7 +54,7 @@ export function dqlite(options: DqliteOptions): System {
     commandLines: { programs: { dqlite: "posix-flags" } },
     needs: [],
     nodeNames,
-    // dqlite's default (src/server.c).
+    // dqlite's default election timeout (src/server.c).
     electionTimeoutMs: 3000,
     memberNames: nodeNames.slice(0, members),
     secondCluster: null,
@@ -84,7 +84,8 @@ async function provisionDqlite(
     await installMemberFiles(node, firstMember === undefined || node === firstMember ? [] : [firstMember]);
   for (const node of members) {
     await node.machine.start(DQLITE_SERVICE, "harness");
-    // Each member creates the table at startup and exits if another is writing (`database is locked`).
+    // Let the first member finish starting. Each member creates a table at startup, and exits if the database is
+    // locked.
     if (node === firstMember) await waitUntilReady(node, run);
   }
   return dqliteCluster(nodes, workstation, run);
@@ -106,7 +107,7 @@ export function clusterNode(machine: Node, { runId }: Pick<RunContext, "runId">,
   };
 }
 
-/** Uses the ports from dqlite's examples. */
+/** Returns a member's addresses, with the ports from dqlite's examples. */
 export function addressOf({ address }: Node): MemberAddress {
   return { api: `${address}:8001`, db: `${address}:9001` };
 }
@@ -123,7 +124,7 @@ async function installMemberFiles({ machine }: ClusterNode, joinTargets: readonl
   await machine.writeFile(LAYOUT.unit, dqliteUnit(member, joinAddresses));
 }
 
-/** A first start takes a second on an idle machine. */
+/** The timeout for a member's first start, which takes a second on an idle host. */
 const START_TIMEOUT_MS = 30_000;
 const POLL_INTERVAL_MS = 20;
 const REQUEST_TIMEOUT_MS = 500;
@@ -135,7 +136,7 @@ export async function waitUntilReady(
 ): Promise<void> {
   using http = openHttp(clientUrl);
   const deadlineMs = clock.nowMs() + START_TIMEOUT_MS;
-  // Any reply will do.
+  // Any HTTP reply shows that the port is open.
   while ((await http.exchange("/", REQUEST_TIMEOUT_MS)).kind !== "whole") {
     if (clock.nowMs() >= deadlineMs) {
       const message = `${name} does not listen for clients ${formatMs(START_TIMEOUT_MS)} after its start; see its log in the run's evidence`;
@@ -148,7 +149,7 @@ export async function waitUntilReady(
 /** The member's service, as MicroK8s calls it. */
 export const DQLITE_SERVICE = "snap.microk8s.daemon-k8s-dqlite";
 
-/** Relative to the machine's root. */
+/** A member's paths, relative to the machine's root. */
 const LAYOUT = {
   dataDir: "var/snap/microk8s/current/var/kubernetes/backend",
   /** The mount point of the optional disk. It is above the data folder, so that other files can fill the disk. */
@@ -159,9 +160,9 @@ const LAYOUT = {
 };
 
 export interface MemberAddress {
-  /** `host:port` of the server for clients. */
+  /** The `host:port` of the HTTP server for clients. */
   readonly api: string;
-  /** `host:port` for replication. */
+  /** The `host:port` that the member uses for replication. */
   readonly db: string;
 }
 

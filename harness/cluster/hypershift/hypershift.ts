@@ -1,6 +1,6 @@
 /**
- * The etcd of a HyperShift hosted control plane: a StatefulSet of three with a volume each, and API servers that use it, on a Kubernetes
- * cluster made by kind. Names, paths and the behaviour of the init container are HyperShift's; its operator is not there.
+ * The etcd of a HyperShift hosted control plane, on a kind cluster: a StatefulSet of three members, and API servers
+ * that use it. Names, paths and the init container match HyperShift's. Its operator is not installed.
  */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
