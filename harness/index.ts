@@ -5,14 +5,14 @@ import { fileURLToPath } from "node:url";
 import { getCallSites } from "node:util";
 import { z } from "zod";
 import { parseInput } from "./core/index.ts";
-import * as shell from "./fault/commands.ts";
+import * as commandFaults from "./fault/commands.ts";
 import * as damage from "./fault/damage-data.ts";
 import type { Fault } from "./fault/index.ts";
-import * as machines from "./fault/lose-machines.ts";
-import * as majority from "./fault/lose-majority.ts";
-import * as network from "./fault/partition.ts";
-import * as processes from "./fault/process-fault.ts";
-import { TARGET_WORDS, type Targets } from "./fault/targets.ts";
+import * as machineFaults from "./fault/lose-machines.ts";
+import * as majorityFaults from "./fault/lose-majority.ts";
+import * as networkFaults from "./fault/partition.ts";
+import * as processFaults from "./fault/process-fault.ts";
+import { TARGET_SELECTORS, type Targets } from "./fault/targets.ts";
 import { DURATION } from "./runbook/index.ts";
 import * as systems from "./cluster/index.ts";
 
@@ -20,21 +20,21 @@ export { defineDrill, k6, type DrillDefinition } from "./drill/index.ts";
 export { fillQuota } from "./fault/fill-quota.ts";
 export { failedAndHealthy, leaderAndFollowers, survivorAndReplacements } from "./cluster/index.ts";
 
-type Shape<Options> = Readonly<Record<keyof Options, z.ZodType>>;
+type OptionSchemas<Options> = Readonly<Record<keyof Options, z.ZodType>>;
 
 const text = z.string().min(1);
-const targets = z.union([z.enum(TARGET_WORDS), z.strictObject({ nodes: z.array(text).min(1) })]);
-const durationSchema = z.strictObject({ forMs: z.number().positive() }).nullable();
+const targets = z.union([z.enum(TARGET_SELECTORS), z.strictObject({ nodes: z.array(text).min(1) })]);
+const temporarySchema = z.strictObject({ forMs: z.number().positive() }).nullable();
 
 /**
  * An etcd cluster with TLS, each member a systemd service on a machine of its own. Paths are relative to the calling file.
  * @throws DrillError `usage` for an unknown option or node, and for a file that is missing.
  */
 export function etcd(options: Partial<systems.EtcdOptions> = {}): systems.System {
-  const caller = getCallSites(2)[1]?.scriptName ?? "";
-  const folder = dirname(caller.startsWith("file:") ? fileURLToPath(caller) : caller);
-  const file = text.transform((path) => resolve(folder, path)).refine(existsSync, "there is no such file.");
-  const flags = z.array(
+  const callerFile = getCallSites(2)[1]?.scriptName ?? "";
+  const callerFolder = dirname(callerFile.startsWith("file:") ? fileURLToPath(callerFile) : callerFile);
+  const file = text.transform((path) => resolve(callerFolder, path)).refine(existsSync, "there is no such file.");
+  const flagsSchema = z.array(
     text
       .regex(/^--[a-z][\w-]*(?:=.*)?$/, "expected --name=value.")
       .regex(
@@ -42,11 +42,11 @@ export function etcd(options: Partial<systems.EtcdOptions> = {}): systems.System
         "the drill sets names, addresses, folders and certificates itself.",
       ),
   );
-  const members = z.int().min(1).max(9);
-  const shape: Shape<systems.EtcdOptions> = {
-    members,
+  const memberCountSchema = z.int().min(1).max(9);
+  const shape: OptionSchemas<systems.EtcdOptions> = {
+    members: memberCountSchema,
     name: text,
-    secondCluster: z.strictObject({ name: text, members }),
+    secondCluster: z.strictObject({ name: text, members: memberCountSchema }),
     spares: z.int().min(0).max(9),
     spareMachines: z.enum(["configured", "bare"]),
     authority: z.strictObject({ certificate: file, key: file }),
@@ -59,8 +59,8 @@ export function etcd(options: Partial<systems.EtcdOptions> = {}): systems.System
     ),
     environmentFile: text.startsWith("/etc/"),
     extraVersions: z.array(text),
-    flags,
-    memberFlags: z.record(text, flags),
+    flags: flagsSchema,
+    memberFlags: z.record(text, flagsSchema),
     files: z.record(
       text.regex(/^\/(?:etc|opt|srv|var(?!\/run)|root|home|backups?|data)\//),
       file,
@@ -74,39 +74,39 @@ export function etcd(options: Partial<systems.EtcdOptions> = {}): systems.System
 
 function fault<Options extends object>(
   name: string,
-  create: (options: Options) => Fault,
-  shape: Shape<Options>,
+  createFault: (options: Options) => Fault,
+  shape: OptionSchemas<Options>,
 ): (options: Options) => Fault {
   return (options) => {
     parseInput(name, z.strictObject(shape), options ?? {});
     const input: { readonly targets?: Targets; readonly target?: Targets } = options;
     const selector = input.targets ?? input.target;
-    return { ...create(options), nodes: typeof selector === "object" ? selector.nodes : [] };
+    return { ...createFault(options), nodes: typeof selector === "object" ? selector.nodes : [] };
   };
 }
 
 /** Kills a majority of the members and destroys their data. The runbook's machines are `survivor` and `replacement-1`, `replacement-2`. */
-export const loseMajority = fault("loseMajority", majority.loseMajority, {
+export const loseMajority = fault("loseMajority", majorityFaults.loseMajority, {
   survivor: z.enum(["leader", "a-follower", "stalest"]),
 });
 /** Kills the targets and removes their data folders. */
-export const loseDisks = fault("loseDisks", machines.loseDisks, { targets });
+export const loseDisks = fault("loseDisks", machineFaults.loseDisks, { targets });
 /** Deletes the targets' machines and replaces each with an empty machine at the same address. */
-export const loseMachines = fault("loseMachines", machines.loseMachines, { targets });
+export const loseMachines = fault("loseMachines", machineFaults.loseMachines, { targets });
 /** Kills a member, damages its data, and starts it again. */
 export const damageData = fault("damageData", damage.damageData, { target: targets, how: z.enum(damage.DAMAGE_KINDS) });
 /** Kills the targets (SIGKILL), and starts them again when the fault ends. */
-export const kill = fault("kill", processes.kill, { targets, temporary: durationSchema });
+export const kill = fault("kill", processFaults.kill, { targets, temporary: temporarySchema });
 /** Freezes the targets (SIGSTOP) until the fault ends. */
-export const pause = fault("pause", processes.pause, { targets, temporary: durationSchema });
+export const pause = fault("pause", processFaults.pause, { targets, temporary: temporarySchema });
 /** Cuts each target off from all other members until the fault ends. */
-export const partition = fault("partition", network.partition, {
+export const partition = fault("partition", networkFaults.partition, {
   targets,
-  temporary: durationSchema,
-  mode: z.enum(network.PARTITION_KINDS),
+  temporary: temporarySchema,
+  mode: z.enum(networkFaults.PARTITION_KINDS),
 });
 /** Runs your own commands on the targets. The `symptom` command confirms that the fault took effect. */
-export const commands = fault("commands", shell.commands, {
+export const commands = fault("commands", commandFaults.commands, {
   targets,
   effect: text,
   run: text,

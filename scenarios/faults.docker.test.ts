@@ -1,8 +1,8 @@
 /** The faults that take a substrate of its own kind, on containers: confirmed as they are, and a mismatch each time that their injector does nothing. */
 import { describe, expect, test } from "vitest";
-import { isolatedFaults, PROOFS } from "../fixtures/live/isolated-fault.ts";
+import { injectInIsolatedWorker, EXPECTED_PROOFS } from "../fixtures/live/isolated-fault.ts";
 import { systemProgramsOrSkip } from "../fixtures/live/programs.ts";
-import { catalogue, folderOf } from "../harness/cli/catalogue.ts";
+import { listScenariosIn, folderOf } from "../harness/cli/catalogue.ts";
 import { loadDrill } from "../harness/cli/load-scenario.ts";
 import { messageOf } from "../harness/core/index.ts";
 import { SUBSTRATES } from "../harness/machine/index.ts";
@@ -17,7 +17,7 @@ const DRILLS = ["etcd-bad-network.packets-lost", "etcd-bad-network.slow-line", "
 describe.skipIf(none !== null)(`faults on containers${none === null ? "" : ` (${none})`}`, () => {
   test.for(DRILLS)("the fault of %s", async (id, context) => {
     if (typeof hostSupport === "string") throw new Error(hostSupport);
-    const entry = catalogue().find((one) => one.id === folderOf(id));
+    const entry = listScenariosIn().find((one) => one.id === folderOf(id));
     if (entry === undefined) throw new Error(`there is no scenario of ${id}`);
     const drill = { ...entry, id };
     const { system } = await loadDrill(drill);
@@ -30,6 +30,6 @@ describe.skipIf(none !== null)(`faults on containers${none === null ? "" : ` (${
     });
     const host = { substrate: "docker", engine: hostSupport.engine, image } as const;
     const assignment = { drill, programs, host };
-    expect(await isolatedFaults(assignment, hostSupport.isolation)).toEqual(PROOFS);
+    expect(await injectInIsolatedWorker(assignment, hostSupport.isolation)).toEqual(EXPECTED_PROOFS);
   });
 });

@@ -3,8 +3,8 @@
  * mismatch, every time. A new scenario is in this table without anybody having to think of it.
  */
 import { expect, test, type TestContext } from "vitest";
-import { prepareFault, isolatedFaults, PROOFS } from "../fixtures/live/isolated-fault.ts";
-import { catalogue, type CatalogueEntry } from "../harness/cli/catalogue.ts";
+import { drillProgramsOrSkip, injectInIsolatedWorker, EXPECTED_PROOFS } from "../fixtures/live/isolated-fault.ts";
+import { listScenariosIn, type CatalogueEntry } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
 import { drillName } from "../harness/drill/index.ts";
 
@@ -13,7 +13,9 @@ const drills = [
   ...new Map(
     (
       await Promise.all(
-        catalogue().map(async (entry) => (await loadScenario(entry)).toReversed().map((drill) => ({ entry, drill }))),
+        listScenariosIn().map(async (entry) =>
+          (await loadScenario(entry)).toReversed().map((drill) => ({ entry, drill })),
+        ),
       )
     )
       .flat()
@@ -25,9 +27,9 @@ const drills = [
 ];
 
 async function provesItself(context: TestContext, drill: CatalogueEntry): Promise<void> {
-  const programs = await prepareFault(context, drill);
+  const programs = await drillProgramsOrSkip(context, drill);
   const host = { substrate: "process", engine: null, image: null } as const;
-  expect(await isolatedFaults({ drill, programs, host })).toEqual(PROOFS);
+  expect(await injectInIsolatedWorker({ drill, programs, host })).toEqual(EXPECTED_PROOFS);
 }
 
 const TITLE = "the fault of $id is a mismatch each time that its injector does nothing, and confirmed when it acts";

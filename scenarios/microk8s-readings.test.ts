@@ -1,7 +1,7 @@
 /** docs/microk8s-variants.md has every variant of the runbook for MicroK8s that is drilled, with the outcome that its scenario declares. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { catalogue } from "../harness/cli/catalogue.ts";
+import { listScenariosIn } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
 import { drillName, type Drill } from "../harness/drill/index.ts";
 
@@ -12,7 +12,7 @@ function declaredWords({ expected }: Drill): string {
 
 test("the table has each variant once, with its expected outcome", async () => {
   const drills = await Promise.all(
-    catalogue()
+    listScenariosIn()
       .filter(({ id }) => /^microk8s-(?!api-)/.test(id))
       .map(loadScenario),
   );

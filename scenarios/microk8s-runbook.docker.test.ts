@@ -4,7 +4,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
 import { programsOrSkip } from "../fixtures/live/programs.ts";
-import { run } from "../fixtures/machine/contract/under-test.ts";
+import { runBlock } from "../fixtures/machine/contract/under-test.ts";
 import { scratchRun } from "../fixtures/machine/scratch-run.ts";
 import { messageOf } from "../harness/core/index.ts";
 import { SUBSTRATES } from "../harness/machine/index.ts";
@@ -56,10 +56,10 @@ describe.skipIf(typeof hostSupport === "string")(
       );
 
       await using onGood = await good.machine.openSession({});
-      expect(await run(onGood, STOP)).toMatchObject({ exitCode: 0 });
+      expect(await runBlock(onGood, STOP)).toMatchObject({ exitCode: 0 });
       const store = await storeOf(good);
       expect(Object.keys(store)).not.toEqual([]);
-      const { output } = await run(onGood, ARCHIVE);
+      const { output } = await runBlock(onGood, ARCHIVE);
       const packed = output.split("\n").filter((line) => line.startsWith(`${BACKEND}/`) && !line.endsWith("/"));
       expect(packed.map((line) => line.slice(BACKEND.length + 1)).sort()).toEqual(Object.keys(store).sort());
 
@@ -67,7 +67,7 @@ describe.skipIf(typeof hostSupport === "string")(
       await other.machine.installMachine();
       await using onOther = await other.machine.openSession({});
       const unpack = `scp ${good.name}:dqlite-data.tar.gz .; cd /; ${UNPACK} ~/dqlite-data.tar.gz`;
-      expect(await run(onOther, unpack)).toMatchObject({ exitCode: 0 });
+      expect(await runBlock(onOther, unpack)).toMatchObject({ exitCode: 0 });
       expect(await storeOf(other)).toEqual(store);
     });
   },

@@ -1,4 +1,4 @@
-/** Shared by the drills of MicroK8s' runbook: all three nodes are down, and one store is good. */
+/** Fields that the MicroK8s drills share. In these drills the datastore is down, and one node has intact data. */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Drill, DrillDefinition, ExpectedFailure } from "../harness/drill/index.ts";
@@ -9,7 +9,10 @@ export const MICROK8S_COMMANDS: Readonly<Record<string, string>> = Object.fromEn
   ["microk8s", "snap"].map((name) => [name, fileURLToPath(new URL(`../fixtures/microk8s/${name}`, import.meta.url))]),
 );
 
-export const MICROK8S_RUNBOOK: Omit<DrillDefinition, "case" | "title" | "proves" | "fault" | "roles" | "expected"> = {
+export const MICROK8S_DRILL_DEFAULTS: Omit<
+  DrillDefinition,
+  "case" | "title" | "proves" | "fault" | "roles" | "expected"
+> = {
   cluster: dqlite({ members: 3, nodeCommands: MICROK8S_COMMANDS }),
   detection: { kind: "no-member-serves" },
   // The RTO comes from the runbook, which says that the recovery takes up to ten minutes.

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { catalogue } from "../harness/cli/catalogue.ts";
+import { listScenariosIn } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
 import { bindRunbook, drillName, drillWithRunbook, planFor, runEnvOf, type Drill } from "../harness/drill/index.ts";
 import {
@@ -24,7 +24,7 @@ const backups: (readonly [drill: string, step: string, file: string])[] = [];
 /** The steps at which runbooks are expected to stop, each with its drill and the drill's runbook. */
 const stops: (readonly [name: string, step: string, file: string, drill: Drill])[] = [];
 const fitted: (readonly [name: string, drill: Drill, file: string])[] = [];
-for (const entry of catalogue()) {
+for (const entry of listScenariosIn()) {
   const own = new Set<string>();
   for (const drill of await loadScenario(entry)) {
     const { expected, recoveryPoint, runbook } = drill;

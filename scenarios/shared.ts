@@ -4,14 +4,14 @@ import { loseMachines } from "../harness/fault/lose-machines.ts";
 import { dqlite, noRoles } from "../harness/cluster/index.ts";
 
 /** Fields for drills in which three dqlite members recover without a runbook. */
-export const DQLITE_HEALS = {
+export const SELF_HEALING_DQLITE = {
   cluster: dqlite({ members: 3 }),
   runbook: null,
   membership: { clusterId: "kept" },
 } satisfies Partial<DrillDefinition>;
 
 /** Control run settings for a runbook that needs a failed member. */
-export const NEEDS_FAILED_MEMBER: Drill["controls"] = {
+export const FAILED_MEMBER_CONTROLS: Drill["controls"] = {
   selfHealing: null,
   recoveryOnly: { kind: "not-applicable", reason: "a healthy cluster has no failed member to run the runbook on" },
 };
@@ -25,7 +25,7 @@ export const ALL_MACHINES_LOST = {
 } satisfies Partial<DrillDefinition>;
 
 /** Control run settings for a defragmentation. */
-export const FRAGMENTED_CONTROLS: Drill["controls"] = {
+export const DEFRAGMENTATION_CONTROLS: Drill["controls"] = {
   selfHealing: "fragmentation causes no outage; it only makes the database file larger",
   recoveryOnly: {
     kind: "not-applicable",

@@ -10,7 +10,7 @@ import { benchAppend, benchK6 } from "./bench/puts.ts";
 import { benchRecovery } from "./bench/recovering.ts";
 import { benchStart } from "./bench/starting.ts";
 import { writeTrackRecord } from "./record/track-record.ts";
-import { scriptOptions } from "./script-options.ts";
+import { parseScriptOptions } from "./script-options.ts";
 
 const BENCHMARKS: Readonly<Record<string, (folder: string, rounds: number) => Promise<readonly string[]>>> = {
   judge: benchJudging,
@@ -23,20 +23,21 @@ const BENCHMARKS: Readonly<Record<string, (folder: string, rounds: number) => Pr
 const MIN_ROUNDS = 5;
 
 const USAGE = `Usage: npm run bench -- [--only ${Object.keys(BENCHMARKS).join(",")}] [--rounds 10] [--write]`;
-const options = scriptOptions(USAGE, { rounds: "10", only: Object.keys(BENCHMARKS).join(",") }, ["write"]);
+const options = parseScriptOptions(USAGE, { rounds: "10", only: Object.keys(BENCHMARKS).join(",") }, ["write"]);
 const rounds = Math.max(1, Math.floor(Number(options.rounds)));
-const write = options.write;
+const updatesTrackRecord = options.write;
 if (!Number.isFinite(rounds)) throw new Error("--rounds needs a number");
-if (write && rounds < MIN_ROUNDS) throw new Error(`medians of fewer than ${MIN_ROUNDS} rounds are not published`);
+if (updatesTrackRecord && rounds < MIN_ROUNDS)
+  throw new Error(`medians of fewer than ${MIN_ROUNDS} rounds are not published`);
 
 for (const name of options.only.split(",")) {
-  const part = BENCHMARKS[name];
-  if (part === undefined)
+  const benchmark = BENCHMARKS[name];
+  if (benchmark === undefined)
     throw new Error(`there is no part "${name}"; there are ${Object.keys(BENCHMARKS).join(", ")}`);
   await using folder = await mkdtempDisposable(join(tmpdir(), "drillbook-bench-"));
   const caption = `Medians of ${rounds} rounds (lowest to highest), Node ${process.versions.node}, ${cpus().length} processors.`;
-  const rows = await part(folder.path, rounds);
+  const rows = await benchmark(folder.path, rounds);
   const text = [caption, "", "| figure | measured | aim | |", "|---|---|---|---|", ...rows].join("\n");
   console.log(`\n${text}\n`);
-  if (write) await writeTrackRecord(`bench-${name}`, text);
+  if (updatesTrackRecord) await writeTrackRecord(`bench-${name}`, text);
 }

@@ -1,4 +1,4 @@
-/** Bundles the CLI, workers and scenarios into dist/ for npm. dist/ mirrors the repository layout, so that relative paths work in both. */
+/** Bundles the CLI, workers and scenarios into dist/. It mirrors the repository, so that relative paths still work. */
 import { execFileSync } from "node:child_process";
 import { cpSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
@@ -9,7 +9,7 @@ const root = dirname(import.meta.dirname);
 const dist = join(root, "dist");
 
 /** Entry points that are loaded by path. Shared code goes to dist/chunks. */
-const ENTRIES = [
+const ENTRY_POINTS = [
   "harness/index.ts",
   "harness/cli/main.ts",
   "harness/machine/process/try-machine.ts",
@@ -27,7 +27,7 @@ const ASSETS = [
 ];
 
 /** Bundling moves code into chunks, so rewrite `import.meta.url` to each module's original path under dist/. */
-const MODULE_URL = /__OWN_PLACE__\("([^"]+)"\)/g;
+const MODULE_URL_PLACEHOLDER = /__OWN_PLACE__\("([^"]+)"\)/g;
 const moduleUrlPlugin = {
   name: "own-place",
   transform: {
@@ -38,14 +38,16 @@ const moduleUrlPlugin = {
     },
   },
   renderChunk: (code, { fileName }) => {
-    const url = (_, modulePath) =>
+    const urlExpression = (_, modulePath) =>
       `new URL(${JSON.stringify(relative(dirname(fileName), modulePath))}, import.meta.url).href`;
-    return code.includes("__OWN_PLACE__") ? { code: code.replace(MODULE_URL, url), map: null } : null;
+    return code.includes("__OWN_PLACE__")
+      ? { code: code.replace(MODULE_URL_PLACEHOLDER, urlExpression), map: null }
+      : null;
   },
 };
 
 /** Leave out the native addons of ssh2 and cpu-features, which are optional. */
-const stubNativeAddons = {
+const stubNativeAddonsPlugin = {
   name: "without-native-parts",
   load: {
     filter: { id: /\.node$/ },
@@ -54,24 +56,27 @@ const stubNativeAddons = {
 };
 
 /** Collects the licences of bundled dependencies. */
-const notices = {
+const licenceNoticesPlugin = {
   name: "notices",
   generateBundle(_options, bundle) {
     const modules = Object.values(bundle).flatMap((chunk) => (chunk.type === "chunk" ? chunk.moduleIds : []));
-    const folders = modules.flatMap((id) => /^\0?(.*\/node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(id)?.[1] ?? []);
-    const parts = [...new Set(folders)].sort().map((folder) => {
+    const packageFolders = modules.flatMap((id) => /^\0?(.*\/node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(id)?.[1] ?? []);
+    const packageNotices = [...new Set(packageFolders)].sort().map((folder) => {
       const { license, name, version } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
       const files = readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile());
-      const texts = files.filter((file) => /^(licen[cs]e|notice|copying)/i.test(file.name));
-      return [`${name} ${version} (${license})`, ...texts.map((file) => readFileSync(join(folder, file.name), "utf8"))];
+      const licenceFiles = files.filter((file) => /^(licen[cs]e|notice|copying)/i.test(file.name));
+      return [
+        `${name} ${version} (${license})`,
+        ...licenceFiles.map((file) => readFileSync(join(folder, file.name), "utf8")),
+      ];
     });
-    const source = parts.map((part) => part.join("\n\n")).join(`\n\n${"-".repeat(80)}\n\n`);
+    const source = packageNotices.map((part) => part.join("\n\n")).join(`\n\n${"-".repeat(80)}\n\n`);
     this.emitFile({ type: "asset", fileName: "THIRD-PARTY-LICENSES.txt", source });
   },
 };
 
 /** zod's package.json points to CommonJS types, which cannot be bundled. */
-const zodTypes = {
+const zodTypesPlugin = {
   name: "zod-types",
   resolveId: { order: "pre", handler: (id) => (id === "zod" ? join(root, "node_modules/zod/index.d.ts") : null) },
 };
@@ -79,9 +84,9 @@ const zodTypes = {
 rmSync(dist, { recursive: true, force: true });
 await build({
   cwd: root,
-  input: Object.fromEntries(ENTRIES.map((path) => [path.replace(/\.ts$/, ""), path])),
+  input: Object.fromEntries(ENTRY_POINTS.map((path) => [path.replace(/\.ts$/, ""), path])),
   platform: "node",
-  plugins: [moduleUrlPlugin, stubNativeAddons, notices],
+  plugins: [moduleUrlPlugin, stubNativeAddonsPlugin, licenceNoticesPlugin],
   // Define `__dirname` and `__filename`, which the CommonJS dependencies of Testcontainers need.
   transform: { target: "node24", define: { __dirname: "import.meta.dirname", __filename: "import.meta.filename" } },
   logLevel: "warn",
@@ -93,17 +98,17 @@ await build({
     minify: true,
   },
 });
-const declarations = join(dist, "declarations");
-const emit = ["--noEmit", "false", "--emitDeclarationOnly", "--noCheck", "--outDir", declarations];
-execFileSync(join(root, "node_modules/.bin/tsc"), ["-p", root, ...emit], { stdio: "inherit" });
+const declarationsDir = join(dist, "declarations");
+const emitFlags = ["--noEmit", "false", "--emitDeclarationOnly", "--noCheck", "--outDir", declarationsDir];
+execFileSync(join(root, "node_modules/.bin/tsc"), ["-p", root, ...emitFlags], { stdio: "inherit" });
 await build({
   cwd: root,
-  input: { index: join(declarations, "harness/index.d.ts") },
+  input: { index: join(declarationsDir, "harness/index.d.ts") },
   external: [/^node:/],
-  plugins: [zodTypes, dts({ dtsOnly: true, generator: "oxc" })],
+  plugins: [zodTypesPlugin, dts({ dtsOnly: true, generator: "oxc" })],
   output: { dir: join(dist, "harness"), postBanner: '/// <reference lib="esnext.disposable" />' },
 });
-rmSync(declarations, { recursive: true });
+rmSync(declarationsDir, { recursive: true });
 for (const path of globSync(ASSETS, { cwd: root }))
   if (!path.endsWith(".ts")) cpSync(join(root, path), join(dist, path), { recursive: true });
 cpSync(join(root, "README.md"), join(dist, "README.md"));

@@ -1,7 +1,7 @@
 /**
- * `npm run campaign:catalogue`: runs each drill with many seeds, with its control runs, and with an empty runbook. The seed
- * chooses the case. This takes hours, so each result is appended to docs/catalogue-runs.ndjson at once. A recorded run is never
- * repeated, even a bad one. `--write` puts the table into docs/track-record.md. `--reports` keeps the run folders.
+ * `npm run campaign:catalogue`: runs each drill with many seeds, with its control runs, and with an empty runbook.
+ * The seed selects the drill's case. Each result is appended to docs/catalogue-runs.ndjson at once, and a recorded run
+ * is never repeated, even a bad one. `--write` updates docs/track-record.md. `--reports` keeps the run folders.
  */
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { mkdtempDisposable, writeFile } from "node:fs/promises";
@@ -10,36 +10,40 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import picomatch from "picomatch";
 import { $ } from "zx";
-import { catalogue } from "../harness/cli/catalogue.ts";
+import { listScenariosIn } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
 import { mapConcurrently } from "../harness/cli/map-concurrently.ts";
 import { drillName } from "../harness/drill/index.ts";
 import type { DrillResult, SuiteResult } from "../harness/judge/index.ts";
 import { outcomeReasons } from "../harness/report/index.ts";
-import { catalogueTable, RUN_KINDS, readRow, type CatalogueRow } from "./record/catalogue-table.ts";
+import { catalogueTable, RUN_KINDS, parseRow, type CatalogueRow } from "./record/catalogue-table.ts";
 import { writeTrackRecord } from "./record/track-record.ts";
-import { scriptOptions } from "./script-options.ts";
+import { parseScriptOptions } from "./script-options.ts";
 
 type PlannedRun = Pick<CatalogueRow, "drillId" | "runKind" | "seed">;
 
-/** The source of the table in docs/track-record.md. */
+/** The recorded runs, one per line. The table in docs/track-record.md is generated from this file. */
 const RESULTS_FILE = fileURLToPath(new URL("../docs/catalogue-runs.ndjson", import.meta.url));
 
 const USAGE = `Usage: npm run campaign:catalogue -- [--record FILE] [--drills 'etcd-*'] [--seeds 10] [--first 1] [--controls 0] [--empty-runbooks 0] [--jobs 1] [--reports FOLDER] [--write]`;
-const COUNTS = { seeds: "10", first: "1", controls: "0", "empty-runbooks": "0", jobs: "1" };
-const options = scriptOptions(USAGE, { ...COUNTS, drills: "*", record: RESULTS_FILE, reports: "" }, ["write"]);
+const NUMERIC_OPTION_DEFAULTS = { seeds: "10", first: "1", controls: "0", "empty-runbooks": "0", jobs: "1" };
+const options = parseScriptOptions(
+  USAGE,
+  { ...NUMERIC_OPTION_DEFAULTS, drills: "*", record: RESULTS_FILE, reports: "" },
+  ["write"],
+);
 $.nothrow = true;
 $.quiet = true;
 
 const commit = (await $`git describe --always --dirty`).stdout.trim();
 await using scratch = await mkdtempDisposable(join(tmpdir(), "drillbook-catalogue-"));
-const reports = options.reports === "" ? join(scratch.path, "reports") : options.reports;
+const reportsDir = options.reports === "" ? join(scratch.path, "reports") : options.reports;
 const emptyRunbook = join(scratch.path, "empty.md");
 // A runbook needs at least one step to pass validation.
 await writeFile(emptyRunbook, "```sh step=nothing on=workstation\ntrue\n```\n");
 
-const recordedKeys = new Set(rowsOf(options.record).map(keyOf));
-const pendingRuns = (await plannedRuns()).filter((run) => !recordedKeys.has(keyOf(run)));
+const recordedKeys = new Set(readRecordedRows(options.record).map(runKeyOf));
+const pendingRuns = (await plannedRuns()).filter((run) => !recordedKeys.has(runKeyOf(run)));
 await mapConcurrently(pendingRuns, Number(options.jobs), async (run) => {
   const row = await runOnce(run);
   appendFileSync(options.record, `${JSON.stringify(row)}\n`);
@@ -47,7 +51,7 @@ await mapConcurrently(pendingRuns, Number(options.jobs), async (run) => {
     `${row.asExpected ? "ok " : "BAD"} ${row.drillId} ${row.runKind} ${row.seed}: ${row.outcome} ${row.summary}`,
   );
 });
-const rows = rowsOf(options.record);
+const rows = readRecordedRows(options.record);
 const table = catalogueTable(rows);
 console.log(table);
 if (options.write) await writeTrackRecord("catalogue", table);
@@ -56,12 +60,16 @@ process.exitCode = rows.every(({ asExpected }) => asExpected) ? 0 : 1;
 /** Lists the runs to make, ordered by seed, so that an interrupted campaign still covers every drill. */
 async function plannedRuns(): Promise<readonly PlannedRun[]> {
   const isSelected = picomatch(options.drills);
-  const entries = catalogue().filter(({ id }) => isSelected(id));
+  const entries = listScenariosIn().filter(({ id }) => isSelected(id));
   const scenarios = await Promise.all(entries.map(loadScenario));
-  const first = Number(options.first);
-  const counts = { drill: options.seeds, controls: options.controls, "empty runbook": options["empty-runbooks"] };
+  const firstSeed = Number(options.first);
+  const runCountByKind = {
+    drill: options.seeds,
+    controls: options.controls,
+    "empty runbook": options["empty-runbooks"],
+  };
   return RUN_KINDS.flatMap((runKind) =>
-    Array.from({ length: Number(counts[runKind]) }, (_, index) => first + index).flatMap((seed) =>
+    Array.from({ length: Number(runCountByKind[runKind]) }, (_, index) => firstSeed + index).flatMap((seed) =>
       scenarios.flatMap((drills) => {
         const cases = drills.filter(({ runbook }) => runKind !== "empty runbook" || runbook !== null);
         const drill = cases[seed % cases.length];
@@ -74,7 +82,7 @@ async function plannedRuns(): Promise<readonly PlannedRun[]> {
 async function runOnce({ drillId, runKind, seed }: PlannedRun): Promise<CatalogueRow> {
   const extraArgs = { drill: [], controls: ["--controls"], "empty runbook": ["--runbook", emptyRunbook] }[runKind];
   const { exitCode, stdout, stderr } =
-    await $`${process.execPath} harness/cli/drillbook.js run ${drillId} ${extraArgs} --seed ${seed} --out ${reports} --json`;
+    await $`${process.execPath} harness/cli/drillbook.js run ${drillId} ${extraArgs} --seed ${seed} --out ${reportsDir} --json`;
   const { outcome, summary, recoveryHighMs } = readVerdict(stdout, stderr);
   const passed = outcome === "passed" && exitCode === 0;
   // An empty runbook must fail; inconclusive is not enough.
@@ -100,11 +108,11 @@ function readVerdict(stdout: string, stderr: string): Pick<CatalogueRow, "outcom
   };
 }
 
-function rowsOf(file: string): readonly CatalogueRow[] {
+function readRecordedRows(file: string): readonly CatalogueRow[] {
   if (!existsSync(file)) return [];
-  return readFileSync(file, "utf8").split("\n").filter(Boolean).map(readRow);
+  return readFileSync(file, "utf8").split("\n").filter(Boolean).map(parseRow);
 }
 
-function keyOf({ drillId, runKind, seed }: PlannedRun): string {
+function runKeyOf({ drillId, runKind, seed }: PlannedRun): string {
   return `${drillId} ${runKind} ${seed}`;
 }

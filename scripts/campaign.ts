@@ -16,22 +16,22 @@ import { JUDGED_RUNBOOKS, type JudgedRunbook } from "../fixtures/runbooks/judged
 import { mapConcurrently } from "../harness/cli/map-concurrently.ts";
 import { seededRandom } from "../harness/core/index.ts";
 import { judge, type DrillResult, type SuiteResult } from "../harness/judge/index.ts";
-import { readLedger, storedAt } from "../harness/ledger/index.ts";
+import { readLedger, resolveLedgerFile } from "../harness/ledger/index.ts";
 import { runReport } from "../harness/report/run-report.ts";
 import { labelledProcesses } from "../harness/machine/process/labelled-processes.ts";
 import { writeTrackRecord } from "./record/track-record.ts";
-import { scriptOptions } from "./script-options.ts";
+import { parseScriptOptions } from "./script-options.ts";
 
-const DRILL = "etcd-quorum-loss";
+const DRILL_ID = "etcd-quorum-loss";
 const CLI = ["harness/cli/drillbook.js"];
 
 /** A low write rate, so that three parallel runs fit on two cores. */
-const LOW_RATE = ["--rate", "20"];
+const LOW_RATE_ARGS = ["--rate", "20"];
 
 /** The checks that may be inconclusive on a busy host. */
 const TIME_CHECKS: ReadonlySet<string> = new Set(["time-trustworthy", "recovery-time-within-objective"]);
 
-interface Row {
+interface SummaryRow {
   readonly label: string;
   readonly runs: number;
   readonly asExpected: number;
@@ -39,7 +39,7 @@ interface Row {
 }
 
 const USAGE = `Usage: npm run campaign -- [--seeds 20] [--first 1] [--controls 1] [--interrupts 50] [--kills 50] [--pairs 2] [--runbooks 1 [--substrate docker]] [--instants N] [--save FILE] [--from FILE,FILE] [--keep FOLDER] [--write]`;
-const options = scriptOptions(
+const options = parseScriptOptions(
   USAGE,
   {
     first: "1",
@@ -60,14 +60,16 @@ const options = scriptOptions(
 $.nothrow = true;
 $.quiet = true;
 
-const out = await mkdtemp(join(tmpdir(), "drillbook-campaign-"));
+const outDir = await mkdtemp(join(tmpdir(), "drillbook-campaign-"));
 const timingSeed = Number(options.instants);
 console.log(`instants of ending are drawn with --instants ${timingSeed}`);
 const random = seededRandom(timingSeed);
 try {
-  const saved = options.from.split(",").filter((file) => file !== "");
+  const savedFiles = options.from.split(",").filter((file) => file !== "");
   const rows = [
-    ...(await Promise.all(saved.map(async (file) => JSON.parse(await readFile(file, "utf8")) as Row[]))).flat(),
+    ...(
+      await Promise.all(savedFiles.map(async (file) => JSON.parse(await readFile(file, "utf8")) as SummaryRow[]))
+    ).flat(),
     await runSeeds(Number(options.first), Number(options.seeds)),
     ...(await runControls(Number(options.controls))),
     await runPairs(Number(options.pairs)),
@@ -85,15 +87,15 @@ try {
   if (options.write) await writeTrackRecord("campaign", table);
   process.exitCode = rows.every((row) => row.asExpected === row.runs) ? 0 : 1;
 } finally {
-  await rm(out, { recursive: true, force: true });
+  await rm(outDir, { recursive: true, force: true });
 }
 
 /** Runs the drill with `count` consecutive seeds. Each run must pass. */
-async function runSeeds(first: number, count: number): Promise<Row> {
+async function runSeeds(first: number, count: number): Promise<SummaryRow> {
   const upperBoundsMs: number[] = [];
   let passed = 0;
   for (let seed = first; seed < first + count; seed++) {
-    const result = await drill(["--seed", String(seed)]);
+    const result = await runDrill(["--seed", String(seed)]);
     const { low, high } = result.measurements.recoveryTimeMs;
     console.log(
       `seed ${seed}: ${result.outcome}, recovery ${low} to ${high} ms, ${result.measurements.writes.acknowledged} acknowledged`,
@@ -106,9 +108,9 @@ async function runSeeds(first: number, count: number): Promise<Row> {
   const notes =
     upperBoundsMs.length === 0
       ? "no recovery"
-      : `recovery time (high end) ${seconds(Math.min(...upperBoundsMs))} to ${seconds(Math.max(...upperBoundsMs))}`;
+      : `recovery time (high end) ${formatSeconds(Math.min(...upperBoundsMs))} to ${formatSeconds(Math.max(...upperBoundsMs))}`;
   return {
-    label: `\`${DRILL}\`, seeds ${first} to ${first + count - 1}: passed`,
+    label: `\`${DRILL_ID}\`, seeds ${first} to ${first + count - 1}: passed`,
     runs: count,
     asExpected: passed,
     notes,
@@ -116,21 +118,21 @@ async function runSeeds(first: number, count: number): Promise<Row> {
 }
 
 /** Runs the drill with all its control runs, `rounds` times. Returns one row for each kind of run. */
-async function runControls(rounds: number): Promise<readonly Row[]> {
+async function runControls(rounds: number): Promise<readonly SummaryRow[]> {
   const rows = new Map<string, { asExpected: number; summary: string }>();
   for (let seed = 1; seed <= rounds; seed++) {
     const { stdout, stderr } =
-      await $`${process.execPath} ${CLI} run ${DRILL} --controls --seed ${seed} --out ${out} --json`;
+      await $`${process.execPath} ${CLI} run ${DRILL_ID} --controls --seed ${seed} --out ${outDir} --json`;
     if (stdout === "") throw new Error(`the controls printed no result:\n${stderr}`);
     const { drills, outcome: verdict } = JSON.parse(stdout) as SuiteResult;
     console.log(`controls, seed ${seed}: ${verdict} ${drills.flatMap(({ reasons }) => reasons).join(" ")}`);
     for (const { control, outcome, messages } of drills.flatMap(({ runs }) => runs)) {
-      const before = rows.get(control)?.asExpected ?? 0;
-      rows.set(control, { asExpected: before + (outcome === "passed" ? 1 : 0), summary: messages.join("; ") });
+      const asExpectedSoFar = rows.get(control)?.asExpected ?? 0;
+      rows.set(control, { asExpected: asExpectedSoFar + (outcome === "passed" ? 1 : 0), summary: messages.join("; ") });
     }
   }
   return [...rows].map(([control, { asExpected, summary }]) => ({
-    label: control === "none" ? `\`${DRILL}\` with its controls: the drill itself` : `control \`${control}\``,
+    label: control === "none" ? `\`${DRILL_ID}\` with its controls: the drill itself` : `control \`${control}\``,
     runs: rounds,
     asExpected,
     notes: summary,
@@ -141,33 +143,33 @@ async function runControls(rounds: number): Promise<readonly Row[]> {
  * Runs two drills in parallel, with the same addresses in separate namespaces. They must not affect each other. On two
  * cores, only the timing checks may be inconclusive.
  */
-async function runPairs(pairs: number): Promise<Row> {
-  let cleanCount = 0;
+async function runPairs(pairs: number): Promise<SummaryRow> {
+  let asExpectedCount = 0;
   let passed = 0;
   for (let pair = 0; pair < pairs; pair++) {
-    for (const result of await Promise.all([drill(["--seed", "1"]), drill(["--seed", "2"])])) {
+    for (const result of await Promise.all([runDrill(["--seed", "1"]), runDrill(["--seed", "2"])])) {
       const failures = result.findings
         .filter(({ outcome }) => outcome !== "passed" && outcome !== "skipped")
         .map(({ checkId }) => checkId);
       console.log(`pair ${pair + 1}: ${result.outcome} ${failures.join(", ")}`);
       if (result.outcome === "passed") passed++;
-      if (failures.every((checkId) => TIME_CHECKS.has(checkId))) cleanCount++;
+      if (failures.every((checkId) => TIME_CHECKS.has(checkId))) asExpectedCount++;
     }
   }
   return {
     label: "two runs at once: everything but the time proven",
     runs: pairs * 2,
-    asExpected: cleanCount,
+    asExpected: asExpectedCount,
     notes: `${passed} passed; the others were inconclusive about the time alone`,
   };
 }
 
 /** Runs the faulty and the alternative runbooks in fixtures/runbooks/judged. Each must get its expected verdict. */
-async function runJudgedRunbooks(rounds: number): Promise<Row> {
+async function runJudgedRunbooks(rounds: number): Promise<SummaryRow> {
   const failures: string[] = [];
   const runRunbook = async ({ drillId, file, outcome, message }: JudgedRunbook): Promise<void> => {
     const runbook = `fixtures/runbooks/judged/${file}`;
-    const folder = join(options.keep === "" ? out : options.keep, file.replace(".md", ""));
+    const folder = join(options.keep === "" ? outDir : options.keep, file.replace(".md", ""));
     await $`${process.execPath} ${CLI} run ${drillId} --runbook ${runbook} --substrate ${options.substrate} --rate 50 --seed 1 --out ${folder}`;
     const [run = ""] = await readdir(folder);
     const ledger = await readLedger(join(folder, run, "ledger.ndjson"));
@@ -187,38 +189,44 @@ async function runJudgedRunbooks(rounds: number): Promise<Row> {
 }
 
 /**
- * Ends runs with a signal, two at a time, while normal runs go on in parallel and must still pass. An ended run must
- * have a readable ledger and a correct verdict, and `clean` must remove all its leftovers.
+ * Interrupts runs with a signal, two at a time. Normal runs go on in parallel and must still pass. An interrupted run
+ * must have a readable ledger and a correct verdict, and `clean` must remove all its leftovers.
  */
-async function runInterrupted(label: string, signal: "SIGINT" | "SIGKILL", count: number): Promise<readonly Row[]> {
+async function runInterrupted(
+  label: string,
+  signal: "SIGINT" | "SIGKILL",
+  count: number,
+): Promise<readonly SummaryRow[]> {
   if (count === 0) return [];
   const startedMs = Date.now();
-  await drill(LOW_RATE);
-  const drillMs = Date.now() - startedMs;
-  let isOver = false;
-  const ending = mapConcurrently([...Array(count).keys()], 2, async (index) =>
-    interruptOne(signal, index, drillMs),
-  ).finally(() => (isOver = true));
+  await runDrill(LOW_RATE_ARGS);
+  const drillDurationMs = Date.now() - startedMs;
+  let areInterruptionsDone = false;
+  const pendingInterruptions = mapConcurrently([...Array(count).keys()], 2, async (index) =>
+    interruptOne(signal, index, drillDurationMs),
+  ).finally(() => (areInterruptionsDone = true));
   const parallelRuns: DrillResult[] = [];
-  while (!isOver) parallelRuns.push(await drill([...LOW_RATE, "--seed", String(parallelRuns.length + 1)]));
-  const ended = await ending;
-  const outcomes = Object.entries(Object.groupBy(ended, ({ outcome }) => outcome));
+  while (!areInterruptionsDone)
+    parallelRuns.push(await runDrill([...LOW_RATE_ARGS, "--seed", String(parallelRuns.length + 1)]));
+  const interrupted = await pendingInterruptions;
+  const runsByOutcome = Object.entries(Object.groupBy(interrupted, ({ outcome }) => outcome));
   const passed = parallelRuns.filter(({ outcome }) => outcome === "passed").length;
-  const failuresOf = ({ findings }: DrillResult): readonly string[] =>
+  const unpassedCheckIds = ({ findings }: DrillResult): readonly string[] =>
     findings.filter(({ outcome }) => outcome !== "passed" && outcome !== "skipped").map(({ checkId }) => checkId);
   for (const run of parallelRuns)
-    if (run.outcome !== "passed") console.log(`beside: ${run.outcome} ${failuresOf(run).join(", ")}`);
+    if (run.outcome !== "passed") console.log(`beside: ${run.outcome} ${unpassedCheckIds(run).join(", ")}`);
   return [
     {
       label,
       runs: count,
-      asExpected: ended.filter(({ problems }) => problems.length === 0).length,
-      notes: `${outcomes.map(([outcome, group = []]) => `${outcome} ${group.length}`).join(", ")}; nothing left after \`clean\``,
+      asExpected: interrupted.filter(({ problems }) => problems.length === 0).length,
+      notes: `${runsByOutcome.map(([outcome, group = []]) => `${outcome} ${group.length}`).join(", ")}; nothing left after \`clean\``,
     },
     {
       label: `whole runs beside these (${signal})`,
       runs: parallelRuns.length,
-      asExpected: parallelRuns.filter((run) => failuresOf(run).every((checkId) => TIME_CHECKS.has(checkId))).length,
+      asExpected: parallelRuns.filter((run) => unpassedCheckIds(run).every((checkId) => TIME_CHECKS.has(checkId)))
+        .length,
       notes: `${passed} passed; the others were inconclusive about the time alone`,
     },
   ];
@@ -229,32 +237,36 @@ interface InterruptedRun {
   readonly problems: readonly string[];
 }
 
-async function interruptOne(signal: "SIGINT" | "SIGKILL", index: number, drillMs: number): Promise<InterruptedRun> {
-  const folder = await mkdtemp(join(out, "early-"));
-  // Without a shell, which could swallow an early signal.
-  const running = execa({
+async function interruptOne(
+  signal: "SIGINT" | "SIGKILL",
+  index: number,
+  drillDurationMs: number,
+): Promise<InterruptedRun> {
+  const folder = await mkdtemp(join(outDir, "early-"));
+  // Start the CLI without a shell, because a shell could swallow an early signal.
+  const cliProcess = execa({
     reject: false,
-  })`${process.execPath} ${CLI} run ${DRILL} ${LOW_RATE} --seed ${index + 1} --out ${folder}`;
-  const afterMs = 500 + random.integer(drillMs);
+  })`${process.execPath} ${CLI} run ${DRILL_ID} ${LOW_RATE_ARGS} --seed ${index + 1} --out ${folder}`;
+  const afterMs = 500 + random.integer(drillDurationMs);
   const killsWorker = signal === "SIGKILL" && index % 2 === 1;
-  const timer = setTimeout(() => end(running.pid ?? 0, signal, killsWorker ? folder : null), afterMs);
-  const { exitCode } = await running;
+  const timer = setTimeout(() => sendSignal(cliProcess.pid ?? 0, signal, killsWorker ? folder : null), afterMs);
+  const { exitCode } = await cliProcess;
   clearTimeout(timer);
-  await settled(folder);
+  await waitForWorkerExit(folder);
   await $`${process.execPath} ${CLI} clean`;
-  const ended = await inspectRun(folder);
-  const how = `${signal}${killsWorker ? " of everything" : ""} after ${afterMs} ms: exit ${exitCode ?? "by signal"}`;
-  console.log(`${how}, ${ended.outcome} ${ended.problems.join("; ")}`);
-  if (ended.problems.length > 0 && options.keep !== "")
+  const interrupted = await inspectRun(folder);
+  const interruptionText = `${signal}${killsWorker ? " of everything" : ""} after ${afterMs} ms: exit ${exitCode ?? "by signal"}`;
+  console.log(`${interruptionText}, ${interrupted.outcome} ${interrupted.problems.join("; ")}`);
+  if (interrupted.problems.length > 0 && options.keep !== "")
     await cp(folder, join(options.keep, `${signal}-${index + 1}`), { recursive: true });
   await rm(folder, { recursive: true, force: true });
-  return ended;
+  return interrupted;
 }
 
-/** Signals the command and, if `folder` is given, all processes of the runs in it, as the OOM killer might. */
-function end(pid: number, signal: "SIGINT" | "SIGKILL", folder: string | null): void {
+/** Signals the CLI process and, if `folder` is given, all processes of the runs in it, as the OOM killer might. */
+function sendSignal(pid: number, signal: "SIGINT" | "SIGKILL", folder: string | null): void {
   const runs = folder === null ? [] : readdirSync(folder);
-  for (const item of [pid, ...runs.flatMap((run) => labelledProcesses(run).map((match) => match.pid))]) {
+  for (const item of [pid, ...runs.flatMap((run) => labelledProcesses(run).map((labelled) => labelled.pid))]) {
     try {
       process.kill(item, signal);
     } catch {
@@ -267,14 +279,14 @@ function end(pid: number, signal: "SIGINT" | "SIGKILL", folder: string | null): 
 async function inspectRun(folder: string): Promise<InterruptedRun> {
   const [run] = await readdir(folder);
   // The run was killed before its ledger existed, so there is nothing to judge and nothing to clean up.
-  if (run === undefined || !existsSync(storedAt(join(folder, run, "ledger.ndjson"))))
+  if (run === undefined || !existsSync(resolveLedgerFile(join(folder, run, "ledger.ndjson"))))
     return { outcome: "nothing begun", problems: [] };
-  const judged = await $`${process.execPath} ${CLI} judge ${join(folder, run)} --json`;
+  const judgeOutput = await $`${process.execPath} ${CLI} judge ${join(folder, run)} --json`;
   const leftovers = labelledProcesses(run).map(({ command }) => command);
   const problems = leftovers.length > 0 ? [`left running: ${leftovers.join(", ")}`] : [];
-  if (judged.stdout === "") return { outcome: "not judged", problems: [...problems, judged.stderr] };
-  const { findings, outcome } = JSON.parse(judged.stdout) as DrillResult;
-  // A `residue` entry means that the drill had finished, so the signal can only have interrupted its reports.
+  if (judgeOutput.stdout === "") return { outcome: "not judged", problems: [...problems, judgeOutput.stderr] };
+  const { findings, outcome } = JSON.parse(judgeOutput.stdout) as DrillResult;
+  // A `residue` entry means that the drill had finished, so the signal can only have cut the reporting short.
   const isFinished = (await readLedger(join(folder, run, "ledger.ndjson"))).entries.some(
     ({ kind }) => kind === "residue",
   );
@@ -286,23 +298,23 @@ async function inspectRun(folder: string): Promise<InterruptedRun> {
   return { outcome, problems };
 }
 
-/** Waits until the worker of a killed command has ended by itself, as it does when its supervisor is gone. */
-async function settled(folder: string): Promise<void> {
+/** Waits until the run's processes have exited. A worker exits by itself once its CLI process has been killed. */
+async function waitForWorkerExit(folder: string): Promise<void> {
   const [run = ""] = await readdir(folder);
   while (labelledProcesses(run).length > 0) await delay(100);
 }
 
-async function drill(args: readonly string[]): Promise<DrillResult> {
-  const { stdout, stderr } = await $`${process.execPath} ${CLI} run ${DRILL} ${args} --out ${out} --json`;
+async function runDrill(args: readonly string[]): Promise<DrillResult> {
+  const { stdout, stderr } = await $`${process.execPath} ${CLI} run ${DRILL_ID} ${args} --out ${outDir} --json`;
   if (stdout === "") throw new Error(`the drill printed no result:\n${stderr}`);
   return JSON.parse(stdout) as DrillResult;
 }
 
-function seconds(durationMs: number): string {
+function formatSeconds(durationMs: number): string {
   return `${(durationMs / 1000).toFixed(2)} s`;
 }
 
-function markdownTable(rows: readonly Row[]): string {
+function markdownTable(rows: readonly SummaryRow[]): string {
   const lines = rows.map((row) => `| ${row.label} | ${row.asExpected} of ${row.runs} | ${row.notes} |`);
   return ["| what | as expected | |", "|---|---|---|", ...lines].join("\n");
 }

@@ -15,7 +15,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { catalogue } from "../harness/cli/catalogue.ts";
+import { listScenariosIn } from "../harness/cli/catalogue.ts";
 
 const PROJECT = fileURLToPath(new URL("..", import.meta.url));
 const GREEN = { success: true, testResults: [{ status: "passed", assertionResults: [passed("one"), passed("two")] }] };
@@ -256,7 +256,7 @@ test.each<readonly [string, World["engine"]]>([
 
 /** Gives the made-up clone the project's scenarios, and returns those on Kubernetes. */
 function addScenarios(): readonly string[] {
-  const ids = catalogue().map(({ id }) => id);
+  const ids = listScenariosIn().map(({ id }) => id);
   for (const id of ids) {
     mkdirSync(join(root, "scenarios", id), { recursive: true });
     writeFileSync(join(root, "scenarios", id, "drill.ts"), "");

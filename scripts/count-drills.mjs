@@ -1,20 +1,20 @@
 /**
- * Summarizes drill results for .ci/run: prints `passed failed skipped`, with details on stderr. Arguments: the results folder (one suite
- * or run), the CLI's exit code, and optionally `rerunCommand`, which lists inconclusive drills for a retry instead of counting them. A nonzero
- * exit code without a failed drill counts as one failure.
+ * Summarizes drill results for .ci/run: prints `passed failed skipped`, with details on stderr. Arguments: the results
+ * folder (one suite or run), the CLI's exit code, and optionally the word `again`, which lists inconclusive drills for
+ * a retry instead of counting them. A nonzero exit code without a failed drill counts as one failure.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 
-const [folder, exitCode, rerunCommand] = process.argv.slice(2);
+const [folder, exitCode, retryMode] = process.argv.slice(2);
 const names = readdirSync(folder);
-const [subfolder, ...others] = names.length === 1 ? names : names.filter((name) => name.startsWith("suite-"));
-if (subfolder === undefined || others.length > 0) throw new Error(`${folder} holds no single suite`);
-const read = (file) => JSON.parse(readFileSync(join(folder, subfolder, file), "utf8"));
+const [subfolder, ...extraSubfolders] = names.length === 1 ? names : names.filter((name) => name.startsWith("suite-"));
+if (subfolder === undefined || extraSubfolders.length > 0) throw new Error(`${folder} holds no single suite`);
+const readJson = (file) => JSON.parse(readFileSync(join(folder, subfolder, file), "utf8"));
 const drills = subfolder.startsWith("suite-")
-  ? read("suite.json").drills
-  : [{ ...read("result.json"), reasons: [], runs: [] }];
+  ? readJson("suite.json").drills
+  : [{ ...readJson("result.json"), reasons: [], runs: [] }];
 
 const warn = (line) => process.stderr.write(`${line}\n`);
 const passed = drills.filter(({ outcome }) => outcome === "passed").length;
@@ -26,10 +26,10 @@ for (const { drillId, outcome, reasons, runs } of drills) {
     warn(`  ${line}`);
 }
 
-const inconclusive = rerunCommand === "again" ? drills.filter(({ outcome }) => outcome === "inconclusive") : [];
-let failed = drills.length - passed - skipped - inconclusive.length;
-if (failed + inconclusive.length === 0 && exitCode !== "0") {
+const drillsToRetry = retryMode === "again" ? drills.filter(({ outcome }) => outcome === "inconclusive") : [];
+let failed = drills.length - passed - skipped - drillsToRetry.length;
+if (failed + drillsToRetry.length === 0 && exitCode !== "0") {
   failed = 1;
   warn(`no drill failed, and yet the command ended with ${exitCode}`);
 }
-process.stdout.write(`${[passed, failed, skipped, ...inconclusive.map(({ drillId }) => drillId)].join(" ")}\n`);
+process.stdout.write(`${[passed, failed, skipped, ...drillsToRetry.map(({ drillId }) => drillId)].join(" ")}\n`);

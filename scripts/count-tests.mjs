@@ -5,8 +5,8 @@
 import { readFileSync } from "node:fs";
 import process from "node:process";
 
-const [file, exitCode] = process.argv.slice(2);
-const { testResults } = JSON.parse(readFileSync(file, "utf8"));
+const [reportFile, exitCode] = process.argv.slice(2);
+const { testResults } = JSON.parse(readFileSync(reportFile, "utf8"));
 
 const tests = testResults.flatMap(({ assertionResults: results, message, name, status }) =>
   status === "failed" && results.every((test) => test.status !== "failed")

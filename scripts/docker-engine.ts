@@ -1,16 +1,16 @@
 /**
  * `npm run docker-engine -- start|stop|status|images|kind-node`: manages a private Docker engine on a Debian host without one, as in CI.
- * Needs root. Packages and images are kept in the cache, and nothing is installed. `start` prints `DOCKER_HOST=...` unless another engine
+ * Needs root. Packages and images are kept in the cache, and nothing is installed. `startPrivateEngine` prints `DOCKER_HOST=...` unless another engine
  * is available. `images` builds fixtures/images/, and `kind-node` builds kind's node image (20 minutes the first time). Progress goes to
- * stderr. Exit codes: 0 success; 3 failure; 4 unsupported host (`status`: not running); 130 interrupted and cleaned up.
+ * stderr. Exit codes: 0 success; 3 failure; 4 unsupported host (`engineStatus`: not running); 130 interrupted and cleaned up.
  */
 import { readdirSync } from "node:fs";
 import { messageOf } from "../harness/core/index.ts";
-import { dockerImage, findEngine, PRIVATE_HOST, type DockerEngine } from "../harness/tools/docker.ts";
+import { ensureImageBuilt, findEngine, PRIVATE_DOCKER_HOST, type DockerEngine } from "../harness/tools/docker.ts";
 import { localHost } from "../harness/tools/program.ts";
 import { ensureBaseImage } from "./docker-engine/base.ts";
-import { start, status, stop } from "./docker-engine/private.ts";
-import { whyUnavailable } from "./docker-engine/programs.ts";
+import { startPrivateEngine, engineStatus, stopPrivateEngine } from "./docker-engine/private.ts";
+import { whyEngineUnavailable } from "./docker-engine/programs.ts";
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
@@ -22,9 +22,13 @@ const options = { progress: log, signal: interruption.signal };
 const COMMANDS: Readonly<Record<string, () => Promise<number>>> = {
   start: startEngine,
   stop: async () => {
-    const previous = status().kind;
-    await stop();
-    log(previous === "stopped" ? "no private engine was there" : `the private engine is gone, after ${seconds()}`);
+    const statusBeforeStop = engineStatus().kind;
+    await stopPrivateEngine();
+    log(
+      statusBeforeStop === "stopped"
+        ? "no private engine was there"
+        : `the private engine is gone, after ${elapsedText()}`,
+    );
     return 0;
   },
   status: async () => Promise.resolve(printStatus()),
@@ -32,7 +36,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<number>>> = {
     const engine = await requireEngine();
     await ensureBaseImage(engine, "trixie", options);
     for (const name of readdirSync(engine.machine.imagesDir))
-      log(`${(await dockerImage(engine, name, options)).reference} is there, after ${seconds()}`);
+      log(`${(await ensureImageBuilt(engine, name, options)).reference} is there, after ${elapsedText()}`);
     return 0;
   },
   "kind-node": async () => {
@@ -57,30 +61,30 @@ async function startEngine(): Promise<number> {
   const engine = await findEngine();
   if ("version" in engine) {
     log(`a Docker engine ${engine.version} answers already (${engine.origin}); none is started`);
-    if (engine.origin === "private") process.stdout.write(`DOCKER_HOST=${PRIVATE_HOST}\n`);
+    if (engine.origin === "private") process.stdout.write(`DOCKER_HOST=${PRIVATE_DOCKER_HOST}\n`);
     return 0;
   }
-  const reason = whyUnavailable(localHost());
+  const reason = whyEngineUnavailable(localHost());
   if (reason !== undefined) {
     log(`no Docker engine answers (${engine.reason}), and none can be started: ${reason}. Or set DOCKER_HOST to one.`);
     return 4;
   }
-  const before = status().kind;
-  if (before === "starting") {
+  const statusBeforeStart = engineStatus().kind;
+  if (statusBeforeStart === "starting") {
     throw new Error("another start of the private engine is under way; wait for its end");
   }
-  if (before !== "stopped") {
+  if (statusBeforeStart !== "stopped") {
     log("a private engine was left; cleaning up");
-    await stop();
+    await stopPrivateEngine();
   }
-  const { version } = await start(options);
-  log(`a private Docker engine ${version} answers after ${seconds()}`);
-  process.stdout.write(`DOCKER_HOST=${PRIVATE_HOST}\n`);
+  const { version } = await startPrivateEngine(options);
+  log(`a private Docker engine ${version} answers after ${elapsedText()}`);
+  process.stdout.write(`DOCKER_HOST=${PRIVATE_DOCKER_HOST}\n`);
   return 0;
 }
 
 function printStatus(): number {
-  const state = status().kind;
+  const state = engineStatus().kind;
   const messages = {
     running: "a private engine runs",
     starting: "a private engine is being started",
@@ -89,7 +93,7 @@ function printStatus(): number {
   };
   log(messages[state]);
   if (state !== "running") return 4;
-  process.stdout.write(`DOCKER_HOST=${PRIVATE_HOST}\n`);
+  process.stdout.write(`DOCKER_HOST=${PRIVATE_DOCKER_HOST}\n`);
   return 0;
 }
 
@@ -99,6 +103,6 @@ async function requireEngine(): Promise<DockerEngine> {
   throw new Error(`No Docker engine answers: ${engine.reason}. To have one: ${engine.remedy}.`);
 }
 
-function seconds(): string {
+function elapsedText(): string {
   return `${((performance.now() - startedMs) / 1000).toFixed(1)} s`;
 }

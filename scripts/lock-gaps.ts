@@ -1,7 +1,7 @@
 /**
- * Finds platform-specific optional packages missing from package-lock.json; `--fill` adds them offline. npm omits those
- * that it could not fetch, and `npm ci` then fails with "out of sync" (npm/cli#4828, #8805). Run this after each `npm
- * install`; a test enforces it.
+ * Finds platform-specific optional packages missing from package-lock.json; `--fill` adds them offline. npm omits the
+ * packages that it could not fetch, and `npm ci` then fails with "out of sync" (npm/cli#4828, #8805). Run this after
+ * each `npm install`. A test fails while a package is missing.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -13,26 +13,26 @@ interface LockedPackage {
 }
 
 /** The relevant fields of package-lock.json. */
-export interface Lock {
+export interface Lockfile {
   readonly packages: Readonly<Record<string, LockedPackage>>;
 }
 
 /** The missing lockfile entries by path. @throws if a package's version or platform cannot be determined. */
-export function lockGaps(lock: Lock): Readonly<Record<string, object>> {
+export function missingLockEntries(lock: Lockfile): Readonly<Record<string, object>> {
   const gaps: Record<string, object> = {};
   for (const [path, parent] of Object.entries(lock.packages)) {
     if (path === "") continue;
     for (const [name, version] of Object.entries(parent.optionalDependencies ?? {})) {
-      const nested = `${path}/node_modules/${name}`;
-      const shared = `node_modules/${name}`;
-      if (nested in lock.packages || shared in lock.packages) continue;
-      gaps[shared] = lockEntry(name, version, parent.dev === true);
+      const nestedPath = `${path}/node_modules/${name}`;
+      const hoistedPath = `node_modules/${name}`;
+      if (nestedPath in lock.packages || hoistedPath in lock.packages) continue;
+      gaps[hoistedPath] = lockEntry(name, version, parent.dev === true);
     }
   }
   return gaps;
 }
 
-/** Reads the platform from a name such as `binding-linux-x64-musl`. Keys are in npm's order. The integrity hash is omitted. */
+/** Builds a lockfile entry, without an integrity hash. The platform is read from a name like `foo-linux-x64-musl`. */
 function lockEntry(name: string, version: string, dev: boolean): object {
   if (!/^\d+\.\d+\.\d+/.test(version)) {
     throw new Error(`${name}@${version} is no exact version: it can only be locked where it can be looked up.`);
@@ -47,8 +47,8 @@ function lockEntry(name: string, version: string, dev: boolean): object {
 
 if (import.meta.main) {
   const lockFile = fileURLToPath(new URL("../package-lock.json", import.meta.url));
-  const lock = JSON.parse(readFileSync(lockFile, "utf8")) as Lock;
-  const gaps = lockGaps(lock);
+  const lock = JSON.parse(readFileSync(lockFile, "utf8")) as Lockfile;
+  const gaps = missingLockEntries(lock);
   const count = Object.keys(gaps).length;
   if (count > 0 && process.argv.includes("--fill")) {
     const entries = Object.entries({ ...lock.packages, ...gaps });

@@ -1,13 +1,13 @@
 /** package-lock.json as `npm ci` wants it, on every platform, and without addresses of any registry. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { lockGaps, type Lock } from "./lock-gaps.ts";
+import { missingLockEntries, type Lockfile } from "./lock-gaps.ts";
 
 const text = readFileSync(new URL("../package-lock.json", import.meta.url), "utf8");
-const lock = JSON.parse(text) as Lock;
+const lock = JSON.parse(text) as Lockfile;
 
 test("no optional package of another platform is missing (else: node scripts/lock-gaps.ts --fill)", () => {
-  expect(Object.keys(lockGaps(lock))).toEqual([]);
+  expect(Object.keys(missingLockEntries(lock))).toEqual([]);
 });
 
 test("a missing one would be seen, with its platform", () => {
@@ -15,7 +15,7 @@ test("a missing one would be seen, with its platform", () => {
   const { [path]: taken, ...packages } = lock.packages;
   const version = taken !== undefined && "version" in taken ? taken.version : undefined;
   expect(version).toBeTypeOf("string");
-  expect(lockGaps({ packages })).toEqual({
+  expect(missingLockEntries({ packages })).toEqual({
     [path]: { version, cpu: ["x64"], dev: true, libc: ["musl"], optional: true, os: ["linux"] },
   });
 });

@@ -1,32 +1,32 @@
 /**
  * Installs dependencies if needed, before any npm script. Uses only built-ins of Node 20, so that it works on a fresh
- * clone. It runs on every start, so the fast path reads just three small files.
+ * clone. This script runs on every start, so the fast path reads just three small files.
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
-const modules = join(root, "node_modules");
-const stampFile = join(modules, ".drillbook-setup");
-const node24 = join(modules, ".bin", "node");
+const modulesDir = join(root, "node_modules");
+const stampFile = join(modulesDir, ".drillbook-setup");
+const node24Path = join(modulesDir, ".bin", "node");
 
-const manifest = read(join(root, "package.json"));
-const lock = read(join(root, "package-lock.json"));
-if (manifest === undefined || lock === undefined) {
+const packageJsonText = readIfExists(join(root, "package.json"));
+const lockfileText = readIfExists(join(root, "package-lock.json"));
+if (packageJsonText === undefined || lockfileText === undefined) {
   fail("package.json or package-lock.json is missing: this is not a whole clone of Drillbook.");
 }
 
-// Compare the files' full text with the last install's copy. That is faster than loading node:crypto for a hash.
-const expectedStamp = `${manifest}\n${lock}`;
-if (read(stampFile) !== expectedStamp || !existsSync(node24)) await install();
+// Compare both files' full text with the copy from the last install. Loading node:crypto for a hash would be slower.
+const expectedStamp = `${packageJsonText}\n${lockfileText}`;
+if (readIfExists(stampFile) !== expectedStamp || !existsSync(node24Path)) await install();
 
 async function install() {
   if (Number(process.versions.node.split(".")[0]) < 20) {
     fail(`Node ${process.versions.node} is too old to set this up: 20 or later is needed.`);
   }
-  if (!(existsSync(node24) && installedAsLocked())) await npmCi();
-  if (!existsSync(node24)) {
+  if (!(existsSync(node24Path) && installMatchesLockfile())) await npmCi();
+  if (!existsSync(node24Path)) {
     fail(
       "npm ci ended well, but brought no Node 24: there is one for Linux on x86-64 and on arm64. " +
         "See that `npm config get omit` does not name optional packages, and start again.",
@@ -36,15 +36,15 @@ async function install() {
 }
 
 /** Whether node_modules already matches the lockfile, e.g. after a manual `npm ci`. */
-function installedAsLocked() {
-  const installedLock = read(join(modules, ".package-lock.json"));
+function installMatchesLockfile() {
+  const installedLock = readIfExists(join(modulesDir, ".package-lock.json"));
   if (installedLock === undefined) return false;
   const installed = JSON.parse(installedLock).packages;
-  const { "": _root, ...locked } = JSON.parse(lock).packages;
+  const { "": rootPackage, ...locked } = JSON.parse(lockfileText).packages;
   const dependenciesOf = ({ dependencies, devDependencies, optionalDependencies }) =>
     JSON.stringify([dependencies, devDependencies, optionalDependencies]);
   return (
-    dependenciesOf(_root) === dependenciesOf(JSON.parse(manifest)) &&
+    dependenciesOf(rootPackage) === dependenciesOf(JSON.parse(packageJsonText)) &&
     Object.entries(installed).every(([path, entry]) => locked[path]?.version === entry.version) &&
     Object.entries(locked).every(([path, entry]) => installed[path] !== undefined || entry.optional === true)
   );
@@ -52,12 +52,12 @@ function installedAsLocked() {
 
 async function npmCi() {
   const { spawn } = await import("node:child_process");
-  const count = Object.keys(JSON.parse(lock).packages).length - 1;
+  const count = Object.keys(JSON.parse(lockfileText).packages).length - 1;
   log(`Setting up: npm ci, ${count} packages (Node 24 among them). Only the first time, and when they change.`);
   const startedMs = performance.now();
-  const seconds = () => `${((performance.now() - startedMs) / 1000).toFixed(0)} s`;
+  const elapsedText = () => `${((performance.now() - startedMs) / 1000).toFixed(0)} s`;
   // npm prints no progress without a terminal.
-  const heartbeat = setInterval(() => log(`  still installing, ${seconds()}`), 5000);
+  const heartbeat = setInterval(() => log(`  still installing, ${elapsedText()}`), 5000);
   // Hide engine warnings: the required Node version is installed as a dependency.
   const args = ["ci", "--no-audit", "--no-fund", "--loglevel=error"];
   // Send npm's output to stderr, to keep the command's stdout clean.
@@ -68,10 +68,10 @@ async function npmCi() {
   });
   clearInterval(heartbeat);
   if (code !== 0) fail(`npm ci failed (exit ${code}); its own words are above. Nothing was kept as done: start again.`);
-  log(`Packages are there after ${seconds()}.`);
+  log(`Packages are there after ${elapsedText()}.`);
 }
 
-function read(file) {
+function readIfExists(file) {
   return existsSync(file) ? readFileSync(file, "utf8") : undefined;
 }
 

@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { systemClock } from "../core/index.ts";
 import { defineDrill, drillName } from "../drill/index.ts";
-import { catalogue, scenarioAtPath, MultipleCasesError } from "./catalogue.ts";
+import { listScenariosIn, scenarioAtPath, MultipleCasesError } from "./catalogue.ts";
 import { loadDrill, loadScenario } from "./load-scenario.ts";
 import { readScenarios } from "./read-scenarios.ts";
 
@@ -32,8 +32,8 @@ test("every folder with a drill is in the catalogue, by name", () => {
   scenario("a-drill", SOUND);
   mkdirSync(join(dir, "regressions"));
   mkdirSync(join(dir, ".hidden"));
-  expect(catalogue(dir).map((entry) => entry.id)).toEqual(["a-drill", "b-drill"]);
-  expect(catalogue(join(dir, "nothing"))).toEqual([]);
+  expect(listScenariosIn(dir).map((entry) => entry.id)).toEqual(["a-drill", "b-drill"]);
+  expect(listScenariosIn(join(dir, "nothing"))).toEqual([]);
 });
 
 test("a drill is also found by the path of its folder or module", () => {
@@ -77,7 +77,7 @@ test("one scenario that cannot be loaded keeps no other from being read, and has
   scenario("b-rejection", `Promise.reject(new Error("nobody listens")); ${SOUND.replace("sound", "b-rejection")}`);
   scenario("c-syntax", `const a = 1;\nconst b = { c: 1 d: 2 };`);
   scenario("sound", cases(`"torn"`, `"empty"`));
-  const read = await readScenarios(catalogue(dir), { ...systemClock(), sleep: untilOneHangs });
+  const read = await readScenarios(listScenariosIn(dir), { ...systemClock(), sleep: untilOneHangs });
   expect(read.map(({ id, loadError, title }) => [id, loadError, title])).toEqual([
     ["a-loop", expect.stringMatching(/a-loop\/drill.js was not loaded within 60 s/), undefined],
     ["b-rejection", "nobody listens", undefined],
@@ -162,7 +162,7 @@ test.each([
 });
 
 test("the package's own scenarios are sound", async () => {
-  for (const entry of catalogue()) {
+  for (const entry of listScenariosIn()) {
     for (const drill of await loadScenario(entry)) expect(drill.id).toBe(entry.id);
   }
 });

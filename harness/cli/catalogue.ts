@@ -19,11 +19,11 @@ export interface CatalogueEntry {
   readonly isBadInput?: boolean;
 }
 
-/** The folder of the package's scenarios: next to harness/, in a clone as in the compiled package. */
+/** The folder of the built-in scenarios. It is next to harness/, both in a clone and in the compiled package. */
 export const SCENARIOS_DIR: string = fileURLToPath(new URL("../../scenarios", import.meta.url));
 
-/** The scenario's module: TypeScript in a clone, JavaScript in the compiled package. */
-const MODULE_NAMES = ["drill.ts", "drill.js"];
+/** The file name of a scenario's module: drill.ts in a clone, drill.js in the compiled package. */
+const DRILL_MODULE_NAMES = ["drill.ts", "drill.js"];
 
 /** Scenario folders and cases have kebab-case names. */
 export const NAME: RegExp = /^[a-z0-9]+(-[a-z0-9]+)*$/;
@@ -31,10 +31,10 @@ export const NAME: RegExp = /^[a-z0-9]+(-[a-z0-9]+)*$/;
 /** The project's config file, which is read from the working directory. */
 export const CONFIG_FILE = "drillbook.config.json";
 
-const CONFIG = z.strictObject({
+const CONFIG_SCHEMA = z.strictObject({
   /** The folder of the project's own scenarios. */
   scenarios: z.string().default("drills"),
-  /** Whether names, patterns and `list` include the package's scenarios. */
+  /** Whether names, patterns and `list` include the built-in scenarios. */
   builtIn: z.boolean().default(true),
 });
 
@@ -44,10 +44,10 @@ export function historyDir(cwd: string): string {
 }
 
 /** Reads the project's config, or returns null if there is none. @throws DrillError `usage` if the file is invalid. */
-export function configOf(cwd: string): z.infer<typeof CONFIG> | null {
+export function readProjectConfig(cwd: string): z.infer<typeof CONFIG_SCHEMA> | null {
   const file = join(cwd, CONFIG_FILE);
   try {
-    return existsSync(file) ? parseInput(CONFIG_FILE, CONFIG, JSON.parse(readFileSync(file, "utf8"))) : null;
+    return existsSync(file) ? parseInput(CONFIG_FILE, CONFIG_SCHEMA, JSON.parse(readFileSync(file, "utf8"))) : null;
   } catch (error) {
     throw error instanceof DrillError ? error : badInput(`${CONFIG_FILE}: ${messageOf(error)}`);
   }
@@ -55,9 +55,9 @@ export function configOf(cwd: string): z.infer<typeof CONFIG> | null {
 
 /** Lists the project's own scenarios, then the built-in scenarios whose names the project does not use. */
 export function knownScenarios(cwd: string, builtInDir?: string): readonly CatalogueEntry[] {
-  const config = configOf(cwd);
-  const projectScenarios = config === null ? [] : catalogue(resolve(cwd, config.scenarios));
-  const builtInScenarios = config?.builtIn === false ? [] : catalogue(builtInDir);
+  const config = readProjectConfig(cwd);
+  const projectScenarios = config === null ? [] : listScenariosIn(resolve(cwd, config.scenarios));
+  const builtInScenarios = config?.builtIn === false ? [] : listScenariosIn(builtInDir);
   return [
     ...projectScenarios,
     ...builtInScenarios.filter(({ id }) => projectScenarios.every((scenario) => scenario.id !== id)),
@@ -65,7 +65,7 @@ export function knownScenarios(cwd: string, builtInDir?: string): readonly Catal
 }
 
 /** All scenarios in `dir`, named after their folders. Empty if `dir` does not exist. */
-export function catalogue(dir: string = SCENARIOS_DIR): readonly CatalogueEntry[] {
+export function listScenariosIn(dir: string = SCENARIOS_DIR): readonly CatalogueEntry[] {
   return namesIn(dir)
     .filter((name) => NAME.test(name))
     .sort()
@@ -77,7 +77,7 @@ export function catalogue(dir: string = SCENARIOS_DIR): readonly CatalogueEntry[
 
 /**
  * Resolves a path to a scenario's folder or module.
- * @throws DrillError `usage` if it is missing or the folder name is not a valid drill id.
+ * @throws DrillError `usage` if the scenario does not exist or its folder name is not a valid drill id.
  */
 export function scenarioAtPath(path: string, cwd: string): CatalogueEntry {
   const absolutePath = resolve(cwd, path);
@@ -96,7 +96,7 @@ export function folderOf(drillId: string): string {
   return drillId.split(".", 1)[0] ?? drillId;
 }
 
-/** A path for display and for the ledger: relative to the package if inside it, else to `cwd`. */
+/** Shortens a path for display and the ledger: relative to this package for its own files, else relative to `cwd`. */
 export function displayPath(file: string, cwd: string): string {
   const pathInPackage = relative(dirname(SCENARIOS_DIR), file);
   if (!pathInPackage.startsWith("..") && !isAbsolute(pathInPackage)) return pathInPackage;
@@ -104,7 +104,7 @@ export function displayPath(file: string, cwd: string): string {
 }
 
 function findDrillModule(dir: string): string | undefined {
-  return MODULE_NAMES.map((name) => join(dir, name)).find(
+  return DRILL_MODULE_NAMES.map((name) => join(dir, name)).find(
     (file) => statSync(file, { throwIfNoEntry: false })?.isFile() === true,
   );
 }
@@ -121,8 +121,8 @@ export class MultipleCasesError extends Error {
   }
 }
 
-/** Where to find drills. */
-export interface Selection {
+/** Where `selectDrills` looks for drills, and how it loads them. */
+export interface SelectionContext {
   /** The scenarios that can be selected by name or pattern. */
   readonly known: readonly CatalogueEntry[];
   readonly cwd: string;
@@ -133,12 +133,12 @@ export interface Selection {
 }
 
 /**
- * Resolves names, patterns and paths to drills, in order and without duplicates. A scenario selects all its drills.
+ * Resolves names, patterns and paths to drills, in order and without duplicates. A scenario yields all its cases.
  * @throws DrillError `usage` if there is no argument or one matches nothing; any error from `loadDrills`.
  */
 export async function selectDrills(
   selectors: readonly string[],
-  selection: Selection,
+  selection: SelectionContext,
 ): Promise<readonly CatalogueEntry[]> {
   if (selectors.length === 0)
     throw badInput(
@@ -146,7 +146,7 @@ export async function selectDrills(
     );
   const [firstSelector, ...otherSelectors] = selectors;
   if (!selection.expand && firstSelector !== undefined && otherSelectors.length === 0) {
-    const scenario = scenarioOf(firstSelector, selection);
+    const scenario = findScenarioByNameOrPath(firstSelector, selection);
     if (scenario !== undefined) return [scenario];
   }
   const selectedDrills = new Map<string, CatalogueEntry>();
@@ -156,12 +156,12 @@ export async function selectDrills(
   return [...selectedDrills.values()];
 }
 
-function scenarioOf(arg: string, { known, cwd }: Selection): CatalogueEntry | undefined {
+function findScenarioByNameOrPath(arg: string, { known, cwd }: SelectionContext): CatalogueEntry | undefined {
   return /[/\\]|\.[jt]s$/.test(arg) ? scenarioAtPath(arg, cwd) : known.find((entry) => entry.id === arg);
 }
 
-async function drillsFor(arg: string, selection: Selection): Promise<readonly CatalogueEntry[]> {
-  const scenario = scenarioOf(arg, selection);
+async function drillsFor(arg: string, selection: SelectionContext): Promise<readonly CatalogueEntry[]> {
+  const scenario = findScenarioByNameOrPath(arg, selection);
   if (scenario !== undefined) return selection.loadDrills([scenario]);
   if (picomatch.scan(arg).isGlob) return findByPattern(arg, selection);
   const names = selection.known.map((entry) => entry.id);
@@ -175,7 +175,7 @@ async function drillsFor(arg: string, selection: Selection): Promise<readonly Ca
   throw badInput(`There is no drill ${JSON.stringify(arg)}.${didYouMean(arg, cases)}\nDrills: ${cases.join(", ")}.`);
 }
 
-async function findByPattern(pattern: string, selection: Selection): Promise<readonly CatalogueEntry[]> {
+async function findByPattern(pattern: string, selection: SelectionContext): Promise<readonly CatalogueEntry[]> {
   const isMatch = picomatch(pattern);
   const allDrills = await selection.loadDrills(selection.known);
   const matchingDrills = allDrills.filter(({ id }) => isMatch(id) || isMatch(folderOf(id)));
@@ -184,7 +184,7 @@ async function findByPattern(pattern: string, selection: Selection): Promise<rea
   return matchingDrills;
 }
 
-function knownNames({ known }: Selection): string {
+function knownNames({ known }: SelectionContext): string {
   return known.length === 0
     ? "There are no drills in this package."
     : `Drills: ${known.map((entry) => entry.id).join(", ")} (${PROGRAM} list says what each proves).`;

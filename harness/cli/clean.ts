@@ -3,16 +3,16 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { badInput, didYouMean, DrillError, exitCodeOf, messageOf, PROGRAM } from "../core/index.ts";
 import { cleanRun, leftovers, type Leftover } from "../machine/index.ts";
-import { oldRuns } from "./past-runs.ts";
+import { listOldRunFolders } from "./past-runs.ts";
 import { printable, printableLines, type Terminal } from "./terminal.ts";
-import { stampOf } from "./run-folder.ts";
+import { runIdTimestampAgo } from "./run-folder.ts";
 
 const MAX_DESCRIPTION_CHARS = 140;
 
 /**
  * Cleans up the named runs, or else all crashed runs. A run that used `--keep` or may still be active is only cleaned
  * if named. A run that is known to be active is never cleaned.
- * @returns 0, or 3 if a run could not be removed. The others are still cleaned.
+ * @returns 0, or 3 if a run could not be removed. The remaining runs are still cleaned.
  * @throws DrillError `usage`, before removing anything, if a named run has no leftovers.
  */
 export async function clean(runIds: readonly string[], terminal: Terminal): Promise<number> {
@@ -37,12 +37,12 @@ export async function clean(runIds: readonly string[], terminal: Terminal): Prom
 }
 
 /**
- * Removes old run folders (see `oldRuns`), except those of runs that left processes or files behind.
+ * Removes old run folders (see `listOldRunFolders`), except those of runs that left processes or files behind.
  * @throws DrillError `environment` if a folder cannot be removed.
  */
 export async function cleanReports(outDir: string, olderThanMs: number, terminal: Terminal): Promise<number> {
   const runIdsInUse = new Set((await leftovers()).map(({ runId }) => runId));
-  const oldFolders = oldRuns(outDir, stampOf(olderThanMs)).filter((name) => !runIdsInUse.has(name));
+  const oldFolders = listOldRunFolders(outDir, runIdTimestampAgo(olderThanMs)).filter((name) => !runIdsInUse.has(name));
   for (const name of oldFolders) {
     try {
       rmSync(join(outDir, name), { recursive: true });
@@ -73,8 +73,8 @@ function selectByRunId(runIds: readonly string[], allLeftovers: readonly Leftove
   return runIds.map((runId) => {
     const leftover = allLeftovers.find((candidate) => candidate.runId === runId);
     if (leftover !== undefined) return leftover;
-    const names = allLeftovers.map((candidate) => candidate.runId);
-    throw badInput(`Nothing was left behind by a run ${JSON.stringify(runId)}.${didYouMean(runId, names)}`);
+    const knownRunIds = allLeftovers.map((candidate) => candidate.runId);
+    throw badInput(`Nothing was left behind by a run ${JSON.stringify(runId)}.${didYouMean(runId, knownRunIds)}`);
   });
 }
 

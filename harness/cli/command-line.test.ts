@@ -5,11 +5,11 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
 import { schemaErrors } from "../../fixtures/reports/published-schema.ts";
 import { capturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
-import { commandLine, FAKE_WORKER } from "../../fixtures/workers/command-line.ts";
+import { setUpCommandLine, FAKE_WORKER } from "../../fixtures/workers/command-line.ts";
 import { parseSuite } from "../judge/index.ts";
 import { runCommandLine } from "./command-line.ts";
 
-const { drillbook, reports, reportsOf, stateDir, terminal } = commandLine([
+const { drillbook, reports, reportsOf, stateDir, terminal } = setUpCommandLine([
   "passes",
   "heals-by-itself",
   "refuses",

@@ -13,16 +13,16 @@ import { drillbookVersion, printableLines, type Terminal } from "./terminal.ts";
 
 /** The random generator takes a 32-bit seed, so a larger seed would repeat the run of a smaller one. */
 const MAX_SEED = 2 ** 32 - 1;
-/** The highest `--rate`. Above it, the harness itself is the bottleneck. */
+/** The highest `--rate`. At more writes per second, the harness itself is the bottleneck. */
 const MAX_RATE = 5000;
 
-/** The highest `--jobs`. A computer runs out of memory with far fewer parallel drills. */
+/** The highest `--jobs`. It only catches typos: a computer runs out of memory long before this many drills. */
 const MAX_JOBS = 64;
 
 /** The highest `--repeat`. This many runs take about half a week, at one minute per run. */
 const MAX_REPEATS = 5000;
 
-const EXIT_CODES = `
+const EXIT_CODES_HELP = `
 Exit codes:
   0    passed
   1    failed: the cluster did not recover, acknowledged writes were lost, an objective was missed,
@@ -33,14 +33,14 @@ Exit codes:
   130  interrupted
 With several drills the worst result wins, in the order 1, 3, 130, 4, 0.`;
 
-const READ_EXIT_CODES = `
+const READ_EXIT_CODES_HELP = `
 Exit codes:
   0    the runbook can run
   1    --fail-on found a mistake
   2    a file cannot be read, or NAME.drill.yaml does not match the runbook
   3    the runbook leaves questions open, e.g. which machine runs a step; answer them in NAME.drill.yaml`;
 
-const INSPECT_EXIT_CODES = `
+const INSPECT_EXIT_CODES_HELP = `
 Exit codes:
   0    the freshest folder was identified, and no damage was found
   1    a folder is damaged or two conflict; the freshest intact one is named, if any
@@ -48,7 +48,7 @@ Exit codes:
   3    permission denied
   4    inconclusive: the freshest folder or the damage cannot be determined`;
 
-const EXAMPLES = `
+const EXAMPLES_HELP = `
 Examples:
   drillbook run etcd-quorum-loss                     one drill; its report is in reports/<run>/report.html
   drillbook run 'etcd-*' --seed 7                    all etcd drills, with this seed
@@ -88,7 +88,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
       writeOut: (text) => void terminal.stdout.write(text),
       writeErr: (text) => void terminal.stderr.write(text),
     })
-    .addHelpText("after", `${EXIT_CODES}\n${EXAMPLES}`);
+    .addHelpText("after", `${EXIT_CODES_HELP}\n${EXAMPLES_HELP}`);
 
   program
     .command("init")
@@ -123,13 +123,13 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
         "exit with 1 on a mistake of this level or worse; open questions then do not cause exit code 3",
       ).choices(["error", "note"]),
     )
-    .addHelpText("after", READ_EXIT_CODES)
+    .addHelpText("after", READ_EXIT_CODES_HELP)
     .action(async (firstFile: string, secondFile: string | undefined, flags: Omit<ReadCommand, "file">) => {
       const files = secondFile === undefined ? { file: firstFile } : { old: firstFile, file: secondFile };
       exitWith(await (await import("./read.ts")).read({ ...flags, ...files }, terminal));
     });
 
-  withRunOptions(program.command("run"))
+  addRunOptions(program.command("run"))
     .summary("run drills")
     .description(
       "Each drill starts its own cluster, breaks it, follows the runbook, measures the recovery and cleans up. " +
@@ -192,7 +192,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
       "print result.json (suite.json for several runs, nothing if none started) to stdout, the rest to stderr",
       false,
     )
-    .addHelpText("after", EXIT_CODES)
+    .addHelpText("after", EXIT_CODES_HELP)
     .action(async (selectors: string[], flags: RunOptions) => {
       const { run } = await import("./run.ts");
       exitWith(await run(selectors, { ...flags, ...options }, terminal));
@@ -218,7 +218,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     .option("--out <dir>", "folder of the runs; history.html and metrics.prom go here", "reports")
     .action(async (flags: { out: string }) => exitWith(await (await import("./history.ts")).history(flags, terminal)));
 
-  withRunOptions(program.command("compare"))
+  addRunOptions(program.command("compare"))
     .summary("compare two versions of a runbook")
     .description(
       "Runs both versions with the same fault and seeds. Prints a Markdown comment for the pull request to stdout.",
@@ -239,7 +239,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
       exitWith(await compare(drill, { ...flags, ...options, keep: false }, terminal));
     });
 
-  withRunOptions(program.command("rto"))
+  addRunOptions(program.command("rto"))
     .summary("test a recovery time objective")
     .description(
       "Repeats a drill to decide with 95 % confidence whether it meets the objective, and writes a one-page statement. Exits with 0 if met, 1 if missed, 4 if undecided.",
@@ -295,7 +295,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     )
     .argument("<folder...>", "the --out folder of each shard")
     .requiredOption("--out <dir>", "folder for the merged results")
-    .addHelpText("after", EXIT_CODES)
+    .addHelpText("after", EXIT_CODES_HELP)
     .action(async (folders: string[], { out }: { out: string }) => {
       const { merge } = await import("./stored-run.ts");
       exitWith(await merge({ folders, out }, terminal));
@@ -309,7 +309,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     )
     .argument("<run folder>", "e.g. reports/<run>, or a copy of it")
     .option("--json", "print result.json to stdout and all else to stderr", false)
-    .addHelpText("after", EXIT_CODES)
+    .addHelpText("after", EXIT_CODES_HELP)
     .action(async (folder: string, flags: { json: boolean }) => {
       const { judgeCommand } = await import("./stored-run.ts");
       exitWith(await judgeCommand(folder, flags, terminal));
@@ -336,7 +336,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     )
     .argument("<folder...>", "dqlite: the folder with metadata1; etcd: the data folder")
     .option("--json", "print one JSON object (docs/inspect.schema.json)", false)
-    .addHelpText("after", INSPECT_EXIT_CODES)
+    .addHelpText("after", INSPECT_EXIT_CODES_HELP)
     .action(async (folders: string[], flags: { json: boolean }) => {
       const { inspect } = await import("./inspect.ts");
       exitWith(await inspect({ folders, ...flags }, terminal));
@@ -380,7 +380,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
   return program;
 }
 
-function withRunOptions(command: Command): Command {
+function addRunOptions(command: Command): Command {
   return command
     .option(
       "--seed <n>",
@@ -418,7 +418,7 @@ function parseDate(text: string): string {
   return text;
 }
 
-/** Parses a shard such as `2/3`, the second of three. */
+/** Parses a `--shard` value such as `2/3`, which means the second of three shards. */
 function parseShard(text: string): Shard {
   const [, index, total] = /^([1-9]\d{0,3})\/([1-9]\d{0,3})$/.exec(text) ?? [];
   if (index === undefined || Number(index) > Number(total)) {
@@ -429,9 +429,9 @@ function parseShard(text: string): Shard {
 
 /** Parses an inclusive range such as `1..3` into a list of seeds. */
 function parseSeedRange(text: string): readonly number[] {
-  const [, firstText, lastText] = /^(\d{1,10})\.\.(\d{1,10})$/.exec(text) ?? [];
-  const [firstSeed, lastSeed] = [Number(firstText), Number(lastText)];
-  if (firstText === undefined || firstSeed > lastSeed || lastSeed > MAX_SEED || lastSeed - firstSeed >= MAX_REPEATS)
+  const [, firstSeedText, lastSeedText] = /^(\d{1,10})\.\.(\d{1,10})$/.exec(text) ?? [];
+  const [firstSeed, lastSeed] = [Number(firstSeedText), Number(lastSeedText)];
+  if (firstSeedText === undefined || firstSeed > lastSeed || lastSeed > MAX_SEED || lastSeed - firstSeed >= MAX_REPEATS)
     throw new InvalidArgumentError(`Expected the first and the last of at most ${MAX_REPEATS} seeds, such as 1..3.`);
   return Array.from({ length: lastSeed - firstSeed + 1 }, (_, index) => firstSeed + index);
 }
@@ -446,7 +446,7 @@ function integerParser(label: string, min: number, max: number): (text: string) 
   };
 }
 
-/** Parses a repeatable option such as `etcd=3.5.21`. */
+/** Parses one `--with` value, such as `etcd=3.5.21`, and adds it to the `versions` of earlier `--with` options. */
 function parseVersion(text: string, versions: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
   const [, name = "", version = ""] = /^([a-z][a-z0-9-]*)=v?(\d+\.\d+\.\d+(?:-[0-9A-Za-z.]+)?)$/.exec(text) ?? [];
   if (version === "") throw new InvalidArgumentError("Expected a program and its whole version, such as etcd=3.5.21.");
@@ -454,7 +454,7 @@ function parseVersion(text: string, versions: Readonly<Record<string, string>> =
   return { ...versions, [name]: version };
 }
 
-/** Parses `etcd=3.5.21,3.6.14`. */
+/** Parses a `--matrix` value such as `etcd=3.5.21,3.6.14`. */
 function parseVersionMatrix(text: string): RunOptions["matrix"] {
   const [program = "", versionList = ""] = text.split("=");
   const versions = versionList
@@ -471,7 +471,7 @@ function parseDuration(text: string): number {
   return durationMs;
 }
 
-/** Requires an age of at least a day, because newer runs may belong to a suite in progress. */
+/** Parses `--reports-older-than`. The minimum is one day, because newer runs may belong to a suite in progress. */
 function parseAge(text: string): number {
   const durationMs = parseDurationMs(text);
   if (!durationMs || durationMs < 86_400_000) throw new InvalidArgumentError("Expected a day or more, such as 30d.");

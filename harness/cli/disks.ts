@@ -5,8 +5,8 @@ import { DrillError, messageOf, PROGRAM } from "../core/index.ts";
 import { stateFolder } from "../machine/index.ts";
 
 /**
- * The free disk space that a run needs. Reports take 3 MB, and two to five etcd machines 350 to 750 MB. During the run,
- * etcd panics unless there is room for one more WAL segment (64 MB).
+ * The free disk space that a run needs. Reports take 3 MB; a cluster of 2 to 5 etcd machines takes 350 to 750 MB.
+ * During the run, etcd panics unless there is room for one more WAL segment (64 MB).
  */
 const NEEDED_MB = { atStart: { reports: 16, machines: 256 }, whileRunning: { reports: 4, machines: 70 } } as const;
 
@@ -14,15 +14,15 @@ const REPORTS_DIR_HINT = "Choose another folder with --out";
 const STATE_DIR_HINT = "Set XDG_STATE_HOME to a folder on another disk";
 
 /**
- * Checks the disks of the reports folder and the state folder.
+ * Checks that there is enough free space for the reports folder and for the state folder, which holds the machines.
  * @throws DrillError `environment` naming the folder and the fix.
  */
-export function requireDisks(outDir: string, stage: keyof typeof NEEDED_MB): void {
+export function requireUsableDisks(outDir: string, stage: keyof typeof NEEDED_MB): void {
   const { machines, reports } = NEEDED_MB[stage];
   const stateDir = stateFolder();
   requireSpace(outDir, reports, REPORTS_DIR_HINT);
   requireSpace(stateDir, machines, `Run ${PROGRAM} clean, which removes what crashed runs left, or: ${STATE_DIR_HINT}`);
-  if (stage === "atStart") requireExec(stateDir);
+  if (stage === "atStart") requireExecutableFolder(stateDir);
 }
 
 function requireSpace(folder: string, neededMb: number, remedy: string): void {
@@ -33,20 +33,20 @@ function requireSpace(folder: string, neededMb: number, remedy: string): void {
   throw diskError(`The disk of ${folder} is full: ${freeMb} MB are free, and a run needs ${neededMb}. ${remedy}.`);
 }
 
-/** Checks that programs can run from this folder, because the drill's machines execute theirs from the same disk. */
-function requireExec(folder: string): void {
-  const program = join(folder, `.program-${process.pid}`);
+/** Checks that programs can run from this folder, because the machines' programs are on the same disk. */
+function requireExecutableFolder(folder: string): void {
+  const testProgramPath = join(folder, `.program-${process.pid}`);
   try {
-    writeFileSync(program, "", { mode: 0o700 });
+    writeFileSync(testProgramPath, "", { mode: 0o700 });
     // The X_OK check fails if the disk is mounted noexec.
-    accessSync(program, constants.X_OK);
+    accessSync(testProgramPath, constants.X_OK);
   } catch (error) {
     throw diskError(
       `No program can be put into ${folder} and run there: ${messageOf(error)}. ${STATE_DIR_HINT}.`,
       error,
     );
   } finally {
-    rmSync(program, { force: true });
+    rmSync(testProgramPath, { force: true });
   }
 }
 

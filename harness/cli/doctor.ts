@@ -1,13 +1,13 @@
 /** `doctor`: checks the prerequisites and suggests fixes. Boots one machine and removes it again. */
 import { exitCodeOf, messageOf } from "../core/index.ts";
-import { absentInNamespaces, leftovers, tryMachine } from "../machine/index.ts";
+import { absentInNamespaces, leftovers, bootTestMachine } from "../machine/index.ts";
 import { inspectDocker, inspectTools, type DockerReport, type ToolReport } from "../tools/index.ts";
 import { leftoverLine } from "./clean.ts";
 import { drillbookVersion, printable, writeText, type Terminal } from "./terminal.ts";
 
 /** Prints the checks. Returns 0 if drills can run (even if programs must be built first), else 3. */
 export async function doctor({ json }: { readonly json: boolean }, terminal: Terminal): Promise<number> {
-  const bootAttempt = tryMachine().then(
+  const bootAttempt = bootTestMachine().then(
     (bootMs) => ({ bootMs, error: null }),
     (error: unknown) => ({ bootMs: null, error: messageOf(error) }),
   );
@@ -32,14 +32,14 @@ export async function doctor({ json }: { readonly json: boolean }, terminal: Ter
     leftoverRuns.length === 0 ? "leftovers: none" : "leftovers:",
     ...leftoverRuns.map((leftover) => `  ${leftoverLine(leftover)}`),
     "",
-    lastLine(ready, tools),
+    readinessLine(ready, tools),
   ];
-  const document = { drillbook, node, ready, tools, docker, machines, leftovers: leftoverRuns };
-  await writeText(terminal.stdout, `${json ? JSON.stringify(document, null, 2) : lines.map(printable).join("\n")}\n`);
+  const jsonReport = { drillbook, node, ready, tools, docker, machines, leftovers: leftoverRuns };
+  await writeText(terminal.stdout, `${json ? JSON.stringify(jsonReport, null, 2) : lines.map(printable).join("\n")}\n`);
   return ready ? 0 : exitCodeOf("broken");
 }
 
-function lastLine(ready: boolean, tools: readonly ToolReport[]): string {
+function readinessLine(ready: boolean, tools: readonly ToolReport[]): string {
   if (!ready) return "Drills cannot run here: see what is missing above.";
   const missingTools = tools.filter(({ state }) => state === "missing").map(({ family }) => family);
   return missingTools.length === 0
@@ -49,15 +49,15 @@ function lastLine(ready: boolean, tools: readonly ToolReport[]): string {
 
 function toolLines(tool: ToolReport): readonly string[] {
   const stateLabels = { ready: "ready", obtainable: "will be built by the next run that needs it", missing: "MISSING" };
-  const usedLocation = tool.sources.find((location) => location.state !== "absent");
+  const usedSource = tool.sources.find((toolSource) => toolSource.state !== "absent");
   return [
     "",
     `${tool.family} (${tool.programs.join(", ")}): ${stateLabels[tool.state]}`,
-    ...tool.sources.flatMap((location, index) => [
-      `  ${index + 1}. ${location.title}: ${location.state}${location === usedLocation ? ", used" : ""}`,
-      `     ${location.detail}`,
-      ...(location.remedy === null ? [] : [`     to install it: ${location.remedy}`]),
-      `     why this priority: ${location.reason}`,
+    ...tool.sources.flatMap((toolSource, index) => [
+      `  ${index + 1}. ${toolSource.title}: ${toolSource.state}${toolSource === usedSource ? ", used" : ""}`,
+      `     ${toolSource.detail}`,
+      ...(toolSource.remedy === null ? [] : [`     to install it: ${toolSource.remedy}`]),
+      `     why this priority: ${toolSource.reason}`,
     ]),
     ...versionLines(tool),
   ];

@@ -8,11 +8,11 @@ import type { FinishedRun } from "./supervisor.ts";
 import type { Interrupts } from "./interrupts.ts";
 import { mapConcurrently } from "./map-concurrently.ts";
 import { longestRecovery, usualDurationMs } from "./past-runs.ts";
-import { openProgress, type Progress, type ShownProgress } from "./progress.ts";
+import { openProgress, type Progress, type ProgressMode } from "./progress.ts";
 import type { RunOptions, RunRequest } from "./request.ts";
 import { newSuiteId } from "./run-folder.ts";
-import { NeedsContainers, writeSkipped } from "./skipped-run.ts";
-import { isLive, printableLines, type Terminal } from "./terminal.ts";
+import { NeedsContainersError, writeSkippedRun } from "./skipped-run.ts";
+import { canRedrawLines, printableLines, type Terminal } from "./terminal.ts";
 
 /** State shared by all runs of one command. */
 export interface RunSession {
@@ -24,20 +24,20 @@ export interface RunSession {
   readonly seeds: readonly number[];
   readonly hostSupport: (kind: SubstrateKind) => Promise<HostSupport>;
   readonly interrupts: Interrupts;
-  /** The result.json of each run, in the order in which they ended. */
+  /** The text of each run's result.json, in the order in which the runs ended. */
   readonly documents: string[];
 }
 
-/** Runs the drills (or one shard), `--jobs` at a time, and judges them as a suite. A scenario name expands to all its cases. */
+/** Runs the drills (or one shard of them), `--jobs` at a time, and judges them as a suite. */
 export async function runDrills(drills: readonly CatalogueEntry[], session: RunSession): Promise<SuiteResult> {
   const { options, interrupts, seeds } = session;
   const startedAt = new Date().toISOString();
-  const shardDrills = drills.filter((_, index) => options.shard === undefined || isInShard(index, options.shard));
+  const drillsInShard = drills.filter((_, index) => options.shard === undefined || isInShard(index, options.shard));
   const runJob = (drill: CatalogueEntry, index: number): Promise<readonly SuiteRun[]> =>
     runDrill(session, drill, index === 0);
   let runs: readonly (readonly SuiteRun[])[];
   try {
-    runs = await mapConcurrently(shardDrills, options.jobs ?? 1, runJob, () => !interrupts.graceful.aborted);
+    runs = await mapConcurrently(drillsInShard, options.jobs ?? 1, runJob, () => !interrupts.graceful.aborted);
   } catch (error) {
     const [scenario] = drills;
     if (!(error instanceof MultipleCasesError) || scenario === undefined) throw error;
@@ -47,7 +47,7 @@ export async function runDrills(drills: readonly CatalogueEntry[], session: RunS
   const suiteRequest = {
     drills: drills.map(({ id }) => id),
     shard: options.shard ?? null,
-    versions: versionsOf(session).flatMap((version) => version?.label ?? []),
+    versions: matrixVersionsOf(session).flatMap((version) => version?.label ?? []),
     seeds: seeds.length,
     controls: options.controls === true,
   };
@@ -59,7 +59,7 @@ export async function runDrills(drills: readonly CatalogueEntry[], session: RunS
 /** One entry of `--matrix`, or null if that option is not set. */
 type MatrixVersion = { readonly label: string; readonly versions: Readonly<Record<string, string>> } | null;
 
-function versionsOf({ options: { matrix, with: pins } }: RunSession): readonly MatrixVersion[] {
+function matrixVersionsOf({ options: { matrix, with: pins } }: RunSession): readonly MatrixVersion[] {
   if (matrix === undefined) return [null];
   const { program, versions } = matrix;
   return versions.map((version) => ({ label: `${program} ${version}`, versions: { ...pins, [program]: version } }));
@@ -67,7 +67,7 @@ function versionsOf({ options: { matrix, with: pins } }: RunSession): readonly M
 
 async function runDrill(session: RunSession, drill: CatalogueEntry, isFirst: boolean): Promise<readonly SuiteRun[]> {
   const runs: SuiteRun[] = [];
-  for (const version of versionsOf(session)) {
+  for (const version of matrixVersionsOf(session)) {
     for (const seed of session.seeds) {
       if (session.interrupts.graceful.aborted) return runs;
       const seedRuns = await runWithSeed(session, { drill, seed, version, isFirst: isFirst && runs.length === 0 });
@@ -98,14 +98,14 @@ async function runWithSeed(
     const observed = control === "none" ? null : longestRecovery(options.out, drill.id);
     const versions = runSpec.version?.versions ?? options.with ?? {};
     const request = { ...sharedOptions, drill, seed, substrate, control, runbookKind, observed, with: versions };
-    const runOrError = await runOne(session, request, isFirst && runs.length === 0);
+    const runOrError = await runAndPrintDrill(session, request, isFirst && runs.length === 0);
     // Imported late to keep startup fast.
     const { runWithout, suiteRun } = await import("../judge/index.ts");
     if ("result" in runOrError) {
       runs.push(suiteRun(runOrError.result, { before: previousResult, problems: [...runOrError.problems], version }));
       previousResult = runOrError.result;
     } else {
-      const outcome = interrupts.graceful.aborted ? "interrupted" : OUTCOME_BY_ERROR[runOrError.code];
+      const outcome = interrupts.graceful.aborted ? "interrupted" : OUTCOME_BY_ERROR_CODE[runOrError.code];
       runs.push(runWithout({ drillId: drill.id, version, seed, control, outcome }, runOrError.message));
     }
   };
@@ -119,17 +119,17 @@ async function runWithSeed(
   // Control runs are needed only if the drill passed.
   if (options.controls !== true || runs.some(({ outcome }) => outcome !== "passed")) return runs;
   const { runWithout } = await import("../judge/index.ts");
-  const { whyNoControl } = await import("./load-scenario.ts");
+  const { findControlSkipReason } = await import("./load-scenario.ts");
   for (const control of CONTROLS) {
     if (interrupts.graceful.aborted) break;
-    const reason = await whyNoControl(drill, control, options.runbook !== undefined);
+    const reason = await findControlSkipReason(drill, control, options.runbook !== undefined);
     if (reason === null) await recordRun(control, "that-must-pass");
     else runs.push(runWithout({ drillId: drill.id, version, seed, control, outcome: "skipped" }, reason));
   }
   return runs;
 }
 
-const OUTCOME_BY_ERROR: Readonly<Record<DrillErrorCode, SuiteRun["outcome"]>> = {
+const OUTCOME_BY_ERROR_CODE: Readonly<Record<DrillErrorCode, SuiteRun["outcome"]>> = {
   usage: "refused",
   environment: "broken",
   harness: "broken",
@@ -137,8 +137,8 @@ const OUTCOME_BY_ERROR: Readonly<Record<DrillErrorCode, SuiteRun["outcome"]>> = 
   skipped: "skipped",
 };
 
-/** Runs and prints one drill, falling back to Docker unless `--substrate` is set. Returns the finished run or its error. */
-export async function runOne(
+/** Runs one drill and prints its verdict. Retries in Docker if it needs containers and `--substrate` is unset. */
+export async function runAndPrintDrill(
   session: RunSession,
   request: RunRequest,
   isFirst = false,
@@ -147,7 +147,7 @@ export async function runOne(
   const { drill, seed, control, substrate } = request;
   const typicalMs = usualDurationMs(drill.id, options.out, historyDir(terminal.cwd));
   await using progress = openProgress(output, { show: progressMode(session), drillId: drill.id, typicalMs });
-  if (isFirst) void mentionLeftovers(progress);
+  if (isFirst) void warnAboutLeftovers(progress);
   // This module is slow to load, so import it only after the arguments are validated.
   const { runInWorker } = await import("./supervisor.ts");
   try {
@@ -162,22 +162,22 @@ export async function runOne(
   } catch (error) {
     await progress[Symbol.asyncDispose]();
     if (!(error instanceof DrillError)) throw error;
-    if (error instanceof NeedsContainers && options.substrate === undefined)
-      return runOne(session, { ...request, substrate: "docker" });
+    if (error instanceof NeedsContainersError && options.substrate === undefined)
+      return runAndPrintDrill(session, { ...request, substrate: "docker" });
     if (error.code === "skipped") {
       output.write(`SKIPPED  ${drill.id}: ${printableLines(error.message)}\n`);
-      await writeSkipped(options.out, { drillId: drill.id, control, seed, reason: error.message });
+      await writeSkippedRun(options.out, { drillId: drill.id, control, seed, reason: error.message });
     } else terminal.stderr.write(`drillbook: ${drill.id}: ${printableLines(error.message)}\n`);
     return error;
   }
 }
 
-function progressMode({ options, output, terminal }: RunSession): ShownProgress {
+function progressMode({ options, output, terminal }: RunSession): ProgressMode {
   if ((options.jobs ?? 1) > 1) return "notes";
-  return isLive(output, terminal.environment) ? "live" : "lines";
+  return canRedrawLines(output, terminal.environment) ? "live" : "lines";
 }
 
-async function mentionLeftovers(progress: Progress): Promise<void> {
+async function warnAboutLeftovers(progress: Progress): Promise<void> {
   try {
     const { leftovers } = await import("../machine/index.ts");
     const crashedRuns = (await leftovers()).filter(({ state }) => state === "crashed");

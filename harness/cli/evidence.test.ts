@@ -3,11 +3,11 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } 
 import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { expect, test } from "vitest";
-import { commandLine } from "../../fixtures/workers/command-line.ts";
+import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 import { statementOf, type Manifest } from "../history/index.ts";
 import { verify } from "./evidence.ts";
 
-const { drillbook, reportsOf, terminal } = commandLine(["passes", "fails"]);
+const { drillbook, reportsOf, terminal } = setUpCommandLine(["passes", "fails"]);
 
 /** Written by release 0.1.0. Never convert it: every later release must verify it as it is. */
 const ARCHIVED = join(import.meta.dirname, "../../fixtures/evidence");

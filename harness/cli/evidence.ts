@@ -14,7 +14,7 @@ import { isDeepStrictEqual } from "node:util";
 import { badInput, digestOf, messageOf, parseInput, PROGRAM } from "../core/index.ts";
 import { auditRecord, MANIFEST, statementOf, type Manifest } from "../history/index.ts";
 import type { DrillResult } from "../judge/index.ts";
-import { ledgerDigest, storedAt } from "../ledger/index.ts";
+import { ledgerDigest, resolveLedgerFile } from "../ledger/index.ts";
 import { judgeRun, judgeStoredRun } from "./stored-run.ts";
 import { readHistory } from "./history.ts";
 import { isRunId, LEDGER_FILE, namesIn, RESULT_FILE } from "./run-folder.ts";
@@ -40,30 +40,31 @@ export async function evidence(
   { by, from, out, to }: EvidenceCommand,
   { cwd, stdout }: Terminal,
 ): Promise<number> {
-  const [target, outDir] = [resolve(cwd, folder), resolve(cwd, out)];
-  if (existsSync(target)) throw badInput(`${folder} exists, and evidence is never overwritten. Name another folder.`);
+  const [evidenceDir, outDir] = [resolve(cwd, folder), resolve(cwd, out)];
+  if (existsSync(evidenceDir))
+    throw badInput(`${folder} exists, and evidence is never overwritten. Name another folder.`);
   // Without --from or --to, the evidence covers only the runs in the reports folder, so the history is not read.
   const outcomesInHistory = new Map(
     from === undefined && to === undefined ? [] : readHistory(cwd).map(({ outcome, runId }) => [runId, outcome]),
   );
-  const names = [...namesIn(outDir), ...outcomesInHistory.keys()];
-  const runIdsInPeriod = [...new Set(names)]
+  const candidateRunIds = [...namesIn(outDir), ...outcomesInHistory.keys()];
+  const runIdsInPeriod = [...new Set(candidateRunIds)]
     .filter((id) => isRunId(id) && dayOf(id) >= (from ?? "") && dayOf(id) <= (to ?? "9999"))
     .sort();
-  const storedRunIds = runIdsInPeriod.filter((id) => existsSync(storedAt(join(outDir, id, LEDGER_FILE))));
+  const storedRunIds = runIdsInPeriod.filter((id) => existsSync(resolveLedgerFile(join(outDir, id, LEDGER_FILE))));
   const period = { from: from ?? dayOf(runIdsInPeriod[0] ?? ""), to: to ?? dayOf(runIdsInPeriod.at(-1) ?? "") };
   const missingRuns = runIdsInPeriod
     .filter((id) => !storedRunIds.includes(id))
     .map((runId) => ({ runId, outcome: outcomesInHistory.get(runId) ?? "not known" }));
 
-  mkdirSync(dirname(target), { recursive: true });
-  using stagingDir = mkdtempDisposableSync(`${target}.part-`);
+  mkdirSync(dirname(evidenceDir), { recursive: true });
+  using stagingDir = mkdtempDisposableSync(`${evidenceDir}.part-`);
   const runs: Manifest["runs"] = [];
   for (const runId of storedRunIds) {
     const { ledger, result, resultText } = await judgeStoredRun(join(outDir, runId));
     if (result.runId !== runId) throw badInput(`${join(out, runId)} holds the ledger of ${result.runId}.`);
     if (result.control !== "none") continue;
-    const ledgerFile = storedAt(join(outDir, runId, LEDGER_FILE));
+    const ledgerFile = resolveLedgerFile(join(outDir, runId, LEDGER_FILE));
     cpSync(ledgerFile, join(stagingDir.path, runId, basename(ledgerFile)), { dereference: true });
     writeFileSync(join(stagingDir.path, runId, RESULT_FILE), resultText);
     if (ledger.header.runbook) writeFileSync(join(stagingDir.path, runId, "runbook.md"), ledger.header.runbook.text);
@@ -78,12 +79,12 @@ export async function evidence(
     collected: collectionInfo,
     runs,
     missing: missingRuns,
-    files: await digestsIn(stagingDir.path),
+    files: await fileDigestsIn(stagingDir.path),
   };
   writeFileSync(join(stagingDir.path, MANIFEST_FILE), `${JSON.stringify(manifest, null, 2)}\n`);
   const statement = statementOf(manifest, await digestOf(join(stagingDir.path, MANIFEST_FILE)));
   writeFileSync(join(stagingDir.path, STATEMENT_FILE), `${JSON.stringify(statement, null, 2)}\n`);
-  renameSync(stagingDir.path, target);
+  renameSync(stagingDir.path, evidenceDir);
   stdout.write(
     `${formatRunCounts(manifest)}\nSign ${join(folder, STATEMENT_FILE)}. To check the folder: ${PROGRAM} verify ${folder}\n`,
   );
@@ -96,7 +97,7 @@ function formatRunCounts({ missing, runs }: Manifest): string {
 }
 
 /** Returns the SHA-256 of each file in `dir`, except the manifest, the statement and the statement's signatures. */
-async function digestsIn(dir: string): Promise<Record<string, string>> {
+async function fileDigestsIn(dir: string): Promise<Record<string, string>> {
   const digests: Record<string, string> = {};
   for (const entry of readdirSync(dir, { recursive: true, withFileTypes: true })) {
     const path = join(entry.parentPath, entry.name);
@@ -108,13 +109,13 @@ async function digestsIn(dir: string): Promise<Record<string, string>> {
   return digests;
 }
 
-/** Checks an evidence folder's digests and verdicts. @returns 0, 1 for a mismatch, or 4 if a verdict is not reproducible. */
+/** Checks an evidence folder. Returns 0 if verified, 1 on a mismatch, or 4 if a verdict needs another release. */
 export async function verify(folder: string, { cwd, stdout }: Terminal, version = drillbookVersion()): Promise<number> {
   const dir = resolve(cwd, folder);
   if (!existsSync(join(dir, MANIFEST_FILE)))
     throw badInput(`${folder} has no ${MANIFEST_FILE}. Name a folder that \`evidence\` wrote.`);
   try {
-    const actualDigests = await digestsIn(dir);
+    const actualDigests = await fileDigestsIn(dir);
     const manifest = parseInput(MANIFEST_FILE, MANIFEST, readJson(dir, MANIFEST_FILE));
     if (
       !isDeepStrictEqual(readJson(dir, STATEMENT_FILE), statementOf(manifest, await digestOf(join(dir, MANIFEST_FILE))))
@@ -131,29 +132,29 @@ export async function verify(folder: string, { cwd, stdout }: Terminal, version 
       ({ runId }) => dayOf(runId) < manifest.period.from || dayOf(runId) > manifest.period.to,
     );
     if (runOutsidePeriod !== undefined) throw new Error(`${runOutsidePeriod.runId} is outside the manifest's period.`);
-    const notes: string[] = [];
-    for (const run of manifest.runs) notes.push(...(await verifyRun(dir, run, version)));
-    const verdictNote = `${manifest.runs.length - notes.length} of ${manifest.runs.length} verdicts were reproduced from their ledgers.`;
+    const unreproducedRunNotes: string[] = [];
+    for (const run of manifest.runs) unreproducedRunNotes.push(...(await verifyRun(dir, run, version)));
+    const verdictNote = `${manifest.runs.length - unreproducedRunNotes.length} of ${manifest.runs.length} verdicts were reproduced from their ledgers.`;
     const signatureNote = `Only a signature of ${STATEMENT_FILE} proves who made this folder; check it with your signing tool.`;
     stdout.write(
       printableLines(
         [
-          `${notes.length === 0 ? "VERIFIED" : "INCONCLUSIVE"}  Every digest fits. ${verdictNote}`,
-          ...notes,
+          `${unreproducedRunNotes.length === 0 ? "VERIFIED" : "INCONCLUSIVE"}  Every digest fits. ${verdictNote}`,
+          ...unreproducedRunNotes,
           formatRunCounts(manifest),
           signatureNote,
           "",
         ].join("\n"),
       ),
     );
-    return notes.length === 0 ? 0 : 4;
+    return unreproducedRunNotes.length === 0 ? 0 : 4;
   } catch (error) {
     stdout.write(printableLines(`NOT VERIFIED  ${messageOf(error)}\n`));
     return 1;
   }
 }
 
-/** Judges a run again. If another Drillbook release made the run, a different verdict gives a note instead of an error. */
+/** Judges a run again. A mismatch throws, unless another Drillbook release made the run: then it returns a note. */
 async function verifyRun(dir: string, run: Manifest["runs"][number], version: string): Promise<readonly string[]> {
   const { judgedBy, outcome, runId } = run;
   const storedResult = readJson(dir, join(runId, RESULT_FILE)) as DrillResult;
@@ -170,7 +171,7 @@ async function verifyRun(dir: string, run: Manifest["runs"][number], version: st
     } = await judgeRun(join(dir, runId));
     isSameRelease ||= header.environment.drillbook === version;
     if (result.outcome !== outcome) throw new Error(`its ledger is judged ${result.outcome}, not ${outcome}.`);
-    if (!isDeepStrictEqual(figuresOf(storedResult), figuresOf(result)))
+    if (!isDeepStrictEqual(reproducibleFieldsOf(storedResult), reproducibleFieldsOf(result)))
       throw new Error("its ledger gives other figures than its result.");
     if (header.runbook && header.runbook.text !== readFileSync(join(dir, runId, "runbook.md"), "utf8"))
       throw new Error("runbook.md is not the runbook that was followed.");
@@ -184,7 +185,7 @@ async function verifyRun(dir: string, run: Manifest["runs"][number], version: st
 }
 
 /** Picks the fields of a result that must be reproducible. Messages are left out, since their wording changes. */
-function figuresOf(result: DrillResult): unknown {
+function reproducibleFieldsOf(result: DrillResult): unknown {
   const fields = [
     "drillId",
     "title",

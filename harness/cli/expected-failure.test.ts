@@ -2,12 +2,12 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { capturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
-import { commandLine } from "../../fixtures/workers/command-line.ts";
+import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 import { EXPECTED_FAILURE_DRILLS } from "../../fixtures/workers/expected-failure.ts";
 import { parseSuite, type SuiteDrill } from "../judge/index.ts";
 import { runCommandLine } from "./command-line.ts";
 
-const { drillbook, reports, reportsOf, terminal } = commandLine(EXPECTED_FAILURE_DRILLS);
+const { drillbook, reports, reportsOf, terminal } = setUpCommandLine(EXPECTED_FAILURE_DRILLS);
 const verdict = (): SuiteDrill => {
   const [drill] = parseSuite(readFileSync(join(reportsOf("suite-"), "suite.json"), "utf8")).drills;
   if (drill === undefined) throw new Error("no drill");

@@ -2,9 +2,9 @@ import { execSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { commandLine } from "../../fixtures/workers/command-line.ts";
+import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 
-const { drillbook, reports, reportsOf, terminal } = commandLine(["passes", "fails"]);
+const { drillbook, reports, reportsOf, terminal } = setUpCommandLine(["passes", "fails"]);
 const RUNBOOK = "scenarios/passes/runbook.md";
 
 beforeEach(() => {

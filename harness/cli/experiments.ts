@@ -17,16 +17,16 @@ import {
 import type { DrillResult } from "../judge/index.ts";
 import { runReport } from "../report/index.ts";
 import { knownScenarios, selectDrills, type CatalogueEntry } from "./catalogue.ts";
-import { runOne, type RunSession } from "./each-drill.ts";
-import { followsRunbook } from "./load-scenario.ts";
+import { runAndPrintDrill, type RunSession } from "./each-drill.ts";
+import { drillUsesRunbook } from "./load-scenario.ts";
 import { readScenarios } from "./read-scenarios.ts";
 import type { RunOptions, RunRequest } from "./request.ts";
 import { makeRunFolder, newRunId, writeAtomically } from "./run-folder.ts";
 import { openSession } from "./run.ts";
 import type { JudgedRun } from "./stored-run.ts";
-import { printableLines, displayFolder, type Terminal } from "./terminal.ts";
+import { printableLines, pathForDisplay, type Terminal } from "./terminal.ts";
 
-/** The arguments of `compare`. Without `head`, the working tree is compared. */
+/** The arguments of `compare`. Without `head`, the new version of the runbook is the one in the working tree. */
 export interface CompareCommand extends RunOptions {
   readonly runbook: string;
   readonly base: string;
@@ -36,45 +36,45 @@ export interface CompareCommand extends RunOptions {
 }
 
 /**
- * Runs the drill with both versions of the runbook, in pairs that share a seed. Invalid pairs are replaced, up to twice
- * the planned number of runs.
- * @returns 0; with `failOn`, 1 for worse and 4 for inconclusive.
+ * Runs the drill with both versions of the runbook, in pairs that share a seed. An invalid pair is replaced by a
+ * new one, until twice the planned number of pairs have run.
+ * @returns 0, except with `failOn`: then 1 if the new version is worse, and 4 if the comparison is inconclusive.
  */
 export async function compare(name: string | undefined, command: CompareCommand, terminal: Terminal): Promise<number> {
   const { base, head, runbook, seed = randomInt(2 ** 31) } = command;
   const { cwd } = terminal;
-  using checkouts = mkdtempDisposableSync(join(tmpdir(), "drillbook-compare-"));
-  const files = {
-    base: checkOut(base, runbook, join(checkouts.path, "base"), cwd),
-    head: checkOut(head, runbook, join(checkouts.path, "head"), cwd),
+  using checkoutsDir = mkdtempDisposableSync(join(tmpdir(), "drillbook-compare-"));
+  const runbookPathBySide = {
+    base: checkOutRunbook(base, runbook, join(checkoutsDir.path, "base"), cwd),
+    head: checkOutRunbook(head, runbook, join(checkoutsDir.path, "head"), cwd),
   };
   const drill = await selectOneDrill(name, command, terminal);
   // These runs go into a subfolder, so that `history` does not record runs of draft runbooks.
   const out = makeRunFolder(resolve(cwd, command.out), `compare-${newRunId(drill.id)}`).runDir;
   using session = openSession({ ...command, out, json: true }, [], terminal);
-  const runOnce = makeRunner(session);
+  const runOnce = createDrillRunner(session);
   const pairs: Pair[] = [];
-  const runSide = async (side: keyof Pair): Promise<Pair["base"]> => {
+  const runSideOfPair = async (side: keyof Pair): Promise<Pair["base"]> => {
     session.output.write(`\nPair ${pairs.filter(isValidPair).length + 1} of ${command.pairs}: ${side}\n`);
-    const { ledger, result } = await runOnce({ drill, seed: seed + pairs.length, runbook: files[side] });
-    const summary = runReport(ledger, result).summary.replaceAll(relative(cwd, files[side]), runbook);
+    const { ledger, result } = await runOnce({ drill, seed: seed + pairs.length, runbook: runbookPathBySide[side] });
+    const summary = runReport(ledger, result).summary.replaceAll(relative(cwd, runbookPathBySide[side]), runbook);
     return { result, summary, runbook: ledger.header.runbook?.text ?? "" };
   };
   while (pairs.filter(isValidPair).length < command.pairs && pairs.length < 2 * command.pairs) {
     // Alternate the order, so that a gradual change in the host's speed favours neither version.
-    if (pairs.length % 2 === 0) pairs.push({ head: await runSide("head"), base: await runSide("base") });
-    else pairs.push({ base: await runSide("base"), head: await runSide("head") });
+    if (pairs.length % 2 === 0) pairs.push({ head: await runSideOfPair("head"), base: await runSideOfPair("base") });
+    else pairs.push({ base: await runSideOfPair("base"), head: await runSideOfPair("head") });
   }
   const comparison = compareRuns(pairs);
   const comment = renderComparison(comparison, { runbook, base, head: head ?? "working tree" });
   terminal.stdout.write(comment);
   writeAtomically(join(out, "comment.md"), comment);
-  const exitCodes = { worse: 1, inconclusive: 4, better: 0, "no difference": 0 };
-  return command.failOn === undefined ? 0 : exitCodes[comparison.verdict];
+  const exitCodeByVerdict = { worse: 1, inconclusive: 4, better: 0, "no difference": 0 };
+  return command.failOn === undefined ? 0 : exitCodeByVerdict[comparison.verdict];
 }
 
-/** Checks out a git ref and returns the runbook's path in it. Takes all files, since the runbook may use scripts. */
-function checkOut(ref: string | undefined, runbook: string, folder: string, cwd: string): string {
+/** Checks out all files of a git ref, since the runbook may use scripts. Returns the runbook's path in the checkout. */
+function checkOutRunbook(ref: string | undefined, runbook: string, folder: string, cwd: string): string {
   let file = resolve(cwd, runbook);
   if (ref !== undefined) {
     const env = { ...process.env, GIT_INDEX_FILE: `${folder}.index` };
@@ -110,7 +110,7 @@ export async function rto(name: string, command: RtoCommand, terminal: Terminal)
     );
   const drill = await selectOneDrill(name, command, terminal);
   using session = openSession({ ...command, json: true }, [], terminal);
-  const runOnce = makeRunner(session);
+  const runOnce = createDrillRunner(session);
   const results: DrillResult[] = [];
   for (;;) {
     session.output.write(`\nRun ${results.length + 1}; ${runs} valid ones are planned.\n`);
@@ -118,9 +118,9 @@ export async function rto(name: string, command: RtoCommand, terminal: Terminal)
     results.push(result);
     const decision = decideRto(results, { objectiveMs, percentile, runs });
     if (!decision.isFinal) continue;
-    const page = join(makeRunFolder(session.options.out, `rto-${result.runId}`).runDir, "statement.html");
-    writeAtomically(page, renderRtoPage(decision, results[0] ?? result, result, ledger.header));
-    const facts = [...decision.facts, ["statement", displayFolder(page, terminal.cwd)] as const];
+    const statementFile = join(makeRunFolder(session.options.out, `rto-${result.runId}`).runDir, "statement.html");
+    writeAtomically(statementFile, renderRtoPage(decision, results[0] ?? result, result, ledger.header));
+    const facts = [...decision.facts, ["statement", pathForDisplay(statementFile, terminal.cwd)] as const];
     const lines = facts.map(([label, value]) => `  ${label.padEnd(18)}${value}\n`);
     terminal.stdout.write(
       printableLines(`${decision.outcome.toUpperCase()}  ${decision.statement}\n${lines.join("")}`),
@@ -138,15 +138,15 @@ async function selectOneDrill(
   const selection = { known: knownScenarios(cwd, scenariosDir), cwd, expand: true, loadDrills: readScenarios };
   const candidates: CatalogueEntry[] = [];
   for (const entry of await selectDrills([name ?? "*"], selection))
-    if (name !== undefined || (await followsRunbook(entry, resolve(cwd, runbook)))) candidates.push(entry);
+    if (name !== undefined || (await drillUsesRunbook(entry, resolve(cwd, runbook)))) candidates.push(entry);
   if (candidates[0] === undefined)
     throw badInput(`No drill follows ${runbook}. Name one, such as: compare etcd-quorum-loss`);
   if (candidates.length > 1) throw badInput(`Name one of these drills: ${candidates.map(({ id }) => id).join(", ")}.`);
   return candidates[0];
 }
 
-/** Returns a function that runs one drill. That throws if the run has no result, or if the runbook was edited meanwhile. */
-function makeRunner(
+/** Returns a function that runs one drill, and throws if the run has no result or the runbook changed between runs. */
+function createDrillRunner(
   session: RunSession,
 ): (runSpec: Pick<RunRequest, "drill" | "runbook" | "seed">) => Promise<JudgedRun> {
   const defaults = {
@@ -156,15 +156,15 @@ function makeRunner(
     runbookKind: "as-written",
     observed: null,
   } as const;
-  const versions: Record<string, string> = {};
+  const firstRunbookJsonByPath: Record<string, string> = {};
   return async (runSpec) => {
-    const run = await runOne(session, { ...defaults, ...runSpec, seed: runSpec.seed % 2 ** 32 });
+    const run = await runAndPrintDrill(session, { ...defaults, ...runSpec, seed: runSpec.seed % 2 ** 32 });
     if (session.interrupts.graceful.aborted)
       throw new DrillError("interrupted", "repeat", "Interrupted before a decision.");
     if ("code" in run || run.problems.length > 0)
       throw new DrillError("code" in run ? run.code : "environment", "repeat", "Stopped without a decision.");
-    const version = JSON.stringify(run.ledger.header.runbook);
-    if ((versions[runSpec.runbook ?? ""] ??= version) === version) return run;
+    const runbookJson = JSON.stringify(run.ledger.header.runbook);
+    if ((firstRunbookJsonByPath[runSpec.runbook ?? ""] ??= runbookJson) === runbookJson) return run;
     throw new DrillError(
       "environment",
       "repeat",

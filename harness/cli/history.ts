@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import { badInput, messageOf, PROGRAM } from "../core/index.ts";
 import {
   HISTORY_RECORD,
-  recordOf,
+  historyRecordOf,
   renderHistory,
   renderHistoryPage,
   renderMetrics,
@@ -16,7 +16,7 @@ import { judgeStoredRun } from "./stored-run.ts";
 import { isRunId, LEDGER_FILE, namesIn, RESULT_FILE, writeAtomically } from "./run-folder.ts";
 import { printableLines, writeText, type Terminal } from "./terminal.ts";
 
-/** The project's history. @throws DrillError `usage` that names a damaged record. */
+/** Reads the record of every run in the project's history. @throws DrillError `usage` if a record is damaged. */
 export function readHistory(cwd: string): HistoryRecord[] {
   const dir = historyDir(cwd);
   return globSync("*/*.json", { cwd: dir }).map((file) => {
@@ -42,7 +42,7 @@ export async function history({ out }: { readonly out: string }, { cwd, stderr, 
     try {
       const { ledger, result } = await judgeStoredRun(resolve(cwd, out, runId));
       if (result.control !== "none") continue;
-      const record = recordOf(result, ledger.header);
+      const record = historyRecordOf(result, ledger.header);
       if (record.runId !== runId || !runId.includes(record.drillId))
         throw new Error(`its ledger is that of ${record.runId}.`);
       writeAtomically(join(historyDir(cwd), record.drillId, `${runId}.json`), `${JSON.stringify(record, null, 2)}\n`);
@@ -55,7 +55,7 @@ export async function history({ out }: { readonly out: string }, { cwd, stderr, 
   if (records.length === 0)
     throw badInput(`There are no runs in ${out} or ${historyDir(cwd)}. Start with: ${PROGRAM} run DRILL`);
   const [trends, now] = [trendsOf(records), new Date()];
-  // history.html quotes findings, so only its owner may read it. An exporter may read metrics.prom as another user.
+  // history.html quotes findings, so only its owner may read it. metrics.prom must be readable by other users.
   writeAtomically(resolve(cwd, out, "history.html"), renderHistoryPage(trends, now), 0o600);
   writeAtomically(resolve(cwd, out, "metrics.prom"), renderMetrics(trends));
   await writeText(stdout, printableLines(renderHistory(trends, now)));

@@ -3,34 +3,34 @@ import { dataDirsIn } from "../runbook/index.ts";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, parse, relative, resolve } from "node:path";
 import { badInput, PROGRAM } from "../core/index.ts";
-import { catalogue, CONFIG_FILE, configOf, SCENARIOS_DIR } from "./catalogue.ts";
+import { listScenariosIn, CONFIG_FILE, readProjectConfig, SCENARIOS_DIR } from "./catalogue.ts";
 import { read } from "./read.ts";
 import type { Terminal } from "./terminal.ts";
 
 const TEMPLATE_DIR = join(SCENARIOS_DIR, "../fixtures/init");
 
-const CI_SYSTEMS = {
+const CI_JOB_BY_SYSTEM = {
   github: { file: ".github/workflows/drills.yml", next: "Then start the workflow Drills once by hand." },
   gitlab: { file: ".gitlab/drills.yml", next: "Then follow the three steps at the top of .gitlab/drills.yml." },
   kubernetes: { file: "drills.cronjob.yml", next: "Then follow the two steps at the top of drills.cronjob.yml." },
 } as const;
 /** The values of `--ci`. */
-export type CiSystem = keyof typeof CI_SYSTEMS;
+export type CiSystem = keyof typeof CI_JOB_BY_SYSTEM;
 
-/** The most CI shards to generate. Each shard repeats the whole installation, so more would save little time. */
+/** The maximum number of CI shards. Each shard repeats the whole installation, so more would save little time. */
 const MAX_SHARDS = 4;
 
-/** Creates a drill for `runbook`, or an example. With `ci` and existing drills, it only adds the CI job. */
+/** Creates a drill for `runbook`, or else an example. `ci` adds a CI job, and omits the example if drills exist. */
 export async function init(runbook: string | undefined, ci: CiSystem | undefined, terminal: Terminal): Promise<number> {
   const { cwd, stdout } = terminal;
   if (runbook !== undefined && !existsSync(resolve(cwd, runbook))) throw badInput(`There is no runbook ${runbook}.`);
-  const config = configOf(cwd) ?? { scenarios: "drills", builtIn: true };
+  const config = readProjectConfig(cwd) ?? { scenarios: "drills", builtIn: true };
   const name =
     parse(runbook ?? "")
       .name.toLowerCase()
       .match(/[a-z0-9]+/g)
       ?.join("-") ?? "quorum-loss";
-  const folder = resolve(cwd, config.scenarios, name);
+  const scenarioDir = resolve(cwd, config.scenarios, name);
   const readTemplate = (file: string): string => readFileSync(join(TEMPLATE_DIR, file), "utf8");
   const addFile = (path: string, text: string): void => {
     stdout.write(`${existsSync(path) ? "kept   " : "created"} ${relative(cwd, path)}\n`);
@@ -41,32 +41,32 @@ export async function init(runbook: string | undefined, ci: CiSystem | undefined
   addFile(join(cwd, ".gitignore"), "node_modules/\nreports/\nevidence/\ndrill-history/\nshards/\n.drillbook-cache/\n");
   if (runbook !== undefined) {
     const file = resolve(cwd, runbook);
-    addFile(join(folder, "drill.ts"), renderScenario(relative(folder, file), readFileSync(file, "utf8")));
+    addFile(join(scenarioDir, "drill.ts"), renderDrillModule(relative(scenarioDir, file), readFileSync(file, "utf8")));
     stdout.write("\n");
     await read({ file: runbook, drill: name, format: "text", write: true }, terminal);
-  } else if (ci === undefined || catalogue(dirname(folder)).length === 0) {
-    addFile(join(folder, "drill.ts"), renderScenario("runbook.md", ""));
-    for (const file of ["runbook.md", "runbook.drill.yaml"]) addFile(join(folder, file), readTemplate(file));
+  } else if (ci === undefined || listScenariosIn(dirname(scenarioDir)).length === 0) {
+    addFile(join(scenarioDir, "drill.ts"), renderDrillModule("runbook.md", ""));
+    for (const file of ["runbook.md", "runbook.drill.yaml"]) addFile(join(scenarioDir, file), readTemplate(file));
     stdout.write(`\nRun it: ${PROGRAM} run ${name}\n`);
   }
   if (ci === undefined) return 0;
 
-  const shards = catalogue(dirname(folder))
+  const shardNumbers = listScenariosIn(dirname(scenarioDir))
     .slice(0, MAX_SHARDS)
     .map((_, index) => index + 1);
   const renderTemplate = (file: string): string =>
     readTemplate(file)
-      .replaceAll("__SHARDS__", shards.join(", "))
-      .replaceAll("__DRILLS__", relative(cwd, dirname(folder)) || ".");
-  addFile(join(dirname(folder), "nightly.sh"), renderTemplate("nightly.sh"));
-  addFile(join(cwd, CI_SYSTEMS[ci].file), renderTemplate(`${ci}.yml`));
+      .replaceAll("__SHARDS__", shardNumbers.join(", "))
+      .replaceAll("__DRILLS__", relative(cwd, dirname(scenarioDir)) || ".");
+  addFile(join(dirname(scenarioDir), "nightly.sh"), renderTemplate("nightly.sh"));
+  addFile(join(cwd, CI_JOB_BY_SYSTEM[ci].file), renderTemplate(`${ci}.yml`));
   stdout.write(
-    `\nCommit these with package.json, package-lock.json and drillbook-*.tgz, but not reports/ or drill-history/.\n${CI_SYSTEMS[ci].next}\n`,
+    `\nCommit these with package.json, package-lock.json and drillbook-*.tgz, but not reports/ or drill-history/.\n${CI_JOB_BY_SYSTEM[ci].next}\n`,
   );
   return 0;
 }
 
-function renderScenario(runbook: string, text: string): string {
+function renderDrillModule(runbook: string, text: string): string {
   const envFilePath = /\/etc\/(?:(?:default|sysconfig)\/etcd|(?:etcd\/)?etcd\.(?:env|conf))(?!\.?\w)/.exec(text)?.[0];
   const overrides = Object.entries({ environmentFile: envFilePath, dataDir: dataDirsIn(text)[0] });
   const options = overrides.map(([name, path]) => (path === undefined ? "" : `, ${name}: "${path}"`)).join("");

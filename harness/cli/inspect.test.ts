@@ -17,15 +17,15 @@ import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
 import { afterAll, describe, expect, test } from "vitest";
 import {
-  closedName,
+  closedSegmentName,
   closedSegment,
-  entries,
-  metadata,
+  entriesOfTerm,
+  metadataFile,
   openSegment,
-  snapshot,
+  snapshotFiles,
 } from "../../fixtures/inspect/dqlite-folder.ts";
 import { etcdFolder, walEntries } from "../../fixtures/inspect/etcd-folder.ts";
-import { flipped, without, type Files } from "../../fixtures/inspect/folder.ts";
+import { withFlippedBits, withoutFile, type FileContents } from "../../fixtures/inspect/folder.ts";
 import { runCommandLine } from "./command-line.ts";
 import { inspectJsonSchema } from "./inspect.ts";
 import { openStoreFolder } from "../cluster/open-store-folder.ts";
@@ -33,7 +33,7 @@ import { openStoreFolder } from "../cluster/open-store-folder.ts";
 const root = mkdtempSync(join(tmpdir(), "drillbook-inspect-"));
 afterAll(() => rmSync(root, { recursive: true }));
 
-function write(name: string, files: Files): void {
+function write(name: string, files: FileContents): void {
   for (const [file, bytes] of Object.entries(files)) {
     const path = join(root, name, file);
     mkdirSync(dirname(path), { recursive: true });
@@ -41,24 +41,24 @@ function write(name: string, files: Files): void {
   }
 }
 
-const FRESH: Files = {
-  ...metadata(3, 2),
-  ...metadata(4, 2),
-  [closedName(1, 10)]: closedSegment(entries(1, 10)),
-  "open-1": openSegment(entries(2, 5, 11)),
-  ...snapshot(1, 8),
+const FRESH: FileContents = {
+  ...metadataFile(3, 2),
+  ...metadataFile(4, 2),
+  [closedSegmentName(1, 10)]: closedSegment(entriesOfTerm(1, 10)),
+  "open-1": openSegment(entriesOfTerm(2, 5, 11)),
+  ...snapshotFiles(1, 8),
   "info.yaml": Buffer.from("Address: 10.0.0.1:19001\nID: 1\nRole: 0\n"),
 };
-const STALE: Files = {
+const STALE: FileContents = {
   ...FRESH,
-  "open-1": openSegment(entries(2, 2, 11)),
+  "open-1": openSegment(entriesOfTerm(2, 2, 11)),
   "info.yaml": Buffer.from("Address: 10.0.0.2:19001\nID: 2\nRole: 0\n"),
 };
 
 write("fresh", FRESH);
 write("stale", STALE);
-write("damaged", flipped(FRESH, closedName(1, 10), 100, 1));
-write("torn", flipped(FRESH, "open-1", 130, 1));
+write("damaged", withFlippedBits(FRESH, closedSegmentName(1, 10), 100, 1));
+write("torn", withFlippedBits(FRESH, "open-1", 130, 1));
 write("etcd", etcdFolder({ wal: [[...walEntries(1, 1, 3), { kind: "state", term: 1, committed: 3 }]], applied: 3 }));
 write("both", { ...FRESH, "member/snap/db": Buffer.alloc(1) });
 write("demo", Object.fromEntries(Object.entries(FRESH).map(([name, bytes]) => [`127.0.0.1:9001/${name}`, bytes])));
@@ -211,13 +211,16 @@ describe("it leaves no trace", () => {
   test("a store that is in use is said to be so", () => {
     write("used", FRESH);
     using folder = openStoreFolder(join(root, "used"), "used");
-    expect(folder.change()).toBeUndefined();
+    expect(folder.findChangedFile()).toBeUndefined();
     utimesSync(join(root, "used", "open-1"), 1, 1);
-    expect(folder.change()).toBe("open-1");
+    expect(folder.findChangedFile()).toBe("open-1");
   });
 
   test("a WAL that lies elsewhere is read through its link", async () => {
-    write("linked", without(etcdFolder({ wal: [[]], applied: 0 }), "member/wal/0000000000000000-0000000000000000.wal"));
+    write(
+      "linked",
+      withoutFile(etcdFolder({ wal: [[]], applied: 0 }), "member/wal/0000000000000000-0000000000000000.wal"),
+    );
     symlinkSync(join(root, "etcd", "member", "wal"), join(root, "linked", "member", "wal"));
     expect((await inspect("linked")).out).toContain("term 1, index 3");
   });

@@ -6,7 +6,7 @@ import {
   compareStores,
   inspectStore,
   isDamaged,
-  storesIn,
+  detectStoreKinds,
   type Comparison,
   type Finding,
   type Loss,
@@ -22,32 +22,32 @@ interface InspectCommand {
 
 /**
  * Compares the folders and prints the result.
- * @returns 0 if the freshest is known and all are intact, 1 for damage, 4 if inconclusive.
+ * @returns 0 if the freshest folder is known and all folders are intact, 1 for damage, 4 if inconclusive.
  * @throws DrillError `usage` for a duplicate folder or one without a store; `environment` if permission is denied.
  */
 export async function inspect({ folders, json }: InspectCommand, terminal: Terminal): Promise<number> {
   const paths = folders.map((folder) => resolve(terminal.cwd, folder));
   const duplicate = folders.find((_, index) => paths.indexOf(paths[index] ?? "") !== index);
   if (duplicate !== undefined) throw badInput(`${duplicate} is given twice.`);
-  const stores = folders.map((folder, index) => reportOf(paths[index] ?? "", folder));
+  const stores = folders.map((folder, index) => inspectFolder(paths[index] ?? "", folder));
   const comparison = compareStores(stores);
   const text = json
     ? `${JSON.stringify(inspectionDocument(stores, comparison), null, 2)}\n`
-    : `${inspectionText(stores, comparison).map(printable).join("\n")}\n`;
+    : `${inspectionLines(stores, comparison).map(printable).join("\n")}\n`;
   await writeText(terminal.stdout, text);
-  return exitCode(stores, comparison);
+  return inspectionExitCode(stores, comparison);
 }
 
-function reportOf(path: string, shownPath: string): StoreReport {
+function inspectFolder(path: string, shownPath: string): StoreReport {
   using folder = openStoreFolder(path, shownPath);
   const names = folder.files.map(({ name }) => name);
-  const [store, secondStore] = storesIn(names);
+  const [store, secondStore] = detectStoreKinds(names);
   if (store === undefined)
     throw badInput(`${shownPath} holds no store of dqlite or etcd. ${suggestStoreFolder(folder, names)}`);
   if (secondStore !== undefined)
     throw badInput(`${shownPath} holds files of dqlite and of etcd: name the folder of one store.`);
   const report = inspectStore(folder, store);
-  const changedFile = folder.change();
+  const changedFile = folder.findChangedFile();
   if (changedFile === undefined) return report;
   const description =
     "changed while it was read: the store is in use, so the result may be inconsistent. Stop it, and inspect it again";
@@ -57,18 +57,18 @@ function reportOf(path: string, shownPath: string): StoreReport {
   };
 }
 
-/** The store may be in a subfolder, because go-dqlite creates one subfolder per address. */
+/** Returns a hint for a folder without a store. Looks in subfolders, because go-dqlite creates one per address. */
 function suggestStoreFolder({ path }: OpenedFolder, names: readonly string[]): string {
   const dirs = new Set(names.flatMap((name) => [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index))));
   const stores = [...dirs].filter((folder) => {
     const files = names.filter((name) => name.startsWith(`${folder}/`)).map((name) => name.slice(folder.length + 1));
-    return storesIn(files).length === 1;
+    return detectStoreKinds(files).length === 1;
   });
   if (stores.length > 0) return `Did you mean ${stores.map((folder) => `${path}/${folder}`).join(" or ")}?`;
   return "dqlite: the folder with metadata1 and the segments. etcd: the data folder, which contains member/wal.";
 }
 
-function exitCode(stores: readonly StoreReport[], { freshest, contradicts }: Comparison): number {
+function inspectionExitCode(stores: readonly StoreReport[], { freshest, contradicts }: Comparison): number {
   if (contradicts || stores.some(isDamaged)) return exitCodeOf("failed");
   const isUnclear = stores.some(({ findings }) => findings.some(({ kind }) => kind === "cannot-tell"));
   return freshest.length === 0 || isUnclear ? exitCodeOf("inconclusive") : exitCodeOf("passed");
@@ -83,7 +83,7 @@ const LABELS: Readonly<Record<Finding["kind"], string>> = {
   note: "note",
 };
 
-function inspectionText(stores: readonly StoreReport[], comparison: Comparison): readonly string[] {
+function inspectionLines(stores: readonly StoreReport[], comparison: Comparison): readonly string[] {
   return [...stores.flatMap((store) => [...storeLines(store), ""]), ...verdictLines(stores, comparison)];
 }
 
@@ -166,14 +166,14 @@ function candidateLines(folder: string, bestDir: string, loss: Loss | null, best
   return [
     loss === null
       ? `  Choosing ${folder} instead loses: cannot tell.`
-      : `  Choosing ${folder} instead: at most ${entryRange(loss)} would be lost${formatMinimumLoss(loss)} (${loss.reason}).`,
+      : `  Choosing ${folder} instead: at most ${formatLostEntries(loss)} would be lost${formatMinimumLoss(loss)} (${loss.reason}).`,
     ...(bestLoss === null || bestLoss.atMost === 0n
       ? []
-      : [`  Choosing ${bestDir} drops at most ${entryRange(bestLoss)} that only ${folder} has.`]),
+      : [`  Choosing ${bestDir} drops at most ${formatLostEntries(bestLoss)} that only ${folder} has.`]),
   ];
 }
 
-function entryRange({ atMost, fromIndex, toIndex }: Loss): string {
+function formatLostEntries({ atMost, fromIndex, toIndex }: Loss): string {
   if (fromIndex === null || toIndex === null) return "0 entries";
   return `${atMost} ${atMost === 1n ? "entry" : "entries"} (${fromIndex === toIndex ? fromIndex : `${fromIndex} to ${toIndex}`})`;
 }
@@ -198,20 +198,20 @@ const INSPECT_SCHEMA_VERSION = 2;
 
 const text = z.string();
 /** Terms, indexes and ids are 64-bit, too large for JSON numbers. */
-const decimal = z.string().regex(/^\d+$/);
-const byte = z.int().nonnegative();
-const position = z.strictObject({ term: decimal, index: decimal });
+const decimalString = z.string().regex(/^\d+$/);
+const byteOffset = z.int().nonnegative();
+const position = z.strictObject({ term: decimalString, index: decimalString });
 const loss = z.strictObject({
-  atMost: decimal,
-  atLeast: decimal,
-  knownCommitted: decimal,
-  fromIndex: decimal.nullable(),
-  toIndex: decimal.nullable(),
+  atMost: decimalString,
+  atLeast: decimalString,
+  knownCommitted: decimalString,
+  fromIndex: decimalString.nullable(),
+  toIndex: decimalString.nullable(),
   reason: text,
 });
 
 /** The schema of the `--json` output. It is strict, so the tests fail if the output has an undeclared field. */
-const INSPECTION = z.strictObject({
+const INSPECTION_SCHEMA = z.strictObject({
   schemaVersion: z.literal(INSPECT_SCHEMA_VERSION),
   stores: z.array(
     z.strictObject({
@@ -219,24 +219,24 @@ const INSPECTION = z.strictObject({
       store: z.enum(["dqlite", "etcd"]),
       state: z.enum(["whole", "unclear", "damaged"]),
       identity: z.strictObject({
-        clusterId: decimal.nullable(),
-        memberId: decimal.nullable(),
+        clusterId: decimalString.nullable(),
+        memberId: decimalString.nullable(),
         address: text.nullable(),
       }),
-      servers: z.array(z.strictObject({ id: decimal, address: text })),
-      currentTerm: decimal.nullable(),
+      servers: z.array(z.strictObject({ id: decimalString, address: text })),
+      currentTerm: decimalString.nullable(),
       last: position.nullable(),
       lastIn: text.nullable(),
       beyond: position.nullable(),
-      committedAtLeast: decimal.nullable(),
-      reconfiguredAt: decimal.nullable(),
+      committedAtLeast: decimalString.nullable(),
+      reconfiguredAt: decimalString.nullable(),
       snapshots: z.array(z.strictObject({ file: text, position })),
-      entries: z.array(z.strictObject({ fromIndex: decimal, toIndex: decimal })),
+      entries: z.array(z.strictObject({ fromIndex: decimalString, toIndex: decimalString })),
       backend: z
         .strictObject({
-          appliedIndex: decimal.nullable(),
-          appliedTerm: decimal.nullable(),
-          revision: decimal.nullable(),
+          appliedIndex: decimalString.nullable(),
+          appliedTerm: decimalString.nullable(),
+          revision: decimalString.nullable(),
           storageVersion: text.nullable(),
         })
         .nullable(),
@@ -244,11 +244,11 @@ const INSPECTION = z.strictObject({
         z.strictObject({
           kind: z.enum(["damage", "cannot-tell", "note"]),
           file: text.nullable(),
-          atByte: byte.nullable(),
+          atByte: byteOffset.nullable(),
           what: text,
         }),
       ),
-      unchecked: z.array(z.strictObject({ file: text, fromByte: byte, toByte: byte, what: text })),
+      unchecked: z.array(z.strictObject({ file: text, fromByte: byteOffset, toByte: byteOffset, what: text })),
     }),
   ),
   comparison: z.strictObject({
@@ -265,18 +265,18 @@ const INSPECTION = z.strictObject({
 
 /** Returns the JSON Schema that is published as docs/inspect.schema.json. */
 export function inspectJsonSchema(): unknown {
-  return z.toJSONSchema(INSPECTION);
+  return z.toJSONSchema(INSPECTION_SCHEMA);
 }
 
 /** The `--json` output, with 64-bit numbers as strings. */
-function inspectionDocument(stores: readonly StoreReport[], comparison: Comparison): z.infer<typeof INSPECTION> {
+function inspectionDocument(stores: readonly StoreReport[], comparison: Comparison): z.infer<typeof INSPECTION_SCHEMA> {
   const json: unknown = JSON.parse(
     JSON.stringify(
       { schemaVersion: INSPECT_SCHEMA_VERSION, stores: stores.map(storeToJson), comparison },
       (_, value: unknown) => (typeof value === "bigint" ? String(value) : value),
     ),
   );
-  return INSPECTION.parse(json);
+  return INSPECTION_SCHEMA.parse(json);
 }
 
 function storeToJson(store: StoreReport): object {

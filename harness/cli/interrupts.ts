@@ -2,9 +2,9 @@
 import { DrillError } from "../core/index.ts";
 
 /** The signals that interrupt a run. They come from Ctrl-C, `kill` and a closed terminal. */
-export const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+export const INTERRUPT_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
-/** Signals this close together count as one, because Ctrl-C can arrive from both the terminal and npm. */
+/** Signals that arrive within this time count as one, because Ctrl-C can arrive from both the terminal and npm. */
 const DEBOUNCE_MS = 300;
 
 /** The abort signals for the first and second Ctrl-C. Disposing restores Node's default signal handling. */
@@ -17,7 +17,7 @@ export interface Interrupts extends Disposable {
 
 /** Installs handlers for SIGINT, SIGTERM and SIGHUP, which stay until the returned object is disposed. */
 export function watchInterrupts(
-  source: NodeJS.EventEmitter = process,
+  signalEmitter: NodeJS.EventEmitter = process,
   nowMs: () => number = () => performance.now(),
 ): Interrupts {
   const gracefulStop = new AbortController();
@@ -31,18 +31,18 @@ export function watchInterrupts(
     const reason = new DrillError("interrupted", "run", `the run was interrupted (${signal})`);
     (gracefulStop.signal.aborted ? forcedStop : gracefulStop).abort(reason);
   };
-  for (const signal of SIGNALS) source.on(signal, onSignal);
+  for (const signal of INTERRUPT_SIGNALS) signalEmitter.on(signal, onSignal);
   return {
     graceful: gracefulStop.signal,
     forced: forcedStop.signal,
     [Symbol.dispose]: () => {
-      for (const signal of SIGNALS) source.off(signal, onSignal);
+      for (const signal of INTERRUPT_SIGNALS) signalEmitter.off(signal, onSignal);
     },
   };
 }
 
 /** Returns a promise for `Promise.race` that rejects when the signal aborts. The rejection is marked as handled. */
-export function rejection(signal: AbortSignal): Promise<never> {
+export function rejectOnAbort(signal: AbortSignal): Promise<never> {
   const { promise, reject } = Promise.withResolvers<never>();
   if (signal.aborted) reject(signal.reason);
   else signal.addEventListener("abort", () => reject(signal.reason), { once: true });

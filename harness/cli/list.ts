@@ -12,29 +12,29 @@ export interface ListCommand {
   readonly scenariosDir?: string;
 }
 
-type ListedDrill = ReturnType<typeof describeDrill>;
+type ListedDrill = ReturnType<typeof toListedDrill>;
 
 /** Prints the list. Returns 0, or 3 if a scenario fails to load. */
 export async function list(command: ListCommand, terminal: Terminal): Promise<number> {
   const runs = pastRuns(resolve(terminal.cwd, command.out));
   const drills = (await readScenarios(knownScenarios(terminal.cwd, command.scenariosDir))).map((drill) =>
-    describeDrill(drill, runs),
+    toListedDrill(drill, runs),
   );
   await writeText(terminal.stdout, command.json ? `${JSON.stringify(drills, null, 2)}\n` : formatTable(drills));
   return drills.some(({ loadError }) => loadError !== null) ? exitCodeOf("broken") : 0;
 }
 
 /** Builds one entry of the list. A scenario that fails to load has no description, and its error is in `loadError`. */
-function describeDrill(drill: KnownDrill, runs: readonly PastRun[]) {
+function toListedDrill(drill: KnownDrill, runs: readonly PastRun[]) {
   const drillId = drill.id;
   const drillRuns = runs.filter((run) => run.drillId === drillId && run.control === "none");
-  const defaultRuns = drillRuns.filter((run) => run.runbookKind === "as-written");
+  const asWrittenRuns = drillRuns.filter((run) => run.runbookKind === "as-written");
   const correctedRuns = drillRuns.filter((run) => run.runbookKind === "corrected");
-  const lastRun = defaultRuns.at(-1);
-  const asWrittenMs = medianMs(
-    defaultRuns.filter((run) => (drill.expected === "failed" ? run.asExpected : run.outcome === "passed")),
+  const lastRun = asWrittenRuns.at(-1);
+  const asWrittenMs = medianDurationMs(
+    asWrittenRuns.filter((run) => (drill.expected === "failed" ? run.asExpected : run.outcome === "passed")),
   );
-  const correctedMs = medianMs(correctedRuns.filter((run) => run.outcome === "passed"));
+  const correctedMs = medianDurationMs(correctedRuns.filter((run) => run.outcome === "passed"));
   return {
     drillId,
     title: drill.title ?? null,
@@ -42,7 +42,7 @@ function describeDrill(drill: KnownDrill, runs: readonly PastRun[]) {
     proves: drill.proves ?? null,
     loadError: drill.loadError ?? null,
     usualDurationMs: asWrittenMs === null ? null : asWrittenMs + (correctedMs ?? 0),
-    runs: defaultRuns.length,
+    runs: asWrittenRuns.length,
     lastRunId: lastRun?.runId ?? null,
     lastOutcome: lastRun?.outcome ?? null,
     lastAsExpected: lastRun?.asExpected ?? null,
@@ -57,24 +57,24 @@ function formatTable(drills: readonly ListedDrill[]): string {
       drill.drillId,
       drill.system ?? "not known",
       drill.usualDurationMs === null ? "not known" : formatMs(drill.usualDurationMs),
-      outcomeText(drill),
+      lastOutcomeText(drill),
       drill.proves ?? `BROKEN: ${drill.loadError}`,
     ]),
   ].map((row) => row.map(printable));
-  const widths = [0, 1, 2, 3].map((column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
-  const paddedRows = rows.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)));
+  const columnWidths = [0, 1, 2, 3].map((column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
+  const paddedRows = rows.map((row) => row.map((cell, column) => cell.padEnd(columnWidths[column] ?? 0)));
   return paddedRows.map((row) => `${row.join("  ").trimEnd()}\n`).join("");
 }
 
-function outcomeText({ lastOutcome, lastAsExpected, lastCorrectedOutcome }: ListedDrill): string {
+function lastOutcomeText({ lastOutcome, lastAsExpected, lastCorrectedOutcome }: ListedDrill): string {
   if (lastOutcome === null) return "never run";
   const expectationNote = lastAsExpected === null ? "" : lastAsExpected ? " as expected" : ", which is not as expected";
   return `${lastOutcome}${expectationNote}${lastCorrectedOutcome === null ? "" : `; corrected runbook ${lastCorrectedOutcome}`}`;
 }
 
-function medianMs(runs: readonly PastRun[]): number | null {
+function medianDurationMs(runs: readonly PastRun[]): number | null {
   const durationsMs = runs.flatMap((run) => run.durationMs ?? []).sort((a, b) => a - b);
   if (durationsMs.length === 0) return null;
-  const middle = (durationsMs.length - 1) / 2;
-  return ((durationsMs[Math.floor(middle)] ?? 0) + (durationsMs[Math.ceil(middle)] ?? 0)) / 2;
+  const middleIndex = (durationsMs.length - 1) / 2;
+  return ((durationsMs[Math.floor(middleIndex)] ?? 0) + (durationsMs[Math.ceil(middleIndex)] ?? 0)) / 2;
 }

@@ -16,19 +16,19 @@ import {
   type Drill,
   type ExpectedFailure,
 } from "../drill/index.ts";
-import { mayStop, type ControlKind, type RunbookKind } from "../ledger/index.ts";
+import { allowsEarlyStop, type ControlKind, type RunbookKind } from "../ledger/index.ts";
 import { defaultBindingPath, formatQuestion, readSource, type Runbook } from "../runbook/index.ts";
 import { folderOf, NAME, SCENARIOS_DIR, MultipleCasesError, displayPath, type CatalogueEntry } from "./catalogue.ts";
-import type { LoadFile } from "./messages.ts";
+import type { LoadScriptFile } from "./messages.ts";
 import type { WorkerRequest } from "./request.ts";
 
-const LIBRARY = new URL(import.meta.url.endsWith(".ts") ? "../index.ts" : "../index.js", import.meta.url).href;
+const LIBRARY_URL = new URL(import.meta.url.endsWith(".ts") ? "../index.ts" : "../index.js", import.meta.url).href;
 
-let hooks: ModuleHooks | undefined;
+let registeredHooks: ModuleHooks | undefined;
 
 /** Resolves "drillbook" to this installation, and loads .ts files as ES modules even in a CommonJS project. */
-const resolveDrillbook: ResolveHookSync = (specifier, context, next) => {
-  const resolution = next(specifier === "drillbook" ? LIBRARY : specifier, context);
+const resolveScenarioImport: ResolveHookSync = (specifier, context, nextResolve) => {
+  const resolution = nextResolve(specifier === "drillbook" ? LIBRARY_URL : specifier, context);
   return resolution.url.endsWith(".ts") ? { ...resolution, format: "module-typescript" } : resolution;
 };
 
@@ -38,14 +38,14 @@ const resolveDrillbook: ResolveHookSync = (specifier, context, next) => {
  */
 export async function loadScenario({ id, file }: CatalogueEntry): Promise<readonly Drill[]> {
   let module: { readonly default?: unknown };
-  if (!file.startsWith(SCENARIOS_DIR)) hooks ??= registerHooks({ resolve: resolveDrillbook });
+  if (!file.startsWith(SCENARIOS_DIR)) registeredHooks ??= registerHooks({ resolve: resolveScenarioImport });
   try {
     module = (await import(pathToFileURL(file).href)) as { readonly default?: unknown };
   } catch (error) {
     if (error instanceof DrillError) throw badInput(`${displayPath(file, process.cwd())}: ${error.message}`);
     const missingExport = /'drillbook' does not provide an export named '(.+)'/.exec(messageOf(error))?.[1];
     if (missingExport !== undefined) {
-      const names = Object.keys((await import(LIBRARY)) as object);
+      const names = Object.keys((await import(LIBRARY_URL)) as object);
       throw badInput(`${displayPath(file, process.cwd())}: ${unknownName("import", missingExport, names)}`);
     }
     // The file and line of a syntax error appear only in its stack trace.
@@ -62,7 +62,7 @@ export async function loadScenario({ id, file }: CatalogueEntry): Promise<readon
 /**
  * Loads a single drill.
  * @throws MultipleCasesError if the entry has several cases.
- * @throws DrillError as `loadScenario`, and `usage` for an unknown case.
+ * @throws DrillError `usage` for an unknown case, and any error of `loadScenario`.
  */
 export async function loadDrill(entry: CatalogueEntry): Promise<Drill> {
   const drills = await loadScenario(entry);
@@ -75,8 +75,8 @@ export async function loadDrill(entry: CatalogueEntry): Promise<Drill> {
   );
 }
 
-/** Returns why a control run does not apply to the drill, or null if it applies. `hasCustomRunbook` means `--runbook`. */
-export async function whyNoControl(
+/** Returns why a control run does not apply to the drill, or null. `hasCustomRunbook` is true with `--runbook`. */
+export async function findControlSkipReason(
   entry: CatalogueEntry,
   control: ControlKind,
   hasCustomRunbook: boolean,
@@ -136,7 +136,7 @@ function* expectationProblems({ expected }: Drill): Generator<string> {
   const { mayAlsoFail = [], corrected, findings = [], stopsAt } = expected as Partial<ExpectedFailure>;
   if (findings.length === 0) yield "is expected to fail without saying how: list the checks in `expected.findings`";
   // A drill that expects its runbook to stop early must name the steps at which it may stop.
-  const mayStopEarly = mayStop({ mayAlsoFail, findings });
+  const mayStopEarly = allowsEarlyStop({ mayAlsoFail, findings });
   if (mayStopEarly && !(Array.isArray(stopsAt) && stopsAt.length > 0))
     yield "declares every-step-ran without saying where the runbook stops: list the steps in `expected.stopsAt`";
   if (!mayStopEarly && stopsAt !== undefined) yield "sets `expected.stopsAt` but declares no failure of every-step-ran";
@@ -151,7 +151,7 @@ export interface PreparedRun {
   readonly runbookKind: RunbookKind;
   /** The parsed runbook, or null if the cluster must recover by itself. */
   readonly runbook: Runbook | null;
-  readonly load: LoadFile | null;
+  readonly load: LoadScriptFile | null;
 }
 
 /**
@@ -160,7 +160,7 @@ export interface PreparedRun {
  * @throws DrillError `harness` if the scenario fails to load; `usage` for an inapplicable control, a missing k6 script or an
  * unusable runbook.
  */
-export async function prepare(request: WorkerRequest): Promise<PreparedRun> {
+export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
   const declaredDrill = await loadDrill(request.drill);
   const runbookKind = runbookKindOf(declaredDrill, request.runbookKind, request.runbook !== undefined);
   const drill = drillWithRunbook(declaredDrill, runbookKind);
@@ -182,7 +182,7 @@ export async function prepare(request: WorkerRequest): Promise<PreparedRun> {
 }
 
 /** Finds the run's k6 script, if any. Control runs get none, so that only the cluster affects their outcome. */
-function findLoadScript({ load }: Drill, { control, drill, load: loadFile }: WorkerRequest): LoadFile | null {
+function findLoadScript({ load }: Drill, { control, drill, load: loadFile }: WorkerRequest): LoadScriptFile | null {
   const path = loadFile ?? (load === undefined ? null : join(dirname(drill.file), load.k6));
   if (path === null || control !== "none") return null;
   const shownPath = displayPath(path, process.cwd());
@@ -191,7 +191,7 @@ function findLoadScript({ load }: Drill, { control, drill, load: loadFile }: Wor
 }
 
 /** Whether `file` is the drill's own runbook or that runbook's `.drill.yaml`. */
-export async function followsRunbook(entry: CatalogueEntry, file: string): Promise<boolean> {
+export async function drillUsesRunbook(entry: CatalogueEntry, file: string): Promise<boolean> {
   const runbook = entry.loadError === undefined ? (await loadDrill(entry)).runbook : null;
   return runbook !== null && defaultBindingPath(resolve(dirname(entry.file), runbook)) === defaultBindingPath(file);
 }

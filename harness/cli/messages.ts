@@ -1,4 +1,4 @@
-/** IPC messages between supervisor and worker. Both are the same build, so the protocol has no version. */
+/** IPC messages between supervisor and worker. Both run the same code, so the protocol needs no version. */
 import { PROGRAM, type DrillErrorCode } from "../core/index.ts";
 import type { LedgerEntry, RunbookKind } from "../ledger/index.ts";
 import type { Address } from "../runbook/index.ts";
@@ -17,7 +17,7 @@ export interface StartPayload extends HostSetup {
 export type ToWorker =
   /** Starts the drill. Carries the programs that the worker requested in its `ready` message. */
   | ({ readonly kind: "start" } & StartPayload)
-  /** Shut down gracefully. */
+  /** Asks the worker to shut down gracefully. */
   | { readonly kind: "interrupt" };
 
 /** A message from the worker to the supervisor. */
@@ -37,8 +37,8 @@ export type FromWorker =
       readonly usesSudo?: boolean;
       readonly runbookKind: RunbookKind;
       /** The k6 script to run during the drill, or null if there is none. */
-      readonly load: LoadFile | null;
-      readonly steps: readonly StepName[];
+      readonly load: LoadScriptFile | null;
+      readonly steps: readonly StepLocation[];
     }
   /** The run cannot begin; nothing has been started, no ledger exists. */
   | {
@@ -54,7 +54,7 @@ export type FromWorker =
   | { readonly kind: "cases"; readonly drillIds: readonly string[] }
   /** The ledger is open. `baseInstantNs` is the value of `process.hrtime` at the start of the run. */
   | { readonly kind: "began"; readonly baseInstantNs: string }
-  | { readonly kind: "entry"; readonly entry: ShownEntry }
+  | { readonly kind: "entry"; readonly entry: ProgressEntry }
   /** The drill has ended and its ledger is closed. Carries the ledger's hex SHA-256. */
   | { readonly kind: "closed"; readonly ledgerSha256: string }
   /** Sent after `closed` if `--keep` leaves the cluster running. */
@@ -63,7 +63,7 @@ export type FromWorker =
   | { readonly kind: "failed"; readonly code: DrillErrorCode; readonly message: string };
 
 /** The location of a k6 script that is known to exist. */
-export interface LoadFile {
+export interface LoadScriptFile {
   /** The script's absolute path. */
   readonly path: string;
   /** The path for display and for the ledger. */
@@ -71,41 +71,41 @@ export interface LoadFile {
 }
 
 /** A step of the runbook, for the progress display. */
-export interface StepName {
+export interface StepLocation {
   readonly id: string;
   readonly line: number;
 }
 
 const SHOWN_KINDS = ["phase", "fault", "detection", "role", "runbook", "step", "restart", "run-error", "end"] as const;
 
-/** Entries that the worker forwards for the progress display. */
-export type ShownEntry = Extract<LedgerEntry, { readonly kind: (typeof SHOWN_KINDS)[number] | "service-probe" }>;
+/** The ledger entries that the worker forwards for the progress display. */
+export type ProgressEntry = Extract<LedgerEntry, { readonly kind: (typeof SHOWN_KINDS)[number] | "service-probe" }>;
 
-/** Whether the worker always forwards this kind of entry. A probe is forwarded only when its result changes. */
-export function isShown(entry: LedgerEntry): entry is ShownEntry {
+/** Whether the worker always forwards this kind of ledger entry. Service probes are forwarded only when they change. */
+export function isAlwaysForwarded(entry: LedgerEntry): entry is ProgressEntry {
   return (SHOWN_KINDS as readonly string[]).includes(entry.kind);
 }
 
 /** How to connect to a cluster left running by `--keep`. */
 interface ConnectionInfo {
   readonly nodes: readonly { readonly name: string; readonly clientUrl: string }[];
-  /** Command prefix that enters the workstation from the worker's namespaces. */
+  /** The prefix that runs a command on the operator's workstation, when started inside the worker's namespaces. */
   readonly workstation: readonly string[];
 }
 
-/** Explains how to connect to the cluster. `enterCommand` enters the worker's namespaces; it is null if the worker exited. */
+/** Explains how to connect to the cluster. `enterCommand` enters the worker's namespaces, or is null if it exited. */
 export function connectionLines(
   connection: ConnectionInfo,
   enterCommand: readonly string[] | null,
   runId: string,
 ): readonly string[] {
   if (enterCommand === null) return ["The cluster was to be kept, but its worker has ended."];
-  const shell = [...enterCommand, ...connection.workstation, "bash", "--login"];
+  const shellCommand = [...enterCommand, ...connection.workstation, "bash", "--login"];
   return [
     "The cluster is still up:",
     ...connection.nodes.map(({ name, clientUrl }) => `  ${name}  ${clientUrl}`),
     "A shell on its workstation, from which `ssh` reaches every machine by its name:",
-    `  ${shell.join(" ")}`,
+    `  ${shellCommand.join(" ")}`,
     `${PROGRAM} clean ${runId} takes it down.`,
   ];
 }

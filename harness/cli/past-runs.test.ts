@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { longestRecovery, oldRuns, pastRuns } from "./past-runs.ts";
+import { longestRecovery, listOldRunFolders, pastRuns } from "./past-runs.ts";
 
 let dir: string;
 beforeEach(() => void (dir = mkdtempSync(join(tmpdir(), "drillbook-past-"))));
@@ -103,11 +103,11 @@ test("old runs and suites may go; the last run and the last pass of a drill, and
   verdictOf("suite-20261101T000000Z-0009", "suite.json");
   verdictOf("suite-20261120T000000Z-0010", "suite.json");
   verdictOf("suite-of-mine", "suite.json");
-  expect(oldRuns(dir, "20261110T000000Z")).toEqual([
+  expect(listOldRunFolders(dir, "20261110T000000Z")).toEqual([
     "20261101T000000Z-d-0001",
     "20261103T000000Z-d-0003",
     "suite-20261101T000000Z-0009",
   ]);
-  expect(oldRuns(dir, "20261103T000000Z")).not.toContain("20261103T000000Z-d-0003");
-  expect(oldRuns(join(dir, "nothing"), "20261110T000000Z")).toEqual([]);
+  expect(listOldRunFolders(dir, "20261103T000000Z")).not.toContain("20261103T000000Z-d-0003");
+  expect(listOldRunFolders(join(dir, "nothing"), "20261110T000000Z")).toEqual([]);
 });

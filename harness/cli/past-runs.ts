@@ -1,4 +1,4 @@
-/** Reads earlier runs from their folders. Ignores unreadable ones; `judge` diagnoses those. */
+/** Reads earlier runs from their folders. Ignores unreadable runs; `drillbook judge` reports what is wrong. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { OUTCOMES_WORST_FIRST, tryOr, type Outcome } from "../core/index.ts";
@@ -26,7 +26,7 @@ export interface PastRun {
 /** The file that a skipped drill writes instead of result.json. */
 export const SKIPPED_FILE = "skipped.json";
 
-/** The runs below `outDir` that have a result or were skipped, oldest first. */
+/** Lists the runs in `outDir` that have a result or were skipped, oldest first. */
 export function pastRuns(outDir: string): readonly PastRun[] {
   return namesIn(outDir)
     .filter(isRunId)
@@ -43,7 +43,7 @@ export function usualDurationMs(drillId: string, outDir: string, historyDir: str
       .slice(-5);
   const runs = [
     ...latestNamesIn(outDir).map((runId) => readPastRun(outDir, runId)),
-    ...latestNamesIn(join(historyDir, drillId)).map((file) => readJson<PastRun>(join(historyDir, drillId, file))),
+    ...latestNamesIn(join(historyDir, drillId)).map((file) => readJsonOrNull<PastRun>(join(historyDir, drillId, file))),
   ];
   const durations = runs.flatMap((run) =>
     run?.drillId === drillId && run.outcome === "passed" ? (run.durationMs ?? []) : [],
@@ -56,31 +56,34 @@ export function longestRecovery(outDir: string, drillId: string): ObservedRecove
   return pastRuns(outDir)
     .filter((run) => run.drillId === drillId && run.control === "none" && run.outcome === "passed")
     .flatMap(({ runId, recoveryHighMs }) => (recoveryHighMs === null ? [] : [{ runId, highMs: recoveryHighMs }]))
-    .reduce<ObservedRecovery | null>((max, run) => (max === null || run.highMs > max.highMs ? run : max), null);
+    .reduce<ObservedRecovery | null>(
+      (longest, run) => (longest === null || run.highMs > longest.highMs ? run : longest),
+      null,
+    );
 }
 
 /**
- * Lists the folders of finished runs and suites that started before `stamp`. Leaves out each drill's latest run and
- * latest passing run.
+ * Lists the folders of finished runs and suites that started before `stamp`. Leaves out each drill's
+ * latest run and latest passing run.
  */
-export function oldRuns(outDir: string, stamp: string): readonly string[] {
+export function listOldRunFolders(outDir: string, stamp: string): readonly string[] {
   const runs = pastRuns(outDir);
-  const latestPerDrill = (list: readonly PastRun[]): Iterable<string> =>
-    new Map(list.map(({ drillId, runId }) => [drillId, runId])).values();
-  const drillRuns = runs.filter(({ control, outcome }) => control === "none" && outcome !== "skipped");
+  const latestRunIdPerDrill = (candidateRuns: readonly PastRun[]): Iterable<string> =>
+    new Map(candidateRuns.map(({ drillId, runId }) => [drillId, runId])).values();
+  const nonControlRuns = runs.filter(({ control, outcome }) => control === "none" && outcome !== "skipped");
   const runIdsToKeep = new Set([
-    ...latestPerDrill(drillRuns),
-    ...latestPerDrill(drillRuns.filter(({ outcome }) => outcome === "passed")),
+    ...latestRunIdPerDrill(nonControlRuns),
+    ...latestRunIdPerDrill(nonControlRuns.filter(({ outcome }) => outcome === "passed")),
   ]);
   const oldRunIds = runs.map(({ runId }) => runId).filter((runId) => runId < stamp && !runIdsToKeep.has(runId));
-  const suites = namesIn(outDir).filter((name) => (suiteTimestamp(name) ?? stamp) < stamp);
-  return [...oldRunIds, ...suites.filter((name) => existsSync(join(outDir, name, SUITE_FILE)))];
+  const oldSuiteIds = namesIn(outDir).filter((name) => (suiteTimestamp(name) ?? stamp) < stamp);
+  return [...oldRunIds, ...oldSuiteIds.filter((name) => existsSync(join(outDir, name, SUITE_FILE)))];
 }
 
 function readPastRun(outDir: string, runId: string): PastRun | null {
-  const result = readJson<DrillResult>(join(outDir, runId, RESULT_FILE));
+  const result = readJsonOrNull<DrillResult>(join(outDir, runId, RESULT_FILE));
   const { control, drillId, expected, measurements } =
-    result ?? readJson<DrillResult>(join(outDir, runId, SKIPPED_FILE)) ?? {};
+    result ?? readJsonOrNull<DrillResult>(join(outDir, runId, SKIPPED_FILE)) ?? {};
   const outcome = result === null ? "skipped" : OUTCOMES_WORST_FIRST.find((candidate) => candidate === result.outcome);
   const runbookKind = result === null ? "as-written" : result.runbookKind;
   if (typeof drillId !== "string" || typeof control !== "string" || !outcome || !runbookKind) return null;
@@ -97,7 +100,7 @@ function readPastRun(outDir: string, runId: string): PastRun | null {
   };
 }
 
-function readJson<T>(file: string): Partial<T> | null {
+function readJsonOrNull<T>(file: string): Partial<T> | null {
   try {
     return JSON.parse(readFileSync(file, "utf8")) as Partial<T> | null;
   } catch {

@@ -2,7 +2,7 @@
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import type { WorkerRequest } from "./request.ts";
-import { prepare } from "./load-scenario.ts";
+import { prepareRun } from "./load-scenario.ts";
 
 const REQUEST: WorkerRequest = {
   runId: "run",
@@ -22,7 +22,7 @@ const REQUEST: WorkerRequest = {
 };
 
 test("a k6 script that is not there is refused with its name", async () => {
-  await expect(prepare({ ...REQUEST, load: "/nowhere/checkout.ts" })).rejects.toMatchObject({
+  await expect(prepareRun({ ...REQUEST, load: "/nowhere/checkout.ts" })).rejects.toMatchObject({
     code: "usage",
     message: expect.stringMatching(/^There is no k6 script .*nowhere\/checkout\.ts; nothing was started\.$/),
   });
@@ -30,7 +30,7 @@ test("a k6 script that is not there is refused with its name", async () => {
 
 test("the drill has the load, its controls have none", async () => {
   const load = fileURLToPath(new URL("../../fixtures/k6/etcd.js", import.meta.url));
-  expect((await prepare({ ...REQUEST, load })).load).toEqual({ path: load, displayPath: "fixtures/k6/etcd.js" });
-  expect((await prepare({ ...REQUEST, load, control: "no-fault" })).load).toBeNull();
-  expect((await prepare(REQUEST)).load).toBeNull();
+  expect((await prepareRun({ ...REQUEST, load })).load).toEqual({ path: load, displayPath: "fixtures/k6/etcd.js" });
+  expect((await prepareRun({ ...REQUEST, load, control: "no-fault" })).load).toBeNull();
+  expect((await prepareRun(REQUEST)).load).toBeNull();
 });

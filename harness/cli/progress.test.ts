@@ -1,7 +1,7 @@
 import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { StepEntry } from "../ledger/index.ts";
-import type { ShownEntry } from "./messages.ts";
+import type { ProgressEntry } from "./messages.ts";
 import { openProgress } from "./progress.ts";
 import type { OutputStream } from "./terminal.ts";
 
@@ -35,7 +35,7 @@ function stream(live: boolean): { readonly stream: OutputStream; readonly text: 
   return { stream: Object.assign(through, { isTTY: live, columns: 120, rows: 40 }), text: () => text };
 }
 
-const DRILL: readonly ShownEntry[] = [
+const DRILL: readonly ProgressEntry[] = [
   { kind: "phase", atMs: 0, phase: "provision" },
   { kind: "phase", atMs: 250, phase: "fault" },
   {
@@ -74,7 +74,7 @@ const DRILL: readonly ShownEntry[] = [
   { kind: "end", atMs: 2600 },
 ];
 
-async function shown(entries: readonly ShownEntry[], live: boolean): Promise<string> {
+async function shown(entries: readonly ProgressEntry[], live: boolean): Promise<string> {
   const to = stream(live);
   {
     await using progress = openProgress(to.stream, { show: live ? "live" : "lines" });
@@ -120,7 +120,7 @@ test.for([
   expect(to.text()).toContain(`waiting for start (line 20); ${status}`);
 });
 
-const HOSTILE_DRILL: readonly ShownEntry[] = [
+const HOSTILE_DRILL: readonly ProgressEntry[] = [
   { kind: "phase", atMs: 0, phase: "runbook" },
   { kind: "role", part: "recovery", atMs: 1, role: HOSTILE, node: HOSTILE, reason: HOSTILE },
   { kind: "detection", atMs: 1, rule: HOSTILE },

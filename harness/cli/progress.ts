@@ -1,24 +1,24 @@
 /** Shows progress: one line per event, plus a status line (redrawn on a terminal, repeated in a log). */
 import { formatMs } from "../core/index.ts";
-import { toleratedExit, type Phase, type StepEntry } from "../ledger/index.ts";
-import type { ShownEntry, StepName } from "./messages.ts";
+import { findToleratedExitNote, type Phase, type StepEntry } from "../ledger/index.ts";
+import type { ProgressEntry, StepLocation } from "./messages.ts";
 import { printable, printableLines, type OutputStream } from "./terminal.ts";
 
 /** The progress display of one run. Disposing it stops the status line and leaves the printed lines in place. */
 export interface Progress extends AsyncDisposable {
   /** Prints a message without a timestamp. */
   note(text: string): void;
-  /** Starts the status line. `nowMs` returns the time since the run began. */
-  begin(steps: readonly StepName[], nowMs: () => number): void;
-  entry(entry: ShownEntry): void;
+  /** Starts showing the status line. `nowMs` returns the time since the run began. */
+  begin(steps: readonly StepLocation[], nowMs: () => number): void;
+  entry(entry: ProgressEntry): void;
 }
 
-/** `live` suits a terminal and `lines` a log. `notes` prints no events, because those of parallel drills would mix. */
-export type ShownProgress = "live" | "lines" | "notes";
+/** `live` redraws the status line, `lines` repeats it for a log, and `notes` (for parallel drills) omits events. */
+export type ProgressMode = "live" | "lines" | "notes";
 
-const STATUS_EVERY_MS = { live: 200, lines: 10_000, notes: 30_000 };
+const STATUS_INTERVAL_MS = { live: 200, lines: 10_000, notes: 30_000 };
 
-const WAITING_FOR: Readonly<Record<Phase, string>> = {
+const WAITING_TEXT_BY_PHASE: Readonly<Record<Phase, string>> = {
   preflight: "the check of the runbook's commands",
   provision: "the machines to boot",
   "steady-state": "a healthy cluster",
@@ -37,7 +37,7 @@ const WAITING_FOR: Readonly<Record<Phase, string>> = {
 };
 
 interface ProgressOptions {
-  readonly show: ShownProgress;
+  readonly show: ProgressMode;
   readonly drillId?: string;
   /** How long earlier runs of this drill took. */
   readonly typicalMs?: number | undefined;
@@ -47,9 +47,9 @@ interface ProgressOptions {
 export function openProgress(stream: OutputStream, { drillId, show, typicalMs }: ProgressOptions): Progress {
   const isUpByNode = new Map<string, boolean>();
   let phase: Phase | undefined;
-  let remainingSteps: readonly StepName[] = [];
+  let remainingSteps: readonly StepLocation[] = [];
   let inRunbook = false;
-  let timer: NodeJS.Timeout | undefined;
+  let statusTimer: NodeJS.Timeout | undefined;
   const clearLine = show === "live" ? "\r\u001b[K" : "";
   const print = (line: string): void =>
     void stream.write(`${clearLine}${new Date().toISOString().slice(11, 19)} ${printable(line)}\n`);
@@ -58,7 +58,7 @@ export function openProgress(stream: OutputStream, { drillId, show, typicalMs }:
     if (phase === undefined) return;
     const step = inRunbook ? remainingSteps[0] : undefined;
     const servingCount = [...isUpByNode.values()].filter(Boolean).length;
-    const parts = [`waiting for ${step ? `${step.id} (line ${step.line})` : WAITING_FOR[phase]}`];
+    const parts = [`waiting for ${step ? `${step.id} (line ${step.line})` : WAITING_TEXT_BY_PHASE[phase]}`];
     if (isUpByNode.size > 0)
       parts.push(servingCount === 0 ? "service down" : `service up on ${servingCount} of ${isUpByNode.size}`);
     if (typicalMs === undefined) parts.push(`${Math.round(nowMs / 1000)} s so far`);
@@ -71,7 +71,7 @@ export function openProgress(stream: OutputStream, { drillId, show, typicalMs }:
     note: (text) => void stream.write(`${clearLine}${printableLines(text)}\n`),
     begin: (steps, nowMs) => {
       remainingSteps = steps;
-      timer ??= setInterval(() => showStatus(nowMs()), STATUS_EVERY_MS[show]).unref();
+      statusTimer ??= setInterval(() => showStatus(nowMs()), STATUS_INTERVAL_MS[show]).unref();
     },
     entry: (entry) => {
       if (entry.kind === "phase") phase = entry.phase;
@@ -84,13 +84,13 @@ export function openProgress(stream: OutputStream, { drillId, show, typicalMs }:
       if (show !== "notes") for (const line of linesOf(entry)) print(entry.kind === "phase" ? line : `  ${line}`);
     },
     [Symbol.asyncDispose]: async () => {
-      clearInterval(timer);
+      clearInterval(statusTimer);
       stream.write(clearLine);
     },
   };
 }
 
-function linesOf(entry: ShownEntry): readonly string[] {
+function linesOf(entry: ProgressEntry): readonly string[] {
   switch (entry.kind) {
     case "phase":
       return [`${entry.phase} ...`];
@@ -120,15 +120,15 @@ function linesOf(entry: ShownEntry): readonly string[] {
 }
 
 function stepLine({ endMs, exitCode, id, line, node, outputTail, startMs, status }: StepEntry): string {
-  const statusText = {
-    ran: exitCode === 0 ? toleratedExit(outputTail) : `FAILED, exit ${exitCode ?? "not known"}`,
+  const textByStatus = {
+    ran: exitCode === 0 ? findToleratedExitNote(outputTail) : `FAILED, exit ${exitCode ?? "not known"}`,
     "timed-out": "TIMED OUT",
     "session-ended": "ENDED ITS SHELL",
     skipped: status,
     "not-chosen": status,
   };
   const durationText = startMs === null || endMs === null ? "" : formatMs(endMs - startMs);
-  return [`${id} (line ${line}${node === null ? "" : `, ${node}`})`, durationText, statusText[status]]
+  return [`${id} (line ${line}${node === null ? "" : `, ${node}`})`, durationText, textByStatus[status]]
     .filter(Boolean)
     .join("  ");
 }

@@ -1,4 +1,4 @@
-/** Worker thread that loads scenarios in turn. An error ends the thread and reaches the parent. */
+/** Worker thread that loads scenarios one at a time. An error ends the thread and reaches the parent. */
 import { setImmediate } from "node:timers/promises";
 import { parentPort } from "node:worker_threads";
 import { drillName } from "../drill/index.ts";

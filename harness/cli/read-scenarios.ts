@@ -1,8 +1,8 @@
-/** Loads scenarios in a thread, so that one that hangs or crashes does not hide the others. */
+/** Loads scenarios in a thread, so that a scenario that hangs or crashes does not block the other scenarios. */
 import { once } from "node:events";
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
-import { DrillError, withTimeout, messageOf, systemClock, type Clock } from "../core/index.ts";
+import { DrillError, finishesWithin, messageOf, systemClock, type Clock } from "../core/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 
 /** A drill, or a placeholder for a scenario that failed to load (`loadError`). */
@@ -16,7 +16,7 @@ export interface KnownDrill extends CatalogueEntry {
 /** Loading normally takes half a second, but up to 10 s on a heavily loaded host. */
 const LOAD_TIMEOUT_MS = 60_000;
 
-/** A clock that sleeps in 10 ms steps, so that the load timeout stretches automatically on an overloaded host. */
+/** A clock that sleeps in 10 ms steps. On an overloaded host each step runs late, which extends the timeout. */
 const LOADING_CLOCK: Clock = {
   ...systemClock(),
   sleep: async (ms, signal) => {
@@ -25,9 +25,9 @@ const LOADING_CLOCK: Clock = {
 };
 
 /** The worker's module has the same extension as this file: .ts in a clone, .js in the package. */
-const WORKER = new URL(`./read-scenarios-worker${extname(import.meta.url)}`, import.meta.url);
+const WORKER_MODULE_URL = new URL(`./read-scenarios-worker${extname(import.meta.url)}`, import.meta.url);
 
-/** All drills of these scenarios, in order. Tests replace the clock. */
+/** Loads the scenarios and returns all their drills, in order. Only tests pass `clock`. */
 export async function readScenarios(
   scenarios: readonly CatalogueEntry[],
   clock?: Clock,
@@ -35,7 +35,7 @@ export async function readScenarios(
   const drills: KnownDrill[] = [];
   let thread: Worker | null = null;
   for (const scenario of scenarios) {
-    thread ??= new Worker(WORKER, { name: "scenarios" });
+    thread ??= new Worker(WORKER_MODULE_URL, { name: "scenarios" });
     thread.postMessage(scenario);
     try {
       const [scenarioDrills] = (await withLoadTimeout(scenario.file, once(thread, "message"), clock)) as [
@@ -58,7 +58,7 @@ export async function readScenarios(
  * @throws DrillError `harness` on timeout, or the load error.
  */
 export async function withLoadTimeout<T>(file: string, promise: Promise<T>, clock: Clock = LOADING_CLOCK): Promise<T> {
-  if (await withTimeout(clock, promise, LOAD_TIMEOUT_MS)) return promise;
+  if (await finishesWithin(clock, promise, LOAD_TIMEOUT_MS)) return promise;
   const hint = "look for an endless loop, an `await` that never resolves, or an overloaded host";
   throw new DrillError(
     "harness",

@@ -5,9 +5,9 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
-import { commandLine } from "../../fixtures/workers/command-line.ts";
+import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 
-const { drillbook, terminal } = commandLine([]);
+const { drillbook, terminal } = setUpCommandLine([]);
 const at = (name: string): string => join(terminal().cwd, name);
 const sh = (text: string): string => `\`\`\`sh\n${text}\n\`\`\`\n`;
 

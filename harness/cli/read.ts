@@ -9,7 +9,7 @@ import { knownCommands } from "../measure/index.ts";
 import {
   defaultBindingPath,
   download,
-  etcdCalls,
+  findEtcdCalls,
   resolvePlan,
   formatQuestion,
   lint,
@@ -28,7 +28,7 @@ import {
 import { etcd } from "../cluster/index.ts";
 import { installedPrograms } from "../tools/index.ts";
 import { knownScenarios, selectDrills, type CatalogueEntry } from "./catalogue.ts";
-import { followsRunbook, loadDrill } from "./load-scenario.ts";
+import { drillUsesRunbook, loadDrill } from "./load-scenario.ts";
 import { readScenarios } from "./read-scenarios.ts";
 import { printableLines, writeText, type Terminal } from "./terminal.ts";
 
@@ -38,12 +38,12 @@ export interface ReadCommand {
   readonly old?: string;
   readonly drill?: string;
   readonly format: "text" | "json" | "sarif";
-  /** Only findings of this level or worse decide the exit code. */
+  /** Exit with 1 if a lint finding has this level or a worse one. Open questions then do not cause exit code 3. */
   readonly failOn?: Lint["level"];
   readonly write: boolean;
 }
 
-const EXIT_FINDINGS = 1;
+const EXIT_LINT_FINDINGS = 1;
 const EXIT_OPEN_QUESTIONS = 3;
 
 /** Prints the runbook's plan, lint findings and open questions. @returns the exit code; see `read --help`. */
@@ -54,31 +54,31 @@ export async function read(command: ReadCommand, terminal: Terminal): Promise<nu
   const env = drill && runEnvOf(drill, true);
   const buildPlan = (version: Source): Plan =>
     drill && env ? planFor(drill, version, env) : resolvePlan(version, null);
-  const initialSource = await loadSource(command.file, cwd);
+  const initialSource = await loadRunbookSource(command.file, cwd);
   const questionsWithSuggestion = command.write
     ? buildPlan(initialSource).questions.filter(({ suggestion }) => suggestion !== undefined)
     : [];
-  const draftPath = command.write ? writeDraft(initialSource, questionsWithSuggestion, env, cwd) : null;
-  const source = draftPath === null ? initialSource : await loadSource(command.file, cwd);
+  const draftPath = command.write ? writeBindingDraft(initialSource, questionsWithSuggestion, env, cwd) : null;
+  const source = draftPath === null ? initialSource : await loadRunbookSource(command.file, cwd);
   const plan = buildPlan(source);
   // Write the open questions last, because the suggested answers can settle them or raise new ones.
-  if (draftPath !== null) writeDraft(source, plan.questions, env, cwd);
+  if (draftPath !== null) writeBindingDraft(source, plan.questions, env, cwd);
   const suggestionLines = questionsWithSuggestion.map(
     ({ answer = [], suggestion }) =>
       `  ${answer.join(": ")} -> ${[suggestion].flat().join("\n").replaceAll("\n", "\n      ")}`,
   );
-  const oldSource = command.old === undefined ? null : await loadSource(command.old, cwd);
+  const oldSource = command.old === undefined ? null : await loadRunbookSource(command.old, cwd);
   // If the old version has no binding file (e.g. it was exported from git), use the current binding.
   const changes =
     oldSource &&
     diffPlans(buildPlan(oldSource.bindingFile === null ? { ...source, text: oldSource.text } : oldSource), plan);
-  const { checkedWith, unknown } = await unknownCommands(source);
+  const { checkedWith, unknown } = await findUnknownEtcdCommands(source);
   const findings = [...lint(source.text, source.file), ...unknown].sort((a, b) => a.line - b.line);
 
   const { questions } = plan;
   const drillFlag = command.drill === undefined ? "" : ` --drill ${command.drill}`;
   const runbookFlag =
-    entry && (await followsRunbook(entry, resolve(cwd, command.file))) ? "" : ` --runbook ${command.file}`;
+    entry && (await drillUsesRunbook(entry, resolve(cwd, command.file))) ? "" : ` --runbook ${command.file}`;
   const nextStepHint =
     questions.length === 0
       ? `Nothing is open.${entry === null ? "" : ` Run it: ${PROGRAM} run ${command.drill}${runbookFlag}`}`
@@ -100,18 +100,18 @@ export async function read(command: ReadCommand, terminal: Terminal): Promise<nu
       : [`${questions.length} open:`, ...questions.map((question) => formatQuestion(question, source))],
     [nextStepHint],
   ];
-  const document =
+  const jsonOutput =
     command.format === "sarif"
       ? toSarif(source, findings)
       : { runbook: source.file, ...plan, changes, findings, checkedWith };
   const text = paragraphs.flatMap((lines) => (lines.length === 0 ? [] : lines.join("\n"))).join("\n\n");
   await writeText(
     terminal.stdout,
-    `${command.format === "text" ? printableLines(text) : JSON.stringify(document, null, 2)}\n`,
+    `${command.format === "text" ? printableLines(text) : JSON.stringify(jsonOutput, null, 2)}\n`,
   );
 
   if (command.failOn !== undefined && findings.some(({ level }) => level === "error" || command.failOn === "note"))
-    return EXIT_FINDINGS;
+    return EXIT_LINT_FINDINGS;
   if (source.bindingFile !== null && questions.some(({ answer }) => answer === undefined)) return EXIT_USAGE;
   return command.failOn === undefined && questions.length > 0 ? EXIT_OPEN_QUESTIONS : 0;
 }
@@ -128,23 +128,23 @@ async function findDrill(name: string, cwd: string): Promise<CatalogueEntry> {
   return entry;
 }
 
-async function loadSource(file: string, cwd: string): Promise<Source> {
+async function loadRunbookSource(file: string, cwd: string): Promise<Source> {
   try {
     return readSource(resolve(cwd, file), (path) => relative(cwd, path));
   } catch (error) {
     if (!(error instanceof NotCached)) throw error;
     await download(error.address);
-    return loadSource(file, cwd);
+    return loadRunbookSource(file, cwd);
   }
 }
 
-async function unknownCommands({
+async function findUnknownEtcdCommands({
   file,
   text,
 }: Source): Promise<{ readonly checkedWith: string | null; readonly unknown: readonly Lint[] }> {
   const etcdPrograms = await installedPrograms("etcd");
   const { commandLines } = etcd({ members: 1 });
-  const commands = etcdCalls(text, file).flatMap((call) =>
+  const commands = findEtcdCalls(text, file).flatMap((call) =>
     readCommands({ id: call.level, line: call.line, text: call.text }, commandLines),
   );
   const programs = Object.fromEntries(etcdPrograms.map(({ name, path }) => [name, path]));
@@ -161,19 +161,19 @@ async function unknownCommands({
   return { checkedWith: etcdPrograms[0]?.version ?? null, unknown: unknownFindings };
 }
 
-function machineOf({ how, shells, on, part }: Row): string {
+function machineLabelOf({ how, shells, on, part }: Row): string {
   const machine = [on ?? "?", ...shells.map((shell) => shell.replace(/^(\S+) .* /, "$1 "))].join(" > ");
   return how === "skipped" ? "skipped" : `${part === "preparation" ? "before: " : ""}${machine}`;
 }
 
 function table(rows: readonly Row[]): readonly string[] {
-  const width = Math.max(7, ...rows.map((row) => machineOf(row).length));
+  const width = Math.max(7, ...rows.map((row) => machineLabelOf(row).length));
   const formatRow = (line: string, machine: string, command: string): string =>
     `${line.padStart(5)}  ${machine.padEnd(width)}  ${command.replaceAll("\n", `\n${" ".repeat(width + 9)}`)}`;
   const commandOf = ({ command, quote }: Row): string => (quote === undefined ? command : `${command}   <- "${quote}"`);
   return [
     formatRow("line", "machine", "command"),
-    ...rows.map((row) => formatRow(String(row.line), machineOf(row), commandOf(row))),
+    ...rows.map((row) => formatRow(String(row.line), machineLabelOf(row), commandOf(row))),
   ];
 }
 
@@ -185,11 +185,11 @@ function planSummary({ unusedLines, rows, samples }: Plan): string {
 
 /** Lists the plan's removed (`-`) and added (`+`) commands. Ignores changed line numbers. */
 function diffPlans(oldPlan: Plan, newPlan: Plan): readonly string[] {
-  const rowKeys = ({ rows }: Plan): string[] =>
-    rows.map((row) => `${machineOf(row)}: ${row.command.replaceAll(/\s*\\\n\s*/g, " ")}`);
+  const comparableRowTexts = ({ rows }: Plan): string[] =>
+    rows.map((row) => `${machineLabelOf(row)}: ${row.command.replaceAll(/\s*\\\n\s*/g, " ")}`);
   const [oldRows, newRows] = [[...oldPlan.rows], [...newPlan.rows]];
   if (oldRows.length + newRows.length === 0) return [];
-  return diff(rowKeys(oldPlan), rowKeys(newPlan)).flatMap(([side, key]) => {
+  return diff(comparableRowTexts(oldPlan), comparableRowTexts(newPlan)).flatMap(([side, key]) => {
     const [oldRow, newRow] = [side >= 0 ? oldRows.shift() : null, side <= 0 ? newRows.shift() : null];
     const sign = side > 0 ? "-" : "+";
     return side === 0 ? [] : `${sign} line ${(oldRow ?? newRow)?.line}, ${key.replaceAll("\n", `\n${sign}   `)}`;
@@ -209,7 +209,7 @@ function toSarif({ file }: Source, findings: readonly Lint[]): object {
 }
 
 /** Adds the open questions to the `.drill.yaml`, keeping existing answers and comments. Returns the file's path. */
-function writeDraft(
+function writeBindingDraft(
   { bindingFile, file, text }: Source,
   questions: Plan["questions"],
   env: RunEnv | null,

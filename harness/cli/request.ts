@@ -1,4 +1,4 @@
-/** The options of `drillbook run`. One object carries them from the command line to the worker, under their flag names. */
+/** The options of `drillbook run`. Each property is named after its command-line flag. */
 import type { ObservedRecovery, WantedRunbook } from "../drill/index.ts";
 import type { ControlKind, ControlPlan, Shard } from "../ledger/index.ts";
 import type { HostSupport, SubstrateKind } from "../machine/index.ts";
@@ -15,17 +15,17 @@ export interface RunOptions {
   readonly out: string;
   /** The path of a runbook or of its `.drill.yaml`. */
   readonly runbook?: string | undefined;
-  /** Path of a k6 script. */
+  /** The path of a k6 script that generates load during the drill. */
   readonly load?: string | undefined;
-  /** Writes per second. */
+  /** The workload's writes per second. */
   readonly rate?: number;
   /** Assumed time from the alert to the start of the runbook, in milliseconds. Only the report uses it. */
   readonly reaction?: number;
   /** Where the nodes run. Defaults to `process`, or to `docker` if the drill needs containers. */
   readonly substrate?: SubstrateKind;
-  /** Leaves the cluster running. */
+  /** Leaves the cluster running after the drill. */
   readonly keep: boolean;
-  /** Runs this control (a variant that tests the drill itself) instead of the drill. */
+  /** Runs this control experiment instead of the drill. A control omits the fault or the runbook. */
   readonly control?: ControlKind;
   /** Also runs the drill's control experiments, which omit the fault or the runbook. */
   readonly controls?: boolean;
@@ -57,7 +57,7 @@ export interface RunRequest extends Omit<RunOptions, "control" | "seeds"> {
   readonly observed: ObservedRecovery | null;
 }
 
-/** The worker's only argument, as JSON. */
+/** The request that the worker process receives as JSON, in its only command-line argument. */
 export interface WorkerRequest extends RunRequest, Pick<HostSupport, "engine"> {
   readonly runId: string;
   /** The absolute path of the run's folder. */

@@ -8,14 +8,14 @@ export const LEDGER_FILE = "ledger.ndjson";
 export const RESULT_FILE = "result.json";
 export const LOST_KEYS_FILE = "lost-keys.txt";
 export const EVIDENCE_FOLDER = "evidence";
-/** The file with the combined verdict of several runs. Its folder is next to the run folders. */
+/** The file with the combined verdict of several runs. The suite's folder is next to the run folders. */
 export const SUITE_FILE = "suite.json";
 /** The file with the worker's stdout and stderr. It exists only if the worker printed something. */
 export const WORKER_LOG_FILE = "evidence/worker.log";
 
 /**
  * Creates a run or suite folder, and `outDir` if needed. Only the owner can read it, since it holds runbook output.
- * @returns its path, and `undo`, which removes it again if the run never starts.
+ * @returns the folder's path, and `undo`, which the caller uses to remove the folder if the run never starts.
  * @throws DrillError `environment` if it cannot be created.
  */
 export function makeRunFolder(outDir: string, name: string): { readonly runDir: string; undo(): void } {
@@ -41,7 +41,7 @@ function removeRunFolder(runDir: string, createdOutDir: string | null): void {
   }
 }
 
-/** The names in a folder. Empty if it does not exist or is a file. */
+/** Lists the names of a folder's entries. Returns an empty list if `dir` does not exist or is a file. */
 export function namesIn(dir: string): string[] {
   return existsSync(dir) && statSync(dir).isDirectory() ? readdirSync(dir) : [];
 }
@@ -83,7 +83,7 @@ export function suiteTimestamp(name: string): string | undefined {
   return /^suite-(\d{8}T\d{6}Z)-[0-9a-f]{4}$/.exec(name)?.[1];
 }
 
-/** Returns the timestamp that the id of a run would start with if the run had started `agoMs` ago. */
-export function stampOf(agoMs: number): string {
+/** Formats the time `agoMs` milliseconds ago like the timestamp at the start of a run id. */
+export function runIdTimestampAgo(agoMs: number): string {
   return formatTimestamp(new Date(Date.now() - agoMs));
 }

@@ -18,7 +18,7 @@ import { writeText, type Terminal } from "./terminal.ts";
 export async function run(selectors: readonly string[], options: RunOptions, terminal: Terminal): Promise<number> {
   rejectConflictingVersions(options);
   const seeds = seedsOf(options);
-  const drills = pickOneCase(await drillsOf(selectors, options, terminal), options, seeds[0] ?? 0);
+  const drills = pickOneCasePerScenario(await drillsOf(selectors, options, terminal), options, seeds[0] ?? 0);
   rejectEmptyShard(options, drills);
   if (options.runbook !== undefined && drills.length !== 1)
     throw badInput(`--runbook gives the runbook of one drill, and ${drills.length} were asked for.`);
@@ -33,12 +33,12 @@ export async function run(selectors: readonly string[], options: RunOptions, ter
   if (runs.length > 0 && runs.every(({ outcome }) => outcome === "refused")) return EXIT_USAGE;
   // A single run needs no suite report.
   const isSingleRun = runs.length <= 1 && suite.request.drills.length === 1 && options.shard === undefined;
-  let [document = ""] = session.documents;
+  let [jsonOutput = ""] = session.documents;
   if (!isSingleRun) {
-    const { showSuite } = await import("./stored-run.ts");
-    document = await showSuite(suite, session.options.out, session.output, terminal);
+    const { printAndWriteSuite } = await import("./stored-run.ts");
+    jsonOutput = await printAndWriteSuite(suite, session.options.out, session.output, terminal);
   }
-  if (options.json) await writeText(terminal.stdout, document);
+  if (options.json) await writeText(terminal.stdout, jsonOutput);
   return exitCodeOf(suite.outcome);
 }
 
@@ -69,14 +69,14 @@ export function openSession(flags: RunOptions, seeds: readonly number[], termina
   };
 }
 
-const SEED_COUNT = 2 ** 32;
+const POSSIBLE_SEED_COUNT = 2 ** 32;
 
 /** Returns the seeds to run. With `--repeat` they are consecutive, and wrap to 0 after the largest seed. */
-function seedsOf({ repeat = 1, seed = randomInt(SEED_COUNT), seeds }: RunOptions): readonly number[] {
-  return seeds ?? Array.from({ length: repeat }, (_, index) => (seed + index) % SEED_COUNT);
+function seedsOf({ repeat = 1, seed = randomInt(POSSIBLE_SEED_COUNT), seeds }: RunOptions): readonly number[] {
+  return seeds ?? Array.from({ length: repeat }, (_, index) => (seed + index) % POSSIBLE_SEED_COUNT);
 }
 
-/** Selects the drills. To keep startup fast, a single drill is usually loaded only by the worker. */
+/** Selects the drills. To keep startup fast, a single drill is loaded here only if an option requires that. */
 async function drillsOf(
   selectors: readonly string[],
   options: RunOptions,
@@ -92,7 +92,7 @@ async function drillsOf(
 }
 
 /** With `--one-case`, picks one case of each scenario. Consecutive seeds cycle through all cases. */
-function pickOneCase(
+function pickOneCasePerScenario(
   drills: readonly CatalogueEntry[],
   { oneCase }: RunOptions,
   seed: number,

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { noFault } from "../fault/index.ts";
 import type { AbsentCapability } from "../machine/index.ts";
 import { pastRuns } from "./past-runs.ts";
-import { NeedsContainers, skipUnlessCapable, writeSkipped } from "./skipped-run.ts";
+import { NeedsContainersError, skipUnlessCapable, writeSkippedRun } from "./skipped-run.ts";
 
 const ABSENT: readonly AbsentCapability[] = [
   { capability: "network-faults", reason: "there is no command ip" },
@@ -34,14 +34,14 @@ test("a drill is skipped with the reason of each thing that it needs and is abse
 
 test("what containers could do is told apart from what nothing here can", () => {
   const drill = { system: { needs: ["bandwidth"] as const }, fault: noFault };
-  expect(() => skipUnlessCapable(drill, ABSENT, [])).toThrow(NeedsContainers);
-  expect(() => skipUnlessCapable(drill, ABSENT, ABSENT)).not.toThrow(NeedsContainers);
+  expect(() => skipUnlessCapable(drill, ABSENT, [])).toThrow(NeedsContainersError);
+  expect(() => skipUnlessCapable(drill, ABSENT, ABSENT)).not.toThrow(NeedsContainersError);
 });
 
 test("a skipped drill is among the past runs as what it is", async () => {
   const dir = mkdtempSync(join(tmpdir(), "drillbook-skipped-"));
   try {
-    await writeSkipped(dir, { drillId: "a-drill.a-case", control: "none", seed: 3, reason: "no bridge" });
+    await writeSkippedRun(dir, { drillId: "a-drill.a-case", control: "none", seed: 3, reason: "no bridge" });
     expect(pastRuns(dir)).toMatchObject([
       { drillId: "a-drill.a-case", outcome: "skipped", control: "none", recoveryHighMs: null, durationMs: null },
     ]);

@@ -1,4 +1,4 @@
-/** Skips drills that need a capability the host lacks. A skip gets a run folder for CI and `list`, and never counts as a pass. */
+/** Skips drills that need a capability the host lacks. A skipped drill gets a run folder, but never passes. */
 import { join } from "node:path";
 import { DrillError } from "../core/index.ts";
 import type { Drill } from "../drill/index.ts";
@@ -17,11 +17,11 @@ export interface SkippedRun {
 }
 
 /** Signals that the drill cannot run without Docker. */
-export class NeedsContainers extends DrillError {}
+export class NeedsContainersError extends DrillError {}
 
 /**
  * Skips the drill if it needs a capability that is missing here (`unsupportedHere`).
- * @throws NeedsContainers if Docker has the capability, i.e. it is not in `unsupportedInDocker`.
+ * @throws NeedsContainersError if Docker has the capability, i.e. it is not in `unsupportedInDocker`.
  * @throws DrillError `skipped` otherwise.
  */
 export function skipUnlessCapable(
@@ -34,15 +34,15 @@ export function skipUnlessCapable(
   const unmetNeeds = unsupportedHere.filter(isNeeded);
   if (unmetNeeds.length === 0) return;
   const reasons = unmetNeeds.map(({ capability, reason }) => `${capability} (${reason})`).join(", ");
-  const SkipError = unsupportedInDocker.some(isNeeded) ? DrillError : NeedsContainers;
-  throw new SkipError("skipped", "prepare", `missing prerequisites: ${reasons}`);
+  const SkipErrorClass = unsupportedInDocker.some(isNeeded) ? DrillError : NeedsContainersError;
+  throw new SkipErrorClass("skipped", "prepare", `missing prerequisites: ${reasons}`);
 }
 
 /**
  * Writes skipped.json and its reports to a new run folder in `outDir`.
  * @throws DrillError `environment` if writing fails.
  */
-export async function writeSkipped(outDir: string, skippedRun: SkippedRun): Promise<void> {
+export async function writeSkippedRun(outDir: string, skippedRun: SkippedRun): Promise<void> {
   const runId = newRunId(skippedRun.drillId);
   const { runDir } = makeRunFolder(outDir, runId);
   writeAtomically(join(runDir, SKIPPED_FILE), `${JSON.stringify({ runId, ...skippedRun }, null, 2)}\n`);

@@ -1,10 +1,10 @@
 import { cpSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { commandLine } from "../../fixtures/workers/command-line.ts";
+import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 import { parseSuite, type SuiteResult } from "../judge/index.ts";
 
-const { drillbook, reports, reportsOf, terminal } = commandLine(["passes", "refuses", "is-killed"]);
+const { drillbook, reports, reportsOf, terminal } = setUpCommandLine(["passes", "refuses", "is-killed"]);
 const suiteDir = (): string => reportsOf("suite-");
 const readSuite = (): SuiteResult => parseSuite(readFileSync(join(suiteDir(), "suite.json"), "utf8"));
 

@@ -14,7 +14,7 @@ import {
   type SuiteResult,
   type SuiteRun,
 } from "../judge/index.ts";
-import { ledgerDigest, readLedger, storedAt, type Ledger, type LedgerEntry } from "../ledger/index.ts";
+import { ledgerDigest, readLedger, resolveLedgerFile, type Ledger, type LedgerEntry } from "../ledger/index.ts";
 import { renderSuiteVerdict, renderVerdict, runReport, writeReports, writeSuiteReports } from "../report/index.ts";
 import { pastRuns } from "./past-runs.ts";
 import {
@@ -27,7 +27,7 @@ import {
   SUITE_FILE,
   writeAtomically,
 } from "./run-folder.ts";
-import { printableLines, displayFolder, wantsColor, writeText, type Terminal } from "./terminal.ts";
+import { printableLines, pathForDisplay, wantsColor, writeText, type Terminal } from "./terminal.ts";
 
 /**
  * Judges a stored run or suite, writes result.json and prints the verdict. A read-only folder only causes a warning.
@@ -39,15 +39,15 @@ export async function judgeCommand(path: string, { json }: { json: boolean }, te
   const stream = json ? terminal.stderr : terminal.stdout;
   const judgement = await (isSuite ? judgeStoredSuite(folder) : judgeStoredRun(folder));
   const isRun = "result" in judgement;
-  const document = isRun ? judgement.resultText : serializeSuite(judgement);
+  const jsonText = isRun ? judgement.resultText : serializeSuite(judgement);
   try {
     if (isRun) writeResult(folder, judgement);
-    else writeIfChanged(join(folder, SUITE_FILE), document);
+    else writeIfChanged(join(folder, SUITE_FILE), jsonText);
   } catch (error) {
     terminal.stderr.write(`${printableLines(messageOf(error))}\nThe verdict is valid, but the file is unchanged.\n`);
   }
-  await (isRun ? showVerdict(judgement, folder, stream, terminal) : writeText(stream, verdictText(judgement)));
-  if (json) await writeText(terminal.stdout, document);
+  await (isRun ? showVerdict(judgement, folder, stream, terminal) : writeText(stream, suiteVerdictText(judgement)));
+  if (json) await writeText(terminal.stdout, jsonText);
   return exitCodeOf((isRun ? judgement.result : judgement).outcome);
 }
 
@@ -62,7 +62,7 @@ export async function reportCommand(path: string, terminal: Terminal): Promise<n
     const suite = await judgeStoredSuite(folder, writeRunFiles);
     writeAtomically(join(folder, SUITE_FILE), serializeSuite(suite));
     await writeSuiteReports(suite, folder, []);
-    await writeText(terminal.stdout, verdictText(suite));
+    await writeText(terminal.stdout, suiteVerdictText(suite));
   } else {
     const judgedRun = await judgeStoredRun(folder);
     await writeRunFiles(folder, judgedRun);
@@ -79,7 +79,7 @@ export function findStored(path: string, cwd: string): { readonly folder: string
   const fullPath = resolve(cwd, path);
   const folder = [LEDGER_FILE, SUITE_FILE].includes(basename(fullPath, ".gz")) ? dirname(fullPath) : fullPath;
   const isSuite = isFile(join(folder, SUITE_FILE));
-  if (isSuite || isFile(storedAt(join(folder, LEDGER_FILE)))) return { folder, isSuite };
+  if (isSuite || isFile(resolveLedgerFile(join(folder, LEDGER_FILE)))) return { folder, isSuite };
   const reason = existsSync(folder) ? `it has no file ${LEDGER_FILE}` : "there is no such folder";
   const runIds = pastRuns(dirname(folder)).map(({ runId }) => runId);
   throw badInput(`${path} is not the folder of a run: ${reason}.${didYouMean(basename(folder), runIds)}`);
@@ -104,12 +104,12 @@ export async function showVerdict(
   const reportFile = join(runDir, "report.html");
   const text = renderVerdict(runReport(ledger, result), {
     color: wantsColor(stream, terminal.environment),
-    reportFile: existsSync(reportFile) ? displayFolder(reportFile, terminal.cwd) : null,
+    reportFile: existsSync(reportFile) ? pathForDisplay(reportFile, terminal.cwd) : null,
   });
   await writeText(stream, text.endsWith("\n") ? text : `${text}\n`);
 }
 
-/** A judged run. */
+/** A run's ledger, and the result that the judge computed from it. */
 export interface JudgedRun {
   readonly ledger: Ledger;
   readonly result: DrillResult;
@@ -131,7 +131,7 @@ export async function judgeRun(runDir: string, unwrittenEntries: readonly Ledger
 
 /**
  * Judges a stored run again.
- * @throws DrillError as `judgeRun`, and `environment` if the ledger was changed after the run.
+ * @throws DrillError `environment` if the ledger was changed after the run, and any error of `judgeRun`.
  */
 export async function judgeStoredRun(runDir: string): Promise<JudgedRun> {
   await assertLedgerUnchanged(runDir);
@@ -140,15 +140,15 @@ export async function judgeStoredRun(runDir: string): Promise<JudgedRun> {
 
 /** Checks the ledger against the digest in result.json. @throws DrillError `environment` if they differ. */
 export async function assertLedgerUnchanged(runDir: string): Promise<void> {
-  const file = storedAt(join(runDir, LEDGER_FILE));
-  const sha256 = recordedDigest(runDir);
+  const file = resolveLedgerFile(join(runDir, LEDGER_FILE));
+  const sha256 = recordedLedgerDigest(runDir);
   if (sha256 === null || !existsSync(file) || (await ledgerDigest(file).catch(() => "unreadable")) === sha256) return;
   const message = `${file} was changed after the run: its SHA-256 is not the one in ${RESULT_FILE} (${sha256}). It proves nothing and is not judged; put the original back.`;
   throw new DrillError("environment", "judge", message);
 }
 
 /** Returns the ledger digest in result.json, or null if the file is unreadable or too old to have one. */
-function recordedDigest(runDir: string): string | null {
+function recordedLedgerDigest(runDir: string): string | null {
   try {
     const result = JSON.parse(readFileSync(join(runDir, RESULT_FILE), "utf8")) as Partial<DrillResult>;
     return result.ledgerSha256 ?? null;
@@ -183,32 +183,32 @@ function writeIfChanged(file: string, text: string): void {
  * @param shardSuiteIds the suite ids of the shards that were merged into this suite.
  * @returns the content of suite.json.
  */
-export async function showSuite(
+export async function printAndWriteSuite(
   suite: SuiteResult,
   outDir: string,
   stream: Terminal["stdout"],
   terminal: Terminal,
   shardSuiteIds: readonly string[] = [],
 ): Promise<string> {
-  const document = serializeSuite(suite);
-  await writeText(stream, verdictText(suite));
+  const jsonText = serializeSuite(suite);
+  await writeText(stream, suiteVerdictText(suite));
   try {
     const { runDir } = makeRunFolder(outDir, suite.suiteId);
-    writeAtomically(join(runDir, SUITE_FILE), document);
+    writeAtomically(join(runDir, SUITE_FILE), jsonText);
     await writeSuiteReports(suite, runDir, shardSuiteIds);
-    await writeText(stream, `  report  ${displayFolder(join(runDir, "report.html"), terminal.cwd)}\n`);
+    await writeText(stream, `  report  ${pathForDisplay(join(runDir, "report.html"), terminal.cwd)}\n`);
   } catch (error) {
     terminal.stderr.write(`drillbook: ${printableLines(messageOf(error))}\nThe verdicts are still valid.\n`);
   }
-  return document;
+  return jsonText;
 }
 
-function verdictText(suite: SuiteResult): string {
+function suiteVerdictText(suite: SuiteResult): string {
   return `\n${printableLines(renderSuiteVerdict(suite))}\n`;
 }
 
 /** Judges a stored suite again from the ledgers of its runs. */
-async function judgeStoredSuite(suiteDir: string, onRun?: typeof writeRunFiles): Promise<SuiteResult> {
+async function judgeStoredSuite(suiteDir: string, onRunJudged?: typeof writeRunFiles): Promise<SuiteResult> {
   const storedSuite = readSuite(join(suiteDir, SUITE_FILE));
   const runs: SuiteRun[] = [];
   let previousResult: DrillResult | null = null;
@@ -222,7 +222,7 @@ async function judgeStoredSuite(suiteDir: string, onRun?: typeof writeRunFiles):
     const { result } = judgedRun;
     if (result.runId !== run.runId)
       throw new DrillError("environment", "judge", `${runDir} holds the ledger of another run, ${result.runId}.`);
-    await onRun?.(runDir, judgedRun);
+    await onRunJudged?.(runDir, judgedRun);
     runs.push(suiteRun(result, { ...run, before: previousResult }));
     previousResult = result;
   }
@@ -231,7 +231,7 @@ async function judgeStoredSuite(suiteDir: string, onRun?: typeof writeRunFiles):
 
 /**
  * `merge`: copies the runs of all folders into `out` and judges them together.
- * @returns the exit code of the verdict; a shard that is missing leaves it inconclusive.
+ * @returns the exit code of the verdict; the verdict is inconclusive if a shard is missing.
  * @throws DrillError `usage` unless each folder has one shard of the same command; `environment` if a ledger was modified.
  * Nothing is written then.
  */
@@ -240,12 +240,12 @@ export async function merge(
   terminal: Terminal,
 ): Promise<number> {
   const paths = folders.map((folder) => resolve(terminal.cwd, folder));
-  const shardSuites = paths.map((path, index) => readShard(path, folders[index] ?? path));
+  const shardSuites = paths.map((path, index) => readShardSuite(path, folders[index] ?? path));
   const [firstShard] = shardSuites;
   if (firstShard === undefined) throw badInput("No folder was given.");
   const commands = shardSuites.map((part) => JSON.stringify({ ...part.request, shard: part.request.shard?.of }));
-  const shards = shardSuites.map((part) => part.request.shard?.index);
-  if (new Set(commands).size > 1 || new Set(shards).size < shardSuites.length)
+  const shardIndexes = shardSuites.map((part) => part.request.shard?.index);
+  if (new Set(commands).size > 1 || new Set(shardIndexes).size < shardSuites.length)
     throw badInput(
       "These are not the shards of one command: expected the same drills and options, and each shard once.",
     );
@@ -256,15 +256,15 @@ export async function merge(
   const runs = shardSuites.flatMap(({ drills }) => drills.flatMap((drill) => drill.runs));
   const suiteRequest = { ...firstShard.request, shard: null };
   const suite = judgeSuite({ ...firstShard, suiteId: newSuiteId(), interrupted, request: suiteRequest }, runs);
-  const names = shardSuites.map(({ suiteId }) => suiteId);
-  await showSuite(suite, outDir, terminal.stdout, terminal, names);
+  const mergedSuiteIds = shardSuites.map(({ suiteId }) => suiteId);
+  await printAndWriteSuite(suite, outDir, terminal.stdout, terminal, mergedSuiteIds);
   return exitCodeOf(suite.outcome);
 }
 
-function readShard(path: string, folder: string): SuiteResult {
+function readShardSuite(path: string, folder: string): SuiteResult {
   const suites = namesIn(path).filter((name) => existsSync(join(path, name, SUITE_FILE)));
-  const [name, ...rest] = suites;
-  if (name !== undefined && rest.length === 0) return readSuite(join(path, name, SUITE_FILE));
+  const [name, ...otherSuiteNames] = suites;
+  if (name !== undefined && otherSuiteNames.length === 0) return readSuite(join(path, name, SUITE_FILE));
   const contentsText = name === undefined ? "no suite" : `${suites.length} suites (${suites.join(", ")})`;
   throw badInput(`${folder} holds ${contentsText}: expected the folder that --out of one sharded \`run\` wrote into.`);
 }

@@ -2,9 +2,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
-import { commandLine } from "../../fixtures/workers/command-line.ts";
+import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 
-const { drillbook, reports, reportsOf, terminal } = commandLine(["passes"]);
+const { drillbook, reports, reportsOf, terminal } = setUpCommandLine(["passes"]);
 
 test("without an engine that answers, every drill in containers is skipped for all to see, and nothing passes", async () => {
   vi.stubEnv("DOCKER_HOST", `unix://${join(terminal().cwd, "no-engine.sock")}`);

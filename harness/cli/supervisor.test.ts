@@ -6,10 +6,10 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { capturedTerminal, type CapturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
 import { systemClock } from "../core/index.ts";
 import { SUBSTRATES } from "../machine/index.ts";
-import type { ShownEntry } from "./messages.ts";
+import type { ProgressEntry } from "./messages.ts";
 import { openProgress } from "./progress.ts";
 import type { RunRequest } from "./request.ts";
-import { runInWorker, type FinishedRun, type Supervision } from "./supervisor.ts";
+import { runInWorker, type FinishedRun, type SupervisorDependencies } from "./supervisor.ts";
 
 const FAKE_WORKER = { file: fileURLToPath(new URL("../../fixtures/workers/fake-worker.ts", import.meta.url)) };
 
@@ -40,7 +40,7 @@ function requestOf(drillId: string): RunRequest {
   };
 }
 
-function supervision(): Supervision {
+function supervision(): SupervisorDependencies {
   const never = new AbortController().signal;
   return {
     hostSupport: SUBSTRATES.process.find(),
@@ -66,7 +66,7 @@ async function interrupted(how: "soft" | "soft, then hard"): Promise<FinishedRun
   const plain = openProgress(terminal.stdout, { show: "lines" });
   const progress = {
     ...plain,
-    entry: (entry: ShownEntry) => {
+    entry: (entry: ProgressEntry) => {
       plain.entry(entry);
       if (how === "soft, then hard") hard.abort(new Error("twice"));
       else soft.abort(new Error("once"));

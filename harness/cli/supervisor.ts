@@ -12,9 +12,9 @@ import {
 } from "../ledger/index.ts";
 import {
   auditResidue,
-  cleanLogs,
+  redactLogs,
   cleanRun,
-  howToEnter,
+  commandToEnterRun,
   markKept,
   registerRun,
   unregisterRun,
@@ -22,8 +22,8 @@ import {
 } from "../machine/index.ts";
 import { resolvePrograms } from "../tools/index.ts";
 import { MultipleCasesError } from "./catalogue.ts";
-import { requireDisks } from "./disks.ts";
-import { rejection, type Interrupts } from "./interrupts.ts";
+import { requireUsableDisks } from "./disks.ts";
+import { rejectOnAbort, type Interrupts } from "./interrupts.ts";
 import { connectionLines, type FromWorker, type StartPayload } from "./messages.ts";
 import type { Progress } from "./progress.ts";
 import { withLoadTimeout } from "./read-scenarios.ts";
@@ -36,12 +36,12 @@ import {
   WORKER_LOG_FILE,
   writeAtomically,
 } from "./run-folder.ts";
-import { NeedsContainers } from "./skipped-run.ts";
+import { NeedsContainersError } from "./skipped-run.ts";
 import type { JudgedRun } from "./stored-run.ts";
 import { WorkerProcess } from "./worker-process.ts";
 
-/** The supervisor's dependencies. */
-export interface Supervision {
+/** What the supervisor needs besides the request. The supervisor is the parent process of the worker. */
+export interface SupervisorDependencies {
   readonly hostSupport: Promise<HostSupport>;
   readonly progress: Progress;
   readonly interrupts: Interrupts;
@@ -57,9 +57,9 @@ const SHUTDOWN_TIMEOUT_MS = 60_000;
  * @throws MultipleCasesError, before starting, if the scenario has several drills.
  * @throws DrillError if the run cannot start (its folder is removed) or its ledger cannot be judged.
  */
-export async function runInWorker(request: RunRequest, supervision: Supervision): Promise<FinishedRun> {
+export async function runInWorker(request: RunRequest, dependencies: SupervisorDependencies): Promise<FinishedRun> {
   const { drill } = request;
-  const { clock, progress, interrupts } = supervision;
+  const { clock, progress, interrupts } = dependencies;
   if (drill.loadError !== undefined)
     throw new DrillError(drill.isBadInput === true ? "usage" : "harness", "load scenario", drill.loadError);
   const runId = newRunId(drill.id);
@@ -67,11 +67,11 @@ export async function runInWorker(request: RunRequest, supervision: Supervision)
   const { runDir } = folder;
   let hasStarted = false;
   try {
-    requireDisks(request.out, "atStart");
-    const { engine, isolation } = await supervision.hostSupport;
+    requireUsableDisks(request.out, "atStart");
+    const { engine, isolation } = await dependencies.hostSupport;
     const workerRequest = { ...request, runId, runDir, engine };
     using worker = new WorkerProcess(workerRequest, isolation, progress.entry);
-    await withLoadTimeout(drill.file, Promise.race([worker.loaded, rejection(interrupts.graceful)]), clock);
+    await withLoadTimeout(drill.file, Promise.race([worker.loaded, rejectOnAbort(interrupts.graceful)]), clock);
     const { cases, ready, refused } = worker.received;
     if (refused?.download !== undefined) {
       progress.note(`downloading ${refused.download.url}`);
@@ -81,12 +81,12 @@ export async function runInWorker(request: RunRequest, supervision: Supervision)
         throw isMissing ? new DrillError("skipped", "prepare", error.message) : error;
       });
       folder.undo();
-      return runInWorker(request, supervision);
+      return runInWorker(request, dependencies);
     }
     if (refused !== undefined)
-      throw new (refused.needsContainers ? NeedsContainers : DrillError)(refused.code, "prepare", refused.message);
+      throw new (refused.needsContainers ? NeedsContainersError : DrillError)(refused.code, "prepare", refused.message);
     if (ready === undefined) throw new MultipleCasesError(cases?.drillIds ?? []);
-    const startPayload = await installPrograms(workerRequest, ready, supervision);
+    const startPayload = await installPrograms(workerRequest, ready, dependencies);
     interrupts.graceful.throwIfAborted();
 
     await registerRun({ runId, workerPid: worker.child.pid ?? 0, engine });
@@ -116,7 +116,7 @@ export async function runInWorker(request: RunRequest, supervision: Supervision)
 async function installPrograms(
   request: WorkerRequest,
   drillInfo: Extract<FromWorker, { readonly kind: "ready" }>,
-  { hostSupport, interrupts: { graceful: signal }, progress }: Supervision,
+  { hostSupport, interrupts: { graceful: signal }, progress }: SupervisorDependencies,
 ): Promise<StartPayload> {
   const { control, drill, runId, seed } = request;
   const kind = control === "none" ? "drill" : `control ${control} of`;
@@ -130,7 +130,7 @@ async function installPrograms(
   try {
     if (drillInfo.usesSudo === true) programs.push(...(await resolvePrograms(["sudo"], fetchOptions)));
   } catch (error) {
-    // If Debian's sudo package is unavailable, root can continue, because the machines can use the host's sudo.
+    // Without Debian's sudo package, a run as root can still continue, because its machines can use the host's sudo.
     if (request.substrate !== "process" || process.getuid?.() !== 0 || !existsSync("/usr/bin/sudo")) throw error;
   }
   const { flags = [] } = drillInfo;
@@ -177,8 +177,8 @@ async function finishRun(
     let removedItems: readonly string[] = [];
     await tryAction(async () => (removedItems = await cleanRun(runId)));
     progress.note(`${crash.message}. Leftovers removed: ${removedItems.join(", ") || "none"}.`);
-    // The worker normally redacts secrets in the node logs. It did not finish, so do that here.
-    await tryAction(() => cleanLogs(join(runDir, EVIDENCE_FOLDER, "nodes"), secrets));
+    // The worker crashed before it could redact the secrets in the node logs, so redact them here.
+    await tryAction(() => redactLogs(join(runDir, EVIDENCE_FOLDER, "nodes"), secrets));
   }
   const residue = kept ? { audited: false, processes: [], folders: [] } : await auditResidue(runId);
   if (worker.output !== "")
@@ -203,7 +203,7 @@ async function finishRun(
     for (; unwrittenEntries[0] !== undefined; unwrittenEntries.shift()) appendToLedger(ledgerFile, unwrittenEntries[0]);
   });
   if (kept) await markKept(runId);
-  const connection = kept ? connectionLines(kept.connectionInfo, await howToEnter(runId), runId) : null;
+  const connection = kept ? connectionLines(kept.connectionInfo, await commandToEnterRun(runId), runId) : null;
 
   const { judgeRun, writeRunFiles } = await import("./stored-run.ts");
   const judgedRun = await judgeRun(runDir, unwrittenEntries);

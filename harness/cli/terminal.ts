@@ -10,7 +10,7 @@ export interface Terminal {
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-/** The part of a writable stream that is used here. */
+/** A writable stream, which may be a terminal. */
 export type OutputStream = NodeJS.WritableStream & { readonly isTTY?: boolean; readonly columns?: number };
 
 /** The terminal of this process. */
@@ -19,7 +19,7 @@ export function processTerminal(): Terminal {
 }
 
 /** Whether the stream supports redrawing lines. */
-export function isLive(stream: OutputStream, environment: Terminal["environment"]): boolean {
+export function canRedrawLines(stream: OutputStream, environment: Terminal["environment"]): boolean {
   // Redrawing needs a known terminal size.
   return stream.isTTY === true && stream.columns !== 0 && environment["TERM"] !== "dumb";
 }
@@ -35,9 +35,9 @@ export function writeText(stream: OutputStream, text: string): Promise<void> {
 }
 
 /** A path for display: relative if below the working directory, else absolute. */
-export function displayFolder(runDir: string, cwd: string): string {
-  const relativePath = relative(cwd, runDir);
-  return relativePath.startsWith("..") ? runDir : relativePath || ".";
+export function pathForDisplay(absolutePath: string, cwd: string): string {
+  const relativePath = relative(cwd, absolutePath);
+  return relativePath.startsWith("..") ? absolutePath : relativePath || ".";
 }
 
 /** Makes untrusted text safe to print on one line, by escaping control characters and invisible characters. */

@@ -12,7 +12,7 @@ import { readScenarios } from "./read-scenarios.ts";
 import type { RunOptions } from "./request.ts";
 import { printableLines, processTerminal } from "./terminal.ts";
 
-/** The folder for runs, as on the command line. */
+/** The folder for the runs' reports. It is the default of `--out`. */
 const REPORTS_DIR = "reports";
 
 /** Options that only Drillbook's own tests set. */
@@ -56,20 +56,20 @@ export async function runAsTest(
     documents: [],
   };
   const pendingSuite = runDrills([drill], session);
-  // When a test is cancelled, Vitest exits without waiting for it. This hook makes it wait for the teardown.
+  // When a test is cancelled, Vitest exits without waiting for it. This hook makes Vitest wait for the teardown.
   onTestFinished(async () => void (await Promise.allSettled([pendingSuite])), 0);
   const [drillResult] = (await pendingSuite).drills;
   if (drillResult === undefined) throw new DrillError("interrupted", "run", "the drill was not begun");
   if (drillResult.outcome === "skipped") skip(outcomeReasons(drillResult).join(" "));
-  if (drillResult.outcome !== "passed" || signal.aborted) throw testFailure(drillResult);
+  if (drillResult.outcome !== "passed" || signal.aborted) throw testFailureError(drillResult);
 }
 
-function testFailure(drillResult: SuiteDrill): Error {
-  const reports = drillResult.runs.flatMap(({ runId }) =>
+function testFailureError(drillResult: SuiteDrill): Error {
+  const reportLines = drillResult.runs.flatMap(({ runId }) =>
     runId === null ? [] : [`report: ${join(REPORTS_DIR, runId, "report.html")}`],
   );
-  const error = new Error([...outcomeReasons(drillResult), ...reports].map(printableLines).join("\n"));
-  error.name = reports.length === 0 ? "NOT RUN" : drillResult.outcome.toUpperCase();
+  const error = new Error([...outcomeReasons(drillResult), ...reportLines].map(printableLines).join("\n"));
+  error.name = reportLines.length === 0 ? "NOT RUN" : drillResult.outcome.toUpperCase();
   // Drop the stack trace, which would point to this function and not to the cause of the failure.
   error.stack = "";
   return error;

@@ -1,16 +1,16 @@
-/** Spawns the worker, isolated and in its own session, so that Ctrl-C reaches only the supervisor. */
+/** Spawns the isolated worker process. It gets its own session (setsid), so that Ctrl-C reaches only the supervisor. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { DrillError, RUN_LABEL_VARIABLE } from "../core/index.ts";
 import { isolationCommand, type WorkerIsolation } from "../machine/index.ts";
-import type { FromWorker, ShownEntry, ToWorker } from "./messages.ts";
+import type { FromWorker, ProgressEntry, ToWorker } from "./messages.ts";
 import type { WorkerRequest } from "./request.ts";
 
 /** The worker's module has the same extension as this file: .ts in a clone, .js in the package. */
-const WORKER = fileURLToPath(new URL(`./worker${extname(import.meta.url)}`, import.meta.url));
+const WORKER_MODULE_PATH = fileURLToPath(new URL(`./worker${extname(import.meta.url)}`, import.meta.url));
 const OUTPUT_LIMIT_CHARS = 64 * 1024;
-const OUTPUT_DRAIN_MS = 500;
+const OUTPUT_DRAIN_TIMEOUT_MS = 500;
 
 /** A worker process, which waits for the `start` message. Disposing kills it, unless `--keep` left its cluster running. */
 export class WorkerProcess implements Disposable {
@@ -21,13 +21,13 @@ export class WorkerProcess implements Disposable {
   readonly loaded: Promise<void>;
   /** Resolves when the worker leaves its cluster running (`--keep`), or has exited and delivered all messages. */
   readonly finished: Promise<void>;
-  /** Tail of stdout and stderr, normally empty. */
+  /** The end of the worker's stdout and stderr, which is normally empty. */
   output = "";
   /** Why the supervisor killed the worker, if it did. */
   killReason: string | null = null;
 
-  constructor(request: WorkerRequest, isolation: WorkerIsolation, onEntry: (entry: ShownEntry) => void) {
-    const file = request.workerModule?.file ?? WORKER;
+  constructor(request: WorkerRequest, isolation: WorkerIsolation, onEntry: (entry: ProgressEntry) => void) {
+    const file = request.workerModule?.file ?? WORKER_MODULE_PATH;
     const [program, ...args] = isolationCommand(isolation, [process.execPath, file, JSON.stringify(request)]);
     const env = { ...process.env, [RUN_LABEL_VARIABLE]: request.runId };
     const child = spawn(program, args, { detached: true, stdio: ["ignore", "pipe", "pipe", "ipc"], env });
@@ -42,7 +42,7 @@ export class WorkerProcess implements Disposable {
       });
       child.on("close", () => resolve());
       // The worker's children may keep its pipes open, so do not rely on the `close` event alone.
-      child.on("exit", () => setTimeout(resolve, OUTPUT_DRAIN_MS).unref());
+      child.on("exit", () => setTimeout(resolve, OUTPUT_DRAIN_TIMEOUT_MS).unref());
     });
     this.loaded = new Promise((resolve, reject) => {
       const rejectStart = (description: string): void =>

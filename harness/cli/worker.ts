@@ -15,7 +15,7 @@ import {
 import { controlPlan, ledgerHeader, runDrill, settingsOf } from "../drill/index.ts";
 import {
   openLedger,
-  toleratedExit,
+  findToleratedExitNote,
   withoutSecrets,
   type EnvironmentRecord,
   type LedgerEntry,
@@ -33,20 +33,20 @@ import {
 import type { Cluster } from "../cluster/index.ts";
 import type { ResolvedProgram } from "../tools/index.ts";
 import { MultipleCasesError } from "./catalogue.ts";
-import { requireDisks } from "./disks.ts";
-import { rejection, SIGNALS } from "./interrupts.ts";
-import { prepare, type PreparedRun } from "./load-scenario.ts";
-import { isShown, type FromWorker, type StartPayload, type ToWorker } from "./messages.ts";
+import { requireUsableDisks } from "./disks.ts";
+import { rejectOnAbort, INTERRUPT_SIGNALS } from "./interrupts.ts";
+import { prepareRun, type PreparedRun } from "./load-scenario.ts";
+import { isAlwaysForwarded, type FromWorker, type StartPayload, type ToWorker } from "./messages.ts";
 import type { WorkerRequest } from "./request.ts";
 import { EVIDENCE_FOLDER, LEDGER_FILE } from "./run-folder.ts";
-import { NeedsContainers, skipUnlessCapable } from "./skipped-run.ts";
+import { NeedsContainersError, skipUnlessCapable } from "./skipped-run.ts";
 import { drillbookVersion } from "./terminal.ts";
 
-/** Check every second, because the required free space only covers about one second of writes. */
+/** How often free disk space is checked. The required reserve lasts for only about one second of writes. */
 const DISK_CHECK_INTERVAL_MS = 1_000;
 
-/** If the supervisor is gone and teardown (normally a second) hangs this long, the worker exits on its own. */
-const ORPHAN_LIMIT_MS = 30_000;
+/** How long teardown may take after the supervisor is gone, before the worker exits anyway. It normally takes 1 s. */
+const ORPHAN_EXIT_TIMEOUT_MS = 30_000;
 
 const request = JSON.parse(process.argv[2] ?? "{}") as WorkerRequest;
 const stopController = new AbortController();
@@ -55,9 +55,9 @@ function interrupt(reason: string): void {
   stopController.abort(new DrillError("interrupted", "run", reason));
 }
 
-function onOrphaned(): void {
+function onSupervisorGone(): void {
   interrupt("the command that started the run is gone");
-  setTimeout(() => process.exit(3), ORPHAN_LIMIT_MS).unref();
+  setTimeout(() => process.exit(3), ORPHAN_EXIT_TIMEOUT_MS).unref();
 }
 
 /** Sends a message to the supervisor, if still connected. */
@@ -71,13 +71,13 @@ async function runWorker(): Promise<never> {
     if (message.kind === "start") startMessage.resolve(message);
     else interrupt("the run was interrupted");
   });
-  process.on("disconnect", onOrphaned);
-  for (const signal of SIGNALS) process.on(signal, () => interrupt(`the run's worker received ${signal}`));
+  process.on("disconnect", onSupervisorGone);
+  for (const signal of INTERRUPT_SIGNALS) process.on(signal, () => interrupt(`the run's worker received ${signal}`));
   // Ignore write errors, because the pipes close if the supervisor exits.
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
   raiseHarnessPriority();
   try {
-    const runInputs = await prepare(request);
+    const runInputs = await prepareRun(request);
     const { drill, load, runbookKind, runbook } = runInputs;
     const missingCapabilities = (kind: SubstrateKind): readonly AbsentCapability[] =>
       SUBSTRATES[kind].describeHost().absentCapabilities;
@@ -96,7 +96,7 @@ async function runWorker(): Promise<never> {
       runbookKind,
       steps: steps.filter((step) => isChosen(step, drill.variant ?? null)).map(({ id, line }) => ({ id, line })),
     });
-    const payload = await Promise.race([startMessage.promise, rejection(stopController.signal)]);
+    const payload = await Promise.race([startMessage.promise, rejectOnAbort(stopController.signal)]);
     await runWithLedger(runInputs, payload).catch((error: unknown) => send({ kind: "failed", ...errorPayload(error) }));
     // The supervisor normally unregisters the run. If the supervisor is gone, the worker does it.
     if (!process.connected) await unregisterRun(request.runId);
@@ -141,16 +141,16 @@ async function runWithLedger({ drill, runbook, runbookKind }: PreparedRun, paylo
     secrets,
     environment: environmentRecord(payload, isolationInfo),
   });
-  using ledger = closableLedger(secrets, join(runDir, LEDGER_FILE), header);
+  using ledger = openRedactingLedger(secrets, join(runDir, LEDGER_FILE), header);
   await send({ kind: "began", baseInstantNs: String(baseInstantNs) });
   const isUpByNode = new Map<string, boolean | null>();
   using _subscription = ledger.subscribe((entry) => {
-    const isChange = entry.kind === "service-probe" && isUpByNode.get(entry.node) !== entry.ok;
-    if (isChange) isUpByNode.set(entry.node, entry.ok);
-    if (isChange || isShown(entry))
+    const hasProbeResultChanged = entry.kind === "service-probe" && isUpByNode.get(entry.node) !== entry.ok;
+    if (hasProbeResultChanged) isUpByNode.set(entry.node, entry.ok);
+    if (hasProbeResultChanged || isAlwaysForwarded(entry))
       void send({
         kind: "entry",
-        entry: entry.kind === "step" ? { ...entry, outputTail: toleratedExit(entry.outputTail) ?? "" } : entry,
+        entry: entry.kind === "step" ? { ...entry, outputTail: findToleratedExitNote(entry.outputTail) ?? "" } : entry,
       });
   });
   abortOnUncaughtError((message) =>
@@ -158,22 +158,22 @@ async function runWithLedger({ drill, runbook, runbookKind }: PreparedRun, paylo
   );
 
   // If the disk is full, the error reaches the uncaught-exception handler, which ends the run.
-  const diskMonitor = setInterval(() => {
-    if (!stopController.signal.aborted) requireDisks(runDir, "whileRunning");
+  const diskCheckTimer = setInterval(() => {
+    if (!stopController.signal.aborted) requireUsableDisks(runDir, "whileRunning");
   }, DISK_CHECK_INTERVAL_MS);
 
   const closeLedger = async (): Promise<void> => {
-    clearInterval(diskMonitor);
+    clearInterval(diskCheckTimer);
     ledger.close();
     await send({ kind: "closed", ledgerSha256: ledger.digest() });
   };
   const keepClusterRunning = async (cluster: Cluster): Promise<void> => {
     ledger.record({ kind: "end", atMs: run.clock.nowMs() });
     await closeLedger();
-    process.off("disconnect", onOrphaned);
+    process.off("disconnect", onSupervisorGone);
     const nodes = cluster.nodes.map(({ clientUrl, name }) => ({ name, clientUrl }));
     await send({ kind: "kept", connectionInfo: { nodes, workstation: cluster.workstation.enter() } });
-    await rejection(stopController.signal).catch(() => {});
+    await rejectOnAbort(stopController.signal).catch(() => {});
   };
   await runDrill(drill, {
     run,
@@ -187,7 +187,7 @@ async function runWithLedger({ drill, runbook, runbookKind }: PreparedRun, paylo
 }
 
 /** Opens a ledger that redacts secrets and ignores entries after `close`. With `--keep`, teardown comes after `close`. */
-function closableLedger(
+function openRedactingLedger(
   secrets: SecretFinder,
   ...args: Parameters<typeof openLedger>
 ): ReturnType<typeof openLedger> & Disposable {
@@ -211,13 +211,13 @@ function closableLedger(
   };
 }
 
-/** An uncaught error must mark the run as broken and still allow teardown. */
+/** Installs handlers that, on an uncaught error, mark the run as broken and abort it, so that teardown still runs. */
 function abortOnUncaughtError(recordFailure: (message: string) => void): void {
   const onUncaughtError = (error: unknown): void => {
     process.stderr.write(`${stackOf(error)}\n`);
-    const isEnvironment = error instanceof DrillError && error.code === "environment";
+    const isEnvironmentError = error instanceof DrillError && error.code === "environment";
     try {
-      recordFailure(isEnvironment ? error.message : `a defect of Drillbook: ${messageOf(error)}`);
+      recordFailure(isEnvironmentError ? error.message : `a defect of Drillbook: ${messageOf(error)}`);
     } catch {
       // The ledger is not writable. The error is already on stderr, which the supervisor saves.
     }
@@ -231,7 +231,7 @@ function errorPayload(error: unknown): Omit<Extract<FromWorker, { readonly kind:
   // If cleanup threw a second error, report the original one.
   if (error instanceof SuppressedError) return errorPayload(error.suppressed);
   if (!(error instanceof DrillError)) return { code: "harness", message: stackOf(error) };
-  const payload = { code: error.code, message: error.message, needsContainers: error instanceof NeedsContainers };
+  const payload = { code: error.code, message: error.message, needsContainers: error instanceof NeedsContainersError };
   return error instanceof NotCached ? { ...payload, download: error.address } : payload;
 }
 
@@ -267,7 +267,7 @@ function programRecords(programs: readonly ResolvedProgram[]): readonly ProgramR
   return records.filter((record, index) => index === records.findIndex(({ name }) => name === record.name));
 }
 
-/** Returns the name from os-release(5), or else the kernel's name. */
+/** Returns the distribution's name from os-release(5), or else the kernel's name. */
 function operatingSystem(): string {
   const text = existsSync("/etc/os-release") ? readFileSync("/etc/os-release", "utf8") : "";
   return parseEnv(text)["PRETTY_NAME"] || type();

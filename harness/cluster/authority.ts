@@ -4,30 +4,30 @@ import "reflect-metadata";
 import * as x509 from "@peculiar/x509";
 import { createPrivateKey, webcrypto } from "node:crypto";
 
-/** A certificate and its private key, PEM. */
+/** A certificate and its private key, both in PEM format. */
 export interface KeyPair {
   readonly certificate: string;
   readonly key: string;
 }
 
-/** The subject of a certificate. */
+/** Whom a certificate identifies, and what it may be used for. */
 export interface CertificateSubject {
   /** The common name. Kubernetes uses it as the user name. */
   readonly name: string;
-  /** Kubernetes uses this as the group. Default: none. */
+  /** Kubernetes uses the organization as the user's group. Default: none. */
   readonly organization?: string;
   /** Subject alternative names: IP addresses and DNS names. Default: none. */
   readonly addresses?: readonly string[];
   readonly usages: readonly ("server" | "client")[];
 }
 
-/** A certificate authority. */
+/** A CA's own certificate and key, with a method to issue certificates. */
 export interface Authority extends KeyPair {
   /** Generates a key and signs a certificate for it. */
   issue(subject: CertificateSubject): Promise<KeyPair>;
 }
 
-const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
+const KEY_ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 
 /** How long certificates are valid: long enough for any drill, but short enough that leftovers expire soon. */
 const VALID_FOR_MS = 7 * 24 * 3600 * 1000;
@@ -38,26 +38,26 @@ const BACKDATE_MS = 3600 * 1000;
 const USAGES = { server: x509.ExtendedKeyUsage.serverAuth, client: x509.ExtendedKeyUsage.clientAuth } as const;
 
 async function createSelfSignedCa(commonName: string): Promise<KeyPair> {
-  const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
+  const keys = await webcrypto.subtle.generateKey(KEY_ALGORITHM, true, ["sign", "verify"]);
   const extensions = [
     new x509.BasicConstraintsExtension(true, 0, true),
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
     await x509.SubjectKeyIdentifierExtension.create(keys.publicKey, false, webcrypto),
   ];
-  const fields = { name: toDn({ name: commonName }), keys, signingAlgorithm: ALGORITHM, ...validity(), extensions };
-  return toPem(await x509.X509CertificateGenerator.createSelfSigned(fields, webcrypto), keys.privateKey);
+  const fields = { name: toDn({ name: commonName }), keys, signingAlgorithm: KEY_ALGORITHM, ...validity(), extensions };
+  return toPemKeyPair(await x509.X509CertificateGenerator.createSelfSigned(fields, webcrypto), keys.privateKey);
 }
 
-/** Creates a self-signed CA in memory, or uses the given one. */
+/** Creates a certificate authority from `existingCa`, or else from a new self-signed certificate. */
 export async function makeAuthority(commonName: string, existingCa?: KeyPair): Promise<Authority> {
   const caPair = existingCa ?? (await createSelfSignedCa(commonName));
-  const ca = new x509.X509Certificate(caPair.certificate);
-  const keyId = ca.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
-  const signingAlgorithm = { ...ca.publicKey.algorithm, hash: "SHA-256" };
+  const caCertificate = new x509.X509Certificate(caPair.certificate);
+  const keyId = caCertificate.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
+  const signingAlgorithm = { ...caCertificate.publicKey.algorithm, hash: "SHA-256" };
   const pkcs8 = createPrivateKey(caPair.key).export({ type: "pkcs8", format: "der" });
   const signingKey = await webcrypto.subtle.importKey("pkcs8", pkcs8, signingAlgorithm, false, ["sign"]);
   const issue = async (subject: CertificateSubject): Promise<KeyPair> => {
-    const { privateKey, publicKey } = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
+    const { privateKey, publicKey } = await webcrypto.subtle.generateKey(KEY_ALGORITHM, true, ["sign", "verify"]);
     const extensions = [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
@@ -66,14 +66,14 @@ export async function makeAuthority(commonName: string, existingCa?: KeyPair): P
       new x509.ExtendedKeyUsageExtension(subject.usages.map((usage) => USAGES[usage])),
       ...sanExtensions(subject.addresses ?? []),
     ];
-    const signer = { issuer: ca.subjectName, signingKey, signingAlgorithm };
-    const fields = { subject: toDn(subject), publicKey, ...signer, ...validity(), extensions };
-    return toPem(await x509.X509CertificateGenerator.create(fields, webcrypto), privateKey);
+    const issuerFields = { issuer: caCertificate.subjectName, signingKey, signingAlgorithm };
+    const fields = { subject: toDn(subject), publicKey, ...issuerFields, ...validity(), extensions };
+    return toPemKeyPair(await x509.X509CertificateGenerator.create(fields, webcrypto), privateKey);
   };
   return { ...caPair, issue };
 }
 
-async function toPem(certificate: x509.X509Certificate, privateKey: webcrypto.CryptoKey): Promise<KeyPair> {
+async function toPemKeyPair(certificate: x509.X509Certificate, privateKey: webcrypto.CryptoKey): Promise<KeyPair> {
   const key = x509.PemConverter.encode(await webcrypto.subtle.exportKey("pkcs8", privateKey), "PRIVATE KEY");
   return { certificate: `${certificate.toString("pem")}\n`, key: `${key}\n` };
 }

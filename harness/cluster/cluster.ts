@@ -17,17 +17,17 @@ import type { Watches } from "./watches.ts";
 export interface System {
   /** The system's name, e.g. `etcd`. */
   readonly id: string;
-  /** The required programs (see tools/). `NAME@next` is the next minor version, for the upgrade check. */
+  /** The programs to install (see tools/). `etcd@next` means etcd's next minor version, for the upgrade check. */
   readonly programs: readonly string[];
   /** The program versions that this system requires, e.g. `{ etcd: "3.5.0" }`. */
   readonly versions: Readonly<Record<string, string>>;
-  /** The container image from which to take each program, keyed by a name such as `etcd`. */
+  /** Maps a program name, such as `etcd`, to the container image from which the program is copied. */
   readonly programImages?: Readonly<Record<string, string>>;
-  /** Server flags from the scenario, validated against `--help` before the start. */
+  /** The server flags that the drill sets. They are checked against the server's `--help` before it starts. */
   readonly flags?: readonly string[];
   /** The paths of configuration files, certificates and scripts on a member. Runbook paths are checked against them. */
   readonly files?: readonly string[] | undefined;
-  /** The data folder, if the scenario has set one. */
+  /** The members' data folder, if the drill overrides the default. */
   readonly dataDir?: string | undefined;
   readonly commandLines: CommandLines;
   /** The capabilities that the test environment must have. */
@@ -36,7 +36,7 @@ export interface System {
   readonly images?: readonly string[];
   /** The names of all nodes, including spares. */
   readonly nodeNames: readonly string[];
-  /** The nodes that have a member at the start. */
+  /** The names of the nodes that run a cluster member when the drill starts. */
   readonly memberNames: readonly string[];
   /** The election timeout, from which other timeouts are derived. It is at least 1 s, which is etcd's default. */
   readonly electionTimeoutMs: number;
@@ -46,7 +46,7 @@ export interface System {
   readonly rejectionMessages: readonly string[];
   /** Features that the store does not support, each with the reason. */
   readonly unsupported: UnsupportedFeatures;
-  /** Overrides of the default settings. */
+  /** The drill settings for which this system needs other values than the defaults. */
   readonly settings: Readonly<Partial<SystemSettings>>;
   /** Creates the nodes and starts a member on each. Does not wait until the cluster is healthy. */
   provision(options: ProvisionOptions): Promise<Cluster>;
@@ -66,9 +66,9 @@ export interface SystemSettings {
   /** How long the cluster must be unavailable or unsteady before the fault counts as detected. */
   readonly unavailableForMs: number;
   readonly holdForMs: number;
-  /** Timeout for convergence after the runbook ends. */
+  /** How long the members may take to agree with each other after the runbook ends. */
   readonly convergeWithinMs: number;
-  /** Timeout for steady state after each member's restart. */
+  /** How long the cluster may take to become steady again after each member's restart. */
   readonly restartWithinMs: number;
 }
 
@@ -89,7 +89,7 @@ export interface ProvisionOptions {
 export interface Cluster extends AsyncDisposable {
   /** The cluster's name, e.g. `main`. */
   readonly name: string;
-  /** An optional second cluster that shares the workstation. Disposed with this one. */
+  /** A second cluster that uses the same workstation, or null. Disposing this cluster disposes both. */
   readonly secondCluster: Cluster | null;
   readonly nodes: readonly ClusterNode[];
   /** The operator's machine, with the system's tools and credentials. */
@@ -98,35 +98,35 @@ export interface Cluster extends AsyncDisposable {
   openClient(node: string, options: { readonly timeoutMs: number }): StoreClient;
   /** Opens a client that bypasses the API server. Null if `openClient` already connects directly to the member. */
   readonly openMemberClient: ((node: string, options: { readonly timeoutMs: number }) => StoreClient) | null;
-  /** Connection details for the probe thread. Null for an in-memory cluster. */
+  /** Returns what the probe thread needs to connect to the node. Null for the in-memory cluster of tests. */
   probeAccess(node: string): ProbeAccess | null;
   /** The watch API, or null if the system has none. */
   readonly watches: Watches | null;
-  /** A member's status, plus its data hash if `hashAtRevision` is set. */
+  /** Fetches a member's status. It includes a hash of the member's data if `hashAtRevision` is set. */
   status(node: string, options: StatusOptions): Promise<MemberStatus>;
   /**
    * Reads all keys under `prefix` from this member only, in pages. For etcd, reads at the revision of the marker write.
    * A store without revisions is polled until it has the marker write or the timeout expires.
    */
   scan(node: string, options: ScanOptions): AsyncGenerator<readonly StoredKey[], ScanResult>;
-  /** Restarts the member gracefully. Does not wait until it serves. */
+  /** Restarts the member gracefully. Does not wait until it accepts requests again. */
   restart(node: string): Promise<void>;
   /**
    * Starts a stopped member with the next minor version, and does not wait. Undefined if that version is unavailable.
    * @returns false, and starts nothing, if the member no longer runs the drill's original version.
    */
   startNext?: ((node: string) => Promise<boolean>) | undefined;
-  /** Like `Substrate.leftRunning`, for nodes that the cluster creates itself. */
+  /** Lists processes that a shell left running on nodes that the cluster, not the substrate, has created. */
   leftRunning?(): readonly string[];
   /** Whether a log line is a fatal error or a panic. */
   isFatalLogLine(line: string): boolean;
-  /** Extracts the member's cluster id from a mismatch log line, else null. Omitted for systems without cluster ids. */
+  /** Returns the member's own cluster id if the log line reports an id mismatch, else null. Only etcd has this. */
   mismatchedClusterId?: ((line: string) => string | null) | undefined;
   /** Environment variables for the runbook's shells, e.g. `SURVIVOR_CLIENT_URL`. */
   roleEnvironment(bindings: readonly RoleBinding[]): Readonly<Record<string, string>>;
 }
 
-/** Connection details for the probe thread. Must be structured-cloneable. */
+/** What the probe thread needs to connect to a member. Plain data only, because it is sent to that thread. */
 export type ProbeAccess =
   | ({ readonly kind: "etcd" } & SecureAccess)
   /** Probes go through the Kubernetes API server on the member's host. */
@@ -134,7 +134,7 @@ export type ProbeAccess =
   | {
       readonly kind: "dqlite";
       readonly clientUrl: string;
-      /** A lock that allows only one thread to write at a time. */
+      /** The shared memory of the lock that lets only one thread write to dqlite at a time. */
       readonly lock: SharedArrayBuffer;
     };
 
@@ -160,7 +160,7 @@ export interface ClusterNode {
   readonly configuration: string;
   /** The name of the service that runs the member. */
   readonly process: string;
-  /** A unique argument or cgroup by which probes find the process in /proc. */
+  /** A command-line argument or cgroup path that identifies the member's process in /proc. */
   readonly processTag: string;
   readonly machine: Node;
 }
@@ -168,7 +168,7 @@ export interface ClusterNode {
 export interface StatusOptions {
   readonly timeoutMs: number;
   readonly hashAtRevision?: string;
-  /** Also inspects the data folder (`MemberStatus.stored`). Default: false. */
+  /** Whether to read the Raft log in the data folder too, to fill `MemberStatus.stored`. Default: false. */
   readonly includeStoredLog?: boolean;
 }
 
@@ -176,7 +176,7 @@ export interface ScanOptions {
   readonly prefix: string;
   /** The scan waits until the member has this write. May be null only for stores without revisions. */
   readonly marker: Marker | null;
-  /** Timeout per call. For stores without revisions, it covers the whole read. */
+  /** The timeout for each request. For a store without revisions, it is the timeout for the whole scan. */
   readonly timeoutMs: number;
 }
 
@@ -184,7 +184,7 @@ export interface ScanOptions {
 export interface Marker {
   readonly key: string;
   readonly value: string;
-  /** The write's revision, or null if the store has none. A member that has diverged may store it at another one. */
+  /** The write's revision, or null if the store has none. On a diverged member, the revision may differ. */
   readonly revision: string | null;
 }
 
@@ -226,15 +226,15 @@ export interface StoreWrite {
   readonly value: string | null;
 }
 
-/** A transaction's result. */
+/** The outcome of a transaction, and what it read if its condition was false. */
 export interface TransactionAttempt {
   /** The shared outcome of all writes: `refused` with reason `compare-failed` if the condition was false. */
   readonly attempt: Attempt;
-  /** The compared key's state if the condition failed, else null. */
+  /** The result of reading the key in `onlyIf`, if the condition was false. Otherwise null. */
   readonly found: Attempt | null;
 }
 
-/** An operation's result. */
+/** The result of sending one read or write to the store. */
 export interface Attempt {
   readonly outcome: OperationOutcome;
   /** The write's revision, or the read key's mod revision. Null for a missing key or a store without revisions. */

@@ -12,7 +12,7 @@ export * from "./etcd/roles.ts";
 export { hypershift } from "./hypershift/hypershift.ts";
 export { rke, type RkeOptions } from "./rke/rke.ts";
 export { openStoreFolder, type OpenedFolder } from "./open-store-folder.ts";
-export { hashValue, nodesByName, processLog, ROLE_VARIABLE, stopMember, variablePrefix } from "./members.ts";
+export { hashValue, nodesByName, readProcessLog, ROLE_VARIABLE, stopMember, variablePrefix } from "./members.ts";
 export * from "./probes.ts";
 export type * from "./watches.ts";
 

@@ -26,14 +26,14 @@ export const EMPTY_STATUS: Omit<MemberStatus, "node" | "answered" | "reason"> = 
   stored: null,
 };
 
-/** Keys per page of a scan. A page of this size takes less than a second on a slow host. */
+/** How many keys a scan reads at once. A page of this size takes less than a second on a slow host. */
 export const PAGE_KEYS = 1000;
 
-export function incompleteRead(reason: string, markerValueHash: string | null = null): ScanResult {
+export function incompleteScan(reason: string, markerValueHash: string | null = null): ScanResult {
   return { complete: false, revision: null, markerValueHash, reason, stateHash: null };
 }
 
-/** The hash by which written values are compared with the values read back. */
+/** Hashes a value. The checks use these hashes to compare what was written with what was read back. */
 export function hashValue(value: string | Uint8Array): string {
   return hash("sha256", value, "hex").slice(0, 32);
 }
@@ -52,12 +52,12 @@ export async function restartMember(node: ClusterNode, run: RunContext, stopTime
 export async function stopMember(node: ClusterNode, run: RunContext, timeoutMs: number): Promise<void> {
   const { machine, name, process } = node;
   await machine.signal(process, "SIGTERM", "harness");
-  const timer = new AbortController();
-  const timeout = run.clock.sleep(timeoutMs, AbortSignal.any([timer.signal, run.signal])).then(() => true);
-  const isRunning = await Promise.race([machine.exited(process).then(() => false), timeout]);
-  timer.abort();
+  const timeoutController = new AbortController();
+  const timeout = run.clock.sleep(timeoutMs, AbortSignal.any([timeoutController.signal, run.signal])).then(() => true);
+  const hasTimedOut = await Promise.race([machine.exited(process).then(() => false), timeout]);
+  timeoutController.abort();
   const message = `${name}: ${process} still runs ${formatMs(timeoutMs)} after SIGTERM; see its log in the run's evidence`;
-  if (isRunning) throw new DrillError("environment", "stop", message);
+  if (hasTimedOut) throw new DrillError("environment", "stop", message);
 }
 
 export function recordNode(
@@ -68,8 +68,8 @@ export function recordNode(
   recorder.record({ kind: "node", atMs: run.clock.nowMs(), node: name, address, clientUrl, peerUrl, initialRole });
 }
 
-/** Reads the process's log, across restarts. */
-export async function processLog(machine: Pick<Node, "readLog">, process: string, fromByte = 0): Promise<Buffer> {
+/** Reads a process's log from `fromByte` to the end. The log includes the output from before any restarts. */
+export async function readProcessLog(machine: Pick<Node, "readLog">, process: string, fromByte = 0): Promise<Buffer> {
   const parts: Uint8Array[] = [];
   for (let offset = fromByte; ;) {
     const part = await machine.readLog(process, offset);
@@ -87,7 +87,7 @@ export function variablePrefix(role: string): string {
   return role.toUpperCase().replaceAll("-", "_");
 }
 
-/** Variables such as `SURVIVOR_NAME=n2`. A role without a node gets none, so a runbook that needs it fails. */
+/** Builds variables such as `SURVIVOR_NAME=n2`. An unassigned role gets none, so a runbook that uses it fails. */
 export function roleEnvironment(
   bindings: readonly RoleBinding[],
   nodes: readonly Pick<ClusterNode, "name" | "clientUrl" | "peerUrl">[],

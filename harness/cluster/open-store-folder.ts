@@ -10,21 +10,21 @@ const MAX_DEPTH = 3;
 export interface OpenedFolder extends FolderView, Disposable {
   /** The newest modification time; null for an empty folder. */
   readonly writtenAtUnixMs: number | null;
-  /** Returns a file that has changed since the folder was opened, which shows that the store is in use. */
-  change(): string | undefined;
+  /** Returns the name of a file that changed since the folder was opened. A change means that the store is in use. */
+  findChangedFile(): string | undefined;
 }
 
 /** Opens the data folder at `path`. Messages use `label`, the path as the user typed it. */
 export function openStoreFolder(path: string, label: string): OpenedFolder {
-  const oldFiles = listFiles(path, label);
-  const descriptors = new Map<string, number>();
+  const filesAtOpen = listFiles(path, label);
+  const descriptorByFileName = new Map<string, number>();
   return {
     path: label,
-    files: oldFiles.map(({ name, sizeBytes }) => ({ name, sizeBytes })),
-    writtenAtUnixMs: oldFiles.length === 0 ? null : Math.max(...oldFiles.map(({ changedAtMs }) => changedAtMs)),
+    files: filesAtOpen.map(({ name, sizeBytes }) => ({ name, sizeBytes })),
+    writtenAtUnixMs: filesAtOpen.length === 0 ? null : Math.max(...filesAtOpen.map(({ changedAtMs }) => changedAtMs)),
     read(name, fromByte, lengthBytes) {
-      const file = descriptors.get(name) ?? openReadOnly(join(path, name), `${label}/${name}`);
-      descriptors.set(name, file);
+      const file = descriptorByFileName.get(name) ?? openReadOnly(join(path, name), `${label}/${name}`);
+      descriptorByFileName.set(name, file);
       const bytes = Buffer.alloc(Math.min(lengthBytes, Math.max(0, fstatSync(file).size - fromByte)));
       let filledBytes = 0;
       for (let bytesRead = -1; filledBytes < bytes.length && bytesRead !== 0; filledBytes += bytesRead) {
@@ -32,10 +32,10 @@ export function openStoreFolder(path: string, label: string): OpenedFolder {
       }
       return bytes.subarray(0, filledBytes);
     },
-    change: () => firstChangedFile(oldFiles, listFiles(path, label)),
+    findChangedFile: () => firstChangedFile(filesAtOpen, listFiles(path, label)),
     [Symbol.dispose]() {
-      for (const file of descriptors.values()) closeSync(file);
-      descriptors.clear();
+      for (const file of descriptorByFileName.values()) closeSync(file);
+      descriptorByFileName.clear();
     },
   };
 }
@@ -47,7 +47,7 @@ interface ListedFile extends ViewedFile {
 function listFiles(path: string, label: string): readonly ListedFile[] {
   const files: ListedFile[] = [];
   const walk = (parent: string, depth: number): void => {
-    for (const { name } of explainErrors(label, () => readdirSync(join(path, parent), { withFileTypes: true }))) {
+    for (const { name } of withReadableErrors(label, () => readdirSync(join(path, parent), { withFileTypes: true }))) {
       const child = parent === "" ? name : `${parent}/${name}`;
       // Follow symlinks, since the WAL can be on another disk. Skip dangling ones.
       const stats = statSync(join(path, child), { throwIfNoEntry: false });
@@ -60,7 +60,7 @@ function listFiles(path: string, label: string): readonly ListedFile[] {
 }
 
 function openReadOnly(path: string, label: string): number {
-  return explainErrors(label, () => {
+  return withReadableErrors(label, () => {
     try {
       return openSync(path, constants.O_RDONLY | (constants.O_NOATIME ?? 0));
     } catch (error) {
@@ -71,7 +71,7 @@ function openReadOnly(path: string, label: string): number {
   });
 }
 
-function explainErrors<T>(label: string, action: () => T): T {
+function withReadableErrors<T>(label: string, action: () => T): T {
   try {
     return action();
   } catch (cause) {
@@ -87,11 +87,11 @@ function explainErrors<T>(label: string, action: () => T): T {
   }
 }
 
-function firstChangedFile(oldFiles: readonly ListedFile[], newFiles: readonly ListedFile[]): string | undefined {
+function firstChangedFile(filesAtOpen: readonly ListedFile[], newFiles: readonly ListedFile[]): string | undefined {
   const signatureOf = ({ name, sizeBytes, changedAtMs }: ListedFile): string => `${name} ${sizeBytes} ${changedAtMs}`;
-  const [oldSignatures, newSignatures] = [new Set(oldFiles.map(signatureOf)), new Set(newFiles.map(signatureOf))];
+  const [oldSignatures, newSignatures] = [new Set(filesAtOpen.map(signatureOf)), new Set(newFiles.map(signatureOf))];
   const changedFiles = [
-    ...oldFiles.filter((file) => !newSignatures.has(signatureOf(file))),
+    ...filesAtOpen.filter((file) => !newSignatures.has(signatureOf(file))),
     ...newFiles.filter((file) => !oldSignatures.has(signatureOf(file))),
   ];
   return changedFiles[0]?.name;

@@ -47,7 +47,7 @@ export function notAcknowledged({ outcome, reason }: Failure): Attempt {
 
 type AnyReply = { readonly kind: string } | TransportFailure;
 
-function failedAt(stage: CallStage, ...codes: readonly string[]): (reply: AnyReply) => boolean {
+function matchFailureAt(stage: CallStage, ...codes: readonly string[]): (reply: AnyReply) => boolean {
   return (reply) => "stage" in reply && reply.stage === stage && (codes.length === 0 || codes.includes(reply.code));
 }
 
@@ -57,17 +57,17 @@ export const TRANSPORT_FAILURES: readonly OutcomeRow<AnyReply>[] = [
   unknown("deadline", ({ kind }) => kind === "deadline"),
   unknown("client-closed", ({ kind }) => kind === "closed"),
   // Without a connection, nothing was sent.
-  refused("connection-refused", failedAt("connecting", "ECONNREFUSED")),
-  refused("unreachable", failedAt("connecting", "EHOSTUNREACH", "ENETUNREACH", "EHOSTDOWN", "ENETDOWN")),
-  refused("connect-failed", failedAt("connecting")),
+  refused("connection-refused", matchFailureAt("connecting", "ECONNREFUSED")),
+  refused("unreachable", matchFailureAt("connecting", "EHOSTUNREACH", "ENETUNREACH", "EHOSTDOWN", "ENETDOWN")),
+  refused("connect-failed", matchFailureAt("connecting")),
   // No request is sent before the TLS handshake completes.
-  refused("handshake-failed", failedAt("handshake")),
+  refused("handshake-failed", matchFailureAt("handshake")),
   // The request may have arrived.
-  unknown("reset", failedAt("sent", "ECONNRESET", "EPIPE", "ERR_STREAM_PREMATURE_CLOSE")),
-  unknown("connection-lost", failedAt("sent")),
+  unknown("reset", matchFailureAt("sent", "ECONNRESET", "EPIPE", "ERR_STREAM_PREMATURE_CLOSE")),
+  unknown("connection-lost", matchFailureAt("sent")),
 ];
 
-/** Sets a timeout that handles pending I/O before it fires, in case the reply arrived while the event loop was blocked. */
+/** Like `setTimeout`, but lets pending I/O run first, in case the reply arrived while the event loop was blocked. */
 export function setDeadline(timeoutMs: number, onExpiry: () => void): Disposable {
   return setTimeout(() => setImmediate(onExpiry), timeoutMs);
 }

@@ -24,8 +24,8 @@ parentPort?.close();
 async function openClient(access: ProbeAccess, timeoutMs: number): Promise<StoreClient> {
   const { clientUrl } = access;
   if (access.kind === "dqlite") {
-    const rejectRead = async (): Promise<never> => Promise.reject(new RangeError("a probe reads nothing"));
-    return dqliteClient({ clientUrl, timeoutMs, lock: writeLock(access.lock), readLocal: rejectRead });
+    const rejectLocalRead = async (): Promise<never> => Promise.reject(new RangeError("a probe reads nothing"));
+    return dqliteClient({ clientUrl, timeoutMs, lock: writeLock(access.lock), readLocal: rejectLocalRead });
   }
   const credentials = createSecureContext({ ca: access.authority, cert: access.certificate, key: access.privateKey });
   if (access.kind === "etcd") return etcdClient(openChannel({ clientUrl, credentials }), timeoutMs);

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import type { MemberTask } from "../../fixtures/cluster/member-worker.ts";
+import type { MemberWorkerData } from "../../fixtures/cluster/member-worker.ts";
 import { systemClock } from "../core/index.ts";
 import type { ProbeAccess } from "./cluster.ts";
 import { makeCertificates } from "./etcd/certificates.ts";
@@ -17,7 +17,7 @@ beforeAll(async () => {
     runId: "test",
     nodes: [{ name: "n1", address: "127.0.0.1" }],
   });
-  const task: MemberTask = {
+  const task: MemberWorkerData = {
     certificate: members["n1"]?.certificate ?? "",
     privateKey: members["n1"]?.key ?? "",
     calls,

@@ -11,7 +11,7 @@ import {
 import type { Cluster } from "./cluster.ts";
 import { runProbeThread } from "./probe-thread.ts";
 import {
-  joinAll,
+  awaitAllThenThrow,
   PROBE_PREFIX,
   runPeriodic,
   runServiceProbes,
@@ -33,14 +33,14 @@ export interface ProbeOptions extends ClusterContext {
 }
 
 export interface Stoppable extends AsyncDisposable {
-  /** Waits for the work in flight and throws its first error. Idempotent. */
+  /** Stops the tasks, waits for them to finish, and throws the first error, if any. Safe to call again. */
   stop(): Promise<void>;
 }
 
 /** Runs tasks in the background until they are stopped or `parent` aborts. */
 export function startTasks(parent: AbortSignal | null, start: (signal: AbortSignal) => Promise<void>[]): Stoppable {
   const stopController = new AbortController();
-  const completion = joinAll(
+  const completion = awaitAllThenThrow(
     start(parent === null ? stopController.signal : AbortSignal.any([stopController.signal, parent])),
   );
   const silentCompletion = completion.catch(() => undefined);
@@ -78,7 +78,7 @@ async function runClusterProbes(options: ProbeOptions, context: ProbeContext, { 
   const { timeoutMs } = plan.clusterProbe;
   const { unsupported } = plan.store;
   /** If the harness itself stalled during the probe, mark an incomplete status so that the member is not blamed. */
-  const markStalled = (status: MemberStatus): MemberStatus => {
+  const markIfIncomplete = (status: MemberStatus): MemberStatus => {
     const { alarms, answered, clusterId, leaderId, memberId, members } = status;
     const fields = [leaderId, memberId, members, unsupported.alarms ?? alarms, unsupported["cluster-id"] ?? clusterId];
     return answered && !fields.includes(null) ? status : { ...status, reason: HARNESS_STALLED };
@@ -91,12 +91,12 @@ async function runClusterProbes(options: ProbeOptions, context: ProbeContext, { 
     const replies = await Promise.all(cluster.nodes.map(async (node) => cluster.status(node.name, statusOptions)));
     // Let the next probe hash the data at the lowest reported revision, which every responding member has reached.
     [hashAtRevision] = replies.flatMap(({ revision }) => revision ?? []).sort((a, b) => Number(BigInt(a) - BigInt(b)));
-    const statuses = stalledTooLong(stalledMs() - stalledBeforeMs, timeoutMs) ? replies.map(markStalled) : replies;
+    const statuses = stalledTooLong(stalledMs() - stalledBeforeMs, timeoutMs) ? replies.map(markIfIncomplete) : replies;
     recorder.record({ kind: "cluster-probe", atMs: run.clock.nowMs(), sentAtMs, statuses });
   });
 }
 
-/** The period and timeout of the read probes. Each one-second measurement gets several reads. */
+/** The period and timeout of the read probes. Read availability is measured per second, from several reads. */
 const READ_SCHEDULE: ProbeSchedule = { periodMs: 200, timeoutMs: 900 };
 
 /** Sends local and linearizable reads to every node until disposed. */
@@ -113,7 +113,7 @@ export function startServiceReads({ cluster, recorder, run }: ClusterContext): A
         const ok = outcome === "acknowledged";
         recorder.record({ kind: "service-read", atMs: clock.nowMs(), node, sentAtMs, read, ok, reason });
       });
-    await joinAll([keepReading("local"), keepReading("linearizable")]);
+    await awaitAllThenThrow([keepReading("local"), keepReading("linearizable")]);
   };
   return startTasks(run.signal, (signal) => cluster.nodes.map(async ({ name }) => readFromNode(name, signal)));
 }

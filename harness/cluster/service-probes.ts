@@ -1,5 +1,5 @@
 /** Sends probes on a fixed schedule, and detects event-loop stalls that would distort their results. */
-import { DrillError, formatMs, sleepUnlessAborted, withTimeout, type Clock } from "../core/index.ts";
+import { DrillError, formatMs, sleepUnlessAborted, finishesWithin, type Clock } from "../core/index.ts";
 import { HARNESS_STALLED, type ProbeSchedule, type LoopLagEntry, type ServiceProbeEntry } from "../ledger/index.ts";
 import type { StoreClient } from "./cluster.ts";
 
@@ -18,7 +18,7 @@ export interface ProbeContext {
 }
 
 /** Like `Promise.all`, but waits for every task before it throws. */
-export async function joinAll(tasks: readonly Promise<void>[]): Promise<void> {
+export async function awaitAllThenThrow(tasks: readonly Promise<void>[]): Promise<void> {
   await Promise.allSettled(tasks);
   await Promise.all(tasks);
 }
@@ -50,7 +50,7 @@ export async function runServiceProbes(
       record({ ...entry, ok: null, reason: HARNESS_STALLED });
     else record({ ...entry, ok: false, reason });
   };
-  await joinAll(
+  await awaitAllThenThrow(
     members.map(async (member) => {
       await using _client = member.client;
       await runPeriodic(`write probes through ${member.node}`, schedule, { clock, signal }, async () => probe(member));
@@ -59,12 +59,12 @@ export async function runServiceProbes(
 }
 
 /** Extra time for probes in flight to finish on a loaded host. */
-const GRACE_MS = 5000;
+const DRAIN_GRACE_MS = 5000;
 
 /**
  * Calls `onTick` once per period until the signal aborts, then waits for the calls in flight. It skips missed calls
  * instead of catching up, so that a gap stays visible.
- * @param onTick must finish within the timeout. It never delays the next call.
+ * @param onTick must finish within `timeoutMs`. A slow call does not delay the next one.
  */
 export async function runPeriodic(
   label: string,
@@ -84,8 +84,8 @@ export async function runPeriodic(
     tickIndex = Math.max(tickIndex + 1, Math.floor((clock.nowMs() - startMs) / periodMs));
     await sleepUnlessAborted(clock, startMs + tickIndex * periodMs - clock.nowMs(), stopSignal);
   }
-  const drainTimeoutMs = timeoutMs + GRACE_MS;
-  const isDrained = await withTimeout(clock, Promise.all(pendingTicks), drainTimeoutMs);
+  const drainTimeoutMs = timeoutMs + DRAIN_GRACE_MS;
+  const isDrained = await finishesWithin(clock, Promise.all(pendingTicks), drainTimeoutMs);
   failure.signal.throwIfAborted();
   if (isDrained) return;
   const message = `${pendingTicks.size} ${label} were still under way ${formatMs(drainTimeoutMs)} after the last one was sent: the client ignores its timeout of ${formatMs(timeoutMs)}, or retries forever`;
@@ -98,12 +98,12 @@ const SAMPLE_EVERY_MS = 10;
 const RECORD_EVERY_MS = 1000;
 
 /** Lag up to this much is ignored, because even an idle event loop fires timers slightly late. */
-const JITTER_MS = 5;
+const IGNORED_LAG_MS = 5;
 
 export interface LoopWatch {
   /** How long the event loop has been blocked so far, in total. */
   stalledMs(): number;
-  /** Resolves after the last entry is recorded. */
+  /** Resolves once monitoring has stopped and the last lag measurement is recorded. */
   readonly ended: Promise<void>;
 }
 
@@ -119,7 +119,7 @@ export function watchLoopLag({ clock, loop, record, signal }: ProbeContext & Pic
       const atMs = clock.nowMs();
       const lagMs = Math.max(0, atMs - sleepStartMs - SAMPLE_EVERY_MS);
       maxLagMs = Math.max(maxLagMs, lagMs);
-      if (lagMs > JITTER_MS) stalledMs += lagMs;
+      if (lagMs > IGNORED_LAG_MS) stalledMs += lagMs;
       if (!signal.aborted && atMs - sinceMs < RECORD_EVERY_MS) continue;
       record({ kind: "loop-lag", loop, atMs, sinceMs, maxLagMs });
       sinceMs = atMs;

@@ -49,7 +49,7 @@ export async function* streamWatch(
   if (signal.aborted) return { kind: "not-opened", reason: "client-closed" };
   const queue = new Readable({ objectMode: true, read: () => {} });
   const fail = (reason: string): void => void queue.push({ kind: "lost", reason });
-  using deadline = setTimeout(() => fail("deadline"), openWithinMs);
+  using openTimer = setTimeout(() => fail("deadline"), openWithinMs);
   using _abort = addAbortListener(signal, () => fail("client-closed"));
   using link = openLink(target);
   let lastHeaders: IncomingHttpHeaders = {};
@@ -69,7 +69,7 @@ export async function* streamWatch(
     if (item.kind === "created") {
       if (isOpen) continue;
       isOpen = true;
-      clearTimeout(deadline);
+      clearTimeout(openTimer);
     }
     yield item;
   }

@@ -3,9 +3,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import parseMs from "ms";
 
 export interface Clock {
-  /** The zero point in `process.hrtime`, so that other threads can share the clock. Null for a manual clock. */
+  /** The zero point in `process.hrtime`, so that other threads can share the clock. Null for a fake clock. */
   readonly baseInstantNs: bigint | null;
-  /** Milliseconds since the run's base instant, monotonic, to the microsecond. */
+  /** Monotonic milliseconds since `baseInstantNs`, with microsecond precision. */
   nowMs(): number;
   /**
    * Resolves after `ms`; at once if `ms` is not positive.
@@ -18,7 +18,7 @@ export interface Clock {
 export function systemClock(baseInstantNs: bigint = process.hrtime.bigint()): Clock {
   return {
     baseInstantNs,
-    // Whole microseconds, so that durations add up exactly.
+    // Truncate to whole microseconds, so that durations add up exactly.
     nowMs: () => Number((process.hrtime.bigint() - baseInstantNs) / 1000n) / 1000,
     sleep: async (ms, signal) => {
       signal?.throwIfAborted();
@@ -49,10 +49,10 @@ export function millisecondsOf(duration: Duration): number {
 /** The direction of rounding. Use `down` for lower bounds and `up` for upper bounds, so that they remain bounds. */
 export type Rounding = "nearest" | "down" | "up";
 
-const ROUND = { nearest: Math.round, down: Math.floor, up: Math.ceil } as const;
+const ROUNDING_FUNCTIONS = { nearest: Math.round, down: Math.floor, up: Math.ceil } as const;
 
 export function formatMs(durationMs: number, rounding: Rounding = "nearest"): string {
-  const round = ROUND[rounding];
+  const round = ROUNDING_FUNCTIONS[rounding];
   // toFixed removes float noise: 1.1 * 100 is above 110 and would round up to 111.
   const roundedMs = round(Number(durationMs.toFixed(6)));
   if (Math.abs(roundedMs) < 1000) return `${roundedMs} ms`;
@@ -60,7 +60,7 @@ export function formatMs(durationMs: number, rounding: Rounding = "nearest"): st
 }
 
 /** Returns whether `work` finished in time. After a timeout, `work` keeps running and its errors are ignored. */
-export async function withTimeout(clock: Clock, work: Promise<unknown>, timeoutMs: number): Promise<boolean> {
+export async function finishesWithin(clock: Clock, work: Promise<unknown>, timeoutMs: number): Promise<boolean> {
   const controller = new AbortController();
   const timeout = clock.sleep(timeoutMs, controller.signal).then(
     () => false,

@@ -24,7 +24,7 @@ export class DrillError extends Error {
   }
 }
 
-/** The command to show in messages. `--no-install` stops npx from downloading an unrelated package of the same name. */
+/** How messages tell users to call Drillbook. `--no-install` stops npx from fetching an unrelated package. */
 export const PROGRAM = "npx --no-install drillbook";
 
 export function messageOf(thrown: unknown): string {

@@ -1,4 +1,4 @@
-/** Shared basics. Imports nothing from the project. */
+/** Utilities that all other folders use. This folder imports nothing else from the project. */
 export * from "./clock.ts";
 export * from "./digest.ts";
 export * from "./error.ts";

@@ -1,4 +1,4 @@
-/** Input validation. Errors give the location and the fix. */
+/** Validates user input. Each error message says where the mistake is and how to fix it. */
 import { closest, distance } from "fastest-levenshtein";
 import type { z } from "zod";
 import { DrillError } from "./error.ts";
@@ -23,17 +23,17 @@ export function badInput(message: string): DrillError {
 }
 
 /**
- * Parses what a user wrote.
+ * Validates user input, such as a configuration file, against `schema`.
  * @throws DrillError `usage` with one line for each mistake, each beginning with `location`.
  */
 export function parseInput<T>(location: string, schema: z.ZodType<T>, value: unknown): T {
-  const { data, error } = schema.safeParse(value, { error: explainIssue });
+  const { data, error } = schema.safeParse(value, { error: describeZodIssue });
   if (error === undefined) return data;
   const lines = error.issues.map(({ message, path }) => [location, path.join("."), message].filter(Boolean).join(": "));
   throw badInput(lines.join("\n"));
 }
 
-function explainIssue(issue: z.core.$ZodRawIssue): string | undefined {
+function describeZodIssue(issue: z.core.$ZodRawIssue): string | undefined {
   if (issue.input === undefined) return "is required.";
   if (issue.code === "unrecognized_keys") {
     const fields = Object.keys((issue.inst as z.ZodObject).shape);

@@ -1,6 +1,6 @@
 export const OUTCOMES_WORST_FIRST = ["failed", "broken", "interrupted", "inconclusive", "passed"] as const;
 
-/** A run's outcome. `failed` means a proven violation or a missed objective; `broken`, that the harness itself failed. */
+/** A run's outcome. `failed`: a check found a violation or a missed objective. `broken`: the harness failed. */
 export type Outcome = (typeof OUTCOMES_WORST_FIRST)[number];
 
 /** Returns the worst of the outcomes, or `inconclusive` if there are none. */
@@ -9,7 +9,7 @@ export function worstOutcome(outcomes: Iterable<Outcome>): Outcome {
   return OUTCOMES_WORST_FIRST.find((outcome) => outcomeSet.has(outcome)) ?? "inconclusive";
 }
 
-/** Exit code of a wrong command line: an unknown option, an unknown drill, a value that cannot be read. */
+/** The exit code for an invalid command line, such as an unknown option or drill, or an unparsable value. */
 export const EXIT_USAGE = 2;
 
 export function exitCodeOf(outcome: Outcome): number {

@@ -10,9 +10,9 @@ const XDG_FOLDERS = {
   state: { variable: "XDG_STATE_HOME", fallback: ".local/state" },
 } as const;
 
-const REMEDY = "Set XDG_CACHE_HOME and XDG_STATE_HOME to folders that only you can write";
+const XDG_ADVICE = "Set XDG_CACHE_HOME and XDG_STATE_HOME to folders that only you can write";
 
-/** Creates the folder and returns its real path, since a symlink could change later. Throws if it is unsafe. */
+/** Creates Drillbook's cache or state folder and returns its real path. Throws if other users could modify it. */
 export function ownFolder(kind: keyof typeof XDG_FOLDERS, environment: NodeJS.ProcessEnv = process.env): string {
   const { variable, fallback } = XDG_FOLDERS[kind];
   const fromEnv = environment[variable];
@@ -20,25 +20,26 @@ export function ownFolder(kind: keyof typeof XDG_FOLDERS, environment: NodeJS.Pr
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
   } catch (error) {
-    throw folderError(`Cannot make ${folder}: ${messageOf(error)}. ${REMEDY}.`, error);
+    throw folderError(`Cannot make ${folder}: ${messageOf(error)}. ${XDG_ADVICE}.`, error);
   }
-  if (lstatSync(folder).isSymbolicLink()) throw folderError(`${folder} is a link, which is not followed. ${REMEDY}.`);
+  if (lstatSync(folder).isSymbolicLink())
+    throw folderError(`${folder} is a link, which is not followed. ${XDG_ADVICE}.`);
   const realPath = realpathSync(folder);
   const ancestors = ancestorsOf(realPath);
-  const foreignPath = isOwnedByUser(realPath)
+  const otherUsersPath = isOwnedByUser(realPath)
     ? ancestors.find((path) => !isOwnedByUser(path) && !isOwnedByRoot(path))
     : realPath;
-  if (foreignPath !== undefined)
-    throw folderError(`${foreignPath} belongs to another user, who could change ${folder}. ${REMEDY}.`);
+  if (otherUsersPath !== undefined)
+    throw folderError(`${otherUsersPath} belongs to another user, who could change ${folder}. ${XDG_ADVICE}.`);
   const writablePaths = [realPath, ...ancestors].filter((path) => canOthersWrite(path, path !== realPath));
   if (writablePaths.length > 0)
     throw folderError(
-      `Others can write ${writablePaths.join(", ")}. Run: chmod go-w ${writablePaths.join(" ")}; or: ${REMEDY}.`,
+      `Others can write ${writablePaths.join(", ")}. Run: chmod go-w ${writablePaths.join(" ")}; or: ${XDG_ADVICE}.`,
     );
   return realPath;
 }
 
-/** Returns the user's home folder. HOME can point to another user's, e.g. under sudo or in GitHub's container jobs. */
+/** Returns the current user's home. Ignores HOME if another user owns that folder, as happens under sudo. */
 function ownHome(): string {
   const home = homedir();
   if (isOwnedByUser(home)) return home;

@@ -22,7 +22,7 @@ export interface Random {
   next(): number;
   /** Returns an integer in [0, limit). */
   integer(limit: number): number;
-  /** Returns an independent generator. Drawing numbers from it does not affect this one. */
+  /** Returns an independent generator. Drawing from the fork does not change the parent's sequence. */
   fork(name: string): Random;
 }
 
@@ -32,12 +32,12 @@ export function seededRandom(seed: number): Random {
   return {
     next,
     integer: (limit) => Math.floor(next() * limit),
-    fork: (name) => seededRandom(hash(`${seed}/${name}`)),
+    fork: (name) => seededRandom(fnv1aHash(`${seed}/${name}`)),
   };
 }
 
-/** FNV-1a, 32 bits. */
-function hash(text: string): number {
+/** Computes the 32-bit FNV-1a hash, which derives a forked generator's seed from its name. */
+function fnv1aHash(text: string): number {
   let value = 0x811c9dc5;
   for (const character of text) {
     value ^= character.codePointAt(0) ?? 0;

@@ -1,4 +1,4 @@
-/** Redacts secrets before text is written. For its limits, see docs/robustness.md. */
+/** Redacts secrets before text is written. For what redaction can miss, see docs/robustness.md. */
 import { rules } from "@secretlint/secretlint-rule-preset-recommend";
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -25,7 +25,7 @@ export interface SecretFinder {
 /** The longest secret to detect: enough for a 16,384-bit private key in base64-encoded PEM. */
 export const SECRET_MAX_CHARACTERS = 24_000;
 
-/** Shorter values of secret variables are not redacted, because they would match ordinary words. */
+/** A secret environment variable's value is redacted only from this length on. Short values match ordinary words. */
 const KNOWN_VALUE_MIN_CHARACTERS = 6;
 
 /** Name suffixes that mark a value as secret. */
@@ -100,7 +100,7 @@ const SECRET_PATTERNS: readonly { readonly name: string; readonly pattern: RegEx
 ).map(([label, pattern, flags = ""]) => ({ name: label, pattern: new RegExp(pattern, `g${flags}`) }));
 
 /** The part of secretlint's rule API that is used here. */
-interface Rule {
+interface SecretlintRule {
   readonly meta: { readonly id: string };
   create(
     context: {
@@ -111,8 +111,8 @@ interface Rule {
   ): { file(source: { readonly content: string }): void };
 }
 
-/** secretlint's scanners, without those that match more than the secret or duplicate SECRET_PATTERNS. */
-const VENDOR_SCANNERS = (rules as readonly Rule[])
+/** secretlint's rules as scan functions. Omits rules that match too much text or duplicate SECRET_PATTERNS. */
+const SECRETLINT_SCANNERS = (rules as readonly SecretlintRule[])
   .filter(({ meta }) => !/-(?:aws|gcp|privatekey|npm|basicauth|connection-string|comments)$/.test(meta.id))
   .map((rule) => {
     let spans: SecretSpan[] = [];
@@ -137,7 +137,7 @@ export function secretFinder(...environments: readonly Environment[]): SecretFin
   const buildPatterns = (knownSecrets: readonly string[]): typeof SECRET_PATTERNS =>
     knownSecrets.length === 0
       ? SECRET_PATTERNS
-      : [...SECRET_PATTERNS, { name: "value of a variable", pattern: literalsPattern(knownSecrets) }];
+      : [...SECRET_PATTERNS, { name: "value of a variable", pattern: patternMatchingAnyOf(knownSecrets) }];
   const textPatterns = buildPatterns(values);
   const bytePatterns = buildPatterns(values.map((value) => Buffer.from(value).toString("latin1")));
   const find: SecretFinder["find"] = (text, encoding = "text") =>
@@ -150,7 +150,7 @@ export function secretFinder(...environments: readonly Environment[]): SecretFin
           replacement: placeholder(label),
         })),
       ),
-      ...VENDOR_SCANNERS.flatMap((scanText) => scanText(text)),
+      ...SECRETLINT_SCANNERS.flatMap((scanText) => scanText(text)),
     ]);
   return { find, redact: (text, encoding) => replaceSpans(text, find(text, encoding)) };
 }
@@ -167,7 +167,7 @@ function replaceSpans(text: string, spans: readonly SecretSpan[]): Redacted {
   return { text: parts.join(""), replaced: spans.length };
 }
 
-/** Returns the text that replaces a secret. It does not look like a secret, so redacting twice changes nothing. */
+/** Returns the text that replaces a secret. No pattern matches this text, so redacting twice is safe. */
 function placeholder(label: string): string {
   return `[secret left out: ${label}]`;
 }
@@ -179,7 +179,7 @@ function secretValues(environment: Environment): readonly string[] {
   );
 }
 
-function literalsPattern(values: readonly string[]): RegExp {
+function patternMatchingAnyOf(values: readonly string[]): RegExp {
   const longestFirst = values.toSorted((a, b) => b.length - a.length);
   return new RegExp(longestFirst.map((value) => RegExp.escape(value)).join("|"), "g");
 }
@@ -213,7 +213,7 @@ export function secretStream(finder: SecretFinder): SecretStream {
   let redactionCount = 0;
   const flush = (limit: number): Buffer => {
     const spans = finder.find(pendingText, "latin1");
-    // Never split a secret, or separate it from its name.
+    // Never flush only part of a secret, or only its label (such as `password=`).
     const flushEnd = spans.reduceRight(
       (offset, { from, end }) => (from < offset && end > offset ? from : offset),
       limit,
@@ -236,7 +236,7 @@ export function secretStream(finder: SecretFinder): SecretStream {
   };
 }
 
-/** Returns how much text is safe to write out. The last full line is held back, in case it names a secret on the next. */
+/** Returns how much text can be flushed. Holds back the last full line, whose secret may follow on the next line. */
 function safeFlushOffset(text: string): number {
   const lastNewline = text.lastIndexOf("\n");
   const previousNewline = lastNewline <= 0 ? -1 : text.lastIndexOf("\n", lastNewline - 1);

@@ -17,7 +17,7 @@ import {
 import { variablePrefix, type RoleBinder } from "../cluster/index.ts";
 import type { Drill } from "./drill.ts";
 
-const BUILTINS =
+const SHELL_BUILTIN =
   /^(?:\W+|cd|export|set|unset|source|eval|read|wait|exit|logout|return|trap|type|alias|local|declare|readonly|shift|shopt|break|continue|pushd|popd|umask|ulimit|mapfile|readarray|disown|let|hash)$/;
 
 /** Describes the drill's machines and roles. `sharesHostUsr` is true if the machines use the host's /usr (no Docker). */
@@ -27,17 +27,17 @@ export function runEnvOf({ fault, preparation, variant, roles, system }: Drill, 
   const statuses = nodes.map((node) => placeholderStatus(node, members.includes(node)));
   const earlyRoles = preparation?.(statuses) ?? [];
   const rolesBeforeFault = preparation === null ? (fault.predictedRoles?.(statuses) ?? []) : earlyRoles;
-  const installedNames = new Set([
+  const installedProgramNames = new Set([
     ...programs.map((name) => name.replace("@", "-")),
     ...(files ?? []).map((file) => basename(file)),
   ]);
   const hasProgram = (name: string): boolean =>
     !sharesHostUsr ||
-    BUILTINS.test(name) ||
-    installedNames.has(name) ||
+    SHELL_BUILTIN.test(name) ||
+    installedProgramNames.has(name) ||
     existsSync(`/usr/bin/${name}`) ||
     existsSync(`/usr/sbin/${name}`);
-  const recovery = [...earlyRoles, ...roles(statuses, earlyRoles)].map(({ role }) => role);
+  const recoveryRoleNames = [...earlyRoles, ...roles(statuses, earlyRoles)].map(({ role }) => role);
   return {
     nodes,
     members,
@@ -45,7 +45,7 @@ export function runEnvOf({ fault, preparation, variant, roles, system }: Drill, 
     files,
     hasProgram,
     variant,
-    roles: { preparation: rolesBeforeFault.map(({ role }) => role), recovery },
+    roles: { preparation: rolesBeforeFault.map(({ role }) => role), recovery: recoveryRoleNames },
   };
 }
 
@@ -65,7 +65,7 @@ function placeholderStatus(node: string, answered: boolean): MemberStatus {
   };
 }
 
-/** Builds the runbook's plan for this drill, and lists the problems that prevent the runbook from running. */
+/** Builds the runbook's plan for this drill, with the open questions that prevent the runbook from running. */
 export function planFor(drill: Drill, source: Source, env: RunEnv): Plan {
   const plan = resolvePlan(source, env);
   const { before, promises } = source.binding;
@@ -95,7 +95,7 @@ export function bindRunbook(
   const usesRole = (steps: typeof backupSteps, role: string): boolean =>
     steps.some((step) => step.role === role || step.text.includes(`${variablePrefix(role)}_`));
   // Ignore unassigned roles that the runbook never uses.
-  const usedRoles: RoleBinder = (statuses, earlyRoles) =>
+  const bindUsedRoles: RoleBinder = (statuses, earlyRoles) =>
     drill.roles(statuses, earlyRoles).filter(({ node, role }) => node !== null || usesRole(stepsOf(runbook), role));
   const predictedRoles = env.roles.preparation.some((role) => usesRole(backupSteps, role))
     ? drill.fault.predictedRoles
@@ -105,7 +105,7 @@ export function bindRunbook(
     runbook,
     drill: {
       ...drill,
-      roles: usedRoles,
+      roles: bindUsedRoles,
       preparation: drill.preparation ?? predictedRoles ?? null,
       objectives: { rto, rpo },
       ...(step !== undefined && {

@@ -1,10 +1,10 @@
 /** Waits for steady state, using the same rule as the final verdict. */
 import { DrillError, formatMs } from "../core/index.ts";
 import { startingNodes, steadyTracker } from "../measure/index.ts";
-import { awaitEntry, nodeRecords, type Context } from "./stage.ts";
+import { awaitEntry, nodeInfosOf, type Context } from "./stage.ts";
 
 /** The result of `awaitSteady`. */
-export interface SteadyWait {
+export interface SteadyWaitResult {
   readonly steady: boolean;
   /** Why the cluster was not steady when the wait ended; empty if it was steady. */
   readonly problems: readonly string[];
@@ -18,16 +18,16 @@ export interface SteadyWait {
 export async function awaitSteady(
   ctx: Context,
   options: { readonly withinMs: number; readonly holdForMs: number; readonly voters?: number },
-): Promise<SteadyWait> {
+): Promise<SteadyWaitResult> {
   const { plan } = ctx;
   const steadyState = { ...plan.steadyState, voters: options.voters ?? plan.steadyState.voters };
-  const tracker = steadyTracker({ ...plan, steadyState, holdForMs: options.holdForMs }, nodeRecords(ctx), {
+  const tracker = steadyTracker({ ...plan, steadyState, holdForMs: options.holdForMs }, nodeInfosOf(ctx), {
     notBeforeMs: ctx.run.clock.nowMs(),
   });
   const steady = await awaitEntry(ctx, options.withinMs, (entry) => {
     tracker.observe(entry);
     // Re-evaluate only after a probe result. Other entries cannot change the answer, and evaluating is expensive.
-    return (entry.kind === "service-probe" || entry.kind === "cluster-probe") && tracker.status().holdComplete;
+    return (entry.kind === "service-probe" || entry.kind === "cluster-probe") && tracker.status().isSteadyLongEnough;
   });
   return { steady, problems: steady ? [] : tracker.status().problems };
 }
@@ -36,10 +36,10 @@ export async function awaitSteady(
  * Requires steady state before the fault.
  * @throws DrillError `environment` when the cluster does not become steady.
  */
-export async function assertSteadyBefore(ctx: Context): Promise<void> {
-  const { steady, problems: wrong } = await awaitSteadyBefore(ctx, INITIAL_STEADY_MS);
+export async function assertSteadyBeforeFault(ctx: Context): Promise<void> {
+  const { steady, problems: steadyStateProblems } = await awaitSteadyBeforeFault(ctx, INITIAL_HOLD_FOR_MS);
   if (steady) return;
-  const message = `the new cluster did not become steady within ${formatMs(ctx.settings.steadyWithinMs)}: ${wrong.join("; ")}.`;
+  const message = `the new cluster did not become steady within ${formatMs(ctx.settings.steadyWithinMs)}: ${steadyStateProblems.join("; ")}.`;
   throw new DrillError(
     "environment",
     "steady-state",
@@ -47,11 +47,11 @@ export async function assertSteadyBefore(ctx: Context): Promise<void> {
   );
 }
 
-/** Waits for steady state with the initial members. */
-export async function awaitSteadyBefore(ctx: Context, holdForMs: number): Promise<SteadyWait> {
-  const voters = startingNodes(nodeRecords(ctx)).length;
+/** Waits for steady state before the fault, when all initial members are expected to be voters. */
+export async function awaitSteadyBeforeFault(ctx: Context, holdForMs: number): Promise<SteadyWaitResult> {
+  const voters = startingNodes(nodeInfosOf(ctx)).length;
   return awaitSteady(ctx, { withinMs: ctx.settings.steadyWithinMs, holdForMs, voters });
 }
 
 /** How long a new cluster must stay steady. This is long enough for every member to respond twice. */
-const INITIAL_STEADY_MS = 500;
+const INITIAL_HOLD_FOR_MS = 500;

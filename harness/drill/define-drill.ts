@@ -23,14 +23,14 @@ export interface DrillDefinition
 }
 
 const text = z.string().min(1);
-const callResultSchema = (example: string, field: string): z.ZodType =>
+const callResultSchema = (exampleCall: string, requiredField: string): z.ZodType =>
   z.custom(
-    (value) => typeof value === "object" && value !== null && field in value,
-    `expected a call such as ${example}.`,
+    (value) => typeof value === "object" && value !== null && requiredField in value,
+    `expected a call such as ${exampleCall}.`,
   );
 const binder = z.custom((value) => typeof value === "function", "expected roles such as survivorAndReplacements.");
 
-const FIELDS = {
+const FIELD_SCHEMAS = {
   title: text,
   proves: text,
   case: text.nullable(),
@@ -67,14 +67,14 @@ const FIELDS = {
   ),
 } satisfies Record<keyof DrillDefinition, z.ZodType>;
 
-const DEFINITION = z.strictObject(FIELDS).partial().required({ title: true, cluster: true, fault: true });
+const DEFINITION_SCHEMA = z.strictObject(FIELD_SCHEMAS).partial().required({ title: true, cluster: true, fault: true });
 
 /**
- * Declares a drill. It is named after its folder. Nothing is started.
+ * Declares a drill without starting anything. The drill gets its name from the folder that contains its file.
  * @throws DrillError `usage` for an unknown field, value or node, with a suggestion.
  */
 export function defineDrill(definition: DrillDefinition): Omit<Drill, "id"> {
-  parseInput("defineDrill", DEFINITION, definition);
+  parseInput("defineDrill", DEFINITION_SCHEMA, definition);
   const { cluster, controls, membership, objectives, ...fields } = definition;
   const unknownNode = fields.fault.nodes?.find((node) => !cluster.nodeNames.includes(node));
   if (unknownNode !== undefined)
@@ -107,7 +107,7 @@ export function defineDrill(definition: DrillDefinition): Omit<Drill, "id"> {
   };
 }
 
-/** Declares several variants of a drill, keyed by name. Each variant's fields override the shared fields. */
+/** Declares several cases of a drill, keyed by case name. Each case's fields override the shared fields. */
 export function defineCases(
   sharedFields: Partial<DrillDefinition>,
   cases: Readonly<Record<string, Partial<DrillDefinition>>>,

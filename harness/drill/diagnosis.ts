@@ -4,7 +4,7 @@ import type { MemberStatus, RecoveryPointEntry } from "../ledger/index.ts";
 import type { Target } from "../runbook/index.ts";
 import type { RoleBinder, RoleBinding } from "../cluster/index.ts";
 import { WORKLOAD_PREFIX } from "../workload/index.ts";
-import { rolesOf } from "./plan.ts";
+import { roleBinderOf } from "./plan.ts";
 import { statusesOf, type Context } from "./stage.ts";
 
 type Roles = readonly RoleBinding[];
@@ -64,19 +64,19 @@ async function recordStatuses(ctx: Context): Promise<Statuses> {
   return statuses;
 }
 
-/** Assigns the runbook's roles to nodes and records them. `why` is appended to each role's explanation. */
+/** Assigns the runbook's roles to nodes and records them. `explanation` is appended to each role's reason. */
 function recordRoles(
   { cluster, drill, ledger, plan, run }: Context,
   prepared: Roles,
   statuses: Statuses,
   why: string,
 ): Target {
-  const assignedRoles = bindRoles(rolesOf(drill, plan.control), statuses, prepared);
-  const changedRole = prepared.find(({ node, role }) =>
+  const assignedRoles = bindRoles(roleBinderOf(drill, plan.control), statuses, prepared);
+  const reassignedRole = prepared.find(({ node, role }) =>
     assignedRoles.some((binding) => binding.role === role && (binding.node ?? node) !== node),
   );
-  if (changedRole !== undefined) {
-    const message = `the backup took ${changedRole.node} for ${changedRole.role}, but the leader has changed since. Run the drill again`;
+  if (reassignedRole !== undefined) {
+    const message = `the backup took ${reassignedRole.node} for ${reassignedRole.role}, but the leader has changed since. Run the drill again`;
     throw new DrillError("environment", "diagnosis", message);
   }
   const newRoles = assignedRoles.filter(({ role }) => prepared.every((binding) => binding.role !== role));
@@ -92,7 +92,7 @@ function recordRoles(
 }
 
 /**
- * Assigns the runbook's roles to nodes. It then repeats the assignment with renamed and reordered nodes, to verify that
+ * Assigns the runbook's roles to nodes, then repeats the assignment with renamed and reordered nodes, to verify that
  * the result depends only on member status.
  * @throws DrillError `harness` if the results differ.
  */
@@ -108,11 +108,11 @@ export function bindRoles(bind: RoleBinder, statuses: Statuses, prepared: Roles 
   return bindings;
 }
 
-function assertSameRoles(change: string, ...roleLists: [found: Roles, expected: Roles]): void {
+function assertSameRoles(nodeChange: string, ...roleLists: [found: Roles, expected: Roles]): void {
   const [actual, expected] = roleLists.map((roles) =>
     roles.map(({ role, node }) => `${role}=${node ?? "none"}`).join(", "),
   );
-  const message = `roles must follow from member status alone, but ${change} nodes give ${actual} instead of ${expected}`;
+  const message = `roles must follow from member status alone, but ${nodeChange} nodes give ${actual} instead of ${expected}`;
   if (actual !== expected) throw new DrillError("harness", "diagnosis", message);
 }
 

@@ -15,7 +15,7 @@ import type { RoleBinder, System, SystemSettings } from "../cluster/index.ts";
 
 /** One disaster and its recovery, end to end. */
 export interface Drill {
-  /** The folder's name below scenarios/. */
+  /** The name of the drill's folder below scenarios/. */
   readonly id: string;
   /** The case name if the folder defines several drills, else null. */
   readonly case: string | null;
@@ -40,7 +40,7 @@ export interface Drill {
    * recovery. Null if there are no such steps, or they all run on the workstation.
    */
   readonly preparation: RoleBinder | null;
-  /** Assigns nodes to the roles of the recovery steps. Default: set by the fault, else `failed` and `healthy`. */
+  /** Assigns nodes to the recovery steps' roles. Default: set by the fault, else the roles `failed` and `healthy`. */
   readonly roles: RoleBinder;
   /**
    * The cluster that the operator believes is broken. Set it to simulate recovering the wrong cluster. Ignored if a
@@ -69,7 +69,7 @@ export interface Drill {
     readonly quota?: "kept" | "raised";
   };
   /** The expected outcome. */
-  readonly expected: Expected;
+  readonly expected: ExpectedOutcome;
   /** For the fault `loseOneByOne`: which requests must still succeed after each member is lost. Default: none. */
   readonly service?: readonly PromisedService[];
   /** The user's own load, which runs through the whole disaster, e.g. `k6("checkout.ts")`. Default: none. */
@@ -91,7 +91,7 @@ export function k6(file: string): Load {
   return { k6: file };
 }
 
-/** The alert rule; see DetectionPlan. The alert fires once the condition has lasted `unavailableForMs`. */
+/** The condition that fires the alert once it has lasted for the setting `unavailableForMs`; see DetectionPlan. */
 export type Detection =
   | { readonly kind: "no-member-serves" | "not-steady" }
   | { readonly kind: "none"; readonly reason: string };
@@ -126,25 +126,25 @@ export interface DrillSettings extends SystemSettings {
   readonly assumedReactionMs: number | null;
 }
 
-/** The full name: `folder`, or `folder.case`. */
+/** Returns the drill's full name: its id (the folder name), followed by `.CASE` if it is one of several cases. */
 export function drillName({ id, case: caseName }: Pick<Drill, "id" | "case">): string {
   return caseName === null ? id : `${id}.${caseName}`;
 }
 
 /** The expected outcome: a pass, unless the runbook is known to fail as written. */
-type Expected = { readonly kind: "passed" } | ExpectedFailure;
+type ExpectedOutcome = { readonly kind: "passed" } | ExpectedFailure;
 
 /** Describes how a runbook fails as written, and names the corrected runbook that passes. */
 export interface ExpectedFailure extends Omit<ExpectedFailurePlan, "mayAlsoFail" | "stopsAt"> {
-  /** Checks that the same defect fails only sometimes. Default: none. */
+  /** Further checks that may or may not fail because of the same defect. Default: none. */
   readonly mayAlsoFail?: ExpectedFailurePlan["mayAlsoFail"];
-  /** The steps at which the runbook may stop. Set this if and only if the check `every-step-ran` may fail. */
+  /** The ids of the steps where the runbook may stop. Set this if and only if the check `every-step-ran` may fail. */
   readonly stopsAt?: readonly string[];
-  readonly corrected: Corrected;
+  readonly corrected: CorrectedRunbook;
 }
 
-/** The corrected runbook and its overrides. The fault and the system stay the same. */
-type Corrected = { readonly runbook: string } & Partial<
+/** The corrected runbook, and the drill fields that change with it. The fault and the system stay the same. */
+type CorrectedRunbook = { readonly runbook: string } & Partial<
   Omit<Drill, "id" | "case" | "system" | "fault" | "expected" | "runbook">
 >;
 
@@ -152,9 +152,9 @@ type Corrected = { readonly runbook: string } & Partial<
 export type WantedRunbook = "as-written" | "that-must-pass";
 
 /** Selects the runbook to run. A runbook that the user passed on the command line takes precedence. */
-export function runbookKindOf({ expected }: Drill, selection: WantedRunbook, isUserSupplied: boolean): RunbookKind {
+export function runbookKindOf({ expected }: Drill, wantedRunbook: WantedRunbook, isUserSupplied: boolean): RunbookKind {
   if (isUserSupplied) return "given";
-  return selection === "that-must-pass" && expected.kind === "failed" ? "corrected" : "as-written";
+  return wantedRunbook === "that-must-pass" && expected.kind === "failed" ? "corrected" : "as-written";
 }
 
 /** Adapts a drill that expects a failure to a corrected or user-supplied runbook, which is expected to pass. */

@@ -32,15 +32,15 @@ export async function injectFault(ctx: Context): Promise<InjectedFault> {
   const probesDone = armedFault.observe("after");
   cleanup.defer(async () => probesDone);
   // Cancels the timer that lifts the fault, if the drill ends first.
-  const liftTimer = new AbortController();
+  const liftTimerController = new AbortController();
   const { temporary } = armedFault;
   const liftDone = temporary
-    ? run.clock.sleep(temporary.forMs, AbortSignal.any([liftTimer.signal, run.signal])).then(temporary.lift)
+    ? run.clock.sleep(temporary.forMs, AbortSignal.any([liftTimerController.signal, run.signal])).then(temporary.lift)
     : undefined;
-  // `ended()` reports a failure later. This handler avoids an unhandled rejection until then.
+  // If lifting the fault fails, `ended()` rethrows the error later. Until then, avoid an unhandled rejection.
   const liftSettled = liftDone?.catch(() => undefined);
   cleanup.defer(async () => liftSettled);
-  cleanup.defer(() => liftTimer.abort());
+  cleanup.defer(() => liftTimerController.abort());
   // Wait for the symptom probes if the runbook could otherwise start before they have confirmed the fault.
   if ((plan.detection.kind === "none" || fault.hasSlowSymptoms === true) && drill.runbook !== null) await probesDone;
   return Object.assign(cleanup.move(), { oldData: armedFault.oldData, ended: async () => liftDone });

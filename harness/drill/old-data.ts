@@ -1,18 +1,18 @@
 /**
- * Restarts lost members on their old data. They must neither rejoin nor form their own cluster. This phase runs near
+ * Restarts lost members on their old data, to check that they neither rejoin nor form a cluster. This phase runs near
  * the end of the drill because it can disrupt the cluster.
  */
 import { messageOf } from "../core/index.ts";
 import type { OldData, SetAsideData } from "../fault/index.ts";
 import type { OldDataAttempt, OldDataEntry } from "../ledger/index.ts";
-import { processLog, stopMember, type ClusterNode } from "../cluster/index.ts";
+import { readProcessLog, stopMember, type ClusterNode } from "../cluster/index.ts";
 import { enterPhase, statusesOf, type Context } from "./stage.ts";
 
 /** How long to observe an old member, on top of two election timeouts. A rejected etcd member exits within 2 s. */
 const OBSERVE_MARGIN_MS = 6000;
 const POLL_EVERY_MS = 500;
 const OPERATION_TIMEOUT_MS = 1000;
-const MAX_REFUSALS = 3;
+const MAX_REJECTION_LINES = 3;
 const MAX_LINE_LENGTH = 1000;
 
 /** The timeout for a graceful stop, in which a member transfers leadership and closes its files. */
@@ -21,7 +21,7 @@ const STOP_WITHIN_MS = 10_000;
 /** A machine that is back with its old data. */
 interface RevivedMember {
   readonly node: ClusterNode;
-  /** The log's size before this start. Null if the member could not start because its configuration is gone. */
+  /** The log's size before the restart. Null if the member could not start because its configuration is gone. */
   readonly logFromByte: number | null;
   /** The files of the node's current member, which were moved aside to make room for the old data. */
   readonly displacedPaths: readonly string[];
@@ -29,7 +29,7 @@ interface RevivedMember {
 
 /**
  * Starts lost members on their old data, records cluster status and client results for a while, then kills them. If a
- * current member has to be stopped to free its machine, it is not started again.
+ * recovered member runs on the same machine, that member is stopped first and is not started again.
  */
 export async function testOldData(ctx: Context, oldData: OldData | null, keepCluster: boolean): Promise<void> {
   enterPhase(ctx, "old-data");
@@ -38,9 +38,9 @@ export async function testOldData(ctx: Context, oldData: OldData | null, keepClu
     return record(ctx, null, { event: "none", detail: "the cluster is kept as the runbook has left it" });
   if (oldData === null)
     return record(ctx, null, { event: "none", detail: "the fault leaves no data of a lost member" });
-  const names = oldData.kind === "set-aside" ? [oldData.node] : oldData.nodes;
-  const nodes = ctx.cluster.nodes.filter(({ name }) => names.includes(name));
-  const starts = nodes.map(async (node) => {
+  const lostNodeNames = oldData.kind === "set-aside" ? [oldData.node] : oldData.nodes;
+  const nodes = ctx.cluster.nodes.filter(({ name }) => lostNodeNames.includes(name));
+  const startAttempts = nodes.map(async (node) => {
     try {
       return await (oldData.kind === "set-aside" ? swapInOldData(ctx, node, oldData) : powerOn(ctx, node));
     } catch (error) {
@@ -50,12 +50,12 @@ export async function testOldData(ctx: Context, oldData: OldData | null, keepClu
       return null;
     }
   });
-  const revivedMembers = (await Promise.all(starts)).filter((member) => member !== null);
+  const revivedMembers = (await Promise.all(startAttempts)).filter((member) => member !== null);
   await observeOldMembers(
     ctx,
     revivedMembers.map(({ node }) => node),
   );
-  for (const member of revivedMembers) await stop(ctx, member);
+  for (const member of revivedMembers) await stopOldMember(ctx, member);
 }
 
 type OldDataEvent = Pick<OldDataEntry, "event" | "detail"> & Partial<OldDataEntry>;
@@ -65,7 +65,7 @@ function record({ ledger, run }: Context, node: ClusterNode | null, event: OldDa
   ledger.record({ kind: "old-data", atMs: run.clock.nowMs(), ...member, isRunning: null, refusals: [], ...event });
 }
 
-function backupName(path: string): string {
+function setAsideNameOf(path: string): string {
   return `recovered-${path.replaceAll("/", "-")}`;
 }
 
@@ -74,18 +74,18 @@ async function swapInOldData(ctx: Context, node: ClusterNode, oldData: SetAsideD
   const { configuration, dataDir, machine, process } = node;
   record(ctx, node, { event: "starting", detail: "its recovered member is stopped first" });
   await stopMember(node, ctx.run, STOP_WITHIN_MS);
-  // These paths exist only if the runbook reused the machine.
+  // The data folder and the configuration exist only if the runbook put a new member on this machine.
   const displacedPaths: string[] = [];
   for (const path of [dataDir, configuration]) if (await machine.exists(path)) displacedPaths.push(path);
-  for (const path of displacedPaths) await machine.setAside(path, backupName(path));
+  for (const path of displacedPaths) await machine.setAside(path, setAsideNameOf(path));
   await machine.moveBack(oldData.setAsideAs, dataDir);
   await machine.writeFile(configuration, oldData.configuration);
-  const logFromByte = (await processLog(machine, process)).length;
+  const logFromByte = (await readProcessLog(machine, process)).length;
   await machine.start(process, "harness");
   return { node, logFromByte, displacedPaths };
 }
 
-/** Starts a powered-off machine's member from its unit and data. Null if the runbook reused the machine. */
+/** Starts the member of a powered-off machine with its old unit and data. Null if the runbook reused the machine. */
 async function powerOn(ctx: Context, node: ClusterNode): Promise<RevivedMember | null> {
   const { configuration, machine, process } = node;
   if (machine.isRunning(process)) {
@@ -96,7 +96,7 @@ async function powerOn(ctx: Context, node: ClusterNode): Promise<RevivedMember |
     record(ctx, node, { event: "nothing-to-start", detail: `/${configuration} no longer exists` });
     return { node, logFromByte: null, displacedPaths: [] };
   }
-  const logFromByte = (await processLog(machine, process)).length;
+  const logFromByte = (await readProcessLog(machine, process)).length;
   record(ctx, node, { event: "starting", detail: "from its unit, with its old data" });
   await machine.start(process, "harness");
   return { node, logFromByte, displacedPaths: [] };
@@ -120,7 +120,7 @@ async function observeOldMembers(ctx: Context, nodes: readonly ClusterNode[]): P
   }
 }
 
-/** Writes and reads through this member only. */
+/** Tries one write and one local read with a client that is connected only to the given member. */
 async function writeAndRead({ cluster, run }: Context, { name }: ClusterNode): Promise<OldDataAttempt> {
   const openClient = cluster.openMemberClient ?? cluster.openClient;
   await using client = openClient(name, { timeoutMs: OPERATION_TIMEOUT_MS });
@@ -130,21 +130,21 @@ async function writeAndRead({ cluster, run }: Context, { name }: ClusterNode): P
 }
 
 /** Records any rejection messages from the old member's log, kills it, and puts back the files that were moved aside. */
-async function stop(ctx: Context, { logFromByte, node, displacedPaths }: RevivedMember): Promise<void> {
+async function stopOldMember(ctx: Context, { logFromByte, node, displacedPaths }: RevivedMember): Promise<void> {
   if (logFromByte === null) return;
   const { machine, process } = node;
   const isRunning = machine.isRunning(process);
-  const log = await processLog(machine, process, logFromByte).then(String, () => "");
+  const log = await readProcessLog(machine, process, logFromByte).then(String, () => "");
   const refusals = log
     .split("\n")
     .filter((line) => ctx.drill.system.rejectionMessages.some((message) => line.includes(message)))
-    .slice(0, MAX_REFUSALS)
+    .slice(0, MAX_REJECTION_LINES)
     .map((line) => line.slice(0, MAX_LINE_LENGTH));
   record(ctx, node, { event: "ended", detail: isRunning ? "it still runs" : "it has exited", isRunning, refusals });
   await machine.signal(process, "SIGKILL", "harness");
   if (displacedPaths.length > 0) await machine.exited(process);
   for (const path of displacedPaths) {
     await machine.remove(path);
-    await machine.moveBack(backupName(path), path);
+    await machine.moveBack(setAsideNameOf(path), path);
   }
 }

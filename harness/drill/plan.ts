@@ -17,7 +17,7 @@ import type { RoleBinder } from "../cluster/index.ts";
 import type { LoadScript } from "../workload/index.ts";
 import { drillName, type Drill, type DrillSettings } from "./drill.ts";
 import { DELIVER_WITHIN_MS } from "./read-back.ts";
-import { secondClusterCheck } from "./second-cluster.ts";
+import { secondClusterCheckPlan } from "./second-cluster.ts";
 import { minimumWorkload } from "./settings.ts";
 
 export interface PlanOptions {
@@ -39,7 +39,7 @@ export function judgementPlan(drill: Drill, { settings, control, runbookKind, lo
     variant: drill.variant ?? null,
     expected: expectedOutcome(drill, control),
     store: { unsupported: drill.system.unsupported },
-    checks: checksOf(specOf(drill, control, load?.plan ?? null)),
+    checks: checksOf(drillSpecOf(drill, control, load?.plan ?? null)),
     recoveryPoint: drill.recoveryPoint,
     electionTimeoutMs: drill.system.electionTimeoutMs,
     objectives: { rtoMs: millisecondsOf(rto), rpoMs: rpo === null ? null : millisecondsOf(rpo) },
@@ -60,7 +60,7 @@ export function judgementPlan(drill: Drill, { settings, control, runbookKind, lo
 }
 
 /** Collects the facts about a drill that determine which checks apply to it. */
-function specOf(drill: Drill, control: ControlPlan, load: DrillSpec["load"]): DrillSpec {
+function drillSpecOf(drill: Drill, control: ControlPlan, load: DrillSpec["load"]): DrillSpec {
   const { recoveryOnly, selfHealing } = drill.controls;
   const { roles: _roles, ...harm } = recoveryOnly.kind === "not-applicable" ? { roles: null } : recoveryOnly;
   return {
@@ -73,7 +73,7 @@ function specOf(drill: Drill, control: ControlPlan, load: DrillSpec["load"]): Dr
     service: drill.service ?? null,
     deliverWithinMs: DELIVER_WITHIN_MS,
     triesUpgrade: drill.system.programs.some((name) => name.endsWith("@next")),
-    secondCluster: secondClusterCheck(drill.system),
+    secondCluster: secondClusterCheckPlan(drill.system),
     load,
   };
 }
@@ -85,14 +85,14 @@ function expectedOutcome({ expected }: Drill, control: ControlPlan): ExpectedPla
   return { kind: "failed", findings, mayAlsoFail, stopsAt, reason, docsHeading };
 }
 
-/** If the run leaves the cluster untouched, expect the original membership. */
+/** Returns the membership that the drill declares, or the initial one if the run leaves the cluster untouched. */
 function expectedMembership(drill: Drill, control: ControlPlan): Drill["membership"] {
-  if (!isUntouched(drill, control)) return drill.membership;
+  if (!leavesClusterUntouched(drill, control)) return drill.membership;
   return { voters: drill.system.memberNames.length, clusterId: "kept", revisionMayGoBack: false, quota: "kept" };
 }
 
 /** True if the run injects no fault, and the runbook either does not run or stops early on a healthy cluster. */
-function isUntouched({ controls: { recoveryOnly } }: Drill, { kind }: ControlPlan): boolean {
+function leavesClusterUntouched({ controls: { recoveryOnly } }: Drill, { kind }: ControlPlan): boolean {
   if (kind === "recovery-only") return recoveryOnly.kind !== "not-applicable" && recoveryOnly.stopsAt !== null;
   return kind === "no-fault";
 }
@@ -110,7 +110,7 @@ export interface HeaderOptions extends PlanOptions {
   readonly environment: EnvironmentRecord;
 }
 
-/** Builds the header of a run of `drill`. */
+/** Builds the ledger's first entry, which describes the run and holds its plan. */
 export function ledgerHeader(drill: Drill, options: HeaderOptions): LedgerHeader {
   const fault = faultOf(drill, options.control);
   return {
@@ -134,7 +134,7 @@ export function ledgerHeader(drill: Drill, options: HeaderOptions): LedgerHeader
 /** A previously measured recovery of the same drill. */
 export interface ObservedRecovery {
   readonly runId: string;
-  /** Upper bound of the recovery time. */
+  /** The upper bound of the measured recovery time. */
   readonly highMs: number;
 }
 
@@ -171,8 +171,8 @@ export function faultOf(drill: Drill, control: ControlPlan): Fault {
   return control.kind === "no-fault" || control.kind === "recovery-only" ? noFault : drill.fault;
 }
 
-/** The function that assigns the runbook's roles to nodes. */
-export function rolesOf(drill: Drill, control: ControlPlan): RoleBinder {
+/** Returns the function that assigns the runbook's roles to nodes. A `recovery-only` control run may have its own. */
+export function roleBinderOf(drill: Drill, control: ControlPlan): RoleBinder {
   const { recoveryOnly } = drill.controls;
   if (control.kind !== "recovery-only" || recoveryOnly.kind === "not-applicable") return drill.roles;
   return recoveryOnly.roles ?? drill.roles;

@@ -3,8 +3,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { badInput, digestOf, DrillError } from "../core/index.ts";
-import type { LedgerEntry, RunbookCommandsEntry, ProgramOutputEntry } from "../ledger/index.ts";
-import { knownCommands, readThreshold } from "../measure/index.ts";
+import type { LedgerEntry, RunbookCommandsEntry, ProgramHelpEntry } from "../ledger/index.ts";
+import { knownCommands, parseThreshold } from "../measure/index.ts";
 import { readRunbookCommands, stepsOf } from "../runbook/index.ts";
 import { makeAuthority, type CommandLines } from "../cluster/index.ts";
 import { queryProgram, inspectK6Script } from "../tools/index.ts";
@@ -13,7 +13,7 @@ import type { Drill } from "./drill.ts";
 import type { RunDrillOptions } from "./run-drill.ts";
 
 /** Limits the rounds of `--help` calls. Validation needs one round per subcommand level and one for the flags. */
-const MAX_ROUNDS = 8;
+const MAX_HELP_ROUNDS = 8;
 
 /**
  * Checks the runbook's commands against each program's `--help` output, and records that output.
@@ -35,7 +35,7 @@ export async function validateCommands(
   return knownCommands(entries).unknown.length === 0;
 }
 
-/** Checks etcd's flags against its `--help`, since etcd ignores unknown settings in a file. @throws DrillError `usage`. */
+/** Checks flags against `etcd --help`, as etcd ignores unknown keys in its config file. @throws DrillError `usage`. */
 export async function refuseUnknownFlags(flags: readonly string[], etcd: string, signal: AbortSignal): Promise<void> {
   const commands = [{ step: "", line: 1, text: "", program: "etcd", words: flags, parseError: null }];
   const entries = await fetchHelpTexts(
@@ -52,19 +52,19 @@ export async function refuseUnknownFlags(flags: readonly string[], etcd: string,
 export async function fetchHelpTexts(
   parsedRunbook: Pick<RunbookCommandsEntry, "commands" | "steps">,
   commandLines: CommandLines,
-  paths: Readonly<Record<string, string>>,
+  programPaths: Readonly<Record<string, string>>,
   { nowMs, signal }: { readonly nowMs: () => number; readonly signal: AbortSignal },
 ): Promise<readonly LedgerEntry[]> {
   const programs = Object.entries(commandLines.programs).map(([name, style]) => ({ name, style }));
   const entries: LedgerEntry[] = [{ kind: "runbook-commands", atMs: nowMs(), programs, ...parsedRunbook }];
-  for (let round = 0; round < MAX_ROUNDS; round++) {
-    const { questions } = knownCommands(entries);
-    if (questions.length === 0) break;
-    const answers = questions.map(async ({ program, args }): Promise<ProgramOutputEntry> => {
-      const answer = await queryProgram(paths[program], args, signal);
-      return { kind: "program-help", atMs: nowMs(), program, args, ...answer };
+  for (let round = 0; round < MAX_HELP_ROUNDS; round++) {
+    const { questions: pendingHelpCalls } = knownCommands(entries);
+    if (pendingHelpCalls.length === 0) break;
+    const helpEntries = pendingHelpCalls.map(async ({ program, args }): Promise<ProgramHelpEntry> => {
+      const programOutput = await queryProgram(programPaths[program], args, signal);
+      return { kind: "program-help", atMs: nowMs(), program, args, ...programOutput };
     });
-    entries.push(...(await Promise.all(answers)));
+    entries.push(...(await Promise.all(helpEntries)));
     signal.throwIfAborted();
   }
   return entries;
@@ -94,7 +94,7 @@ export async function inspectLoad(
         expression: typeof definition === "string" ? definition : definition.threshold,
       })),
     );
-    const badThreshold = thresholds.find(({ expression }) => readThreshold(expression) === null);
+    const badThreshold = thresholds.find(({ expression }) => parseThreshold(expression) === null);
     if (badThreshold !== undefined)
       throw usageError(
         `${displayPath}: the threshold ${badThreshold.metric} ${badThreshold.expression} cannot be judged on a part of the run: how much is counted depends on how long that lasts. Use \`rate\`, which is per second; nothing was started.`,

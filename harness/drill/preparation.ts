@@ -3,7 +3,7 @@ import { DrillError, formatMs } from "../core/index.ts";
 import { isFirstOfRequest } from "../ledger/index.ts";
 import { followRunbook, stepsOf, type Runbook } from "../runbook/index.ts";
 import type { RoleBinding } from "../cluster/index.ts";
-import { assertSteadyBefore, awaitSteadyBefore, type SteadyWait } from "./convergence.ts";
+import { assertSteadyBeforeFault, awaitSteadyBeforeFault, type SteadyWaitResult } from "./convergence.ts";
 import { diagnoseForPreparation } from "./diagnosis.ts";
 import { awaitEntry, enterPhase, type Context } from "./stage.ts";
 
@@ -22,7 +22,7 @@ export async function prepare(ctx: Context, runbook: Runbook | null): Promise<re
   await run.clock.sleep(settings.beforePreparationMs + ctx.drill.system.electionTimeoutMs, run.signal);
   enterPhase(ctx, "preparation");
   // Wait until all members respond, so that role assignment does not mistake a slow member for a spare machine.
-  await assertSteadyBefore(ctx);
+  await assertSteadyBeforeFault(ctx);
   const bindings = await diagnoseForPreparation(ctx);
   const { variant } = ctx.plan;
   if (!(await followRunbook({ runbook, part: "preparation", variant, bindings, cluster, recorder: ledger, run })))
@@ -36,18 +36,18 @@ export async function prepare(ctx: Context, runbook: Runbook | null): Promise<re
   );
 }
 
-/** Waits for the warm-up time and for steady state. Otherwise a slow start could be mistaken for the fault's effect. */
-async function warmUp(ctx: Context): Promise<SteadyWait> {
+/** Waits for the warm-up time and for steady state, so that a slow start is not mistaken for the fault's effect. */
+async function warmUp(ctx: Context): Promise<SteadyWaitResult> {
   const { run, settings } = ctx;
   const [steadyResult] = await Promise.all([
-    awaitSteadyBefore(ctx, settings.holdForMs),
+    awaitSteadyBeforeFault(ctx, settings.holdForMs),
     run.clock.sleep(settings.warmUpMs, run.signal),
   ]);
   return steadyResult;
 }
 
 /** Tracks the workload's write rate until disposed. */
-interface WriteRate extends Disposable {
+interface WriteRateWatcher extends Disposable {
   /**
    * Waits up to `withinMs` until the workload reaches the write rate that is required before the fault. The wait is
    * needed because even a healthy store can stall briefly (dqlite for 0.8 s).
@@ -56,10 +56,10 @@ interface WriteRate extends Disposable {
   reached(withinMs: number): Promise<void>;
 }
 
-export function watchWriteRate(ctx: Pick<Context, "ledger" | "plan" | "run">): WriteRate {
+export function watchWriteRate(ctx: Pick<Context, "ledger" | "plan" | "run">): WriteRateWatcher {
   const { ledger, plan, run } = ctx;
   const { windowMs, acknowledgedShare } = plan.workload.minimum;
-  // Wait for a rate halfway between the minimum and the full rate, since it can drop again before the injection.
+  // Aim halfway between the minimum and the full write rate, since the rate can drop again before the injection.
   const requiredShare = (1 + acknowledgedShare) / 2;
   const requiredWrites = (requiredShare * plan.workload.writesPerSecond * windowMs) / 1000;
   let scheduledAtMs: number[] = [];

@@ -17,7 +17,7 @@ export function watchProcessorWait({ ledger, run }: Pick<Context, "ledger" | "ru
     if (entry.event === "started") pidsByMember.set(member, hostPids(entry.pid, basename(entry.command?.[0] ?? "")));
     if (entry.event === "exited") pidsByMember.delete(member);
   });
-  const sample = (): void => {
+  const recordSample = (): void => {
     const atMs = run.clock.nowMs();
     let waitedMs = 0;
     let timeslices = 0;
@@ -30,15 +30,15 @@ export function watchProcessorWait({ ledger, run }: Pick<Context, "ledger" | "ru
     ledger.record({ kind: "processor-wait", atMs, sinceMs, waitedMs: Math.round(waitedMs), timeslices });
     sinceMs = atMs;
   };
-  let calls = 0;
-  // Skip the first call: `repeat` makes it immediately, so there is no interval to measure yet.
+  let callCount = 0;
+  // `repeat` runs its task once immediately. Skip that call, because there is no interval to measure yet.
   return repeat(
     run,
     POLL_EVERY_MS,
-    () => calls++ > 0 && sample(),
+    () => callCount++ > 0 && recordSample(),
     () => {
       subscription[Symbol.dispose]();
-      sample();
+      recordSample();
     },
   );
 }
@@ -51,13 +51,13 @@ interface SchedStats {
 /** Finds a process's PIDs on the host. In a nested Docker engine, `pid` belongs to another PID namespace. */
 function hostPids(pid: number, program: string): readonly number[] {
   // The kernel truncates /proc/PID/comm to 15 characters.
-  const isProgram = (id: number): boolean => readProcFile(`${id}/comm`).trim() === program.slice(0, 15);
+  const isProgram = (hostPid: number): boolean => readProcFile(`${hostPid}/comm`).trim() === program.slice(0, 15);
   if (isProgram(pid)) return [pid];
-  const hasNamespacedPid = (id: number): boolean =>
-    (/^NSpid:(.*)$/m.exec(readProcFile(`${id}/status`))?.[1] ?? "").split("\t").includes(String(pid));
+  const hasNamespacedPid = (hostPid: number): boolean =>
+    (/^NSpid:(.*)$/m.exec(readProcFile(`${hostPid}/status`))?.[1] ?? "").split("\t").includes(String(pid));
   return readdirSync("/proc")
     .map(Number)
-    .filter((id) => id > 0 && isProgram(id) && hasNamespacedPid(id));
+    .filter((hostPid) => hostPid > 0 && isProgram(hostPid) && hasNamespacedPid(hostPid));
 }
 
 /** Run queue delay and timeslice count per thread (`schedstat`, see the kernel's sched-stats.rst). */

@@ -1,6 +1,6 @@
 /**
  * Reads all keys from each member after the workload stops. A final write, the marker, shows when a member has caught
- * up. Each member is read at the revision that the marker has there, which can differ if members have diverged.
+ * up. Each member is read at its own revision of the marker, because diverged members can disagree on that revision.
  */
 import type { ReadBackPass } from "../ledger/index.ts";
 import { hashValue, type ClusterNode, type Marker } from "../cluster/index.ts";
@@ -31,8 +31,8 @@ async function writeMarker(ctx: Context, members: readonly ClusterNode[], pass: 
     await using client = cluster.openClient(node.name, { timeoutMs: settings.operationTimeoutMs });
     const key = `drillbook/marker/${pass}/${node.name}`;
     const { outcome, reason, revision } = await client.put(key, value);
-    const isUsable = revision !== null || plan.store.unsupported.revisions !== undefined;
-    if (outcome === "acknowledged" && isUsable) {
+    const isUsableAsMarker = revision !== null || plan.store.unsupported.revisions !== undefined;
+    if (outcome === "acknowledged" && isUsableAsMarker) {
       const markerFields = { acknowledged: true, key, valueHash: hashValue(value), revision, reason: null };
       ledger.record({ kind: "marker", atMs: run.clock.nowMs(), pass, ...markerFields });
       return { key, value, revision };
@@ -46,14 +46,15 @@ async function writeMarker(ctx: Context, members: readonly ClusterNode[], pass: 
 
 async function readMember(ctx: Context, pass: ReadBackPass, node: string, marker: Marker): Promise<void> {
   const { cluster, ledger, run } = ctx;
-  const endEntry = { kind: "read-back-end", pass, node } as const;
+  const endEntryFields = { kind: "read-back-end", pass, node } as const;
   if (marker.revision !== null) await waitForRevision(ctx, node, marker.revision);
-  let keys = 0;
+  let keyCount = 0;
   const pages = cluster.scan(node, { prefix: WORKLOAD_PREFIX, marker, timeoutMs: READ_TIMEOUT_MS });
   for (;;) {
     const page = await pages.next();
-    if (page.done === true) return ledger.record({ ...endEntry, atMs: run.clock.nowMs(), keys, ...page.value });
-    keys += page.value.length;
+    if (page.done === true)
+      return ledger.record({ ...endEntryFields, atMs: run.clock.nowMs(), keys: keyCount, ...page.value });
+    keyCount += page.value.length;
     ledger.record({ kind: "read-back", atMs: run.clock.nowMs(), pass, node, items: page.value });
   }
 }
@@ -85,7 +86,7 @@ async function awaitProbes(ctx: Context, members: readonly ClusterNode[]): Promi
 /** A watch event that takes longer than this counts as stalled. Even under load, events take well under a second. */
 export const DELIVER_WITHIN_MS = 2000;
 
-/** Extra waiting time before the watches are closed, so that the last write's event is certainly due. */
+/** Extra time before the watches are closed, so that the delivery deadline of the last write has surely passed. */
 const DELIVERY_MARGIN_MS = 100;
 
 /** Closes the watches after the last write's delivery deadline. The workload must have stopped. */

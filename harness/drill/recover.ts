@@ -4,27 +4,27 @@ import { alertRule } from "../measure/index.ts";
 import { followRunbook, stepsOf, type Runbook } from "../runbook/index.ts";
 import type { RoleBinding } from "../cluster/index.ts";
 import { diagnose, selectCluster } from "./diagnosis.ts";
-import { awaitEntry, enterPhase, nodeRecords, repeat, type Context } from "./stage.ts";
+import { awaitEntry, enterPhase, nodeInfosOf, repeat, type Context } from "./stage.ts";
 
 /**
  * Waits for the alert, diagnoses the cluster and runs the runbook.
- * @param earlierRoles the roles already assigned before the fault.
+ * @param preparationRoles the roles already assigned before the fault.
  * @returns a handle that stops the restart loop of a `restart-only` control run; null for other runs.
  */
 export async function runRecovery(
   ctx: Context,
   runbook: Runbook,
-  earlierRoles: readonly RoleBinding[],
+  preparationRoles: readonly RoleBinding[],
 ): Promise<AsyncDisposable | null> {
   enterPhase(ctx, "detection");
   if (!(await waitForAlert(ctx))) return null;
   const namesCluster = stepsOf(runbook, "recovery").some((step) => step.namesCluster);
-  const subject = await diagnose(ctx, earlierRoles, namesCluster);
+  const subject = await diagnose(ctx, preparationRoles, namesCluster);
   const { ledger, plan, run } = ctx;
   if (plan.control.kind === "no-fault" || plan.control.kind === "no-recovery") return null;
   enterPhase(ctx, "runbook");
   if (plan.control.kind === "restart-only") return keepRestartingMembers(ctx);
-  const findCluster = async (name: string) => selectCluster(ctx, earlierRoles, name, "the runbook names it");
+  const findCluster = async (name: string) => selectCluster(ctx, preparationRoles, name, "the runbook names it");
   await followRunbook({
     runbook,
     part: "recovery",
@@ -38,7 +38,7 @@ export async function runRecovery(
 }
 
 /** How often stopped members are restarted. This is short compared with any recovery time. */
-const POLL_EVERY_MS = 1000;
+const RESTART_EVERY_MS = 1000;
 
 /** Keeps restarting stopped members, like systemd or a kubelet. */
 function keepRestartingMembers({ cluster, ledger, run }: Context): AsyncDisposable {
@@ -50,19 +50,19 @@ function keepRestartingMembers({ cluster, ledger, run }: Context): AsyncDisposab
       await machine.start(process, "control").catch((error: unknown) => (message ??= messageOf(error)));
     }
   };
-  return repeat(run, POLL_EVERY_MS, startStoppedMembers, () => {
+  return repeat(run, RESTART_EVERY_MS, startStoppedMembers, () => {
     if (message !== null)
       ledger.record({ kind: "run-error", atMs: run.clock.nowMs(), outcome: "broken", phase: "runbook", message });
   });
 }
 
-/** Waits for the alert and records it. Returns false on timeout, and then the runbook does not run. */
+/** Waits for the alert and records it. Returns false on timeout, in which case the runbook must not run. */
 async function waitForAlert(ctx: Context): Promise<boolean> {
   const { ledger, plan, run, settings } = ctx;
   // Maintenance drills and `recovery-only` runs start without an alert.
   if (plan.control.kind === "recovery-only" || plan.detection.kind === "none") return true;
   // Count only probe replies that arrive from now on.
-  const rule = alertRule(plan, nodeRecords(ctx), { notBeforeMs: run.clock.nowMs() });
+  const rule = alertRule(plan, nodeInfosOf(ctx), { notBeforeMs: run.clock.nowMs() });
   const hasFired = await awaitEntry(ctx, settings.detectWithinMs, (entry) => {
     rule.observe(entry);
     return rule.firedAtMs() !== null;

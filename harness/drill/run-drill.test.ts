@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { memoryWorld, type MemoryOptions, type MemoryWorld } from "../../fixtures/in-memory/cluster.ts";
-import { SETTINGS } from "../../fixtures/in-memory/drive.ts";
+import { FAST_SETTINGS } from "../../fixtures/in-memory/drive.ts";
 import { runToCompletion, manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import { DrillError, seededRandom, type RunContext } from "../core/index.ts";
 import { PHASES, type ControlPlan, type LedgerEntry } from "../ledger/index.ts";
@@ -96,7 +96,7 @@ async function stage({
     objectives: { rto: "1m", rpo: "0s" },
     controls: { selfHealing: null, recoveryOnly: { kind: "harmless", stopsAt: null, roles: leaderAndReplacements } },
     membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },
-    settings: SETTINGS,
+    settings: FAST_SETTINGS,
   };
   const done = runDrill(drill, {
     run,
@@ -149,7 +149,7 @@ describe("runDrill", () => {
       .map((write) => write.sentAtMs)
       .sort((a, b) => a - b)
       .map((sentAtMs, index, all) => sentAtMs - (all[index - 1] ?? sentAtMs));
-    expect(Math.max(...gaps)).toBeLessThanOrEqual(1000 / (SETTINGS.writesPerSecond ?? 0) + 0.001);
+    expect(Math.max(...gaps)).toBeLessThanOrEqual(1000 / (FAST_SETTINGS.writesPerSecond ?? 0) + 0.001);
     expect(writes.some((write) => write.sentAtMs > injectedAtMs)).toBe(true);
     const stoppedAt = entries.findIndex((entry) => entry.kind === "workload-stopped");
     expect(entries.findIndex((entry) => entry.kind === "marker")).toBeGreaterThan(stoppedAt);

@@ -5,7 +5,7 @@ import type { Runbook } from "../runbook/index.ts";
 import type { Substrate } from "../machine/index.ts";
 import { startProbes, type Cluster } from "../cluster/index.ts";
 import { startLoad, startWatchers, startWorkload } from "../workload/index.ts";
-import { assertSteadyBefore, awaitSteady } from "./convergence.ts";
+import { assertSteadyBeforeFault, awaitSteady } from "./convergence.ts";
 import type { Drill } from "./drill.ts";
 import { injectFault } from "./inject.ts";
 import { watchLogs } from "./log-watch.ts";
@@ -34,7 +34,7 @@ export interface RunDrillOptions extends PlanOptions {
 
 /**
  * Runs one drill from provisioning to teardown and records it. Never throws for what happens to the cluster; a failure of
- * the harness or an interruption is recorded as `run-error`. Whatever was started is stopped before it returns.
+ * the harness or an interruption is recorded as `run-error`. Stops everything it started before returning.
  */
 export async function runDrill(drill: Drill, options: RunDrillOptions): Promise<void> {
   const { run, ledger } = options;
@@ -72,18 +72,18 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   await using cluster = await drill.system.provision({ substrate, run, recorder: ledger, programs });
   const ctx: Context = { drill, settings, plan, cluster, run, ledger };
   await using probes = startProbes({ ...ctx, recorder: ledger });
-  // Record the teardown phase even after an early exit, so that its process stops are not attributed to the recovery.
+  // Record the teardown phase even after an early exit, so that the recovery is not blamed for stopping the processes.
   using teardown = new DisposableStack();
   teardown.defer(() => ledger.record({ kind: "phase", atMs: run.clock.nowMs(), phase: "teardown" }));
-  await using logs = watchLogs(ctx);
+  await using logWatcher = watchLogs(ctx);
   await using secondCluster = watchSecondCluster(ctx);
 
   enterPhase(ctx, "steady-state");
-  await Promise.all([assertSteadyBefore(ctx), secondCluster?.steady()]);
+  await Promise.all([assertSteadyBeforeFault(ctx), secondCluster?.steady()]);
 
   enterPhase(ctx, "workload");
   secondCluster?.begin();
-  using writeRate = watchWriteRate(ctx);
+  using writeRateWatcher = watchWriteRate(ctx);
   const clientOptions = { cluster, run, recorder: ledger };
   await using watchers = startWatchers(clientOptions);
   await using workload = startWorkload({ ...clientOptions, plan: plan.workload, store: plan.store });
@@ -92,23 +92,23 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   // If a step before the fault failed, stop without injecting. The failure is already in the ledger.
   if (preparationRoles === null) return;
   await run.clock.sleep(run.random.fork("injection").next() * settings.injectionJitterMs, run.signal);
-  await writeRate.reached(settings.steadyWithinMs);
+  await writeRateWatcher.reached(settings.steadyWithinMs);
 
   enterPhase(ctx, "fault");
   await using fault = await injectFault(ctx);
 
-  await using recovery = runbook === null ? null : await runRecovery(ctx, runbook, preparationRoles);
+  await using restartLoop = runbook === null ? null : await runRecovery(ctx, runbook, preparationRoles);
 
   enterPhase(ctx, "convergence");
   await fault.ended();
   const withinMs = convergeWithinMs(settings, control);
   const convergence = await awaitSteady(ctx, { withinMs, holdForMs: settings.holdForMs });
   await load?.stop();
-  await recovery?.[Symbol.asyncDispose]();
+  await restartLoop?.[Symbol.asyncDispose]();
 
   enterPhase(ctx, "read-back");
-  const processes = [...substrate.leftRunning(), ...(cluster.leftRunning?.() ?? [])];
-  ledger.record({ kind: "left-running", atMs: run.clock.nowMs(), processes });
+  const leftoverProcesses = [...substrate.leftRunning(), ...(cluster.leftRunning?.() ?? [])];
+  ledger.record({ kind: "left-running", atMs: run.clock.nowMs(), processes: leftoverProcesses });
   await workload.stop();
   await readBack(ctx, "after-convergence");
   await secondCluster?.end();
@@ -122,7 +122,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   }
 
   await probes[Symbol.asyncDispose]();
-  await logs[Symbol.asyncDispose]();
+  await logWatcher[Symbol.asyncDispose]();
   if (survivedRestart) {
     await testOldData(ctx, fault.oldData, options.keep !== null);
     await tryUpgrade(ctx, options.keep !== null);

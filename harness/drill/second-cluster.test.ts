@@ -1,7 +1,7 @@
 /** A drill with a second cluster beside the one that is broken, in memory, by the real runDrill and judged by the real judge. */
 import { expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/baseline.ts";
-import { runInMemory, type Build, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
+import { runInMemory, type MemoryDrillBuilder, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
 import type { ControlPlan, LedgerEntry } from "../ledger/index.ts";
 import { nodesByName } from "../cluster/index.ts";
 import type { Drill } from "./index.ts";
@@ -25,7 +25,7 @@ interface Staging {
 
 const PLANT = { secondCluster: "events" };
 
-function building({ runbook, suspectedCluster, control = { kind: "none" } }: Staging): Build {
+function building({ runbook, suspectedCluster, control = { kind: "none" } }: Staging): MemoryDrillBuilder {
   return (world, run) => {
     const sound = baselineDrill("survivor", world, run);
     const drill: Drill = {

@@ -3,13 +3,13 @@ import { feedOfSecondCluster, recorderOfSecondCluster, type SecondClusterCheckPl
 import { secondClusterPlan } from "../measure/index.ts";
 import { startProbes, type System } from "../cluster/index.ts";
 import { startWorkload, type Workload } from "../workload/index.ts";
-import { assertSteadyBefore } from "./convergence.ts";
+import { assertSteadyBeforeFault } from "./convergence.ts";
 import { readBack } from "./read-back.ts";
 import { minimumWorkload } from "./settings.ts";
 import type { Context } from "./stage.ts";
 
 /** The second cluster's workload. A tenth of the main rate is enough to detect lost writes, and saves CPU. */
-const WORKLOAD: SecondClusterCheckPlan["workload"] = {
+const SECOND_CLUSTER_WORKLOAD: SecondClusterCheckPlan["workload"] = {
   writesPerSecond: 20,
   readsPerSecond: 5,
   timeoutMs: 1000,
@@ -20,22 +20,22 @@ const WORKLOAD: SecondClusterCheckPlan["workload"] = {
 /** The probe schedule for the second cluster. A 100 ms period is enough to detect any relevant outage. */
 const SERVICE_PROBE: SecondClusterCheckPlan["serviceProbe"] = { periodMs: 100, timeoutMs: 1000 };
 
-/** How the second cluster of a system is watched and judged; null when it has none. */
-export function secondClusterCheck({ secondCluster, electionTimeoutMs }: System): SecondClusterCheckPlan | null {
+/** Returns how the system's second cluster is monitored and judged, or null if there is no second cluster. */
+export function secondClusterCheckPlan({ secondCluster, electionTimeoutMs }: System): SecondClusterCheckPlan | null {
   if (!secondCluster) return null;
   return {
     id: "second-cluster-unharmed",
     cluster: secondCluster.name,
     voters: secondCluster.memberNames.length,
     serviceProbe: SERVICE_PROBE,
-    workload: WORKLOAD,
+    workload: SECOND_CLUSTER_WORKLOAD,
     // Tolerate an outage as long as one election, since host load alone can trigger an election.
     noServiceForMs: 3 * electionTimeoutMs,
   };
 }
 
 /** Monitors the second cluster until disposed. */
-export interface SecondCluster extends AsyncDisposable {
+export interface SecondClusterMonitor extends AsyncDisposable {
   /** Waits for steady state. @throws DrillError `environment` on timeout. */
   steady(): Promise<void>;
   /** Starts the workload. */
@@ -45,8 +45,8 @@ export interface SecondCluster extends AsyncDisposable {
 }
 
 /** Starts monitoring the second cluster. Null if there is none. */
-export function watchSecondCluster(ctx: Context): SecondCluster | null {
-  const check = secondClusterCheck(ctx.drill.system);
+export function watchSecondCluster(ctx: Context): SecondClusterMonitor | null {
+  const check = secondClusterCheckPlan(ctx.drill.system);
   const { secondCluster: cluster } = ctx.cluster;
   if (check === null || cluster === null) return null;
   const { name } = cluster;
@@ -56,10 +56,10 @@ export function watchSecondCluster(ctx: Context): SecondCluster | null {
   cleanup.use(startProbes({ ...secondCtx, recorder: ledger }));
   let workload: Workload | null = null;
   return {
-    steady: async () => assertSteadyBefore(secondCtx),
+    steady: async () => assertSteadyBeforeFault(secondCtx),
     begin: () => {
       const { plan, run, ledger: recorder } = secondCtx;
-      // Values are derived from the run id. A separate id makes data that leaked from the main cluster detectable.
+      // Written values are derived from the run id. A separate id exposes data that leaked from the main cluster.
       const secondRun = { ...run, runId: `${run.runId}-${cluster.name}`, random: run.random.fork(cluster.name) };
       workload = cleanup.use(
         startWorkload({ cluster, plan: plan.workload, store: plan.store, run: secondRun, recorder }),

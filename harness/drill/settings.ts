@@ -11,8 +11,8 @@ export const DEFAULT_SETTINGS: DrillSettings = {
   clients: 6,
   // This timeout is longer than healthy latency and shorter than an election, so that an outage causes timeouts.
   operationTimeoutMs: 1000,
-  // The probe period sets the resolution of the recovery time. It adds 150 writes/s to the workload's 200, which three
-  // members on two cores serve with a p99 latency of 8 ms.
+  // The probe period sets the resolution of the recovery time. Probes add 150 writes/s to the workload's 200, and three
+  // members on two cores serve the total with a p99 latency of 8 ms.
   serviceProbePeriodMs: 20,
   // Far above healthy latency (up to 40 ms) and below the length of an election (1 to 2 s), so that an outage causes
   // timeouts.
@@ -36,8 +36,8 @@ export const DEFAULT_SETTINGS: DrillSettings = {
   restartWithinMs: 20_000,
 };
 
-/** These settings scale with the election timeout. Their defaults assume etcd's default of 1 s. */
-const SCALED_BY_ELECTION_TIMEOUT = [
+/** These settings scale with the election timeout. Their defaults assume an election timeout of 1 s, as in etcd. */
+const SETTINGS_SCALED_BY_ELECTION_TIMEOUT = [
   "steadyWithinMs",
   "unavailableForMs",
   "detectWithinMs",
@@ -48,20 +48,20 @@ const SCALED_BY_ELECTION_TIMEOUT = [
 /** Merges settings in rising precedence: defaults, system, scenario, command line. */
 export function settingsOf(drill: Drill, overrides: Partial<DrillSettings> = {}): DrillSettings {
   const { electionTimeoutMs, settings } = drill.system;
-  const timeouts = SCALED_BY_ELECTION_TIMEOUT.map(
+  const scaledTimeouts = SETTINGS_SCALED_BY_ELECTION_TIMEOUT.map(
     (name) => [name, (DEFAULT_SETTINGS[name] * electionTimeoutMs) / 1000] as const,
   );
-  const baseSettings = { ...DEFAULT_SETTINGS, ...Object.fromEntries(timeouts), ...settings, ...drill.settings };
-  return { ...baseSettings, ...scaledToRate(baseSettings, overrides.writesPerSecond), ...overrides };
+  const baseSettings = { ...DEFAULT_SETTINGS, ...Object.fromEntries(scaledTimeouts), ...settings, ...drill.settings };
+  return { ...baseSettings, ...scaleSettingsToWriteRate(baseSettings, overrides.writesPerSecond), ...overrides };
 }
 
 /** Scales reads and probes down with the write rate. The probe period grows to 100 ms at most, to keep timings precise. */
-function scaledToRate(
+function scaleSettingsToWriteRate(
   { readsPerSecond, serviceProbePeriodMs, writesPerSecond }: DrillSettings,
-  rate: number = writesPerSecond,
+  requestedWriteRate: number = writesPerSecond,
 ): Partial<DrillSettings> {
-  if (rate <= 0 || rate >= writesPerSecond) return {};
-  const scale = rate / writesPerSecond;
+  if (requestedWriteRate <= 0 || requestedWriteRate >= writesPerSecond) return {};
+  const scale = requestedWriteRate / writesPerSecond;
   const maxPeriodMs = Math.max(100, serviceProbePeriodMs);
   return {
     readsPerSecond: readsPerSecond * scale,
@@ -71,7 +71,7 @@ function scaledToRate(
 
 /** Returns the minimum workload that must run before the fault for the drill to be conclusive. */
 export function minimumWorkload(writesPerSecond: number): JudgementPlan["workload"]["minimum"] {
-  // The last write before the fault may be up to ten write intervals old, within a range of 50 to 250 ms.
+  // The last write before the fault may be up to ten write intervals old. That limit is clamped to 50 to 250 ms.
   const lastWriteWithinMs = Math.min(250, Math.max(50, 10_000 / writesPerSecond));
   return { windowMs: 5000, acknowledgedShare: 0.9, lastWriteWithinMs };
 }

@@ -38,7 +38,7 @@ export function repeat(
     }
     await finish();
   })();
-  // Disposal rethrows a failure. This handler avoids an unhandled rejection until then.
+  // If the loop fails, disposal rethrows the error. This handler avoids an unhandled rejection until then.
   loopDone.catch(() => undefined);
   return {
     [Symbol.asyncDispose]: async () => {
@@ -90,14 +90,14 @@ export async function statusesOf(
   return Promise.all(cluster.nodes.map(async ({ name }) => cluster.status(name, { timeoutMs, ...options })));
 }
 
-/** The nodes as the ledger records them. */
-export function nodeRecords({ cluster }: Pick<Context, "cluster">): readonly NodeInfo[] {
+/** Returns each node's name, peer URL and initial role, in the form that the ledger uses. */
+export function nodeInfosOf({ cluster }: Pick<Context, "cluster">): readonly NodeInfo[] {
   return cluster.nodes.map(({ name, peerUrl, initialRole }) => ({ node: name, peerUrl, initialRole }));
 }
 
 /** The nodes in the current member list, or the initial members if no list is available. */
 export async function currentMembers(ctx: Context): Promise<readonly ClusterNode[]> {
-  const nodeInfos = nodeRecords(ctx);
+  const nodeInfos = nodeInfosOf(ctx);
   const names = memberNodes(await statusesOf(ctx), nodeInfos) ?? startingNodes(nodeInfos);
   return ctx.cluster.nodes.filter((node) => names.includes(node.name));
 }

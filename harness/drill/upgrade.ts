@@ -1,13 +1,13 @@
-/** Checks that the next minor version starts on the recovered data. After some recoveries it does not (etcd-io/etcd#19557). */
+/** Checks that etcd's next minor version starts on the recovered data, which can fail (etcd-io/etcd#19557). */
 import { PROGRAM } from "../core/index.ts";
 import type { OperationOutcome, UpgradedMember } from "../ledger/index.ts";
-import { processLog, type ClusterNode } from "../cluster/index.ts";
+import { readProcessLog, type ClusterNode } from "../cluster/index.ts";
 import { drillName } from "./drill.ts";
 import { enterPhase, currentMembers, type Context } from "./stage.ts";
 
 /** How long an upgraded member may take to accept a write. This includes a leader election. */
 const WRITE_WITHIN_MS = 30_000;
-const WRITE_EVERY_MS = 100;
+const RETRY_WRITE_EVERY_MS = 100;
 const OPERATION_TIMEOUT_MS = 1000;
 const MAX_LINE_LENGTH = 1000;
 
@@ -28,16 +28,16 @@ export async function tryUpgrade(ctx: Context, keepCluster: boolean): Promise<vo
   // Kill the members, since a graceful stop spends 7 s on leadership transfer. Acknowledged writes are already on disk.
   await Promise.all(members.map(async ({ machine, process }) => machine.signal(process, "SIGKILL", "harness")));
   await Promise.all(members.map(async ({ machine, process }) => machine.exited(process)));
-  const logs = await Promise.all(members.map(async ({ machine, process }) => processLog(machine, process)));
+  const logs = await Promise.all(members.map(async ({ machine, process }) => readProcessLog(machine, process)));
   for (const { name } of members)
     if (!(await startNext(name))) return recordUpgrade(`the runbook has moved ${name} to another version already`);
-  const writes = await Promise.all(members.map(async (member) => retryWrite(ctx, member)));
-  const results = members.map(async ({ machine, name, process }, index): Promise<UpgradedMember> => {
-    const log = (await processLog(machine, process, logs[index]?.length ?? 0)).toString("utf8").split("\n");
-    const fatalLine = log.findLast((line) => cluster.isFatalLogLine(line))?.slice(0, MAX_LINE_LENGTH) ?? null;
-    return { node: name, write: writes[index] ?? "unknown", isRunning: machine.isRunning(process), fatalLine };
+  const writeOutcomes = await Promise.all(members.map(async (member) => retryWrite(ctx, member)));
+  const upgradedMembers = members.map(async ({ machine, name, process }, index): Promise<UpgradedMember> => {
+    const newLogLines = (await readProcessLog(machine, process, logs[index]?.length ?? 0)).toString("utf8").split("\n");
+    const fatalLine = newLogLines.findLast((line) => cluster.isFatalLogLine(line))?.slice(0, MAX_LINE_LENGTH) ?? null;
+    return { node: name, write: writeOutcomes[index] ?? "unknown", isRunning: machine.isRunning(process), fatalLine };
   });
-  recordUpgrade(null, await Promise.all(results));
+  recordUpgrade(null, await Promise.all(upgradedMembers));
 }
 
 /** Retries a write through the member until it succeeds, the process exits, or time runs out. */
@@ -50,6 +50,6 @@ async function retryWrite(
   for (;;) {
     const { outcome } = await client.put(`drillbook/upgrade/${name}`, run.runId);
     if (outcome === "acknowledged" || !machine.isRunning(process) || run.clock.nowMs() >= deadlineMs) return outcome;
-    await run.clock.sleep(WRITE_EVERY_MS, run.signal);
+    await run.clock.sleep(RETRY_WRITE_EVERY_MS, run.signal);
   }
 }

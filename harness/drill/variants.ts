@@ -1,4 +1,4 @@
-/** A runbook can leave decisions to the operator. A "reading" is one interpretation: a value for each decision. */
+/** A runbook can leave choices to the operator. A variant of the runbook selects one value for each choice. */
 import type { Choices, Variant } from "../ledger/index.ts";
 
 /** Every combination of the choices' values, in the order in which they are declared. */
@@ -13,7 +13,7 @@ export function allVariants(choices: Choices): readonly Variant[] {
 /**
  * Picks a small set of combinations in which every pair of choice values occurs at least once (pairwise testing, NIST
  * SP 800-142). The result is deterministic.
- * @param choices keep them few, since all combinations are enumerated.
+ * @param choices the choices and their values. Keep the number small, since all combinations are enumerated.
  * @param isPossible excludes combinations. Default: all are possible.
  */
 export function pairwiseVariants(
@@ -41,8 +41,8 @@ export function caseOfVariant(variant: Variant): string {
   return Object.values(variant).join("-");
 }
 
-/** Lists all pairs of chosen values. Each value is also paired with itself, so that a single choice still yields a pair. */
+/** Lists all pairs of chosen values. A value also pairs with itself, so that a lone choice still yields a pair. */
 function pairsOf(variant: Variant): readonly string[] {
-  const settings = Object.entries(variant).map(([choice, value]) => `${choice}=${value}`);
-  return settings.flatMap((setting, index) => settings.slice(index).map((other) => `${setting} ${other}`));
+  const assignments = Object.entries(variant).map(([choice, value]) => `${choice}=${value}`);
+  return assignments.flatMap((assignment, index) => assignments.slice(index).map((other) => `${assignment} ${other}`));
 }

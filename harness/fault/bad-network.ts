@@ -1,4 +1,4 @@
-/** Packet loss to the targets, or limited bandwidth from them. */
+/** A fault that drops packets sent to the target members, or limits their outbound bandwidth. */
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
@@ -12,7 +12,7 @@ import { chooseTargets, effectOf, type Targets } from "./targets.ts";
 
 interface BadNetworkOptions {
   readonly targets: Targets;
-  /** The impairment applies to all of the targets' traffic, including the harness's clients. */
+  /** The packet loss or bandwidth limit. It also affects the traffic between the targets and the harness's clients. */
   readonly how: Impairment;
   /** The fault is lifted after this duration. Null: permanent. */
   readonly temporary: { readonly forMs: number } | null;
@@ -21,17 +21,17 @@ interface BadNetworkOptions {
 /** Degrades the targets' network. */
 export function badNetwork({ how: impairment, temporary, targets }: BadNetworkOptions): Fault {
   const isLossy = impairment.kind === "lossy";
-  const label = isLossy
+  const impairmentLabel = isLossy
     ? `${Math.round(impairment.share * 100)} % inbound packet loss`
     : `${impairment.bitsPerSecond / 1000} kbit/s outbound`;
   const setImpairment = async (nodes: readonly ClusterNode[], newImpairment: Impairment | null): Promise<unknown> =>
     Promise.all(nodes.map(async ({ machine }) => machine.network.impair(newImpairment)));
   return defineFault({
     id: "bad-network",
-    effect: effectOf(targets, label, temporary),
+    effect: effectOf(targets, impairmentLabel, temporary),
     needs: ["network-faults", isLossy ? "packet-loss" : "bandwidth"],
     choose: (context) => chooseTargets(targets, context),
-    blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: its network (${label})`),
+    blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: its network (${impairmentLabel})`),
     inject: async ({ nodes }) => setImpairment(nodes, impairment),
     temporary,
     lift: async ({ nodes }) => setImpairment(nodes, null),
@@ -47,8 +47,8 @@ export function badNetwork({ how: impairment, temporary, targets }: BadNetworkOp
 /** The fault is confirmed if at least half of the configured loss or slowdown is measured, since measurements vary. */
 const THRESHOLD = 1 / 2;
 /** The minimum transfer size, large enough that the rate limiter's initial burst is negligible. */
-const MIN_BYTES = 64 * 1024;
-/** The time limit for the test transfer. It is generous, because the members' own traffic shares the link. */
+const MIN_TRANSFER_BYTES = 64 * 1024;
+/** The time limit for the bandwidth test. It is generous, because the members' own traffic shares the link. */
 const RECEIVE_WITHIN_MS = 3000;
 
 async function measure(link: Link & Pick<ClusterNode, "machine">, impairment: Impairment): Promise<Observation> {
@@ -56,7 +56,7 @@ async function measure(link: Link & Pick<ClusterNode, "machine">, impairment: Im
     const loss = await measurePacketLoss(link);
     return { seen: loss >= impairment.share * THRESHOLD, detail: `${Math.round(loss * 100)} % packet loss` };
   }
-  const bytes = Math.max(MIN_BYTES, Math.ceil(impairment.bitsPerSecond / 8));
+  const bytes = Math.max(MIN_TRANSFER_BYTES, Math.ceil(impairment.bitsPerSecond / 8));
   const { harnessAddress } = link.machine.network;
   const rate = await measureBandwidth(link, { bytes, harnessAddress, withinMs: RECEIVE_WITHIN_MS });
   return { seen: rate <= impairment.bitsPerSecond / THRESHOLD, detail: `${Math.round(rate / 1000)} kbit/s` };
@@ -71,15 +71,15 @@ interface Link {
 
 /** The discard port (RFC 863). Nothing listens there, so the kernel counts each arriving datagram under `NoPorts`. */
 const DISCARD_PORT = 9;
-const DATAGRAMS = 200;
+const DATAGRAM_COUNT = 200;
 /** Datagrams sent between two pauses; few enough that no queue overflows. */
-const BURST = 20;
-const PAUSE_MS = 2;
+const DATAGRAMS_PER_BURST = 20;
+const PAUSE_BETWEEN_BURSTS_MS = 2;
 /** How long to wait for the last datagrams to arrive. */
 const IN_FLIGHT_MS = 200;
 const COMMAND_TIMEOUT_MS = 15_000;
 
-interface Transfer {
+interface TransferOptions {
   readonly bytes: number;
   /** The host's IP address on the machine's network. */
   readonly harnessAddress: string;
@@ -95,15 +95,15 @@ export async function measurePacketLoss({ machine, signal }: Link): Promise<numb
   const initialCount = await countDatagrams(machine, signal);
   const socket = createSocket("udp4");
   try {
-    for (let sentCount = 0; sentCount < DATAGRAMS; sentCount++) {
+    for (let sentCount = 0; sentCount < DATAGRAM_COUNT; sentCount++) {
       socket.send("drillbook", DISCARD_PORT, machine.address);
-      if (sentCount % BURST === 0) await delay(PAUSE_MS, undefined, { signal });
+      if (sentCount % DATAGRAMS_PER_BURST === 0) await delay(PAUSE_BETWEEN_BURSTS_MS, undefined, { signal });
     }
     await delay(IN_FLIGHT_MS, undefined, { signal });
   } finally {
     socket.close();
   }
-  return 1 - ((await countDatagrams(machine, signal)) - initialCount) / DATAGRAMS;
+  return 1 - ((await countDatagrams(machine, signal)) - initialCount) / DATAGRAM_COUNT;
 }
 
 /**
@@ -112,7 +112,7 @@ export async function measurePacketLoss({ machine, signal }: Link): Promise<numb
  */
 export async function measureBandwidth(
   { machine, signal }: Link,
-  { bytes, harnessAddress, withinMs }: Transfer,
+  { bytes, harnessAddress, withinMs }: TransferOptions,
 ): Promise<number> {
   let receivedBytes = 0;
   let firstByteMs = NaN;
@@ -134,14 +134,14 @@ export async function measureBandwidth(
   server.listen(0, harnessAddress);
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
-  const sender = runOn(machine, `head -c ${bytes} /dev/zero >/dev/tcp/${harnessAddress}/${port}`, {
+  const sendCommandDone = runOn(machine, `head -c ${bytes} /dev/zero >/dev/tcp/${harnessAddress}/${port}`, {
     signal,
     timeoutMs: COMMAND_TIMEOUT_MS,
   });
   try {
     // Start the time limit when the connection opens, so that the shell's startup time does not count.
     const timeLimit = connectionOpened.promise.then(async () => delay(withinMs, undefined, { signal }));
-    await Promise.race([transferDone.promise, timeLimit, sender.then(async () => transferDone.promise)]);
+    await Promise.race([transferDone.promise, timeLimit, sendCommandDone.then(async () => transferDone.promise)]);
     if (receivedBytes === 0) throw new Error(`nothing came from ${machine.name}`);
     // If the transfer is incomplete, count the time until now. Otherwise the initial burst would overstate the rate.
     const endMs = receivedBytes < bytes ? performance.now() : lastByteMs;
@@ -150,7 +150,7 @@ export async function measureBandwidth(
     for (const socket of sockets) socket.destroy();
     server.close();
     // The sender may still be running. Ignore any later error from it.
-    await sender.catch(() => {});
+    await sendCommandDone.catch(() => {});
   }
 }
 

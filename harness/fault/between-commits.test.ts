@@ -36,7 +36,7 @@ test("each commits alone, then all run until enough is acknowledged, and are kil
 });
 
 test("an instant after another commit is none: they go on, and there is another round", async () => {
-  const members = await committingMembers(home, { commitsBetween: 3 });
+  const members = await committingMembers(home, { commitsAfterResume: 3 });
   await kill(members);
   // The second commit of the three falls after the first round, where it does no harm.
   expect(members.log).toEqual([...ROUND, ...GO_ON, ...ROUND, ...GO_ON, ...ROUND, ...END]);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { LedgerEntry, LedgerFeed, OperationEntry } from "../ledger/index.ts";
-import { clientWrites } from "./client-writes.ts";
+import { countWorkloadWrites } from "./client-writes.ts";
 
 const PUT: OperationEntry = {
   kind: "operation",
@@ -29,7 +29,7 @@ test("acknowledged puts beyond a revision are counted, and nothing else", () => 
     },
   };
   {
-    using writes = clientWrites({ feed });
+    using writes = countWorkloadWrites({ feed });
     tell({ kind: "end", atMs: 1 });
     expect(writes.hasWorkload).toBe(true);
     tell({ ...PUT, outcome: "unknown", revision: null });
@@ -44,6 +44,6 @@ test("acknowledged puts beyond a revision are counted, and nothing else", () => 
 });
 
 test("where nothing is told there are no clients", () => {
-  using writes = clientWrites({});
+  using writes = countWorkloadWrites({});
   expect([writes.hasWorkload, writes.putsAfter(0n)]).toEqual([false, 0]);
 });

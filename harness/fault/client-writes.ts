@@ -2,20 +2,20 @@
 import { formatMs, type DrillError, type RunContext } from "../core/index.ts";
 import type { Attempt, Cluster, ClusterNode, StoreClient } from "../cluster/index.ts";
 import type { ClusterRun, FaultContext } from "./define-fault.ts";
-import { failed, waitUntil } from "./steps.ts";
+import { injectionError, waitUntil } from "./steps.ts";
 import { membersOf, type ChosenTargets } from "./targets.ts";
 
 /** Counts the workload's acknowledged puts until disposed. */
-export interface ClientWrites extends Disposable {
+export interface WorkloadWriteCounter extends Disposable {
   readonly hasWorkload: boolean;
-  /** Counts the puts with a revision above this one. */
+  /** Counts the puts whose revision is higher than `revision`. */
   readonly putsAfter: (revision: bigint) => number;
-  /** Counts the puts sent at or after this time on the run's clock. */
+  /** Counts the puts sent at or after `atMs` on the run's clock. */
   readonly putsSentSince: (atMs: number) => number;
 }
 
 /** Starts counting the workload's acknowledged puts. `feed` is undefined if no workload is running. */
-export function clientWrites({ feed }: Pick<FaultContext, "feed">): ClientWrites {
+export function countWorkloadWrites({ feed }: Pick<FaultContext, "feed">): WorkloadWriteCounter {
   const puts: { readonly sentAtMs: number; readonly revision: string | null }[] = [];
   const subscription = feed?.subscribe((entry) => {
     if (entry.kind === "operation" && entry.op === "put" && entry.outcome === "acknowledged") puts.push(entry);
@@ -23,24 +23,25 @@ export function clientWrites({ feed }: Pick<FaultContext, "feed">): ClientWrites
   return {
     hasWorkload: feed !== undefined,
     putsSentSince: (atMs) => puts.filter(({ sentAtMs }) => sentAtMs >= atMs).length,
-    putsAfter: (threshold) => puts.filter(({ revision }) => revision !== null && BigInt(revision) > threshold).length,
+    putsAfter: (baseRevision) =>
+      puts.filter(({ revision }) => revision !== null && BigInt(revision) > baseRevision).length,
     [Symbol.dispose]: () => subscription?.[Symbol.dispose](),
   };
 }
 
-const POLL_EVERY_MS = 50;
-/** The timeout for the writes, which normally take 10 to 20 s plus a possible election. */
+const RETRY_AFTER_MS = 50;
+/** The timeout for a whole batch of filler or workload writes, which normally takes 10 to 20 s plus any election. */
 const WRITTEN_WITHIN_MS = 60_000;
 
 /**
- * Waits until the workload, if any, has this many new puts acknowledged.
+ * Waits until `putCount` more puts of the workload are acknowledged. Returns at once if there is no workload.
  * @throws DrillError `environment` on timeout.
  */
-export async function waitForPuts(putCount: number, clients: ClientWrites, run: RunContext): Promise<void> {
+export async function waitForPuts(putCount: number, clients: WorkloadWriteCounter, run: RunContext): Promise<void> {
   const sinceMs = run.clock.nowMs();
   if (await waitUntil(run, WRITTEN_WITHIN_MS, () => !clients.hasWorkload || clients.putsSentSince(sinceMs) >= putCount))
     return;
-  throw tooSlow(`${clients.putsSentSince(sinceMs)} of ${putCount} writes of the clients`);
+  throw writeTimeoutError(`${clients.putsSentSince(sinceMs)} of ${putCount} writes of the clients`);
 }
 
 /** Enough data for dqlite to take a snapshot (every 1024 entries, src/server.c) and to close one 8 MiB log segment. */
@@ -54,11 +55,11 @@ const KEY_COUNT = 16;
 const TIMEOUT_MS = 5000;
 
 /**
- * Writes filler data, retrying on the next member.
+ * Writes filler data. A write that fails is retried through the next member.
  * @throws DrillError `environment` on timeout.
  */
-export async function fillStore(
-  writes: number,
+export async function writeFillerData(
+  writeCount: number,
   members: readonly ClusterNode[],
   { cluster, run }: ClusterRun,
 ): Promise<void> {
@@ -67,31 +68,31 @@ export async function fillStore(
   await using stack = new AsyncDisposableStack();
   const clients = members.map(({ name }) => stack.use(cluster.openClient(name, { timeoutMs: TIMEOUT_MS })));
   let clientIndex = 0;
-  for (let count = 0; count < writes;) {
+  for (let count = 0; count < writeCount;) {
     run.signal.throwIfAborted();
-    if (run.clock.nowMs() > deadlineMs) throw tooSlow(`${count} of ${writes} writes of the fault`);
+    if (run.clock.nowMs() > deadlineMs) throw writeTimeoutError(`${count} of ${writeCount} writes of the fault`);
     const attempt = await clients[clientIndex % clients.length]?.put(`${FILLER_KEY}/${count % KEY_COUNT}`, value);
     if (attempt?.outcome === "acknowledged") count++;
     else {
       clientIndex++;
-      await run.clock.sleep(POLL_EVERY_MS, run.signal);
+      await run.clock.sleep(RETRY_AFTER_MS, run.signal);
     }
   }
 }
 
-function tooSlow(progress: string): DrillError {
+function writeTimeoutError(progress: string): DrillError {
   const timeLimit = formatMs(WRITTEN_WITHIN_MS);
-  return failed(`${progress} were acknowledged within ${timeLimit}; the members must serve for this disaster`);
+  return injectionError(`${progress} were acknowledged within ${timeLimit}; the members must serve for this disaster`);
 }
 
 /** The size of a large value. It stays below etcd's default `--max-request-bytes` (1.5 MiB), even in base64. */
 export const LARGE_VALUE_BYTES: number = 512 * 1024;
 /** The timeout for a large write, which can take seconds on a shared disk. */
-export const LARGE_VALUE_WITHIN_MS = 30_000;
+export const LARGE_WRITE_TIMEOUT_MS = 30_000;
 
 const LARGE_VALUE = "x".repeat(LARGE_VALUE_BYTES);
 
-/** Opens a client that bypasses any API server, since objects cannot hold large values. */
+/** Opens a client directly to the member, bypassing any API server: Kubernetes objects cannot hold large values. */
 export function openMemberClient(
   { openClient, openMemberClient: openDirectly }: Cluster,
   node: string,
@@ -102,15 +103,15 @@ export function openMemberClient(
 
 /** Writes one large value to fill the database and the log. */
 export async function putLargeValue(client: StoreClient, keyIndex: number): Promise<Attempt> {
-  return client.put(largeKey(keyIndex), LARGE_VALUE);
+  return client.put(largeValueKey(keyIndex), LARGE_VALUE);
 }
 
-/** A key outside the workload's range. */
-export function largeKey(keyIndex: number): string {
+/** Returns the key for a large value. It lies outside the workload's key range. */
+export function largeValueKey(keyIndex: number): string {
   return `drillbook/fill/${keyIndex}`;
 }
 
 /** Targets all members, for faults whose writes are replicated to every database. */
-export function allDatabases({ cluster }: FaultContext): ChosenTargets {
+export function targetAllMembers({ cluster }: FaultContext): ChosenTargets {
   return { nodes: membersOf(cluster), rationale: "all members hold the same data" };
 }

@@ -1,4 +1,4 @@
-/** A fault given as shell commands, such as a human mistake. */
+/** A fault that is defined by shell commands, for example to simulate a human mistake. */
 import { millisecondsOf, type Duration } from "../core/index.ts";
 import { defineFault, type Fault, type Probe } from "./define-fault.ts";
 import { eventually } from "./probes.ts";
@@ -24,16 +24,19 @@ export function commands({ effect, run, symptom, targets, within = "5s" }: Comma
   const checkSymptom: Probe<ChosenTargets> = async ({ nodes }, context) =>
     eventually(context, millisecondsOf(within), async () => {
       const options = { signal: context.run.signal, timeoutMs: TIMEOUT_MS, output: () => {} };
-      const codes = await Promise.all(
+      const exitCodes = await Promise.all(
         nodes.map(async ({ machine }) => {
           await using shell = await machine.openSession({});
           return (await shell.run(symptom, options)).exitCode;
         }),
       );
-      const detail = `\`${symptom}\`: ${nodes.map(({ name }, i) => `exit ${codes[i]} on ${name}`).join(", ")}`;
+      const detail = `\`${symptom}\`: ${nodes.map(({ name }, i) => `exit ${exitCodes[i]} on ${name}`).join(", ")}`;
       // An exit code of 126 or above means that the program could not run or was killed.
-      if (codes.some((code) => code === null || code >= 126)) return { seen: null, detail };
-      return { seen: context.when === "before" ? codes.includes(0) : codes.every((code) => code === 0), detail };
+      if (exitCodes.some((code) => code === null || code >= 126)) return { seen: null, detail };
+      return {
+        seen: context.when === "before" ? exitCodes.includes(0) : exitCodes.every((code) => code === 0),
+        detail,
+      };
     });
   return defineFault({
     id: "commands",

@@ -3,7 +3,7 @@ import { randomFillSync } from "node:crypto";
 import { rename, writeFile } from "node:fs/promises";
 import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Fault, type ProbeContext } from "./define-fault.ts";
-import { databaseOf } from "./member-files.ts";
+import { databasePathOf } from "./member-files.ts";
 import { eventually, othersAcknowledgeNoWrite } from "./probes.ts";
 import { onWorkstation, runOn } from "./steps.ts";
 import { chooseTargets } from "./targets.ts";
@@ -40,9 +40,9 @@ export function crashLoop({ staticPods = false, target }: CrashLoopOptions): Fau
       Promise.all(
         nodes.map(async (node) => {
           // Rename a new file into place, so that the running member cannot overwrite the garbage.
-          const database = databaseOf(node);
-          await writeFile(`${database}.garbage`, randomFillSync(Buffer.alloc(GARBAGE_BYTES)));
-          await rename(`${database}.garbage`, database);
+          const databasePath = databasePathOf(node);
+          await writeFile(`${databasePath}.garbage`, randomFillSync(Buffer.alloc(GARBAGE_BYTES)));
+          await rename(`${databasePath}.garbage`, databasePath);
           await node.machine.signal(node.process, "SIGKILL", "fault");
         }),
       ),
@@ -51,7 +51,7 @@ export function crashLoop({ staticPods = false, target }: CrashLoopOptions): Fau
         eventually(context, staticPods ? STATIC_POD_TIMEOUT_MS : CRASH_LOOP_TIMEOUT_MS, async () => {
           const states = await Promise.all(nodes.map(async (node) => podState(node, staticPods, context)));
           const detail = nodes.map(({ name }, index) => `${name}: ${states[index] || "not waiting"}`).join(", ");
-          return { seen: states.every((state) => state.includes("CrashLoopBackOff")), detail };
+          return { seen: states.every((waitingReason) => waitingReason.includes("CrashLoopBackOff")), detail };
         }),
       ...(target === "majority" && {
         "survivor-acknowledges-no-write": async (targets, context) =>
@@ -61,14 +61,14 @@ export function crashLoop({ staticPods = false, target }: CrashLoopOptions): Fau
   });
 }
 
-/** The kubelet's reason why the pod is waiting, or "". */
-async function podState({ machine, name }: ClusterNode, isStatic: boolean, context: ProbeContext): Promise<string> {
-  if (isStatic) {
-    // Without a quorum the kubelet cannot report to the API, so read its log.
+/** Returns why the member's pod is waiting, e.g. `CrashLoopBackOff`, or an empty string if it is not waiting. */
+async function podState({ machine, name }: ClusterNode, isStaticPod: boolean, context: ProbeContext): Promise<string> {
+  if (isStaticPod) {
+    // Without a quorum the kubelet cannot report to the API, so read the kubelet's log.
     const command = `journalctl --unit=kubelet --since=-1min --output=cat | grep 'pod=etcd-${name}_' | grep -om1 CrashLoopBackOff || true`;
     return (await runOn(machine, command, { signal: context.run.signal, timeoutMs: RESPONSE_TIMEOUT_MS })).trim();
   }
-  const reason = "{.items[*].status.containerStatuses[*].state.waiting.reason}";
-  const command = `kubectl get pods --all-namespaces --field-selector=metadata.name=${name} --output=jsonpath='${reason}'`;
+  const reasonJsonPath = "{.items[*].status.containerStatuses[*].state.waiting.reason}";
+  const command = `kubectl get pods --all-namespaces --field-selector=metadata.name=${name} --output=jsonpath='${reasonJsonPath}'`;
   return (await onWorkstation(context, command, RESPONSE_TIMEOUT_MS)).trim();
 }

@@ -8,7 +8,7 @@ import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-cl
 import type { LedgerEntry } from "../ledger/index.ts";
 import { healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { damageData } from "./damage-data.ts";
-import { databaseOf } from "./member-files.ts";
+import { databasePathOf } from "./member-files.ts";
 
 const NODES = ["n1", "n2", "n3"];
 
@@ -27,7 +27,7 @@ test.each([
   const members = await committingMembers(home, { names: NODES, machine: { isRunning: () => runs } });
   const { cluster, log } = members;
   for (const node of cluster.nodes) {
-    const wal = join(dirname(dirname(databaseOf(node))), "wal");
+    const wal = join(dirname(dirname(databasePathOf(node))), "wal");
     await mkdir(wal, { recursive: true });
     await writeFile(join(wal, "0000000000000000-0000000000000000.wal"), "");
   }

@@ -11,15 +11,15 @@ import {
   type Probe,
   type ProbeContext,
 } from "./define-fault.ts";
-import { changeByte, databaseOf, logRecords, logSegmentsOf, writtenBytes, type LogRecord } from "./member-files.ts";
+import { flipBitAt, databasePathOf, logRecords, logSegmentsOf, writtenBytes, type WalRecord } from "./member-files.ts";
 import { REPLY_TIMEOUT_MS, eventually, processesGone } from "./probes.ts";
-import { waitForExit, failed, killAll, waitUntil } from "./steps.ts";
+import { waitForExit, injectionError, killAll, waitUntil } from "./steps.ts";
 import { chooseTarget, describeTargets, statusesOf, type ChosenTarget, type SingleTarget } from "./targets.ts";
 
 /**
  * - `changed-value`: one byte of a value in the database, which the member goes on serving.
- * - `damaged-wal`: one byte in a closed record in the middle of the write-ahead log.
- * - `truncated-database`: of the database only its first two pages are left.
+ * - `damaged-wal`: one byte of a complete record in the middle of the write-ahead log.
+ * - `truncated-database`: only the first two pages of the database are left.
  * - `missing-wal`: the segments of the write-ahead log are gone.
  */
 export type DamageKind = (typeof DAMAGE_KINDS)[number];
@@ -32,7 +32,7 @@ export interface DamageOptions {
 
 /** Damages the data of one member. */
 export function damageData({ how, target }: DamageOptions): Fault {
-  const { effect, symptoms } = DAMAGES[how];
+  const { effect, symptoms } = DAMAGE_BY_KIND[how];
   return defineFault<DamageTarget>({
     id: `damage-data-${how}`,
     effect: `${describeTargets(target)} of the members is killed (SIGKILL), ${effect}, and it is started again`,
@@ -48,7 +48,7 @@ export function damageData({ how, target }: DamageOptions): Fault {
       await killAll(nodes);
       await damage(how, node, canary?.value ?? "");
       await node.machine.start(node.process, "fault");
-      // Wait for the member to crash, except after `changed-value`, which it survives. The probes report a timeout.
+      // Wait for the member to crash (it survives only `changed-value`). If it keeps running, a probe reports that.
       if (canary === null) await waitForExit(node, context.run);
     },
     symptoms,
@@ -62,7 +62,7 @@ interface DamageTarget extends ChosenTarget {
   readonly baseline: FileBaseline;
 }
 
-interface Damage {
+interface DamageDefinition {
   readonly effect: string;
   readonly apply: (node: ClusterNode, value: string) => Promise<unknown>;
   readonly symptoms: Readonly<Record<string, Probe<DamageTarget>>>;
@@ -73,26 +73,26 @@ const TRUNCATED_DB_BYTES = 8192;
 
 const CRASH_SYMPTOMS = { "target-process-is-gone": processesGone };
 
-const DAMAGES: Readonly<Record<DamageKind, Damage>> = {
+const DAMAGE_BY_KIND: Readonly<Record<DamageKind, DamageDefinition>> = {
   "changed-value": {
     effect: "one byte of a value in its database is changed",
-    apply: async (node, value) => changeValue(databaseOf(node), Buffer.from(value)),
+    apply: async (node, value) => corruptValueInFile(databasePathOf(node), Buffer.from(value)),
     symptoms: {
-      "target-serves-another-value": whenServing(valueDiffers),
-      "target-has-another-hash": whenServing(hashDiffers),
+      "target-serves-another-value": whenServing(probeValueDiffers),
+      "target-has-another-hash": whenServing(probeHashDiffers),
     },
   },
   "damaged-wal": {
     effect: "one byte in the middle of its write-ahead log is changed",
-    apply: changeRecord,
+    apply: corruptWalRecord,
     symptoms: {
-      "closed-records-differ": async ({ baseline: { closed } }) => {
-        const label = `the first ${closed.bytes} bytes of the write-ahead log`;
-        const digest = await hashPrefix(closed.path, closed.bytes);
+      "closed-records-differ": async ({ baseline: { walPrefix } }) => {
+        const label = `the first ${walPrefix.bytes} bytes of the write-ahead log`;
+        const digest = await hashFilePrefix(walPrefix.path, walPrefix.bytes);
         if (digest === null) return { seen: null, detail: `${label} are not there` };
         return {
-          seen: digest !== closed.hash,
-          detail: `${label} are ${digest === closed.hash ? "unchanged" : "changed"}`,
+          seen: digest !== walPrefix.hash,
+          detail: `${label} are ${digest === walPrefix.hash ? "unchanged" : "changed"}`,
         };
       },
       ...CRASH_SYMPTOMS,
@@ -100,10 +100,10 @@ const DAMAGES: Readonly<Record<DamageKind, Damage>> = {
   },
   "truncated-database": {
     effect: "its database is cut off after the first two pages",
-    apply: async (node) => truncate(databaseOf(node), TRUNCATED_DB_BYTES),
+    apply: async (node) => truncate(databasePathOf(node), TRUNCATED_DB_BYTES),
     symptoms: {
       "database-is-shorter": async ({ node, baseline: { databaseBytes } }) => {
-        const { size } = await stat(databaseOf(node));
+        const { size } = await stat(databasePathOf(node));
         return { seen: size < databaseBytes, detail: `the database had ${databaseBytes} bytes and has ${size}` };
       },
       ...CRASH_SYMPTOMS,
@@ -114,8 +114,8 @@ const DAMAGES: Readonly<Record<DamageKind, Damage>> = {
     apply: async (node) => Promise.all((await logSegmentsOf(node)).map(async (segment) => rm(segment))),
     symptoms: {
       "log-segments-are-gone": async ({ node, baseline: { segments } }) => {
-        const now = await logSegmentsOf(node);
-        const remnants = segments.filter((segment) => now.includes(segment));
+        const currentSegments = await logSegmentsOf(node);
+        const remnants = segments.filter((segment) => currentSegments.includes(segment));
         return { seen: remnants.length === 0, detail: `of ${segments.length} segments ${remnants.length} are there` };
       },
       ...CRASH_SYMPTOMS,
@@ -124,57 +124,57 @@ const DAMAGES: Readonly<Record<DamageKind, Damage>> = {
 };
 
 /**
- * Damages the files of a member that does not run.
+ * Damages the files of a stopped member.
  * @param value the value to corrupt, for `changed-value`.
  * @throws DrillError `harness` when there is nothing to damage.
  */
 export async function damage(kind: DamageKind, node: ClusterNode, value: string): Promise<void> {
-  await DAMAGES[kind].apply(node, value);
+  await DAMAGE_BY_KIND[kind].apply(node, value);
 }
 
 /** Changes the first byte of every copy of the value in the file, since free pages can contain stale copies. */
-async function changeValue(file: string, value: Buffer): Promise<void> {
+async function corruptValueInFile(file: string, value: Buffer): Promise<void> {
   const content = await readFile(file);
   if (!content.includes(value))
     throw new DrillError("harness", "fault", `${file} does not hold the value that was to be changed`);
-  for (let pos = content.indexOf(value); pos >= 0; pos = content.indexOf(value, pos + 1)) await changeByte(file, pos);
+  for (let pos = content.indexOf(value); pos >= 0; pos = content.indexOf(value, pos + 1)) await flipBitAt(file, pos);
 }
 
 /** The smallest WAL record to corrupt. From this size on, its middle byte is in the payload and not in the header. */
 const MIN_RECORD_BYTES = 64;
 
 /** Corrupts a record a quarter of the way into the WAL, so that etcd cannot mistake the damage for a torn write. */
-async function changeRecord(node: ClusterNode): Promise<void> {
+async function corruptWalRecord(node: ClusterNode): Promise<void> {
   const file = (await logSegmentsOf(node)).at(-1);
   if (file === undefined) throw new DrillError("harness", "fault", `${node.name} has no write-ahead log`);
   const records = logRecords(await readFile(file));
-  const endOffset = (entry: LogRecord | undefined): number => (entry === undefined ? 0 : entry.offset + entry.bytes);
-  const quarter = endOffset(records.at(-1)) / 4;
+  const endOffset = (entry: WalRecord | undefined): number => (entry === undefined ? 0 : entry.offset + entry.bytes);
+  const quarterOffset = endOffset(records.at(-1)) / 4;
   const record = records.findLast(
-    (candidate) => candidate.bytes >= MIN_RECORD_BYTES && endOffset(candidate) <= quarter,
+    (candidate) => candidate.bytes >= MIN_RECORD_BYTES && endOffset(candidate) <= quarterOffset,
   );
   if (record === undefined)
     throw new DrillError("harness", "fault", `${file} has no closed record that could be damaged`);
-  await changeByte(file, record.offset + Math.floor(record.bytes / 2));
+  await flipBitAt(file, record.offset + Math.floor(record.bytes / 2));
 }
 
 interface FileBaseline {
   readonly databaseBytes: number;
   readonly segments: readonly string[];
   /** A hash of the first half of the last WAL segment's data. etcd never rewrites that part. */
-  readonly closed: { readonly path: string; readonly bytes: number; readonly hash: string | null };
+  readonly walPrefix: { readonly path: string; readonly bytes: number; readonly hash: string | null };
 }
 
 async function readBaseline(node: ClusterNode): Promise<FileBaseline> {
   const segments = await logSegmentsOf(node);
   const path = segments.at(-1) ?? "";
   const bytes = Math.floor(writtenBytes(path === "" ? Buffer.alloc(0) : await readFile(path)) / 2);
-  const { size } = await stat(databaseOf(node));
-  return { databaseBytes: size, segments, closed: { path, bytes, hash: await hashPrefix(path, bytes) } };
+  const { size } = await stat(databasePathOf(node));
+  return { databaseBytes: size, segments, walPrefix: { path, bytes, hash: await hashFilePrefix(path, bytes) } };
 }
 
 /** Hashes a prefix of the file. Null if the file is shorter. */
-async function hashPrefix(path: string, bytes: number): Promise<string | null> {
+async function hashFilePrefix(path: string, bytes: number): Promise<string | null> {
   const content = await readFile(path).catch(() => null);
   return content === null || content.length < bytes ? null : hash("sha256", content.subarray(0, bytes));
 }
@@ -190,7 +190,7 @@ function whenServing(probe: (canary: CanaryValue, context: ProbeContext) => Prom
 }
 
 /** Checks with a local read whether the member serves a corrupted value. Nothing else writes this key. */
-async function valueDiffers({ key, node, value }: CanaryValue, { cluster }: ProbeContext): Promise<Observation> {
+async function probeValueDiffers({ key, node, value }: CanaryValue, { cluster }: ProbeContext): Promise<Observation> {
   await using client = cluster.openClient(node, { timeoutMs: REPLY_TIMEOUT_MS });
   const read = await client.getLocal(key);
   if (read.value === null) return { seen: null, detail: `${node} returns no value for ${key}` };
@@ -199,7 +199,7 @@ async function valueDiffers({ key, node, value }: CanaryValue, { cluster }: Prob
 }
 
 /** Checks that the target's data hash differs from that of all other members, at the corrupted value's revision. */
-async function hashDiffers({ node: target, revision }: CanaryValue, context: ProbeContext): Promise<Observation> {
+async function probeHashDiffers({ node: target, revision }: CanaryValue, context: ProbeContext): Promise<Observation> {
   const statuses = await statusesOf(context.cluster.nodes, context, { hashAtRevision: revision });
   const hashes = statuses.flatMap(({ node, stateHash }) =>
     stateHash?.revision === revision ? [{ node, text: `${stateHash.hash}/${stateHash.compactRevision}` }] : [],
@@ -240,10 +240,10 @@ export async function writeCanary(node: ClusterNode, { cluster, run }: ClusterRu
     await using client = cluster.openClient(node.name, { timeoutMs: WRITE_TIMEOUT_MS });
     const { outcome, revision, reason } = await client.put(targetKey, text);
     if (outcome !== "acknowledged" || revision === null)
-      throw failed(`the value that was to be damaged could not be written: ${reason ?? outcome}`);
-    const file = databaseOf(node);
+      throw injectionError(`the value that was to be damaged could not be written: ${reason ?? outcome}`);
+    const file = databasePathOf(node);
     if (await waitUntil(run, COMMIT_TIMEOUT_MS, async () => (await readFile(file)).includes(text))) return revision;
-    throw failed(`${file} did not hold the value that was written to ${node.name}`);
+    throw injectionError(`${file} did not hold the value that was written to ${node.name}`);
   };
   const revision = await writeAndAwaitCommit(key, value);
   await writeAndAwaitCommit("drillbook/damage/after", `written after that of ${uniqueTag}`);

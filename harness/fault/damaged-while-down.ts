@@ -3,11 +3,11 @@ import { readdir, readFile, rm, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { DrillError, formatMs } from "../core/index.ts";
 import type { ClusterNode } from "../cluster/index.ts";
-import { clientWrites, FILLER, FILLER_KEY, fillStore, waitForPuts } from "./client-writes.ts";
+import { countWorkloadWrites, FILLER, FILLER_KEY, writeFillerData, waitForPuts } from "./client-writes.ts";
 import { defineFault, type Observation, type FaultContext, type Fault } from "./define-fault.ts";
-import { changeByte, writtenBytes } from "./member-files.ts";
+import { flipBitAt, writtenBytes } from "./member-files.ts";
 import { processesGone } from "./probes.ts";
-import { endMember, failed, startAll, type StopMode } from "./steps.ts";
+import { endMember, injectionError, startAll, type StopMode } from "./steps.ts";
 import { chooseTarget, membersOf, describeTargets, type SingleTarget } from "./targets.ts";
 
 export interface DamagedWhileDownOptions {
@@ -44,7 +44,7 @@ export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
     effect: `all members are ${stopMode}, and of ${describeTargets(target)} of them ${describeDamage(damage)}${copyNote}${restartNote}`,
     choose: (context) => {
       const selection = chooseTarget(target, context);
-      return { ...selection, nodes: membersOf(context.cluster), files: comparedFiles(damage, selection.node) };
+      return { ...selection, nodes: membersOf(context.cluster), files: fileDamageDetector(damage, selection.node) };
     },
     blastRadius: ({ node, nodes }) => [
       ...nodes.map(({ name, process }) => `${name}: ends ${process} (${stopMode})`),
@@ -52,12 +52,12 @@ export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
       ...(needsFiller ? [`writes keys below ${FILLER_KEY}`] : []),
     ],
     inject: async ({ files, node, nodes }, context) => {
-      const others = nodes.filter((member) => member !== node);
-      const repairReason = async (): Promise<string | null> =>
-        survivesCopy ? whyCopyRepairs(file as MemberSpecificFile, node, others) : null;
-      if (needsFiller) await writeInitialData(nodes, repairReason, context);
+      const otherMembers = nodes.filter((member) => member !== node);
+      const findWhyCopyRepairs = async (): Promise<string | null> =>
+        survivesCopy ? whyCopyRepairs(file as MemberSpecificFile, node, otherMembers) : null;
+      if (needsFiller) await writeUntilCopyCannotRepair(nodes, findWhyCopyRepairs, context);
       await Promise.all(nodes.map(async (member) => endMember(member, stopMode, context.run)));
-      const reason = await repairReason();
+      const reason = await findWhyCopyRepairs();
       if (reason !== null) throw repairableDamageError(reason);
       await files.takeBaseline();
       await damageStore(damage, node);
@@ -72,46 +72,46 @@ export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
 }
 
 /** How many workload writes to wait for after the filler data, so that the log ends with workload data. */
-const CLIENT_WRITES = 40;
-/** How many filler writes each extra round makes. They fill less than half of an 8 MiB segment. */
-const EXTRA_WRITES = 300;
-/** The limit on extra rounds of writes. It allows for about five more snapshots, each with a 50% chance of success. */
-const EXTRA_ROUNDS = 16;
+const MIN_WORKLOAD_WRITES = 40;
+/** The number of filler writes in each round after the first. They fill less than half of an 8 MiB segment. */
+const WRITES_PER_EXTRA_ROUND = 300;
+/** Enough rounds for about five more snapshots. Each has a 50% chance of making the damage survive a copy. */
+const MAX_EXTRA_ROUNDS = 16;
 
 /** Writes data until the damage could no longer be repaired by copying another member's folder over the target's. */
-async function writeInitialData(
+async function writeUntilCopyCannotRepair(
   members: readonly ClusterNode[],
-  repairReason: () => Promise<string | null>,
+  findWhyCopyRepairs: () => Promise<string | null>,
   context: FaultContext,
 ): Promise<void> {
-  using clients = clientWrites(context);
+  using workloadWrites = countWorkloadWrites(context);
   for (let round = 0; ; round++) {
-    await fillStore(round === 0 ? FILLER.writes : EXTRA_WRITES, members, context);
-    let reason = await repairReason();
+    await writeFillerData(round === 0 ? FILLER.writes : WRITES_PER_EXTRA_ROUND, members, context);
+    let reason = await findWhyCopyRepairs();
     // Check again after some more workload writes, because the other members may still be writing their files.
     if (reason === null) {
-      await waitForPuts(CLIENT_WRITES, clients, context.run);
-      reason = await repairReason();
+      await waitForPuts(MIN_WORKLOAD_WRITES, workloadWrites, context.run);
+      reason = await findWhyCopyRepairs();
     }
     if (reason === null) return;
-    if (round === EXTRA_ROUNDS) throw repairableDamageError(reason);
+    if (round === MAX_EXTRA_ROUNDS) throw repairableDamageError(reason);
   }
 }
 
 function repairableDamageError(detail: string): DrillError {
   const explanation = "a copy of another member's folder would repair the damage";
-  return failed(`${detail}, however much was written: ${explanation}. Try another seed`);
+  return injectionError(`${detail}, however much was written: ${explanation}. Try another seed`);
 }
 
 /** Compares a member's files with a baseline. */
-interface ComparedFiles {
+interface FileDamageDetector {
   /** Reads the baseline. Call this after the member stops and before its files are damaged. */
   takeBaseline(): Promise<void>;
   observe(): Promise<Observation>;
 }
 
-/** Detects one kind of damage to a member's files. */
-export function comparedFiles(damage: StoreDamage, node: ClusterNode): ComparedFiles {
+/** Creates a detector for one kind of damage to a member's files. */
+export function fileDamageDetector(damage: StoreDamage, node: ClusterNode): FileDamageDetector {
   const { file, how } = parseDamage(damage);
   const readAll = async (): Promise<ReadonlyMap<string, Buffer>> => {
     const files = new Map<string, Buffer>();
@@ -122,7 +122,7 @@ export function comparedFiles(damage: StoreDamage, node: ClusterNode): ComparedF
   return {
     takeBaseline: async () => void (baseline = await readAll()),
     observe: async () => {
-      // Before the injection there is no baseline, so compare two consecutive reads. They must show no such damage.
+      // Before the injection there is no baseline, so compare two consecutive reads. They must show no damage.
       const originalFiles = baseline ?? (await readAll());
       const currentFiles = await readAll();
       const matches = [...originalFiles].flatMap(([name, original]) =>
@@ -150,7 +150,7 @@ export type StoreDamage = `${Exclude<StoreFile, "metadata">}-${"byte" | "missing
 
 const CLOSED_SEGMENT_NAME = /^\d{16,20}-\d{16,20}$/;
 
-const FILES: Readonly<Record<StoreFile, { readonly names: RegExp; readonly label: string }>> = {
+const STORE_FILE_KINDS: Readonly<Record<StoreFile, { readonly names: RegExp; readonly label: string }>> = {
   "closed-segment": { names: CLOSED_SEGMENT_NAME, label: "a closed segment of its log that is not the last one" },
   "last-closed-segment": { names: CLOSED_SEGMENT_NAME, label: "the last closed segment of its log" },
   "open-segment": { names: /^open-\d+$/, label: "the segment that its log was written to last" },
@@ -173,40 +173,40 @@ export function parseDamage(damage: StoreDamage): DamageParts {
 /** Describes the damage for the report. */
 export function describeDamage(damage: StoreDamage): string {
   const { file, how } = parseDamage(damage);
-  const { label } = FILES[file];
+  const { label } = STORE_FILE_KINDS[file];
   if (how === "byte") return `one byte in the middle of ${label} is changed`;
   if (how === "truncated") return `${label} is truncated by half`;
   return `${label} ${file === "metadata" ? "are" : "is"} gone`;
 }
 
-/** Absolute path of the member's folder. */
+/** Absolute path of the member's data folder. */
 function storeFolderOf({ dataDir, machine }: ClusterNode): string {
   return join(machine.disk, dataDir);
 }
 
-/** File names of this kind, in numeric order (oldest first). */
+/** Lists the names of the member's files of the given kind, in numeric order (oldest first). */
 async function storeFilesOf(node: ClusterNode, file: StoreFile): Promise<readonly string[]> {
-  const names = (await readdir(storeFolderOf(node))).filter((name) => FILES[file].names.test(name));
+  const names = (await readdir(storeFolderOf(node))).filter((name) => STORE_FILE_KINDS[file].names.test(name));
   return names.toSorted((a, b) => a.localeCompare(b, "en", { numeric: true }));
 }
 
 /**
- * Damages the files of a member that does not run.
- * @throws DrillError `harness` when it has no such file, or nothing is written in it.
+ * Damages the files of a stopped member.
+ * @throws DrillError `harness` if the member has no such file, or the file holds no data.
  */
 export async function damageStore(damage: StoreDamage, node: ClusterNode): Promise<void> {
   const { file, how } = parseDamage(damage);
   const names = await storeFilesOf(node, file);
   const targets = file === "metadata" ? names : [await fileToDamage(file, node)].filter((name) => name !== undefined);
   if (targets.length === 0) {
-    const message = `${node.name} lacks ${FILES[file].label}: its folder has ${names.length} such files`;
+    const message = `${node.name} lacks ${STORE_FILE_KINDS[file].label}: its folder has ${names.length} such files`;
     throw new DrillError("harness", "fault", message);
   }
   for (const name of targets) {
     const path = join(storeFolderOf(node), name);
     const midpoint = Math.floor(writtenBytes(await readFile(path)) / 2);
     if (how === "truncated") await truncate(path, midpoint);
-    else if (how === "byte") await changeByte(path, midpoint);
+    else if (how === "byte") await flipBitAt(path, midpoint);
     else await rm(path);
     // A snapshot consists of a data file and a .meta file.
     if (how === "missing" && file === "snapshot") await rm(`${path}.meta`);
@@ -214,14 +214,14 @@ export async function damageStore(damage: StoreDamage, node: ClusterNode): Promi
 }
 
 /** The size of an open segment's header, which holds only the format version. */
-const FORMAT_BYTES = 8;
+const SEGMENT_HEADER_BYTES = 8;
 
 async function fileToDamage(file: StoreFile, node: ClusterNode): Promise<string | undefined> {
   const names = await storeFilesOf(node, file);
   if (file !== "open-segment") return names.at(file === "closed-segment" ? -2 : -1);
   // Find the last open segment with data. dqlite preallocates empty ones after it.
   for (const name of names.toReversed())
-    if (writtenBytes(await readFile(join(storeFolderOf(node), name))) > FORMAT_BYTES) return name;
+    if (writtenBytes(await readFile(join(storeFolderOf(node), name))) > SEGMENT_HEADER_BYTES) return name;
   return undefined;
 }
 
@@ -229,14 +229,14 @@ async function fileToDamage(file: StoreFile, node: ClusterNode): Promise<string 
 export type MemberSpecificFile = Exclude<StoreFile, "open-segment" | "metadata">;
 
 /**
- * Returns why unpacking another member's folder over this one would repair the damaged file, or null if it would not. A
+ * Returns why copying a peer's data folder over the target's would repair the damaged file, or null if it would not. A
  * damaged segment is repaired if the copy has one of the same name, or if a newer snapshot makes it unnecessary. A
  * damaged snapshot is repaired if the copy has a newer one (canonical/raft src/uv_snapshot.c, uvSnapshotCompare).
  */
 export async function whyCopyRepairs(
   file: MemberSpecificFile,
   node: ClusterNode,
-  others: readonly ClusterNode[],
+  otherMembers: readonly ClusterNode[],
 ): Promise<string | null> {
   const targetFile = await fileToDamage(file, node);
   if (targetFile === undefined) return `${node.name} has no ${file}`;
@@ -245,7 +245,7 @@ export async function whyCopyRepairs(
   // Compare the segment's first index with the snapshot's last index, both taken from the file names.
   if (!isSnapshot && snapshot !== undefined && Number(targetFile.split("-")[0]) <= Number(snapshot.split("-")[2]))
     return `${node.name}'s ${targetFile} begins before its ${snapshot}`;
-  for (const peer of others) {
+  for (const peer of otherMembers) {
     const names = await storeFilesOf(peer, file);
     const peerFile = isSnapshot ? names.at(-1) : names.find((name) => name === targetFile);
     const isLater = isSnapshot && targetFile.localeCompare(peerFile ?? "", "en", { numeric: true }) > 0;

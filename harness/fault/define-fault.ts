@@ -19,7 +19,7 @@ export interface Fault {
   readonly needs?: readonly Capability[];
   /** Why the stopped members cannot simply be restarted, if so. The control run that only restarts them is then skipped. */
   readonly noRestartReason?: string;
-  /** Explicit target node names, validated before the cluster starts. */
+  /** The names of the target nodes, if the user chose them by name. They are validated before the cluster starts. */
   readonly nodes?: readonly string[];
   /** If true, the runbook waits until the fault is confirmed. Set it if the symptoms can appear later than the alert. */
   readonly hasSlowSymptoms?: boolean;
@@ -45,7 +45,7 @@ export interface FaultContext {
   readonly electionTimeoutMs?: number;
   readonly run: RunContext;
   readonly recorder: Recorder;
-  /** Live ledger entries, for timing the injection. Omitted without a workload. */
+  /** A feed of new ledger entries, for timing the injection. Omitted if no workload is running. */
   readonly feed?: LedgerFeed;
   /** The current status of each node. */
   readonly statuses: readonly MemberStatus[];
@@ -58,7 +58,7 @@ export interface ArmedFault extends AsyncDisposable {
   readonly targets: readonly string[];
   /** Affected resources, one per line, printed before the injection. */
   readonly blastRadius: readonly string[];
-  /** The data of lost members, if any. The drill's last phase starts them on it, to check that they are rejected. */
+  /** The data of lost members, if any. The drill later restarts those members, to check that they are rejected. */
   readonly oldData: OldData | null;
   /** How long the fault lasts and how to end it. Null for a permanent fault. */
   readonly temporary: TemporaryFault | null;
@@ -76,7 +76,7 @@ export interface TemporaryFault {
   lift(): Promise<void>;
 }
 
-/** Data of lost members, which drill/old-data.ts restarts after the recovery. */
+/** The data of lost members. After the recovery, drill/old-data.ts restarts those members on this data. */
 export type OldData = SetAsideData | DataInPlace;
 
 /** A lost member's data and configuration, hidden until the last phase. */
@@ -143,7 +143,7 @@ function armFault<T extends ChosenTargets>(fault: FaultDefinition<T>, selection:
   };
   const observe = async (symptom: string, probe: Probe<T>, probeContext: ProbeContext): Promise<void> => {
     const sentAtMs = run.clock.nowMs();
-    const observation = await Promise.try(probe, selection, probeContext).catch(probeFailed);
+    const observation = await Promise.try(probe, selection, probeContext).catch(observationOfProbeError);
     const { when } = probeContext;
     recorder.record({ kind: "witness", atMs: run.clock.nowMs(), sentAtMs, when, symptom, ...observation });
   };
@@ -175,7 +175,7 @@ function armFault<T extends ChosenTargets>(fault: FaultDefinition<T>, selection:
   };
 }
 
-function probeFailed(error: unknown): Observation {
+function observationOfProbeError(error: unknown): Observation {
   return { seen: null, detail: `the probe failed: ${messageOf(error)}` };
 }
 

@@ -1,6 +1,6 @@
-/** Stops one member, then the others after more writes, so the operator must find the freshest data folder. */
+/** Stops one member and, after more writes, all other members, so the operator must find the freshest data folder. */
 import type { ClusterNode } from "../cluster/index.ts";
-import { clientWrites, FILLER, FILLER_KEY, fillStore, waitForPuts } from "./client-writes.ts";
+import { countWorkloadWrites, FILLER, FILLER_KEY, writeFillerData, waitForPuts } from "./client-writes.ts";
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
 import { processesGone } from "./probes.ts";
 import { endMember, type StopMode } from "./steps.ts";
@@ -8,19 +8,19 @@ import { chooseTarget, claimsLeadership, membersOf, statusesOf } from "./targets
 
 export interface FallBehindOptions {
   readonly behind: "leader" | "a-follower";
-  /** How the members are stopped. */
+  /** How the member that falls behind is stopped. `othersStopMode` applies to the remaining members. */
   readonly stopMode: StopMode;
   readonly othersStopMode: StopMode;
   /** How many writes the stale member misses. `many` is enough to rotate the store's files. */
   readonly missed: "few" | "many";
 }
 
-/** The stale member misses at least this many writes, so that some stay visible even if later writes overwrite keys. */
-const CLIENT_WRITES = 40;
+/** The stale member misses at least this many writes, so that the gap shows even if later writes overwrite keys. */
+const MIN_MISSED_WRITES = 40;
 const STATUS_TIMEOUT_MS = 5000;
 
 /** How many entries a member must be behind to count as stale. This is well above normal replication lag. */
-const ENTRIES_BEHIND = 40n;
+const MIN_ENTRIES_BEHIND = 40n;
 
 /** Stops one member, keeps writing to the others, then stops them too. */
 export function fallBehind({ behind, stopMode, missed, othersStopMode }: FallBehindOptions): Fault {
@@ -28,7 +28,7 @@ export function fallBehind({ behind, stopMode, missed, othersStopMode }: FallBeh
   const fillerNote = needsFiller ? ` and ${FILLER.writes} more of ${FILLER.valueBytes} bytes` : "";
   return defineFault({
     id: "fall-behind",
-    effect: `${behind} of the members ${stopMode}; when it has missed at least ${CLIENT_WRITES} writes of the clients${fillerNote}, the others ${othersStopMode}`,
+    effect: `${behind} of the members ${stopMode}; when it has missed at least ${MIN_MISSED_WRITES} writes of the clients${fillerNote}, the others ${othersStopMode}`,
     choose: (context) => {
       const selection = chooseTarget(behind, context);
       const others = membersOf(context.cluster).filter((node) => node !== selection.node);
@@ -40,13 +40,13 @@ export function fallBehind({ behind, stopMode, missed, othersStopMode }: FallBeh
       ...(needsFiller ? [`writes keys below ${FILLER_KEY}`] : []),
     ],
     inject: async ({ node, others }, context) => {
-      using clients = clientWrites(context);
+      using workloadWrites = countWorkloadWrites(context);
       await endMember(node, stopMode, context.run);
-      if (needsFiller) await fillStore(FILLER.writes, others, context);
-      await waitForPuts(CLIENT_WRITES, clients, context.run);
+      if (needsFiller) await writeFillerData(FILLER.writes, others, context);
+      await waitForPuts(MIN_MISSED_WRITES, workloadWrites, context.run);
       if (othersStopMode === "killed")
         await Promise.all(others.map(async (other) => endMember(other, othersStopMode, context.run)));
-      else for (const item of await leaderLast(others, context)) await endMember(item, othersStopMode, context.run);
+      else for (const member of await leaderLast(others, context)) await endMember(member, othersStopMode, context.run);
     },
     symptoms: {
       "target-processes-are-gone": processesGone,
@@ -54,9 +54,9 @@ export function fallBehind({ behind, stopMode, missed, othersStopMode }: FallBeh
         const statuses = await statusesOf(nodes, context, { includeStoredLog: true });
         const lastIndexes = statuses.map(({ stored }) => stored?.lastIndex ?? null);
         const [staleIndex, ...peerIndexes] = lastIndexes.flatMap((end) => (end === null ? [] : [BigInt(end)]));
-        const isKnown = !lastIndexes.includes(null) && staleIndex !== undefined;
+        const areAllIndexesKnown = !lastIndexes.includes(null) && staleIndex !== undefined;
         return {
-          seen: isKnown ? peerIndexes.every((end) => end - staleIndex >= ENTRIES_BEHIND) : null,
+          seen: areAllIndexesKnown ? peerIndexes.every((end) => end - staleIndex >= MIN_ENTRIES_BEHIND) : null,
           detail: statuses.map(({ node }, i) => `${node} ends at ${lastIndexes[i] ?? "an unknown index"}`).join(", "),
         };
       },

@@ -8,7 +8,7 @@ import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Fault, type FaultDefinition, type Observation } from "./define-fault.ts";
 import { putLargeValue } from "./client-writes.ts";
 import { onEveryNode } from "./probes.ts";
-import { failed } from "./steps.ts";
+import { injectionError } from "./steps.ts";
 import { chooseTargets, effectOf, membersOf, type ChosenTargets, type Targets } from "./targets.ts";
 
 export interface FillDiskOptions {
@@ -19,10 +19,10 @@ export interface FillDiskOptions {
 
 /** How many keys the large writes use. A few are enough, because overwrites also grow the log. */
 const KEY_COUNT = 4;
-/** The timeout for one large write, even on a busy host. */
+/** The timeout for one large write. It is long enough for a busy host. */
 const OPERATION_TIMEOUT_MS = 5000;
 
-/** Fills the targets' dedicated data disks, and writes through another member. */
+/** Fills the targets' dedicated data disks, then writes large values, if possible through a non-target member. */
 export function fillDisk({ targets, writes }: FillDiskOptions): Fault {
   return defineFault({
     id: "fill-disk",
@@ -38,9 +38,9 @@ export function fillDisk({ targets, writes }: FillDiskOptions): Fault {
       "writes keys below drillbook/fill/",
     ],
     inject: async ({ nodes }, { cluster, run }) => {
-      const writer = membersOf(cluster).find((node) => !nodes.includes(node)) ?? nodes[0];
+      const memberToWriteThrough = membersOf(cluster).find((node) => !nodes.includes(node)) ?? nodes[0];
       for (const node of nodes) await fillWithBallast(node);
-      await using client = cluster.openClient(writer?.name ?? "", { timeoutMs: OPERATION_TIMEOUT_MS });
+      await using client = cluster.openClient(memberToWriteThrough?.name ?? "", { timeoutMs: OPERATION_TIMEOUT_MS });
       for (let putIndex = 0; putIndex < writes; putIndex++) {
         run.signal.throwIfAborted();
         const { outcome, reason } = await putLargeValue(client, putIndex % KEY_COUNT);
@@ -56,8 +56,8 @@ export function fillDisk({ targets, writes }: FillDiskOptions): Fault {
 }
 
 export const DISK_SYMPTOMS: FaultDefinition<ChosenTargets>["symptoms"] = {
-  "disks-of-targets-are-full": onEveryNode(isFull),
-  "no-file-finds-room-there": onEveryNode(hasNoRoom),
+  "disks-of-targets-are-full": onEveryNode(probeDiskFull),
+  "no-file-finds-room-there": onEveryNode(probeNoRoomForFile),
 };
 
 function dataDiskPath({ dataDir, machine }: ClusterNode): string {
@@ -70,17 +70,17 @@ const MAX_DISK_BYTES = 1024 ** 3;
 /** Checks that the data folder is on a small dedicated disk. @throws DrillError `harness` if it is not. */
 async function assertSmallDisk(node: ClusterNode): Promise<void> {
   const folder = dataDiskPath(node);
-  const [root, data, usage] = await Promise.all([stat(node.machine.disk), stat(folder), statfs(folder)]);
-  if (root.dev !== data.dev && usage.blocks * usage.bsize <= MAX_DISK_BYTES) return;
+  const [rootStats, dataDiskStats, usage] = await Promise.all([stat(node.machine.disk), stat(folder), statfs(folder)]);
+  if (rootStats.dev !== dataDiskStats.dev && usage.blocks * usage.bsize <= MAX_DISK_BYTES) return;
   const message = `${folder} of ${node.name} is not on a small dedicated disk; refusing to fill it`;
   throw new DrillError("harness", "fault", message);
 }
 
-const CHUNK = Buffer.alloc(256 * 1024, "x");
-/** A smaller chunk, to fill the space in which a whole CHUNK no longer fits. */
-const LAST_CHUNK = CHUNK.subarray(0, 4096);
+const BALLAST_CHUNK = Buffer.alloc(256 * 1024, "x");
+/** A smaller chunk, to fill the space in which a whole BALLAST_CHUNK no longer fits. */
+const SMALL_BALLAST_CHUNK = BALLAST_CHUNK.subarray(0, 4096);
 /** How many times to try filling the disk, since a running store occasionally frees space. */
-const ROUNDS = 100;
+const MAX_FILL_ATTEMPTS = 100;
 
 /**
  * Appends to a ballast file until the disk is full.
@@ -88,44 +88,44 @@ const ROUNDS = 100;
  */
 async function fillWithBallast(node: ClusterNode): Promise<void> {
   await using file = await open(join(dataDiskPath(node), "ballast"), "a");
-  for (let round = 0; round < ROUNDS; round++) {
-    for (const chunk of [CHUNK, LAST_CHUNK]) while (await hasRoomFor(file, chunk));
+  for (let round = 0; round < MAX_FILL_ATTEMPTS; round++) {
+    for (const chunk of [BALLAST_CHUNK, SMALL_BALLAST_CHUNK]) while (await tryAppendChunk(file, chunk));
     const { bavail } = await statfs(dataDiskPath(node));
     if (bavail === 0) return;
   }
-  throw failed(`the disk of ${node.name} could not be filled`);
+  throw injectionError(`the disk of ${node.name} could not be filled`);
 }
 
-async function hasRoomFor(file: FileHandle, chunk: Buffer): Promise<boolean> {
+async function tryAppendChunk(file: FileHandle, chunk: Buffer): Promise<boolean> {
   try {
     const { bytesWritten } = await file.write(chunk);
     return bytesWritten === chunk.length;
   } catch (error) {
-    if (isNoSpace(error)) return false;
+    if (isNoSpaceError(error)) return false;
     throw error;
   }
 }
 
-function isNoSpace(error: unknown): boolean {
+function isNoSpaceError(error: unknown): boolean {
   return error instanceof Error && "code" in error && error.code === "ENOSPC";
 }
 
 /** A disk with less free space than this counts as full. A store needs far more to work (dqlite: 8 MiB). */
 const MIN_FREE_BYTES = 256 * 1024;
 
-async function isFull(node: ClusterNode): Promise<Observation> {
+async function probeDiskFull(node: ClusterNode): Promise<Observation> {
   const { stdout } = await promisify(execFile)("df", ["--output=avail", dataDiskPath(node)]);
   const availableKib = Number(stdout.trim().split("\n").at(-1));
   return { seen: availableKib * 1024 < MIN_FREE_BYTES, detail: `${availableKib} KiB available` };
 }
 
-async function hasNoRoom(node: ClusterNode): Promise<Observation> {
+async function probeNoRoomForFile(node: ClusterNode): Promise<Observation> {
   const file = join(dataDiskPath(node), "witness");
   try {
     await writeFile(file, "x".repeat(MIN_FREE_BYTES));
     return { seen: false, detail: `wrote ${MIN_FREE_BYTES} bytes` };
   } catch (error) {
-    if (!isNoSpace(error)) throw error;
+    if (!isNoSpaceError(error)) throw error;
     return { seen: true, detail: `no room for a file of ${MIN_FREE_BYTES} bytes (ENOSPC)` };
   } finally {
     await rm(file, { force: true });

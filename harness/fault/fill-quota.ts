@@ -1,20 +1,20 @@
 /** Exhausts etcd's space quota. */
 import { defineFault, type Fault } from "./define-fault.ts";
 import {
-  allDatabases,
+  targetAllMembers,
   LARGE_VALUE_BYTES,
-  LARGE_VALUE_WITHIN_MS,
+  LARGE_WRITE_TIMEOUT_MS,
   openMemberClient,
   putLargeValue,
 } from "./client-writes.ts";
 import { REPLY_TIMEOUT_MS, eventually, onEveryNode, PROBE_KEY } from "./probes.ts";
-import { failed } from "./steps.ts";
+import { injectionError } from "./steps.ts";
 
 /** How many keys to overwrite. Their old revisions fill the database, as happens when compaction is off. */
 const KEY_COUNT = 4;
-/** The limit on puts. They add up to 512 MiB; a larger quota would take too long to fill. */
+/** The maximum number of large puts, 512 MiB in total. A larger quota would take too long to fill. */
 const MAX_PUTS = 1024;
-/** The alarm goes through raft: a follower on a slow machine may apply it a little later. */
+/** How long to wait for the NOSPACE alarm. It is replicated through raft, so a slow follower may report it late. */
 const ALARM_WITHIN_MS = 2000;
 
 /** Overwrites keys until etcd rejects a write and raises NOSPACE. */
@@ -22,25 +22,25 @@ export function fillQuota(): Fault {
   return defineFault({
     id: "fill-quota",
     effect: "values are overwritten until the database has used up its quota and the cluster takes no more writes",
-    choose: allDatabases,
+    choose: targetAllMembers,
     blastRadius: ({ nodes }) =>
       nodes.map(({ name }) => `${name}: fills the database to its quota (keys below drillbook/fill/)`),
     inject: async ({ nodes }, { cluster, run }) => {
-      await using client = openMemberClient(cluster, nodes[0]?.name ?? "", LARGE_VALUE_WITHIN_MS);
+      await using client = openMemberClient(cluster, nodes[0]?.name ?? "", LARGE_WRITE_TIMEOUT_MS);
       for (let putIndex = 0; putIndex < MAX_PUTS; putIndex++) {
         run.signal.throwIfAborted();
         const { outcome, reason } = await putLargeValue(client, putIndex % KEY_COUNT);
         if (reason === "no-space") return;
         if (outcome !== "acknowledged")
-          throw failed(`the database could not be filled: write ${putIndex + 1} ended with ${reason}`);
+          throw injectionError(`the database could not be filled: write ${putIndex + 1} ended with ${reason}`);
       }
-      throw failed(
+      throw injectionError(
         `the database took ${MAX_PUTS} values of ${LARGE_VALUE_BYTES} bytes: give the members a smaller --quota-backend-bytes`,
       );
     },
     symptoms: {
       "members-tell-of-no-space": async (targets, context) =>
-        eventually(context, ALARM_WITHIN_MS, async () => noSpaceAlarm(targets, context)),
+        eventually(context, ALARM_WITHIN_MS, async () => probeNoSpaceAlarm(targets, context)),
       "a-write-is-turned-away-for-space": async ({ nodes }, { cluster, run, when }) => {
         // Probe through the last member, because the fault wrote through the first.
         const probeNode = nodes.at(-1)?.name ?? "";
@@ -54,7 +54,7 @@ export function fillQuota(): Fault {
   });
 }
 
-const noSpaceAlarm = onEveryNode(async ({ name }, { cluster }) => {
+const probeNoSpaceAlarm = onEveryNode(async ({ name }, { cluster }) => {
   const { alarms } = await cluster.status(name, { timeoutMs: REPLY_TIMEOUT_MS });
   if (alarms === null) return { seen: null, detail: "no answer" };
   return { seen: alarms.includes("NOSPACE"), detail: alarms.join(" ") || "no alarm" };

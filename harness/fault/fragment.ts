@@ -2,14 +2,14 @@
 import type { Attempt } from "../cluster/index.ts";
 import { defineFault, type Fault } from "./define-fault.ts";
 import {
-  allDatabases,
+  targetAllMembers,
   LARGE_VALUE_BYTES,
-  LARGE_VALUE_WITHIN_MS,
-  largeKey,
+  LARGE_WRITE_TIMEOUT_MS,
+  largeValueKey,
   openMemberClient,
   putLargeValue,
 } from "./client-writes.ts";
-import { failed, runOn } from "./steps.ts";
+import { injectionError, runOn } from "./steps.ts";
 
 const COMPACT_TIMEOUT_MS = 60_000;
 const STATUS_TIMEOUT_MS = 10_000;
@@ -19,20 +19,20 @@ export function fragment({ freeBytes }: { readonly freeBytes: number }): Fault {
   return defineFault({
     id: "fragment",
     effect: "values are written, deleted and compacted away, so that most of each member's database file is free pages",
-    choose: allDatabases,
+    choose: targetAllMembers,
     blastRadius: ({ nodes }) =>
       nodes.map(({ name }) => `${name}: writes and deletes keys below drillbook/fill/, compacts all old revisions`),
     inject: async ({ nodes }, { cluster, run }) => {
-      await using client = openMemberClient(cluster, nodes[0]?.name ?? "", LARGE_VALUE_WITHIN_MS);
+      await using client = openMemberClient(cluster, nodes[0]?.name ?? "", LARGE_WRITE_TIMEOUT_MS);
       let lastRevision = 0n;
-      const put = async (key: number): Promise<Attempt> => putLargeValue(client, key);
-      const remove = async (key: number): Promise<Attempt> => client.delete(largeKey(key));
+      const put = async (keyIndex: number): Promise<Attempt> => putLargeValue(client, keyIndex);
+      const remove = async (keyIndex: number): Promise<Attempt> => client.delete(largeValueKey(keyIndex));
       for (const operation of [put, remove]) {
-        for (let key = 0; key < Math.ceil(freeBytes / LARGE_VALUE_BYTES); key++) {
+        for (let keyIndex = 0; keyIndex < Math.ceil(freeBytes / LARGE_VALUE_BYTES); keyIndex++) {
           run.signal.throwIfAborted();
-          const { outcome, reason, revision } = await operation(key);
+          const { outcome, reason, revision } = await operation(keyIndex);
           if (outcome !== "acknowledged" || revision === null)
-            throw failed(`the database could not be filled: a write ended with ${reason}`);
+            throw injectionError(`the database could not be filled: a write ended with ${reason}`);
           lastRevision = BigInt(revision);
         }
       }
@@ -40,8 +40,8 @@ export function fragment({ freeBytes }: { readonly freeBytes: number }): Fault {
       // needs its own revision, because etcd refuses to compact the same revision twice.
       for (const [index, { clientUrl, machine }] of nodes.entries()) {
         const revision = lastRevision - BigInt(nodes.length - 1 - index);
-        const compaction = `ETCDCTL_ENDPOINTS=${clientUrl} etcdctl compaction --physical --command-timeout=60s ${revision}`;
-        await runOn(machine, compaction, { signal: run.signal, timeoutMs: COMPACT_TIMEOUT_MS });
+        const compactCommand = `ETCDCTL_ENDPOINTS=${clientUrl} etcdctl compaction --physical --command-timeout=60s ${revision}`;
+        await runOn(machine, compactCommand, { signal: run.signal, timeoutMs: COMPACT_TIMEOUT_MS });
       }
     },
     symptoms: {
@@ -51,13 +51,13 @@ export function fragment({ freeBytes }: { readonly freeBytes: number }): Fault {
         const replies = nodes.map(async ({ machine }) =>
           runOn(machine, "etcdctl endpoint status --write-out=json", options),
         );
-        const status = (await Promise.all(replies)).join("");
-        const [sizes, usedSizes] = [numbersIn(status, "dbSize"), numbersIn(status, "dbSizeInUse")];
+        const statusJson = (await Promise.all(replies)).join("");
+        const [sizes, usedSizes] = [numbersIn(statusJson, "dbSize"), numbersIn(statusJson, "dbSizeInUse")];
         if (sizes.length !== nodes.length || usedSizes.length !== nodes.length)
           return { seen: null, detail: `${sizes.length} of ${nodes.length} members reported their sizes` };
-        const shares = sizes.map((size, index) => (usedSizes[index] ?? size) / size);
-        const usage = shares.map((share, index) => `${Math.round(share * 100)} % of ${sizes[index]} bytes`);
-        return { seen: shares.every((share) => share < 0.5), detail: `in use: ${usage.join(", ")}` };
+        const usedFractions = sizes.map((size, index) => (usedSizes[index] ?? size) / size);
+        const usageTexts = usedFractions.map((share, index) => `${Math.round(share * 100)} % of ${sizes[index]} bytes`);
+        return { seen: usedFractions.every((share) => share < 0.5), detail: `in use: ${usageTexts.join(", ")}` };
       },
     },
   });

@@ -12,9 +12,9 @@ import {
   fakeCluster,
   healthyStatus,
   unreachableStatus,
-  type FakeCluster,
+  type FakeClusterOptions,
 } from "../../fixtures/in-memory/fake-cluster.ts";
-import { staleSurvivor, loseMajority } from "./lose-majority.ts";
+import { survivorLagControl, loseMajority } from "./lose-majority.ts";
 
 const NODES = ["n1", "n2", "n3"];
 const HEALTHY = NODES.map((node) => healthyStatus(node));
@@ -208,7 +208,7 @@ describe("a survivor that is left behind", () => {
     });
     const [other, survivor] = cluster.nodes;
     if (other === undefined || survivor === undefined) throw new Error("no nodes");
-    const behind = staleSurvivor(survivor, other, { cluster, run });
+    const behind = survivorLagControl(survivor, other, { cluster, run });
     expect(await behind.observe("after")).toMatchObject({ seen: null });
     const hung = behind.pause();
     await clock.advance(3000);
@@ -225,7 +225,7 @@ describe("the witness", () => {
   });
   afterEach(async () => rm(home, { recursive: true }));
 
-  type Members = Pick<FakeCluster, "put" | "get" | "status">;
+  type Members = Pick<FakeClusterOptions, "put" | "get" | "status">;
   const healthy: Members = {
     put: async () => ACKNOWLEDGED,
     get: async () => ACKNOWLEDGED,

@@ -5,7 +5,7 @@
 import { DrillError } from "../core/index.ts";
 import { runDocker, type EngineAddress } from "../machine/index.ts";
 import { defineFault, type Fault } from "./define-fault.ts";
-import { dockerListsNone, PORTS_CLOSED } from "./probes.ts";
+import { dockerListsNone, CLOSED_PORT_SYMPTOMS } from "./probes.ts";
 import { endMember } from "./steps.ts";
 import { chooseTarget, effectOf, type SingleTarget } from "./targets.ts";
 
@@ -31,19 +31,23 @@ export function loseImageStore({ target }: { readonly target: SingleTarget }): F
     inject: async ({ engine, node }, context) => {
       // Kill the member before removing its container, so that the exit is recorded as caused by the fault.
       await endMember(node, "killed", context.run);
-      await removeAll(engine, ["ps", "--all", "--quiet"], ["rm", "--force", "--volumes"]);
-      await removeAll(engine, ["image", "ls", "--quiet"], ["image", "rm", "--force"]);
+      await removeAllListed(engine, ["ps", "--all", "--quiet"], ["rm", "--force", "--volumes"]);
+      await removeAllListed(engine, ["image", "ls", "--quiet"], ["image", "rm", "--force"]);
     },
     symptoms: {
       "engine-of-the-target-lists-no-container": async ({ node }) => dockerListsNone(node, "containers"),
       "engine-of-the-target-lists-no-image": async ({ node }) => dockerListsNone(node, "images"),
-      ...PORTS_CLOSED,
+      ...CLOSED_PORT_SYMPTOMS,
     },
   });
 }
 
 /** Removes everything that Docker lists. The ids are deduplicated, because an image is listed once per tag. */
-async function removeAll(engine: EngineAddress, list: readonly string[], remove: readonly string[]): Promise<void> {
-  const ids = new Set((await runDocker(engine, list)).split("\n").filter((id) => id !== ""));
-  if (ids.size > 0) await runDocker(engine, [...remove, ...ids]);
+async function removeAllListed(
+  engine: EngineAddress,
+  listArgs: readonly string[],
+  removeArgs: readonly string[],
+): Promise<void> {
+  const ids = new Set((await runDocker(engine, listArgs)).split("\n").filter((id) => id !== ""));
+  if (ids.size > 0) await runDocker(engine, [...removeArgs, ...ids]);
 }

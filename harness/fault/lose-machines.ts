@@ -1,4 +1,4 @@
-/** Permanent loss of disks or machines. A replacement machine has the old address and only the programs. */
+/** Permanent loss of disks or machines. A replacement machine has the old address and the programs, but no data. */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { ClusterNode } from "../cluster/index.ts";
@@ -20,7 +20,7 @@ export function loseDisks({ targets }: { readonly targets: Targets }): Fault {
   return defineFault({
     ...diskLoss(targets),
     id: "lose-disks",
-    symptoms: { ...DOWN_SYMPTOMS, "target-data-folders-are-gone": dataFoldersGone },
+    symptoms: { ...MEMBER_DOWN_SYMPTOMS, "target-data-folders-are-gone": dataFoldersGone },
   });
 }
 
@@ -70,17 +70,17 @@ export function loseMachines({ targets }: { readonly targets: Targets }): Fault 
         }),
       );
     },
-    symptoms: { ...DOWN_SYMPTOMS, "target-machines-hold-programs-only": onEveryNode(isEmptyMachine) },
+    symptoms: { ...MEMBER_DOWN_SYMPTOMS, "target-machines-hold-programs-only": onEveryNode(probeEmptyMachine) },
   });
 }
 
-const DOWN_SYMPTOMS = {
+const MEMBER_DOWN_SYMPTOMS = {
   "target-processes-are-gone": processesGone,
   "nobody-listens-at-the-targets": refusesConnections("clientUrl", "peerUrl"),
 };
 
 /** Checks that the machine has no cluster data, configuration, files in /root or containers. */
-async function isEmptyMachine(node: ClusterNode): Promise<Observation> {
+async function probeEmptyMachine(node: ClusterNode): Promise<Observation> {
   const { configuration, dataDir, machine } = node;
   const homeFiles = (await readdir(join(machine.disk, "root"))).filter((name) => !name.startsWith("."));
   const leftovers = [...homeFiles, ...[dataDir, configuration].filter((path) => existsOn(node, path))];

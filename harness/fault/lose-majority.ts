@@ -14,13 +14,13 @@ import {
   REPLY_TIMEOUT_MS,
   dataFoldersGone,
   eventually,
-  notAcknowledged,
+  observeNotAcknowledged,
   rejectsWrites,
   PROBE_KEY,
   processesGone,
 } from "./probes.ts";
 import { killAll, waitUntil } from "./steps.ts";
-import { chooseTarget, electedWithinMs, membersOf, type ChosenTargets } from "./targets.ts";
+import { chooseTarget, maxElectionMs, membersOf, type ChosenTargets } from "./targets.ts";
 
 export interface LoseMajorityOptions {
   /**
@@ -36,39 +36,41 @@ const SURVIVOR_LABELS: Readonly<Record<LoseMajorityOptions["survivor"], string>>
   stalest: "a follower survives, which hung before and lacks what was acknowledged meanwhile",
 };
 
-/** Kills a majority of the members, the survivor not among them, and destroys their data. */
+/** Kills a majority of the members and destroys their data. The chosen survivor keeps running. */
 export function loseMajority({ survivor: selector }: LoseMajorityOptions): Fault {
   const isStalest = selector === "stalest";
   const quorumSymptoms = quorumLossSymptoms(isStalest ? PAUSED_STEP_DOWN_MARGIN_MS : STEP_DOWN_MARGIN_MS);
   const recoveryPoint = { kind: "survivor-commit", description: "what the survivor had committed" } as const;
-  return defineFault<LostWithData>({
+  return defineFault<LostMajorityWithData>({
     id: "lose-majority-for-good",
     effect: `a majority of the members is killed and its data destroyed; ${SURVIVOR_LABELS[selector]}`,
     choose: async (context) => {
       const targets = chooseMajority(isStalest ? "a-follower" : selector, context);
       const { first, survivor } = targets;
       const configuration = await first.machine.readFile(first.configuration);
-      return { ...targets, configuration, behind: isStalest ? staleSurvivor(survivor, first, context) : null };
+      return { ...targets, configuration, lagControl: isStalest ? survivorLagControl(survivor, first, context) : null };
     },
-    blastRadius: ({ behind, first, nodes, survivor }) => [
+    blastRadius: ({ lagControl, first, nodes, survivor }) => [
       ...nodes.map((node) => {
         const copyNote = node === first ? " (a copy is kept, to check that old data cannot rejoin)" : "";
         return `${node.name}: kills ${node.process}, deletes /${node.dataDir}${copyNote}`;
       }),
-      ...(behind === null ? [] : [`${survivor.name}: stops ${survivor.process} (SIGSTOP) until the others are gone`]),
+      ...(lagControl === null
+        ? []
+        : [`${survivor.name}: stops ${survivor.process} (SIGSTOP) until the others are gone`]),
     ],
-    // The first target's data is moved aside instead of deleted, so that the drill can restart it at the end.
+    // The first target's data is moved aside instead of deleted, so that the drill can restart that member at the end.
     oldData: ({ configuration, first: { name } }) => ({
       kind: "set-aside",
       node: name,
-      setAsideAs: LOST_DATA,
+      setAsideAs: LOST_DATA_SET_ASIDE_NAME,
       configuration,
     }),
-    inject: async ({ behind, first, nodes }) => {
-      await behind?.pause();
+    inject: async ({ lagControl, first, nodes }) => {
+      await lagControl?.pause();
       await killAll(nodes);
-      await behind?.resume();
-      await first.machine.setAside(first.dataDir, LOST_DATA);
+      await lagControl?.resume();
+      await first.machine.setAside(first.dataDir, LOST_DATA_SET_ASIDE_NAME);
       await Promise.all(nodes.slice(1).map(async ({ dataDir, machine }) => machine.remove(dataDir)));
     },
     symptoms: {
@@ -78,7 +80,7 @@ export function loseMajority({ survivor: selector }: LoseMajorityOptions): Fault
         "survivor-lacks-what-was-acknowledged": async (targets, context) => {
           // Wait until the survivor has no leader, because it can still receive entries before that.
           await quorumSymptoms["survivor-has-no-leader"]?.(targets, context);
-          return targets.behind?.observe(context.when) ?? { seen: null, detail: "" };
+          return targets.lagControl?.observe(context.when) ?? { seen: null, detail: "" };
         },
       }),
     },
@@ -107,18 +109,18 @@ export function powerOffMajority({ survivor }: { readonly survivor: "leader" | "
   });
 }
 
-const LOST_DATA = "lost-data";
+const LOST_DATA_SET_ASIDE_NAME = "lost-data";
 
 interface LostMajority extends ChosenTargets {
   readonly survivor: ClusterNode;
   readonly first: ClusterNode;
 }
 
-interface LostWithData extends LostMajority {
+interface LostMajorityWithData extends LostMajority {
   /** The first target's configuration before the fault. */
   readonly configuration: string;
   /** The steps that make the survivor fall behind. Null unless the survivor must be stale. */
-  readonly behind: StaleSurvivor | null;
+  readonly lagControl: SurvivorLagControl | null;
 }
 
 /**
@@ -133,8 +135,8 @@ function chooseMajority(selector: "leader" | "a-follower", context: FaultContext
   const [first] = nodes;
   if (first === undefined)
     throw new DrillError("harness", "fault", "a single member leaves no survivor; use two or more");
-  const chosen = `the ${selector === "leader" ? selector : "follower"} ${survivor.name} is left`;
-  return { nodes, first, survivor, role, rationale: chosen };
+  const rationaleText = `the ${selector === "leader" ? selector : "follower"} ${survivor.name} is left`;
+  return { nodes, first, survivor, role, rationale: rationaleText };
 }
 
 /**
@@ -150,10 +152,10 @@ const STATUS_TIMEOUT_MS = 500;
 function quorumLossSymptoms(marginMs: number): Readonly<Record<string, Probe<LostMajority>>> {
   return {
     "survivor-has-no-leader": async ({ survivor }, context) =>
-      eventually(context, electedWithinMs(context, marginMs), async () => probeNoLeader(survivor, context)),
+      eventually(context, maxElectionMs(context, marginMs), async () => probeNoLeader(survivor, context)),
     "survivor-answers-no-linearizable-read": async ({ survivor }, { cluster }) => {
       await using client = cluster.openClient(survivor.name, { timeoutMs: REPLY_TIMEOUT_MS });
-      return notAcknowledged(await client.get(PROBE_KEY), "a read");
+      return observeNotAcknowledged(await client.get(PROBE_KEY), "a read");
     },
     "survivor-acknowledges-no-write": async ({ survivor }, context) => rejectsWrites(survivor, context),
   };
@@ -171,32 +173,32 @@ async function probeNoLeader({ name }: ClusterNode, { cluster }: ProbeContext): 
  * How many entries the paused survivor must fall behind. This is more than the 512 messages that can wait in its
  * sockets (`maxInflightMsgs` in server/etcdserver/raft.go), but not so many that it stalls for seconds.
  */
-const LAG_ENTRIES = 700n;
+const MIN_LAG_ENTRIES = 700n;
 
 /** The longest pause. The survivor falls far enough behind in 3 s with the workload, or 7 s without it. */
 const MAX_PAUSE_MS = 30_000;
 
 /** The key that shows whether the survivor is behind. The workload does not use it. */
-const KEY = "drillbook/witness/left-behind";
+const LAG_PROBE_KEY = "drillbook/witness/left-behind";
 
-interface StaleSurvivor {
+interface SurvivorLagControl {
   /** Pauses the survivor until it lags far enough. */
   pause(): Promise<void>;
   resume(): Promise<void>;
-  /** Checks whether the survivor is missing a write: before the fault a new one, afterwards one made during the pause. */
+  /** Checks whether the survivor lacks a write: a fresh one (`before`), or one made during the pause (`after`). */
   observe(when: "before" | "after"): Promise<Observation>;
 }
 
 /** Returns the steps that make the survivor lag behind `runningPeer`. Nothing happens until they are called. */
-export function staleSurvivor(
+export function survivorLagControl(
   { machine, name, process }: ClusterNode,
   runningPeer: ClusterNode,
   { cluster, run }: ClusterRun,
-): StaleSurvivor {
+): SurvivorLagControl {
   let ackedRevision: string | null = null;
-  const write = async (value: string): Promise<void> => {
+  const writeThroughPeer = async (value: string): Promise<void> => {
     await using client = cluster.openClient(runningPeer.name, { timeoutMs: REPLY_TIMEOUT_MS });
-    const { outcome, revision } = await client.put(KEY, `${run.runId}/${value}`);
+    const { outcome, revision } = await client.put(LAG_PROBE_KEY, `${run.runId}/${value}`);
     if (outcome === "acknowledged") ackedRevision = revision;
   };
   return {
@@ -208,13 +210,13 @@ export function staleSurvivor(
         // The status query failed; try again at the next poll.
         if (appliedIndex === null) return false;
         startIndex ??= BigInt(appliedIndex);
-        return BigInt(appliedIndex) - startIndex >= LAG_ENTRIES;
+        return BigInt(appliedIndex) - startIndex >= MIN_LAG_ENTRIES;
       });
-      await write("while it hangs");
+      await writeThroughPeer("while it hangs");
     },
     resume: async () => machine.signal(process, "SIGCONT", "fault"),
     observe: async (when) => {
-      if (when === "before") await write(when);
+      if (when === "before") await writeThroughPeer(when);
       if (ackedRevision === null) return { seen: null, detail: `nothing was acknowledged through ${runningPeer.name}` };
       const targetRevision = BigInt(ackedRevision);
       let revision = null as string | null;

@@ -7,7 +7,7 @@ import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import { ACKNOWLEDGED, fakeCluster, healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { loseOneByOne } from "./lose-one-by-one.ts";
-import { PORTS_CLOSED } from "./probes.ts";
+import { CLOSED_PORT_SYMPTOMS } from "./probes.ts";
 
 const NODES = ["n1", "n2", "n3"];
 
@@ -94,7 +94,7 @@ test("the witness sees who takes connections, whatever the processes and the sto
   const probing = { cluster, run: context(1, systemClock()), recorder, statuses: [], when: "after" } as const;
   const nodes = cluster.nodes.slice(0, 1).map((node) => ({ ...node, clientUrl: url, peerUrl: url }));
   const seen = async (): Promise<readonly unknown[]> =>
-    Promise.all(Object.values(PORTS_CLOSED).map(async (probe) => (await probe({ nodes }, probing)).seen));
+    Promise.all(Object.values(CLOSED_PORT_SYMPTOMS).map(async (probe) => (await probe({ nodes }, probing)).seen));
   expect(await seen()).toEqual([false, false]);
   const closed = once(server, "close");
   server.close();

@@ -5,14 +5,14 @@
 import type { MemberStatus } from "../ledger/index.ts";
 import { startServiceReads, type ClusterNode } from "../cluster/index.ts";
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
-import { PORTS_CLOSED } from "./probes.ts";
+import { CLOSED_PORT_SYMPTOMS } from "./probes.ts";
 import { killAll, startAll, waitUntil } from "./steps.ts";
-import { electedWithinMs, statusesOf } from "./targets.ts";
+import { maxElectionMs, statusesOf } from "./targets.ts";
 
 const FAULT_ID = "lose-one-by-one";
 
 /** How long all members stay down. This leaves time for the symptom probes, which take milliseconds. */
-const DOWN_MS = 1500;
+const ALL_MEMBERS_DOWN_MS = 1500;
 
 /** How long service is measured after each kill. This is enough for 50 writes and 5 reads of each kind per member. */
 const MEASURE_FOR_MS = 1000;
@@ -36,7 +36,7 @@ export function loseOneByOne(): Fault {
       nodes.map(({ name, process }) => `${name}: kills ${process}, starts it again at the end`),
     inject: async ({ nodes }, context) => {
       const { recorder, run } = context;
-      await using _reads = startServiceReads(context);
+      await using _backgroundReads = startServiceReads(context);
       for (const [index, node] of nodes.entries()) {
         await killAll([node]);
         const lostNodes = nodes.slice(0, index + 1).map(({ name }) => name);
@@ -46,17 +46,17 @@ export function loseOneByOne(): Fault {
         recorder.record({ kind: "measurement-window", atMs: run.clock.nowMs(), event: "ends", lost: lostNodes });
       }
     },
-    temporary: { forMs: DOWN_MS },
+    temporary: { forMs: ALL_MEMBERS_DOWN_MS },
     lift: async ({ nodes }) => startAll(nodes),
-    symptoms: PORTS_CLOSED,
+    symptoms: CLOSED_PORT_SYMPTOMS,
   });
 }
 
-/** Waits until the survivors agree on a leader or, without quorum, all report no leader. A timeout is not an error. */
+/** Waits until the survivors agree on a leader, or all report none if they lack a quorum. A timeout is not an error. */
 async function waitForElection(survivors: readonly ClusterNode[], context: FaultContext): Promise<void> {
   const { cluster, run } = context;
   const hasQuorum = survivors.length > cluster.nodes.length / 2;
-  await waitUntil(run, electedWithinMs(context, ELECTION_MARGIN_MS), async () => {
+  await waitUntil(run, maxElectionMs(context, ELECTION_MARGIN_MS), async () => {
     const statuses = await statusesOf(survivors, context, { timeoutMs: STATUS_TIMEOUT_MS });
     return (
       statuses.every((status) => status.answered && status.memberId !== null) && agreeOnLeader(statuses, hasQuorum)

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import type { ClusterNode } from "../cluster/index.ts";
 
 /** Absolute path of the member's database. */
-export function databaseOf({ dataDir, machine }: ClusterNode): string {
+export function databasePathOf({ dataDir, machine }: ClusterNode): string {
   return join(machine.disk, dataDir, "member", "snap", "db");
 }
 
@@ -18,13 +18,13 @@ export async function logSegmentsOf({ dataDir, machine }: ClusterNode): Promise<
   return names.toSorted().map((name) => join(folder, name));
 }
 
-/** Where a record's bytes lie in the file. */
-export interface LogRecord {
+/** The position and length of a record within its WAL segment file. */
+export interface WalRecord {
   readonly offset: number;
   readonly bytes: number;
 }
 
-const FRAME_BYTES = 8;
+const FRAME_HEADER_BYTES = 8;
 const LENGTH_BITS = 56n;
 
 /**
@@ -32,17 +32,17 @@ const LENGTH_BITS = 56n;
  * length and, if the top bit is set, the next 3 bits are its padding (server/storage/wal/decoder.go, decodeFrameSize).
  * Zeros follow the last record.
  */
-export function logRecords(segment: Buffer): readonly LogRecord[] {
-  const records: LogRecord[] = [];
+export function logRecords(segment: Buffer): readonly WalRecord[] {
+  const records: WalRecord[] = [];
   let offset = 0;
-  while (offset + FRAME_BYTES <= segment.length) {
-    const frame = segment.readBigUInt64LE(offset);
-    const bytes = Number(BigInt.asUintN(Number(LENGTH_BITS), frame));
-    const topByte = Number(frame >> LENGTH_BITS);
+  while (offset + FRAME_HEADER_BYTES <= segment.length) {
+    const frameHeader = segment.readBigUInt64LE(offset);
+    const bytes = Number(BigInt.asUintN(Number(LENGTH_BITS), frameHeader));
+    const topByte = Number(frameHeader >> LENGTH_BITS);
     const padding = topByte >= 0x80 ? topByte & 0x7 : 0;
-    if (bytes === 0 || offset + FRAME_BYTES + bytes + padding > segment.length) break;
-    records.push({ offset: offset + FRAME_BYTES, bytes });
-    offset += FRAME_BYTES + bytes + padding;
+    if (bytes === 0 || offset + FRAME_HEADER_BYTES + bytes + padding > segment.length) break;
+    records.push({ offset: offset + FRAME_HEADER_BYTES, bytes });
+    offset += FRAME_HEADER_BYTES + bytes + padding;
   }
   return records;
 }
@@ -55,7 +55,7 @@ export function writtenBytes(content: Buffer): number {
 }
 
 /** Flips one bit of the byte at `offset`. */
-export async function changeByte(path: string, offset: number): Promise<void> {
+export async function flipBitAt(path: string, offset: number): Promise<void> {
   await using handle = await open(path, "r+");
   const { buffer } = await handle.read(Buffer.alloc(1), 0, 1, offset);
   await handle.write(Buffer.of((buffer[0] ?? 0) ^ 0x20), 0, 1, offset);

@@ -1,20 +1,20 @@
 /**
  * Network partitions between members. Clients still reach every member. The probes test connections and leadership, and never
- * read the injector's routes or neighbour tables.
+ * read the routes or neighbour tables that the fault changed.
  */
 import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Observation, type Probe, type ProbeContext, type Fault } from "./define-fault.ts";
 import { eventually } from "./probes.ts";
 import { runOn } from "./steps.ts";
-import { chooseTargets, effectOf, electedWithinMs, statusesOf, type ChosenTargets, type Targets } from "./targets.ts";
+import { chooseTargets, effectOf, maxElectionMs, statusesOf, type ChosenTargets, type Targets } from "./targets.ts";
 
 /**
  * How the targets are cut off.
  *
  * - `refuse`: both ways, and a new connection fails at once.
- * - `drop`: both ways, in silence.
+ * - `drop`: both ways, and packets are dropped silently.
  * - `drop-sent`, `drop-received`: only what the targets send, or only what is sent to them. No connection is made in either
- *   direction then, since TCP needs both, but what the others send does arrive.
+ *   direction then, since TCP needs both, but packets in the other direction still arrive.
  */
 export type PartitionKind = (typeof PARTITION_KINDS)[number];
 export const PARTITION_KINDS = ["refuse", "drop", "drop-sent", "drop-received"] as const;
@@ -27,7 +27,7 @@ export interface PartitionOptions {
   readonly temporary: { readonly forMs: number } | null;
 }
 
-const EFFECTS: Readonly<Record<PartitionKind, string>> = {
+const EFFECT_BY_MODE: Readonly<Record<PartitionKind, string>> = {
   refuse: "cut off from all other members; connections are refused",
   drop: "cut off from all other members; packets are dropped both ways",
   "drop-sent": "outbound packets to all other members are dropped",
@@ -36,26 +36,26 @@ const EFFECTS: Readonly<Record<PartitionKind, string>> = {
 
 /** Isolates the targets from all other members. The harness and the workstation can still reach every member. */
 export function partition({ temporary, mode, targets }: PartitionOptions): Fault {
-  const how = mode === "refuse" ? "refuse" : "drop";
+  const cutMode = mode === "refuse" ? "refuse" : "drop";
   // Symptom probes that run together share one connectivity test.
-  const measurements = new WeakMap<ProbeContext, Promise<readonly Connectivity[]>>();
-  const measureOnce = async (context: ProbeContext): Promise<readonly Connectivity[]> => {
-    const measurement = measurements.get(context) ?? probeConnectivity(context);
-    measurements.set(context, measurement);
+  const connectivityByContext = new WeakMap<ProbeContext, Promise<readonly Connectivity[]>>();
+  const measureConnectivityOnce = async (context: ProbeContext): Promise<readonly Connectivity[]> => {
+    const measurement = connectivityByContext.get(context) ?? probeConnectivity(context);
+    connectivityByContext.set(context, measurement);
     return measurement;
   };
   const noConnectionProbe =
     (side: keyof Link): Probe =>
     async ({ nodes }, context) => {
-      const workingLinks = (await measureOnce(context))
-        .flatMap(({ reached }) => reached)
+      const workingLinks = (await measureConnectivityOnce(context))
+        .flatMap(({ outboundLinks }) => outboundLinks)
         .filter((link) => nodes.includes(link[side]));
-      const names = workingLinks.map(({ from, to }) => `${from.name} to ${to.name}`);
-      return { seen: workingLinks.length === 0, detail: `connections were made: ${names.join(", ") || "none"}` };
+      const linkLabels = workingLinks.map(({ from, to }) => `${from.name} to ${to.name}`);
+      return { seen: workingLinks.length === 0, detail: `connections were made: ${linkLabels.join(", ") || "none"}` };
     };
   return defineFault<ChosenTargets & { readonly cuts: readonly Link[] }>({
     id: "partition",
-    effect: effectOf(targets, EFFECTS[mode], temporary),
+    effect: effectOf(targets, EFFECT_BY_MODE[mode], temporary),
     needs: ["network-faults"],
     choose: (context) => {
       const selection = chooseTargets(targets, context);
@@ -66,9 +66,10 @@ export function partition({ temporary, mode, targets }: PartitionOptions): Fault
       const links = nodes.flatMap((from) => nodes.filter((to) => to !== from).map((to) => ({ from, to })));
       return { ...selection, cuts: links.filter(isCut) };
     },
-    blastRadius: ({ cuts }) => cuts.map(({ from, to }) => `${from.name}: drops what it sends to ${to.name} (${how})`),
+    blastRadius: ({ cuts }) =>
+      cuts.map(({ from, to }) => `${from.name}: drops what it sends to ${to.name} (${cutMode})`),
     inject: async ({ cuts }) =>
-      Promise.all(cuts.map(async ({ from, to }) => from.machine.network.cut(to.machine.address, how))),
+      Promise.all(cuts.map(async ({ from, to }) => from.machine.network.cut(to.machine.address, cutMode))),
     temporary,
     lift: async ({ cuts }) =>
       Promise.all(cuts.map(async ({ from, to }) => from.machine.network.heal(to.machine.address))),
@@ -79,11 +80,11 @@ export function partition({ temporary, mode, targets }: PartitionOptions): Fault
       // In a one-way partition, a connection stays half open: the SYN arrives but the reply is lost.
       ...(mode === "drop-sent" && {
         "requests-of-the-others-arrive": async ({ nodes }, context) =>
-          checkHalfOpen((await measureOnce(context)).filter(({ node }) => nodes.includes(node))),
+          checkHalfOpen((await measureConnectivityOnce(context)).filter(({ node }) => nodes.includes(node))),
       }),
       ...(mode === "drop-received" && {
         "requests-of-the-targets-arrive": async ({ nodes }, context) =>
-          checkHalfOpen((await measureOnce(context)).filter(({ node }) => !nodes.includes(node))),
+          checkHalfOpen((await measureConnectivityOnce(context)).filter(({ node }) => !nodes.includes(node))),
       }),
       // Isolating a majority of the members, or all, leaves no group with a quorum.
       ...((targets === "majority" || targets === "all") && { "no-member-names-a-leader": probeNoLeader }),
@@ -100,7 +101,7 @@ interface Link {
 /** A node's successful outbound connections and half-open inbound ones. */
 interface Connectivity {
   readonly node: ClusterNode;
-  readonly reached: readonly Link[];
+  readonly outboundLinks: readonly Link[];
   readonly halfOpenFrom: readonly string[];
 }
 
@@ -122,10 +123,10 @@ async function probeConnectivity({ cluster: { nodes }, run }: ProbeContext): Pro
         });
       const script = [...attempts, `sleep ${READ_TABLE_AFTER_S}`, "sed 's/^/tcp /' /proc/net/tcp", "wait"].join("\n");
       const lines = (await runOn(node.machine, script, options)).split("\n");
-      const reached = nodes
+      const outboundLinks = nodes
         .filter(({ machine }) => lines.includes(`reached ${machine.address}`))
         .map((to) => ({ from: node, to }));
-      return { node, reached, halfOpenFrom: [...new Set(lines.flatMap(halfOpenPeer))] };
+      return { node, outboundLinks, halfOpenFrom: [...new Set(lines.flatMap(parseHalfOpenPeer))] };
     }),
   );
 }
@@ -134,7 +135,7 @@ async function probeConnectivity({ cluster: { nodes }, run }: ProbeContext): Pro
 const SYN_RECV = "03";
 
 /** Parses the remote address (little-endian hex) from a SYN_RECV line of /proc/net/tcp. */
-function halfOpenPeer(line: string): readonly string[] {
+function parseHalfOpenPeer(line: string): readonly string[] {
   const [, , , remote = "", state] = line.trim().split(/\s+/);
   const bytes = /^([0-9A-F]{8}):/.exec(remote)?.[1]?.match(/../g);
   if (state !== SYN_RECV || bytes === undefined || bytes === null) return [];
@@ -153,12 +154,12 @@ const STEP_DOWN_MARGIN_MS = 1500;
 const STATUS_TIMEOUT_MS = 500;
 
 const probeNoLeader: Probe = async (_targets, context) =>
-  eventually(context, electedWithinMs(context, STEP_DOWN_MARGIN_MS), async () => {
+  eventually(context, maxElectionMs(context, STEP_DOWN_MARGIN_MS), async () => {
     const statuses = await statusesOf(context.cluster.nodes, context, { timeoutMs: STATUS_TIMEOUT_MS });
-    const leaders = statuses.map(({ leaderId, memberId, node }) =>
+    const leaderReports = statuses.map(({ leaderId, memberId, node }) =>
       memberId === null ? `${node} does not answer` : `${node} names ${leaderId ?? "nobody"}`,
     );
     const hasSilentMember = statuses.some(({ memberId }) => memberId === null);
     const seen = hasSilentMember ? null : statuses.every(({ leaderId }) => leaderId === null);
-    return { seen, detail: leaders.join(", ") };
+    return { seen, detail: leaderReports.join(", ") };
   });

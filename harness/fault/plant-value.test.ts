@@ -7,7 +7,7 @@ import { seededRandom, type RunContext } from "../core/index.ts";
 import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { Attempt, Cluster, ClusterNode } from "../cluster/index.ts";
 import { ACKNOWLEDGED, fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
-import { databaseOf } from "./member-files.ts";
+import { databasePathOf } from "./member-files.ts";
 import { writeCanary } from "./damage-data.ts";
 
 const WRITTEN_AFTER_MS = 170;
@@ -32,7 +32,7 @@ async function planted(times: number, answer: Attempt = ACKNOWLEDGED) {
     },
   });
   const node = cluster.nodes[0] as ClusterNode;
-  const file = databaseOf(node);
+  const file = databasePathOf(node);
   await mkdir(dirname(file), { recursive: true });
   await writeFile(file, "");
   const results = [];

@@ -25,9 +25,9 @@ export async function eventually(
 export function onEveryNode(probe: (node: ClusterNode, context: ProbeContext) => Promise<Observation>): Probe {
   return async ({ nodes }, context) => {
     const observations = await Promise.all(nodes.map(async (node) => probe(node, context)));
-    const results = new Set(observations.map(({ seen }) => seen));
+    const probeResults = new Set(observations.map(({ seen }) => seen));
     return {
-      seen: results.has(false) ? false : results.has(null) ? null : true,
+      seen: probeResults.has(false) ? false : probeResults.has(null) ? null : true,
       detail: observations.map(({ detail }, index) => `${nodes[index]?.name}: ${detail}`).join(", "),
     };
   };
@@ -42,7 +42,7 @@ export const REPLY_TIMEOUT_MS = 1000;
 /** Checks that the member is reachable but does not acknowledge a write. */
 export async function rejectsWrites({ name }: ClusterNode, { cluster, run, when }: ProbeContext): Promise<Observation> {
   await using client = cluster.openClient(name, { timeoutMs: REPLY_TIMEOUT_MS });
-  return notAcknowledged(await client.put(PROBE_KEY, `${run.runId}/${when}`), `a write through ${name}`);
+  return observeNotAcknowledged(await client.put(PROBE_KEY, `${run.runId}/${when}`), `a write through ${name}`);
 }
 
 /** Runs `rejectsWrites` on the first member that is not a target. */
@@ -52,11 +52,12 @@ export const othersAcknowledgeNoWrite: Probe = async ({ nodes }, context) => {
 };
 
 /** Checks that a request reached the member but was not acknowledged. An unreachable member says nothing about quorum. */
-export function notAcknowledged({ outcome, reason }: Attempt, subject: string): Observation {
-  if (outcome === "acknowledged") return { seen: false, detail: `${subject} was acknowledged` };
-  if (outcome === "refused") return { seen: null, detail: `${subject} did not reach the member (${reason ?? ""})` };
+export function observeNotAcknowledged({ outcome, reason }: Attempt, requestLabel: string): Observation {
+  if (outcome === "acknowledged") return { seen: false, detail: `${requestLabel} was acknowledged` };
+  if (outcome === "refused")
+    return { seen: null, detail: `${requestLabel} did not reach the member (${reason ?? ""})` };
   const timeLimit = formatMs(REPLY_TIMEOUT_MS);
-  return { seen: true, detail: `${subject} was not acknowledged within ${timeLimit} (${reason ?? ""})` };
+  return { seen: true, detail: `${requestLabel} was not acknowledged within ${timeLimit} (${reason ?? ""})` };
 }
 
 /**
@@ -78,15 +79,15 @@ async function processState({ processTag }: ClusterNode): Promise<string | null>
   return null;
 }
 
-const processStateIs = (expectedState: "T" | null): Probe =>
+const processStateProbe = (expectedState: "T" | null): Probe =>
   onEveryNode(async (node) => {
     const state = await processState(node);
     return { seen: state === expectedState, detail: state === null ? "no process" : `process state ${state}` };
   });
 /** Checks that no target's process is running. */
-export const processesGone = processStateIs(null);
+export const processesGone = processStateProbe(null);
 /** Checks that every target's process is stopped by a signal. */
-export const processesPaused = processStateIs("T");
+export const processesPaused = processStateProbe("T");
 
 /** Whether a path exists on the node's disk. Throws on any error other than ENOENT. */
 export function existsOn({ machine }: ClusterNode, path: string): boolean {
@@ -119,17 +120,19 @@ async function acceptsConnection(url: string): Promise<boolean | null> {
   return promise.finally(() => socket.destroy());
 }
 
-/** Checks that every target refuses connections on the given URLs. */
-export function refusesConnections(...urls: readonly ("clientUrl" | "peerUrl")[]): Probe {
+/** Returns a probe that checks that every target refuses connections at its client URL, its peer URL, or both. */
+export function refusesConnections(...urlFields: readonly ("clientUrl" | "peerUrl")[]): Probe {
   return onEveryNode(async (node) => {
-    const results = await Promise.all(urls.map(async (url) => acceptsConnection(node[url])));
-    if (results.includes(true)) return { seen: false, detail: "connection accepted" };
-    return results.includes(null) ? { seen: null, detail: "no answer" } : { seen: true, detail: "connection refused" };
+    const probeResults = await Promise.all(urlFields.map(async (url) => acceptsConnection(node[url])));
+    if (probeResults.includes(true)) return { seen: false, detail: "connection accepted" };
+    return probeResults.includes(null)
+      ? { seen: null, detail: "no answer" }
+      : { seen: true, detail: "connection refused" };
   });
 }
 
 /** Probes that check that every target refuses client and peer connections. */
-export const PORTS_CLOSED = {
+export const CLOSED_PORT_SYMPTOMS = {
   "nobody-listens-for-clients": refusesConnections("clientUrl"),
   "nobody-listens-for-peers": refusesConnections("peerUrl"),
 };

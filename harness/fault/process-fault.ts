@@ -40,8 +40,8 @@ export function kill({ temporary, targets }: ProcessFaultOptions): Fault {
 }
 
 /**
- * Cuts the power of the targets' nodes, or freezes them, with all their processes. They return when the fault ends. The
- * nodes must be kind's.
+ * Cuts the power of the targets' nodes, or freezes them, with all their processes. They return when the fault ends.
+ * This works only on the nodes of a kind (Kubernetes in Docker) cluster.
  */
 export function stopNodes({
   temporary,
@@ -49,8 +49,8 @@ export function stopNodes({
   targets,
 }: ProcessFaultOptions & { readonly state: "off" | "paused" }): Fault {
   const effect = state === "off" ? "nodes killed" : "nodes frozen";
-  const setPower = async (nodes: readonly ClusterNode[], to: typeof state | "on"): Promise<unknown> =>
-    Promise.all(nodes.map(async ({ machine }) => machine.setPower?.(to, "fault")));
+  const setPower = async (nodes: readonly ClusterNode[], powerState: typeof state | "on"): Promise<unknown> =>
+    Promise.all(nodes.map(async ({ machine }) => machine.setPower?.(powerState, "fault")));
   return defineFault({
     id: `nodes-${state}`,
     effect: effectOf(targets, effect, temporary),

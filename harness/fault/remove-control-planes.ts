@@ -2,16 +2,16 @@
 import { defineFault, type Fault } from "./define-fault.ts";
 import { eventually, othersAcknowledgeNoWrite, processesGone } from "./probes.ts";
 import { memberIdOf, removeMember } from "./remove-member.ts";
-import { failed, runOn, waitUntil } from "./steps.ts";
+import { injectionError, runOn, waitUntil } from "./steps.ts";
 import { chooseTarget, chooseTargets } from "./targets.ts";
 
-const LABEL = "node-role.kubernetes.io/control-plane";
+const CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane";
 
-/** The timeout, which is twice the 30 s that the kubelet gives a pod to stop. */
+/** The timeout for each command and wait. It is twice the 30 s that the kubelet gives a pod to stop. */
 const TIMEOUT_MS = 60_000;
 
 /**
- * Removes the followers' control planes one by one. The last one takes the quorum with it, so its member stays in the
+ * Removes the followers' control planes one by one. Stopping the last one breaks quorum, so its member stays in the
  * member list, and the leader accepts no writes.
  */
 export function removeControlPlanes(): Fault {
@@ -28,12 +28,12 @@ export function removeControlPlanes(): Fault {
         const { machine, name, process } = node;
         await runOn(
           leader.machine,
-          `kubectl --server=https://${leader.machine.address}:6443 label node ${name} ${LABEL}-`,
+          `kubectl --server=https://${leader.machine.address}:6443 label node ${name} ${CONTROL_PLANE_LABEL}-`,
           options,
         );
         await runOn(machine, "rm /etc/kubernetes/manifests/*.yaml", options);
         if (!(await waitUntil(context.run, TIMEOUT_MS, () => !machine.isRunning(process))))
-          throw failed(`the kubelet on ${name} did not stop ${process}`);
+          throw injectionError(`the kubelet on ${name} did not stop ${process}`);
         // An API server with open watches would use all of its 30 s grace period.
         await runOn(machine, "crictl ps --quiet --name kube-apiserver | xargs -r crictl stop", options);
         if (node !== nodes.at(-1)) await removeMember(node, memberIdOf(name, context), context, leader.machine);
@@ -42,8 +42,8 @@ export function removeControlPlanes(): Fault {
     symptoms: {
       "target-processes-are-gone": processesGone,
       "one-node-has-the-label": async ({ leader: { machine } }, { run }) => {
-        // With resourceVersion=0 the API server answers from its cache, also without a quorum.
-        const path = `/api/v1/nodes?resourceVersion=0&labelSelector=${LABEL}`;
+        // With resourceVersion=0 the API server answers from its cache, even without a quorum.
+        const path = `/api/v1/nodes?resourceVersion=0&labelSelector=${CONTROL_PLANE_LABEL}`;
         const command = `kubectl --server=https://${machine.address}:6443 get --raw '${path}' | jq '.items | length'`;
         const count = (await runOn(machine, command, { signal: run.signal, timeoutMs: TIMEOUT_MS })).trim();
         return { seen: /^\d+$/.test(count) ? count === "1" : null, detail: `nodes with the label: ${count}` };

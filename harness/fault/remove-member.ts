@@ -22,18 +22,18 @@ export function removePausedMember({ target }: { readonly target: SingleTarget }
       await node.machine.signal(node.process, "SIGSTOP", "fault");
       await removeMember(node, memberId, context);
       await node.machine.signal(node.process, "SIGCONT", "fault");
-      // Ignore a timeout here, because a symptom probe reports it if the member keeps running.
+      // Ignore a timeout here: if the member keeps running, a symptom probe reports that.
       await waitForExit(node, context.run);
     },
     symptoms: {
       "others-do-not-list-the-target": async ({ memberId, node }, context) => {
         const others = context.cluster.nodes.filter((peer) => peer !== node);
         const statuses = await statusesOf(others, context);
-        const lists = statuses.flatMap(({ members }) => (members === null ? [] : [members]));
-        if (lists.length < others.length)
+        const memberLists = statuses.flatMap(({ members }) => (members === null ? [] : [members]));
+        if (memberLists.length < others.length)
           return { seen: null, detail: "not every other member returned its member list" };
-        const count = lists.filter((list) => list.some((member) => member.memberId === memberId)).length;
-        return { seen: count === 0, detail: `${count} of ${lists.length} others list ${node.name}` };
+        const count = memberLists.filter((list) => list.some((member) => member.memberId === memberId)).length;
+        return { seen: count === 0, detail: `${count} of ${memberLists.length} others list ${node.name}` };
       },
       "target-process-is-gone": processesGone,
     },
@@ -59,11 +59,11 @@ export async function removeMember(
   node: ClusterNode,
   memberId: string,
   context: FaultContext,
-  from = context.cluster.workstation,
+  commandMachine = context.cluster.workstation,
 ): Promise<void> {
   const endpoints = context.cluster.nodes.filter((peer) => peer !== node).map((peer) => peer.clientUrl);
   const removeCommand = `ETCDCTL_ENDPOINTS=${endpoints.join(",")} etcdctl member remove ${BigInt(memberId).toString(16)} 2>&1`;
-  const retryCheck = 'echo "$said" | grep -q "unhealthy cluster" || { echo "$said"; false; }';
-  const script = `until said=$(${removeCommand}); do\n${retryCheck}\nsleep 0.2\ndone`;
-  await runOn(from, script, { signal: context.run.signal, timeoutMs: REMOVE_WITHIN_MS });
+  const failUnlessUnhealthyCluster = 'echo "$said" | grep -q "unhealthy cluster" || { echo "$said"; false; }';
+  const script = `until said=$(${removeCommand}); do\n${failUnlessUnhealthyCluster}\nsleep 0.2\ndone`;
+  await runOn(commandMachine, script, { signal: context.run.signal, timeoutMs: REMOVE_WITHIN_MS });
 }

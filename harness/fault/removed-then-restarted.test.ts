@@ -9,7 +9,7 @@ import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-cl
 import type { LedgerEntry } from "../ledger/index.ts";
 import { healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { FaultContext } from "./define-fault.ts";
-import { databaseOf } from "./member-files.ts";
+import { databasePathOf } from "./member-files.ts";
 import { removedThenRestarted } from "./removed-then-restarted.ts";
 
 const NODES = ["n1", "n2", "n3"];
@@ -36,7 +36,7 @@ function arming({ cluster, log }: CommittingMembers, clock = manualClock()): Fau
 
 /** Both members that are left take a snapshot of their raft log. */
 async function takeSnapshots({ cluster }: CommittingMembers, name: string): Promise<void> {
-  for (const node of cluster.nodes) await writeFile(join(dirname(databaseOf(node)), `${name}.snap`), "");
+  for (const node of cluster.nodes) await writeFile(join(dirname(databasePathOf(node)), `${name}.snap`), "");
 }
 
 test("is refused where the member to be removed is not there", async () => {

@@ -5,16 +5,16 @@
 import { copyFile, readdir, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { DrillError, formatMs } from "../core/index.ts";
-import { processLog, type ClusterNode } from "../cluster/index.ts";
-import { clientWrites, type ClientWrites } from "./client-writes.ts";
+import { readProcessLog, type ClusterNode } from "../cluster/index.ts";
+import { countWorkloadWrites, type WorkloadWriteCounter } from "./client-writes.ts";
 import { defineFault, type ClusterRun, type Fault, type FaultContext, type Probe } from "./define-fault.ts";
-import { databaseOf } from "./member-files.ts";
+import { databasePathOf } from "./member-files.ts";
 import { eventually, onEveryNode, refusesConnections } from "./probes.ts";
 import { memberIdOf, removeMember } from "./remove-member.ts";
 import {
   EXIT_TIMEOUT_MS,
   waitForExit,
-  failed,
+  injectionError,
   killAll,
   onWorkstation,
   signalAll,
@@ -30,7 +30,7 @@ export interface RemovedThenRestartedOptions {
   readonly othersPanic: boolean;
 }
 
-interface RemovedAndOthers extends ChosenTargets {
+interface RemovalTargets extends ChosenTargets {
   readonly removed: ClusterNode;
   readonly memberId: string;
   readonly others: readonly ClusterNode[];
@@ -39,19 +39,19 @@ interface RemovedAndOthers extends ChosenTargets {
 /**
  * Removes one member with etcdctl, then kills the others (SIGKILL) between two backend commits and restarts them.
  *
- * At startup, etcd replays the log from the last snapshot. So that the removal is replayed, the injection begins right
+ * At startup, etcd replays the log from the last snapshot. For the removal to be replayed, the injection begins right
  * after a snapshot and must end before the next one. The removal must also be in the database file by then.
  */
 export function removedThenRestarted({ othersPanic, remove: nodeToRemove }: RemovedThenRestartedOptions): Fault {
-  return defineFault<RemovedAndOthers>({
+  return defineFault<RemovalTargets>({
     id: "remove-member-then-restart-the-others",
     effect: `the member of ${nodeToRemove} is removed, then the others are killed between two commits of their databases and started again${othersPanic ? ", and panic" : ""}`,
     choose: (context) => {
       const { nodes } = context.cluster;
       const memberId = memberIdOf(nodeToRemove, context);
       const removed = nodes.find(({ name }) => name === nodeToRemove) as ClusterNode;
-      const chosen = `${nodeToRemove} is named by the scenario; the others are all that are left`;
-      return { nodes, rationale: chosen, removed, memberId, others: nodes.filter((node) => node !== removed) };
+      const rationaleText = `${nodeToRemove} is named by the scenario; the others are all that are left`;
+      return { nodes, rationale: rationaleText, removed, memberId, others: nodes.filter((node) => node !== removed) };
     },
     blastRadius: ({ memberId, others }) => [
       `${nodeToRemove}: removes its member ${memberId} from the cluster`,
@@ -59,22 +59,22 @@ export function removedThenRestarted({ othersPanic, remove: nodeToRemove }: Remo
     ],
     ready: async ({ others }, context) => waitForNextSnapshots(others, context),
     inject: async ({ memberId, others, removed }, context) => {
-      using clients = clientWrites(context);
-      const oldSnapshots = await lastSnapshots(others);
+      using clients = countWorkloadWrites(context);
+      const oldSnapshots = await newestSnapshotNames(others);
       await removeMember(removed, memberId, context);
       // Wait for the removed member to exit first. It can only learn of its removal while the others are running.
       if (!(await waitForExit(removed, context.run))) {
         const timeLimit = formatMs(EXIT_TIMEOUT_MS);
-        throw failed(`the member of ${nodeToRemove} was removed and has not ended within ${timeLimit}`);
+        throw injectionError(`the member of ${nodeToRemove} was removed and has not ended within ${timeLimit}`);
       }
       await killBetweenCommits(others, { ...context, clients });
-      const newSnapshots = await lastSnapshots(others);
-      const nodeNames = others
+      const newSnapshots = await newestSnapshotNames(others);
+      const nodesWithNewSnapshot = others
         .filter((_, index) => newSnapshots[index] !== oldSnapshots[index])
         .map(({ name }) => name);
-      if (nodeNames.length > 0)
-        throw failed(
-          `${nodeNames.join(", ")} took a snapshot of the raft log after the removal, so that it is not applied again: the injection took too long for the drill's --snapshot-count. Run it again.`,
+      if (nodesWithNewSnapshot.length > 0)
+        throw injectionError(
+          `${nodesWithNewSnapshot.join(", ")} took a snapshot of the raft log after the removal, so that it is not applied again: the injection took too long for the drill's --snapshot-count. Run it again.`,
         );
       await startAll(others);
     },
@@ -83,8 +83,8 @@ export function removedThenRestarted({ othersPanic, remove: nodeToRemove }: Remo
         eventually(context, SYMPTOM_TIMEOUT_MS, async () =>
           refusesConnections("clientUrl")({ nodes: [removed] }, context),
         ),
-      "others-apply-the-removal-again": loggedAfterRestart(REMOVALS),
-      ...(othersPanic && { "others-end-with-the-panic": loggedAfterRestart([PANIC]) }),
+      "others-apply-the-removal-again": probeLoggedAfterRestart(REMOVALS),
+      ...(othersPanic && { "others-end-with-the-panic": probeLoggedAfterRestart([PANIC_MESSAGE]) }),
     },
   });
 }
@@ -101,36 +101,36 @@ const POLL_EVERY_MS = 200;
  * @throws DrillError `harness` on timeout, which means that `--snapshot-count` is too high.
  */
 async function waitForNextSnapshots(nodes: readonly ClusterNode[], { run }: FaultContext): Promise<void> {
-  const oldSnapshots = await lastSnapshots(nodes);
+  const oldSnapshots = await newestSnapshotNames(nodes);
   const allSnapshotted = async (): Promise<boolean> =>
-    (await lastSnapshots(nodes)).every((name, index) => name !== oldSnapshots[index]);
+    (await newestSnapshotNames(nodes)).every((name, index) => name !== oldSnapshots[index]);
   if (await waitUntil(run, SNAPSHOT_TIMEOUT_MS, allSnapshotted, POLL_EVERY_MS)) return;
   throw new DrillError("harness", "fault", "the members take no raft snapshots: lower --snapshot-count");
 }
 
 /** Finds each member's newest snapshot. Names are term and index in hex (server/etcdserver/api/snap/snapshotter.go). */
-async function lastSnapshots(nodes: readonly ClusterNode[]): Promise<readonly (string | undefined)[]> {
-  const folders = await Promise.all(nodes.map(async (node) => readdir(dirname(databaseOf(node)))));
-  return folders.map((names) => names.toSorted().findLast((name) => name.endsWith(".snap")));
+async function newestSnapshotNames(nodes: readonly ClusterNode[]): Promise<readonly (string | undefined)[]> {
+  const folderListings = await Promise.all(nodes.map(async (node) => readdir(dirname(databasePathOf(node)))));
+  return folderListings.map((names) => names.toSorted().findLast((name) => name.endsWith(".snap")));
 }
 
 /** etcd 3.5.0 to 3.7.3 logs this message once per start (server/embed/etcd.go, StartEtcd). */
 const STARTUP_MESSAGE = "starting an etcd server";
 /** etcd's panic message, from removePeer in server/etcdserver/api/rafthttp/transport.go. */
-const PANIC = "unexpected removal of unknown remote peer";
+const PANIC_MESSAGE = "unexpected removal of unknown remote peer";
 /**
- * What etcd logs when it replays a member removal: a panic in 3.5.0, the second message in 3.5.21, and the third in
+ * What etcd logs when it replays a member removal: the panic in 3.5.0, "removed ..." in 3.5.21, and "skipped ..." in
  * 3.6.14 and 3.7.3.
  */
-const REMOVALS: readonly string[] = [PANIC, "removed remote peer", "skipped removing already removed peer"];
+const REMOVALS: readonly string[] = [PANIC_MESSAGE, "removed remote peer", "skipped removing already removed peer"];
 
 /** How long to wait for the log messages. Replaying the WAL takes a few seconds on a busy host. */
 const SYMPTOM_TIMEOUT_MS = 6000;
 
 /** Checks that each remaining member logged one of these messages after a restart. */
-function loggedAfterRestart(messages: readonly string[]): Probe<RemovedAndOthers> {
+function probeLoggedAfterRestart(messages: readonly string[]): Probe<RemovalTargets> {
   const probeLogs = onEveryNode(async ({ machine, process }) => {
-    const restarts = (await processLog(machine, process)).toString("utf8").split(STARTUP_MESSAGE).slice(2);
+    const restarts = (await readProcessLog(machine, process)).toString("utf8").split(STARTUP_MESSAGE).slice(2);
     const match = messages.find((message) => restarts.some((log) => log.includes(message)));
     return { seen: match !== undefined, detail: `${match ?? "no such message"} after ${restarts.length} restarts` };
   });
@@ -148,24 +148,24 @@ const UNFLUSHED_PUTS = 20;
 const KILL_WITHIN_MS = 60_000;
 
 /** How long a member runs alone in order to commit. It applies its backlog in milliseconds and commits within 100 ms. */
-const COMMITS_WITHIN_MS = 130;
+const RUN_ALONE_FOR_MS = 130;
 /** A member counts as idle if it commits nothing for this long. The wait is short, since clients time out after 1 s. */
-const QUIET_MS = 50;
+const IDLE_AFTER_MS = 50;
 /** The minimum pause. After a pause this long, a member's next backend commit comes a full 100 ms after it resumes. */
-const NEXT_COMMIT_MS = 110;
+const MIN_PAUSE_MS = 110;
 /** How long to wait after SIGSTOP, because a disk write in progress still completes. */
-const SETTLES_WITHIN_MS = 20;
+const SETTLE_AFTER_SIGSTOP_MS = 20;
 
-/** How long to wait for the puts. Requests that queued up during the pause complete as soon as the members resume. */
+/** How long to wait for unflushed puts. Requests queued during the pause complete as soon as the members resume. */
 const PUTS_WITHIN_MS = 1000;
 const COUNT_PUTS_EVERY_MS = 5;
 
-const TIMEOUT_MS = 500;
+const REQUEST_TIMEOUT_MS = 500;
 /** The key that this fault writes. The workload does not use it. */
-const KEY = "drillbook/fault/between-commits";
+const FAULT_KEY = "drillbook/fault/between-commits";
 
 export interface KillContext extends ClusterRun {
-  readonly clients: ClientWrites;
+  readonly clients: WorkloadWriteCounter;
 }
 
 /** A member that has committed all its writes to the database file, with the file's mtime at that point. */
@@ -189,7 +189,7 @@ export async function killBetweenCommits(members: readonly ClusterNode[], option
     if (await pauseBetweenCommits(members, options)) return killAll(members);
     await signalAll(members, "SIGCONT");
   }
-  throw failed(
+  throw injectionError(
     `within ${formatMs(KILL_WITHIN_MS)} there was no instant at which ${UNFLUSHED_PUTS} acknowledged puts were in no database file: the members commit too often, or the machine is too busy`,
   );
 }
@@ -204,11 +204,11 @@ async function pauseBetweenCommits(members: readonly ClusterNode[], options: Kil
     if (result === null) return false;
     flushedMembers.push(result);
   }
-  await clock.sleep(NEXT_COMMIT_MS, signal);
+  await clock.sleep(MIN_PAUSE_MS, signal);
   await signalAll(members, "SIGCONT");
   const hasUnflushedPuts = await awaitUnflushedPuts(flushedMembers, options);
   await signalAll(members, "SIGSTOP");
-  await clock.sleep(SETTLES_WITHIN_MS, signal);
+  await clock.sleep(SETTLE_AFTER_SIGSTOP_MS, signal);
   if (!hasUnflushedPuts) return false;
   for (const { member, revision, writtenNs } of flushedMembers) {
     if ((await dbMtimeNs(member)) !== writtenNs || (await revisionInFile(member, options)) !== revision) return false;
@@ -219,12 +219,12 @@ async function pauseBetweenCommits(members: readonly ClusterNode[], options: Kil
 /** Lets one member run until it has committed its backend. Returns null if it keeps committing or reports no revision. */
 async function commitAlone(member: ClusterNode, { cluster, run }: KillContext): Promise<FlushedMember | null> {
   await signalAll([member], "SIGCONT");
-  await run.clock.sleep(COMMITS_WITHIN_MS, run.signal);
+  await run.clock.sleep(RUN_ALONE_FOR_MS, run.signal);
   const writtenNs = await dbMtimeNs(member);
-  await run.clock.sleep(QUIET_MS, run.signal);
-  const { revision } = await cluster.status(member.name, { timeoutMs: TIMEOUT_MS });
+  await run.clock.sleep(IDLE_AFTER_MS, run.signal);
+  const { revision } = await cluster.status(member.name, { timeoutMs: REQUEST_TIMEOUT_MS });
   await signalAll([member], "SIGSTOP");
-  await run.clock.sleep(SETTLES_WITHIN_MS, run.signal);
+  await run.clock.sleep(SETTLE_AFTER_SIGSTOP_MS, run.signal);
   if (revision === null || (await dbMtimeNs(member)) !== writtenNs) return null;
   return { member, revision: BigInt(revision), writtenNs };
 }
@@ -237,8 +237,8 @@ async function awaitUnflushedPuts(
   const [first] = flushedMembers;
   if (first === undefined) return false;
   if (!clients.hasWorkload) {
-    await using client = cluster.openClient(first.member.name, { timeoutMs: TIMEOUT_MS });
-    return (await client.put(KEY, run.runId)).outcome === "acknowledged";
+    await using client = cluster.openClient(first.member.name, { timeoutMs: REQUEST_TIMEOUT_MS });
+    return (await client.put(FAULT_KEY, run.runId)).outcome === "acknowledged";
   }
   const maxRevision = flushedMembers.reduce((max, { revision }) => (revision > max ? revision : max), first.revision);
   return waitUntil(run, PUTS_WITHIN_MS, () => clients.putsAfter(maxRevision) >= UNFLUSHED_PUTS, COUNT_PUTS_EVERY_MS);
@@ -246,7 +246,7 @@ async function awaitUnflushedPuts(
 
 /** A write that is slower than this indicates a backlog. Normal writes take tens of milliseconds at most. */
 const FAST_WRITE_MS = 200;
-const REQUIRED_STREAK = 5;
+const REQUIRED_FAST_WRITE_STREAK = 5;
 const DRAIN_WITHIN_MS = 30_000;
 const DRAIN_TIMEOUT_MS = 1000;
 
@@ -257,20 +257,20 @@ const DRAIN_TIMEOUT_MS = 1000;
 async function drainBacklog(members: readonly ClusterNode[], { cluster, run }: ClusterRun): Promise<void> {
   await using connections = new AsyncDisposableStack();
   const clients = members.map(({ name }) => connections.use(cluster.openClient(name, { timeoutMs: DRAIN_TIMEOUT_MS })));
-  let streak = 0;
+  let fastWriteStreak = 0;
   let reason = `slower than ${formatMs(FAST_WRITE_MS)}`;
   const isDrained = await waitUntil(run, DRAIN_WITHIN_MS, async () => {
     const sentAtMs = run.clock.nowMs();
-    const attempts = await Promise.all(clients.map(async (client) => client.put(KEY, run.runId)));
+    const attempts = await Promise.all(clients.map(async (client) => client.put(FAULT_KEY, run.runId)));
     const failure = attempts.find(({ outcome }) => outcome !== "acknowledged");
     reason = failure?.reason ?? reason;
-    streak = failure === undefined && run.clock.nowMs() - sentAtMs <= FAST_WRITE_MS ? streak + 1 : 0;
-    return streak === REQUIRED_STREAK;
+    fastWriteStreak = failure === undefined && run.clock.nowMs() - sentAtMs <= FAST_WRITE_MS ? fastWriteStreak + 1 : 0;
+    return fastWriteStreak === REQUIRED_FAST_WRITE_STREAK;
   });
   if (isDrained) return;
   const names = members.map(({ name }) => name).join(" and ");
-  throw failed(
-    `${names} do not take ${REQUIRED_STREAK} writes in a row within ${formatMs(DRAIN_WITHIN_MS)}: ${reason}`,
+  throw injectionError(
+    `${names} do not take ${REQUIRED_FAST_WRITE_STREAK} writes in a row within ${formatMs(DRAIN_WITHIN_MS)}: ${reason}`,
   );
 }
 
@@ -279,7 +279,7 @@ async function drainBacklog(members: readonly ClusterNode[], { cluster, run }: C
  * server/storage/backend/backend.go).
  */
 async function dbMtimeNs(node: ClusterNode): Promise<bigint> {
-  const { mtimeNs } = await stat(databaseOf(node), { bigint: true });
+  const { mtimeNs } = await stat(databasePathOf(node), { bigint: true });
   return mtimeNs;
 }
 
@@ -292,12 +292,12 @@ const READ_WITHIN_MS = 30_000;
  */
 async function revisionInFile(node: ClusterNode, options: ClusterRun): Promise<bigint> {
   const name = `database-of-${node.name}`;
-  const copy = join(options.cluster.workstation.disk, name);
-  await copyFile(databaseOf(node), copy);
+  const copyPath = join(options.cluster.workstation.disk, name);
+  await copyFile(databasePathOf(node), copyPath);
   const output = await onWorkstation(options, `etcdutl snapshot status /${name} --write-out=json`, READ_WITHIN_MS);
-  await rm(copy);
+  await rm(copyPath);
   // Avoid JSON.parse, because a revision may exceed 2^53.
   const revision = /"revision":\s*(\d+)/.exec(output)?.[1];
   if (revision !== undefined) return BigInt(revision);
-  throw failed(`the database file of ${node.name} has no readable revision: ${output}`);
+  throw injectionError(`the database file of ${node.name} has no readable revision: ${output}`);
 }

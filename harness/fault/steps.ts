@@ -1,11 +1,11 @@
 /** Shared injection steps: stopping members and running commands. */
-import { DrillError, formatMs, withTimeout, type RunContext } from "../core/index.ts";
+import { DrillError, formatMs, finishesWithin, type RunContext } from "../core/index.ts";
 import type { Machine } from "../machine/index.ts";
 import type { ClusterNode } from "../cluster/index.ts";
 import type { ClusterRun } from "./define-fault.ts";
 
-/** The error for a failed injection. A retry may succeed. */
-export function failed(message: string): DrillError {
+/** Creates the error for a fault that could not be injected. Running the drill again may succeed. */
+export function injectionError(message: string): DrillError {
   return new DrillError("environment", "fault", message);
 }
 
@@ -41,8 +41,8 @@ export async function endMember(
 ): Promise<void> {
   const signal = stopMode === "killed" ? "SIGKILL" : "SIGTERM";
   await machine.signal(process, signal, "fault");
-  if (await withTimeout(run.clock, machine.exited(process), STOP_TIMEOUT_MS)) return;
-  throw failed(`${name}: ${process} still runs ${formatMs(STOP_TIMEOUT_MS)} after ${signal}`);
+  if (await finishesWithin(run.clock, machine.exited(process), STOP_TIMEOUT_MS)) return;
+  throw injectionError(`${name}: ${process} still runs ${formatMs(STOP_TIMEOUT_MS)} after ${signal}`);
 }
 
 /** Signals all the given members in parallel. */
@@ -91,7 +91,7 @@ export async function runOn(
   const outputText = Buffer.concat(chunks).toString("utf8");
   if (exitCode === 0) return outputText;
   const failure = status === "ran" ? `exited with ${exitCode}` : status;
-  throw failed(`\`${command.replace(/\n[^]*/, " ...")}\` on ${machine.name} ${failure}: ${outputText.trim()}`);
+  throw injectionError(`\`${command.replace(/\n[^]*/, " ...")}\` on ${machine.name} ${failure}: ${outputText.trim()}`);
 }
 
 /** Runs a command on the operator's machine. */

@@ -5,7 +5,13 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { ClusterNode } from "../cluster/index.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
-import { comparedFiles, damageStore, describeDamage, parseDamage, type StoreDamage } from "./damaged-while-down.ts";
+import {
+  fileDamageDetector,
+  damageStore,
+  describeDamage,
+  parseDamage,
+  type StoreDamage,
+} from "./damaged-while-down.ts";
 
 let dir: string;
 let store: string;
@@ -80,7 +86,7 @@ test.each(EFFECTS)("%s does that and no more", async (damage, effect) => {
 
 /** What is seen of the files before and after something. */
 async function witnessed(damage: StoreDamage, act: () => Promise<void>): Promise<readonly unknown[]> {
-  const files = comparedFiles(damage, node);
+  const files = fileDamageDetector(damage, node);
   const before = await files.observe();
   await files.takeBaseline();
   await act();

@@ -9,10 +9,10 @@ import type { FaultContext } from "./define-fault.ts";
  * - `leader`, `a-follower`, `followers` (all of them): based on the leader that the members report.
  * - `minority`: the most members that can fail without losing quorum. `majority`: more than half of the members.
  */
-export type TargetSelector = (typeof TARGET_WORDS)[number];
-export const TARGET_WORDS = ["one", "leader", "a-follower", "followers", "minority", "majority", "all"] as const;
+export type TargetSelector = (typeof TARGET_SELECTORS)[number];
+export const TARGET_SELECTORS = ["one", "leader", "a-follower", "followers", "minority", "majority", "all"] as const;
 
-/** A selector or node names. */
+/** The members that a fault hits: a selector such as `leader`, or a list of node names. */
 export type Targets = TargetSelector | { readonly nodes: readonly string[] };
 
 /** A selector for one member, or a node name. */
@@ -58,7 +58,7 @@ export function membersOf({ nodes }: Pick<Cluster, "nodes">): readonly ClusterNo
 }
 
 /**
- * Resolves a selector among the responding members, never spares.
+ * Resolves a selector or node names to nodes. A selector matches only members that respond, never spare machines.
  * @throws DrillError `harness` if nothing matches or a named node does not exist.
  */
 export function chooseTargets(targets: Targets, { cluster: { nodes }, run, statuses }: TargetContext): ChosenTargets {
@@ -78,8 +78,8 @@ export function chooseTargets(targets: Targets, { cluster: { nodes }, run, statu
   const seedNote = candidates.length > count ? `; the seed chose ${names.join(", ")}` : "";
   const selection = { nodes: names.map((name) => nodeOf(nodes, name)), rationale: `${targets}: ${reason}${seedNote}` };
   const [node] = selection.nodes;
-  const hasRole = node !== undefined && (targets === "leader" || targets === "a-follower");
-  return hasRole ? { ...selection, role: { node, selector: targets } } : selection;
+  const isChosenByRole = node !== undefined && (targets === "leader" || targets === "a-follower");
+  return isChosenByRole ? { ...selection, role: { node, selector: targets } } : selection;
 }
 
 /** Resolves a selector to a single node. @throws DrillError `harness` unless exactly one node matches. */
@@ -121,7 +121,7 @@ export function claimsLeadership({ answered, leaderId, memberId }: MemberStatus)
  * Returns how long an election or a leader's step-down may take: two election timeouts, plus `marginMs` for a slow
  * host.
  */
-export function electedWithinMs({ electionTimeoutMs = 1000 }: FaultContext, marginMs: number): number {
+export function maxElectionMs({ electionTimeoutMs = 1000 }: FaultContext, marginMs: number): number {
   return 2 * electionTimeoutMs + marginMs;
 }
 
@@ -141,8 +141,8 @@ function candidatesOf(selector: TargetSelector, members: readonly MemberStatus[]
 function leaderAmong(members: readonly MemberStatus[]): MemberStatus {
   const leader = members.find(claimsLeadership);
   if (leader !== undefined && members.every(({ leaderId }) => leaderId === leader.leaderId)) return leader;
-  const leaders = members.map(({ leaderId, node }) => `${node}: ${leaderId ?? "no leader"}`).join(", ");
-  const message = `the members do not agree on one leader (${leaders}); arm the fault in steady state`;
+  const reportedLeaders = members.map(({ leaderId, node }) => `${node}: ${leaderId ?? "no leader"}`).join(", ");
+  const message = `the members do not agree on one leader (${reportedLeaders}); arm the fault in steady state`;
   throw new DrillError("harness", "fault", message);
 }
 

@@ -29,11 +29,11 @@ export function tornWrite({ temporary, targets }: ProcessFaultOptions): Fault {
     },
     temporary,
     lift: async ({ nodes }) => startAll(nodes),
-    symptoms: { "target-processes-are-gone": processesGone, "last-wal-record-is-torn": lastRecordIsTorn },
+    symptoms: { "target-processes-are-gone": processesGone, "last-wal-record-is-torn": probeLastRecordIsTorn },
   });
 }
 
-async function lastRecord(node: ClusterNode): Promise<{ path: string; data: Buffer; endByte: number }> {
+async function readLastWalRecord(node: ClusterNode): Promise<{ path: string; data: Buffer; endByte: number }> {
   const path = (await logSegmentsOf(node)).at(-1) ?? "";
   const segment = await readFile(path);
   const { offset = 0, bytes = 0 } = logRecords(segment).at(-1) ?? {};
@@ -41,7 +41,7 @@ async function lastRecord(node: ClusterNode): Promise<{ path: string; data: Buff
 }
 
 async function appendHalfRecord(node: ClusterNode): Promise<void> {
-  const { endByte, path } = await lastRecord(node);
+  const { endByte, path } = await readLastWalRecord(node);
   // A WAL record starts with its length. Declare twice the length that is written, so that half is missing.
   const halfRecord = Buffer.alloc(2 * SECTOR_BYTES, "x");
   halfRecord.writeBigUInt64LE(BigInt(2 * halfRecord.length));
@@ -49,8 +49,8 @@ async function appendHalfRecord(node: ClusterNode): Promise<void> {
   await file.write(halfRecord, 0, halfRecord.length, Math.ceil(endByte / 8) * 8);
 }
 
-const lastRecordIsTorn = onEveryNode(async (node) => {
-  const { data, path } = await lastRecord(node);
+const probeLastRecordIsTorn = onEveryNode(async (node) => {
+  const { data, path } = await readLastWalRecord(node);
   // After a short fault, etcd may already have repaired the segment and kept a copy.
   const seen = data.subarray(-SECTOR_BYTES).equals(Buffer.alloc(SECTOR_BYTES)) || existsSync(`${path}.broken`);
   return { seen, detail: `the last WAL record is ${seen ? "torn" : "complete"}` };

@@ -1,7 +1,7 @@
 /** Compares two versions of a runbook from pairs of runs with the same seed. */
 import type { DrillResult, StepResult } from "../judge/index.ts";
 import { count, escaped, markdownTable, seconds } from "../report/index.ts";
-import { isValid, recordOf } from "./history.ts";
+import { isValid, historyRecordOf } from "./history.ts";
 import { ALPHA, binomialCdf, estimate, type Estimate } from "./statistics.ts";
 
 interface Run {
@@ -20,8 +20,8 @@ const VERDICTS = ["worse", "inconclusive", "better", "no difference"] as const;
 type Verdict = (typeof VERDICTS)[number];
 
 /** A difference counts only if its whole confidence interval exceeds this fraction of the baseline. */
-const TOLERANCE = 0.05;
-/** If a difference of this fraction of the baseline cannot be ruled out, the comparison is inconclusive. */
+const MIN_RELATIVE_DIFFERENCE = 0.05;
+/** A median difference above this fraction of the baseline is never reported as "no difference". */
 const INCONCLUSIVE_THRESHOLD = 0.25;
 
 interface Difference {
@@ -43,17 +43,19 @@ export function isValidPair({ base, head }: Pair): boolean {
   return isValid(base.result) && isValid(head.result);
 }
 
-function differenceOf(pairs: readonly Pair[], measure: (result: DrillResult) => number | undefined): Difference {
-  const values = pairs.map(({ base, head }) => [measure(base.result) ?? NaN, measure(head.result) ?? NaN] as const);
+function differenceOf(pairs: readonly Pair[], readMetric: (result: DrillResult) => number | undefined): Difference {
+  const values = pairs.map(
+    ({ base, head }) => [readMetric(base.result) ?? NaN, readMetric(head.result) ?? NaN] as const,
+  );
   const medianOf = (side: 0 | 1): number => estimate(values.map((pair) => pair[side]).filter(Number.isFinite)).median;
   const [base, head] = [medianOf(0), medianOf(1)];
   const difference = estimate(values.map(([baseValue, headValue]) => headValue - baseValue).filter(Number.isFinite));
   const verdictApplies = {
-    worse: difference.low > TOLERANCE * base,
-    better: difference.high < -TOLERANCE * base,
+    worse: difference.low > MIN_RELATIVE_DIFFERENCE * base,
+    better: difference.high < -MIN_RELATIVE_DIFFERENCE * base,
     "no difference":
       difference.high <= base &&
-      Math.abs(difference.median) <= (difference.low > 0 ? TOLERANCE : INCONCLUSIVE_THRESHOLD) * base,
+      Math.abs(difference.median) <= (difference.low > 0 ? MIN_RELATIVE_DIFFERENCE : INCONCLUSIVE_THRESHOLD) * base,
   };
   const verdict =
     VERDICTS.find((candidate) => candidate !== "inconclusive" && verdictApplies[candidate]) ?? "inconclusive";
@@ -65,8 +67,8 @@ export function compareRuns(allPairs: readonly Pair[]): Comparison {
   const pairs = allPairs.filter(isValidPair);
   const failedRuns = (side: keyof Pair): readonly Run[] =>
     pairs.map((pair) => pair[side]).filter((run) => run.result.outcome === "failed");
-  const failures = differenceOf(pairs, ({ outcome }) => Number(outcome === "failed"));
-  const timeDiff = differenceOf(pairs, (result) => recordOf(result).recoveryMs?.high);
+  const failureDiff = differenceOf(pairs, ({ outcome }) => Number(outcome === "failed"));
+  const timeDiff = differenceOf(pairs, (result) => historyRecordOf(result).recoveryMs?.high);
   const lossDiff = differenceOf(pairs, ({ measurements }) => measurements.writes.lost?.low);
   const reasons = (["head", "base"] as const).flatMap((side) =>
     failedRuns(side)
@@ -75,13 +77,13 @@ export function compareRuns(allPairs: readonly Pair[]): Comparison {
   );
   let verdict =
     VERDICTS.find((candidate) => candidate === timeDiff.verdict || candidate === lossDiff.verdict) ?? "inconclusive";
-  if (failures.verdict === "worse" || failures.verdict === "better") verdict = failures.verdict;
+  if (failureDiff.verdict === "worse" || failureDiff.verdict === "better") verdict = failureDiff.verdict;
   else if (reasons.length > 0 && verdict !== "worse") verdict = "inconclusive";
   const caveats = findCaveats(allPairs);
   if (caveats.length > 0 && verdict !== "worse") verdict = "inconclusive";
   reasons.push(...caveats);
   if (timeDiff.verdict === "worse" || timeDiff.verdict === "better")
-    reasons.push(...contributingSteps(timeDiff.difference.median, pairs));
+    reasons.push(...describeContributingSteps(timeDiff.difference.median, pairs));
   if (lossDiff.verdict === "worse") reasons.push("The head loses more acknowledged writes.");
   if (verdict === "inconclusive" && reasons.length === 0)
     reasons.push("The runs are too few or vary too much. Raise --pairs, or use a quieter machine.");
@@ -99,7 +101,7 @@ export function compareRuns(allPairs: readonly Pair[]): Comparison {
       ["recovery time", ...formatCells(timeDiff, seconds)],
       ["lost writes", ...formatCells(lossDiff, count)],
     ],
-    conditions: `${drillId}, ${pairs.length} valid pairs of ${allPairs.length}, seeds from ${seed}. Figures are medians. A difference counts if its whole interval lies beyond ${100 * TOLERANCE} % of the base.`,
+    conditions: `${drillId}, ${pairs.length} valid pairs of ${allPairs.length}, seeds from ${seed}. Figures are medians. A difference counts if its whole interval lies beyond ${100 * MIN_RELATIVE_DIFFERENCE} % of the base.`,
   };
 }
 
@@ -132,20 +134,20 @@ function formatCells(
 }
 
 /** Names the steps that each explain at least a quarter of the difference, largest first. */
-function contributingSteps(differenceMs: number, pairs: readonly Pair[]): readonly string[] {
+function describeContributingSteps(differenceMs: number, pairs: readonly Pair[]): readonly string[] {
   const differencesByStep = Map.groupBy(pairs.flatMap(stepDifferences), ({ name }) => name);
-  const direction = differenceMs > 0 ? "adds" : "saves";
+  const verb = differenceMs > 0 ? "adds" : "saves";
   const steps = [...differencesByStep]
     .map(([name, runs]) => ({ name, ms: estimate(runs.map(({ ms }) => ms)).median * Math.sign(differenceMs) }))
     .filter(({ ms }) => ms >= Math.abs(differenceMs) / 4)
     .sort((a, b) => b.ms - a.ms)
-    .map(({ ms, name }) => `${name} ${direction} ${seconds(ms)}.`);
-  const total = `Recovery is ${seconds(Math.abs(differenceMs))} ${differenceMs > 0 ? "slower" : "faster"}.`;
-  return [total, ...(steps.length > 0 ? steps : ["No single step explains it."])];
+    .map(({ ms, name }) => `${name} ${verb} ${seconds(ms)}.`);
+  const totalSentence = `Recovery is ${seconds(Math.abs(differenceMs))} ${differenceMs > 0 ? "slower" : "faster"}.`;
+  return [totalSentence, ...(steps.length > 0 ? steps : ["No single step explains it."])];
 }
 
 /** Returns the duration of each recovery step, summed over all machines on which the step ran. */
-function stepsOf({
+function stepDurationsOf({
   result,
   runbook,
 }: Run): (Pick<StepResult, "id" | "line"> & { text: string | undefined; ms: number })[] {
@@ -159,9 +161,9 @@ function stepsOf({
   }));
 }
 
-/** Matches steps by text first, since an inserted step renumbers lines and generated ids. */
+/** Returns how each step's duration changed. Pairs steps by text first, since an inserted step shifts generated ids. */
 function stepDifferences({ base, head }: Pair): readonly { name: string; ms: number }[] {
-  const [removedSteps, addedSteps] = [new Set(stepsOf(base)), new Set(stepsOf(head))];
+  const [removedSteps, addedSteps] = [new Set(stepDurationsOf(base)), new Set(stepDurationsOf(head))];
   const differences = [];
   for (const key of ["text", "id"] as const) {
     for (const step of addedSteps) {

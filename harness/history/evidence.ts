@@ -1,4 +1,4 @@
-/** The manifest of an evidence folder, and its in-toto statement. docs/nightly.md maps the fields to an auditor's questions. */
+/** Builds the manifest and the in-toto statement of a folder of runs for an audit. See docs/nightly.md. */
 import { z } from "zod";
 import type { DrillResult } from "../judge/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";
@@ -10,13 +10,13 @@ export const MANIFEST = z.looseObject({
   runs: z.array(z.looseObject({ runId: z.string().regex(/^\w[\w.-]*$/), outcome: z.string(), judgedBy: z.string() })),
   /** Runs of the period that were skipped, crashed or deleted. */
   missing: z.array(z.object({ runId: z.string(), outcome: z.string() })),
-  /** SHA-256 by relative path. */
+  /** Maps each file's relative path to its SHA-256 digest. */
   files: z.record(z.string(), z.string()),
 });
 /** The content of `manifest.json`. */
 export type Manifest = z.infer<typeof MANIFEST>;
 
-/** The audit record of one recovery test. */
+/** Builds the manifest's entry for one run. */
 export function auditRecord(
   result: DrillResult,
   { plan, runbook }: LedgerHeader,
@@ -50,12 +50,12 @@ export function statementOf(
   { files, missing, runs }: Manifest,
   manifestSha256: string,
 ): { readonly predicate: { readonly result: string } } {
-  const idsOf = (...outcomes: string[]): string[] =>
+  const runIdsWithOutcome = (...outcomes: string[]): string[] =>
     runs.filter(({ outcome }) => outcomes.includes(outcome)).map(({ runId }) => runId);
-  const missingIds = (hasFailed: boolean): string[] =>
+  const missingRunIds = (hasFailed: boolean): string[] =>
     missing.filter(({ outcome }) => (outcome === "failed") === hasFailed).map(({ runId }) => runId);
-  const failedTests = [...idsOf("failed"), ...missingIds(true)];
-  const warnedTests = [...idsOf("broken", "interrupted", "inconclusive"), ...missingIds(false)];
+  const failedTests = [...runIdsWithOutcome("failed"), ...missingRunIds(true)];
+  const warnedTests = [...runIdsWithOutcome("broken", "interrupted", "inconclusive"), ...missingRunIds(false)];
   const runbooks = Object.entries(files).filter(([name]) => name.endsWith("/runbook.md"));
   const statement = {
     _type: "https://in-toto.io/Statement/v1",
@@ -64,7 +64,7 @@ export function statementOf(
     predicate: {
       result: failedTests.length > 0 ? "FAILED" : warnedTests.length > 0 ? "WARNED" : "PASSED",
       configuration: runbooks.map(([name, sha256]) => ({ name, digest: { sha256 } })),
-      passedTests: idsOf("passed"),
+      passedTests: runIdsWithOutcome("passed"),
       warnedTests,
       failedTests,
     },

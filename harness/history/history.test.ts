@@ -4,10 +4,10 @@ import { seededRandom, type Outcome } from "../core/index.ts";
 import { judge, type DrillResult } from "../judge/index.ts";
 import { readLedger } from "../ledger/index.ts";
 import { compareRuns, type Pair } from "./compare.ts";
-import { ALARM, changesIn, recordOf, trendsOf, type HistoryRecord } from "./history.ts";
+import { ALARM, findRecoveryTimeShifts, historyRecordOf, trendsOf, type HistoryRecord } from "./history.ts";
 import { renderHistory, renderMetrics } from "./render.ts";
 import { decideRto, runsNeeded } from "./rto.ts";
-import { binomialCdf, estimate, rankTest } from "./statistics.ts";
+import { binomialCdf, estimate, mannWhitneyPValue } from "./statistics.ts";
 
 const PASSED = judge(
   await readLedger(join(import.meta.dirname, "../../fixtures/ledgers/recorded/etcd-two-to-one.passed.ndjson")),
@@ -24,27 +24,27 @@ const NOISE = {
 
 test("the statistics agree with published tables", () => {
   expect([5, 6, 9, 20].map((n) => estimate(times(n, (index) => index + 1)).low)).toEqual([-Infinity, 1, 2, 6]);
-  expect(rankTest([19, 22, 16, 29, 24], [20, 11, 17, 12])).toBeCloseTo(1 / 9, 9);
-  expect(rankTest([1, 1, 1, 1], [1, 1, 1, 1])).toBe(1);
+  expect(mannWhitneyPValue([19, 22, 16, 29, 24], [20, 11, 17, 12])).toBeCloseTo(1 / 9, 9);
+  expect(mannWhitneyPValue([1, 1, 1, 1], [1, 1, 1, 1])).toBe(1);
   expect(binomialCdf(2499, 4999, 0.5)).toBeCloseTo(0.5, 6);
   expect([50, 90, 95, 99].map(runsNeeded)).toEqual([5, 29, 59, 299]);
 });
 
 describe("history", () => {
   test.for(Object.entries(NOISE))("1,000 quiet histories with %s keep the false-alarm rate", ([, draw]) => {
-    const alarms = times(1000, () => changesIn(times(60, draw))).flat();
+    const alarms = times(1000, () => findRecoveryTimeShifts(times(60, draw))).flat();
     const testedNights = 1000 * (60 - 2 * ALARM.recentNights + 1);
-    expect(alarms.length).toBeLessThanOrEqual(ALARM.falseAlarms * testedNights);
+    expect(alarms.length).toBeLessThanOrEqual(ALARM.falseAlarmRate * testedNights);
   });
 
   test("a slowdown of 30 % is flagged within seven nights, 95 times in 100", () => {
     const histories = times(1000, () => times(35, (night) => NOISE["10 % noise"]() * (night < 28 ? 1 : 1.3)));
-    const flagged = histories.filter((nights) => changesIn(nights).some(({ night }) => night >= 28));
+    const flagged = histories.filter((nights) => findRecoveryTimeShifts(nights).some(({ night }) => night >= 28));
     expect(flagged.length).toBeGreaterThanOrEqual(950);
   });
 
   const night = (day: number, change: Partial<HistoryRecord>): HistoryRecord => ({
-    ...recordOf(PASSED),
+    ...historyRecordOf(PASSED),
     startedAt: new Date(Date.UTC(2026, 0, day + 1)).toISOString(),
     ...change,
   });

@@ -1,9 +1,9 @@
-/** One small record per run, and the trend of each drill. */
+/** Reduces each run to a small record, and computes each drill's trend from these records. */
 import { z } from "zod";
 import { OUTCOMES_WORST_FIRST } from "../core/index.ts";
 import { suiteRun, type DrillResult } from "../judge/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";
-import { estimate, rankTest, type Estimate } from "./statistics.ts";
+import { estimate, mannWhitneyPValue, type Estimate } from "./statistics.ts";
 
 /** The schema of a stored run. New fields must be optional, so that records from older releases still parse. */
 export const HISTORY_RECORD = z.object({
@@ -20,7 +20,7 @@ export const HISTORY_RECORD = z.object({
   /** An expected failure counts as `passed`. */
   outcome: z.enum(OUTCOMES_WORST_FIRST),
   expectsFailure: z.boolean(),
-  /** The first finding of a run that did not pass. */
+  /** The first message that explains why the run did not pass. Empty for a plain pass. */
   reason: z.string(),
   /** Bounds of the recovery time. Null if the cluster did not recover or the measurement is unreliable. */
   recoveryMs: z.object({ low: z.number(), high: z.number() }).nullable(),
@@ -32,8 +32,8 @@ export type HistoryRecord = z.infer<typeof HISTORY_RECORD>;
 
 const PROGRAMS_UNDER_TEST = new Set(["etcd", "libdqlite0", "kube-apiserver"]);
 
-/** Reduces a result to what is compared between runs. */
-export function recordOf(result: DrillResult, header?: LedgerHeader): HistoryRecord {
+/** Extracts the fields of a run's result that the history stores. */
+export function historyRecordOf(result: DrillResult, header?: LedgerHeader): HistoryRecord {
   const { drillId, environment, expected, measurements, runbook, runId, startedAt, substrate } = result;
   const { recoveryTimeMs: time, messages } = suiteRun(result, { before: null, problems: [], version: null });
   const programs = environment.programs.filter(({ name }) => PROGRAMS_UNDER_TEST.has(name));
@@ -65,11 +65,11 @@ export function dayOf({ startedAt }: HistoryRecord): string {
   return startedAt.slice(0, 10);
 }
 
-/** Settings for detecting a change in recovery time. `falseAlarms` is a rate per drill and night; `minShift` is a fraction. */
-export const ALARM = { recentNights: 7, baselineNights: 28, falseAlarms: 0.001, minShift: 0.1 } as const;
+/** How shifts in recovery time are detected. `falseAlarmRate` is per drill and night; `minShift` is a fraction. */
+export const ALARM = { recentNights: 7, baselineNights: 28, falseAlarmRate: 0.001, minShift: 0.1 } as const;
 
 /** A shift of the median recovery time. */
-interface Change {
+interface RecoveryTimeShift {
   /** The index of the night on which the change was detected. */
   readonly night: number;
   readonly fromMs: number;
@@ -77,12 +77,12 @@ interface Change {
 }
 
 /** Finds shifts in the nightly recovery times. Each shift starts a new baseline, so it is reported only once. */
-export function changesIn(nightsMs: readonly number[]): readonly Change[] {
-  const changes: Change[] = [];
+export function findRecoveryTimeShifts(nightsMs: readonly number[]): readonly RecoveryTimeShift[] {
+  const changes: RecoveryTimeShift[] = [];
   for (let night = 0, baselineStart = 0; night < nightsMs.length; night++) {
     const window = nightsMs.slice(baselineStart, night + 1).slice(-ALARM.recentNights - ALARM.baselineNights);
     const [baseline, recentNightsMs] = [window.slice(0, -ALARM.recentNights), window.slice(-ALARM.recentNights)];
-    if (rankTest(baseline, recentNightsMs) > ALARM.falseAlarms) continue;
+    if (mannWhitneyPValue(baseline, recentNightsMs) > ALARM.falseAlarmRate) continue;
     const [fromMs, toMs] = [estimate(baseline).median, estimate(recentNightsMs).median];
     if (Math.abs(toMs - fromMs) < ALARM.minShift * fromMs) continue;
     changes.push({ night, fromMs, toMs });
@@ -99,29 +99,29 @@ export interface Trend {
   readonly lastValid: HistoryRecord | undefined;
   /** The first failure after the last pass. */
   readonly failingSince: HistoryRecord | undefined;
-  /** How often the verdict changed between runs of an unchanged runbook: `flips` times in `of` reruns. */
+  /** How often the verdict changed between runs of an unchanged runbook: `flippedPerRerun` times in `of` reruns. */
   readonly flaky: { readonly flips: number; readonly of: number };
   /** The median recovery time over the last four weeks, or since the last detected change. */
   readonly recoveryMs: Estimate;
-  readonly change: (Change & { readonly day: string }) | undefined;
+  readonly change: (RecoveryTimeShift & { readonly day: string }) | undefined;
 }
 
-/** The trends, failing ones first. */
+/** Computes one trend per drill and configuration. Failing drills come first. */
 export function trendsOf(records: readonly HistoryRecord[]): readonly Trend[] {
-  const series = Map.groupBy(
+  const runsByConfiguration = Map.groupBy(
     records.toSorted((a, b) => a.startedAt.localeCompare(b.startedAt)),
     (run) => [run.drillId, run.version, run.substrate, run.runbook, run.expectsFailure].join("\n"),
   );
   const severityRank = ({ failingSince, last }: Trend): number =>
     OUTCOMES_WORST_FIRST.indexOf((failingSince ?? last).outcome);
-  return [...series.values()]
+  return [...runsByConfiguration.values()]
     .map(trendOf)
     .sort((a, b) => severityRank(a) - severityRank(b) || a.last.drillId.localeCompare(b.last.drillId));
 }
 
 function trendOf(runs: readonly HistoryRecord[]): Trend {
   const validRuns = runs.filter(isValid);
-  const flips = validRuns
+  const flippedPerRerun = validRuns
     .slice(1)
     .flatMap((run, index) =>
       run.runbookSha256 === validRuns[index]?.runbookSha256 && run.bindingSha256 === validRuns[index].bindingSha256
@@ -132,14 +132,14 @@ function trendOf(runs: readonly HistoryRecord[]): Trend {
   const timedRuns = validRuns.filter(({ recoveryMs }) => recoveryMs !== null);
   const nights = [...Map.groupBy(timedRuns, dayOf)];
   const nightsMs = nights.map(([, night]) => estimate(night.flatMap((run) => run.recoveryMs?.high ?? [])).median);
-  const change = changesIn(nightsMs).at(-1);
+  const change = findRecoveryTimeShifts(nightsMs).at(-1);
   const firstCurrentNight = change === undefined ? 0 : change.night + 1 - ALARM.recentNights;
   return {
     runs,
     last: runs.reduce((_, run) => run),
     lastValid: validRuns.at(-1),
     failingSince: validRuns[validRuns.findLastIndex(({ outcome }) => outcome === "passed") + 1],
-    flaky: { flips: flips.filter(Boolean).length, of: flips.length },
+    flaky: { flips: flippedPerRerun.filter(Boolean).length, of: flippedPerRerun.length },
     recoveryMs: estimate(nightsMs.slice(firstCurrentNight).slice(-ALARM.baselineNights)),
     change: change && { ...change, day: nights[change.night]?.[0] ?? "" },
   };

@@ -1,11 +1,11 @@
-/** The history as text, as one static page, and as Prometheus metrics. */
+/** Renders the history of runs as terminal text, as a static HTML page, and as Prometheus metrics. */
 import type { Element } from "hast";
 import { h, s } from "hastscript";
 import { OUTCOMES_WORST_FIRST } from "../core/index.ts";
 import { count, html, renderDocument, seconds } from "../report/index.ts";
 import { ALARM, dayOf, type HistoryRecord, type Trend } from "./history.ts";
 
-const METHOD_NOTE = `Changes: the last ${ALARM.recentNights} nights are tested against the ${ALARM.recentNights} to ${ALARM.baselineNights} before, with at most 1 false alarm in ${count(1 / ALARM.falseAlarms)} nights per drill.`;
+const CHANGE_DETECTION_NOTE = `Changes: the last ${ALARM.recentNights} nights are tested against the ${ALARM.recentNights} to ${ALARM.baselineNights} before, with at most 1 false alarm in ${count(1 / ALARM.falseAlarmRate)} nights per drill.`;
 
 /** How many runs the page shows per drill: three months of nightly runs. */
 const RUNS_SHOWN = 90;
@@ -50,10 +50,10 @@ export function renderHistory(trends: readonly Trend[], now: Date): string {
   const blocks = trends.map((trend) =>
     [nameOf(trend.last), ...factsOf(trend, now).map(([label, value]) => `  ${label.padEnd(17)}${value}`)].join("\n"),
   );
-  return `${[...blocks, METHOD_NOTE].join("\n\n")}\n`;
+  return `${[...blocks, CHANGE_DETECTION_NOTE].join("\n\n")}\n`;
 }
 
-/** One self-contained page for all drills. */
+/** Renders the trends of all drills as one self-contained HTML page. */
 export function renderHistoryPage(trends: readonly Trend[], now: Date): string {
   const sections = trends.map((trend) => {
     const runs = trend.runs.slice(-RUNS_SHOWN);
@@ -69,7 +69,7 @@ export function renderHistoryPage(trends: readonly Trend[], now: Date): string {
   return renderDocument({
     title,
     main: [h("h1", title), ...sections],
-    footer: `As of ${now.toISOString()}. ${METHOD_NOTE}`,
+    footer: `As of ${now.toISOString()}. ${CHANGE_DETECTION_NOTE}`,
   });
 }
 
@@ -91,9 +91,9 @@ function drawChart(runs: readonly HistoryRecord[]): readonly Element[] {
   ];
 }
 
-type Sample = readonly [value: number | null | undefined, labels?: Record<string, string>];
+type MetricSample = readonly [value: number | null | undefined, labels?: Record<string, string>];
 
-const METRICS: Readonly<Record<string, readonly [help: string, samples: (trend: Trend) => readonly Sample[]]>> = {
+const METRICS: Readonly<Record<string, readonly [help: string, samples: (trend: Trend) => readonly MetricSample[]]>> = {
   outcome: [
     "1 for the outcome of the last run.",
     ({ last }) => OUTCOMES_WORST_FIRST.map((outcome) => [Number(outcome === last.outcome), { outcome }]),
@@ -111,16 +111,16 @@ const METRICS: Readonly<Record<string, readonly [help: string, samples: (trend: 
   ],
 };
 
-/** Renders Prometheus metrics. Omits a trend that ended a week before its drill's latest run, so that its alerts clear. */
+/** Renders Prometheus metrics. Omits a configuration last run a week before the drill's latest, to clear alerts. */
 export function renderMetrics(trends: readonly Trend[]): string {
-  const isRetired = ({ drillId, startedAt }: HistoryRecord): boolean =>
+  const isSuperseded = ({ drillId, startedAt }: HistoryRecord): boolean =>
     trends.some(
       ({ last }) => last.drillId === drillId && Date.parse(last.startedAt) - Date.parse(startedAt) > 7 * 86_400_000,
     );
   const lines: string[] = [];
   for (const [name, [help, samplesOf]] of Object.entries(METRICS)) {
     lines.push(`# HELP drillbook_${name} ${help}`, `# TYPE drillbook_${name} gauge`);
-    for (const trend of trends.filter(({ last }) => !isRetired(last))) {
+    for (const trend of trends.filter(({ last }) => !isSuperseded(last))) {
       const { drillId: drill, expectsFailure, runbook, substrate, version } = trend.last;
       for (const [value, extraLabels] of samplesOf(trend)) {
         const labels = Object.entries({

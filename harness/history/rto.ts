@@ -4,10 +4,10 @@ import { formatMs } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";
 import { count, html, RECOVERY_TIME_CAVEAT, renderDocument, seconds } from "../report/index.ts";
-import { isValid, recordOf } from "./history.ts";
+import { isValid, historyRecordOf } from "./history.ts";
 import { ALPHA, binomialCdf, estimate } from "./statistics.ts";
 
-interface Claim {
+interface RtoClaim {
   readonly objectiveMs: number;
   /** The percentage of recoveries that must meet the objective. */
   readonly percentile: number;
@@ -15,7 +15,7 @@ interface Claim {
   readonly runs: number;
 }
 
-interface Decision {
+interface RtoDecision {
   readonly outcome: "passed" | "failed" | "inconclusive";
   /** True if further runs cannot change the decision. */
   readonly isFinal: boolean;
@@ -29,7 +29,7 @@ export function runsNeeded(percentile: number): number {
 }
 
 /** Returns recovery plus reaction time, or Infinity if the run failed any check other than the drill's own RTO. */
-function recoveryMs({ assumedReactionMs, findings, measurements: { recoveryTimeMs } }: DrillResult): number {
+function totalRecoveryMs({ assumedReactionMs, findings, measurements: { recoveryTimeMs } }: DrillResult): number {
   const hasFailed = findings.some(
     ({ checkId, outcome }) => outcome === "failed" && checkId !== "recovery-time-within-objective",
   );
@@ -37,33 +37,33 @@ function recoveryMs({ assumedReactionMs, findings, measurements: { recoveryTimeM
 }
 
 /** Tests the objective. An inconclusive run is repeated but, if it was too slow, also counts against a pass. */
-export function decideRto(results: readonly DrillResult[], { objectiveMs, percentile, runs }: Claim): Decision {
+export function decideRto(results: readonly DrillResult[], { objectiveMs, percentile, runs }: RtoClaim): RtoDecision {
   // A step that timed out before the objective was reached might still have finished within the objective.
-  const isCutShort = ({ runbook }: DrillResult): boolean =>
+  const hasEarlyStepTimeout = ({ runbook }: DrillResult): boolean =>
     runbook?.steps.some(
       ({ endMs, startMs, status }) => status === "timed-out" && (endMs ?? 0) - (startMs ?? 0) < objectiveMs,
     ) === true;
-  const validRuns = results.filter((run) => isValid(run) && !isCutShort(run));
-  const times = validRuns.map(recoveryMs);
+  const validRuns = results.filter((run) => isValid(run) && !hasEarlyStepTimeout(run));
+  const times = validRuns.map(totalRecoveryMs);
   const misses = times.filter((ms) => ms > objectiveMs).length;
   const slowRuns = results.filter(
-    (run) => !validRuns.includes(run) && run.fault.proof === "confirmed" && recoveryMs(run) > objectiveMs,
+    (run) => !validRuns.includes(run) && run.fault.proof === "confirmed" && totalRecoveryMs(run) > objectiveMs,
   ).length;
-  const countedRuns = times.length + slowRuns;
-  const chanceOfAtMost = (missCount: number): number => binomialCdf(missCount, runs, 1 - percentile / 100);
-  const isMet = countedRuns >= runs && chanceOfAtMost(misses + slowRuns) <= ALPHA;
-  const isMissed = 1 - chanceOfAtMost(misses - 1) <= ALPHA;
-  const outcome = isMet ? "passed" : isMissed ? "failed" : "inconclusive";
-  const claim = `${percentile} % of recoveries succeed within ${objectiveMs / 1000} s`;
+  const countedRunCount = times.length + slowRuns;
+  const chanceOfAtMostMisses = (missCount: number): number => binomialCdf(missCount, runs, 1 - percentile / 100);
+  const isClaimProven = countedRunCount >= runs && chanceOfAtMostMisses(misses + slowRuns) <= ALPHA;
+  const isClaimRefuted = 1 - chanceOfAtMostMisses(misses - 1) <= ALPHA;
+  const outcome = isClaimProven ? "passed" : isClaimRefuted ? "failed" : "inconclusive";
+  const claimText = `${percentile} % of recoveries succeed within ${objectiveMs / 1000} s`;
   const formatTime = (ms: number): string => (Number.isFinite(ms) ? seconds(ms, "up") : "no successful recovery");
   const losses = results.flatMap(({ measurements }) => measurements.writes.lost?.low ?? []);
   return {
     outcome,
-    isFinal: isMissed || countedRuns >= runs || results.length - countedRuns >= runs,
+    isFinal: isClaimRefuted || countedRunCount >= runs || results.length - countedRunCount >= runs,
     statement: {
-      passed: `With 95 % confidence, at least ${claim}.`,
-      failed: `With 95 % confidence, fewer than ${claim}.`,
-      inconclusive: `These runs neither prove nor refute that ${claim}.`,
+      passed: `With 95 % confidence, at least ${claimText}.`,
+      failed: `With 95 % confidence, fewer than ${claimText}.`,
+      inconclusive: `These runs neither prove nor refute that ${claimText}.`,
     }[outcome],
     facts: [
       ["runs", `${runs} planned; ${times.length - misses} met the objective, ${misses} missed it or failed`],
@@ -81,9 +81,9 @@ const LIMITATIONS = [
   "The confidence assumes independent runs under equal conditions (exact binomial test, one-sided).",
 ];
 
-/** One printed page with the figure, its conditions and limits, and room for a signature. */
+/** Renders a printable page with the decision, the test's conditions and limitations, and a signature line. */
 export function renderRtoPage(
-  { facts, outcome, statement }: Decision,
+  { facts, outcome, statement }: RtoDecision,
   firstRun: DrillResult,
   lastRun: DrillResult,
   header: LedgerHeader,
@@ -92,7 +92,7 @@ export function renderRtoPage(
   const { cpus, drillbook, isolation, memoryBytes, os } = environment;
   const title = `Recovery time objective: ${firstRun.title}`;
   const conditions = html.terms([
-    ["drill", `${drillId}, ${recordOf(firstRun).version}, seeds ${firstRun.seed} to ${lastRun.seed}`],
+    ["drill", `${drillId}, ${historyRecordOf(firstRun).version}, seeds ${firstRun.seed} to ${lastRun.seed}`],
     ["fault", fault.effect],
     ["runbook", runbook === null ? "none: the cluster heals itself" : `${runbook.file}, SHA-256 ${runbook.sha256}`],
     [
@@ -107,7 +107,7 @@ export function renderRtoPage(
     ["workload", `${count(measurements.writes.acknowledged)} acknowledged writes in the first run`],
     ["computer", `${os}, ${cpus} CPUs, ${Math.round(memoryBytes / 2 ** 30)} GiB, nodes in ${isolation}`],
   ]);
-  const limits = LIMITATIONS.map((limit) => h("li", limit));
+  const limitationItems = LIMITATIONS.map((limit) => h("li", limit));
   return renderDocument({
     title,
     main: [
@@ -119,7 +119,7 @@ export function renderRtoPage(
       h("h3", "Conditions"),
       conditions,
       h("h3", "Limits"),
-      h("ul", limits),
+      h("ul", limitationItems),
       h("p", { style: "margin-top: 3rem; border-top: 1px solid" }, "Name, role, date and signature"),
     ],
     footer: `Drillbook ${drillbook}. Runs ${firstRun.runId} to ${lastRun.runId}.`,

@@ -1,6 +1,6 @@
 /** Statistics that assume no particular distribution, because elections and retries make recovery times far from normal. */
 
-/** The error rate of every interval and decision: 95 % confidence. */
+/** The significance level (alpha) of all intervals and tests. 0.05 gives 95 % confidence. */
 export const ALPHA = 0.05;
 
 /** A median with its confidence interval. */
@@ -26,28 +26,28 @@ export function binomialCdf(hits: number, trials: number, p: number): number {
 export function estimate(values: readonly number[]): Estimate {
   const sortedValues = values.toSorted((a, b) => a - b);
   const lastIndex = sortedValues.length - 1;
-  let tailCount = -1;
-  while (2 * binomialCdf(tailCount + 1, sortedValues.length, 0.5) <= ALPHA) tailCount++;
+  let lowerBoundIndex = -1;
+  while (2 * binomialCdf(lowerBoundIndex + 1, sortedValues.length, 0.5) <= ALPHA) lowerBoundIndex++;
   return {
     median: ((sortedValues[Math.floor(lastIndex / 2)] ?? NaN) + (sortedValues[Math.ceil(lastIndex / 2)] ?? NaN)) / 2,
-    low: sortedValues[tailCount] ?? -Infinity,
-    high: sortedValues[lastIndex - tailCount] ?? Infinity,
+    low: sortedValues[lowerBoundIndex] ?? -Infinity,
+    high: sortedValues[lastIndex - lowerBoundIndex] ?? Infinity,
   };
 }
 
 /** The two-sided p-value of the Mann-Whitney test (Ann. Math. Stat. 18 (1947) 50). Ties count against a difference. */
-export function rankTest(sampleA: readonly number[], sampleB: readonly number[]): number {
+export function mannWhitneyPValue(sampleA: readonly number[], sampleB: readonly number[]): number {
   const countPairsAtLeast = (values: readonly number[], others: readonly number[]): number =>
     values.reduce((sum, value) => sum + others.filter((other) => value >= other).length, 0);
-  const u = Math.min(countPairsAtLeast(sampleA, sampleB), countPairsAtLeast(sampleB, sampleA));
+  const uStatistic = Math.min(countPairsAtLeast(sampleA, sampleB), countPairsAtLeast(sampleB, sampleA));
   // Count the orderings that give each value of U. The counts are the coefficients of a Gaussian binomial.
-  const countByU = Array.from({ length: u + 1 }, (_, k): number => (k === 0 ? 1 : 0));
-  let orderings = 1;
+  const orderingsByU = Array.from({ length: uStatistic + 1 }, (_, k): number => (k === 0 ? 1 : 0));
+  let totalOrderings = 1;
   for (let i = 1; i <= sampleB.length; i++) {
-    for (let k = u; k >= sampleA.length + i; k--)
-      countByU[k] = (countByU[k] ?? 0) - (countByU[k - sampleA.length - i] ?? 0);
-    for (let k = i; k <= u; k++) countByU[k] = (countByU[k] ?? 0) + (countByU[k - i] ?? 0);
-    orderings *= (sampleA.length + i) / i;
+    for (let k = uStatistic; k >= sampleA.length + i; k--)
+      orderingsByU[k] = (orderingsByU[k] ?? 0) - (orderingsByU[k - sampleA.length - i] ?? 0);
+    for (let k = i; k <= uStatistic; k++) orderingsByU[k] = (orderingsByU[k] ?? 0) + (orderingsByU[k - i] ?? 0);
+    totalOrderings *= (sampleA.length + i) / i;
   }
-  return Math.min(1, (2 * countByU.reduce((sum, count) => sum + count)) / orderings);
+  return Math.min(1, (2 * orderingsByU.reduce((sum, count) => sum + count)) / totalOrderings);
 }

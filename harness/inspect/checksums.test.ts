@@ -1,7 +1,12 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { slowCrc32, slowCrc32c, slowFnv, slowXxhash32 } from "../../fixtures/inspect/checksums.ts";
-import { databases, lz4 } from "../../fixtures/inspect/dqlite-folder.ts";
+import {
+  referenceCrc32,
+  referenceCrc32c,
+  referenceFnv1a,
+  referenceXxhash32,
+} from "../../fixtures/inspect/checksums.ts";
+import { snapshotContent, lz4Frame } from "../../fixtures/inspect/dqlite-folder.ts";
 import { crc32c, crc32HighestBitFirst, fnv1a64, xxhash32 } from "./checksums.ts";
 import { unpackLz4Frame } from "./dqlite/snapshot.ts";
 
@@ -24,10 +29,10 @@ describe("against the definitions, bit by bit", () => {
   test("all four", () => {
     fc.assert(
       fc.property(bytes, fc.nat(0xffffffff), (data, before) => {
-        expect(crc32HighestBitFirst(data)).toBe(slowCrc32(data));
-        expect(crc32c(data, before)).toBe(slowCrc32c(data, before));
-        expect(fnv1a64(data)).toBe(slowFnv(data));
-        expect(xxhash32(data)).toBe(slowXxhash32(data));
+        expect(crc32HighestBitFirst(data)).toBe(referenceCrc32(data));
+        expect(crc32c(data, before)).toBe(referenceCrc32c(data, before));
+        expect(fnv1a64(data)).toBe(referenceFnv1a(data));
+        expect(xxhash32(data)).toBe(referenceXxhash32(data));
       }),
     );
   });
@@ -35,8 +40,8 @@ describe("against the definitions, bit by bit", () => {
 
 describe("LZ4", () => {
   test("a frame as the fixture writes it", () => {
-    const unpacked = unpackLz4Frame(lz4(databases()));
-    expect(unpacked).toEqual({ content: databases(), isChecked: true });
+    const unpacked = unpackLz4Frame(lz4Frame(snapshotContent()));
+    expect(unpacked).toEqual({ content: snapshotContent(), isChecked: true });
   });
 
   // Made with lz4 1.9.4 of a text that repeats itself (`printf 'abcabcabcabcabcabcabcabcabc12345' | lz4 -c -BX --content-size`).

@@ -8,7 +8,7 @@ export function crc32HighestBitFirst(bytes: Uint8Array, initialCrc = 0): number 
   return crc >>> 0;
 }
 
-/** etcd: CRC-32C, continued from `initialCrc` (etcd server/storage/wal/wal.go, crcTable; pkg/crc). */
+/** The CRC-32C that etcd uses, continued from `initialCrc` (etcd server/storage/wal/wal.go, crcTable; pkg/crc). */
 export function crc32c(bytes: Uint8Array, initialCrc = 0): number {
   let crc = ~initialCrc;
   for (const byte of bytes) crc = (crc >>> 8) ^ (CASTAGNOLI_TABLE[(crc ^ byte) & 0xff] ?? 0);
@@ -41,7 +41,7 @@ const PRIME_3 = 0xc2b2ae3d;
 const PRIME_4 = 0x27d4eb2f;
 const PRIME_5 = 0x165667b1;
 
-/** LZ4: xxHash-32 with seed 0 (xxHash doc/xxhash_spec.md). */
+/** The xxHash-32 with seed 0, which LZ4 frames use as their checksum (xxHash doc/xxhash_spec.md). */
 export function xxhash32(bytes: Buffer): number {
   let offset = 0;
   let hash = PRIME_5;

@@ -1,49 +1,49 @@
 import { describe, expect, test } from "vitest";
 import {
-  closedName,
+  closedSegmentName,
   closedSegment,
-  entries,
-  membersOf,
-  metadata,
+  entriesOfTerm,
+  encodeMemberList,
+  metadataFile,
   openSegment,
   SERVERS,
-  snapshot,
+  snapshotFiles,
   type EntrySpec,
 } from "../../fixtures/inspect/dqlite-folder.ts";
 import { etcdFolder, walEntries, type MemberSpec } from "../../fixtures/inspect/etcd-folder.ts";
-import { flipped, folderOf, without, type Files } from "../../fixtures/inspect/folder.ts";
+import { withFlippedBits, folderOf, withoutFile, type FileContents } from "../../fixtures/inspect/folder.ts";
 import { compareStores, type Comparison } from "./compare.ts";
-import { inspectStore, storesIn } from "./index.ts";
+import { inspectStore, detectStoreKinds } from "./index.ts";
 import type { StoreReport } from "./report.ts";
 
 /** The folders under the names a, b, c. */
-function compare(...folders: readonly Files[]): Comparison {
+function compare(...folders: readonly FileContents[]): Comparison {
   return compareStores(folders.map((files, at) => report(files, "abc"[at] ?? "more")));
 }
 
-function report(files: Files, path: string): StoreReport {
-  const [store = "etcd"] = storesIn(Object.keys(files));
+function report(files: FileContents, path: string): StoreReport {
+  const [store = "etcd"] = detectStoreKinds(Object.keys(files));
   return inspectStore(folderOf(files, path), store);
 }
 
 /** Entries 1 to 10 of term 1 in a closed segment, and what else there is in another. */
-function log(id: number, term: number, rest: readonly EntrySpec[], version = 7): Files {
+function log(id: number, term: number, rest: readonly EntrySpec[], version = 7): FileContents {
   return {
-    ...metadata(version, term),
-    ...metadata(version + 1, term),
-    [closedName(1, 10)]: closedSegment(entries(1, 10)),
-    ...(rest.length === 0 ? {} : { [closedName(11, 10 + rest.length)]: closedSegment(rest) }),
+    ...metadataFile(version, term),
+    ...metadataFile(version + 1, term),
+    [closedSegmentName(1, 10)]: closedSegment(entriesOfTerm(1, 10)),
+    ...(rest.length === 0 ? {} : { [closedSegmentName(11, 10 + rest.length)]: closedSegment(rest) }),
     "info.yaml": Buffer.from(`Address: ${SERVERS[id - 1]?.address}\nID: ${id}\nRole: 0\n`),
   };
 }
 
-const members = (term: number): EntrySpec => ({ term, kind: 3, data: membersOf(SERVERS) });
+const members = (term: number): EntrySpec => ({ term, kind: 3, data: encodeMemberList(SERVERS) });
 
 describe("dqlite", () => {
   test("the longer log of the same term is the freshest; the other is its beginning", () => {
     const { freshest, candidates, reasons } = compare(
-      log(1, 2, entries(2, 5, 11)),
-      log(2, 2, entries(2, 8, 11)),
+      log(1, 2, entriesOfTerm(2, 5, 11)),
+      log(2, 2, entriesOfTerm(2, 8, 11)),
       log(3, 2, []),
     );
     expect(freshest).toEqual(["b"]);
@@ -57,7 +57,7 @@ describe("dqlite", () => {
   });
 
   test("a longer log with a lower term loses, and what only it has is said", () => {
-    const { freshest, candidates } = compare(log(1, 2, entries(2, 500, 11)), log(2, 3, entries(3, 4, 11)));
+    const { freshest, candidates } = compare(log(1, 2, entriesOfTerm(2, 500, 11)), log(2, 3, entriesOfTerm(3, 4, 11)));
     expect(freshest).toEqual(["b"]);
     expect(candidates[0]).toMatchObject({
       loss: { atMost: 4n, atLeast: 0n, fromIndex: 11n, toIndex: 14n },
@@ -66,29 +66,36 @@ describe("dqlite", () => {
   });
 
   test("two that hold the same are both the freshest", () => {
-    const { freshest, candidates } = compare(log(1, 2, entries(2, 5, 11)), log(2, 2, entries(2, 5, 11)), log(3, 2, []));
+    const { freshest, candidates } = compare(
+      log(1, 2, entriesOfTerm(2, 5, 11)),
+      log(2, 2, entriesOfTerm(2, 5, 11)),
+      log(3, 2, []),
+    );
     expect(freshest).toEqual(["a", "b"]);
     expect(candidates[1]).toMatchObject({ loss: { atMost: 0n, fromIndex: null, toIndex: null } });
   });
 
   test("equal names with other content are told apart: other entries, or the same in other batches", () => {
-    const five = entries(2, 5, 11);
+    const five = entriesOfTerm(2, 5, 11);
     const a = log(1, 2, five);
-    const rebatched = { ...log(2, 2, five), [closedName(11, 15)]: closedSegment(five.slice(0, 2), five.slice(2)) };
+    const rebatched = {
+      ...log(2, 2, five),
+      [closedSegmentName(11, 15)]: closedSegment(five.slice(0, 2), five.slice(2)),
+    };
     expect(compare(a, rebatched)).toMatchObject({
       freshest: ["a", "b"],
-      sameNames: [{ file: closedName(11, 15), entriesDiffer: false }],
+      sameNames: [{ file: closedSegmentName(11, 15), entriesDiffer: false }],
     });
-    const other = log(2, 3, entries(3, 5, 11));
+    const other = log(2, 3, entriesOfTerm(3, 5, 11));
     expect(compare(a, other)).toMatchObject({
       freshest: ["b"],
-      sameNames: [{ file: closedName(11, 15), folders: ["a", "b"], entriesDiffer: true }],
+      sameNames: [{ file: closedSegmentName(11, 15), folders: ["a", "b"], entriesDiffer: true }],
     });
   });
 
   test("the freshest is damaged: the best without damage is named, and what it lacks", () => {
-    const damaged = flipped(log(1, 2, entries(2, 8, 11)), closedName(1, 10), 300, 1);
-    const { freshest, furthest, candidates, reasons } = compare(damaged, log(2, 2, entries(2, 5, 11)));
+    const damaged = withFlippedBits(log(1, 2, entriesOfTerm(2, 8, 11)), closedSegmentName(1, 10), 300, 1);
+    const { freshest, furthest, candidates, reasons } = compare(damaged, log(2, 2, entriesOfTerm(2, 5, 11)));
     expect(freshest).toEqual(["b"]);
     expect(furthest).toEqual(["a"]);
     expect(reasons).toContainEqual(expect.stringContaining("a is damaged, but has later entries"));
@@ -96,43 +103,43 @@ describe("dqlite", () => {
   });
 
   test("all are damaged: cannot tell", () => {
-    const damaged = flipped(log(1, 2, entries(2, 8, 11)), closedName(11, 18), 100, 1);
+    const damaged = withFlippedBits(log(1, 2, entriesOfTerm(2, 8, 11)), closedSegmentName(11, 18), 100, 1);
     expect(compare(damaged)).toMatchObject({ freshest: [], furthest: ["a"], reasons: ["every store is damaged"] });
   });
 
   test("one entry of one term that differs: two clusters or damage, and no freshest", () => {
-    const other = [...entries(2, 4, 11), { term: 2, data: Buffer.from("something else!!") }];
-    const { freshest, contradicts, reasons } = compare(log(1, 2, entries(2, 5, 11)), log(2, 2, other));
+    const other = [...entriesOfTerm(2, 4, 11), { term: 2, data: Buffer.from("something else!!") }];
+    const { freshest, contradicts, reasons } = compare(log(1, 2, entriesOfTerm(2, 5, 11)), log(2, 2, other));
     expect({ freshest, contradicts }).toEqual({ freshest: [], contradicts: true });
     expect(reasons[0]).toContain("entry 15 of term 2 differs in its content");
   });
 
   test("a segment is missing before an open one, which only another folder shows", () => {
-    const open = { "open-1": openSegment(entries(2, 3, 16)) };
-    const whole = { ...log(1, 2, entries(2, 5, 11)), ...open };
+    const open = { "open-1": openSegment(entriesOfTerm(2, 3, 16)) };
+    const whole = { ...log(1, 2, entriesOfTerm(2, 5, 11)), ...open };
     expect(
-      compare(whole, without({ ...whole, "info.yaml": Buffer.from("ID: 2\n") }, closedName(11, 15))),
+      compare(whole, withoutFile({ ...whole, "info.yaml": Buffer.from("ID: 2\n") }, closedSegmentName(11, 15))),
     ).toMatchObject({ freshest: [], contradicts: true });
   });
 
   test("logs that cannot have parted like that", () => {
-    const a = log(1, 3, [...entries(2, 2, 11), ...entries(3, 2, 13)]);
-    const b = log(2, 3, [...entries(1, 2, 11), ...entries(3, 2, 13)]);
+    const a = log(1, 3, [...entriesOfTerm(2, 2, 11), ...entriesOfTerm(3, 2, 13)]);
+    const b = log(2, 3, [...entriesOfTerm(1, 2, 11), ...entriesOfTerm(3, 2, 13)]);
     expect(compare(a, b).reasons[0]).toContain("though entry 14 is the same in both");
   });
 
   test("no entry in common: bounded by what was committed, where the members are the same", () => {
     const stale = {
-      ...metadata(7, 4),
-      ...metadata(8, 4),
-      ...snapshot(3, 90),
-      [closedName(81, 100)]: closedSegment(entries(3, 19, 81), [members(3)]),
+      ...metadataFile(7, 4),
+      ...metadataFile(8, 4),
+      ...snapshotFiles(3, 90),
+      [closedSegmentName(81, 100)]: closedSegment(entriesOfTerm(3, 19, 81), [members(3)]),
     };
     const fresh = {
-      ...metadata(7, 4),
-      ...metadata(8, 4),
-      ...snapshot(4, 500),
-      [closedName(495, 520)]: closedSegment(entries(4, 26, 495)),
+      ...metadataFile(7, 4),
+      ...metadataFile(8, 4),
+      ...snapshotFiles(4, 500),
+      [closedSegmentName(495, 520)]: closedSegment(entriesOfTerm(4, 26, 495)),
     };
     const { freshest, candidates, reasons } = compare(stale, fresh);
     expect(freshest).toEqual(["b"]);
@@ -147,8 +154,8 @@ describe("dqlite", () => {
   });
 
   test("no entry and no member in common: cannot tell", () => {
-    const a = { ...metadata(7, 4), ...snapshot(3, 90) };
-    const b = { ...metadata(7, 4), ...snapshot(4, 500, undefined, [{ id: 7, address: "elsewhere:1" }]) };
+    const a = { ...metadataFile(7, 4), ...snapshotFiles(3, 90) };
+    const b = { ...metadataFile(7, 4), ...snapshotFiles(4, 500, undefined, [{ id: 7, address: "elsewhere:1" }]) };
     expect(compare(a, b)).toMatchObject({
       freshest: [],
       contradicts: false,
@@ -157,22 +164,25 @@ describe("dqlite", () => {
   });
 
   test("members given by hand: the mark has term 1, so it is not ordered", () => {
-    const made = log(1, 9, [...entries(9, 3, 11), { term: 1, kind: 3, data: membersOf(SERVERS.slice(0, 1)) }]);
-    const { freshest, reasons } = compare(made, log(2, 9, entries(9, 2, 11)));
+    const made = log(1, 9, [
+      ...entriesOfTerm(9, 3, 11),
+      { term: 1, kind: 3, data: encodeMemberList(SERVERS.slice(0, 1)) },
+    ]);
+    const { freshest, reasons } = compare(made, log(2, 9, entriesOfTerm(9, 2, 11)));
     expect(freshest).toEqual([]);
     expect(reasons[0]).toContain("a forced membership change");
     expect(compare(made).freshest).toEqual(["a"]);
   });
 
   test("two folders of one member", () => {
-    expect(compare(log(1, 2, entries(2, 5, 11)), log(1, 2, [])).reasons).toEqual([
+    expect(compare(log(1, 2, entriesOfTerm(2, 5, 11)), log(1, 2, [])).reasons).toEqual([
       expect.stringContaining("of the same member"),
     ]);
   });
 });
 
 describe("etcd", () => {
-  const member = (id: number, over: Partial<MemberSpec>): Files =>
+  const member = (id: number, over: Partial<MemberSpec>): FileContents =>
     etcdFolder({
       memberId: BigInt(id),
       wal: [[...walEntries(2, 1, 20), { kind: "state", term: 2, committed: 18 }]],
@@ -232,5 +242,5 @@ describe("which store a folder is", () => {
       ["dqlite", "etcd"],
     ],
     [["a/metadata1", "readme"], []],
-  ])("%s", (names, stores) => expect(storesIn(names)).toEqual(stores));
+  ])("%s", (names, stores) => expect(detectStoreKinds(names)).toEqual(stores));
 });

@@ -13,11 +13,11 @@ export interface Candidate {
 }
 
 export interface Comparison {
-  /** The folder of the freshest undamaged store. Several on a tie; empty if the stores cannot be ranked. */
+  /** The folder of the freshest undamaged store. Several if they tie; none if the stores cannot be ranked. */
   readonly freshest: readonly string[];
   /** Like `freshest`, but also counting damaged stores and their entries after the damage. */
   readonly furthest: readonly string[];
-  /** Why there is no freshest store, or warnings about it. */
+  /** If no store is the freshest, the reasons for that. Otherwise, warnings about the ranking. */
   readonly reasons: readonly string[];
   readonly candidates: readonly Candidate[];
   readonly sameNames: readonly FileConflict[];
@@ -26,23 +26,23 @@ export interface Comparison {
 }
 
 export function compareStores(stores: readonly StoreReport[]): Comparison {
-  const contradictions = pairs(stores).flatMap(([a, b]) => contradictionOf(a, b) ?? []);
-  const blockers = [...contradictions, ...blockersOf(stores)];
-  const rankableStores = blockers.length > 0 ? [] : stores;
+  const contradictions = allPairs(stores).flatMap(([a, b]) => contradictionOf(a, b) ?? []);
+  const rankingObstacles = [...contradictions, ...rankingObstaclesOf(stores)];
+  const rankableStores = rankingObstacles.length > 0 ? [] : stores;
   const freshest = furthestStores(rankableStores, (store) => (isDamaged(store) ? null : store.last));
   const [bestStore] = freshest;
-  if (bestStore === undefined && blockers.length === 0)
-    blockers.push(stores.every(isDamaged) ? "every store is damaged" : "no undamaged store has an entry");
+  if (bestStore === undefined && rankingObstacles.length === 0)
+    rankingObstacles.push(stores.every(isDamaged) ? "every store is damaged" : "no undamaged store has an entry");
   return {
     freshest: freshest.map(({ folder }) => folder),
     furthest: furthestStores(rankableStores, lastReadable).map(({ folder }) => folder),
-    reasons: bestStore === undefined ? blockers : [...warningsOf(stores, bestStore)],
+    reasons: bestStore === undefined ? rankingObstacles : [...warningsOf(stores, bestStore)],
     candidates: stores.map((store) => ({
       folder: store.folder,
       loss: bestStore && bestStore !== store ? lossOf(store, bestStore, bestStore.last) : null,
       droppedByFreshest: bestStore && bestStore !== store ? lossOf(bestStore, store, lastReadable(store)) : null,
     })),
-    sameNames: pairs(stores).flatMap(([a, b]) => findConflicts(a, b)),
+    sameNames: allPairs(stores).flatMap(([a, b]) => findFileConflicts(a, b)),
     contradicts: contradictions.length > 0,
   };
 }
@@ -56,9 +56,9 @@ function lastReadable({ last, beyond }: StoreReport): Position | null {
   return isAhead(beyond, last) ? beyond : last;
 }
 
-function furthestStores(stores: readonly StoreReport[], endOf: typeof lastReadable): readonly StoreReport[] {
+function furthestStores(stores: readonly StoreReport[], logEndOf: typeof lastReadable): readonly StoreReport[] {
   return stores.filter(
-    (store) => endOf(store) !== null && !stores.some((other) => isAhead(endOf(other), endOf(store))),
+    (store) => logEndOf(store) !== null && !stores.some((other) => isAhead(logEndOf(other), logEndOf(store))),
   );
 }
 
@@ -66,25 +66,25 @@ function* warningsOf(stores: readonly StoreReport[], bestStore: StoreReport): Ge
   for (const store of stores) {
     if (isDamaged(store) && isAhead(lastReadable(store), bestStore.last))
       yield `${store.folder} is damaged, but has later entries than the freshest undamaged store`;
-    if (store !== bestStore && store.last !== null && matchIndex(store, bestStore) === 0n)
+    if (store !== bestStore && store.last !== null && lastMatchingIndex(store, bestStore) === 0n)
       yield `${store.folder} has no entry in common with the freshest, so it is unknown where they diverge`;
   }
-  for (const [a, b] of pairs(stores))
+  for (const [a, b] of allPairs(stores))
     if (a.identity.memberId !== null && a.identity.memberId === b.identity.memberId)
       yield `${a.folder} and ${b.folder} are copies of the same member`;
 }
 
 /** Reasons why these stores cannot be ranked. */
-function* blockersOf(stores: readonly StoreReport[]): Generator<string> {
+function* rankingObstaclesOf(stores: readonly StoreReport[]): Generator<string> {
   const kinds = new Set(stores.map(({ store }) => store));
   if (kinds.size > 1) return yield `stores of ${[...kinds].join(" and ")} cannot be compared`;
-  for (const [a, b] of pairs(stores)) {
+  for (const [a, b] of allPairs(stores)) {
     const names = `${a.folder} and ${b.folder}`;
     const ids = [a, b].map(({ identity }) => identity.clusterId?.toString(16)).join(" and ");
     if (clusterIdsDiffer(a, b)) yield `${names} belong to two clusters (${ids}), so their logs cannot be compared`;
     // dqlite has no cluster id. Assume that two stores belong to one cluster if they share a log entry or a member.
-    const shareMember = a.servers.some((x) => b.servers.some((y) => x.id === y.id && x.address === y.address));
-    if (a.store === "dqlite" && a.last && b.last && !shareMember && matchIndex(a, b) === 0n)
+    const haveCommonMember = a.servers.some((x) => b.servers.some((y) => x.id === y.id && x.address === y.address));
+    if (a.store === "dqlite" && a.last && b.last && !haveCommonMember && lastMatchingIndex(a, b) === 0n)
       yield `${names} share no entry and no member: they may belong to two clusters`;
   }
   for (const { folder, last, reconfiguredAt } of stores)
@@ -104,38 +104,38 @@ interface FileConflict {
   readonly entriesDiffer: boolean | null;
 }
 
-function findConflicts(a: StoreReport, b: StoreReport): readonly FileConflict[] {
+function findFileConflicts(a: StoreReport, b: StoreReport): readonly FileConflict[] {
   const differingFiles = [...a.digests].filter(([file, digest]) => (b.digests.get(file) ?? digest) !== digest);
   return differingFiles.map(([file]) => {
     const isCorrupt = [...a.findings, ...b.findings].some(
       (finding) => finding.file === file && finding.kind === "damage",
     );
-    const [inA, inB] = [a, b].map(({ log }) => {
+    const [inA, entriesInB] = [a, b].map(({ log }) => {
       const entries = log.flatMap((run) => run.entries).filter((entry) => entry.file === file);
       return entries.map(({ term, digest }) => `${term} ${digest}`).join();
     });
-    return { file, folders: [a.folder, b.folder], entriesDiffer: isCorrupt || inA === "" ? null : inA !== inB };
+    return { file, folders: [a.folder, b.folder], entriesDiffer: isCorrupt || inA === "" ? null : inA !== entriesInB };
   });
 }
 
-/** An entry, or the position of a snapshot. */
+/** The position of a log entry or of a snapshot. Only a log entry has a digest. */
 type LogPoint = Position & { readonly digest?: string };
 
 /** Pairs the two stores' entries at each common index. */
 function commonEntries(a: StoreReport, b: StoreReport): readonly (readonly [LogPoint, LogPoint])[] {
-  const byIndex = ({ log, snapshots }: StoreReport): ReadonlyMap<bigint, LogPoint> => {
+  const logPointsByIndex = ({ log, snapshots }: StoreReport): ReadonlyMap<bigint, LogPoint> => {
     const points = [...snapshots.map(({ position }) => position), ...log.flatMap(({ entries }) => entries)];
     return new Map(points.map((point) => [point.index, point]));
   };
-  const pointsOfB = byIndex(b);
-  return [...byIndex(a).values()].flatMap((point) => {
+  const pointsOfB = logPointsByIndex(b);
+  return [...logPointsByIndex(a).values()].flatMap((point) => {
     const other = pointsOfB.get(point.index);
     return other === undefined ? [] : [[point, other] as const];
   });
 }
 
 /** Returns the last index with the same term in both logs, or 0. The logs are equal up to there (raft paper, section 5.3). */
-function matchIndex(a: StoreReport, b: StoreReport): bigint {
+function lastMatchingIndex(a: StoreReport, b: StoreReport): bigint {
   return commonEntries(a, b).reduce((match, [x, y]) => (x.term === y.term ? max(match, x.index) : match), 0n);
 }
 
@@ -143,7 +143,7 @@ function contradictionOf(a: StoreReport, b: StoreReport): string | null {
   if (a.store !== b.store || clusterIdsDiffer(a, b)) return null;
   const explain = (description: string): string =>
     `${a.folder} and ${b.folder}: ${description}. Possible causes: two clusters, a forced new cluster, damage that no checksum covers, or a missing segment before an open one`;
-  const match = matchIndex(a, b);
+  const match = lastMatchingIndex(a, b);
   for (const [{ digest, index, term }, other] of commonEntries(a, b)) {
     if (term === other.term && digest && other.digest && digest !== other.digest)
       return explain(`entry ${index} of term ${term} differs in its content`);
@@ -153,7 +153,7 @@ function contradictionOf(a: StoreReport, b: StoreReport): string | null {
   return null;
 }
 
-/** The number of lost raft entries of any kind. It is a range, because entries inside a snapshot cannot be compared. */
+/** How many raft entries a choice of store loses. It is a range, because entries in a snapshot cannot be compared. */
 export interface Loss {
   readonly atMost: bigint;
   readonly atLeast: bigint;
@@ -164,36 +164,36 @@ export interface Loss {
   readonly reason: string;
 }
 
-/** Counts the entries of `other` that `chosenStore` lacks. `otherEnd` is the end of the other log, possibly past damage. */
-function lossOf(chosenStore: StoreReport, other: StoreReport, otherEnd: Position | null): Loss | null {
-  if (otherEnd === null) return null;
+/** Counts the entries of `other`, up to `otherLogEnd` (which may lie after damage), that `chosenStore` lacks. */
+function lossOf(chosenStore: StoreReport, other: StoreReport, otherLogEnd: Position | null): Loss | null {
+  if (otherLogEnd === null) return null;
   const chosenEndIndex = chosenStore.last?.index ?? 0n;
   const [commonIndex, reason] = lastCommonIndex(chosenStore, other);
   const retainedIndex = min(commonIndex, chosenEndIndex);
   return {
-    atMost: max(otherEnd.index - retainedIndex, 0n),
-    atLeast: max(otherEnd.index - chosenEndIndex, 0n),
-    knownCommitted: max(min(other.committedAtLeast ?? 0n, otherEnd.index) - chosenEndIndex, 0n),
-    fromIndex: otherEnd.index > retainedIndex ? retainedIndex + 1n : null,
-    toIndex: otherEnd.index > retainedIndex ? otherEnd.index : null,
+    atMost: max(otherLogEnd.index - retainedIndex, 0n),
+    atLeast: max(otherLogEnd.index - chosenEndIndex, 0n),
+    knownCommitted: max(min(other.committedAtLeast ?? 0n, otherLogEnd.index) - chosenEndIndex, 0n),
+    fromIndex: otherLogEnd.index > retainedIndex ? retainedIndex + 1n : null,
+    toIndex: otherLogEnd.index > retainedIndex ? otherLogEnd.index : null,
     reason: commonIndex > chosenEndIndex ? `its entries after ${chosenEndIndex} are unusable` : reason,
   };
 }
 
 /**
- * Returns the index up to which both logs are known to be equal. That includes the older store's committed entries,
+ * Returns the index up to which both logs are known to be equal. That includes the staler store's committed entries,
  * because raft guarantees that every fresher store has them too (raft paper, section 5.4.3).
  */
 function lastCommonIndex(chosenStore: StoreReport, other: StoreReport): readonly [index: bigint, because: string] {
-  const match = matchIndex(chosenStore, other);
+  const match = lastMatchingIndex(chosenStore, other);
   const stalerStore = chosenStore.last === null || isAhead(chosenStore.last, other.last) ? other : chosenStore;
-  // That guarantee rests on elections, so it does not hold if either store's membership was changed by force.
+  // Only elections guarantee that a fresher store has all committed entries. A forced membership change skips them.
   const isElected = chosenStore.reconfiguredAt === null && other.reconfiguredAt === null;
   const commitIndex = isElected ? min(stalerStore.committedAtLeast ?? 0n, stalerStore.last?.index ?? 0n) : 0n;
   if (commitIndex > match) return [commitIndex, `entry ${commitIndex} was committed, and the logs share no later one`];
   return [match, match > 0n ? `both logs hold the same entry ${match}` : "the logs share no entry"];
 }
 
-function pairs<T>(items: readonly T[]): readonly (readonly [T, T])[] {
+function allPairs<T>(items: readonly T[]): readonly (readonly [T, T])[] {
   return items.flatMap((a, index) => items.slice(index + 1).map((b) => [a, b] as const));
 }

@@ -8,7 +8,7 @@ import { programsOrSkip } from "../../fixtures/live/programs.ts";
 import { startProgram, type StartedProgram } from "../../fixtures/live/started-program.ts";
 import { openStoreFolder } from "../cluster/open-store-folder.ts";
 import { compareStores } from "./compare.ts";
-import { ENTRY, readFrame, type WalRecord } from "./etcd/wal-frame.ts";
+import { ENTRY_RECORD, readFrame, type WalRecord } from "./etcd/wal-frame.ts";
 import { inspectStore } from "./index.ts";
 import type { StoreReport } from "./report.ts";
 
@@ -89,7 +89,7 @@ function inRecord(byte: number): (bytes: Buffer) => number {
       at = frame.endByte;
     }
     const isFit = ({ type, atByte, endByte }: WalRecord): boolean =>
-      type === ENTRY &&
+      type === ENTRY_RECORD &&
       bytes[endByte - 1] === 0 &&
       Math.floor(atByte / SECTOR_BYTES) === Math.floor((endByte - 1) / SECTOR_BYTES);
     const record = records.slice(0, -10).findLast(isFit);

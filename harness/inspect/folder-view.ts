@@ -1,5 +1,5 @@
 /** Read-only access to a folder, implemented in harness/cluster/open-store-folder.ts. */
-import type { Finding, Unchecked } from "./report.ts";
+import type { Finding, UncheckedRange } from "./report.ts";
 
 export interface ViewedFile {
   /** The path, relative to the folder. */
@@ -18,18 +18,18 @@ export interface FolderView {
 /** The largest file that is read as a whole, and the largest snapshot that is decompressed. */
 export const WHOLE_FILE_LIMIT_BYTES: number = 1024 ** 3;
 
-class Corruption extends Error {}
+class CorruptionError extends Error {}
 
 /** Throws if the condition is false. The enclosing `Inspection.parse` catches the error and reports `damage`. */
 export function check(condition: boolean, damage: string): asserts condition {
-  if (!condition) throw new Corruption(damage);
+  if (!condition) throw new CorruptionError(damage);
 }
 
 /** Reads the files of one folder and collects the findings. */
 export class Inspection {
   readonly view: FolderView;
   readonly findings: Finding[] = [];
-  readonly unchecked: Unchecked[] = [];
+  readonly unchecked: UncheckedRange[] = [];
 
   constructor(view: FolderView) {
     this.view = view;
@@ -49,13 +49,13 @@ export class Inspection {
       return parser();
     } catch (error) {
       const isDiskError = (error as NodeJS.ErrnoException).code === "EIO";
-      if (!isDiskError && !(error instanceof Corruption)) throw error;
-      this.report("damage", file, error instanceof Corruption ? error.message : "disk read error (EIO)", atByte);
+      if (!isDiskError && !(error instanceof CorruptionError)) throw error;
+      this.report("damage", file, error instanceof CorruptionError ? error.message : "disk read error (EIO)", atByte);
       return undefined;
     }
   }
 
-  /** Like `parse`, for the whole content of a file. */
+  /** Reads a whole file and parses it as `parse` does. A file that is too large is reported instead of being read. */
   read<T>({ name, sizeBytes }: ViewedFile, parser: (bytes: Buffer) => T): T | undefined {
     if (sizeBytes <= WHOLE_FILE_LIMIT_BYTES) return this.parse(name, () => parser(this.view.read(name, 0, sizeBytes)));
     this.report("cannot-tell", name, `not checked: ${sizeBytes} bytes exceed the limit of ${WHOLE_FILE_LIMIT_BYTES}`);
@@ -63,12 +63,12 @@ export class Inspection {
   }
 }
 
-const ZEROS = Buffer.alloc(4096);
+const ZERO_BLOCK = Buffer.alloc(4096);
 
 /** Returns the offset of the first non-zero byte from `fromByte` on, or the buffer's length if there is none. */
 export function firstNonZero(bytes: Buffer, fromByte: number): number {
   let offset = fromByte;
-  while (ZEROS.equals(bytes.subarray(offset, offset + ZEROS.length))) offset += ZEROS.length;
+  while (ZERO_BLOCK.equals(bytes.subarray(offset, offset + ZERO_BLOCK.length))) offset += ZERO_BLOCK.length;
   while (bytes[offset] === 0) offset++;
   return offset;
 }

@@ -1,11 +1,11 @@
-/** Reads the data folders of dqlite and etcd offline and finds the freshest. Imports nothing from the project. */
+/** Reads the data folders of dqlite and etcd offline and finds the freshest. Imports no other part of Drillbook. */
 import { readDqlite } from "./dqlite/read.ts";
 import { readEtcd } from "./etcd/read.ts";
 import type { FolderView } from "./folder-view.ts";
 import type { StoreKind, StoreReport } from "./report.ts";
 
 export { compareStores, type Comparison, type Loss } from "./compare.ts";
-export { highestNamedIndex } from "./dqlite/read.ts";
+export { highestIndexInFileNames } from "./dqlite/read.ts";
 export type { FolderView, ViewedFile } from "./folder-view.ts";
 export { isDamaged, type Finding, type StoreKind, type StoreReport } from "./report.ts";
 
@@ -15,7 +15,7 @@ const FILE_NAMES = {
 };
 
 /** Detects from the file names whether a folder holds data of dqlite, etcd or both. */
-export function storesIn(names: readonly string[]): readonly StoreKind[] {
+export function detectStoreKinds(names: readonly string[]): readonly StoreKind[] {
   return (["dqlite", "etcd"] as const).filter((store) => names.some((name) => FILE_NAMES[store].test(name)));
 }
 

@@ -20,7 +20,7 @@ export interface Finding {
 }
 
 /** Bytes that no checksum covers. */
-export interface Unchecked {
+export interface UncheckedRange {
   readonly file: string;
   readonly fromByte: number;
   /** The end of the range, exclusive. */
@@ -39,13 +39,13 @@ export interface StoredServer {
 }
 
 /** Identifies a member. A field is null if the store does not record it; dqlite, for example, has no cluster id. */
-export interface Identity {
+export interface MemberIdentity {
   readonly clusterId: bigint | null;
   readonly memberId: bigint | null;
   readonly address: string | null;
 }
 
-export interface Backend {
+export interface EtcdBackendState {
   /** The last applied entry (`consistent_index` and `term` in the bucket `meta`). Null if the key is missing. */
   readonly appliedIndex: bigint | null;
   readonly appliedTerm: bigint | null;
@@ -57,7 +57,7 @@ export interface Backend {
 export interface StoreReport {
   readonly folder: string;
   readonly store: StoreKind;
-  readonly identity: Identity;
+  readonly identity: MemberIdentity;
   /** The last readable membership; empty for etcd. */
   readonly servers: readonly StoredServer[];
   /** The member's raft term, which can be higher than the term of its last entry. */
@@ -68,16 +68,16 @@ export interface StoreReport {
   /** The last readable entry after a gap or damage. */
   readonly beyond: Position | null;
   readonly committedAtLeast: bigint | null;
-  /** Index of the last manual membership change, if detectable. */
+  /** The raft index of the last forced membership change, or null if none was detected. */
   readonly reconfiguredAt: bigint | null;
   /** The usable snapshots, oldest first. */
   readonly snapshots: readonly StoredSnapshot[];
   readonly log: readonly LogRange[];
   /** The state of etcd's bbolt database. Null for dqlite. */
-  readonly backend: Backend | null;
+  readonly backend: EtcdBackendState | null;
   readonly findings: readonly Finding[];
-  readonly unchecked: readonly Unchecked[];
-  /** SHA-256 by file name. Empty for etcd, where the files of healthy members differ. */
+  readonly unchecked: readonly UncheckedRange[];
+  /** SHA-256 by file name. Empty for etcd, because its files differ even between healthy members. */
   readonly digests: ReadonlyMap<string, string>;
 }
 
@@ -105,12 +105,12 @@ export interface LogRange {
   readonly entries: LogEntry[];
 }
 
-export function digestOf(entryKind: number, data: Uint8Array): string {
+export function logEntryDigest(entryKind: number, data: Uint8Array): string {
   return createHash("sha256").update(Uint8Array.of(entryKind)).update(data).digest("hex").slice(0, 16);
 }
 
 /** Splits sorted entries at each gap, and finds the last entry that follows the snapshot without a gap. */
-export function splitLog(
+export function splitLogAtGaps(
   entries: readonly LogEntry[],
   snapshot: StoredSnapshot | undefined,
 ): Pick<StoreReport, "log" | "last" | "lastIn" | "beyond"> {

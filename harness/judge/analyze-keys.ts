@@ -1,11 +1,11 @@
-/** Compares each fully read member with the recorded writes. */
+/** Compares the keys that were read back from each member with the writes that the ledger recorded. */
 import { memoize, unique } from "../core/index.ts";
 import type { StoredKey } from "../ledger/index.ts";
 import {
   explainKey,
   isApplied,
-  isPlain,
-  type Histories,
+  hasNothingToReport,
+  type WriteHistories,
   type KeyHistory,
   type KeyVerdict,
   type WriteEntry,
@@ -39,72 +39,78 @@ export interface KeyAnalysis {
 }
 
 export interface Rules {
-  readonly histories: Histories;
-  /** Whether the write may have a new revision now, because it came before a runbook that may reset revisions. */
+  readonly histories: WriteHistories;
+  /** True for a write that was sent before the runbook started, if that runbook is allowed to reset revisions. */
   readonly isExempt: (write: WriteEntry) => boolean;
   readonly isAfterPoint: (write: WriteEntry) => boolean;
   readonly late: ReadonlySet<WriteEntry>;
   /** When the runbook started, or Infinity if it never did. */
-  readonly runbookBeganAtMs: number;
+  readonly runbookStartMs: number;
 }
 
 type Keys = MemberReadBack["stored"];
 
 export function analyzeKeys(members: readonly MemberReadBack[], rules: Rules): KeyAnalysis {
-  const all: KeyAnalysis = { lost: new Map(), unknownLost: new Set(), anomalies: [], torn: [], showsDuplicates: false };
+  const combined: KeyAnalysis = {
+    lost: new Map(),
+    unknownLost: new Set(),
+    anomalies: [],
+    torn: [],
+    showsDuplicates: false,
+  };
   // Members with identical data share one map (read-backs.ts), so cache the analysis per map.
-  const explainCached = memoize((keys: Keys) => explainAll(keys, rules, []));
+  const explainCached = memoize((keys: Keys) => analyzeMemberKeys(keys, rules, []));
   for (const { stored: storedKeys, duplicateKeys, node, pass } of members) {
     const location = `${node} ${pass}`;
     const addAnomaly = (kind: Anomaly["kind"], key: string, description: string): number =>
-      all.anomalies.push({ kind, key, text: `${location} holds ${description}` });
+      combined.anomalies.push({ kind, key, text: `${location} holds ${description}` });
     const firstPass = members.find((member) => member.node === node)?.stored ?? storedKeys;
     const ruledOutDeletes = firstPass === storedKeys ? [] : deletesBeforeFirstPass(firstPass, storedKeys, rules);
     const analysis =
-      ruledOutDeletes.length === 0 ? explainCached(storedKeys) : explainAll(storedKeys, rules, ruledOutDeletes);
+      ruledOutDeletes.length === 0 ? explainCached(storedKeys) : analyzeMemberKeys(storedKeys, rules, ruledOutDeletes);
     for (const [key, verdict] of analysis.verdicts) {
-      for (const write of verdict.lost) all.lost.set(write, [...(all.lost.get(write) ?? []), location]);
+      for (const write of verdict.lost) combined.lost.set(write, [...(combined.lost.get(write) ?? []), location]);
       if (verdict.resurrected) addAnomaly("resurrected", key, "an old value");
       if (verdict.phantom) addAnomaly("phantom", key, "a value that nobody wrote");
-      if (verdict.appliedRefusal !== null) addAnomaly("refused", key, "the value of a refused write");
-      if (verdict.unknown?.applied === false) all.unknownLost.add(verdict.unknown.write);
+      if (verdict.refusedButApplied !== null) addAnomaly("refused", key, "the value of a refused write");
+      if (verdict.unknown?.applied === false) combined.unknownLost.add(verdict.unknown.write);
     }
     for (const key of duplicateKeys) addAnomaly("ambiguous", key, "several values at once");
     for (const [key, text] of analysis.duplicates) addAnomaly("duplicated", key, text);
-    for (const transaction of analysis.torn) all.torn.push({ ...transaction, on: location });
-    all.showsDuplicates ||= analysis.showsDuplicates;
+    for (const transaction of analysis.torn) combined.torn.push({ ...transaction, on: location });
+    combined.showsDuplicates ||= analysis.showsDuplicates;
   }
-  return all;
+  return combined;
 }
 
-function explainAll(keys: Keys, rules: Rules, disprovedDeletes: readonly WriteEntry[]) {
-  const { histories, isExempt, isAfterPoint, runbookBeganAtMs } = rules;
+function analyzeMemberKeys(keys: Keys, rules: Rules, disprovedDeletes: readonly WriteEntry[]) {
+  const { histories, isExempt, isAfterPoint, runbookStartMs } = rules;
   const ignoredDeletes = new Set(disprovedDeletes);
   /** The results by key. Only keys with an anomaly or an unanswered write have an entry. */
   const verdicts = new Map<string, KeyVerdict>();
   const duplicates = new Map<string, string>();
   let showsDuplicates = false;
-  let unexplainedKeys = keys.size;
-  // When the newest write that survived from before the runbook was sent.
-  let keptUntilMs = 0;
+  let unvisitedKeyCount = keys.size;
+  // The send time of the newest write that was acknowledged before the runbook and is still stored.
+  let newestKeptWriteMs = 0;
   for (const [key, history] of histories.byKey) {
     const storedKey = keys.get(key) ?? null;
     const verdict = explainKey(history, storedKey, ignoredDeletes);
-    if (!isPlain(verdict)) verdicts.set(key, verdict);
+    if (!hasNothingToReport(verdict)) verdicts.set(key, verdict);
     if (storedKey === null) continue;
-    unexplainedKeys--;
+    unvisitedKeyCount--;
     showsDuplicates ||= canDetectDuplicate(history, storedKey, verdict, rules);
-    const duplicate = duplicateOf(history, storedKey, verdict, isExempt);
+    const duplicate = findDuplicatePut(history, storedKey, verdict, isExempt);
     if (duplicate !== null) duplicates.set(key, duplicate.text);
     for (const { atMs, outcome, sentAtMs, valueHash } of history.writes)
-      if (outcome === "acknowledged" && atMs < runbookBeganAtMs && storedKey.valueHash === valueHash)
-        keptUntilMs = Math.max(keptUntilMs, sentAtMs);
+      if (outcome === "acknowledged" && atMs < runbookStartMs && storedKey.valueHash === valueHash)
+        newestKeptWriteMs = Math.max(newestKeptWriteMs, sentAtMs);
   }
-  for (const [key, storedKey] of unexplainedKeys > 0 ? keys : [])
+  for (const [key, storedKey] of unvisitedKeyCount > 0 ? keys : [])
     if (!histories.byKey.has(key)) verdicts.set(key, explainKey({ key, writes: [] }, storedKey));
 
   const mayBeLost = (write: WriteEntry): boolean =>
-    isAfterPoint(write) || (write.atMs > keptUntilMs && write.atMs < runbookBeganAtMs);
+    isAfterPoint(write) || (write.atMs > newestKeptWriteMs && write.atMs < runbookStartMs);
   const historyOf = (key: string): KeyHistory => histories.byKey.get(key) ?? { key, writes: [] };
   // A write that was later overwritten counts as neither present nor missing.
   const isPresent = (write: WriteEntry): boolean => isApplied(write, keys, histories, mayBeLost);
@@ -116,7 +122,7 @@ function explainAll(keys: Keys, rules: Rules, disprovedDeletes: readonly WriteEn
   // If a transaction was lost, its deletes never happened, so the keys that they deleted must still exist. Repeat the
   // analysis without those deletes, because that can reveal more lost transactions.
   for (let newVerdicts = verdicts; newVerdicts.size > 0;) {
-    const deletes = affectedTransactions(newVerdicts.values(), histories)
+    const deletes = suspectTransactions(newVerdicts.values(), histories)
       .filter(({ parts }) => !parts.some((part) => !ignoredDeletes.has(part) && isPresent(part)))
       .filter(({ parts }) => parts.some((part) => isMissing(part, ignoredDeletes)))
       .flatMap(({ parts }) =>
@@ -128,7 +134,7 @@ function explainAll(keys: Keys, rules: Rules, disprovedDeletes: readonly WriteEn
   }
 
   // Unanswered transactions must be atomic too.
-  const tornTxns = affectedTransactions(verdicts.values(), histories).flatMap(({ id, parts }): TornTransaction[] => {
+  const tornTxns = suspectTransactions(verdicts.values(), histories).flatMap(({ id, parts }): TornTransaction[] => {
     const present = parts.filter(isPresent);
     const missing = parts.filter((part) => !isPresent(part) && isMissing(part));
     const puts = present.filter((write) => write.op === "put" && !isExempt(write));
@@ -140,9 +146,9 @@ function explainAll(keys: Keys, rules: Rules, disprovedDeletes: readonly WriteEn
 
 /**
  * Detects a put that was applied twice, by comparing the key's version with the number of puts sent. To avoid false
- * alarms, it also counts refused puts and puts before a delete.
+ * alarms, that number includes refused puts and puts before a delete.
  */
-export function duplicateOf(
+export function findDuplicatePut(
   { writes }: KeyHistory,
   storedKey: StoredKey,
   { index, rewritten }: KeyVerdict,
@@ -171,9 +177,11 @@ function canDetectDuplicate(
   { isExempt }: Rules,
 ): boolean {
   const [firstWrite] = writes;
-  const source = writes[index];
-  if (source === undefined || firstWrite === undefined) return false;
-  return (storedKey.version !== null && !isExempt(firstWrite)) || (source.revision !== null && !isExempt(source));
+  const sourceWrite = writes[index];
+  if (sourceWrite === undefined || firstWrite === undefined) return false;
+  return (
+    (storedKey.version !== null && !isExempt(firstWrite)) || (sourceWrite.revision !== null && !isExempt(sourceWrite))
+  );
 }
 
 interface TornTransaction {
@@ -184,14 +192,14 @@ interface TornTransaction {
 }
 
 /** Multi-key transactions with a lost, unanswered or rewritten write. */
-function affectedTransactions(verdicts: Iterable<KeyVerdict>, { transactions }: Histories) {
+function suspectTransactions(verdicts: Iterable<KeyVerdict>, { transactions }: WriteHistories) {
   const writes = [...verdicts].flatMap(({ lost, unknown, rewritten }) => [...lost, unknown?.write, rewritten]);
   return unique(writes.flatMap((write) => write?.transaction ?? []))
     .map((id) => ({ id, parts: transactions.get(id) ?? [] }))
     .filter(({ parts }) => parts.length > 1 && parts[0]?.outcome !== "refused");
 }
 
-/** Lists the deletes that finished before the first read-back, and so cannot explain why a key vanished after it. */
+/** For keys that vanished between the two read-backs, lists the deletes that finished too early to be the cause. */
 function deletesBeforeFirstPass(firstRead: Keys, secondRead: Keys, { histories, late }: Rules): readonly WriteEntry[] {
   return [...firstRead.keys()]
     .flatMap((key) => (secondRead.has(key) ? [] : (histories.byKey.get(key)?.writes ?? [])))

@@ -2,12 +2,12 @@ import { describe, expect, test } from "vitest";
 import { healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { expectedFailure } from "../../fixtures/ledgers/expected-failures.ts";
 import {
-  changed,
+  mapEntries,
   cutAt,
   entriesOf,
   without,
   withEntries,
-  withoutItems,
+  withoutReadBackKeys,
   withPlan,
 } from "../../fixtures/ledgers/edit.ts";
 import { MUTANTS } from "../../fixtures/mutants/index.ts";
@@ -79,7 +79,7 @@ describe("it is not as expected when", () => {
   });
 
   test("something else fails beside what is declared", () => {
-    const lost = withoutItems(stopped, (item) => item.key === firstKey(stopped));
+    const lost = withoutReadBackKeys(stopped, (item) => item.key === firstKey(stopped));
     const { expected: came } = judged(expecting(lost, "every-step-ran"));
     expect(came).toMatchObject({ asExpected: false, countsAs: "failed" });
     expect(came.details.join(" ")).toContain("acknowledged-writes-kept failed, which is not expected");
@@ -113,7 +113,7 @@ describe("it is not as expected when", () => {
   });
 
   test("the runbook is followed to its end, and a block of it is nobody's", () => {
-    const extra = changed(healthyLedger(), "runbook", (one) => ({ ...one, blocks: one.blocks + 1 }));
+    const extra = mapEntries(healthyLedger(), "runbook", (one) => ({ ...one, blocks: one.blocks + 1 }));
     const { expected: came } = judged(expecting(extra, "every-step-ran"));
     expect(came).toMatchObject({ asExpected: false, countsAs: "failed" });
     expect(came.details.join(" ")).toMatch(/^The runbook is followed to its end, and the scenario says/);
@@ -126,7 +126,7 @@ describe("it is not as expected when", () => {
 
 describe("it is not decided when", () => {
   test("a check is undecided that the expected failure does not explain", () => {
-    const unheard = changed(stopped, "loop-lag", (one) => (one.loop === "drill" ? { ...one, maxLagMs: 280 } : one));
+    const unheard = mapEntries(stopped, "loop-lag", (one) => (one.loop === "drill" ? { ...one, maxLagMs: 280 } : one));
     const { expected: came } = judged(expecting(unheard, "every-step-ran"));
     expect(came).toMatchObject({ asExpected: null, countsAs: "inconclusive" });
     expect(came.details.join(" ")).toContain("time-trustworthy is inconclusive, and no expected failure explains that");
@@ -196,7 +196,7 @@ describe("it is not decided when", () => {
   });
 
   test("something outlived the run", () => {
-    const residue = changed(stopped, "residue", (one) => ({ ...one, processes: ["7 etcd"] }));
+    const residue = mapEntries(stopped, "residue", (one) => ({ ...one, processes: ["7 etcd"] }));
     expect(judged(expecting(residue, "every-step-ran")).expected).toMatchObject({
       asExpected: null,
       countsAs: "broken",
@@ -206,7 +206,7 @@ describe("it is not decided when", () => {
 
 /** The runbook stops at the same step, in this way. */
 function stoppedBy(how: Partial<StepEntry>): Ledger {
-  return changed(healthyLedger(), "step", (one) => (one.id === "replace-first" ? { ...one, ...how } : one));
+  return mapEntries(healthyLedger(), "step", (one) => (one.id === "replace-first" ? { ...one, ...how } : one));
 }
 
 /** A key that every member holds in the end. */
@@ -219,7 +219,7 @@ function firstKey(ledger: Ledger): string {
 
 /** One member was not read back to its end. */
 function changedToUnread(ledger: Ledger): Ledger {
-  return changed(ledger, "read-back-end", (one) => (one.node === "n3" ? { ...one, complete: false } : one));
+  return mapEntries(ledger, "read-back-end", (one) => (one.node === "n3" ? { ...one, complete: false } : one));
 }
 
 /** A step fails, and steady state does not hold either. */

@@ -40,16 +40,16 @@ export function asExpected(
   const passes = isRunValid
     ? findings.filter((finding) => expectsFailure(finding) && finding.outcome === "passed")
     : [];
-  const undecidedChecks = findings.filter((finding) => !isDecisive(finding) && finding.outcome !== "skipped");
-  const explainedChecks = undecidedChecks.filter(
+  const undecidedChecks = findings.filter((finding) => !isPassedOrFailed(finding) && finding.outcome !== "skipped");
+  const explainedUndecided = undecidedChecks.filter(
     (finding) =>
       finding.outcome === "inconclusive" &&
       !expectsFailure(finding) &&
       explainsAllGaps(expectedFailures, gapsOf(finding)),
   );
-  const unexplainedChecks = undecidedChecks.filter((finding) => !explainedChecks.includes(finding));
-  const unprovenIds = expected.findings.filter(
-    (id) => !findings.some((finding) => finding.checkId === id && isDecisive(finding)),
+  const unexplainedUndecided = undecidedChecks.filter((finding) => !explainedUndecided.includes(finding));
+  const unconfirmedFailureIds = expected.findings.filter(
+    (id) => !findings.some((finding) => finding.checkId === id && isPassedOrFailed(finding)),
   );
 
   const mismatches = [
@@ -58,22 +58,22 @@ export function asExpected(
   ];
   const uncertainties = [
     ...reasons.map(({ text }) => text),
-    ...unexplainedChecks.map(
+    ...unexplainedUndecided.map(
       (finding) =>
         `${finding.checkId} is ${finding.outcome}, and no expected failure explains that: ${finding.summary}`,
     ),
-    ...unprovenIds
-      .filter((id) => !unexplainedChecks.some((finding) => finding.checkId === id))
+    ...unconfirmedFailureIds
+      .filter((id) => !unexplainedUndecided.some((finding) => finding.checkId === id))
       .map((id) => `${id} is expected to fail, and was not judged.`),
   ];
   const didStopEarly = failures.some(({ checkId }) => checkId === "every-step-ran");
   // If the drill names the steps at which the runbook may stop, check that it stopped at one of them.
   if (isRunValid && didStopEarly && expected.stopsAt !== null) {
-    const expectedStop = `and the scenario says that it stops at ${expected.stopsAt.join(" or ")}.`;
+    const expectedStopClause = `and the scenario says that it stops at ${expected.stopsAt.join(" or ")}.`;
     if (!stop.known) uncertainties.unshift(stop.reason);
-    else if (stop.at === null) mismatches.push(`The runbook is followed to its end, ${expectedStop}`);
+    else if (stop.at === null) mismatches.push(`The runbook is followed to its end, ${expectedStopClause}`);
     else if (!expected.stopsAt.includes(stop.at.id))
-      mismatches.push(`The runbook stops at ${stop.at.id} (${describeExit(stop.at)}), ${expectedStop}`);
+      mismatches.push(`The runbook stops at ${stop.at.id} (${describeExit(stop.at)}), ${expectedStopClause}`);
     else if (couldNotRun(stop.at))
       uncertainties.unshift(
         `The runbook's step ${stop.at.id} could not be run (${describeExit(stop.at)}), so that it is not known where the runbook stops.`,
@@ -81,23 +81,24 @@ export function asExpected(
   }
   const stopText = didStopEarly && stop.known && stop.at !== null ? ` The runbook stops at ${stop.at.id}.` : "";
   const matchSummary = `Exactly what is expected failed: ${failures.map(({ checkId }) => checkId).join(", ")}.${stopText}`;
-  const otherOutcomes = [...reasons, ...unexplainedChecks].flatMap(({ outcome }) =>
+  const otherOutcomes = [...reasons, ...unexplainedUndecided].flatMap(({ outcome }) =>
     outcome === "skipped" ? [] : [outcome],
   );
   const { findings: expectedToFail, reason, docsHeading } = expected;
-  const verdict = mismatches.length > 0 ? false : uncertainties.length > 0 ? null : true;
+  const isAsExpected = mismatches.length > 0 ? false : uncertainties.length > 0 ? null : true;
   return {
     findings: expectedToFail,
     reason,
     docsHeading,
-    asExpected: verdict,
-    countsAs: verdict === null ? worstOutcome(["inconclusive", ...otherOutcomes]) : verdict ? "passed" : "failed",
-    undecidedChecks: explainedChecks.map(({ checkId }) => checkId),
-    details: verdict === true ? [matchSummary] : [...mismatches, ...uncertainties],
+    asExpected: isAsExpected,
+    countsAs:
+      isAsExpected === null ? worstOutcome(["inconclusive", ...otherOutcomes]) : isAsExpected ? "passed" : "failed",
+    undecidedChecks: explainedUndecided.map(({ checkId }) => checkId),
+    details: isAsExpected === true ? [matchSummary] : [...mismatches, ...uncertainties],
   };
 }
 
-function isDecisive({ outcome }: Finding): boolean {
+function isPassedOrFailed({ outcome }: Finding): boolean {
   return outcome === "failed" || outcome === "passed";
 }
 
@@ -105,7 +106,7 @@ function describeExit({ exitCode, status }: StepEntry): string {
   return exitCode === null && status !== "ran" ? status : `${status}, exit ${exitCode}`;
 }
 
-/** Whether the failures explain all the data that an inconclusive check is missing. */
+/** Whether the failed checks account for every reason (`gaps`) why an inconclusive check lacks data. */
 export function explainsAllGaps(failures: readonly Finding[], gaps: readonly Gap[]): boolean {
   const explainedGaps = new Set(failures.flatMap(({ checkId }) => CHECKS[checkId].explainsGaps ?? []));
   return gaps.length > 0 && gaps.every((gap) => explainedGaps.has(gap));

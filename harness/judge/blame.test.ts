@@ -1,19 +1,19 @@
 /** On an overloaded machine nothing that a delay can explain is held against the runbook; what the members' own words prove is. */
 import { expect, test } from "vitest";
-import { AT, changed, healthyLedger } from "../../fixtures/ledgers/build.ts";
+import { AT, mapEntries, healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { noRecoveryLedger } from "../../fixtures/ledgers/controls.ts";
 import { findingOf, findingText } from "../../fixtures/ledgers/planted.ts";
 import { MUTANTS } from "../../fixtures/mutants/index.ts";
-import { IDS, baselineLedger } from "../../fixtures/mutants/matrix.ts";
+import { CHECK_IDS, baselineLedger } from "../../fixtures/mutants/matrix.ts";
 import type { Ledger, ProcessorWaitEntry } from "../ledger/index.ts";
 import { MAX_CPU_WAIT_MS } from "./blame.ts";
 
 const overloaded = (ledger: Ledger, when: (entry: ProcessorWaitEntry) => boolean = () => true): Ledger =>
-  changed(ledger, "processor-wait", (one) =>
+  mapEntries(ledger, "processor-wait", (one) =>
     when(one) ? { ...one, waitedMs: (MAX_CPU_WAIT_MS + 1) * one.timeslices } : one,
   );
 
-test.each(IDS.filter((id) => MUTANTS[id].outcome === undefined))("%s", (id) => {
+test.each(CHECK_IDS.filter((id) => MUTANTS[id].outcome === undefined))("%s", (id) => {
   const ledger = MUTANTS[id].plant(baselineLedger(id));
   expect(
     findingOf(
@@ -22,9 +22,9 @@ test.each(IDS.filter((id) => MUTANTS[id].outcome === undefined))("%s", (id) => {
     ).outcome,
   ).toBe("failed");
   const finding = findingOf(overloaded(ledger), id);
-  const { isDelay } = MUTANTS[id];
-  expect(finding.outcome).toBe(isDelay ? "inconclusive" : "failed");
-  if (isDelay) expect(findingText(finding)).toMatch(/overloaded.* 6 ms.*fewer parallel jobs/);
+  const { couldBeSlowHost } = MUTANTS[id];
+  expect(finding.outcome).toBe(couldBeSlowHost ? "inconclusive" : "failed");
+  if (couldBeSlowHost) expect(findingText(finding)).toMatch(/overloaded.* 6 ms.*fewer parallel jobs/);
 });
 
 test.each(["steady-before-fault", "fault-confirmed"] as const)(
@@ -37,7 +37,7 @@ test.each(["steady-before-fault", "fault-confirmed"] as const)(
 );
 
 test("a recovery on an overloaded machine has no time of its own; one that is only as busy as allowed has", () => {
-  const busy = changed(healthyLedger(), "processor-wait", (one) => ({
+  const busy = mapEntries(healthyLedger(), "processor-wait", (one) => ({
     ...one,
     waitedMs: MAX_CPU_WAIT_MS * one.timeslices,
   }));
@@ -54,6 +54,6 @@ test("that a cluster stays down on an overloaded machine does not credit the run
 });
 
 test("a run in which no member was found has no measured wait, and its time is not trusted", () => {
-  const unseen = changed(healthyLedger(), "processor-wait", (one) => ({ ...one, waitedMs: 0, timeslices: 0 }));
+  const unseen = mapEntries(healthyLedger(), "processor-wait", (one) => ({ ...one, waitedMs: 0, timeslices: 0 }));
   expect(findingOf(unseen, "time-trustworthy").outcome).toBe("inconclusive");
 });

@@ -13,24 +13,24 @@ export const MAX_CPU_WAIT_MS = 5;
 
 /** Downgrades a failure to inconclusive if a precondition failed or the host was overloaded. */
 export function applyBlameRules(evidence: Evidence, { period, isProven, ...result }: CheckResult): CheckResult {
-  const downgrade = (reason: string): CheckResult => ({
+  const asInconclusive = (reason: string): CheckResult => ({
     ...result,
     outcome: "inconclusive",
     summary: `${result.summary} ${reason}.`,
   });
-  const precondition = result.outcome === "failed" && isProven !== true ? failedPrecondition(evidence) : null;
-  if (precondition !== null) return downgrade(`This does not count against the runbook: ${precondition}`);
-  const overloadReason = period === undefined ? null : overload(evidence, period);
-  return overloadReason === null ? result : downgrade(`That proves nothing: ${overloadReason}`);
+  const precondition = result.outcome === "failed" && isProven !== true ? describeFailedPrecondition(evidence) : null;
+  if (precondition !== null) return asInconclusive(`This does not count against the runbook: ${precondition}`);
+  const overloadReason = period === undefined ? null : describeOverload(evidence, period);
+  return overloadReason === null ? result : asInconclusive(`That proves nothing: ${overloadReason}`);
 }
 
-export function justBeforeFault({ plan, timeline }: Evidence): Span {
+export function spanBeforeFault({ plan, timeline }: Evidence): Span {
   const untilMs = timeline.injectedAtMs ?? 0;
   return { fromMs: untilMs - plan.workload.minimum.windowMs, untilMs };
 }
 
-/** Describes the CPU starvation in this span, or returns null. */
-export function overload({ all }: Evidence, { fromMs, untilMs }: Span): string | null {
+/** Describes how the members were starved of CPU in this span, or that this was not measured. Otherwise null. */
+export function describeOverload({ all }: Evidence, { fromMs, untilMs }: Span): string | null {
   const samples = all("processor-wait").filter(({ atMs, sinceMs }) => atMs >= fromMs && sinceMs <= untilMs);
   if (samples.length === 0 || all("processor-wait").every(({ timeslices }) => timeslices === 0))
     return "the members' CPU wait was not measured";
@@ -40,23 +40,23 @@ export function overload({ all }: Evidence, { fromMs, untilMs }: Span): string |
     : `the host was overloaded (in the worst second, the members' average wait for a CPU was ${formatMs(waitMs, "up")}; the limit is ${MAX_CPU_WAIT_MS} ms). Run the drill with fewer parallel jobs, or on a bigger machine`;
 }
 
-export function waitAfterFault({ recovery, timeline }: Evidence): Span {
+export function spanAfterFault({ recovery, timeline }: Evidence): Span {
   const fromMs = timeline.injectedAtMs ?? 0;
-  return { fromMs, untilMs: fromMs + (recovery.watchedForMs ?? 0) };
+  return { fromMs, untilMs: fromMs + (recovery.waitDurationMs ?? 0) };
 }
 
-/** Describes a failed precondition, which means that the runbook is not to blame. Null if all of them hold. */
-function failedPrecondition(evidence: Evidence): string | null {
+/** Describes a failed precondition, which means that the runbook is not to blame. Null if none failed. */
+function describeFailedPrecondition(evidence: Evidence): string | null {
   if (ledgerProblems(evidence).length > 0) return "its ledger is inconsistent";
   if (evidence.all("run-error").some(({ outcome }) => outcome === "broken"))
     return "the harness or its host failed during the run";
   const preFaultStatus = steadyBeforeFault(evidence.ledger).status;
-  if (evidence.timeline.injectedAtMs !== null && !preFaultStatus.steady && preFaultStatus.sawError)
+  if (evidence.timeline.injectedAtMs !== null && !preFaultStatus.steady && preFaultStatus.sawFailedProbe)
     return "the cluster was not steady when the fault was injected";
   return faultProof(evidence) === "mismatch" ? "the probes contradict the injector" : null;
 }
 
-export interface ProvenFault {
+export interface FaultConfirmation {
   readonly proof: FaultProof;
   /** One message for each symptom of the fault that the probes did not confirm. */
   readonly unproven: readonly string[];
@@ -71,7 +71,7 @@ export function faultProof(evidence: Evidence): FaultProof {
  * Decides whether the probes confirm the fault, using the last observation of each symptom. An observation counts only
  * if it ended before the runbook started and before the fault was lifted, since both change the symptoms.
  */
-export function proveFault({ all, timeline }: Evidence, symptoms: readonly string[]): ProvenFault {
+export function proveFault({ all, timeline }: Evidence, symptoms: readonly string[]): FaultConfirmation {
   const { injectedAtMs, runbookStartedAtMs } = timeline;
   if (injectedAtMs === null) return { proof: "inconclusive", unproven: ["nothing was injected"] };
   if (symptoms.length === 0) return { proof: "inconclusive", unproven: ["the fault has no symptom"] };
@@ -116,11 +116,11 @@ export function ledgerProblems({ all }: Evidence): readonly string[] {
   ];
   const repeatedEvents = [...Map.groupBy(oneTimeEvents, (event) => event)].filter(([, copies]) => copies.length > 1);
   const nodes = [...all("node"), ...all("second-cluster").flatMap(({ entry }) => (entry.kind === "node" ? entry : []))];
-  const misboundRoles = all("role").filter(
+  const rolesOnUnknownNodes = all("role").filter(
     ({ node }) => node !== null && nodes.length > 0 && nodes.every((nodeEntry) => nodeEntry.node !== node),
   );
   return [
     ...repeatedEvents.map(([event, copies]) => `${event} is recorded ${copies.length} times`),
-    ...misboundRoles.map(({ node, role }) => `the role ${role} is bound to ${node}, a node that is not recorded`),
+    ...rolesOnUnknownNodes.map(({ node, role }) => `the role ${role} is bound to ${node}, a node that is not recorded`),
   ];
 }

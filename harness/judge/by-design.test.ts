@@ -1,6 +1,6 @@
 /** Planted ledgers: losses beyond the recovery point that the recovery cannot have caused by going back. */
 import { describe, expect, test } from "vitest";
-import { changed, entriesOf, healthyLedger, withoutItems, withPlan } from "../../fixtures/ledgers/build.ts";
+import { mapEntries, entriesOf, healthyLedger, withoutReadBackKeys, withPlan } from "../../fixtures/ledgers/build.ts";
 import { rolledBack } from "../../fixtures/ledgers/rolled-back.ts";
 import type { CheckId, Ledger, OperationEntry } from "../ledger/index.ts";
 import { judge, type Finding } from "./index.ts";
@@ -27,13 +27,13 @@ const lateReads = operations.filter(
 /** The point lies just before this write, and the drill allows for a tail. */
 const beyond = (write: OperationEntry): Ledger =>
   withPlan(
-    changed(healthy, "recovery-point", (one) => ({ ...one, revision: String(BigInt(write.revision ?? 0) - 1n) })),
+    mapEntries(healthy, "recovery-point", (one) => ({ ...one, revision: String(BigInt(write.revision ?? 0) - 1n) })),
     { objectives: { rtoMs: 60_000, rpoMs: 5000 } },
   );
 /** The members lack it, and nobody reads it in the end. */
 const losing = (ledger: Ledger, keys: readonly string[]): Ledger =>
-  changed(
-    withoutItems(ledger, (item) => keys.includes(item.key)),
+  mapEntries(
+    withoutReadBackKeys(ledger, (item) => keys.includes(item.key)),
     "operation",
     (one) =>
       one.op === "get" && one.sentAtMs > 10_000 && keys.includes(one.key)
@@ -41,7 +41,7 @@ const losing = (ledger: Ledger, keys: readonly string[]): Ledger =>
         : one,
   );
 const reading = (ledger: Ledger, key: string, found: Pick<OperationEntry, "valueHash" | "revision">): Ledger =>
-  changed(ledger, "operation", (one) => {
+  mapEntries(ledger, "operation", (one) => {
     const { valueHash, revision } = found;
     return one.id === lateReads[0]?.id ? { ...one, key, valueHash, revision } : one;
   });
@@ -124,7 +124,7 @@ describe("a transaction that is not there explains nothing", () => {
         return both !== null && held.has(both[0].key) && !held.has(both[1].key) ? [both[0]] : [];
       });
     expect(gone).toBeDefined();
-    const lost = withoutItems(healthy, (item) => item.key === gone?.key);
+    const lost = withoutReadBackKeys(healthy, (item) => item.key === gone?.key);
     expect(find(lost, "acknowledged-writes-kept").outcome).toBe("failed");
     expect(judge(lost).measurements.writes.lost?.low).toBeGreaterThan(0);
   });

@@ -1,4 +1,4 @@
-/** Types and result helpers for the checks in checks/. Each check is tested with a bug from fixtures/mutants. */
+/** Types and result helpers for the checks in checks/. fixtures/mutants plants a bug for each check to catch. */
 import type { CheckId, CheckPlan, ControlPlan, PromisedService, StoreFeature } from "../ledger/index.ts";
 import type { Span } from "../measure/index.ts";
 import type { Evidence } from "./evidence.ts";
@@ -25,8 +25,8 @@ export interface CheckRunner {
 /** The kinds of run. `none` is a normal run, and `harm` is a run of the runbook on a healthy cluster. */
 export type RunKind = ControlPlan["kind"] | "harm";
 
-export const EVERY_RUN: readonly RunKind[] = ["none", "no-fault", "no-recovery", "restart-only", "recovery-only"];
-/** The kinds of run that end by checking the cluster and its data. */
+export const ALL_RUN_KINDS: readonly RunKind[] = ["none", "no-fault", "no-recovery", "restart-only", "recovery-only"];
+/** The kinds of run that end by reading all keys back and checking the cluster's state. */
 export const FULL_RUNS: readonly RunKind[] = ["none", "no-fault", "harm"];
 
 /** The drill's settings that checks depend on. */
@@ -34,9 +34,9 @@ export interface DrillSpec {
   readonly control: ControlPlan["kind"];
   readonly hasRunbook: boolean;
   readonly symptoms: readonly string[];
-  /** Why the fault ends by itself; null when it does not. */
+  /** Why the cluster should recover without a runbook. Null if it should stay down. */
   readonly selfHealing: string | null;
-  /** The runbook's expected effect on a healthy cluster; null if it cannot run there. */
+  /** The runbook's expected effect on a healthy cluster; null if the runbook needs the fault in order to run. */
   readonly harm: PlanOf<"harm-as-expected">["expected"] | null;
   readonly membership: {
     readonly voters: number;
@@ -65,14 +65,14 @@ export interface Check<K extends CheckId = CheckId> {
   parameters?(settings: DrillSpec, checksOf: (runKind: RunKind) => readonly CheckPlan[]): Omit<PlanOf<K>, "id"> | null;
   /** The check is skipped if the store lacks this feature. */
   readonly needs?: StoreFeature;
-  /** If this check fails, other checks are expected to lack data for these reasons. */
+  /** The kinds of missing data that a failure of this check is expected to cause in other checks. */
   readonly explainsGaps?: readonly Gap[];
   /** Checks that fail as a consequence of this check. Reports show them nested below their cause. */
   readonly causes?: readonly CheckId[];
-  /** Set if the check looks only at acknowledged writes, so that it can miss harm to writes that got no reply. */
-  readonly acknowledgedOnly?: true;
+  /** If set, the check can miss harm to writes that got no reply, because it ignores those writes. */
+  readonly ignoresUnansweredWrites?: true;
   /** Evaluates the check. It must return `inconclusive`, and not pass, when data is missing. */
-  judge(evidence: Evidence, plan: PlanOf<K>, others: CheckRunner): CheckResult;
+  judge(evidence: Evidence, plan: PlanOf<K>, runner: CheckRunner): CheckResult;
 }
 
 export type Checks = { readonly [Id in CheckId]: Check<Id> };
@@ -81,7 +81,7 @@ export function passed(summary: string, details: readonly string[] = [], period?
   return makeResult("passed", summary, details, period);
 }
 
-/** A failure. It becomes inconclusive if a precondition failed, or if the host was overloaded in the span `period`. */
+/** A failure. It is downgraded to inconclusive if a precondition failed or the host was overloaded in `period`. */
 export function failed(summary: string, details: readonly string[] = [], period?: Span): CheckResult {
   return makeResult("failed", summary, details, period);
 }
@@ -111,7 +111,7 @@ export function inconclusiveAt(summary: string, dataGaps: readonly DataGap[]): C
   return { ...makeResult("inconclusive", summary, details), gaps: dataGaps.map(({ gap }) => gap) };
 }
 
-export function neverSteadyAgain(): CheckResult {
+export function notRecoveredResult(): CheckResult {
   const summary = "The cluster did not recover, so this was not checked.";
   return inconclusive(summary, [], ["never-steady-again"]);
 }

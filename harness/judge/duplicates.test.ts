@@ -1,13 +1,13 @@
 /** What proves that a write was applied again, key by key; and planted in whole ledgers. */
 import { describe, expect, test } from "vitest";
-import { AT, changed, entriesOf, healthyLedger, withItems, withPlan } from "../../fixtures/ledgers/build.ts";
-import { shortHistory as history } from "../../fixtures/ledgers/short-history.ts";
+import { AT, mapEntries, entriesOf, healthyLedger, withReadBackKeys, withPlan } from "../../fixtures/ledgers/build.ts";
+import { historyFromShorthand as history } from "../../fixtures/ledgers/short-history.ts";
 import type { StoredKey, Ledger } from "../ledger/index.ts";
-import { duplicateOf } from "./analyze-keys.ts";
+import { findDuplicatePut } from "./analyze-keys.ts";
 import { explainKey, type WriteEntry } from "./key-histories.ts";
 import { judge, type Finding } from "./index.ts";
 
-describe("duplicateOf", () => {
+describe("findDuplicatePut", () => {
   test.each<readonly [writes: string, held: number, revision: string, version: string | null, expected: string | null]>(
     [
       ["+a", 0, "10", "1", null],
@@ -38,21 +38,21 @@ describe("duplicateOf", () => {
   )("%s, held is v%i at revision %s and version %s: %s", (writes, value, revision, version, expected) => {
     const held: StoredKey = { key: "k", valueHash: `v${value}`, revision, version };
     const of = history(writes);
-    expect(duplicateOf(of, held, explainKey(of, held), () => false)?.kind ?? null).toBe(expected);
-    expect(duplicateOf(of, held, explainKey(of, held), () => true)).toBeNull();
+    expect(findDuplicatePut(of, held, explainKey(of, held), () => false)?.kind ?? null).toBe(expected);
+    expect(findDuplicatePut(of, held, explainKey(of, held), () => true)).toBeNull();
   });
 
   test("where the first write of a key may be put anew, its count says nothing; a later put's own revision does", () => {
     const of = history("+a +a");
     const held = (revision: string): StoredKey => ({ key: "k", valueHash: "v1", revision, version: "7" });
     const isExempt = (write: WriteEntry): boolean => write.id === 0;
-    expect(duplicateOf(of, held("11"), explainKey(of, held("11")), isExempt)).toBeNull();
-    expect(duplicateOf(of, held("12"), explainKey(of, held("12")), isExempt)?.kind).toBe("rewritten");
+    expect(findDuplicatePut(of, held("11"), explainKey(of, held("11")), isExempt)).toBeNull();
+    expect(findDuplicatePut(of, held("12"), explainKey(of, held("12")), isExempt)?.kind).toBe("rewritten");
   });
 
   test("a foreign value is accused elsewhere", () => {
     const held: StoredKey = { key: "k", valueHash: "foreign", revision: "1", version: "9" };
-    expect(duplicateOf(history("+a"), held, explainKey(history("+a"), held), () => false)).toBeNull();
+    expect(findDuplicatePut(history("+a"), held, explainKey(history("+a"), held), () => false)).toBeNull();
   });
 });
 
@@ -70,7 +70,7 @@ describe("nothing-duplicated", () => {
     writes.some((one) => one.key === key && one.atMs < AT.injecting),
   ) as StoredKey;
   const atVersion = (key: string, version: string | null, node?: string): Ledger =>
-    withItems(
+    withReadBackKeys(
       healthy,
       (items) => items.map((one) => (one.key === key ? { ...one, version } : one)),
       node === undefined ? {} : { node },
@@ -102,7 +102,7 @@ describe("nothing-duplicated", () => {
   });
 
   test("a store that counts nothing, and a drill that lets be put anew, accuse nobody", () => {
-    const uncounted = withItems(healthy, (items) => items.map((one) => ({ ...one, version: null })));
+    const uncounted = withReadBackKeys(healthy, (items) => items.map((one) => ({ ...one, version: null })));
     expect(find(uncounted).outcome).toBe("passed");
     expect(find(mayGoBack(atVersion(early.key, "1000"))).outcome).toBe("passed");
     expect(find(mayGoBack(atVersion(late.key, "1000"))).outcome).toBe("failed");
@@ -110,10 +110,10 @@ describe("nothing-duplicated", () => {
 
   test("is inconclusive where nothing would show it", () => {
     const before = new Set(writes.filter((one) => one.sentAtMs < AT.runbookStarted).map((one) => one.key));
-    const onlyEarly = withItems(healthy, (items) => items.filter((one) => before.has(one.key)));
+    const onlyEarly = withReadBackKeys(healthy, (items) => items.filter((one) => before.has(one.key)));
     expect(find(mayGoBack(onlyEarly)).outcome).toBe("inconclusive");
     expect(find(onlyEarly).outcome).toBe("passed");
-    const unread = changed(healthy, "read-back-end", (one) => ({ ...one, complete: false, reason: "deadline" }));
+    const unread = mapEntries(healthy, "read-back-end", (one) => ({ ...one, complete: false, reason: "deadline" }));
     expect(find(unread).outcome).toBe("inconclusive");
     expect(judge(unread).measurements.writes.duplicated).toBeNull();
   });

@@ -1,4 +1,4 @@
-/** The input of all checks, derived once from the ledger. */
+/** Builds the `Evidence`: the facts that are derived once from a ledger and passed to every check. */
 import { memoize } from "../core/index.ts";
 import {
   entriesOf,
@@ -22,7 +22,7 @@ import {
 } from "../measure/index.ts";
 import { auditWrites, type WriteAudit } from "./write-audit.ts";
 import type { LostWrite } from "./loss-ranges.ts";
-import { unsupportedOf } from "./unsupported-features.ts";
+import { unsupportedFeaturesOf } from "./unsupported-features.ts";
 
 export interface Evidence {
   readonly ledger: Ledger;
@@ -46,14 +46,14 @@ export const evidenceOf = memoize((ledger: Ledger): Evidence => {
   const recovery = measureRecovery(ledger);
   const recoveryLedger = { ...ledger, entries: recovery.windowEntries };
   const nodeInfos = nodeInfosOf(ledger);
-  const memberLists = entriesOf(recoveryLedger, "cluster-probe").map((probe) =>
+  const memberNodesPerProbe = entriesOf(recoveryLedger, "cluster-probe").map((probe) =>
     isInconclusiveProbe(probe) ? null : memberNodes(probe.statuses, nodeInfos),
   );
-  const nodes = memberLists.findLast((members) => members !== null) ?? startingNodes(nodeInfos);
+  const nodes = memberNodesPerProbe.findLast((members) => members !== null) ?? startingNodes(nodeInfos);
   return {
     ledger,
     plan: ledger.header.plan,
-    unsupported: unsupportedOf(ledger).unsupported,
+    unsupported: unsupportedFeaturesOf(ledger).unsupported,
     nodes,
     startingNodes: startingNodes(nodeInfos),
     nodeInfos,
@@ -65,7 +65,7 @@ export const evidenceOf = memoize((ledger: Ledger): Evidence => {
   };
 });
 
-/** Where the runbook stopped: at its first failed step, or nowhere (`at: null`), or the reason why that is unknown. */
+/** The runbook's first failed step (`at`, which is null if no step failed), or the reason why it is unknown. */
 export type RunbookStop =
   | { readonly known: true; readonly at: StepEntry | null }
   | { readonly known: false; readonly reason: string };
@@ -119,5 +119,5 @@ export function printable(name: string): string {
 
 /** Escapes all non-ASCII characters, since JSON.stringify lets C1 controls and bidi overrides through. */
 function escapeNonAscii(text: string): string {
-  return text.replace(/[^\x20-\x7e]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  return text.replace(/[^\x20-\x7e]/g, (codeUnit) => `\\u${codeUnit.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }

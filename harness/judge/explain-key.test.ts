@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { shortHistory as history } from "../../fixtures/ledgers/short-history.ts";
+import { historyFromShorthand as history } from "../../fixtures/ledgers/short-history.ts";
 import type { StoredKey } from "../ledger/index.ts";
 import { explainKey } from "./key-histories.ts";
 
@@ -61,7 +61,7 @@ describe("explainKey", () => {
       lost: verdict.lost.map((write) => write.id),
       resurrected: verdict.resurrected,
       phantom: verdict.phantom,
-      visible: verdict.appliedRefusal?.id ?? null,
+      visible: verdict.refusedButApplied?.id ?? null,
       applied: verdict.unknown?.applied ?? null,
     }).toEqual({ lost: [], resurrected: false, phantom: false, visible: null, applied: null, ...expected });
   });

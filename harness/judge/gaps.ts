@@ -20,11 +20,11 @@ export function gapOfRestart(ledger: Ledger): Gap {
     entriesOf(ledger, "phase").some(({ phase }) => phase === "rolling-restart") ||
     entriesOf(ledger, "marker").some(({ pass }) => pass === "after-restart");
   if (!didRestartBegin) return "never-restarted";
-  const result = events.findLast((event) => event !== "restarted" && event !== "all-restarted");
-  return result === "not-steady" || result === "failed" ? "restart-not-survived" : "unexplained";
+  const finalRestartEvent = events.findLast((event) => event !== "restarted" && event !== "all-restarted");
+  return finalRestartEvent === "not-steady" || finalRestartEvent === "failed" ? "restart-not-survived" : "unexplained";
 }
 
-/** Returns why a whole read-back is missing. If the first one is missing, only the harness can be the cause. */
+/** Returns why the keys were not read back at all. Before the rolling restart, only the harness can be at fault. */
 export function gapOfPass(ledger: Ledger, pass: ReadBackPass): Gap {
   return pass === "after-restart" ? gapOfRestart(ledger) : "unexplained";
 }

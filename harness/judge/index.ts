@@ -1,5 +1,5 @@
 /** Judges a ledger. Pure: no clock, files or network. */
-export { CHECKS, checksOf, unsupportedFor } from "./checks/index.ts";
+export { CHECKS, checksOf, missingFeatureOfCheck } from "./checks/index.ts";
 export type { DrillSpec } from "./check.ts";
 export { judge } from "./judge.ts";
 export { lostKeysText } from "./evidence.ts";

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   AT,
-  changed,
+  mapEntries,
   cutAt,
   entriesOf,
   healthyLedger,
@@ -26,13 +26,13 @@ function losing(keys: ReadonlySet<string>, node: string | null): Ledger {
   const kept = (items: readonly StoredKey[]): readonly StoredKey[] => items.filter((one) => !keys.has(one.key));
   const all = entriesOf(healthy, "read-back").filter((one) => one.node === "n1" && one.pass === "after-convergence");
   const count = kept(all.flatMap((one) => one.items)).length;
-  const parts = changed(healthy, "read-back", (one) => (hit(one.node) ? { ...one, items: kept(one.items) } : one));
-  return changed(parts, "read-back-end", (one) => (hit(one.node) ? { ...one, keys: count } : one));
+  const parts = mapEntries(healthy, "read-back", (one) => (hit(one.node) ? { ...one, items: kept(one.items) } : one));
+  return mapEntries(parts, "read-back-end", (one) => (hit(one.node) ? { ...one, keys: count } : one));
 }
 
 /** The ledger as if nobody had answered these writes. */
 function unanswered(ledger: Ledger, ids: ReadonlySet<number>): Ledger {
-  return changed(ledger, "operation", (one) =>
+  return mapEntries(ledger, "operation", (one) =>
     ids.has(one.id) ? { ...one, outcome: "unknown", revision: null, reason: "deadline" } : one,
   );
 }
@@ -109,7 +109,7 @@ describe("nothing passes by default", () => {
     const unknown = JSON.parse('{ "id": "never-heard-of" }') as CheckPlan;
     const result = judge(withPlan(healthy, { checks: [...healthy.header.plan.checks, unknown] }));
     expect(result.outcome).toBe("broken");
-    const kept = changed(healthy, "residue", (one) => ({ ...one, audited: false }));
+    const kept = mapEntries(healthy, "residue", (one) => ({ ...one, audited: false }));
     expect(judge(kept).outcome).toBe("passed");
     expect(judge(withPlan(kept, { checks: [{ id: "nothing-left-behind" }] })).outcome).toBe("inconclusive");
   });
@@ -210,7 +210,7 @@ describe("the account", () => {
 
   test("says null, not 0, where a member was not read", () => {
     const result = judge(
-      changed(healthy, "read-back-end", (one) => (one.node === "n2" ? { ...one, complete: false } : one)),
+      mapEntries(healthy, "read-back-end", (one) => (one.node === "n2" ? { ...one, complete: false } : one)),
     );
     expect(result.measurements.writes).toMatchObject({
       kept: null,
@@ -230,12 +230,12 @@ describe("the account", () => {
   test("a refused write that is visible breaks the table of outcomes", () => {
     const refused = writes.find((one) => one.outcome === "refused" && one.op === "put") as OperationEntry;
     const item: StoredKey = { key: refused.key, valueHash: refused.valueHash ?? "", revision: "1", version: "1" };
-    const shown = changed(healthy, "read-back", (one, index) =>
+    const shown = mapEntries(healthy, "read-back", (one, index) =>
       index % 2 === 0
         ? { ...one, items: [...one.items.filter((held) => held.key !== refused.key), item] }
         : { ...one, items: one.items.filter((held) => held.key !== refused.key) },
     );
-    const counted = changed(shown, "read-back-end", (one) => ({
+    const counted = mapEntries(shown, "read-back-end", (one) => ({
       ...one,
       keys: entriesOf(shown, "read-back")
         .filter((part) => part.node === one.node && part.pass === one.pass)
@@ -255,7 +255,7 @@ describe("the recovery point", () => {
   );
   const promised = entriesOf(healthy, "recovery-point")[0]?.revision ?? null;
   const withPoint = (ledger: Ledger, revision: string | null): Ledger =>
-    changed(ledger, "recovery-point", (one) => ({ ...one, revision }));
+    mapEntries(ledger, "recovery-point", (one) => ({ ...one, revision }));
   const tailLost = withPoint(rolledBack(healthy, point), promised);
   const allowing = (ledger: Ledger, rpoMs: number): Ledger =>
     withPlan(ledger, { objectives: { ...healthy.header.plan.objectives, rpoMs } });

@@ -17,7 +17,7 @@ import {
   type RunbookResult,
   type StepResult,
 } from "./result.ts";
-import { unsupportedOf } from "./unsupported-features.ts";
+import { unsupportedFeaturesOf } from "./unsupported-features.ts";
 
 /**
  * Judges a ledger by the plan in its header.
@@ -27,17 +27,17 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
   const { header } = ledger;
   const evidence = evidenceOf(ledger);
   const { audit, recovery, timeline } = evidence;
-  const gaps = new Map<Finding, readonly Gap[]>();
+  const gapsByFinding = new Map<Finding, readonly Gap[]>();
   const findings = header.plan.checks.map((plan): Finding => {
     const { gaps: checkGaps = [], ...checkResult } = applyCheck(plan, evidence);
     const finding = { checkId: plan.id, ...checkResult };
-    gaps.set(finding, checkGaps);
+    gapsByFinding.set(finding, checkGaps);
     return finding;
   });
   const outcomes = findings.flatMap(({ outcome }) => (outcome === "skipped" ? [] : [outcome]));
   const reasons = reasonsAgainstPass(evidence, outcomes);
   const overallOutcome = worstOutcome([...outcomes, ...reasons.map(({ outcome }) => outcome)]);
-  const gapsOf = (finding: Finding): readonly Gap[] => gaps.get(finding) ?? [];
+  const gapsOf = (finding: Finding): readonly Gap[] => gapsByFinding.get(finding) ?? [];
   const stop = findStoppingStep(evidence);
   const load = loadPhases(ledger.entries, timeline);
   const expected = asExpected(header.plan.expected, { findings, gapsOf, reasons, stop });
@@ -103,7 +103,7 @@ function reasonsAgainstPass(evidence: Evidence, outcomes: readonly Outcome[]): r
   const addReason = (outcome: Outcome, text: string): void => void reasons.push({ outcome, text });
   for (const { outcome, phase, message } of all("run-error")) addReason(outcome, `${phase}: ${message}`);
   for (const problem of ledgerProblems(evidence)) addReason("broken", `The ledger is inconsistent: ${problem}.`);
-  for (const sentence of unsupportedOf(ledger).contradicted) addReason("broken", sentence);
+  for (const contradiction of unsupportedFeaturesOf(ledger).contradicted) addReason("broken", contradiction);
   if (all("end").length === 0) addReason("interrupted", "The ledger is incomplete: the run did not finish.");
   if (outcomes.length === 0) addReason("inconclusive", "No check was applied: nothing passes by default.");
   const hasFault = plan.control.kind !== "no-fault" && plan.control.kind !== "recovery-only";

@@ -13,7 +13,7 @@ export interface KeyHistory {
   readonly writes: readonly WriteEntry[];
 }
 
-export interface Histories {
+export interface WriteHistories {
   readonly byKey: ReadonlyMap<string, KeyHistory>;
   readonly writes: readonly WriteEntry[];
   readonly transactions: ReadonlyMap<number, readonly WriteEntry[]>;
@@ -21,7 +21,7 @@ export interface Histories {
   readonly violations: readonly string[];
 }
 
-export function keyHistories(entries: readonly LedgerEntry[]): Histories {
+export function keyHistories(entries: readonly LedgerEntry[]): WriteHistories {
   const writes = entries.filter(isWrite).sort((a, b) => a.id - b.id);
   const byKey = new Map<string, KeyHistory & { readonly writes: WriteEntry[] }>();
   for (const write of writes) {
@@ -31,15 +31,15 @@ export function keyHistories(entries: readonly LedgerEntry[]): Histories {
   }
   const violations: string[] = [];
   for (const history of byKey.values()) if (history.writes.length > 1) violations.push(...violationsOf(history));
-  const txnWrites = writes.filter(({ transaction }) => transaction !== null);
-  const transactions = Map.groupBy(txnWrites, ({ id, transaction }) => transaction ?? id);
+  const transactionWrites = writes.filter(({ transaction }) => transaction !== null);
+  const transactions = Map.groupBy(transactionWrites, ({ id, transaction }) => transaction ?? id);
   for (const [id, parts] of transactions)
-    if (!isSameReply(parts)) violations.push(`transaction ${id}: its parts do not have one answer`);
+    if (!haveSameReply(parts)) violations.push(`transaction ${id}: its parts do not have one answer`);
   return { byKey, writes, transactions, violations };
 }
 
 /** Whether all writes of a transaction have the same recorded reply. If not, the harness has a bug. */
-function isSameReply([firstWrite, ...otherWrites]: readonly WriteEntry[]): boolean {
+function haveSameReply([firstWrite, ...otherWrites]: readonly WriteEntry[]): boolean {
   const replyFields = ["client", "sentAtMs", "atMs", "outcome", "revision"] as const;
   return otherWrites.every((write) => replyFields.every((field) => write[field] === firstWrite?.[field]));
 }
@@ -63,11 +63,11 @@ function violationsOf({ key, writes }: KeyHistory): readonly string[] {
 }
 
 /** Reports operations that are missing from the ledger, which would look like unexplained values or lost writes. */
-export function missingOperations(ledger: Ledger): readonly string[] {
-  const [workloadEnd, ...extraEnds] = entriesOf(ledger, "workload-stopped");
+export function describeMissingOperations(ledger: Ledger): readonly string[] {
+  const [workloadEnd, ...duplicateEnds] = entriesOf(ledger, "workload-stopped");
   if (workloadEnd === undefined) return [];
   const ids = new Float64Array(entriesOf(ledger, "operation").map(({ id }) => id)).sort();
-  return extraEnds.length === 0 && ids.length === workloadEnd.sent && ids.every((id, index) => id === index)
+  return duplicateEnds.length === 0 && ids.length === workloadEnd.sent && ids.every((id, index) => id === index)
     ? []
     : [`The workload says that it sent ${workloadEnd.sent} operations, and ${ids.length} are recorded.`];
 }
@@ -80,8 +80,8 @@ export function lateWrites(ledger: Ledger, writes: readonly WriteEntry[]): Reado
   const stoppedMs = ledger.entries.find((entry) => entry.kind === "workload-stopped" || entry.kind === "marker")?.atMs;
   const unansweredWrites = writes.filter((write) => write.outcome === "unknown");
   const events = entriesOf(ledger, "process").filter(({ event }) => event !== "signalled");
-  const isRecorded = (node: string): boolean => events.some((event) => event.node === node);
-  if (stoppedMs === undefined || !startingNodes(nodeInfosOf(ledger)).every(isRecorded))
+  const hasProcessEvents = (node: string): boolean => events.some((event) => event.node === node);
+  if (stoppedMs === undefined || !startingNodes(nodeInfosOf(ledger)).every(hasProcessEvents))
     return new Set(unansweredWrites);
   // When the oldest process that outlived the workload was started. -Infinity if only its exit is recorded.
   let oldestStartMs = Infinity;
@@ -99,17 +99,17 @@ export function lateWrites(ledger: Ledger, writes: readonly WriteEntry[]): Reado
 export interface KeyVerdict {
   /** The index of the write that produced the stored state, or -1 if the key is as it was before the first write. */
   readonly index: number;
-  /** The acknowledged writes after `index`, which are therefore lost. */
+  /** The acknowledged writes that are newer than the stored state, and are therefore lost. */
   readonly lost: readonly WriteEntry[];
   /** The member holds a value that a later acknowledged write had replaced or deleted. */
   readonly resurrected: boolean;
   /** True if the member holds a value that no client wrote to this key. */
   readonly phantom: boolean;
-  /** A write recorded as refused whose value is stored, which means that the harness misclassified an error. */
-  readonly appliedRefusal: WriteEntry | null;
+  /** A write whose value is stored although it was recorded as refused. The harness then misclassified an error. */
+  readonly refusedButApplied: WriteEntry | null;
   /** The acknowledged put, if the member stores its value at a different revision than was acknowledged. */
   readonly rewritten: WriteEntry | null;
-  /** The last write, if it is unanswered. */
+  /** The key's last write and whether it was applied, if that write got no reply. Otherwise null. */
   readonly unknown: { readonly write: WriteEntry; readonly applied: boolean } | null;
 }
 
@@ -130,10 +130,10 @@ export function explainKey(
       : writes.findLastIndex(
           (write) => write.valueHash === storedKey.valueHash && write.op === "put" && mayBeApplied(write),
         );
-  let appliedRefusal: WriteEntry | null = null;
+  let refusedButApplied: WriteEntry | null = null;
   if (storedKey !== null && index < 0) {
     index = writes.findLastIndex((write) => write.valueHash === storedKey.valueHash && write.op === "put");
-    appliedRefusal = writes[index] ?? null;
+    refusedButApplied = writes[index] ?? null;
   }
   const phantom = storedKey !== null && index < 0;
   const lost = writes.filter((write, position) => write.outcome === "acknowledged" && position > index);
@@ -148,25 +148,25 @@ export function explainKey(
     lost,
     resurrected: storedKey !== null && !phantom && lost.length > 0,
     phantom,
-    appliedRefusal,
+    refusedButApplied,
     rewritten: revisionDiffers ? (sourceWrite ?? null) : null,
     unknown: lastWrite?.outcome === "unknown" ? { write: lastWrite, applied: index === writes.length - 1 } : null,
   };
 }
 
-/** Whether the key has nothing to report: no lost, unexpected or unanswered write. */
-export function isPlain({ lost, phantom, appliedRefusal, rewritten, unknown }: KeyVerdict): boolean {
-  return lost.length === 0 && !phantom && appliedRefusal === null && rewritten === null && unknown === null;
+/** True if the key has no lost, unexpected or unanswered write. */
+export function hasNothingToReport({ lost, phantom, refusedButApplied, rewritten, unknown }: KeyVerdict): boolean {
+  return lost.length === 0 && !phantom && refusedButApplied === null && rewritten === null && unknown === null;
 }
 
 /**
- * Whether a member's data shows that the write was applied. A missing key shows this for a delete only if the delete
- * was the key's last write and the preceding put had to survive.
+ * Whether a member's data shows that the write was applied. A delete counts as applied only if its key is missing, it
+ * was the key's last write, and the preceding put cannot simply have been lost.
  */
 export function isApplied(
   write: WriteEntry,
   keys: ReadonlyMap<string, StoredKey>,
-  { byKey }: Histories,
+  { byKey }: WriteHistories,
   mayBeLost: (write: WriteEntry) => boolean,
 ): boolean {
   if (write.op === "put") return keys.get(write.key)?.valueHash === write.valueHash;

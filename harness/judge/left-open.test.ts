@@ -4,20 +4,20 @@
  */
 import { describe, expect, test } from "vitest";
 import { healthyLedger } from "../../fixtures/ledgers/build.ts";
-import { changed, entriesOf, withItems, without } from "../../fixtures/ledgers/edit.ts";
+import { mapEntries, entriesOf, withReadBackKeys, without } from "../../fixtures/ledgers/edit.ts";
 import {
   anotherClusterAfterRestartLedger,
   withExpectedFailures,
   laggingLedger,
-  NEVER_STEADY_FAILS,
-  neverRestarted,
+  NEVER_STEADY_FAILING_CHECKS,
+  withoutRollingRestart,
   neverSteadyLedger,
   withFailedReadBack,
   withLateWatch,
   restartFailedLedger,
   restartNotSurvivedLedger,
   withWatchRefused,
-  withoutOldData,
+  withoutOldDataAndUpgrade,
   withoutServiceLedger,
 } from "../../fixtures/ledgers/expected-failures.ts";
 import { AT } from "../../fixtures/ledgers/world.ts";
@@ -38,7 +38,7 @@ const neverSteady = neverSteadyLedger();
 /** Keys that this member holds no more, and the harness gave up its read-back: nobody can prove the loss. */
 function hiddenLoss(ledger: Ledger, node: string, pass: ReadBackPass): Ledger {
   return withFailedReadBack(
-    withItems(ledger, (items) => items.slice(1), { node }),
+    withReadBackKeys(ledger, (items) => items.slice(1), { node }),
     node,
     pass,
     "deadline",
@@ -47,7 +47,7 @@ function hiddenLoss(ledger: Ledger, node: string, pass: ReadBackPass): Ledger {
 
 /** The reads that were sent before the fault were not answered. */
 function unansweredReads(ledger: Ledger): Ledger {
-  return changed(ledger, "operation", (one) =>
+  return mapEntries(ledger, "operation", (one) =>
     one.op === "get" && one.sentAtMs < AT.injecting
       ? { ...one, outcome: "unknown", valueHash: null, revision: null }
       : one,
@@ -134,9 +134,9 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     "a loss on every member, since the harness wrote no marker though members took writes",
     "read-back-complete",
     () => {
-      const lost = withItems(neverSteady, (items) => items.slice(1));
+      const lost = withReadBackKeys(neverSteady, (items) => items.slice(1));
       const unread = without(without(lost, "read-back"), "read-back-end");
-      return changed(unread, "marker", (one) => ({
+      return mapEntries(unread, "marker", (one) => ({
         ...one,
         acknowledged: false,
         revision: null,
@@ -148,7 +148,7 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     "a member that took writes again when it was to be read",
     "nothing-resurrected",
     () =>
-      changed(neverSteady, "service-probe", (one) =>
+      mapEntries(neverSteady, "service-probe", (one) =>
         one.node === "n3" && one.sentAtMs >= AT.workloadStopped ? { ...one, ok: true, reason: null } : one,
       ),
   ],
@@ -156,7 +156,7 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     "a member of which nobody knows whether it served: the harness stood still",
     "read-back-complete",
     () =>
-      changed(neverSteady, "service-probe", (one) =>
+      mapEntries(neverSteady, "service-probe", (one) =>
         one.node === "n3" && Math.abs(one.sentAtMs - AT.marker) < 800
           ? { ...one, ok: null, reason: HARNESS_STALLED }
           : one,
@@ -166,7 +166,7 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     "a member that had come to the marker and was not read",
     "restart-keeps-data",
     () =>
-      changed(laggingLedger(), "cluster-probe", (look) =>
+      mapEntries(laggingLedger(), "cluster-probe", (look) =>
         look.atMs > AT.marker + 1000 ? { ...look, statuses: look.statuses.map(reaching) } : look,
       ),
   ],
@@ -184,7 +184,7 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     "no-learner",
     () => {
       const lastMs = entriesOf(neverSteady, "cluster-probe").at(-1)?.sentAtMs;
-      return changed(neverSteady, "cluster-probe", (look) => ({
+      return mapEntries(neverSteady, "cluster-probe", (look) => ({
         ...look,
         statuses: look.statuses.map((one) =>
           look.sentAtMs === lastMs && one.node === "n2" ? { ...one, members: null } : one,
@@ -196,7 +196,7 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     "a member that served and told no list of members before the read-back",
     "membership-as-promised",
     () =>
-      changed(neverSteady, "cluster-probe", (look) => ({
+      mapEntries(neverSteady, "cluster-probe", (look) => ({
         ...look,
         statuses: look.statuses.map((one) =>
           one.node === "n2" && Math.abs(look.sentAtMs - AT.readBack) < 500 ? { ...one, members: null } : one,
@@ -207,8 +207,8 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     "hashes that were not had though every member was read",
     "members-agree",
     () => {
-      const relapsed = neverRestarted(MUTANTS.converged.plant(healthyLedger()));
-      const unhashed = changed(relapsed, "read-back-end", (one) =>
+      const relapsed = withoutRollingRestart(MUTANTS.converged.plant(healthyLedger()));
+      const unhashed = mapEntries(relapsed, "read-back-end", (one) =>
         one.node === "n2" ? { ...one, stateHash: null } : one,
       );
       return withExpectedFailures(unhashed, "converged");
@@ -218,7 +218,7 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     "a cluster id that was not known before the fault either",
     "cluster-id-as-promised",
     () =>
-      changed(neverSteady, "cluster-probe", (look) => ({
+      mapEntries(neverSteady, "cluster-probe", (look) => ({
         ...look,
         statuses: look.statuses.map((one) => (look.sentAtMs < AT.injecting ? { ...one, clusterId: null } : one)),
       })),
@@ -227,7 +227,7 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     "a quota that was not known before the fault either",
     "quota-as-promised",
     () =>
-      changed(neverSteady, "cluster-probe", (look) => ({
+      mapEntries(neverSteady, "cluster-probe", (look) => ({
         ...look,
         statuses: look.statuses.map((one) => (look.sentAtMs < AT.injecting ? { ...one, quotaBytes: null } : one)),
       })),
@@ -251,7 +251,7 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
     "a start command that may hide a setting",
     "configuration-kept",
     () =>
-      changed(neverSteady, "process", (one) =>
+      mapEntries(neverSteady, "process", (one) =>
         one.event === "started" && one.node === "n2" ? { ...one, command: ["sh", "start-etcd"] } : one,
       ),
   ],
@@ -273,7 +273,7 @@ const BEHIND_THE_RESTART: readonly Hidden[] = [
   [
     "old data that nobody tried, though the restart came to its end",
     "old-data-cannot-rejoin",
-    () => withoutOldData(anotherClusterAfterRestartLedger()),
+    () => withoutOldDataAndUpgrade(anotherClusterAfterRestartLedger()),
   ],
   [
     "a log that was not scanned",
@@ -314,5 +314,5 @@ test("each failure explains its own gaps, and no other check explains any", () =
 test("without the failure that is declared nothing is left open by it", () => {
   const served = withExpectedFailures(neverSteady, "every-member-writes");
   expect(expectedOf(served)).toMatchObject({ asExpected: false, undecidedChecks: [] });
-  expect(NEVER_STEADY_FAILS).toContain("converged");
+  expect(NEVER_STEADY_FAILING_CHECKS).toContain("converged");
 });

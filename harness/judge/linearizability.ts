@@ -4,12 +4,12 @@
  */
 import { unique } from "../core/index.ts";
 import type { OperationEntry } from "../ledger/index.ts";
-import type { Histories, WriteEntry } from "./key-histories.ts";
+import type { WriteHistories, WriteEntry } from "./key-histories.ts";
 
 /** The result of the search. `undecided` means that it hit its step limit. */
 export type Linearizability = "linearizable" | "not-linearizable" | "undecided";
 
-/** The search limit. A key with one writer needs far fewer steps; reaching the limit takes under 0.1 s. */
+/** The search gives up after this many steps, which take under 0.1 s. A key with one writer needs far fewer. */
 const MAX_STEPS = 20_000;
 /** The limit on operations without a reply, because the search tracks them in a bit mask. */
 const MAX_UNANSWERED_OPS = 30;
@@ -17,11 +17,11 @@ const MAX_UNANSWERED_OPS = 30;
 /** The current value of each key. A key has no entry while its value is unknown. */
 type State = ReadonlyMap<string, Value>;
 
-interface PartialOrder {
+interface SearchState {
   /** The index of the first acknowledged operation that the search has not yet placed in the order. */
   readonly from: number;
   /** The sorted indexes above `from` of operations that are already placed. */
-  readonly ahead: readonly number[];
+  readonly placedAhead: readonly number[];
   /** A bit mask of the unanswered writes that are already placed. */
   readonly optional: number;
   readonly state: State;
@@ -35,33 +35,33 @@ export function linearizability({ operations, initial }: RegisterHistory, maxSte
   const keys = unique(
     operations.flatMap(({ action }) => (action.kind === "read" ? action.key : action.writes.map(({ key }) => key))),
   );
-  const writtenValues = new Set(
+  const writtenValueIds = new Set(
     operations.flatMap(({ action }) => (action.kind === "write" ? action.writes.map(idOf) : [])),
   );
-  const visitedKeys = new Set<string>();
-  const stack: PartialOrder[] = [{ from: 0, ahead: [], optional: 0, state: initial }];
+  const visitedStates = new Set<string>();
+  const stack: SearchState[] = [{ from: 0, placedAhead: [], optional: 0, state: initial }];
   for (let steps = 0; stack.length > 0; steps++) {
     if (steps >= maxSteps) return "undecided";
-    const order = withReads(stack.pop() as PartialOrder, requiredOps);
+    const order = placeMatchingReads(stack.pop() as SearchState, requiredOps);
     if (order.from === requiredOps.length) return "linearizable";
     const cacheKey = JSON.stringify({ ...order, state: keys.map((key) => ({ value: order.state.get(key) })) });
-    if (visitedKeys.has(cacheKey)) continue;
-    visitedKeys.add(cacheKey);
+    if (visitedStates.has(cacheKey)) continue;
+    visitedStates.add(cacheKey);
     const { next: nextOps, untilMs: earliestReturnMs } = findCandidates(order, requiredOps);
     for (const [index, op] of optionalOps.entries()) {
       if ((order.optional & (1 << index)) !== 0 || op.callMs > earliestReturnMs) continue;
-      const state = stateAfter(order.state, op, writtenValues);
+      const state = stateAfter(order.state, op, writtenValueIds);
       if (state !== null) stack.push({ ...order, optional: order.optional | (1 << index), state });
     }
     for (const { at: index, operation } of nextOps) {
-      const state = stateAfter(order.state, operation, writtenValues);
-      if (state !== null) stack.push({ ...withOperation(order, index), state });
+      const state = stateAfter(order.state, operation, writtenValueIds);
+      if (state !== null) stack.push({ ...placeOperation(order, index), state });
     }
   }
   return "not-linearizable";
 }
 
-/** Fast path: most histories have no overlap and so only one order. */
+/** Fast path: whether the operations do not overlap in time and are valid in their only possible order. */
 function isValidSequentially(sortedOps: readonly RegisterOperation[], initial: ReadonlyMap<string, Value>): boolean {
   const state = new Map(initial);
   let lastReturnMs = -Infinity;
@@ -75,45 +75,45 @@ function isValidSequentially(sortedOps: readonly RegisterOperation[], initial: R
 }
 
 /** Appends all reads that match the current state. This needs no backtracking, since reads change nothing. */
-function withReads(order: PartialOrder, requiredOps: readonly RegisterOperation[]): PartialOrder {
+function placeMatchingReads(order: SearchState, requiredOps: readonly RegisterOperation[]): SearchState {
   const isMatchingRead = ({ action }: RegisterOperation): boolean =>
     action.kind === "read" && order.state.get(action.key) === action.value;
   for (let extendedOrder = order; ;) {
     const read = findCandidates(extendedOrder, requiredOps).next.find(({ operation }) => isMatchingRead(operation));
     if (read === undefined) return extendedOrder;
-    extendedOrder = withOperation(extendedOrder, read.at);
+    extendedOrder = placeOperation(extendedOrder, read.at);
   }
 }
 
 /** The operations that can come next: those called before the earliest return of any unplaced operation. */
-function findCandidates({ from, ahead }: PartialOrder, requiredOps: readonly RegisterOperation[]) {
+function findCandidates({ from, placedAhead }: SearchState, requiredOps: readonly RegisterOperation[]) {
   const nextOps = [];
   let earliestReturnMs = Infinity;
   for (let index = from; ; index++) {
     const op = requiredOps[index];
     if (op === undefined || op.callMs > earliestReturnMs) return { next: nextOps, untilMs: earliestReturnMs };
-    if (ahead.includes(index)) continue;
+    if (placedAhead.includes(index)) continue;
     nextOps.push({ at: index, operation: op });
     earliestReturnMs = Math.min(earliestReturnMs, op.returnMs);
   }
 }
 
-function withOperation(order: PartialOrder, index: number): PartialOrder {
-  const orderedIndexes = [...order.ahead, index].sort((a, b) => a - b);
-  let { from: firstUnordered } = order;
-  while (orderedIndexes[0] === firstUnordered) {
-    orderedIndexes.shift();
-    firstUnordered++;
+function placeOperation(order: SearchState, index: number): SearchState {
+  const placedIndexes = [...order.placedAhead, index].sort((a, b) => a - b);
+  let { from: firstUnplaced } = order;
+  while (placedIndexes[0] === firstUnplaced) {
+    placedIndexes.shift();
+    firstUnplaced++;
   }
-  return { ...order, from: firstUnordered, ahead: orderedIndexes };
+  return { ...order, from: firstUnplaced, placedAhead: placedIndexes };
 }
 
 /** Returns the next state, or null if the operation cannot come here. */
-function stateAfter(state: State, { action }: RegisterOperation, writtenValues: ReadonlySet<string>): State | null {
+function stateAfter(state: State, { action }: RegisterOperation, writtenValueIds: ReadonlySet<string>): State | null {
   if (action.kind === "write")
     return action.writes.reduce((copy, { key, value }) => copy.set(key, value), new Map(state));
   // If the key's initial value is unknown, the first read defines it, unless a write in this history produces it.
-  if (state.has(action.key) || (action.value !== null && writtenValues.has(idOf(action)))) return null;
+  if (state.has(action.key) || (action.value !== null && writtenValueIds.has(idOf(action)))) return null;
   return new Map(state).set(action.key, action.value);
 }
 
@@ -125,7 +125,7 @@ export interface RegisterOperation {
   readonly callMs: number;
   /** When the reply arrived, or Infinity if there was none. */
   readonly returnMs: number;
-  /** An unanswered write, which may never take effect. */
+  /** True for a write that got no reply, and so may never have taken effect. */
   readonly optional: boolean;
   readonly action:
     | { readonly kind: "read"; readonly key: string; readonly value: Value }
@@ -143,7 +143,7 @@ export interface RegisterHistory {
   readonly initial: ReadonlyMap<string, Value>;
 }
 
-export function valuesRead(operations: readonly RegisterOperation[]): (write: RegisterWrite) => boolean {
+export function wasReadPredicate(operations: readonly RegisterOperation[]): (write: RegisterWrite) => boolean {
   const readValueIds = new Set(operations.flatMap(({ action }) => (action.kind === "read" ? [idOf(action)] : [])));
   return (write) => readValueIds.has(idOf(write));
 }
@@ -159,20 +159,20 @@ const MAX_OPS_TO_MINIMIZE = 100;
 export function minimalCounterexample(history: RegisterHistory): readonly RegisterOperation[] {
   const isViolation = (operations: readonly RegisterOperation[]): boolean =>
     linearizability({ ...history, operations }) === "not-linearizable";
-  let keptOps = failingPrefix(history.operations, isViolation);
+  let keptOps = shortestFailingPrefix(history.operations, isViolation);
   if (keptOps.length > MAX_OPS_TO_MINIMIZE) return keptOps.slice(-MAX_OPS_TO_MINIMIZE);
   // Try to remove the reads first, because a write can only be removed once no read depends on it.
   for (const op of keptOps.toSorted((a, b) => Number(a.action.kind === "write") - Number(b.action.kind === "write"))) {
     const otherOps = keptOps.filter((other) => other !== op);
-    const isRead = valuesRead(otherOps);
-    if (op.action.kind === "write" && op.action.writes.some(isRead)) continue;
+    const wasValueRead = wasReadPredicate(otherOps);
+    if (op.action.kind === "write" && op.action.writes.some(wasValueRead)) continue;
     if (isViolation(otherOps)) keptOps = otherOps;
   }
   return keptOps;
 }
 
 /** Truncates the history after the first read that no order of operations explains. */
-function failingPrefix(
+function shortestFailingPrefix(
   operations: readonly RegisterOperation[],
   isViolation: (operations: readonly RegisterOperation[]) => boolean,
 ): readonly RegisterOperation[] {
@@ -192,7 +192,7 @@ function failingPrefix(
   return isViolation(prefix) ? prefix : operations;
 }
 
-/** A period of the drill in which the store must be linearizable. */
+/** A period of the drill in which the store must be linearizable: before the fault, or after the recovery. */
 export interface Epoch {
   readonly name: "before the fault" | "after convergence";
   readonly fromMs: number;
@@ -205,12 +205,12 @@ export interface Epoch {
 export function historyOf(
   keys: readonly string[],
   reads: ReadonlyMap<string, readonly OperationEntry[]>,
-  histories: Histories,
+  histories: WriteHistories,
   epoch: Epoch,
 ): RegisterHistory {
   const initial = new Map<string, Value>();
   const readOps = keys.flatMap((key) => (reads.get(key) ?? []).map(readOperation));
-  let isRead: ReturnType<typeof valuesRead> | undefined;
+  let wasValueRead: ReturnType<typeof wasReadPredicate> | undefined;
   const requests = new Map<number, { readonly write: WriteEntry; readonly writes: RegisterWrite[] }>();
   for (const key of keys) {
     for (const write of histories.byKey.get(key)?.writes ?? []) {
@@ -229,7 +229,7 @@ export function historyOf(
   const operations = [...requests.values()].flatMap(({ write, writes }): RegisterOperation[] => {
     const isAcked = write.outcome === "acknowledged" && write.atMs < epoch.untilMs;
     // Leave out a write that got no reply and was never read, because it may never have been applied.
-    const isRelevant = isAcked || writes.some((isRead ??= valuesRead(readOps)));
+    const isRelevant = isAcked || writes.some((wasValueRead ??= wasReadPredicate(readOps)));
     if (!isRelevant || (write.outcome === "refused" && write.op === "delete")) return [];
     const returnMs = isAcked ? write.atMs : Infinity;
     return [{ id: write.id, callMs: write.sentAtMs, returnMs, optional: !isAcked, action: { kind: "write", writes } }];

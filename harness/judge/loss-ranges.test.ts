@@ -1,6 +1,14 @@
 /** How much is lost: what each kind of write that is gone adds to which end. */
 import { describe, expect, test } from "vitest";
-import { AT, changed, entriesOf, healthyLedger, withItems, without, withPlan } from "../../fixtures/ledgers/build.ts";
+import {
+  AT,
+  mapEntries,
+  entriesOf,
+  healthyLedger,
+  withReadBackKeys,
+  without,
+  withPlan,
+} from "../../fixtures/ledgers/build.ts";
 import type { Ledger, OperationEntry } from "../ledger/index.ts";
 import { judge, type WriteTotals } from "./index.ts";
 import type { WriteEntry } from "./key-histories.ts";
@@ -75,8 +83,8 @@ describe("the account of a ledger", () => {
     one.op === "put" && one.transaction === null && writes.every((other) => other === one || other.key !== one.key);
   /** One put that is gone, and of which nobody knows whether it was written. */
   const goneUnanswered = (one: OperationEntry): Ledger =>
-    changed(
-      withItems(healthy, (items) => items.filter((item) => item.key !== one.key)),
+    mapEntries(
+      withReadBackKeys(healthy, (items) => items.filter((item) => item.key !== one.key)),
       "operation",
       (entry) => (entry.id === one.id ? { ...entry, outcome: "unknown", revision: null, reason: "deadline" } : entry),
     );
@@ -108,7 +116,7 @@ describe("the account of a ledger", () => {
     const passed = acknowledged.filter((one) => one.atMs < AT.injecting);
     const [beyond, sentLater] = [passed.at(0), passed.at(-1)] as [OperationEntry, OperationEntry];
     const revision = String(BigInt(beyond.revision ?? "0") - 1n);
-    const moved = (ledger: Ledger): Ledger => changed(ledger, "recovery-point", (one) => ({ ...one, revision }));
+    const moved = (ledger: Ledger): Ledger => mapEntries(ledger, "recovery-point", (one) => ({ ...one, revision }));
     const [before, now] = [audit(moved(healthy)), audit(moved(goneUnanswered(sentLater)))];
     expect((now.lostGuaranteed?.high ?? 0) - (before.lostGuaranteed?.high ?? 0)).toBe(0);
     expect((now.lostAfterRecoveryPoint?.high ?? 0) - (before.lostAfterRecoveryPoint?.high ?? 0)).toBe(1);
@@ -119,7 +127,7 @@ describe("the account of a ledger", () => {
     const result = judge(goneUnanswered(early));
     expect(result.outcome).toBe("passed");
     expect(result.objectives[1]).toEqual({ id: "rpo", limit: 0, measured: 0, met: true });
-    const lossy = judge(withItems(healthy, (items) => items.filter((item) => item.key !== early.key)));
+    const lossy = judge(withReadBackKeys(healthy, (items) => items.filter((item) => item.key !== early.key)));
     expect(lossy.objectives[1]).toMatchObject({ measured: AT.injecting - early.atMs, met: false });
     expect(lossy.measurements.writes.lost?.low).toBe(1);
     const allowing = withPlan(goneUnanswered(early), {

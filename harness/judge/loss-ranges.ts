@@ -11,8 +11,8 @@ export interface LostWrite {
   readonly rollbackProblem: string | null;
 }
 
-/** Whether a write may lie before the recovery point (`guaranteed`), after it, or both if that is uncertain. */
-export interface PointSides {
+/** Whether a write may have come before the recovery point (`guaranteed`) or after it. Both are true if unsure. */
+export interface RecoveryPointSides {
   readonly guaranteed: boolean;
   readonly afterRecoveryPoint: boolean;
 }
@@ -21,7 +21,7 @@ export interface MissingWrites {
   readonly lost: readonly LostWrite[];
   /** Missing writes that got no reply. They were either lost or never applied. */
   readonly unknown: readonly WriteEntry[];
-  readonly sidesOf: (write: WriteEntry) => PointSides;
+  readonly sidesOf: (write: WriteEntry) => RecoveryPointSides;
   readonly isPointKnown: boolean;
 }
 

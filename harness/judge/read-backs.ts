@@ -13,7 +13,7 @@ import { statusOf, type Span } from "../measure/index.ts";
 import { gapOfMember, gapOfPass, ackedNoWrite, type Gap } from "./gaps.ts";
 import { hasRevisions } from "./unsupported-features.ts";
 
-export const PASSES: readonly ReadBackPass[] = ["after-convergence", "after-restart"];
+export const READ_BACK_PASSES: readonly ReadBackPass[] = ["after-convergence", "after-restart"];
 
 export interface MemberReadBack {
   readonly pass: ReadBackPass;
@@ -27,7 +27,7 @@ export interface MemberReadBack {
   readonly contradiction: boolean;
   /** The member's keys. If a key occurs several times, the map holds its newest row. */
   readonly stored: ReadonlyMap<string, StoredKey>;
-  /** Keys with several values; only in stores without revisions. */
+  /** Keys that the member returned more than once. This can happen only in a store without revisions. */
   readonly duplicateKeys: readonly string[];
   readonly stateHash: StateHash | null;
   /** The revision of the final marker write, as acknowledged to the client and as stored on this member. */
@@ -38,37 +38,37 @@ export interface MemberReadBack {
 
 /** Returns each node's keys as read after the recovery and after the restart. A missing read counts as incomplete. */
 export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly MemberReadBack[] {
-  const keyMapCache: (ReturnType<typeof keyMap> & { readonly pages: readonly Page[] })[] = [];
-  return PASSES.flatMap((pass) => nodes.map((node) => readBack(pass, node)));
+  const pageIndexCache: (ReturnType<typeof keyMap> & { readonly pages: readonly Page[] })[] = [];
+  return READ_BACK_PASSES.flatMap((pass) => nodes.map((node) => readBack(pass, node)));
 
   function readBack(pass: ReadBackPass, node: string): MemberReadBack {
     const isThisReadBack = (entry: Pick<MemberReadBack, "node" | "pass">): boolean =>
       entry.pass === pass && entry.node === node;
     const pages = entriesOf(ledger, "read-back").flatMap((entry) => (isThisReadBack(entry) ? [entry.items] : []));
-    const [end, ...otherEnds] = entriesOf(ledger, "read-back-end").filter(isThisReadBack);
+    const [end, ...duplicateEnds] = entriesOf(ledger, "read-back-end").filter(isThisReadBack);
     const marker = entriesOf(ledger, "marker").findLast((entry) => entry.pass === pass);
     const [acknowledgedAt, storedAt] = [marker?.revision ?? null, end?.revision ?? null];
     // Members with identical pages share one map to save memory.
-    const keys = keyMapCache.find((cached) => isDeepStrictEqual(cached.pages, pages)) ?? { pages, ...keyMap(pages) };
-    keyMapCache.push(keys);
+    const keys = pageIndexCache.find((cached) => isDeepStrictEqual(cached.pages, pages)) ?? { pages, ...keyMap(pages) };
+    pageIndexCache.push(keys);
 
-    // A store with revisions never returns a key twice or without a revision. A corrupt SQL table can return it twice.
+    // A store with revisions never returns a key twice or without a revision. Only a corrupt SQL store has duplicates.
     const isImpossible = hasRevisions(ledger) && (keys.duplicateKeys.length > 0 || keys.lacksRevision);
     // Do not require the marker's stored and acknowledged revisions to be equal, because members may have diverged.
     const isInconsistent = isImpossible || end?.keys !== keys.rows || (storedAt === null) !== (acknowledgedAt === null);
-    const contradiction = otherEnds.length > 0 || (end?.complete === true && isInconsistent);
+    const contradiction = duplicateEnds.length > 0 || (end?.complete === true && isInconsistent);
     const reason = contradiction
       ? "its entries do not agree with their own count or with the marker write"
       : whyIncomplete(ledger, end, marker);
 
     const span = { fromMs: marker?.atMs ?? 0, untilMs: (end ?? marker)?.atMs ?? 0 };
-    const caughtUp = acknowledgedAt === null ? null : reachedRevision(ledger, node, acknowledgedAt, span);
-    const lacksMarker = end?.reason === MARKER_MISSING && marker?.acknowledged === true && caughtUp === true;
+    const hasCaughtUp = acknowledgedAt === null ? null : hasReachedRevision(ledger, node, acknowledgedAt, span);
+    const lacksMarker = end?.reason === MARKER_MISSING && marker?.acknowledged === true && hasCaughtUp === true;
     /** Explains an incomplete read-back. If the member was healthy, the harness may be at fault. */
     const findGap = (): Gap => {
       if (marker === undefined) return gapOfPass(ledger, pass);
       const isUnhealthy = marker.acknowledged
-        ? lacksMarker || caughtUp === false || ackedNoWrite(ledger, node, span)
+        ? lacksMarker || hasCaughtUp === false || ackedNoWrite(ledger, node, span)
         : nodes.every((name) => ackedNoWrite(ledger, name, span));
       return contradiction ? "unexplained" : gapOfMember(ledger, pass, isUnhealthy);
     };
@@ -111,14 +111,14 @@ function whyIncomplete(ledger: Ledger, end?: EntryOf<"read-back-end">, marker?: 
   if (!end.complete) return end.reason ?? "it was read in part only";
   if (marker?.acknowledged !== true || (hasRevisions(ledger) && marker.revision === null))
     return "there was no marker write before the read-back";
-  // Compare the marker's value too, because on a diverged member its revision can belong to another write.
+  // Compare the marker's value too, because a diverged member can have another write at the same revision.
   return marker.valueHash !== null && end.markerValueHash === marker.valueHash
     ? null
     : "it does not hold the marker write, so it was read too early";
 }
 
 /** Whether the member reached this revision in the given period. Null if it reported no revision then. */
-function reachedRevision(ledger: Ledger, node: string, revision: string, { fromMs, untilMs }: Span): boolean | null {
+function hasReachedRevision(ledger: Ledger, node: string, revision: string, { fromMs, untilMs }: Span): boolean | null {
   const revisions = entriesOf(ledger, "cluster-probe")
     .filter(({ atMs }) => atMs >= fromMs && atMs <= untilMs)
     .flatMap((probe) => statusOf(probe, node)?.revision ?? []);

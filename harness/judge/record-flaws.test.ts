@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { changed, entriesOf, healthyLedger, withEntries } from "../../fixtures/ledgers/build.ts";
+import { mapEntries, entriesOf, healthyLedger, withEntries } from "../../fixtures/ledgers/build.ts";
 import type { Ledger } from "../ledger/index.ts";
 import { judge, suiteRun } from "./index.ts";
 
@@ -24,7 +24,7 @@ test.each<readonly [string, Ledger, string]>([
   ],
   [
     "a role is bound to a node that does not exist",
-    changed(healthy, "role", (role) => (role.role === "survivor" ? { ...role, node: "n9" } : role)),
+    mapEntries(healthy, "role", (role) => (role.role === "survivor" ? { ...role, node: "n9" } : role)),
     "survivor is bound to n9, a node that is not recorded",
   ],
 ])("%s: the record is broken, and accuses nobody", (_, ledger, said) => {

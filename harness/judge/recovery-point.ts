@@ -2,8 +2,8 @@ import { memoize } from "../core/index.ts";
 import { entriesOf, type StoredKey, type Ledger, type RecoveryPointEntry } from "../ledger/index.ts";
 import type { Timeline } from "../measure/index.ts";
 import type { Rules } from "./analyze-keys.ts";
-import { explainKey, isApplied, type Histories, type WriteEntry } from "./key-histories.ts";
-import type { PointSides } from "./loss-ranges.ts";
+import { explainKey, isApplied, type WriteHistories, type WriteEntry } from "./key-histories.ts";
+import type { RecoveryPointSides } from "./loss-ranges.ts";
 import type { MemberReadBack } from "./read-backs.ts";
 import { revisionOf, type Revision } from "./revision.ts";
 import { hasRevisions } from "./unsupported-features.ts";
@@ -14,11 +14,11 @@ export interface RecoveryPoint {
   readonly isKnown: boolean;
   /** Whether an acknowledged write came after the recovery point. */
   readonly isAfter: (write: WriteEntry) => boolean;
-  /** On which sides of the recovery point a write without a reply may lie. */
-  readonly sidesOf: (write: WriteEntry) => PointSides;
+  /** For a write that got no reply: whether it may have come before the recovery point, after it, or either. */
+  readonly sidesOf: (write: WriteEntry) => RecoveryPointSides;
 }
 
-export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histories: Histories): RecoveryPoint {
+export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histories: WriteHistories): RecoveryPoint {
   const { recoveryPoint } = ledger.header.plan;
   const requireAllWrites = (afterRecoveryPoint: boolean): Pick<RecoveryPoint, "isAfter" | "sidesOf"> => ({
     isAfter: () => false,
@@ -31,11 +31,11 @@ export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histor
       ? recordedPoint
       : { ...recordedPoint, revision: minBackupRevision(ledger, recoveryPoint.step, histories) };
   const revision = entry?.revision;
-  const isBeyondPoint = entry === undefined ? null : afterPointPredicate(ledger, entry, histories);
-  if (entry === undefined || isBeyondPoint === null || runbookStartedAtMs === null)
+  const isNewerThanPoint = entry === undefined ? null : afterPointPredicate(ledger, entry, histories);
+  if (entry === undefined || isNewerThanPoint === null || runbookStartedAtMs === null)
     return { revision, isKnown: false, ...requireAllWrites(runbookStartedAtMs !== null) };
-  const isAfter = (write: WriteEntry): boolean => write.atMs < runbookStartedAtMs && isBeyondPoint(write);
-  // Writes sent after this time are certainly after the recovery point.
+  const isAfter = (write: WriteEntry): boolean => write.atMs < runbookStartedAtMs && isNewerThanPoint(write);
+  // Find the earliest time at which the store had certainly moved past the recovery point.
   let passedAtMs = entry.atMs;
   for (const write of histories.writes)
     if (write.outcome === "acknowledged" && write.atMs < passedAtMs && isAfter(write)) passedAtMs = write.atMs;
@@ -54,11 +54,11 @@ export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histor
  * Returns the lowest revision that the backup must contain. It covers all writes acknowledged at least one election
  * timeout before the backup began, since those have reached every healthy member.
  */
-function minBackupRevision(ledger: Ledger, step: string, { writes }: Histories): string | null {
+function minBackupRevision(ledger: Ledger, step: string, { writes }: WriteHistories): string | null {
   const steps = entriesOf(ledger, "step").filter(({ part, startMs }) => part === "preparation" && startMs !== null);
-  const backupMs = (steps.find(({ id }) => id === step) ?? steps[0])?.startMs ?? null;
-  if (backupMs === null) return null;
-  const cutoffMs = backupMs - ledger.header.plan.electionTimeoutMs;
+  const backupStartMs = (steps.find(({ id }) => id === step) ?? steps[0])?.startMs ?? null;
+  if (backupStartMs === null) return null;
+  const cutoffMs = backupStartMs - ledger.header.plan.electionTimeoutMs;
   let maxRevision: Revision = 0;
   for (const { atMs, outcome, revision } of writes) {
     if (outcome !== "acknowledged" || revision === null || atMs >= cutoffMs) continue;
@@ -72,12 +72,12 @@ function minBackupRevision(ledger: Ledger, step: string, { writes }: Histories):
 function afterPointPredicate(
   ledger: Ledger,
   point: RecoveryPointEntry,
-  { byKey }: Histories,
+  { byKey }: WriteHistories,
 ): RecoveryPoint["isAfter"] | null {
   if (hasRevisions(ledger)) {
     if (point.revision === null) return null;
-    const limit = revisionOf(point.revision);
-    return ({ revision }) => revision !== null && revisionOf(revision) > limit;
+    const pointRevision = revisionOf(point.revision);
+    return ({ revision }) => revision !== null && revisionOf(revision) > pointRevision;
   }
   // If any data loss is allowed, every write counts as after the recovery point.
   if (ledger.header.plan.recoveryPoint.kind === "nothing") return () => true;
@@ -112,30 +112,30 @@ export function rollbackChecks(
   ledger: Ledger,
   { runbookEndedAtMs }: Timeline,
   members: readonly MemberReadBack[],
-  { histories, isAfterPoint, isExempt, runbookBeganAtMs }: Rules,
+  { histories, isAfterPoint, isExempt, runbookStartMs }: Rules,
 ): RollbackChecks {
-  const readsAfterRunbook = new Map<string | null, number>();
+  const readIdByValueAfterRunbook = new Map<string | null, number>();
   for (const { id, op, outcome, sentAtMs, valueHash } of entriesOf(ledger, "operation"))
     if (op === "get" && outcome === "acknowledged" && valueHash !== null && sentAtMs > (runbookEndedAtMs ?? Infinity))
-      readsAfterRunbook.set(valueHash, id);
-  // Without revisions, client timestamps order the writes.
-  const position = (write: WriteEntry, time: "sentAtMs" | "atMs"): Revision =>
+      readIdByValueAfterRunbook.set(valueHash, id);
+  // Order the writes by revision or, if the store has no revisions, by the client's timestamps.
+  const orderOf = (write: WriteEntry, time: "sentAtMs" | "atMs"): Revision =>
     hasRevisions(ledger) ? revisionOf(write.revision ?? "0") : write[time];
-  /** Find the newest put from before the runbook that survived. The store cannot have rolled back further than that. */
-  const newestPut = memoize((storedKeys: MemberReadBack["stored"]) => {
+  /** Finds the newest put from before the runbook that is still stored. No rollback can have gone further back. */
+  const newestSurvivingPut = memoize((storedKeys: MemberReadBack["stored"]) => {
     let newestWrite: WriteEntry | null = null;
     for (const write of histories.writes) {
       const { outcome, op, atMs, revision, key, valueHash } = write;
-      if (outcome !== "acknowledged" || op !== "put" || atMs >= runbookBeganAtMs) continue;
+      if (outcome !== "acknowledged" || op !== "put" || atMs >= runbookStartMs) continue;
       const item = storedKeys.get(key);
       if (item?.valueHash !== valueHash || item.revision !== revision || isExempt(write)) continue;
-      if (newestWrite === null || position(write, "sentAtMs") > position(newestWrite, "sentAtMs")) newestWrite = write;
+      if (newestWrite === null || orderOf(write, "sentAtMs") > orderOf(newestWrite, "sentAtMs")) newestWrite = write;
     }
     return newestWrite;
   });
   const findLaterPut = (storedKeys: MemberReadBack["stored"], write: WriteEntry): WriteEntry | null => {
-    const put = newestPut(storedKeys);
-    return put !== null && position(put, "sentAtMs") > position(write, "atMs") ? put : null;
+    const put = newestSurvivingPut(storedKeys);
+    return put !== null && orderOf(put, "sentAtMs") > orderOf(write, "atMs") ? put : null;
   };
   return {
     whyNotRolledBack: (write, missingOn) => {
@@ -143,19 +143,19 @@ export function rollbackChecks(
         const isMissing = missingOn.includes(`${node} ${pass}`);
         if (!isMissing && missingOn.includes(`${node} after-restart`)) return `${node} had kept it until the restart`;
         const laterPut = isMissing ? findLaterPut(stored, write) : null;
-        if (laterPut !== null) return `${node} holds ${laterPut.op} ${laterPut.id} ${describeOrder(laterPut)}`;
+        if (laterPut !== null) return `${node} holds ${laterPut.op} ${laterPut.id} ${describeWhyLater(laterPut)}`;
       }
-      const readId = readsAfterRunbook.get(write.valueHash);
+      const readId = readIdByValueAfterRunbook.get(write.valueHash);
       return readId === undefined ? null : `read ${readId} found it after the runbook`;
     },
     wasPresent: (write) =>
-      readsAfterRunbook.has(write.valueHash) ||
+      readIdByValueAfterRunbook.has(write.valueHash) ||
       members.some(
         ({ stored }) => isApplied(write, stored, histories, isAfterPoint) || findLaterPut(stored, write) !== null,
       ),
   };
 }
 
-function describeOrder({ revision }: WriteEntry): string {
+function describeWhyLater({ revision }: WriteEntry): string {
   return revision === null ? "which was sent after its answer" : `at the later revision ${revision}`;
 }

@@ -60,18 +60,18 @@ const writeTotals = z.strictObject({
   /**
    * Lost writes that had to survive: those up to the recovery point, or acknowledged after the runbook began. Null if
    * writes were lost and the recovery point is unknown. A write without a reply that may lie on either side of the
-   * point counts in the upper bound of both this field and the next.
+   * point counts in the upper bound of both this field and `lostAfterRecoveryPoint`.
    */
   lostGuaranteed: lossRange.nullable(),
-  /** Writes after the declared recovery point, which are lost by design. */
+  /** Lost writes that came after the recovery point, such as a backup, so that their loss is expected. */
   lostAfterRecoveryPoint: lossRange.nullable(),
-  /** Keys with a lost write. */
+  /** The number of keys with at least one lost write. */
   lostKeys: lossRange.nullable(),
   /** How long before the fault the oldest lost write was acknowledged, ignoring overwritten ones. 0 without loss. */
   lostTimeMs: ms.nullable(),
-  /** Keys that hold a value which a later acknowledged write had replaced or deleted. */
+  /** The number of keys holding a value that a later acknowledged write had replaced or deleted. */
   resurrected: count.nullable(),
-  /** Keys with a write that was applied twice, except rewrites that the drill allows. */
+  /** The number of keys with a write that was applied twice, not counting rewrites that the drill allows. */
   duplicated: count.nullable(),
   unknownKept: count.nullable(),
   unknownLost: count.nullable(),
@@ -110,7 +110,7 @@ export type Finding = Infer<typeof finding>;
 
 const objective = z.strictObject({
   id: z.enum(["rto", "rpo"]),
-  /** The objective. For the RPO, null means that any data loss is allowed. */
+  /** The longest allowed time. For the RPO, null means that any data loss is allowed. */
   limit: ms.nullable(),
   /** The upper bound of the recovery time (RTO), or `lostTimeMs` (RPO). Null if it could not be measured. */
   measured: ms.nullable(),
@@ -122,7 +122,7 @@ export type ObjectiveResult = Infer<typeof objective>;
 const RESULT = z.strictObject({
   schemaVersion: z.literal(RESULT_SCHEMA_VERSION),
   runId: text,
-  /** Digest of the ledger file, verified before judging it again. Null for an in-memory ledger. */
+  /** The ledger file's digest, verified before a run is judged again. Null for an in-memory ledger. */
   ledgerSha256: text.nullable(),
   drillId: text,
   title: text,

@@ -1,26 +1,26 @@
-/** Parses and indexes revisions. Speed matters, because a ledger can hold a million of them. */
+/** Parses and indexes revisions. Speed matters, because a ledger can hold a million revisions. */
 
 /** A revision: a number if it fits exactly, else a bigint. Each value has only one form, so `===` works. */
 export type Revision = number | bigint;
 
-const EXACT_DIGITS = 15;
-const MAX_EXACT = BigInt(Number.MAX_SAFE_INTEGER);
+const MAX_SAFE_DIGITS = 15;
+const MAX_SAFE_BIGINT = BigInt(Number.MAX_SAFE_INTEGER);
 
 export function revisionOf(digits: string): Revision {
-  if (digits.length <= EXACT_DIGITS) return Number(digits);
+  if (digits.length <= MAX_SAFE_DIGITS) return Number(digits);
   const value = BigInt(digits);
-  return value <= MAX_EXACT ? Number(value) : value;
+  return value <= MAX_SAFE_BIGINT ? Number(value) : value;
 }
 
 /** A set of (revision, key) pairs. Several keys can share a revision in a transaction or after a restore. */
-export interface KeysByRevision {
+export interface RevisionKeySet {
   /** Adds a pair, and returns whether it was already present. */
   add(revision: Revision, key: string): boolean;
   has(revision: Revision, key: string): boolean;
 }
 
-export function keysByRevision(): KeysByRevision {
-  /** Changes that arrived in order, as parallel arrays. */
+export function createRevisionKeySet(): RevisionKeySet {
+  /** The pairs that were added in ascending revision order, stored in the parallel arrays `revisions` and `keys`. */
   const revisions: Revision[] = [];
   const keys: string[] = [];
   const outOfOrderKeys = new Map<Revision, string[]>();

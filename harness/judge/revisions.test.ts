@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { keysByRevision, revisionOf } from "./revision.ts";
+import { createRevisionKeySet, revisionOf } from "./revision.ts";
 
 import fc from "fast-check";
 import "../../fixtures/property-seed.ts";
@@ -36,7 +36,7 @@ describe("keys by revision", () => {
     fc.assert(
       fc.property(fc.array(change, { maxLength: 40 }), (changes) => {
         const known = new Set<string>();
-        const index = keysByRevision();
+        const index = createRevisionKeySet();
         for (const { isAsked, key, revision } of changes) {
           const was = known.has(`${revision} ${key}`);
           expect(isAsked ? index.has(revision, key) : index.add(revision, key)).toBe(was);

@@ -14,7 +14,7 @@ const lossRange = z.strictObject({ low: count, high: count });
 /** A `skipped` run does not affect the suite's outcome. */
 const outcome = z.enum([...OUTCOMES_WORST_FIRST, "skipped"]);
 
-const RUN = z.strictObject({
+const SUITE_RUN = z.strictObject({
   drillId: text,
   /** The program version set by `--matrix`, such as `etcd 3.5.21`. Null for the default version. */
   version: text.nullable(),
@@ -35,7 +35,7 @@ const RUN = z.strictObject({
   lostWrites: lossRange.nullable(),
 });
 
-const DRILL = z.strictObject({
+const SUITE_DRILL = z.strictObject({
   drillId: text,
   version: text.nullable(),
   outcome,
@@ -51,7 +51,7 @@ const DRILL = z.strictObject({
   }),
   /** The most writes lost in any run, without control runs and expected failures. Null if unknown. */
   lostWrites: lossRange.nullable(),
-  runs: z.array(RUN),
+  runs: z.array(SUITE_RUN),
 });
 
 const SUITE_REQUEST = z.strictObject({
@@ -59,7 +59,7 @@ const SUITE_REQUEST = z.strictObject({
   drills: z.array(text),
   shard: z.strictObject({ index: count, of: count }).nullable(),
   versions: z.array(text),
-  /** Seeds per drill. */
+  /** How many different seeds each drill is run with. */
   seeds: count,
   controls: z.boolean(),
 });
@@ -71,25 +71,25 @@ const SUITE = z.strictObject({
   outcome: z.enum(OUTCOMES_WORST_FIRST),
   interrupted: z.boolean(),
   request: SUITE_REQUEST,
-  drills: z.array(DRILL),
+  drills: z.array(SUITE_DRILL),
 });
 
-export type SuiteRun = z.infer<typeof RUN>;
-export type SuiteDrill = z.infer<typeof DRILL>;
+export type SuiteRun = z.infer<typeof SUITE_RUN>;
+export type SuiteDrill = z.infer<typeof SUITE_DRILL>;
 /** The content of `suite.json`. */
 export type SuiteResult = z.infer<typeof SUITE>;
 
 type Reason = readonly [Outcome, string];
 
-/** A recovery time counts only if these checks passed. */
-const PRECONDITIONS: readonly CheckId[] = [
+/** A run's recovery time is included in the suite's statistics only if these checks passed. */
+const TIMING_PRECONDITIONS: readonly CheckId[] = [
   "steady-before-fault",
   "fault-confirmed",
   "only-the-runbook-acted",
   "time-trustworthy",
 ];
 
-/** Summarizes a run for the suite. If it used a corrected runbook, `before` is the run with the original one. */
+/** Summarizes a run for the suite. For a corrected runbook, `before` is the run of the uncorrected runbook. */
 export function suiteRun(
   result: DrillResult,
   { before, problems, version }: Pick<SuiteRun, "problems" | "version"> & { readonly before: DrillResult | null },
@@ -98,12 +98,12 @@ export function suiteRun(
   const hasPassed = (id: CheckId): boolean =>
     findings.some((finding) => finding.checkId === id && finding.outcome === "passed");
   const isCorrection = runbookKind === "corrected" && control === "none" && result.outcome === "passed";
-  const unfixedIds = isCorrection ? (before?.expected?.findings ?? []).filter((id) => !hasPassed(id)) : [];
+  const unfixedCheckIds = isCorrection ? (before?.expected?.findings ?? []).filter((id) => !hasPassed(id)) : [];
   const isWrongVersion =
     version !== null && !environment.programs.some((program) => `${program.name} ${program.version}` === version);
   const isRunValid = result.notes.length + problems.length === 0;
   const reasons: readonly Reason[] = [
-    ...unfixedIds.map((id) => ["inconclusive", `It does not show that ${id} is fixed.`] as const),
+    ...unfixedCheckIds.map((id) => ["inconclusive", `It does not show that ${id} is fixed.`] as const),
     ...(isWrongVersion ? [["broken", `It did not run with ${version}.`] as const] : []),
   ];
   return {
@@ -122,16 +122,18 @@ export function suiteRun(
     problems,
     proves,
     runbook: { kind: runbookKind, sha256: result.runbook?.sha256 ?? null },
-    recoveryTimeMs: isRunValid && PRECONDITIONS.every(hasPassed) ? measurements.recoveryTimeMs : null,
+    recoveryTimeMs: isRunValid && TIMING_PRECONDITIONS.every(hasPassed) ? measurements.recoveryTimeMs : null,
     lostWrites: measurements.writes.lost,
   };
 }
 
 /** Lists only the worst findings, so that follow-on findings do not hide the cause. */
-function whyNotPassed({ findings, notes, outcome: worst }: DrillResult): string[] {
-  if (worst === "passed") return [];
-  const causes = findings.filter((finding) => finding.outcome === worst);
-  return causes.length === 0 ? [...notes] : causes.map((cause) => `check ${cause.checkId} ${worst}: ${cause.summary}`);
+function whyNotPassed({ findings, notes, outcome: runOutcome }: DrillResult): string[] {
+  if (runOutcome === "passed") return [];
+  const causes = findings.filter((finding) => finding.outcome === runOutcome);
+  return causes.length === 0
+    ? [...notes]
+    : causes.map((cause) => `check ${cause.checkId} ${runOutcome}: ${cause.summary}`);
 }
 
 export function runWithout(
@@ -175,8 +177,8 @@ function judgeDrill(
 ): SuiteDrill {
   const reasons = [
     ...findMissingRuns(runs, request),
-    ...runs.filter(isFailedControl).map(controlFailure),
-    ...changedRunbook(runs),
+    ...runs.filter(isFailedControl).map(failedControlReason),
+    ...findRunbookChange(runs),
   ];
   const runOutcomes = runs.flatMap((run) => (run.outcome === "skipped" ? [] : [run.outcome]));
   const recoveryRuns = runs.filter((run) => run.control === "none" && !run.expectsFailure && run.runId !== null);
@@ -191,7 +193,7 @@ function judgeDrill(
             ...reasons.map(([reasonOutcome]) => reasonOutcome),
           ]),
     reasons: reasons.map(([, reason]) => reason),
-    recovery: recoveryOf(recoveryRuns, request.seeds),
+    recovery: recoveryStatistics(recoveryRuns, request.seeds),
     lostWrites:
       losses.length === 0 || losses.length < recoveryRuns.length
         ? null
@@ -228,14 +230,14 @@ function isFailedControl({ control, outcome: runOutcome }: SuiteRun): boolean {
   return control !== "none" && runOutcome === "failed";
 }
 
-function controlFailure({ control }: SuiteRun): Reason {
+function failedControlReason({ control }: SuiteRun): Reason {
   return [
     "failed",
     `Void: the control ${control} did not give its expected result, so a pass of this drill proves nothing.`,
   ];
 }
 
-function changedRunbook(runs: readonly SuiteRun[]): readonly Reason[] {
+function findRunbookChange(runs: readonly SuiteRun[]): readonly Reason[] {
   const runbooksByKind = Map.groupBy(
     runs.flatMap(({ runbook }) => runbook ?? []),
     ({ kind }) => kind,
@@ -250,7 +252,7 @@ function changedRunbook(runs: readonly SuiteRun[]): readonly Reason[] {
  * Computes the median recovery time and an upper bound (a distribution-free tolerance bound: Wilks, Ann. Math. Stat. 12
  * (1941) 91). It assumes independent runs whose number was fixed in advance.
  */
-function recoveryOf(runs: readonly SuiteRun[], seeds: number): SuiteDrill["recovery"] {
+function recoveryStatistics(runs: readonly SuiteRun[], seeds: number): SuiteDrill["recovery"] {
   const upperBoundMs = (range: RecoveryTime | null): number =>
     range === null || range.censored ? Infinity : (range.high ?? Infinity);
   const sortedTimes = runs.map((run) => run.recoveryTimeMs).toSorted((a, b) => upperBoundMs(a) - upperBoundMs(b));

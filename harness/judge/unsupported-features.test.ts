@@ -1,8 +1,13 @@
 /** A store without revisions: what is judged by values alone, what is not judged, and that nothing hides behind a declaration. */
 import { describe, expect, test } from "vitest";
-import { AT, changed, entriesOf, healthyLedger, NODES, without, withPlan } from "../../fixtures/ledgers/build.ts";
+import { AT, mapEntries, entriesOf, healthyLedger, NODES, without, withPlan } from "../../fixtures/ledgers/build.ts";
 import { withStoredKeys, omitKey, withValue, type KeysTransform } from "../../fixtures/ledgers/edit.ts";
-import { describePlanted, findingOf, findingText, type Planted } from "../../fixtures/ledgers/planted.ts";
+import {
+  registerPlantedBugTests,
+  findingOf,
+  findingText,
+  type PlantedBugCase,
+} from "../../fixtures/ledgers/planted.ts";
 import { UNSUPPORTED, ledgerWithoutRevisions } from "../../fixtures/ledgers/without-revisions.ts";
 import { MUTANTS } from "../../fixtures/mutants/index.ts";
 import type { Mutant } from "../../fixtures/mutants/mutant.ts";
@@ -62,7 +67,7 @@ describe("without anything planted", () => {
   });
 });
 
-const planted: readonly Planted[] = [
+const planted: readonly PlantedBugCase[] = [
   [
     "acknowledged-writes-kept",
     "a key is gone on one member",
@@ -113,28 +118,28 @@ const planted: readonly Planted[] = [
   [
     "read-back-complete",
     "one member does not hold the marker",
-    changed(baseline, "read-back-end", (one) => (one.node === "n2" ? { ...one, markerValueHash: null } : one)),
+    mapEntries(baseline, "read-back-end", (one) => (one.node === "n2" ? { ...one, markerValueHash: null } : one)),
     "inconclusive",
     /n2 after-convergence: it does not hold the marker write/,
   ],
   [
     "read-back-complete",
     "one member holds the marker of another pass",
-    changed(baseline, "read-back-end", (one) => (one.node === "n2" ? { ...one, markerValueHash: "ab" } : one)),
+    mapEntries(baseline, "read-back-end", (one) => (one.node === "n2" ? { ...one, markerValueHash: "ab" } : one)),
     "inconclusive",
     /does not hold the marker write/,
   ],
   [
     "acknowledged-writes-kept",
     "one member does not hold the marker",
-    changed(baseline, "read-back-end", (one) => (one.node === "n2" ? { ...one, markerValueHash: null } : one)),
+    mapEntries(baseline, "read-back-end", (one) => (one.node === "n2" ? { ...one, markerValueHash: null } : one)),
     "inconclusive",
     /lost writes cannot be ruled out/,
   ],
   [
     "read-back-complete",
     "the marker was not acknowledged",
-    changed(baseline, "marker", (one) => ({ ...one, acknowledged: false, key: null, valueHash: null })),
+    mapEntries(baseline, "marker", (one) => ({ ...one, acknowledged: false, key: null, valueHash: null })),
     "inconclusive",
     /no marker write before the read-back/,
   ],
@@ -166,16 +171,16 @@ const planted: readonly Planted[] = [
   ],
   ["converged", "a member has no leader to the end", leaderless(), "failed", /has no leader/],
 ];
-describePlanted(planted);
+registerPlantedBugTests(planted);
 
 /** The last read before the fault found what this write had put, which was replaced long before. */
 function reading({ key, valueHash }: OperationEntry): Ledger {
   const last = operations.findLast((one) => one.op === "get" && one.valueHash !== null && one.atMs < AT.injecting);
-  return changed(baseline, "operation", (one) => (one.id === last?.id ? { ...one, key, valueHash } : one));
+  return mapEntries(baseline, "operation", (one) => (one.id === last?.id ? { ...one, key, valueHash } : one));
 }
 
 function atAddressOfNobody(): Ledger {
-  return changed(baseline, "cluster-probe", (look) => ({
+  return mapEntries(baseline, "cluster-probe", (look) => ({
     ...look,
     statuses: look.statuses.map((status) => ({
       ...status,
@@ -188,7 +193,7 @@ function atAddressOfNobody(): Ledger {
 }
 
 function leaderless(): Ledger {
-  return changed(baseline, "cluster-probe", (look) => ({
+  return mapEntries(baseline, "cluster-probe", (look) => ({
     ...look,
     statuses: look.statuses.map((status) =>
       status.node === "n3" && look.atMs > AT.runbookEnded ? { ...status, leaderId: null } : status,
@@ -205,13 +210,13 @@ describe("a runbook that promises to keep nothing", () => {
     NODES.reduce(
       (ledger, node) =>
         withStoredKeys(withStoredKeys(ledger, node, plainly(change)), node, plainly(change), "after-restart"),
-      changed(keepsNothing, "recovery-point", (one) => ({ ...one, revision: "0" })),
+      mapEntries(keepsNothing, "recovery-point", (one) => ({ ...one, revision: "0" })),
     );
   const putBefore = new Set(puts.flatMap((one) => (one.atMs < AT.runbookStarted ? (one.valueHash ?? []) : [])));
 
   test("may lose all of before, and the loss is by design", () => {
     const { findings, measurements } = judge(
-      changed(
+      mapEntries(
         onAll((held) => held.filter(({ valueHash }) => !putBefore.has(valueHash))),
         "operation",
         (one) =>
@@ -250,7 +255,7 @@ describe("the point that is what the survivor itself held", () => {
   const survivorHeld = (items: readonly StoredKey[], keys = items.length): Ledger => {
     const plan = { kind: "survivor-commit", description: "what the survivor held" } as const;
     const at = entriesOf(baseline, "recovery-point")[0]?.atMs ?? 0;
-    const pointed = changed(baseline, "recovery-point", (one) => ({ ...one, values: { node: "n1", keys } }));
+    const pointed = mapEntries(baseline, "recovery-point", (one) => ({ ...one, values: { node: "n1", keys } }));
     return withPlan(
       withEntriesBefore(pointed, "recovery-point", { kind: "recovery-point-keys", atMs: at, node: "n1", items }),
       {
@@ -305,7 +310,7 @@ describe("the point that is what the survivor itself held", () => {
 
 /** No read after the runbook finds any of these keys. */
 function withoutReadsOf(ledger: Ledger, keys: readonly string[]): Ledger {
-  return changed(ledger, "operation", (one) =>
+  return mapEntries(ledger, "operation", (one) =>
     one.op === "get" && one.sentAtMs > AT.runbookStarted && keys.includes(one.key) ? { ...one, valueHash: null } : one,
   );
 }
@@ -344,7 +349,7 @@ describe("a declaration that the record contradicts excuses nothing", () => {
 });
 
 test("where a store has revisions a key without one is a defect of the harness", () => {
-  const ledger = changed(healthyLedger(), "read-back", (part) => ({
+  const ledger = mapEntries(healthyLedger(), "read-back", (part) => ({
     ...part,
     items: part.items.map((one) => ({ ...one, revision: null })),
   }));

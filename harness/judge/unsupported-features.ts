@@ -2,23 +2,23 @@
 import { memoize } from "../core/index.ts";
 import type { Ledger, LedgerEntry, StoreFeature } from "../ledger/index.ts";
 
-/** The features that the store really lacks, and a sentence for each declaration that the ledger contradicts. */
-export const unsupportedOf = memoize((ledger: Ledger) => {
+/** Returns the features that the store lacks, and a message for each one declared unsupported but seen in use. */
+export const unsupportedFeaturesOf = memoize((ledger: Ledger) => {
   const unsupported = { ...ledger.header.plan.store.unsupported };
   const contradictions: string[] = [];
   const markUsed = (feature: StoreFeature, proof: string): void => {
     if (feature in unsupported) contradictions.push(`The store is declared to lack ${feature}, and ${proof}.`);
     delete unsupported[feature];
   };
-  if (Object.keys(unsupported).length > 0) for (const entry of ledger.entries) findFeatures(entry, markUsed);
+  if (Object.keys(unsupported).length > 0) for (const entry of ledger.entries) markFeaturesUsedBy(entry, markUsed);
   return { unsupported, contradicted: contradictions };
 });
 
 export function hasRevisions(ledger: Ledger): boolean {
-  return unsupportedOf(ledger).unsupported.revisions === undefined;
+  return unsupportedFeaturesOf(ledger).unsupported.revisions === undefined;
 }
 
-function findFeatures(entry: LedgerEntry, markUsed: (feature: StoreFeature, proof: string) => void): void {
+function markFeaturesUsedBy(entry: LedgerEntry, markUsed: (feature: StoreFeature, proof: string) => void): void {
   if (entry.kind === "operation" && entry.outcome === "acknowledged") {
     if (entry.revision !== null) markUsed("revisions", `operation ${entry.id} returned one`);
     if (entry.op === "delete") markUsed("deletes", `operation ${entry.id} is one`);

@@ -7,8 +7,8 @@ import {
   explainKey,
   keyHistories,
   lateWrites,
-  missingOperations,
-  type Histories,
+  describeMissingOperations,
+  type WriteHistories,
   type WriteEntry,
 } from "./key-histories.ts";
 import { lossRanges, lostTimeMs, type LostWrite } from "./loss-ranges.ts";
@@ -19,12 +19,12 @@ import type { WriteTotals } from "./result.ts";
 /** What happened to each write, according to all members whose keys could be read completely. */
 export interface WriteAudit extends Omit<KeyAnalysis, "lost"> {
   readonly totals: WriteTotals;
-  readonly histories: Histories;
+  readonly histories: WriteHistories;
   readonly lost: readonly LostWrite[];
   readonly invalidReads: readonly InvalidRead[];
   /** Writes that got no reply and may have been applied after the keys were first read back. */
   readonly late: ReadonlySet<WriteEntry>;
-  /** Rules that the workload itself broke, which means a harness bug. If there are any, no data check can fail. */
+  /** Rules that the workload itself broke, which means a harness bug. If there are any, the data is not judged. */
   readonly violations: readonly string[];
   readonly complete: boolean;
   /** The reasons why some members' keys could not be read completely. */
@@ -37,20 +37,20 @@ export interface WriteAudit extends Omit<KeyAnalysis, "lost"> {
 /** Compares the recorded writes with the data read back from `nodes`, the members after the recovery. */
 export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly string[]): WriteAudit {
   const histories = keyHistories(entriesOf(ledger, "operation"));
-  const members = readBacks(ledger, nodes);
-  const violations = [...histories.violations, ...writesAfterMarker(ledger), ...missingOperations(ledger)];
+  const memberReadBacks = readBacks(ledger, nodes);
+  const violations = [...histories.violations, ...writesAfterMarker(ledger), ...describeMissingOperations(ledger)];
   const recoveryPoint = pointOf(ledger, timeline, histories);
-  const runbookAtMs = timeline.runbookStartedAtMs;
+  const runbookStartMs = timeline.runbookStartedAtMs;
   const mayGoBack = ledger.header.plan.checks.some((plan) => plan.id === "revision-not-back" && plan.mayGoBack);
   const isWorkloadValid = violations.length === 0;
   const rules: Rules = {
     histories,
-    isExempt: (write) => mayGoBack && runbookAtMs !== null && write.sentAtMs < runbookAtMs,
+    isExempt: (write) => mayGoBack && runbookStartMs !== null && write.sentAtMs < runbookStartMs,
     isAfterPoint: recoveryPoint.isAfter,
-    runbookBeganAtMs: runbookAtMs ?? Infinity,
+    runbookStartMs: runbookStartMs ?? Infinity,
     late: lateWrites(ledger, histories.writes),
   };
-  const fullyReadMembers = isWorkloadValid ? members.filter((member) => member.complete) : [];
+  const fullyReadMembers = isWorkloadValid ? memberReadBacks.filter((member) => member.complete) : [];
   const analysis = analyzeKeys(fullyReadMembers, rules);
   const rollback = rollbackChecks(ledger, timeline, fullyReadMembers, rules);
   const lostWrites = [...analysis.lost].map(([write, missingOn]): LostWrite => {
@@ -59,11 +59,11 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
     return { write, missingOn, afterRecoveryPoint: isAfterPoint && rollbackProblem === null, rollbackProblem };
   });
   lostWrites.sort((a, b) => a.write.id - b.write.id);
-  const isRolledBack = new Map(lostWrites.map((loss) => [loss.write, loss.afterRecoveryPoint]));
+  const isRolledBackByWrite = new Map(lostWrites.map((loss) => [loss.write, loss.afterRecoveryPoint]));
   const isLostByDesign = (write: WriteEntry): boolean =>
-    recoveryPoint.isAfter(write) && (isRolledBack.get(write) ?? !rollback.wasPresent(write));
+    recoveryPoint.isAfter(write) && (isRolledBackByWrite.get(write) ?? !rollback.wasPresent(write));
   const reads = entriesOf(ledger, "operation").filter(({ op, outcome }) => op === "get" && outcome === "acknowledged");
-  const gaps = isWorkloadValid ? gapsOfReadBacks(ledger, members) : (["unexplained"] as const);
+  const gaps = isWorkloadValid ? gapsOfReadBacks(ledger, memberReadBacks) : (["unexplained"] as const);
   const isComplete = gaps.length === 0;
   const wronglyLostKeys = new Set(lostWrites.filter((loss) => !loss.afterRecoveryPoint).map((loss) => loss.write.key));
   return {
@@ -75,18 +75,18 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
     histories,
     lost: lostWrites,
     anomalies: analysis.anomalies.filter(({ key, kind }) => kind !== "resurrected" || wronglyLostKeys.has(key)),
-    invalidReads: isWorkloadValid ? reads.flatMap((read) => faultOf(read, rules, isLostByDesign) ?? []) : [],
+    invalidReads: isWorkloadValid ? reads.flatMap((read) => checkRead(read, rules, isLostByDesign) ?? []) : [],
     late: rules.late,
     violations,
     complete: isComplete,
     gaps,
-    readBacks: members,
+    readBacks: memberReadBacks,
     recoveryPointRevision: recoveryPoint.revision,
   };
 }
 
 function totalsOf(
-  { writes }: Histories,
+  { writes }: WriteHistories,
   { anomalies, unknownLost }: KeyAnalysis,
   lostWrites: readonly LostWrite[],
   point: RecoveryPoint,
@@ -118,10 +118,10 @@ export function countKeys(items: readonly { readonly key: string }[]): number {
 }
 
 /** Lists the missing read-backs. Every node must be read after the recovery, and again after a rolling restart. */
-function gapsOfReadBacks(ledger: Ledger, members: readonly MemberReadBack[]): readonly Gap[] {
+function gapsOfReadBacks(ledger: Ledger, memberReadBacks: readonly MemberReadBack[]): readonly Gap[] {
   const wasRestarted =
     entriesOf(ledger, "restart").length > 0 || entriesOf(ledger, "marker").some(({ pass }) => pass === "after-restart");
-  const requiredReadBacks = members.filter((member) => member.pass === "after-convergence" || wasRestarted);
+  const requiredReadBacks = memberReadBacks.filter((member) => member.pass === "after-convergence" || wasRestarted);
   return requiredReadBacks.length > 0 ? requiredReadBacks.flatMap(({ gap }) => gap ?? []) : ["unexplained"];
 }
 
@@ -139,7 +139,7 @@ function writesAfterMarker(ledger: Ledger): readonly string[] {
  * - `absent`: it found nothing, although an acknowledged put was not followed by any delete.
  * - `old`: it found a value that an acknowledged write had replaced or deleted before the read was sent.
  * - `foreign`: it found a value that nobody had sent to this key by the time of the answer.
- * - `refused`: it found the value of a refused write, so the table of outcomes is wrong.
+ * - `refused`: it found the value of a refused write, so the harness misclassified an error.
  * - `rewritten`: it found the value of an acknowledged put at another revision than the one acknowledged.
  */
 export interface InvalidRead {
@@ -149,7 +149,7 @@ export interface InvalidRead {
   readonly missed: WriteEntry | null;
 }
 
-function faultOf(
+function checkRead(
   read: OperationEntry,
   rules: Rules,
   isLostByDesign: (write: WriteEntry) => boolean,
@@ -164,10 +164,10 @@ function faultOf(
   const readValue = valueHash === null ? null : { valueHash, revision: read.revision ?? "" };
   const verdict = explainKey({ key, writes }, readValue);
   // Before the runbook starts, no write may be lost or change its revision.
-  const isBeforeRunbook = read.atMs < rules.runbookBeganAtMs;
+  const isBeforeRunbook = read.atMs < rules.runbookStartMs;
   const missedWrite = verdict.lost.find((write) => isBeforeRunbook || !isLostByDesign(write)) ?? null;
   if (verdict.phantom) return { read, kind: "foreign", missed: missedWrite };
-  if (verdict.appliedRefusal !== null) return { read, kind: "refused", missed: null };
+  if (verdict.refusedButApplied !== null) return { read, kind: "refused", missed: null };
   if (missedWrite !== null) return { read, kind: readValue === null ? "absent" : "old", missed: missedWrite };
   const { rewritten } = verdict;
   return rewritten !== null && read.revision !== null && (isBeforeRunbook || !rules.isExempt(rewritten))

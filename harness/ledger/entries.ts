@@ -1,5 +1,5 @@
 /**
- * Schemas of all ledger entries after the header (plan.ts). They validate a ledger on read and define the types.
+ * Schemas of all ledger entries after the header (plan.ts). They validate entries on read and define their types.
  * Unknown values are null.
  */
 import { z } from "zod";
@@ -31,14 +31,14 @@ export const HARNESS_STALLED = "harness-stood-still";
 export const COMPARE_FAILED = "compare-failed";
 /** The `reason` of a delete whose key did not exist. This still counts as a served request. */
 export const KEY_NOT_FOUND = "not-there";
-/** The `reason` for skipping the read-back of a member that responds but lacks the final marker write. */
+/** The `reason` when a member's keys are not read back because the member lacks the workload's final write. */
 export const MARKER_MISSING = "it does not hold the marker";
-/** The k6 metrics used in reports, named as in k6 thresholds. */
+/** The names of the k6 metrics that reports show, in the syntax of k6 thresholds. */
 export const REQUEST_FAILED = "http_req_failed";
-export const ANSWERED_DURATION = "http_req_duration{expected_response:true}";
+export const K6_SUCCESS_DURATION_METRIC = "http_req_duration{expected_response:true}";
 
 /** The metric name for the samples of a k6 check. */
-export function checkMetric(name: string): string {
+export function k6CheckMetricName(name: string): string {
   return `checks{check:${name}}`;
 }
 
@@ -53,13 +53,13 @@ const outcome = z.enum(["acknowledged", "refused", "unknown"]);
 /** The outcome of an operation. `unknown` means that the store may or may not have applied it. */
 export type OperationOutcome = Infer<typeof outcome>;
 
-const pass = z.enum(["after-convergence", "after-restart"]);
+const readBackPass = z.enum(["after-convergence", "after-restart"]);
 /** Which of the two read-backs of all keys: the one after the recovery, or the one after the rolling restart. */
-export type ReadBackPass = Infer<typeof pass>;
+export type ReadBackPass = Infer<typeof readBackPass>;
 
-const part = z.enum(["preparation", "recovery"]);
+const runbookPart = z.enum(["preparation", "recovery"]);
 /** A part of the runbook: the preparation (steps marked `when=before`, such as a backup) or the recovery. */
-export type RunbookPart = Infer<typeof part>;
+export type RunbookPart = Infer<typeof runbookPart>;
 
 const storedKey = z.strictObject({
   key: text,
@@ -76,16 +76,16 @@ const watchEvent = z.strictObject({ op: z.enum(["put", "delete"]), key: text, re
 /** One change of one key, and its revision. */
 export type WatchEvent = Infer<typeof watchEvent>;
 
-const style = z.enum(["subcommands", "posix-flags", "flags"]);
+const commandLineStyle = z.enum(["subcommands", "posix-flags", "flags"]);
 /**
  * A program's argument syntax. `subcommands`: like `etcdctl member list`. `posix-flags`: flags and positional
  * arguments, like `dqlite -s n1:9001 demo .cluster`. `flags`: Go's standard flag package.
  */
-export type CommandLineStyle = Infer<typeof style>;
+export type CommandLineStyle = Infer<typeof commandLineStyle>;
 
 const runbookCommand = z.strictObject({
   step: text,
-  /** The line of the runbook, from 1. */
+  /** The command's 1-based line number in the runbook. */
   line: z.int().positive(),
   /** The program's name, or null if it depends on shell expansion. */
   program: text.nullable(),
@@ -100,12 +100,12 @@ const runbookCommand = z.strictObject({
 export type RunbookCommand = Infer<typeof runbookCommand>;
 
 const stepCondition = z.strictObject({ choice: text, values: z.array(text).min(1) });
-/** A condition for a step: it runs only if the runbook choice has one of these values. */
+/** A condition for a step: the step runs only if the runbook option `choice` is set to one of `values`. */
 export type StepCondition = Infer<typeof stepCondition>;
 
-const loadMetric = z.enum(["counter", "gauge", "rate", "trend"]);
+const loadMetricType = z.enum(["counter", "gauge", "rate", "trend"]);
 /** The metric types of k6. */
-export type LoadMetricType = Infer<typeof loadMetric>;
+export type LoadMetricType = Infer<typeof loadMetricType>;
 
 const loadSample = z.tuple([atMs, atMs, z.number()]);
 /** One k6 sample: the iteration's start, the sample's time, and the value (milliseconds, or 0 or 1 for a rate). */
@@ -135,9 +135,9 @@ const upgradedMember = z.strictObject({
 /** One member's upgrade result. */
 export type UpgradedMember = Infer<typeof upgradedMember>;
 
-/** Entries that are also recorded for a second cluster. */
+/** The entry kinds that are recorded both for the cluster under test and for an optional second cluster. */
 const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
-  /** Declares a node. A spare starts without a member; the runbook may add one. */
+  /** Declares a node. A spare node runs no cluster member at first; the runbook may start one there. */
   node: { node: text, address: text, clientUrl: text, peerUrl: text, initialRole: z.enum(["member", "spare"]) },
   /** A node's process started, was signalled or exited. */
   process: {
@@ -168,7 +168,7 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
     /** The operation's sequence number across all clients, starting at 0. */
     id,
     /**
-     * The id of the transaction's first operation, or null outside a transaction. Its writes share one outcome and
+     * The id of the transaction's first operation, or null outside a transaction. All writes share one outcome and
      * revision. A failed compare is recorded as refused writes (`compare-failed`) and a `get` of the compared key.
      */
     transaction: id.nullable(),
@@ -177,7 +177,7 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
     node: text,
     op: z.enum(["put", "delete", "get"]),
     key: text,
-    /** sha256 (first 32 hex digits) of the value written or read; null for a delete, and for a read of nothing. */
+    /** sha256 (first 32 hex digits) of the value written or read; null for a delete, and for a key not found. */
     valueHash: text.nullable(),
     /** When the operation was due to be sent. The schedule does not wait for earlier replies. */
     scheduledAtMs: atMs,
@@ -204,16 +204,16 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
   },
   /** One cluster probe: each member's status, queried individually. */
   "cluster-probe": { sentAtMs: atMs, statuses: z.array(memberStatus) },
-  /** The longest delay of one of the harness's own event loops since its last such entry. */
+  /** The longest lag of one of the harness's event loops between `sinceMs` and `atMs`. */
   "loop-lag": {
     /** Which event loop: `probes` is the thread that sends write probes, and `drill` the main thread. */
     loop: z.enum(["drill", "probes"]),
     sinceMs: atMs,
     maxLagMs: z.number().nonnegative(),
   },
-  /** The marker: a last write before all keys are read back. A member that stores it has caught up. */
+  /** The marker: a last write before all keys are read back. A member with this write has caught up. */
   marker: {
-    pass,
+    pass: readBackPass,
     /** Whether a member acknowledged the marker write. */
     acknowledged: z.boolean(),
     /** The key and the hash of the value that was acknowledged; null when none was. */
@@ -224,14 +224,14 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
     reason: text.nullable(),
   },
   /** One page of a member's keys, read after the member had received the marker write. */
-  "read-back": { pass, node: text, items: z.array(storedKey) },
+  "read-back": { pass: readBackPass, node: text, items: z.array(storedKey) },
   /** Ends one member's read-back. An unlisted key counts as absent only if `complete` is true. */
   "read-back-end": {
-    pass,
+    pass: readBackPass,
     node: text,
     /** The revision of the read. Null if the member lacks the marker write or the store has no revisions. */
     revision: decimal.nullable(),
-    /** Hash of the member's value for the marker key, which proves that it had caught up. Null if absent. */
+    /** Hash of the marker key's value on this member, or null if absent. Shows whether the member had caught up. */
     markerValueHash: text.nullable(),
     keys: id,
     complete: z.boolean(),
@@ -244,16 +244,16 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
 export const ENTRIES = {
   ...PER_CLUSTER_ENTRIES,
   ...tagged("kind", { atMs })({
-    /** A phase begins; the one before it has ended. */
+    /** Marks the start of a drill phase, and thereby the end of the previous phase. */
     phase: { phase: z.enum(PHASES) },
-    /** Total CPU run queue delay of all members' threads since the last such entry. */
+    /** How long all members' threads waited in the CPU run queue in total, between `sinceMs` and `atMs`. */
     "processor-wait": {
       sinceMs: atMs,
       waitedMs: z.number().nonnegative(),
       /** How many times the threads were scheduled on a CPU. */
       timeslices: id,
     },
-    /** A stage of the fault. `injecting` and `lifting` are written to disk before the action starts. */
+    /** A stage of the fault. `injecting` and `lifting` are recorded before the fault is applied or undone. */
     fault: {
       event: z.enum(["armed", "injecting", "injected", "lifting", "lifted"]),
       fault: text,
@@ -270,17 +270,17 @@ export const ENTRIES = {
       when: z.enum(["before", "after"]),
       /** The symptom's name, e.g. `survivor-has-no-leader`. */
       symptom: text,
-      /** True: the symptom is there. False: it is not. Null: it could not be observed. */
+      /** Whether the symptom was present. Null if the observation failed. */
       seen: z.boolean().nullable(),
       detail: text,
     },
     /** The alert that starts the runbook has fired. */
     detection: { rule: text },
     /** Each node's status just before the runbook's preparation or recovery starts. */
-    diagnosis: { part, statuses: z.array(memberStatus) },
-    /** The result of binding a runbook role to a node. Roles bound during the preparation stay bound. */
+    diagnosis: { part: runbookPart, statuses: z.array(memberStatus) },
+    /** Records which node got a runbook role, such as `survivor`. A role from the preparation keeps its node. */
     role: {
-      part,
+      part: runbookPart,
       role: text,
       /** The node that got the role, or null unless exactly one node matches. */
       node: text.nullable(),
@@ -296,10 +296,10 @@ export const ENTRIES = {
     },
     /** One page of the surviving member's keys before the recovery. Only recorded for a store without revisions. */
     "recovery-point-keys": { node: text, items: z.array(storedKey) },
-    /** All runbook commands that call one of the system's programs, as written. */
+    /** All runbook commands that call a program of the system under test, such as `etcdctl`. */
     "runbook-commands": {
       /** The programs whose commands were extracted from the runbook. */
-      programs: z.array(z.strictObject({ name: text, style })),
+      programs: z.array(z.strictObject({ name: text, style: commandLineStyle })),
       /** The number of steps that were parsed. */
       steps: id,
       commands: z.array(runbookCommand),
@@ -316,7 +316,7 @@ export const ENTRIES = {
     },
     /** The runbook's preparation or recovery started or ended. */
     runbook: {
-      part,
+      part: runbookPart,
       event: z.enum(["started", "ended"]),
       /** The number of code blocks in the runbook. Each must be either a step or marked as prose. */
       blocks: id,
@@ -329,9 +329,9 @@ export const ENTRIES = {
     "left-running": { processes: z.array(text) },
     /** A runbook step that finished, was skipped after a failure, or was not selected. */
     step: {
-      part,
+      part: runbookPart,
       id: text,
-      /** The line of the runbook on which its block begins, from 1. */
+      /** The 1-based line in the runbook on which the step's code block begins. */
       line: z.int().positive(),
       /** The step's command, if the step came from a plain Markdown runbook. `line` is then the line of this command. */
       command: text.exactOptional(),
@@ -351,7 +351,7 @@ export const ENTRIES = {
       endMs: atMs.nullable(),
       /** The last 4,000 characters of interleaved stdout and stderr. */
       outputTail: text,
-      /** Total output, before truncation. */
+      /** The size of the step's whole output, before truncation. */
       outputBytes: id,
       /** Number of secrets redacted in the stored output. */
       redactions: id,
@@ -366,7 +366,7 @@ export const ENTRIES = {
     },
     /** A fatal error or panic in a process's log. */
     "log-line": {
-      /** When the log was last read before this. The line was written between that time and `atMs`. */
+      /** The time of the previous poll of the log. The line was written between this time and `atMs`. */
       notBeforeMs: atMs,
       node: text,
       process: text,
@@ -420,11 +420,11 @@ export const ENTRIES = {
       /** Why the watch ended. Null if the harness closed it. */
       reason: text.nullable(),
     },
-    /** A watcher stopped. Its totals are used to verify that no entry is missing. */
+    /** A watcher stopped. Its own counts let the judge verify that no watch entry is missing from the ledger. */
     "watcher-stopped": { watcher: text, node: text, attempts: id, events: id },
-    /** The system under recovery has no watches; recorded once, before the fault. */
+    /** States that the store does not support watches. Recorded once, before the fault. */
     "no-watches": { reason: text },
-    /** The start or end of a measurement between two member kills. `lost` lists the nodes killed so far. */
+    /** Starts or ends a period in which availability is measured after a kill. `lost`: the nodes killed so far. */
     "measurement-window": { event: z.enum(["begins", "ends"]), lost: z.array(text) },
     /** One read through one member during a measurement window. */
     "service-read": {
@@ -441,10 +441,10 @@ export const ENTRIES = {
     load: {
       /** The metric's name as in a k6 threshold, e.g. `http_req_duration{name:login}` or `checks{check:NAME}`. */
       metric: text,
-      type: loadMetric,
+      type: loadMetricType,
       samples: z.array(loadSample),
     },
-    /** k6 exited, because its script finished (it is then restarted), it failed, or the harness stopped it. */
+    /** k6 exited: it failed, was stopped by the harness, or finished its script (and is then restarted). */
     "load-ended": {
       /** k6's exit code, or null if it was killed or could not be started. */
       exitCode: z.int().nullable(),
@@ -455,8 +455,8 @@ export const ENTRIES = {
     "old-data": {
       /**
        * - `none`: there is no old data.
-       * - `nothing-to-start`: the machine is fenced, since its start file is gone.
-       * - `in-use`: a process is already running there.
+       * - `nothing-to-start`: the member cannot be started, because the file that starts it was removed.
+       * - `in-use`: a process is already running on the node.
        * - `starting`, then `ended`: the test ran. `failed`: the harness could not start the member.
        */
       event: z.enum(["none", "nothing-to-start", "in-use", "starting", "failed", "ended"]),
@@ -478,11 +478,11 @@ export const ENTRIES = {
     "second-cluster": { cluster: text, entry: z.union(Object.values(PER_CLUSTER_ENTRIES)) },
     /** The harness or its environment failed, or the run was interrupted. A run with this entry cannot pass. */
     "run-error": { outcome: z.enum(["broken", "interrupted"]), phase: text, message: text },
-    /** The run ended and teardown was requested. A ledger without this entry is truncated. */
+    /** The run ended and teardown was requested. If this entry is missing, the run was cut short. */
     end: {},
     /** The processes and folders that the run left behind, as found from outside its worker process. */
     residue: {
-      /** Whether the harness looked for leftovers. It does not if `--keep` left the cluster running. */
+      /** Whether the harness looked for leftovers. False if `--keep` left the cluster running. */
       audited: z.boolean(),
       /** The leftover processes as `PID COMMAND`, and the names of leftover Docker containers and networks. */
       processes: z.array(text),
@@ -513,12 +513,12 @@ export function wasServed({ outcome: result, reason }: Pick<OperationEntry, "out
   return result === "acknowledged" || reason === COMPARE_FAILED || reason === KEY_NOT_FOUND;
 }
 
-/** True once per request: for a single operation, or the first of a transaction. */
+/** Whether the operation stands alone or is the first of its transaction. Use it to count each request once. */
 export function isFirstOfRequest(operation: Pick<OperationEntry, "id" | "transaction">): boolean {
   return operation.transaction === null || operation.transaction === operation.id;
 }
 
-// Short names for the kinds that other folders use.
+// Aliases for the entry types that other modules use often.
 export type ClusterProbeEntry = EntryByKind["cluster-probe"];
 export type FaultEntry = EntryByKind["fault"];
 export type LoadEntry = EntryByKind["load"];
@@ -530,7 +530,7 @@ export type OperationEntry = EntryByKind["operation"];
 export type RunbookCommandsEntry = EntryByKind["runbook-commands"];
 export type ProcessEntry = EntryByKind["process"];
 export type ProcessorWaitEntry = EntryByKind["processor-wait"];
-export type ProgramOutputEntry = EntryByKind["program-help"];
+export type ProgramHelpEntry = EntryByKind["program-help"];
 export type RecoveryPointEntry = EntryByKind["recovery-point"];
 export type ResidueEntry = EntryByKind["residue"];
 export type RestartEntry = EntryByKind["restart"];
@@ -543,9 +543,9 @@ export type UpgradeEntry = EntryByKind["upgrade"];
 export type WitnessEntry = EntryByKind["witness"];
 
 /** The note that ends a step's output if its command failed but was allowed to. The step then counts as successful. */
-export const TOLERATED = "(tolerated: a status check)";
+export const TOLERATED_FAILURE_NOTE = "(tolerated: a status check)";
 
 /** Extracts `exit N (tolerated: ...)` from a step's output. Returns undefined if the output has no such note. */
-export function toleratedExit(outputTail: string): string | undefined {
-  return new RegExp(String.raw`exit \d+ ${RegExp.escape(TOLERATED)}(?=\s*$)`).exec(outputTail)?.[0];
+export function findToleratedExitNote(outputTail: string): string | undefined {
+  return new RegExp(String.raw`exit \d+ ${RegExp.escape(TOLERATED_FAILURE_NOTE)}(?=\s*$)`).exec(outputTail)?.[0];
 }

@@ -1,8 +1,8 @@
-/** The ledger: an append-only log of a run's actions and observations, with the plan for judging it. */
+/** The ledger: an append-only log of a run's actions and observations, plus the plan for judging the run. */
 export * from "./writer.ts";
 export * from "./entries.ts";
 export type { Infer, ListedMember, MemberStatus, StateHash, StoredLog } from "./parts.ts";
-export { compressLedger, ledgerDigest, storedAt } from "./lines.ts";
+export { compressLedger, ledgerDigest, resolveLedgerFile } from "./lines.ts";
 export * from "./plan.ts";
 export { entriesOf, readLedger, type Ledger } from "./reader.ts";
 export { recordedRunbook, recordedVariable, withoutSecrets } from "./without-secrets.ts";

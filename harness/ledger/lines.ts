@@ -1,4 +1,4 @@
-/** Streams a ledger in chunks. Finished ledgers are stored as `<path>.gz`; the plain path refers to either form. */
+/** Streams a ledger in chunks. Given `path`, these functions read `<path>.gz` if only that file exists. */
 import { createHash } from "node:crypto";
 import { createReadStream, createWriteStream, existsSync, renameSync, rmSync } from "node:fs";
 import { pipeline as pipe, type Readable } from "node:stream";
@@ -16,13 +16,13 @@ export const MAX_LINE_BYTES: number = 64 * 1024 * 1024;
 export class LineTooLong extends Error {}
 
 /** Resolves to the plain or compressed ledger file. Returns `path` if neither exists. */
-export function storedAt(path: string): string {
+export function resolveLedgerFile(path: string): string {
   return !existsSync(path) && existsSync(`${path}.gz`) ? `${path}.gz` : path;
 }
 
 /** Streams the ledger's uncompressed bytes. */
 function openLedgerStream(path: string): Readable {
-  const file = storedAt(path);
+  const file = resolveLedgerFile(path);
   const source = createReadStream(file, { highWaterMark: CHUNK_BYTES });
   // The callback can ignore errors, because the returned stream emits them too.
   return file.endsWith(".gz") ? pipe(source, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined) : source;
@@ -63,15 +63,15 @@ export async function readLines(path: string, onLine: (line: Buffer) => void): P
   for await (const chunk of openLedgerStream(path) as AsyncIterable<Buffer>) {
     if (pendingBytes + chunk.length > bytes.length) bytes = Buffer.concat([bytes], bytes.length * 2);
     chunk.copy(bytes, pendingBytes);
-    const validBytes = bytes.subarray(0, pendingBytes + chunk.length);
+    const filledBytes = bytes.subarray(0, pendingBytes + chunk.length);
     let start = 0;
-    for (let end = validBytes.indexOf(NEWLINE, pendingBytes); end >= 0; end = validBytes.indexOf(NEWLINE, start)) {
+    for (let end = filledBytes.indexOf(NEWLINE, pendingBytes); end >= 0; end = filledBytes.indexOf(NEWLINE, start)) {
       onLine(bytes.subarray(start, end));
       start = end + 1;
     }
-    pendingBytes = validBytes.length - start;
+    pendingBytes = filledBytes.length - start;
     if (pendingBytes > MAX_LINE_BYTES) throw new LineTooLong(`it is longer than ${MAX_LINE_BYTES / 1024 / 1024} MiB`);
-    bytes.copyWithin(0, start, validBytes.length);
+    bytes.copyWithin(0, start, filledBytes.length);
   }
   return { torn: pendingBytes > 0 };
 }

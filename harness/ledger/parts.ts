@@ -8,24 +8,24 @@ type Immutable<T> = T extends object ? { readonly [K in keyof T]: Immutable<T[K]
 type Shapes = Record<string, z.ZodRawShape>;
 
 /** The result of `tagged`: maps each tag value to its object schema. */
-export type Tagged<Tag extends string, Common extends z.ZodRawShape, Own extends Shapes> = {
-  readonly [Name in keyof Own & string]: z.ZodObject<
-    Readonly<Record<Tag, z.ZodLiteral<Name>>> & Common & Own[Name],
+export type Tagged<Tag extends string, CommonFields extends z.ZodRawShape, ShapesByName extends Shapes> = {
+  readonly [Name in keyof ShapesByName & string]: z.ZodObject<
+    Readonly<Record<Tag, z.ZodLiteral<Name>>> & CommonFields & ShapesByName[Name],
     z.core.$strict
   >;
 };
 
-/** Builds a strict schema per name: the `tag` field, the common fields, then its own. Unknown fields are rejected. */
-export function tagged<Tag extends string, Common extends z.ZodRawShape = {}>(
+/** Builds one strict object schema per named shape, from `{ [tag]: name }`, the `common` fields and the shape. */
+export function tagged<Tag extends string, CommonFields extends z.ZodRawShape = {}>(
   tag: Tag,
-  common?: Common,
-): <Own extends Shapes>(shapes: Own) => Tagged<Tag, Common, Own> {
-  return <Own extends Shapes>(shapes: Own) => {
+  common?: CommonFields,
+): <ShapesByName extends Shapes>(shapes: ShapesByName) => Tagged<Tag, CommonFields, ShapesByName> {
+  return <ShapesByName extends Shapes>(shapes: ShapesByName) => {
     const schemas = Object.entries(shapes).map(([name, shape]) => [
       name,
       z.strictObject({ [tag]: z.literal(name), ...common, ...shape }),
     ]);
-    return Object.fromEntries(schemas) as Tagged<Tag, Common, Own>;
+    return Object.fromEntries(schemas) as Tagged<Tag, CommonFields, ShapesByName>;
   };
 }
 
@@ -54,7 +54,7 @@ const listedMember = z.strictObject({
   clientUrls: z.array(text),
   isLearner: z.boolean(),
 });
-/** One line of a member list. */
+/** One member in the cluster's member list. */
 export type ListedMember = Infer<typeof listedMember>;
 
 const storedLog = z.strictObject({

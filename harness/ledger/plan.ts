@@ -1,4 +1,4 @@
-/** The ledger header: what ran where, and the judgement plan, so that judging needs no scenario file. */
+/** The ledger header: the run's environment and its checks, so that a run can be judged without its drill file. */
 import { parse } from "yaml";
 import { z } from "zod";
 import { CHECK_IDS } from "./check-ids.ts";
@@ -20,13 +20,13 @@ const workload = z.strictObject({
   /** Deadline of one operation. */
   timeoutMs: durationMs,
   clients: id,
-  /** The minimum workload before the injection. Below it the run is inconclusive. */
+  /** The minimum workload before the injection. With fewer writes, the run is inconclusive. */
   minimum: z.strictObject({
-    /** The length of the window before the injection. */
+    /** The length of the period just before the fault in which writes are counted. */
     windowMs: durationMs,
     /** The share (0 to 1) of the writes scheduled in the window that must be acknowledged. */
     acknowledgedShare: z.number().min(0).max(1),
-    /** One acknowledged write must have been answered at most this long before the injection. */
+    /** The longest allowed time between the last acknowledged write and the fault. */
     lastWriteWithinMs: durationMs,
   }),
 });
@@ -44,7 +44,7 @@ const promisedService = z.strictObject({
 /** The required service level after a given number of members is lost. */
 export type PromisedService = Infer<typeof promisedService>;
 
-/** The checks that take parameters. */
+/** The parameter schemas of those checks that take parameters, by check id. */
 const PARAMETERS = tagged("id")({
   /** Symptoms that must be absent before the injection and present after it. */
   "fault-confirmed": { symptoms: z.array(text) },
@@ -85,11 +85,11 @@ const PARAMETERS = tagged("id")({
   "did-not-converge": { selfHealing: text.nullable() },
 });
 
-type Checks = {
+type CheckPlanById = {
   readonly [Id in CheckId]: Id extends keyof typeof PARAMETERS ? Infer<(typeof PARAMETERS)[Id]> : { readonly id: Id };
 };
-export type SecondClusterCheckPlan = Checks["second-cluster-unharmed"];
-export type LoadCheckPlan = Checks["load-within-thresholds"];
+export type SecondClusterCheckPlan = CheckPlanById["second-cluster-unharmed"];
+export type LoadCheckPlan = CheckPlanById["load-within-thresholds"];
 export type LoadThreshold = LoadCheckPlan["thresholds"][number];
 
 /** The id of a check. */
@@ -115,7 +115,7 @@ export interface HarmCheckPlan {
   readonly checks: readonly CheckPlan[];
 }
 /** One check and its parameters. */
-export type CheckPlan = Checks[Exclude<CheckId, HarmCheckPlan["id"]>] | HarmCheckPlan;
+export type CheckPlan = CheckPlanById[Exclude<CheckId, HarmCheckPlan["id"]>] | HarmCheckPlan;
 const singleCheck = z.discriminatedUnion("id", [
   z.strictObject({ id: z.enum(CHECK_IDS.filter((name) => !(name in PARAMETERS) && name !== "harm-as-expected")) }),
   ...Object.values(PARAMETERS),
@@ -140,7 +140,7 @@ const control = z.union([
   }),
 ]);
 /**
- * `none` is the drill itself. A control omits one part, to show that the drill's pass is meaningful:
+ * `none` is a normal run. A control run omits the fault or the runbook, to show that a pass is meaningful:
  * - `no-fault`: no fault and no runbook. The cluster must stay steady, or the harness is breaking it.
  * - `no-recovery`: the fault without the runbook. The cluster must not converge, or it is self-healing.
  * - `restart-only`: the fault, then a restart of whatever stopped. The cluster must not converge without loss.
@@ -151,7 +151,7 @@ export type ControlPlan = Infer<typeof control>;
 /**
  * The runbook that a run follows.
  * - `as-written`: the drill's default.
- * - `corrected`: the fixed version of one that is expected to fail.
+ * - `corrected`: the fixed version of a runbook that is expected to fail.
  * - `given`: passed on the command line, and expected to pass.
  */
 export const RUNBOOK_KINDS = ["as-written", "corrected", "given"] as const;
@@ -162,7 +162,7 @@ const expectedFailure = z
     kind: z.literal("failed"),
     /** The checks that must fail. */
     findings: z.array(checkId).min(1),
-    /** Checks that the same defect fails only sometimes. A failure of any other check is unexpected. */
+    /** Checks that the runbook's defect makes fail in some runs only. Any other failed check is unexpected. */
     mayAlsoFail: z.array(checkId),
     /** The steps at which the runbook may stop. Null unless `every-step-ran` may fail. */
     stopsAt: z.array(text.min(1)).min(1).nullable(),
@@ -171,12 +171,12 @@ const expectedFailure = z
     /** The heading in docs/findings.md that explains the failure. */
     docsHeading: text.min(1),
   })
-  .refine((failure) => mayStop(failure) === (failure.stopsAt !== null), "stopsAt goes with every-step-ran");
+  .refine((failure) => allowsEarlyStop(failure) === (failure.stopsAt !== null), "stopsAt goes with every-step-ran");
 /** A known failure of the runbook. */
 export type ExpectedFailurePlan = Infer<typeof expectedFailure>;
 
 /** Whether the expected failure lets the runbook stop early, which requires `stopsAt`. */
-export function mayStop(failure: Readonly<Record<"findings" | "mayAlsoFail", readonly CheckId[]>>): boolean {
+export function allowsEarlyStop(failure: Readonly<Record<"findings" | "mayAlsoFail", readonly CheckId[]>>): boolean {
   return [...failure.findings, ...failure.mayAlsoFail].includes("every-step-ran");
 }
 
@@ -185,14 +185,14 @@ const expected = z.union([z.strictObject({ kind: z.literal("passed") }), expecte
 export type ExpectedPlan = Infer<typeof expected>;
 
 /**
- * Optional store features. An unsupported one is neither used nor checked, and the report says why.
- * - `revisions`: acknowledged writes get a sequence number. Without it, the value identifies a write.
+ * Optional store features. An unsupported feature is neither used nor checked, and the report says why.
+ * - `revisions`: acknowledged writes get a sequence number. Otherwise, a write is identified by its value.
  * - `deletes`, `transactions`: deletes; multi-key and conditional writes.
  * - `watches`: change notifications.
- * - `local-reads`: reads from one member's own data. Without them, its files are read.
+ * - `local-reads`: reads from one member's own data. Otherwise, the harness reads the member's files.
  * - `member-names`: names and client URLs in the member list.
- * - `cluster-id`, `alarms`, `quota`: members report them.
- * - `state-hash`: members hash their data. Without it, only the read-back shows divergence.
+ * - `cluster-id`, `alarms`, `quota`: members report these in their status.
+ * - `state-hash`: members hash their data. Otherwise, only comparing all keys shows divergence.
  */
 export const STORE_FEATURES = [
   "revisions",
@@ -227,7 +227,7 @@ const recoveryPoint = z.union([
  * - `survivor-commit`: those that the survivor had committed at diagnosis (without revisions: those that it stored).
  * - `everything`: all acknowledged writes, since quorum was never lost permanently.
  * - `nothing`: none. Losses are still counted.
- * - `backup`: those acknowledged more than one election timeout before this preparation step began, whatever the
+ * - `backup`: writes acknowledged more than one election timeout before the step `step` began, whatever the
  * backup contains. If no step has this name, the start of the preparation counts.
  */
 export type RecoveryPointPlan = Infer<typeof recoveryPoint>;
@@ -267,7 +267,7 @@ const plan = z.strictObject({
   }),
   /** The cluster is steady only if it has exactly this many started voting members, and no learners. */
   steadyState: z.strictObject({ voters: id }),
-  /** Assumed time from the alert to the runbook, or null. Only shown in reports; never waited for or judged. */
+  /** How long an operator is assumed to need to react to the alert, or null. The drill does not wait for it. */
   assumedReactionMs: durationMs.nullable(),
   /** How long steady state must last without a break to count as converged. */
   holdForMs: durationMs,
@@ -278,7 +278,7 @@ const plan = z.strictObject({
   clusterProbe: probeSchedule,
   workload,
 });
-/** The whole plan of one drill. */
+/** Everything that the judge needs to know about a drill: its checks, objectives and probe schedules. */
 export type JudgementPlan = Infer<typeof plan>;
 /** The membership conditions for steady state. */
 export type SteadyStatePlan = JudgementPlan["steadyState"];
@@ -321,7 +321,7 @@ const runbook = z.strictObject({
   binding: z
     .strictObject({
       file: text.nullable(),
-      /** The digest of the `.drill.yaml` file's answers and of the scripts that it uses. */
+      /** The digest of the settings in the `.drill.yaml` file and of the scripts that they refer to. */
       sha256: text.exactOptional(),
       commands: id,
       exceptions: z.array(
@@ -360,7 +360,7 @@ export const FRONT_MATTER: RegExp = /^\ufeff?---[ \t]*\r?\n([^]*?\n)??---[ \t]*(
 
 const frontMatter = z.object({ changes: z.array(z.string()).default([]) }).nullable();
 
-/** The server flags that a runbook declares it changes (`changes: [quota-backend-bytes]`). Null if the front matter is invalid. */
+/** Returns the server flags listed under `changes:` in a runbook's front matter. Null if that YAML is invalid. */
 export function declaredChanges(markdown: string): readonly string[] | null {
   try {
     const { data, success } = frontMatter.safeParse(parse(FRONT_MATTER.exec(markdown)?.[1] ?? ""));

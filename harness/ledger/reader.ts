@@ -12,7 +12,7 @@ export interface Ledger {
   readonly header: LedgerHeader;
   /** The entries, in the order in which they were recorded. */
   readonly entries: readonly LedgerEntry[];
-  /** Whether a torn last line was dropped, which means that the writer crashed. */
+  /** Whether a partly written last line was dropped, which means that the writer crashed. */
   readonly tornTail: boolean;
 }
 
@@ -24,7 +24,7 @@ export function entriesOf<K extends EntryKind>(ledger: Ledger, kind: K): readonl
 }
 
 /**
- * Reads and validates a ledger. Drops a torn last line and sets `tornTail`.
+ * Reads and validates a ledger. Drops a partly written last line and then sets `tornTail`.
  * @throws DrillError `environment` for an unreadable file or invalid line; `usage` if the file is not a ledger of this
  * schema version.
  */
@@ -32,13 +32,13 @@ export async function readLedger(path: string): Promise<Ledger> {
   let header: LedgerHeader | undefined;
   const entries: LedgerEntry[] = [];
   const listCache = new Map<string, unknown>();
-  const damageError = (reason: string): DrillError =>
+  const currentLineError = (reason: string): DrillError =>
     badLineError(path, header === undefined ? 1 : entries.length + 2, reason);
   const readEntry = (line: Buffer): LedgerEntry => {
-    const value = parseSharingLists(line, listCache) ?? parseJson(line);
-    if (value === undefined) throw damageError(isUtf8(line) ? "it is not JSON" : "it is not UTF-8");
+    const value = parseWithListCache(line, listCache) ?? parseJson(line);
+    if (value === undefined) throw currentLineError(isUtf8(line) ? "it is not JSON" : "it is not UTF-8");
     const entry = parseEntry(value);
-    if (typeof entry === "string") throw damageError(entry);
+    if (typeof entry === "string") throw currentLineError(entry);
     return entry;
   };
   const { torn } = await readLines(path, (line) => {
@@ -46,16 +46,16 @@ export async function readLedger(path: string): Promise<Ledger> {
     else entries.push(readEntry(line));
   }).catch((cause: unknown) => {
     if (cause instanceof DrillError) throw cause;
-    if (cause instanceof LineTooLong) throw damageError(cause.message);
+    if (cause instanceof LineTooLong) throw currentLineError(cause.message);
     throw new DrillError("environment", "ledger", `the ledger ${path} cannot be read: ${messageOf(cause)}`, { cause });
   });
-  if (header === undefined) throw notALedger(path, "it has no whole first line");
+  if (header === undefined) throw notALedgerError(path, "it has no whole first line");
   return { header, entries, tornTail: torn };
 }
 
 function readHeader(path: string, value: unknown): LedgerHeader {
   if (typeof value !== "object" || value === null || !("kind" in value) || value.kind !== "header") {
-    throw notALedger(path, "its first line is no header");
+    throw notALedgerError(path, "its first line is no header");
   }
   const version = "schemaVersion" in value ? value.schemaVersion : undefined;
   if (version !== LEDGER_SCHEMA_VERSION) {
@@ -71,14 +71,14 @@ function readHeader(path: string, value: unknown): LedgerHeader {
   return result.data;
 }
 
-/** The line length from which lists are deduplicated. For shorter lines, hashing would not pay off. */
+/** Only lines of at least this length use the list cache. For shorter lines, hashing would not pay off. */
 const LONG_LINE_BYTES = 1024;
 
 /**
  * Parses a line that ends in a long list of keys or watch events, and reuses the list if it was seen before. This saves
  * memory, since all members return the same lists. Returns undefined for any other line.
  */
-function parseSharingLists(line: Buffer, listCache: Map<string, unknown>): object | undefined {
+function parseWithListCache(line: Buffer, listCache: Map<string, unknown>): object | undefined {
   if (line.length < LONG_LINE_BYTES || line.toString("latin1", line.length - 1) !== "}") return undefined;
   const [prefix, field] = /^[^[]*,"(items|events)":/.exec(line.toString("latin1", 0, LONG_LINE_BYTES)) ?? [];
   if (prefix === undefined || field === undefined) return undefined;
@@ -112,7 +112,7 @@ function truncateText(text: string): string {
   return text.length <= 300 ? text : `${text.slice(0, 300)}...`;
 }
 
-function notALedger(path: string, reason: string): DrillError {
+function notALedgerError(path: string, reason: string): DrillError {
   const message = `${path} is not a ledger: ${reason}. Give the folder of a run, e.g. reports/<run>.`;
   return new DrillError("usage", "ledger", message);
 }

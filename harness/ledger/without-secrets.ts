@@ -1,4 +1,4 @@
-/** Redacts free text before it is recorded. runbook/step-output.ts handles step output. */
+/** Redacts free text before it is recorded. Step output is redacted separately, in runbook/step-output.ts. */
 import type { SecretFinder } from "../core/index.ts";
 import type { LedgerEntry } from "./entries.ts";
 import type { RunbookRecord } from "./plan.ts";
@@ -61,7 +61,7 @@ function redactArgs(values: readonly unknown[], secrets: SecretFinder): readonly
     const option = values[index - 1];
     if (typeof value !== "string" || typeof option !== "string" || !option.startsWith("-"))
       return redactValue(value, secrets);
-    const pair = secrets.redact(`${option} ${value}`).text;
-    return pair.startsWith(`${option} `) ? pair.slice(option.length + 1) : redactValue(value, secrets);
+    const redactedPair = secrets.redact(`${option} ${value}`).text;
+    return redactedPair.startsWith(`${option} `) ? redactedPair.slice(option.length + 1) : redactValue(value, secrets);
   });
 }

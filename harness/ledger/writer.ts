@@ -16,7 +16,7 @@ export interface Recorder {
   flush(): void;
 }
 
-/** Publishes entries as they are recorded, so that the running drill uses the same data as the later checks. */
+/** Publishes entries as they are recorded, so that the running drill sees the same data as the judge will. */
 export interface LedgerFeed {
   /** Calls `listener` for every entry recorded from now on, until disposed. */
   subscribe(listener: (entry: LedgerEntry) => void): Disposable;
@@ -51,16 +51,16 @@ export function openLedger(path: string, header: LedgerHeader, options: { write?
   try {
     descriptor = fs.openSync(path, "ax");
   } catch (error) {
-    throw cannotWrite(path, error);
+    throw cannotWriteError(path, error);
   }
   const contentHash = createHash("sha256");
   const listeners = new Set<(entry: LedgerEntry) => void>();
   let pendingText = `${JSON.stringify(header)}\n`;
   let timer: NodeJS.Timeout | undefined;
-  let failure: DrillError | undefined;
+  let writeError: DrillError | undefined;
   let isClosed = false;
 
-  /** Writes the buffered entries. It stores a write error, which the next record(), flush() or close() throws. */
+  /** Writes the buffered entries. Never throws: the next record(), flush() or close() throws any write error. */
   const writePending = (): void => {
     clearTimeout(timer);
     timer = undefined;
@@ -71,12 +71,12 @@ export function openLedger(path: string, header: LedgerHeader, options: { write?
       contentHash.update(bytes);
     } catch (error) {
       // The file may now end in a partial line. Write nothing more, so that the reader can simply drop that line.
-      failure = cannotWrite(path, error);
+      writeError = cannotWriteError(path, error);
     }
   };
   const flush = (): void => {
     writePending();
-    if (failure !== undefined) throw failure;
+    if (writeError !== undefined) throw writeError;
   };
   const close = (): void => {
     if (isClosed) return;
@@ -84,14 +84,14 @@ export function openLedger(path: string, header: LedgerHeader, options: { write?
     listeners.clear();
     writePending();
     fs.closeSync(descriptor);
-    if (failure !== undefined) throw failure;
+    if (writeError !== undefined) throw writeError;
   };
 
   writePending();
-  if (failure !== undefined) close();
+  if (writeError !== undefined) close();
   return {
     record: (entry) => {
-      if (failure !== undefined) throw failure;
+      if (writeError !== undefined) throw writeError;
       if (isClosed)
         throw new DrillError("harness", "ledger", `an entry of kind "${entry.kind}" came after the ledger was closed`);
       pendingText += `${JSON.stringify(entry)}\n`;
@@ -112,19 +112,19 @@ export function openLedger(path: string, header: LedgerHeader, options: { write?
   };
 }
 
-function cannotWrite(path: string, cause: unknown): DrillError {
+function cannotWriteError(path: string, cause: unknown): DrillError {
   const message = `the ledger ${path} cannot be written: ${messageOf(cause)}. Without it nothing can be judged; make room or choose another folder with --out.`;
   return new DrillError("environment", "ledger", message, { cause });
 }
 
 /**
- * Appends an entry, such as the leftover audit, after the writer has exited. First moves any torn last line to
+ * Appends an entry, such as `residue`, after the writer has exited. First moves any partly written last line to
  * `<path>.torn`. Do not call it while a writer has the ledger open.
  * @throws DrillError `environment` if the ledger cannot be read or written.
  */
 export function appendToLedger(path: string, entry: LedgerEntry): void {
   try {
-    moveTornTail(path);
+    setAsidePartialLastLine(path);
     fs.appendFileSync(path, `${JSON.stringify(entry)}\n`);
   } catch (error) {
     const message = `the entry "${entry.kind}" cannot be added to the ledger ${path}: ${messageOf(error)}`;
@@ -132,9 +132,9 @@ export function appendToLedger(path: string, entry: LedgerEntry): void {
   }
 }
 
-function moveTornTail(path: string): void {
+function setAsidePartialLastLine(path: string): void {
   const descriptor = fs.openSync(path, "r");
-  using _file = { [Symbol.dispose]: () => fs.closeSync(descriptor) };
+  using _closeOnExit = { [Symbol.dispose]: () => fs.closeSync(descriptor) };
   const lastByte = Buffer.from("\n");
   fs.readSync(descriptor, lastByte, { position: Math.max(0, fs.fstatSync(descriptor).size - 1) });
   if (lastByte.includes("\n")) return;
@@ -160,7 +160,7 @@ export function recorderOfSecondCluster(recorder: Recorder, cluster: string): Re
   };
 }
 
-/** The second cluster's entries, unwrapped. */
+/** Returns a feed of only the second cluster's entries, without their `second-cluster` wrapper. */
 export function feedOfSecondCluster(feed: LedgerFeed, cluster: string): LedgerFeed {
   return {
     subscribe: (listener) =>

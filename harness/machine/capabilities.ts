@@ -31,40 +31,40 @@ export interface AbsentCapability {
 }
 
 /** Converts a map of reasons to a list of missing capabilities. `false` means that the capability is available. */
-function listAbsent(reasons: Partial<Record<Capability, string | false>>): readonly AbsentCapability[] {
+function toAbsentCapabilities(reasons: Partial<Record<Capability, string | false>>): readonly AbsentCapability[] {
   const entries = Object.entries(reasons) as [Capability, string | false][];
   return entries.flatMap(([capability, reason]) => (reason === false ? [] : [{ capability, reason }]));
 }
 
 export function absentInNamespaces(): readonly AbsentCapability[] {
-  const needsImage = "it needs the tools of a container image: use `--substrate docker`";
-  return listAbsent({
-    "packet-loss": needsImage,
-    bandwidth: needsImage,
+  const needsImageReason = "it needs the tools of a container image: use `--substrate docker`";
+  return toAbsentCapabilities({
+    "packet-loss": needsImageReason,
+    bandwidth: needsImageReason,
     openssl: !isOnSystemPath("openssl") && `there is no command openssl in ${SYSTEM_PATH}`,
     containers: "it needs a Docker engine: use `--substrate docker`",
     "own-engines": "it needs a Docker engine on each machine: use `--substrate docker`",
   });
 }
 
-/** Lists the capabilities that are missing when the machines run in Docker. Tests override `host`. */
+/** Lists the capabilities that are missing when the machines run in Docker. Tests pass a fake `host`. */
 export function absentInContainers(
   host = { command: isOnSystemPath, kernel: kernelConfiguration() },
 ): readonly AbsentCapability[] {
-  const lacksCommands = (packages: string, ...commands: readonly string[]): string | false => {
+  const missingCommandsReason = (packages: string, ...commands: readonly string[]): string | false => {
     const missingCommands = commands.filter((command) => !host.command(command));
     return missingCommands.length > 0 && `${missingCommands.join(" and ")} not found; install ${packages}`;
   };
-  const lacksOption = (option: string): string | false => {
+  const missingKernelOptionReason = (option: string): string | false => {
     if (host.kernel === null) return `cannot check whether the kernel has ${option}`;
-    return !isInKernel(option, host.kernel) && `the kernel was built without ${option}`;
+    return !hasKernelOption(option, host.kernel) && `the kernel was built without ${option}`;
   };
-  return listAbsent({
-    "network-faults": lacksCommands("iproute2 and util-linux", "ip", "nsenter"),
+  return toAbsentCapabilities({
+    "network-faults": missingCommandsReason("iproute2 and util-linux", "ip", "nsenter"),
     // The image provides the commands, so only the kernel's support needs checking.
-    "packet-loss": lacksOption("NETFILTER_XT_MATCH_STATISTIC"),
-    bandwidth: lacksOption("NET_SCH_TBF"),
-    "own-disks": lacksCommands("perl and util-linux", "perl", "nsenter"),
+    "packet-loss": missingKernelOptionReason("NETFILTER_XT_MATCH_STATISTIC"),
+    bandwidth: missingKernelOptionReason("NET_SCH_TBF"),
+    "own-disks": missingCommandsReason("perl and util-linux", "perl", "nsenter"),
   });
 }
 
@@ -73,6 +73,6 @@ function kernelConfiguration(): string | null {
   return procConfig ?? tryOr(() => readFileSync(`/boot/config-${release()}`, "utf8"), null);
 }
 
-export function isInKernel(option: string, configuration: string): boolean {
+export function hasKernelOption(option: string, configuration: string): boolean {
   return new RegExp(`^CONFIG_${option}=[ym]$`, "m").test(configuration);
 }

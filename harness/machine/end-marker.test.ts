@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { endMarkerFinder } from "./shell-session.ts";
-import { MARKER_FRAME } from "./shell-driver.ts";
+import { MARKER_DELIMITER } from "./shell-driver.ts";
 
 const TOKEN = "0123456789abcdef0123456789abcdef";
-const frame = String.fromCharCode(MARKER_FRAME);
+const frame = String.fromCharCode(MARKER_DELIMITER);
 const marker = (status: number): Buffer => Buffer.from(`${frame}${TOKEN} ${status}${frame}`, "latin1");
 
 /** Output that is nasty for the finder: pieces of the marker itself among other bytes. */

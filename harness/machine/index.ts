@@ -14,12 +14,12 @@ export { processIds, readProc, readProcList } from "./process/labelled-processes
 export * from "./process/process-log.ts";
 export { openProcessSubstrate, SUBSTRATES, type HostSupport, type OpenOptions, type HostSetup } from "./kinds.ts";
 export { isolationCommand, type WorkerIsolation } from "./process/isolation.ts";
-export { tryMachine } from "./process/try-machine.ts";
+export { bootTestMachine } from "./process/try-machine.ts";
 export { connectShell } from "./namespaces/enter.ts";
 export { networkPort } from "./namespaces/network.ts";
 export { shellSession } from "./shell-session.ts";
-export { controlGroup } from "./namespaces/group.ts";
+export { serviceCgroupSuffix } from "./namespaces/group.ts";
 export { atNormalPriority, raiseHarnessPriority, inNewSession } from "./process/own-session.ts";
 export * from "./process/registry.ts";
 export { stateFolder, workDirOf } from "./process/paths.ts";
-export { UNSET_VARIABLE } from "./shell-driver.ts";
+export { UNSET_LIST_VARIABLE } from "./shell-driver.ts";

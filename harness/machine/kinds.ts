@@ -4,7 +4,7 @@ import type { EnvironmentRecord, ProgramRecord } from "../ledger/index.ts";
 import { absentInContainers, absentInNamespaces } from "./capabilities.ts";
 import type { EngineAddress } from "./containers/engine.ts";
 import type { SubstrateOptions } from "./namespaces/create-substrate.ts";
-import { findNamespaces, skipped, type WorkerIsolation } from "./process/isolation.ts";
+import { findNamespaces, skippedError, type WorkerIsolation } from "./process/isolation.ts";
 import type { Substrate, SubstrateKind } from "./substrate.ts";
 
 /** What the host offers for running a drill's machines. */
@@ -13,7 +13,7 @@ export interface HostSupport {
   readonly isolation: WorkerIsolation;
   /** The Docker engine that runs the nodes; null without Docker. */
   readonly engine: EngineAddress | null;
-  /** Does the slow first-time setup and reports progress. */
+  /** Pulls or builds the container images, if any are needed, and reports progress. */
   prepare(options: PrepareOptions): Promise<HostSetup>;
 }
 
@@ -23,9 +23,9 @@ export interface HostSetup {
   readonly image: ProgramRecord | null;
 }
 
-/** A machine backend. The parent CLI process calls `find`, and the drill's worker calls the rest. */
+/** A machine backend. The CLI process calls `find`. The drill's worker calls `describeHost` and `open`. */
 export interface SubstrateDriver {
-  /** Checks that the host can run this kind of machine. @throws DrillError `skipped`, with the fix, if it cannot. */
+  /** Checks that the host supports this backend. @throws DrillError `skippedError`, with a remedy, if it does not. */
   readonly find: () => Promise<HostSupport>;
   /** Reports how the current worker process is isolated, and which capabilities it lacks. */
   readonly describeHost: () => Pick<Substrate, "absentCapabilities"> & Pick<EnvironmentRecord, "isolation">;
@@ -53,19 +53,19 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
   },
   docker: {
     find: async () => {
-      if (process.platform !== "linux" || process.getuid?.() !== 0) throw skipped(NEEDS_ROOT_MESSAGE);
-      const { dockerImage, findEngine, requireImage } = await import("../tools/index.ts");
+      if (process.platform !== "linux" || process.getuid?.() !== 0) throw skippedError(NEEDS_ROOT_MESSAGE);
+      const { ensureImageBuilt, findEngine, ensureImagePulled } = await import("../tools/index.ts");
       const engine = await findEngine();
       if (!("version" in engine))
-        throw skipped(`no Docker engine answers: ${engine.reason}. To have one: ${engine.remedy}`);
+        throw skippedError(`no Docker engine answers: ${engine.reason}. To have one: ${engine.remedy}`);
       return {
         // The worker keeps the host's network, because it must reach the containers.
         isolation: { kind: "mounts" },
         engine: { client: engine.client, host: engine.host },
         prepare: async ({ images = [], ownEngines, ...options }) => {
-          for (const image of images) await requireImage(engine, image, options);
+          for (const image of images) await ensureImagePulled(engine, image, options);
           // The Dockerfiles of both images are in fixtures/images/.
-          const { id, reference } = await dockerImage(engine, ownEngines ? "vm" : "node", options);
+          const { id, reference } = await ensureImageBuilt(engine, ownEngines ? "vm" : "node", options);
           const [name = "", version = ""] = reference.split(":");
           return { image: { name, version, source: "docker", sha256: id.replace("sha256:", "") } };
         },
@@ -83,7 +83,7 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
 
 const NEEDS_ROOT_MESSAGE = "the docker substrate needs root on the engine's Linux host, to reach files and processes";
 
-/** Opens the backend that uses Linux namespaces. It is imported only now, to keep the command's startup fast. */
+/** Opens the backend that uses Linux namespaces. Its code is imported lazily, so that the CLI starts fast. */
 export async function openProcessSubstrate(options: SubstrateOptions): Promise<Substrate> {
   return (await import("./namespaces/create-substrate.ts")).processSubstrate(options);
 }

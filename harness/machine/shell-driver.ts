@@ -14,10 +14,10 @@
  */
 
 /** This environment variable lists the variables to unset in a shell and its ssh sessions. */
-export const UNSET_VARIABLE = "DRILLBOOK_UNSET";
+export const UNSET_LIST_VARIABLE = "DRILLBOOK_UNSET";
 
-/** The byte that encloses the marker at the end of a block's output. It is a control character, so it is hard to forge. */
-export const MARKER_FRAME = 0x1e;
+/** The byte before and after the marker that ends a block's output. Normal output lacks this control character. */
+export const MARKER_DELIMITER = 0x1e;
 
 /**
  * The script for `bash --noprofile --norc -c`. Reads `block NUL token NUL` from stdin. It reads the end token only after the
@@ -26,7 +26,7 @@ export const MARKER_FRAME = 0x1e;
 export const SHELL_DRIVER: string = String.raw`
 exec 250<&0 251>&1 0</dev/null 2>&1
 umask 022
-unset $${UNSET_VARIABLE}
+unset $${UNSET_LIST_VARIABLE}
 __drillbook_pending= __drillbook_flags=
 while :; do while :; do
   if [[ -n $__drillbook_pending ]]; then

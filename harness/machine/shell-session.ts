@@ -1,10 +1,10 @@
-/** A persistent bash session that runs blocks with timeouts. shell-driver.ts defines their exit status. */
+/** A persistent bash session that runs blocks of commands with timeouts. See shell-driver.ts for their exit status. */
 import { randomBytes } from "node:crypto";
 import { addAbortListener } from "node:events";
 import type { Readable, Writable } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
 import { DrillError } from "../core/index.ts";
-import { MARKER_FRAME } from "./shell-driver.ts";
+import { MARKER_DELIMITER } from "./shell-driver.ts";
 import type { BlockOptions, BlockResult, ShellSession } from "./substrate.ts";
 
 /** A connection to a bash process running `SHELL_DRIVER`. */
@@ -19,26 +19,26 @@ export interface ShellConnection {
   kill(): void;
 }
 
-/** What a background process prints between two blocks is kept for the next block, up to this size. */
-const LATE_OUTPUT_LIMIT_BYTES = 64 * 1024;
+/** The most output that is kept from background processes between two blocks. The next block's output includes it. */
+const BACKGROUND_OUTPUT_LIMIT_BYTES = 64 * 1024;
 /** How long to wait for bash's last output. A background process may keep the pipe open forever. */
-const LAST_OUTPUT_MS = 200;
+const LAST_OUTPUT_TIMEOUT_MS = 200;
 /** How long bash may take to end after it was killed, or after its input was closed (an EXIT trap may run). */
 const EXIT_TIMEOUT_MS = 1_000;
 
-type Sink = (chunk: Buffer) => void;
+type OutputSink = (chunk: Buffer) => void;
 
 /** Wraps a newly started bash process in a session. */
 export function shellSession(connection: ShellConnection): ShellSession {
-  const backgroundOutput = lateOutputBuffer();
-  let sink: Sink = backgroundOutput.keep;
+  const backgroundOutput = backgroundOutputBuffer();
+  let sink: OutputSink = backgroundOutput.keep;
   let hasEnded = false;
   let isBusy = false;
   const shellExit = connection.ended.then(() => {
     hasEnded = true;
   });
   const outputClosed = new Promise<void>((resolve) => connection.output.once("close", resolve));
-  connection.requests.on("error", () => {}); // a write fails if bash has exited; see above
+  connection.requests.on("error", () => {}); // Writes fail once bash has exited, which `shellExit` reports.
   connection.output.on("error", () => {});
   connection.output.on("data", (chunk: Buffer) => sink(chunk));
 
@@ -47,7 +47,7 @@ export function shellSession(connection: ShellConnection): ShellSession {
     connection.kill();
     await Promise.race([shellExit, delay(EXIT_TIMEOUT_MS, undefined, { ref: false })]);
     hasEnded = true;
-    await Promise.race([outputClosed, delay(LAST_OUTPUT_MS, undefined, { ref: false })]);
+    await Promise.race([outputClosed, delay(LAST_OUTPUT_TIMEOUT_MS, undefined, { ref: false })]);
   };
 
   const runBlock = async (block: string, options: BlockOptions): Promise<BlockResult> => {
@@ -81,7 +81,7 @@ export function shellSession(connection: ShellConnection): ShellSession {
         if (outcome === "abort") options.signal.throwIfAborted();
         return { status: "timed-out", exitCode: null };
       }
-      await Promise.race([outputClosed, delay(LAST_OUTPUT_MS, undefined, { ref: false })]);
+      await Promise.race([outputClosed, delay(LAST_OUTPUT_TIMEOUT_MS, undefined, { ref: false })]);
       return { status: "session-ended", exitCode: null };
     } catch (error) {
       await killShell();
@@ -111,14 +111,14 @@ export function shellSession(connection: ShellConnection): ShellSession {
   };
 }
 
-/** Buffers output printed between blocks, up to the limit. */
-function lateOutputBuffer(): { readonly keep: Sink; readonly take: () => Buffer } {
+/** Buffers what background processes print between two blocks. Output beyond the size limit is dropped. */
+function backgroundOutputBuffer(): { readonly keep: OutputSink; readonly take: () => Buffer } {
   let parts: Buffer[] = [];
   let bytes = 0;
   let droppedBytes = 0;
   return {
     keep: (chunk) => {
-      const part = chunk.subarray(0, LATE_OUTPUT_LIMIT_BYTES - bytes);
+      const part = chunk.subarray(0, BACKGROUND_OUTPUT_LIMIT_BYTES - bytes);
       droppedBytes += chunk.length - part.length;
       bytes += part.length;
       if (part.length > 0) parts.push(Buffer.from(part));
@@ -138,39 +138,39 @@ function lateOutputBuffer(): { readonly keep: Sink; readonly take: () => Buffer 
 interface MarkedOutput {
   /** Output that certainly comes before the marker. */
   readonly output: Buffer;
-  /** The block's status, once the whole marker has been seen; else null. */
+  /** The block's exit status once the whole marker has arrived, and null until then. */
   readonly status: number | null;
   /** Output after the marker. Empty until the marker is found. */
   readonly rest: Buffer;
 }
 
-/** Matches a complete or partial status after the token. */
-const STATUS = new RegExp(`^(\\d{1,3})${String.fromCharCode(MARKER_FRAME)}`);
-const PARTIAL_STATUS = /^\d{0,3}$/;
-const STATUS_BYTES = 4;
+/** These match the exit status that follows the token in an end marker, when complete and when cut off by a chunk. */
+const EXIT_STATUS_PATTERN = new RegExp(`^(\\d{1,3})${String.fromCharCode(MARKER_DELIMITER)}`);
+const PARTIAL_EXIT_STATUS_PATTERN = /^\d{0,3}$/;
+const MAX_EXIT_STATUS_BYTES = 4;
 
 /** Finds a block's end marker in chunked output. Buffers only a possible marker prefix, so memory stays constant. */
 export function endMarkerFinder(token: string): (chunk: Buffer) => MarkedOutput {
-  const markerPrefix = Buffer.concat([Buffer.of(MARKER_FRAME), Buffer.from(`${token} `)]);
+  const markerPrefix = Buffer.concat([Buffer.of(MARKER_DELIMITER), Buffer.from(`${token} `)]);
   let heldBytes: Buffer = Buffer.alloc(0);
   return (chunk) => {
     const bytes = heldBytes.length === 0 ? chunk : Buffer.concat([heldBytes, chunk]);
     for (let start = bytes.indexOf(markerPrefix); start >= 0; start = bytes.indexOf(markerPrefix, start + 1)) {
       const statusOffset = start + markerPrefix.length;
-      const statusText = bytes.toString("latin1", statusOffset, statusOffset + STATUS_BYTES);
-      const status = STATUS.exec(statusText)?.[1];
+      const statusText = bytes.toString("latin1", statusOffset, statusOffset + MAX_EXIT_STATUS_BYTES);
+      const status = EXIT_STATUS_PATTERN.exec(statusText)?.[1];
       if (status !== undefined) {
         heldBytes = Buffer.alloc(0);
         const rest = bytes.subarray(statusOffset + status.length + 1);
         return { output: bytes.subarray(0, start), status: Number(status), rest };
       }
-      if (PARTIAL_STATUS.test(statusText)) return bufferFrom(start);
+      if (PARTIAL_EXIT_STATUS_PATTERN.test(statusText)) return holdBackFrom(start);
     }
     // Hold back the end of the chunk if it could be the start of a marker.
-    const frame = bytes.lastIndexOf(MARKER_FRAME);
-    return bufferFrom(frame >= 0 && markerPrefix.indexOf(bytes.subarray(frame)) === 0 ? frame : bytes.length);
+    const frame = bytes.lastIndexOf(MARKER_DELIMITER);
+    return holdBackFrom(frame >= 0 && markerPrefix.indexOf(bytes.subarray(frame)) === 0 ? frame : bytes.length);
 
-    function bufferFrom(offset: number): MarkedOutput {
+    function holdBackFrom(offset: number): MarkedOutput {
       heldBytes = bytes.subarray(offset);
       return { output: bytes.subarray(0, offset), status: null, rest: Buffer.alloc(0) };
     }

@@ -3,7 +3,7 @@ import type { Actor, Recorder } from "../ledger/index.ts";
 import type { AbsentCapability } from "./capabilities.ts";
 import type { EngineAddress } from "./containers/engine.ts";
 
-/** Whether nodes run as host processes or in Docker containers. */
+/** Where the machines run: in Linux namespaces on the host (`process`) or in Docker containers. */
 export type SubstrateKind = "process" | "docker";
 
 /** Creates machines. Disposing stops and removes all of them, even after a partial failure. */
@@ -11,7 +11,7 @@ export interface Substrate extends AsyncDisposable {
   /** The Docker engine, for systems that create their own containers. Null if the drill runs without Docker. */
   readonly engine: EngineAddress | null;
   readonly absentCapabilities: readonly AbsentCapability[];
-  /** A new machine. Nothing runs on it yet. */
+  /** Creates and boots a machine for a cluster member or a spare. No member runs on it yet. */
   createNode(options: NodeOptions): Promise<Node>;
   /** Creates the operator's machine, which has client tools but no member. */
   createWorkstation(options: MachineOptions): Promise<Machine>;
@@ -21,7 +21,7 @@ export interface Substrate extends AsyncDisposable {
 
 export interface MachineOptions {
   readonly name: string;
-  /** Programs to install in /usr/local/bin: name to host path. */
+  /** The programs to install in /usr/local/bin. Maps each program's name to its path on the host. */
   readonly programs: Readonly<Record<string, string>>;
 }
 
@@ -41,23 +41,23 @@ export interface NodeDisk {
   readonly sizeBytes: number;
 }
 
-/** A machine with its own disk, users, processes, address, systemd and sshd. Root can `ssh` to the others by name. */
+/** A machine with its own disk, users, processes, address, systemd and sshd. Root can `ssh` to any machine by name. */
 export interface Machine {
   readonly name: string;
-  /** The IP address; the same for a new machine that replaces this one. */
+  /** The machine's IP address. A replacement machine gets the same address. */
   readonly address: string;
   /** The host path of the machine's root folder. Never follow symlinks in it, because they would resolve on the host. */
   readonly disk: string;
   /** Environment variables of every shell on this machine. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Adds variables. They also apply to ssh sessions and to a replacement machine. */
+  /** Adds environment variables for all new shells, including ssh sessions and those on a replacement machine. */
   export(variables: Readonly<Record<string, string>>): Promise<void>;
   /**
-   * The command prefix that enters this machine.
-   * @throws DrillError `harness` when it is switched off.
+   * Returns the command prefix that runs a program on this machine.
+   * @throws DrillError `harness` if the machine is switched off.
    */
   enter(): readonly string[];
-  /** A root shell that keeps its working directory and variables between blocks. */
+  /** Opens a root shell that keeps its working directory and variables from one block of commands to the next. */
   openSession(environment: Readonly<Record<string, string>>): Promise<ShellSession>;
   /**
    * Writes a file and creates its parents.
@@ -67,10 +67,10 @@ export interface Machine {
   writeFile(path: string, content: string, mode?: number): Promise<void>;
 }
 
-/** A cluster machine. Paths are relative to its root. */
+/** A machine that can run a cluster member. All paths are relative to the machine's root folder. */
 export interface Node extends Machine {
   readonly network: NodeNetwork;
-  /** Host access to the machine's Docker engine. Null if it has none or is deleted. */
+  /** Returns how the host reaches the machine's Docker engine. Null if there is no engine or the machine is deleted. */
   engine(): EngineAddress | null;
   readFile(path: string): Promise<string>;
   exists(path: string): Promise<boolean>;
@@ -87,7 +87,7 @@ export interface Node extends Machine {
    * if the machine is still running.
    */
   installMachine(): Promise<void>;
-  /** Cuts the power, freezes every process, or undoes either. Only kind's nodes support this. */
+  /** Powers the machine off, freezes all its processes, or brings it back. Only kind's nodes support this. */
   setPower?(state: "off" | "paused" | "on", actor: Actor): Promise<void>;
   /**
    * Starts a systemd service and records the start. Does not wait for readiness. Throws a `harness` error if the
@@ -118,7 +118,7 @@ export type Impairment =
 
 /** A node's network. Partitions and impairments persist when its machine is replaced. */
 export interface NodeNetwork {
-  /** The source address of harness and workstation clients. */
+  /** The IP address from which the harness connects to the node. */
   readonly harnessAddress: string;
   /**
    * Blocks outbound packets to an address, replacing any earlier rule. Inbound packets still arrive, but TCP cannot connect

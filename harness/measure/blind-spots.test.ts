@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { changed, healthyLedger, NODES, without } from "../../fixtures/ledgers/build.ts";
+import { mapEntries, healthyLedger, NODES, without } from "../../fixtures/ledgers/build.ts";
 import { HARNESS_STALLED } from "../ledger/index.ts";
 import { longestProbeGap } from "./index.ts";
 
@@ -29,7 +29,7 @@ describe("what nobody watched", () => {
   });
 
   test("a probe that proves nothing is no look", () => {
-    const asleep = changed(healthy, "service-probe", (one) =>
+    const asleep = mapEntries(healthy, "service-probe", (one) =>
       one.node === "n1" && one.sentAtMs === 19_000 ? { ...one, ok: null, reason: HARNESS_STALLED } : one,
     );
     expect(unwatched(asleep)).toEqual({ longestMs: 100, node: "n1" });

@@ -18,7 +18,7 @@ export interface ClusterExpectation extends SteadyStatePlan {
   readonly unsupported: UnsupportedFeatures;
 }
 
-/** Lists the health problems in a probe. A missing leader is one; other missing fields are ignored. */
+/** Lists the health problems that a probe shows. A missing leader is a problem; other missing fields are ignored. */
 export function clusterProblems(probe: ClusterProbeEntry, expected: ClusterExpectation): readonly string[] {
   const problems: string[] = [];
   const statuses = new Map(probe.statuses.map((status) => [status.node, status]));
@@ -41,7 +41,7 @@ export function clusterProblems(probe: ClusterProbeEntry, expected: ClusterExpec
   if (memberCount > expected.nodes.length)
     problems.push(`${plural(memberCount - expected.nodes.length, "listed member")} without a node`);
   if (!allEqual(replies.map((status) => status.clusterId))) problems.push("members report different cluster ids");
-  if (!allEqual(replies.map(listText))) problems.push("members have different member lists");
+  if (!allEqual(replies.map(memberListText))) problems.push("members have different member lists");
   if (!allEqual(replies.map((status) => status.leaderId))) problems.push("members name different leaders");
   const ids = replies.map((status) => status.memberId).filter((id) => id !== null);
   if (new Set(ids).size !== ids.length) problems.push("two nodes answer as the same member");
@@ -49,7 +49,7 @@ export function clusterProblems(probe: ClusterProbeEntry, expected: ClusterExpec
   return problems;
 }
 
-/** Lists the fields that members did not report. Such a probe counts as neither healthy nor unhealthy. */
+/** Lists the fields that members did not report. A probe that lacks any is neither healthy nor unhealthy. */
 export function missingFields(probe: ClusterProbeEntry, { unsupported, nodes }: ClusterExpectation): readonly string[] {
   return probe.statuses.flatMap((status) => {
     if (!status.answered || !nodes.includes(status.node)) return [];
@@ -113,7 +113,7 @@ export function compareHashes(statuses: readonly Pick<MemberStatus, "stateHash">
   };
 }
 
-function listText({ members }: MemberStatus): string | null {
+function memberListText({ members }: MemberStatus): string | null {
   const lines = members?.map(({ memberId, name, peerUrls, clientUrls, isLearner }) =>
     JSON.stringify([memberId, name, peerUrls.toSorted(), clientUrls.toSorted(), isLearner]),
   );
@@ -146,9 +146,9 @@ export function memberNodes(
   if (listedMembers.length === 0) return null;
   const urls = new Set(listedMembers.flatMap((member) => member.peerUrls));
   const ids = new Set(listedMembers.map((member) => member.memberId));
-  const ownIds = new Map(statuses.map((status) => [status.node, status.memberId]));
+  const memberIdByNode = new Map(statuses.map((status) => [status.node, status.memberId]));
   return nodeInfos
-    .filter(({ node, peerUrl }) => urls.has(peerUrl) || ids.has(ownIds.get(node) ?? ""))
+    .filter(({ node, peerUrl }) => urls.has(peerUrl) || ids.has(memberIdByNode.get(node) ?? ""))
     .map((info) => info.node);
 }
 
@@ -200,14 +200,14 @@ export function longestProbeGap(
   plan: Pick<JudgementPlan, "serviceProbe" | "clusterProbe">,
   span: Span & { readonly nodes: readonly string[] },
 ): ProbeGap {
-  const probeTimes = new Map<string | null, number[]>([...span.nodes, null].map((node) => [node, []]));
+  const sendTimesByNode = new Map<string | null, number[]>([...span.nodes, null].map((node) => [node, []]));
   for (const entry of entries) {
     if (entry.kind !== "service-probe" && entry.kind !== "cluster-probe") continue;
     if (entry.sentAtMs < span.fromMs || entry.sentAtMs > span.untilMs || isInconclusiveProbe(entry)) continue;
-    probeTimes.get(entry.kind === "service-probe" ? entry.node : null)?.push(entry.sentAtMs);
+    sendTimesByNode.get(entry.kind === "service-probe" ? entry.node : null)?.push(entry.sentAtMs);
   }
   let longestGap: ProbeGap = { longestMs: 0, node: null };
-  for (const [node, sentAtMs] of probeTimes) {
+  for (const [node, sentAtMs] of sendTimesByNode) {
     const { periodMs } = node === null ? plan.clusterProbe : plan.serviceProbe;
     let lastProbeMs = span.fromMs;
     for (const nextMs of [...sentAtMs.sort((a, b) => a - b), span.untilMs]) {

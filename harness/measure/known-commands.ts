@@ -4,19 +4,19 @@
  */
 import { unique } from "../core/index.ts";
 import type { CommandLineStyle, EntryOf, LedgerEntry, RunbookCommand } from "../ledger/index.ts";
-import { similarFlags, graduatedFlag, readHelp, type FlagHelp, type ProgramHelp } from "./program-help.ts";
+import { similarFlagsHint, stableFlagHint, parseHelp, type FlagHelp, type ProgramHelp } from "./program-help.ts";
 
 /** A program call that prints help. It is safe to run, since its arguments include `--help`. */
 export type HelpQuery = Pick<EntryOf<"program-help">, "program" | "args">;
 
-/** A note on one command of the runbook. */
+/** A problem or warning about one command of the runbook. */
 export interface CommandNote {
   readonly command: RunbookCommand;
   readonly text: string;
 }
 
 /** The results of validating a runbook's commands. */
-export interface KnownCommands {
+export interface CommandValidation {
   /** The runbook's commands, or null if the runbook was not parsed. */
   readonly runbook: EntryOf<"runbook-commands"> | null;
   /** The `--help` calls whose output is not recorded yet. */
@@ -28,14 +28,14 @@ export interface KnownCommands {
   readonly open: CommandNote[];
 }
 
-/** Checks every command as far as the recorded output allows. */
-export function knownCommands(entries: readonly LedgerEntry[]): KnownCommands {
+/** Validates each runbook command against the `--help` output that the ledger holds so far. */
+export function knownCommands(entries: readonly LedgerEntry[]): CommandValidation {
   const runbook = entries.find((entry) => entry.kind === "runbook-commands") ?? null;
-  const outputs = new Map(
+  const helpOutputs = new Map(
     entries.filter((entry) => entry.kind === "program-help").map((entry) => [keyOf(entry), entry]),
   );
-  const results: KnownCommands = { runbook, questions: [], unknown: [], deprecated: [], open: [] };
-  for (const command of runbook?.commands ?? []) checkCommand(command, outputs, results);
+  const results: CommandValidation = { runbook, questions: [], unknown: [], deprecated: [], open: [] };
+  for (const command of runbook?.commands ?? []) checkCommand(command, helpOutputs, results);
   return results;
 }
 
@@ -48,8 +48,8 @@ const ELLIPSIS = "…";
 
 function checkCommand(
   command: RunbookCommand,
-  outputs: ReadonlyMap<string, EntryOf<"program-help">>,
-  results: KnownCommands,
+  helpOutputs: ReadonlyMap<string, EntryOf<"program-help">>,
+  results: CommandValidation,
 ): void {
   if (command.parseError !== null) addNote("open", `not read: ${command.parseError}`);
   const programs = results.runbook?.programs ?? [];
@@ -78,23 +78,26 @@ function checkCommand(
       }
       if (word.includes(ELLIPSIS))
         return addNote("open", `not read: the subcommand ${word} depends on shell expansion`);
-      const group = help;
+      const parentHelp = help;
       path.push(word);
       help = helpOf(path);
       if (help !== null && !isHelpFor(help, path))
-        return addNote("unknown", `${program} knows no subcommand "${path.join(" ")}": ${suggestFix(path, group)}`);
+        return addNote(
+          "unknown",
+          `${program} knows no subcommand "${path.join(" ")}": ${suggestFix(path, parentHelp)}`,
+        );
     }
     if (help?.deprecated) addNote("deprecated", help.deprecated);
     return help?.path === null ? addNote("open", `${program} printed no usage`) : help;
   }
 
-  function suggestFix(path: readonly string[], group: ProgramHelp): string {
+  function suggestFix(path: readonly string[], parentHelp: ProgramHelp): string {
     const otherCommands = programs
       .filter(
         (other) => other.name !== program && other.style === "subcommands" && isHelpFor(helpOf(path, other.name), path),
       )
       .map(({ name }) => [name, ...path].join(" "));
-    const names = group.subcommands.map((subcommand) => subcommand.split(" ").at(path.length > 1 ? -1 : 0));
+    const names = parentHelp.subcommands.map((subcommand) => subcommand.split(" ").at(path.length > 1 ? -1 : 0));
     return otherCommands.length > 0 ? `use ${otherCommands.join(" or ")}` : `it knows ${unique(names).join(", ")}`;
   }
 
@@ -102,12 +105,12 @@ function checkCommand(
     if (flag.includes(ELLIPSIS)) addNote("open", `not read: the flag ${flag} depends on shell expansion`);
     const flagInfo = flagHelp(flag, help.path ?? [], help);
     if (flagInfo === "unknown") {
-      const replacement = graduatedFlag(flag, help) ?? similarFlags(flag, help.flags);
+      const replacement = stableFlagHint(flag, help) ?? similarFlagsHint(flag, help.flags);
       addNote("unknown", `${[program, ...(help.path ?? [])].join(" ")} knows no flag ${flag}${replacement}`);
     } else if (flagInfo?.deprecated) addNote("deprecated", `${flag}: ${flagInfo.deprecated}`);
   }
 
-  /** The help omits hidden and global flags, so an unlisted flag is tested by passing it to the program. */
+  /** Looks up a flag. Help texts omit hidden and global flags, so an unlisted flag is tried on the program itself. */
   function flagHelp(flag: string, path: readonly string[], help: ProgramHelp): FlagHelp | "unknown" | null {
     const listedFlag = help.flags.get(flag);
     if (listedFlag !== undefined) return listedFlag;
@@ -122,19 +125,19 @@ function checkCommand(
 
   function helpOf(path: readonly string[], name = program): ProgramHelp | null {
     const output = outputOf({ program: name, args: [...path, "--help"] });
-    return output === null ? null : readHelp(name, output);
+    return output === null ? null : parseHelp(name, output);
   }
 
   function outputOf(query: HelpQuery): string | null {
-    const answer = outputs.get(keyOf(query));
+    const answer = helpOutputs.get(keyOf(query));
     if (answer?.exitCode === null) return addNote("open", `${query.program} could not be asked: ${answer.output}`);
     if (answer === undefined && !results.questions.map(keyOf).includes(keyOf(query))) results.questions.push(query);
     return answer?.output ?? null;
   }
 
-  function addNote(list: "unknown" | "deprecated" | "open", text: string): null {
-    if (!results[list].some((other) => other.command === command && other.text === text))
-      results[list].push({ command, text });
+  function addNote(category: "unknown" | "deprecated" | "open", text: string): null {
+    if (!results[category].some((other) => other.command === command && other.text === text))
+      results[category].push({ command, text });
     return null;
   }
 }
@@ -143,7 +146,7 @@ function isHelpFor(help: ProgramHelp | null, path: readonly string[]): boolean {
   return path.every((word, index) => help?.path?.[index] === word);
 }
 
-/** Extracts the flag name: `--peer-urls` from `--peer-urls=x`, `-w` from cobra's `-wtable`. Go's flag package treats `-` and `--` alike. */
+/** Extracts the flag name: `--name` from `--name=x` or from Go-style `-name=x`, and `-w` from cobra's `-wtable`. */
 function flagNameOf(word: string, style: CommandLineStyle): string {
   const [name = ""] = word.split("=");
   if (style === "flags") return name.replace(/^--?/, "--");

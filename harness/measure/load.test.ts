@@ -1,7 +1,7 @@
 /** k6's thresholds on one phase of a drill, and which sample belongs to which. */
 import { expect, test } from "vitest";
 import type { LedgerEntry, LoadMetricType, LoadSample } from "../ledger/index.ts";
-import { measureLoad, readThreshold } from "./load.ts";
+import { measureLoad, parseThreshold } from "./load.ts";
 
 const entry = (type: LoadMetricType, samples: readonly LoadSample[]): LedgerEntry => ({
   kind: "load",
@@ -27,7 +27,7 @@ test.each<[string, LoadMetricType, readonly number[], number | null, boolean]>([
   ["avg<3", "trend", [], null, true],
 ])("%s of a %s of %j is %s", (expression, type, values, value, holds) => {
   const samples = values.map((one, index): LoadSample => [0, (500 * (index + 1)) / values.length, one]);
-  const threshold = readThreshold(expression);
+  const threshold = parseThreshold(expression);
   expect(threshold?.valueIn("m", measureLoad([entry(type, samples)], before).before)).toBe(value);
   if (value !== null) expect(threshold?.isMet(value)).toBe(holds);
 });
@@ -35,7 +35,7 @@ test.each<[string, LoadMetricType, readonly number[], number | null, boolean]>([
 test.each(["count>100", "p(95)", "p(101)<1", "avg<", "avg<fast", "avg=3", "now<3", ""])(
   "%j is refused",
   (expression) => {
-    expect(readThreshold(expression)).toBeNull();
+    expect(parseThreshold(expression)).toBeNull();
   },
 );
 

@@ -1,7 +1,7 @@
 /** Evaluates k6 samples and thresholds before, during and after the outage. */
 import { z } from "zod";
 import {
-  ANSWERED_DURATION,
+  K6_SUCCESS_DURATION_METRIC,
   REQUEST_FAILED,
   type Infer,
   type LedgerEntry,
@@ -40,11 +40,11 @@ export function measureLoad(
     if (injectedAtMs === null || atMs <= injectedAtMs) return "before";
     return steadyAgainSinceMs !== null && beganAtMs >= steadyAgainSinceMs ? "after" : "outage";
   };
-  const loads = entries.filter((entry) => entry.kind === "load");
+  const loadEntries = entries.filter((entry) => entry.kind === "load");
   const measurePhase = (phase: LoadPhaseName): LoadMeasurement => {
     const metrics = new Map<string, { type: LoadMetricType; samples: LoadSample[] }>();
     let [fromMs, untilMs] = [Infinity, -Infinity];
-    for (const { metric, samples, type } of loads) {
+    for (const { metric, samples, type } of loadEntries) {
       const phaseSamples = samples.filter((sample) => phaseOf(sample) === phase);
       if (phaseSamples.length === 0) continue;
       const series = metrics.get(metric) ?? { type, samples: [] };
@@ -67,7 +67,7 @@ export function loadPhases(entries: readonly LedgerEntry[], timeline: Timeline):
     const { metrics } = loadByPhase[phase];
     const valuesOf = (metric: string): readonly number[] =>
       (metrics.get(metric)?.samples ?? []).map(([, , value]) => value);
-    const [failureFlags, durationsMs] = [valuesOf(REQUEST_FAILED), valuesOf(ANSWERED_DURATION)];
+    const [failureFlags, durationsMs] = [valuesOf(REQUEST_FAILED), valuesOf(K6_SUCCESS_DURATION_METRIC)];
     return {
       phase,
       requests: failureFlags.length,
@@ -88,9 +88,9 @@ export interface ParsedThreshold {
   isMet(value: number): boolean;
 }
 
-const THRESHOLD = /^\s*(avg|min|max|med|rate|value|p\(([\d.]+)\))\s*(<=|>=|===?|!=|<|>)\s*([-+\d.e]+)\s*$/i;
+const THRESHOLD_PATTERN = /^\s*(avg|min|max|med|rate|value|p\(([\d.]+)\))\s*(<=|>=|===?|!=|<|>)\s*([-+\d.e]+)\s*$/i;
 
-const COMPARE: Readonly<Record<string, (value: number, limit: number) => boolean>> = {
+const COMPARISON_BY_OPERATOR: Readonly<Record<string, (value: number, limit: number) => boolean>> = {
   "<": (value, limit) => value < limit,
   "<=": (value, limit) => value <= limit,
   ">": (value, limit) => value > limit,
@@ -104,9 +104,9 @@ const COMPARE: Readonly<Record<string, (value: number, limit: number) => boolean
  * Parses `p(95)<200` (https://grafana.com/docs/k6/latest/using-k6/thresholds/). Rejects `count`, which depends on the
  * length of the phase.
  */
-export function readThreshold(expression: string): ParsedThreshold | null {
-  const [, method = "", percent, operator = "", limitText = ""] = THRESHOLD.exec(expression) ?? [];
-  const compare = COMPARE[operator];
+export function parseThreshold(expression: string): ParsedThreshold | null {
+  const [, aggregation = "", percent, operator = "", limitText = ""] = THRESHOLD_PATTERN.exec(expression) ?? [];
+  const compare = COMPARISON_BY_OPERATOR[operator];
   const limit = Number(limitText);
   if (compare === undefined || Number.isNaN(limit) || Number(percent ?? 0) > 100) return null;
   return {
@@ -115,10 +115,10 @@ export function readThreshold(expression: string): ParsedThreshold | null {
       const values = samples.map(([, , value]) => value);
       if (values.length === 0) return null;
       if (percent !== undefined) return percentile(values, Number(percent));
-      if (method === "med") return percentile(values, 50);
-      if (method === "min") return percentile(values, 0);
-      if (method === "max") return percentile(values, 100);
-      if (method === "value") return values.at(-1) ?? null;
+      if (aggregation === "med") return percentile(values, 50);
+      if (aggregation === "min") return percentile(values, 0);
+      if (aggregation === "max") return percentile(values, 100);
+      if (aggregation === "value") return values.at(-1) ?? null;
       // A counter's rate is per second.
       return type === "counter" ? (mean(values) ?? 0) * (values.length / (elapsedMs / 1000)) : mean(values);
     },
@@ -130,7 +130,7 @@ function mean(values: readonly number[]): number | null {
   return values.length === 0 ? null : values.reduce((sum, value) => sum + value, 0) / values.length;
 }
 
-/** Interpolates linearly, as k6 does. */
+/** Returns the percentile, interpolating linearly between values as k6 does. Null if there are no values. */
 function percentile(values: readonly number[], percent: number): number | null {
   const sortedValues = values.toSorted((a, b) => a - b);
   const rank = (percent / 100) * (sortedValues.length - 1);

@@ -128,17 +128,17 @@ describe("the steady-state rule", () => {
   };
 
   test("before anything happens, spares that do not serve are no flaw", () => {
-    expect(statusOf(entries(0, 3000, NODES, look(NODES, list(...NODES)))).holdComplete).toBe(true);
+    expect(statusOf(entries(0, 3000, NODES, look(NODES, list(...NODES)))).isSteadyLongEnough).toBe(true);
   });
 
   test("asks the nodes of the members, also when none of them was one at the start", () => {
     const status = statusOf([...entries(0, 1000, [], look([], [])), ...entries(1000, 4000, ["n4", "n5", "n6"], moved)]);
-    expect(status).toMatchObject({ holdComplete: true, since: { lowMs: 900 } });
+    expect(status).toMatchObject({ isSteadyLongEnough: true, since: { lowMs: 900 } });
   });
 
   test("a new member that takes no writes is seen", () => {
     const status = statusOf(entries(0, 3000, ["n4", "n5"], moved));
-    expect(status).toMatchObject({ steady: false, holdComplete: false });
+    expect(status).toMatchObject({ steady: false, isSteadyLongEnough: false });
     expect(status.problems.join("\n")).toContain("n6");
   });
 

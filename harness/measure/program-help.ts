@@ -21,15 +21,15 @@ const DEPRECATED = /\b(deprecated|decommissioned)\b/i;
 /** How many lines at the top of a help text are searched for a deprecation notice. Later notices concern flags. */
 const TITLE_LINES = 12;
 
-export function readHelp(program: string, text: string): ProgramHelp {
+export function parseHelp(program: string, text: string): ProgramHelp {
   const lines = text.split(/\r?\n/);
-  const commands = linesUnderHeading(lines, /^\s*([\w -]+ )?commands:?\s*$/i);
-  const usageLine = usageOf(program, lines);
+  const subcommandLines = linesUnderHeading(lines, /^\s*([\w -]+ )?commands:?\s*$/i);
+  const usageLine = findUsageLine(program, lines);
   const deprecationLine = lines.slice(0, TITLE_LINES).find((line) => DEPRECATED.test(line) && !/^\s*-/.test(line));
   return {
-    path: usageLine === null ? null : pathOf(usageLine),
-    isGroup: commands.length > 0 || /\[command\]|<subcommand>/.test(usageLine ?? ""),
-    subcommands: commands.flatMap(
+    path: usageLine === null ? null : subcommandPathOf(usageLine),
+    isGroup: subcommandLines.length > 0 || /\[command\]|<subcommand>/.test(usageLine ?? ""),
+    subcommands: subcommandLines.flatMap(
       (line) => /^\s+([a-z][\w-]*(?: [a-z][\w-]*)?)(?:\t|\s{2,}|$| (?=[A-Z]))/.exec(line)?.[1] ?? [],
     ),
     flags: flagsOf(lines),
@@ -38,14 +38,14 @@ export function readHelp(program: string, text: string): ProgramHelp {
   };
 }
 
-function usageOf(program: string, lines: readonly string[]): string | null {
+function findUsageLine(program: string, lines: readonly string[]): string | null {
   const usageIndex = lines.findIndex((line) => /^\s*usage:/i.test(line));
   const usageLines = usageIndex === -1 ? [] : lines.slice(usageIndex + 1);
   return usageLines.find((line) => line.trim().split(/\s+/)[0] === program) ?? null;
 }
 
 /** Extracts the subcommand from a usage line: `member add` from `etcdctl member add <name> [flags]`. */
-function pathOf(usageLine: string): readonly string[] {
+function subcommandPathOf(usageLine: string): readonly string[] {
   const words = usageLine.trim().split(/\s+/).slice(1);
   const end = words.findIndex((word) => !/^[a-z][a-z0-9-]*$/.test(word));
   return end === -1 ? words : words.slice(0, end);
@@ -84,7 +84,7 @@ function flagsOf(lines: readonly string[]): ReadonlyMap<string, FlagHelp> {
 const MAX_SUGGESTIONS = 3;
 
 /** Finds the replacement for an `--experimental-*` flag, which etcd 3.7 turned into a plain flag or a feature gate. */
-export function graduatedFlag(flag: string, { flags, features }: ProgramHelp): string | null {
+export function stableFlagHint(flag: string, { flags, features }: ProgramHelp): string | null {
   const stableFlag = flag.replace(/^--experimental-/, "--");
   if (stableFlag === flag) return null;
   if (flags.has(stableFlag)) return `: it is ${stableFlag} now`;
@@ -93,7 +93,7 @@ export function graduatedFlag(flag: string, { flags, features }: ProgramHelp): s
   return features.includes(feature) ? `: it is --feature-gates=${feature}=true now` : null;
 }
 
-export function similarFlags(flag: string, flags: ReadonlyMap<string, FlagHelp>): string {
+export function similarFlagsHint(flag: string, flags: ReadonlyMap<string, FlagHelp>): string {
   const words = wordsOf(flag);
   const suggestions = [...flags.keys()]
     .map((name) => ({ name, count: wordsOf(name).filter((word) => words.includes(word)).length }))

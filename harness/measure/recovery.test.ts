@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   AT,
-  changed,
+  mapEntries,
   cutAt,
   entriesOf,
   healthyLedger,
@@ -98,7 +98,7 @@ describe("the recovery time", () => {
   });
 
   test("is censored at the last bad sample when a member never comes back", () => {
-    const never = changed(healthy, "service-probe", (probe) =>
+    const never = mapEntries(healthy, "service-probe", (probe) =>
       probe.node === "n3" && probe.sentAtMs > 17_000 ? { ...probe, ok: false, reason: "deadline" } : probe,
     );
     const { recoveryTimeMs, timeline, parts } = measureRecovery(never);
@@ -121,7 +121,7 @@ describe("the recovery time", () => {
   });
 
   test("a relapse before the read-back starts the hold again, and then there is not enough of it", () => {
-    const relapsed = changed(healthy, "service-probe", (probe) =>
+    const relapsed = mapEntries(healthy, "service-probe", (probe) =>
       probe.node === "n2" && probe.sentAtMs === 21_000 ? { ...probe, ok: false, reason: "deadline" } : probe,
     );
     expect(measureRecovery(relapsed)).toMatchObject({
@@ -160,7 +160,7 @@ describe("the parts", () => {
         fc.double({ min: 17_900, max: 20_000, noNaN: true }),
         (spans, endedAtMs) => {
           const runbook = without(healthy, "step", (step) => !step.mutates);
-          const ended = changed(runbook, "runbook", (entry) =>
+          const ended = mapEntries(runbook, "runbook", (entry) =>
             entry.event === "ended" ? { ...entry, atMs: endedAtMs } : entry,
           );
           const steps = spans.map(([startMs, endMs], index): LedgerEntry => ({
@@ -229,7 +229,7 @@ describe("the parts", () => {
   });
 
   test("a hold that begins before the runbook's last look ends the runbook's part", () => {
-    const slowLook = changed(healthy, "runbook", (entry) =>
+    const slowLook = mapEntries(healthy, "runbook", (entry) =>
       entry.event === "ended" ? { ...entry, atMs: 19_000 } : entry,
     );
     const parts = measureRecovery(slowLook).parts;

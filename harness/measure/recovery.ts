@@ -19,7 +19,7 @@ const ms = z.number();
 
 export const TIMELINE = z.strictObject({
   injectedAtMs: ms.nullable(),
-  /** When the first request that failed after the fault was sent. */
+  /** The send time of the first request that failed after the fault. */
   firstFailureAtMs: ms.nullable(),
   detectedAtMs: ms.nullable(),
   /** When a temporary fault ended. Null for a permanent fault. */
@@ -28,7 +28,7 @@ export const TIMELINE = z.strictObject({
   runbookEndedAtMs: ms.nullable(),
   /** When the first write after the outage was acknowledged. */
   firstServiceAtMs: ms.nullable(),
-  /** When the cluster became steady and stayed so. This is the upper bound of the recovery. */
+  /** When the cluster became steady and stayed so. This time gives the recovery time's upper bound. */
   steadyAgainSinceMs: ms.nullable(),
 });
 export type Timeline = Infer<typeof TIMELINE>;
@@ -65,15 +65,15 @@ export interface Recovery {
   readonly windowEntries: readonly LedgerEntry[];
   /** False if the run was cut short while waiting for the recovery. */
   readonly waitEnded: boolean;
-  readonly watchedForMs: number | null;
+  readonly waitDurationMs: number | null;
 }
 
 export function measureRecovery(ledger: Ledger): Recovery {
   const { entries } = ledger;
-  const injectedIndex = entries.findIndex(isInjecting);
+  const injectedIndex = entries.findIndex(isInjectionStart);
   const injection = entries[injectedIndex];
   const injectedAtMs = injection?.atMs ?? null;
-  const endIndex = entries.findIndex((entry, index) => index > injectedIndex && endsWait(entry));
+  const endIndex = entries.findIndex((entry, index) => index > injectedIndex && endsRecoveryWait(entry));
   const waitEntries =
     injection === undefined ? [] : entries.slice(injectedIndex + 1, endIndex < 0 ? undefined : endIndex);
   const nodeInfos = nodeInfosOf(ledger);
@@ -87,11 +87,11 @@ export function measureRecovery(ledger: Ledger): Recovery {
   const runbookStartedAtMs = runbook.find(({ event }) => event === "started")?.atMs ?? null;
   const runbookEndedAtMs = runbook.find(({ event }) => event === "ended")?.atMs ?? null;
   // The cluster cannot count as recovered while the runbook is still running or the fault is still being lifted.
-  const runbookEnded = runbookStartedAtMs === null || runbookEndedAtMs !== null;
-  const isHealing = waitEntries.findLast((entry) => entry.kind === "fault")?.event === "lifting";
-  const steadySince = status?.holdComplete === true && runbookEnded && !isHealing ? status.since : null;
-  const sinceInjection = (atMs: number | undefined): number | null =>
-    injectedAtMs === null || atMs === undefined ? null : microseconds(atMs - injectedAtMs) / 1000;
+  const isRunbookIdle = runbookStartedAtMs === null || runbookEndedAtMs !== null;
+  const isFaultBeingLifted = waitEntries.findLast((entry) => entry.kind === "fault")?.event === "lifting";
+  const steadySince = status?.isSteadyLongEnough === true && isRunbookIdle && !isFaultBeingLifted ? status.since : null;
+  const msSinceInjection = (atMs: number | undefined): number | null =>
+    injectedAtMs === null || atMs === undefined ? null : toMicroseconds(atMs - injectedAtMs) / 1000;
 
   const timeline: Timeline = {
     injectedAtMs,
@@ -107,8 +107,8 @@ export function measureRecovery(ledger: Ledger): Recovery {
     timeline,
     recoveryTimeMs: {
       // The lower bound is the send time of the last failed probe, when the cluster was certainly still down.
-      low: sinceInjection(status?.notSteadyBeforeMs),
-      high: sinceInjection(steadySince?.highMs),
+      low: msSinceInjection(status?.notSteadyBeforeMs),
+      high: msSinceInjection(steadySince?.highMs),
       censored: status !== null && steadySince === null,
     },
     parts: recoveryParts(timeline, entriesOf(ledger, "step")),
@@ -116,18 +116,18 @@ export function measureRecovery(ledger: Ledger): Recovery {
     status,
     endProblems: tracker?.endProblems(waitEndedAtMs) ?? null,
     windowEntries: waitEntries,
-    watchedForMs: injectedAtMs === null ? null : waitEndedAtMs - injectedAtMs,
+    waitDurationMs: injectedAtMs === null ? null : waitEndedAtMs - injectedAtMs,
     // If the teardown follows the wait directly, the drill was cut short.
     waitEnded: injectedIndex >= 0 && endEntry?.kind === "phase" && endEntry.phase !== "teardown",
   };
 }
 
 /** Whether this entry marks the start of the fault, from which the recovery time is measured. */
-function isInjecting(entry: LedgerEntry): boolean {
+function isInjectionStart(entry: LedgerEntry): boolean {
   return entry.kind === "fault" && entry.event === "injecting";
 }
 
-export function endsWait(entry: LedgerEntry): boolean {
+export function endsRecoveryWait(entry: LedgerEntry): boolean {
   return entry.kind === "phase" && ["read-back", "rolling-restart", "teardown"].includes(entry.phase);
 }
 
@@ -137,33 +137,33 @@ export function firstFailureAtMs(
   injectedAtMs: number,
   nodeInfos: readonly NodeInfo[],
 ): number | null {
-  const spares = new Set(nodeInfos.flatMap(({ node, initialRole }) => (initialRole === "spare" ? [node] : [])));
+  const spareNodes = new Set(nodeInfos.flatMap(({ node, initialRole }) => (initialRole === "spare" ? [node] : [])));
   let firstMs: number | null = null;
   for (const entry of entries) {
     const isFailure =
       (entry.kind === "operation" && !wasServed(entry)) ||
-      (entry.kind === "service-probe" && entry.ok === false && !spares.has(entry.node));
+      (entry.kind === "service-probe" && entry.ok === false && !spareNodes.has(entry.node));
     if (!isFailure || entry.sentAtMs < injectedAtMs) continue;
     if (firstMs === null || entry.sentAtMs < firstMs) firstMs = entry.sentAtMs;
   }
   return firstMs;
 }
 
-/** The first successful probe after an outage longer than the probe timeout. */
+/** Returns when the first write probe succeeded after an outage that was longer than the probe timeout. */
 function firstServiceAtMs(ledger: Ledger, entries: readonly LedgerEntry[], injectedAtMs: number): number | null {
   if (!entriesOf(ledger, "service-probe").some(({ atMs, ok }) => ok === true && atMs <= injectedAtMs)) return null;
   const { timeoutMs } = ledger.header.plan.serviceProbe;
-  let servedAtMs = injectedAtMs;
+  let lastServedAtMs = injectedAtMs;
   for (const entry of entries) {
     if (entry.kind !== "service-probe" || entry.ok !== true) continue;
-    if (entry.atMs - servedAtMs > timeoutMs && entry.sentAtMs > servedAtMs) return entry.atMs;
-    servedAtMs = Math.max(servedAtMs, entry.atMs);
+    if (entry.atMs - lastServedAtMs > timeoutMs && entry.sentAtMs > lastServedAtMs) return entry.atMs;
+    lastServedAtMs = Math.max(lastServedAtMs, entry.atMs);
   }
   return null;
 }
 
 /** Converts to whole microseconds, so that durations add up without rounding errors. */
-function microseconds(durationMs: number): number {
+function toMicroseconds(durationMs: number): number {
   return Math.round(durationMs * 1000);
 }
 
@@ -171,12 +171,12 @@ function microseconds(durationMs: number): number {
 export function recoveryParts(timeline: Timeline, steps: readonly StepEntry[] = []): readonly RecoveryPart[] {
   const { injectedAtMs, steadyAgainSinceMs } = timeline;
   if (injectedAtMs === null || steadyAgainSinceMs === null) return [];
-  const totalUs = microseconds(steadyAgainSinceMs - injectedAtMs);
-  const sinceInjectionUs = (atMs: number): number => Math.min(microseconds(atMs - injectedAtMs), totalUs);
+  const totalUs = toMicroseconds(steadyAgainSinceMs - injectedAtMs);
+  const sinceInjectionUs = (atMs: number): number => Math.min(toMicroseconds(atMs - injectedAtMs), totalUs);
   const executedSteps = steps
     .filter(({ part, startMs }) => part === "recovery" && startMs !== null)
     .toSorted((a, b) => (a.startMs ?? 0) - (b.startMs ?? 0));
-  const stepParts = (fromUs: number, untilUs: number): RecoveryPart["steps"] => {
+  const stepDurations = (fromUs: number, untilUs: number): RecoveryPart["steps"] => {
     let [coveredUs, betweenStepsUs] = [fromUs, untilUs - fromUs];
     const stepTimes = executedSteps.map(({ atMs, endMs, id, line, startMs }) => {
       const beginUs = Math.max(sinceInjectionUs(startMs ?? atMs), coveredUs);
@@ -200,7 +200,7 @@ export function recoveryParts(timeline: Timeline, steps: readonly StepEntry[] = 
     if (endMs === null) continue;
     const untilUs = Math.max(sinceInjectionUs(endMs), fromUs);
     const durationMs = (untilUs - fromUs) / 1000;
-    parts.push({ part, durationMs, steps: part === "runbook" ? stepParts(fromUs, untilUs) : [] });
+    parts.push({ part, durationMs, steps: part === "runbook" ? stepDurations(fromUs, untilUs) : [] });
     fromUs = untilUs;
   }
   return parts;
@@ -215,27 +215,27 @@ export interface SteadyWindow {
 
 /** Evaluates steady state before the fault, against the initial number of members. */
 export const steadyBeforeFault = memoize((ledger: Ledger) =>
-  replayProbes(ledger, ledger.entries.findIndex(isInjecting), 0, startingNodes(nodeInfosOf(ledger)).length),
+  replayProbes(ledger, ledger.entries.findIndex(isInjectionStart), 0, startingNodes(nodeInfosOf(ledger)).length),
 );
 
 /** Evaluates steady state during the wait after the fault. Used by control runs in which the cluster must stay down. */
 export function steadyWhileWaiting(ledger: Ledger): SteadyWindow | null {
-  const index = ledger.entries.findIndex(isInjecting);
+  const index = ledger.entries.findIndex(isInjectionStart);
   const injection = ledger.entries[index];
   if (injection === undefined) return null;
-  const endIndex = ledger.entries.findIndex((entry, position) => position > index && endsWait(entry));
+  const endIndex = ledger.entries.findIndex((entry, position) => position > index && endsRecoveryWait(entry));
   return replayProbes(ledger, endIndex, injection.atMs);
 }
 
 /** The entry that ends the wait for steady state after the rolling restart. */
-export function restartResult(ledger: Ledger): EntryOf<"restart"> | undefined {
+export function restartEndEntry(ledger: Ledger): EntryOf<"restart"> | undefined {
   return entriesOf(ledger, "restart").findLast(({ event }) => event === "steady-again" || event === "not-steady");
 }
 
 /** Evaluates steady state after the rolling restart. Null if the restart did not finish. */
 export const steadyAfterRestart = memoize((ledger: Ledger) => {
   const lastRestart = entriesOf(ledger, "restart").findLast(({ event }) => event === "restarted");
-  const end = restartResult(ledger);
+  const end = restartEndEntry(ledger);
   return lastRestart && end ? replayProbes(ledger, ledger.entries.lastIndexOf(end), lastRestart.atMs) : null;
 });
 
@@ -250,10 +250,10 @@ function replayProbes(ledger: Ledger, endIndex: number, notBeforeMs: number, vot
   for (const entry of entries) {
     tracker.observe(entry);
     // Evaluate the status only at cluster probes. Steady state must last until such a probe to count.
-    if (!wasSteady && entry.kind === "cluster-probe") wasSteady = tracker.status().holdComplete;
+    if (!wasSteady && entry.kind === "cluster-probe") wasSteady = tracker.status().isSteadyLongEnough;
   }
   const status = tracker.status();
-  return { status, wasSteady: wasSteady || status.holdComplete, endProblems: tracker.endProblems(endMs) };
+  return { status, wasSteady: wasSteady || status.isSteadyLongEnough, endProblems: tracker.endProblems(endMs) };
 }
 
 export const TIME_SPENT = z.strictObject({
@@ -268,7 +268,7 @@ export const TIME_SPENT = z.strictObject({
 /** A breakdown of the run's duration, in milliseconds. Only the report uses it. */
 export type TimeSpent = Infer<typeof TIME_SPENT>;
 
-const WAITING_PHASES: ReadonlySet<Phase> = new Set([
+const PHASES_WAITING_FOR_CLUSTER: ReadonlySet<Phase> = new Set([
   "steady-state",
   "detection",
   "convergence",
@@ -284,7 +284,7 @@ export function timeSpent(
   plan: Pick<JudgementPlan, "checks" | "holdForMs" | "detection">,
   { faultEndedAtMs, steadyAgainSinceMs }: Pick<Timeline, "faultEndedAtMs" | "steadyAgainSinceMs">,
 ): TimeSpent {
-  const totalUs = microseconds(entries.reduce((latestMs, { atMs }) => Math.max(latestMs, atMs), 0));
+  const totalUs = toMicroseconds(entries.reduce((latestMs, { atMs }) => Math.max(latestMs, atMs), 0));
   const phases = entries.filter((entry) => entry.kind === "phase");
   const steps = entries.filter((entry) => entry.kind === "step");
   const preparationEnd = entries.find(
@@ -299,7 +299,7 @@ export function timeSpent(
       // In the preparation phase, only the warm-up after the last step is a planned wait.
       preparation: untilMs - (preparationEnd?.atMs ?? untilMs),
       detection: plan.detection.kind === "none" ? 0 : plan.detection.unavailableForMs,
-      // Count only the part of the required steady time that falls into this phase. It can begin during the runbook.
+      // The cluster may become steady during the runbook, so count only the part of `holdForMs` in this phase.
       convergence:
         Math.max(0, (faultEndedAtMs ?? fromMs) - fromMs) +
         Math.min(plan.holdForMs, untilMs - (steadyAgainSinceMs ?? untilMs)),
@@ -309,13 +309,13 @@ export function timeSpent(
     let stepsUs = 0;
     for (const { atMs, endMs, startMs } of steps)
       if (startMs !== null && startMs >= fromMs && startMs < untilMs)
-        stepsUs += microseconds(Math.min(endMs ?? atMs, untilMs)) - microseconds(startMs);
-    const lengthUs = microseconds(untilMs) - microseconds(fromMs);
-    const waitsUs = Math.min(lengthUs, microseconds(plannedWaitMs[phase] ?? 0));
+        stepsUs += toMicroseconds(Math.min(endMs ?? atMs, untilMs)) - toMicroseconds(startMs);
+    const lengthUs = toMicroseconds(untilMs) - toMicroseconds(fromMs);
+    const waitsUs = Math.min(lengthUs, toMicroseconds(plannedWaitMs[phase] ?? 0));
     const runbookUs = Math.min(lengthUs - waitsUs, stepsUs);
     spentUs.waits += waitsUs;
     spentUs.runbook += runbookUs;
-    if (WAITING_PHASES.has(phase)) spentUs.cluster += lengthUs - waitsUs - runbookUs;
+    if (PHASES_WAITING_FOR_CLUSTER.has(phase)) spentUs.cluster += lengthUs - waitsUs - runbookUs;
   }
   const { runbook, cluster, waits } = spentUs;
   const harness = totalUs - runbook - cluster - waits;

@@ -5,7 +5,7 @@
  */
 import fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
-import { HEADER, inOrder } from "../../fixtures/ledgers/build.ts";
+import { HEADER, sortedByTime } from "../../fixtures/ledgers/build.ts";
 import { seededRandom } from "../core/index.ts";
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
@@ -121,7 +121,7 @@ async function play(one: Script): Promise<Seen> {
   await disposed;
   const { low, high } = measureRecovery({
     header: { ...HEADER, plan },
-    entries: inOrder(entries),
+    entries: sortedByTime(entries),
     tornTail: false,
   }).recoveryTimeMs;
   return { trueMs: trueMs - downFromMs, low, high };

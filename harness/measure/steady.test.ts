@@ -49,7 +49,7 @@ const tracker = (notBeforeMs = 0): SteadyTracker => steadyTracker(PLAN, PLACES, 
 describe("the hold", () => {
   test("nothing is steady without a sample, and says what is missing", () => {
     const status = tracker().status();
-    expect(status).toMatchObject({ steady: false, since: null, holdComplete: false, sawError: false });
+    expect(status).toMatchObject({ steady: false, since: null, isSteadyLongEnough: false, sawFailedProbe: false });
     expect(status.problems).toHaveLength(4);
   });
 
@@ -58,7 +58,7 @@ describe("the hold", () => {
     const one = tracker();
     const completed = entries.find((entry) => {
       one.observe(entry);
-      return one.status().holdComplete;
+      return one.status().isSteadyLongEnough;
     });
     // High is 5 ms (the first cluster probe); 1000 ms of hold; 400 ms until a cluster probe sent then must be over.
     expect(one.status().since).toEqual({ lowMs: 0, highMs: 5 });
@@ -72,12 +72,12 @@ describe("the hold", () => {
     );
     expect(one.status()).toMatchObject({
       steady: true,
-      holdComplete: false,
+      isSteadyLongEnough: false,
       laterOutages: 1,
       since: { lowMs: 2000, highMs: 2102 },
     });
     feed(one, grid(3000, 4000));
-    expect(one.status()).toMatchObject({ holdComplete: true, laterOutages: 1 });
+    expect(one.status()).toMatchObject({ isSteadyLongEnough: true, laterOutages: 1 });
   });
 
   test("a bad look at the cluster breaks it, and the reader is told why", () => {
@@ -85,7 +85,7 @@ describe("the hold", () => {
     one.observe(cluster(2000, { statuses: GOOD.statuses.slice(1) }));
     expect(one.status()).toMatchObject({
       steady: false,
-      holdComplete: false,
+      isSteadyLongEnough: false,
       laterOutages: 1,
       problems: ["n1 does not answer"],
     });
@@ -99,13 +99,13 @@ describe("the hold", () => {
       tracker(),
       without.filter((entry) => entry.atMs < 1299),
     );
-    expect(one.status().holdComplete).toBe(false);
+    expect(one.status().isSteadyLongEnough).toBe(false);
     one.observe(service("n1", 1000, false, 300));
     feed(
       one,
       without.filter((entry) => entry.atMs >= 1299),
     );
-    expect(one.status()).toMatchObject({ steady: true, holdComplete: false, laterOutages: 1 });
+    expect(one.status()).toMatchObject({ steady: true, isSteadyLongEnough: false, laterOutages: 1 });
   });
 
   test("a slow failure from before the hold moves nothing that came after it", () => {
@@ -120,7 +120,7 @@ describe("the hold", () => {
       (one) => !(one.kind === "service-probe" && one.node === "n2" && one.sentAtMs >= 500),
     );
     const status = feed(tracker(), silent).status();
-    expect(status).toMatchObject({ steady: false, holdComplete: false, sawError: false });
+    expect(status).toMatchObject({ steady: false, isSteadyLongEnough: false, sawFailedProbe: false });
     expect(status.problems).toEqual(["writes through n2: no probe result for too long"]);
   });
 
@@ -145,14 +145,18 @@ describe("the hold", () => {
     };
     expect(feed(tracker(), grid(0, 3000).map(asleep)).status()).toMatchObject({
       steady: true,
-      holdComplete: true,
+      isSteadyLongEnough: true,
       laterOutages: 0,
       since: { lowMs: 0, highMs: 5 },
     });
     const allAsleep = grid(0, 3000).map((entry): LedgerEntry =>
       entry.kind === "service-probe" ? { ...entry, ok: null, reason: HARNESS_STALLED } : entry,
     );
-    expect(feed(tracker(), allAsleep).status()).toMatchObject({ steady: false, holdComplete: false, sawError: false });
+    expect(feed(tracker(), allAsleep).status()).toMatchObject({
+      steady: false,
+      isSteadyLongEnough: false,
+      sawFailedProbe: false,
+    });
   });
 
   const partly = (sentAtMs: number, change: Partial<MemberStatus>, from: readonly LedgerEntry[]): LedgerEntry[] =>
@@ -169,11 +173,15 @@ describe("the hold", () => {
     "a look in which a member leaves out its %s begins the hold anew, and is no bad one",
     (field) => {
       const one = feed(tracker(), partly(2000, { [field]: null }, grid(0, 2250)));
-      expect(one.status()).toMatchObject({ steady: false, sawError: false, laterOutages: 0, lastErrors: [] });
+      expect(one.status()).toMatchObject({ steady: false, sawFailedProbe: false, laterOutages: 0, lastErrors: [] });
       expect(one.status().problems.join()).toMatch(/n2 does not report its/);
       expect(one.endProblems(2300)).toEqual({ ongoing: [], late: [] });
       feed(one, grid(2250, 3000));
-      expect(one.status()).toMatchObject({ steady: true, holdComplete: false, since: { lowMs: 0, highMs: 2255 } });
+      expect(one.status()).toMatchObject({
+        steady: true,
+        isSteadyLongEnough: false,
+        since: { lowMs: 0, highMs: 2255 },
+      });
       // One that was sent before it and is heard of later does not count.
       one.observe(cluster(1900));
       expect(one.status().since).toEqual({ lowMs: 0, highMs: 2255 });
@@ -187,7 +195,7 @@ describe("the hold", () => {
 
   test("a look in part while the harness stood still is as if nobody had looked", () => {
     const one = feed(tracker(), partly(2000, { alarms: null, reason: HARNESS_STALLED }, grid(0, 3000)));
-    expect(one.status()).toMatchObject({ steady: true, holdComplete: true, since: { lowMs: 0, highMs: 5 } });
+    expect(one.status()).toMatchObject({ steady: true, isSteadyLongEnough: true, since: { lowMs: 0, highMs: 5 } });
   });
 
   test("without comparable hashes it is never complete; one comparable look is enough", () => {
@@ -196,11 +204,11 @@ describe("the hold", () => {
     const one = feed(tracker(), blind);
     expect(one.status()).toMatchObject({
       steady: true,
-      holdComplete: false,
+      isSteadyLongEnough: false,
       problems: [expect.stringMatching(/hashes/)],
     });
     feed(one, [cluster(3000)]);
-    expect(one.status().holdComplete).toBe(true);
+    expect(one.status().isSteadyLongEnough).toBe(true);
   });
 });
 
@@ -210,7 +218,7 @@ describe("what counts", () => {
       tracker(5000),
       grid(0, 5000, (node) => node !== "n1"),
     );
-    expect(one.status()).toMatchObject({ steady: false, sawError: false, notSteadyBeforeMs: 5000 });
+    expect(one.status()).toMatchObject({ steady: false, sawFailedProbe: false, notSteadyBeforeMs: 5000 });
     expect(feed(one, grid(5000, 5300)).status().since).toEqual({ lowMs: 5000, highMs: 5005 });
   });
 
@@ -262,9 +270,9 @@ describe("what counts", () => {
   });
 
   test("probes of unknown nodes do not, and no nodes are never steady", () => {
-    expect(feed(tracker(), [...grid(0, 3000), service("n9", 2950, false)]).status().holdComplete).toBe(true);
+    expect(feed(tracker(), [...grid(0, 3000), service("n9", 2950, false)]).status().isSteadyLongEnough).toBe(true);
     const nobody = steadyTracker({ ...PLAN, steadyState: { voters: 0 } }, [], { notBeforeMs: 0 });
-    expect(feed(nobody, grid(0, 3000)).status()).toMatchObject({ steady: false, holdComplete: false });
+    expect(feed(nobody, grid(0, 3000)).status()).toMatchObject({ steady: false, isSteadyLongEnough: false });
   });
 });
 
@@ -289,9 +297,9 @@ test("the interval holds the true instant from which every member served, for an
         }
         for (let at = 0; at < 7000; at += 250) entries.push(cluster(at));
         entries.sort((a, b) => a.atMs - b.atMs);
-        const { since, holdComplete } = feed(tracker(notBeforeMs), entries).status();
+        const { since, isSteadyLongEnough } = feed(tracker(notBeforeMs), entries).status();
         const trueMs = Math.max(notBeforeMs, ...outages.map((one) => one.backAtMs));
-        expect(holdComplete).toBe(true);
+        expect(isSteadyLongEnough).toBe(true);
         expect(since?.lowMs).toBeLessThanOrEqual(trueMs);
         expect(since?.highMs).toBeGreaterThanOrEqual(trueMs);
         // And it is no wider than the slow grid and one answer.

@@ -18,16 +18,16 @@ export interface SteadyStatus {
   readonly since: { readonly lowMs: number; readonly highMs: number } | null;
   /** The earliest time at which steady state can have begun: when the last failed probe was sent, or `notBeforeMs`. */
   readonly notSteadyBeforeMs: number;
-  readonly holdComplete: boolean;
+  readonly isSteadyLongEnough: boolean;
   /** Why the cluster does not count as steady yet, for display. Empty once it has been steady long enough. */
   readonly problems: readonly string[];
   readonly laterOutages: number;
-  readonly sawError: boolean;
-  /** The errors of the last failed probe of each node and of the cluster, however old. */
+  readonly sawFailedProbe: boolean;
+  /** The errors of each node's last failed write probe and of the last failed cluster probe, however old they are. */
   readonly lastErrors: readonly string[];
 }
 
-/** The probe failures at the end of a wait. Omits probes that had stopped reporting results. */
+/** The probe failures at the end of a wait for steady state. Ignores a node whose probes had stopped reporting. */
 export interface ProblemsAtEnd {
   /** The problems of the nodes (and of the cluster probe) whose last probe failed. */
   readonly ongoing: readonly string[];
@@ -49,22 +49,22 @@ export function steadyTracker(
   options: { readonly notBeforeMs: number },
 ): SteadyTracker {
   const serviceStreams = new Map(
-    nodeInfos.map(({ node }) => [node, new SampleStream(`writes through ${node}`, plan.serviceProbe)] as const),
+    nodeInfos.map(({ node }) => [node, new ProbeStream(`writes through ${node}`, plan.serviceProbe)] as const),
   );
-  const clusterStream = new SampleStream("the cluster probe", plan.clusterProbe);
+  const clusterStream = new ProbeStream("the cluster probe", plan.clusterProbe);
   let members = startingNodes(nodeInfos);
   let streams = streamsOf(members);
   let { notBeforeMs } = options;
   const { unsupported } = plan.store;
   let laterOutages = 0;
 
-  function streamsOf(nodes: readonly string[]): readonly SampleStream[] {
+  function streamsOf(nodes: readonly string[]): readonly ProbeStream[] {
     return [...nodes.flatMap((node) => serviceStreams.get(node) ?? []), clusterStream];
   }
 
   /** The tracker has no clock, so it takes the time of the latest probe as the current time. */
   const nowMs = (): number => Math.max(...streams.map((stream) => stream.lastSeenMs ?? notBeforeMs));
-  const isSilent = (stream: SampleStream): boolean =>
+  const isSilent = (stream: ProbeStream): boolean =>
     nowMs() - (stream.lastSeenMs ?? notBeforeMs) > stream.silentAfterMs;
 
   const notSteadyBeforeMs = (): number => Math.max(notBeforeMs, ...streams.map((stream) => sentAt(stream.lastBad)));
@@ -75,14 +75,14 @@ export function steadyTracker(
     return { lowMs: notSteadyBeforeMs(), highMs };
   };
 
-  const addSample = (stream: SampleStream | undefined, sample: Sample): void => {
+  const addSample = (stream: ProbeStream | undefined, sample: ProbeSample): void => {
     if (stream === undefined || sample.sentAtMs < notBeforeMs) return;
-    const isBad = sample.flaws.length > 0 && streams.includes(stream);
-    if (isBad && sample.sentAtMs >= (steadySince()?.highMs ?? Infinity)) laterOutages++;
+    const isFailure = sample.errors.length > 0 && streams.includes(stream);
+    if (isFailure && sample.sentAtMs >= (steadySince()?.highMs ?? Infinity)) laterOutages++;
     stream.add(sample);
   };
 
-  const resetAt = (ms: number): void => {
+  const restartTrackingAt = (ms: number): void => {
     if (ms <= notBeforeMs) return;
     notBeforeMs = ms;
     laterOutages = 0;
@@ -96,7 +96,7 @@ export function steadyTracker(
       if (entry.kind === "service-probe") {
         const { atMs, node, ok, reason, sentAtMs } = entry;
         const problems = ok === true ? [] : [`a write through ${node} was not acknowledged: ${reason ?? "?"}`];
-        addSample(serviceStreams.get(node), { sentAtMs, atMs, flaws: problems, missing: [], provesAgreement: false });
+        addSample(serviceStreams.get(node), { sentAtMs, atMs, errors: problems, missing: [], provesAgreement: false });
       } else if (entry.kind === "cluster-probe") {
         const listedNodes = memberNodes(entry.statuses, nodeInfos);
         if (listedNodes !== null && entry.sentAtMs >= notBeforeMs) {
@@ -109,7 +109,7 @@ export function steadyTracker(
         const provesAgreement = hashesAreComparable(entry, nodes);
         addSample(clusterStream, {
           ...entry,
-          flaws: problems,
+          errors: problems,
           missing: missingFields(entry, expected),
           provesAgreement,
         });
@@ -119,32 +119,32 @@ export function steadyTracker(
         entry.status !== "skipped" &&
         entry.status !== "not-chosen"
       ) {
-        resetAt(entry.endMs ?? entry.atMs);
+        restartTrackingAt(entry.endMs ?? entry.atMs);
       } else if (entry.kind === "fault" && (entry.event === "lifting" || entry.event === "lifted")) {
-        resetAt(entry.atMs);
+        restartTrackingAt(entry.atMs);
       } else if (entry.kind === "process" && entry.actor === "runbook" && entry.event !== "exited") {
-        resetAt(entry.atMs);
+        restartTrackingAt(entry.atMs);
       }
     },
     status: () => {
-      const interval = steadySince();
-      const holdEndMs = interval === null ? Infinity : interval.highMs + plan.holdForMs;
+      const steadyStart = steadySince();
+      const holdEndMs = steadyStart === null ? Infinity : steadyStart.highMs + plan.holdForMs;
       const problems = streams.flatMap((stream) =>
         isSilent(stream) ? [`${stream.name}: no probe result for too long`] : stream.problems(holdEndMs),
       );
-      // Require a probe with matching hashes. If the store has no hashes, the later read-back compares the members.
+      // Require one probe in which all members' data hashes match. Without hashes, the keys are compared later.
       const hashesAgree =
         unsupported["state-hash"] !== undefined || clusterStream.streak.some((sample) => sample.provesAgreement);
       if (problems.length === 0 && !hashesAgree) problems.push("the hashes of the members could not be compared yet");
       return {
-        steady: interval !== null,
-        since: interval,
+        steady: steadyStart !== null,
+        since: steadyStart,
         notSteadyBeforeMs: notSteadyBeforeMs(),
-        holdComplete: interval !== null && problems.length === 0,
+        isSteadyLongEnough: steadyStart !== null && problems.length === 0,
         problems: members.length === 0 ? ["no node is known"] : problems,
         laterOutages,
-        sawError: streams.some((stream) => stream.lastBad !== null),
-        lastErrors: streams.flatMap((stream) => stream.lastBad?.flaws ?? []),
+        sawFailedProbe: streams.some((stream) => stream.lastBad !== null),
+        lastErrors: streams.flatMap((stream) => stream.lastBad?.errors ?? []),
       };
     },
     endProblems: (endMs) => {
@@ -154,24 +154,24 @@ export function steadyTracker(
         if (last === null || endMs - lastReplyMs > stream.silentAfterMs) return [];
         // The failure may be over if a later probe was incomplete, because that probe may have been healthy.
         const ongoing = stream.streak.length === 0 && last.sentAtMs > sentAt(stream.lastIncomplete);
-        return [{ last, ongoing, late: ongoing || endMs - last.sentAtMs <= plan.holdForMs + stream.settledAfterMs }];
+        return [{ last, ongoing, late: ongoing || endMs - last.sentAtMs <= plan.holdForMs + stream.probeTimeoutMs }];
       });
       return {
-        ongoing: failures.filter((failure) => failure.ongoing).flatMap((failure) => failure.last.flaws),
-        late: failures.filter((failure) => failure.late).flatMap((failure) => failure.last.flaws),
+        ongoing: failures.filter((failure) => failure.ongoing).flatMap((failure) => failure.last.errors),
+        late: failures.filter((failure) => failure.late).flatMap((failure) => failure.last.errors),
       };
     },
   };
 }
 
-function sentAt(sample: Sample | null): number {
+function sentAt(sample: ProbeSample | null): number {
   return sample?.sentAtMs ?? -Infinity;
 }
 
-interface Sample {
+interface ProbeSample {
   readonly sentAtMs: number;
   readonly atMs: number;
-  readonly flaws: readonly string[];
+  readonly errors: readonly string[];
   /** The fields that members did not report. With any missing, the probe counts as neither healthy nor unhealthy. */
   readonly missing: readonly string[];
   readonly provesAgreement: boolean;
@@ -181,28 +181,28 @@ interface Sample {
 const MAX_MISSED_PERIODS = 3;
 
 /** The probe results of one node or of the cluster. Results can arrive in another order than the probes were sent. */
-class SampleStream {
+class ProbeStream {
   readonly name: string;
   readonly silentAfterMs: number;
   /** The time after which any probe has either been answered or timed out. */
-  readonly settledAfterMs: number;
-  lastBad: Sample | null = null;
-  lastIncomplete: Sample | null = null;
+  readonly probeTimeoutMs: number;
+  lastBad: ProbeSample | null = null;
+  lastIncomplete: ProbeSample | null = null;
   lastSeenMs: number | null = null;
-  /** The current streak of good samples, in send order. */
-  streak: Sample[] = [];
+  /** The healthy probes since the last failed or incomplete probe, in the order in which they were sent. */
+  streak: ProbeSample[] = [];
 
   constructor(name: string, { periodMs, timeoutMs }: ProbeSchedule) {
     this.name = name;
     this.silentAfterMs = MAX_MISSED_PERIODS * periodMs + timeoutMs;
-    this.settledAfterMs = timeoutMs;
+    this.probeTimeoutMs = timeoutMs;
   }
 
-  add(sample: Sample): void {
-    const { atMs, flaws, missing, sentAtMs } = sample;
+  add(sample: ProbeSample): void {
+    const { atMs, errors, missing, sentAtMs } = sample;
     this.lastSeenMs = Math.max(this.lastSeenMs ?? atMs, atMs);
-    if (flaws.length + missing.length > 0) {
-      const field = flaws.length > 0 ? "lastBad" : "lastIncomplete";
+    if (errors.length + missing.length > 0) {
+      const field = errors.length > 0 ? "lastBad" : "lastIncomplete";
       if (sentAtMs > sentAt(this[field])) this[field] = sample;
       this.streak = this.streak.filter((other) => other.sentAtMs > sentAtMs);
     } else if (sentAtMs > Math.max(sentAt(this.lastBad), sentAt(this.lastIncomplete))) {
@@ -222,15 +222,15 @@ class SampleStream {
     const lastSample = this.streak.at(-1);
     if (lastSample === undefined) {
       const isIncomplete = sentAt(this.lastIncomplete) > sentAt(this.lastBad);
-      const messages = isIncomplete ? this.lastIncomplete?.missing : this.lastBad?.flaws;
+      const messages = isIncomplete ? this.lastIncomplete?.missing : this.lastBad?.errors;
       return messages ?? [`${this.name}: no probe has been answered`];
     }
-    const isLongEnough = lastSample.atMs >= untilMs + this.settledAfterMs || untilMs === Infinity;
+    const isLongEnough = lastSample.atMs >= untilMs + this.probeTimeoutMs || untilMs === Infinity;
     return isLongEnough ? [] : [`${this.name}: good, but not for long enough yet`];
   }
 }
 
-// The alert rule. The drill uses it to start the runbook, and a check replays it to verify that the alert was due.
+// The alert rule. The drill starts the runbook when the alert fires; the judge replays the rule to verify that.
 
 export type AlertPlan = SteadyPlan & Pick<JudgementPlan, "detection">;
 
@@ -253,14 +253,14 @@ export function alertRule(
   // The alert compares the cluster with its original membership, since the runbook has not run yet.
   const steadyState = { voters: startingNodes(nodeInfos).length };
   const tracker = steadyTracker({ ...plan, steadyState }, nodeInfos, { notBeforeMs });
-  const isOutage = detection.kind === "no-member-serves";
-  const problem = isOutage ? "no member acknowledged a write" : "the cluster was not steady";
-  let problemSinceMs = isOutage ? notBeforeMs : Infinity;
+  const alertsOnOutage = detection.kind === "no-member-serves";
+  const problem = alertsOnOutage ? "no member acknowledged a write" : "the cluster was not steady";
+  let problemSinceMs = alertsOnOutage ? notBeforeMs : Infinity;
   let firedAtMs: number | null = null;
   return {
     description: `${problem} for ${formatMs(detection.unavailableForMs)}`,
     observe: (entry) => {
-      if (isOutage) {
+      if (alertsOnOutage) {
         // A probe with an unknown result does not indicate an outage.
         if (entry.kind !== "service-probe" || entry.ok === null) return;
         if (entry.ok) problemSinceMs = Math.max(problemSinceMs, entry.atMs);

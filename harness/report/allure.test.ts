@@ -1,17 +1,17 @@
 import { InMemoryWriter } from "allure-js-commons/sdk/reporter";
 import { expect, test } from "vitest";
-import { changed, healthyLedger } from "../../fixtures/ledgers/build.ts";
+import { mapEntries, healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
-import { HOSTILE, withHostileText } from "../../fixtures/reports/hostile.ts";
+import { HOSTILE_STRINGS, withHostileText } from "../../fixtures/reports/hostile.ts";
 import type { DrillResult } from "../judge/index.ts";
 import type { Ledger } from "../ledger/index.ts";
-import { addRun, ALLURE_CATEGORIES, allureVerdict } from "./allure.ts";
+import { addRunToAllure, ALLURE_CATEGORIES, allureTestWithOutcome } from "./allure.ts";
 import { runReport } from "./run-report.ts";
 import { escapeControls } from "./escape.ts";
 
 function written(result: DrillResult, ledger: Ledger = healthyLedger()) {
   const writer = new InMemoryWriter();
-  addRun(writer, { ledger, report: runReport(ledger, result), html: "<p>report</p>" });
+  addRunToAllure(writer, { ledger, report: runReport(ledger, result), html: "<p>report</p>" });
   const [drill, ...others] = writer.tests;
   if (drill === undefined || others.length > 0) throw new Error("a run is one test");
   return { drill, writer };
@@ -25,7 +25,10 @@ test.each([
   ["inconclusive", "broken", ["inconclusive"]],
   ["skipped", "skipped", ["skipped"]],
 ] as const)("%s has the status %s and the categories %j", (outcome, status, categories) => {
-  const { statusDetails, ...verdict } = allureVerdict({ id: "1", name: "a" }, outcome, ["failed", "passed: broken: x"]);
+  const { statusDetails, ...verdict } = allureTestWithOutcome({ id: "1", name: "a" }, outcome, [
+    "failed",
+    "passed: broken: x",
+  ]);
   expect(verdict.status).toBe(status);
   // Allure holds the whole message against the expression, and lets a dot be a line end.
   const isOf = (expression: string): boolean =>
@@ -56,7 +59,7 @@ test("the history goes on with another seed, date and version, and is another on
 });
 
 test("a step has its time on the wall clock, its output and how it ended", () => {
-  const ledger = changed(healthyLedger(), "step", (step, index) =>
+  const ledger = mapEntries(healthyLedger(), "step", (step, index) =>
     index === 0
       ? { ...step, exitCode: 3, startMs: 1000.4, endMs: 2500, outputTail: "\u001b[31mno quorum\u001b[0m" }
       : { ...step, status: "skipped", node: null, exitCode: null, startMs: null, endMs: null, outputTail: "" },
@@ -97,7 +100,7 @@ test("what did not pass is in the message, and the same record gives the same fi
   expect(written(result).writer).toEqual(writer);
 });
 
-test.each(HOSTILE)("%j everywhere stays text", (text) => {
+test.each(HOSTILE_STRINGS)("%j everywhere stays text", (text) => {
   const { drill, writer } = written(withHostileText(sampleResult(), text), withHostileText(healthyLedger(), text));
   const said = [drill.name, drill.description, drill.statusDetails.message, ...drill.steps.map(({ name }) => name)];
   for (const one of said) expect(one).toBe(escapeControls(one ?? ""));

@@ -19,13 +19,13 @@ import type { EnvironmentRecord, Ledger, StepEntry } from "../ledger/index.ts";
 import { stepOutcome, ciOutcome, type RunReport } from "./run-report.ts";
 import { escaped } from "./summary.ts";
 import { escapeControls, escapeLine, escapeOutput } from "./escape.ts";
-import { notWritten } from "./write.ts";
+import { reportWriteError } from "./write.ts";
 
 /** Allure's plugins for CI systems look for a folder of this name. */
 export const ALLURE_FOLDER = "allure-results";
 
 /** Allure has no inconclusive status. Such runs map to `broken`, which neither passes nor blames the runbook. */
-const STATUS: Readonly<Record<Outcome | "skipped", Status>> = {
+const ALLURE_STATUS_BY_OUTCOME: Readonly<Record<Outcome | "skipped", Status>> = {
   passed: Status.PASSED,
   failed: Status.FAILED,
   broken: Status.BROKEN,
@@ -51,18 +51,18 @@ export function writeAllure(runDir: string, addResults: (writer: Writer) => void
     addResults(writer);
     writer.writeCategoriesDefinitions([...ALLURE_CATEGORIES]);
   } catch (error) {
-    throw notWritten(runDir, resultsDir, error);
+    throw reportWriteError(runDir, resultsDir, error);
   }
 }
 
-/** Adds one run, with its HTML report attached. */
-export function addRun(
+/** Writes one run as an Allure test, with its HTML report attached. */
+export function addRunToAllure(
   writer: Writer,
   run: { readonly ledger: Ledger; readonly report: RunReport; readonly html: string },
 ): void {
   const { ledger, report, html } = run;
   const { result } = report;
-  const test = allureTest(report);
+  const test = allureTestOfRun(report);
   const attachFile = (name: string, type: ContentType, source: string, content: string): Attachment => {
     writer.writeAttachment(source, Buffer.from(content));
     return { name, type, source };
@@ -81,14 +81,14 @@ export function addRun(
 }
 
 /** Builds the Allure test of one run, without steps. As in junit.xml, the test's duration is the recovery time. */
-function allureTest({ logs, problems, remarks, result, summary }: RunReport): TestResult {
+function allureTestOfRun({ logs, problems, remarks, result, summary }: RunReport): TestResult {
   const { environment, measurements, seed, system, timeline } = result;
   const startMs = timeline.injectedAtMs ?? 0;
   const { high } = measurements.recoveryTimeMs;
   const runEndedMs = Object.values(measurements.timeSpentMs).reduce((sum, ms) => sum + ms, 0);
   const versions = environment.programs.map(({ name, version }) => `${name} ${version}`).join(", ");
   return {
-    ...allureVerdict({ id: result.runId, name: nameOf(result) }, ciOutcome(result, result), [
+    ...allureTestWithOutcome({ id: result.runId, name: allureTestNameOf(result) }, ciOutcome(result, result), [
       summary,
       ...logs,
       ...remarks,
@@ -107,7 +107,7 @@ function allureTest({ logs, problems, remarks, result, summary }: RunReport): Te
 }
 
 /** Builds an Allure test. Its message starts with the outcome, which the categories in categories.json match on. */
-export function allureVerdict(
+export function allureTestWithOutcome(
   test: { readonly id: string; readonly name: string },
   outcome: Outcome | "skipped",
   reasons: readonly string[],
@@ -121,12 +121,12 @@ export function allureVerdict(
     fullName: name,
     testCaseId: caseId,
     stage: Stage.FINISHED,
-    status: STATUS[outcome],
+    status: ALLURE_STATUS_BY_OUTCOME[outcome],
     statusDetails: { message: escapeControls(`${outcome}: ${reasons.join("\n")}`) },
   };
 }
 
-function nameOf({ control, drillId, runbookKind }: DrillResult): string {
+function allureTestNameOf({ control, drillId, runbookKind }: DrillResult): string {
   if (control !== "none") return `${drillId} (control ${control})`;
   return runbookKind === "as-written" ? drillId : `${drillId} (${runbookKind} runbook)`;
 }
@@ -140,7 +140,7 @@ function allureStep(entry: StepEntry, result: DrillResult): StepResult {
       [entry.id, ...(entry.node === null ? [] : [`on ${entry.node}`]), ...(ok ? [] : [`(${text})`])].join(" "),
     ),
     stage: Stage.FINISHED,
-    status: didRun ? STATUS[ok ? "passed" : "failed"] : Status.SKIPPED,
+    status: didRun ? ALLURE_STATUS_BY_OUTCOME[ok ? "passed" : "failed"] : Status.SKIPPED,
     parameters: [{ name: "line", value: escapeLine(`${result.runbook?.file}:${entry.line}`) }],
     ...(entry.startMs === null ? {} : { start: toEpochMs(result, entry.startMs) }),
     ...(entry.endMs === null ? {} : { stop: toEpochMs(result, entry.endMs) }),
@@ -154,7 +154,7 @@ function environmentInfo(environment: EnvironmentRecord): Record<string, string>
   return { drillbook, node, os, kernel, arch, cpus: String(cpus), memory, isolation, ...versions };
 }
 
-/** Wall-clock milliseconds of an instant on the run's clock. */
+/** Converts a time since the start of the run to milliseconds since the Unix epoch. */
 function toEpochMs({ startedAt }: DrillResult, atMs: number): number {
   return Date.parse(startedAt) + Math.round(atMs);
 }

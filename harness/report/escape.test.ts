@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { HOSTILE } from "../../fixtures/reports/hostile.ts";
-import { firstPart, lastPart, escapeControls, escapeLine, escapeOutput } from "./escape.ts";
+import { HOSTILE_STRINGS } from "../../fixtures/reports/hostile.ts";
+import { keepFirstChars, keepLastChars, escapeControls, escapeLine, escapeOutput } from "./escape.ts";
 
 /** Written differently from the code under test on purpose: by Unicode category. */
 const ACTS = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/u;
@@ -16,7 +16,7 @@ test("what would act is shown as its code", () => {
 });
 
 test("no line holds a character that acts, whatever came in", () => {
-  for (const text of HOSTILE) expect(escapeLine(text)).not.toMatch(ACTS);
+  for (const text of HOSTILE_STRINGS) expect(escapeLine(text)).not.toMatch(ACTS);
   fc.assert(
     fc.property(
       fc.string({ unit: "binary" }),
@@ -30,8 +30,8 @@ test("output loses its colours and keeps its lines", () => {
 });
 
 test("a cut says how much is missing", () => {
-  expect(lastPart("abcdef", 2)).toBe("[4 characters left out]\nef");
-  expect(firstPart("abcdef", 2)).toBe("ab [4 characters left out]");
-  expect(lastPart("ab", 2)).toBe("ab");
-  expect(firstPart("ab", 2)).toBe("ab");
+  expect(keepLastChars("abcdef", 2)).toBe("[4 characters left out]\nef");
+  expect(keepFirstChars("abcdef", 2)).toBe("ab [4 characters left out]");
+  expect(keepLastChars("ab", 2)).toBe("ab");
+  expect(keepFirstChars("ab", 2)).toBe("ab");
 });

@@ -5,13 +5,13 @@ import { stripVTControlCharacters } from "node:util";
  * Matches characters that are invisible or can disguise text: controls (except tab and line feed), bidirectional and
  * zero-width characters, line separators, lone surrogates and non-characters.
  */
-const INVISIBLE =
+const INVISIBLE_CHARACTERS =
   // eslint-disable-next-line no-control-regex -- finding such characters is the purpose
   /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb\ufffe\uffff]|\p{Surrogate}/gu;
 
 /** Escapes invisible and control characters as `\u{1b}`, except tabs and newlines. */
 export function escapeControls(text: string): string {
-  return text.replace(INVISIBLE, (character) => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`);
+  return text.replace(INVISIBLE_CHARACTERS, (character) => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`);
 }
 
 /** Like `escapeControls`, but also escapes tabs and newlines as `\t` and `\n`. */
@@ -19,24 +19,24 @@ export function escapeLine(text: string): string {
   return escapeControls(text).replaceAll("\n", "\\n").replaceAll("\t", "\\t");
 }
 
-/** The output of a command without its colours and cursor movements, and with carriage returns taken as line ends. */
+/** Escapes a command's output, without its colours and cursor movements. Carriage returns become newlines. */
 export function escapeOutput(output: string): string {
   return escapeControls(stripVTControlCharacters(output).replace(/\r+\n?/g, "\n"));
 }
 
 /** Truncates to the last `maxChars` characters, where errors usually appear, and notes how many were omitted. */
-export function lastPart(text: string, maxChars: number): string {
+export function keepLastChars(text: string, maxChars: number): string {
   const omittedCount = text.length - maxChars;
   return omittedCount <= 0 ? text : `[${omittedCount} characters left out]\n${text.slice(omittedCount)}`;
 }
 
 /** Truncates to the first `maxChars` characters and notes how many were omitted. */
-export function firstPart(text: string, maxChars: number): string {
+export function keepFirstChars(text: string, maxChars: number): string {
   const omittedCount = text.length - maxChars;
   return omittedCount <= 0 ? text : `${text.slice(0, maxChars)} [${omittedCount} characters left out]`;
 }
 
 /** Truncates a list to its first `maxItems` items and notes how many were omitted. */
-export function firstItems(items: readonly string[], maxItems: number): readonly string[] {
+export function keepFirstItems(items: readonly string[], maxItems: number): readonly string[] {
   return items.length <= maxItems ? items : [...items.slice(0, maxItems), `and ${items.length - maxItems} more`];
 }

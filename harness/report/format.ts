@@ -15,8 +15,8 @@ export const OUTCOME_MEANING: Readonly<Record<Outcome | "skipped", string>> = {
   skipped: "Not checked.",
 };
 
-/** A breakdown of the total duration, largest part first. */
-export function timeSpentOn({ runbook, cluster, waits, harness }: TimeSpent): string {
+/** Formats what the run's time was spent on, largest part first. */
+export function formatTimeSpent({ runbook, cluster, waits, harness }: TimeSpent): string {
   const totalMs = runbook + cluster + waits + harness;
   const shares: readonly (readonly [string, number])[] = [
     ["steps of the runbook", runbook],
@@ -30,25 +30,25 @@ export function timeSpentOn({ runbook, cluster, waits, harness }: TimeSpent): st
     .join(", ");
 }
 
-/** Formats the recovery time as an interval (rounded outward), a lower bound or unavailable. */
-export function recoveryTime({ censored, high, low }: RecoveryTime): string {
-  if (censored || high === null) return low === null ? NOT_MEASURED : `more than ${seconds(low, "down")}`;
+/** Formats the recovery time as an interval (rounded outward), as a single bound, or as "not measured". */
+export function formatRecoveryTime({ censored, high, low }: RecoveryTime): string {
+  if (censored || high === null) return low === null ? NOT_MEASURED_TEXT : `more than ${seconds(low, "down")}`;
   return low === null ? `at most ${seconds(high, "up")}` : `${secondsNumber(low, "down")} to ${seconds(high, "up")}`;
 }
 
-/** Adds a missing capital and full stop. Names such as `n1` and `etcd` keep their case. */
-export function sentence(text: string): string {
+/** Capitalizes the text and ends it with a full stop. Names such as `n1` and `etcd` keep their case. */
+export function toSentence(text: string): string {
   const capitalizedText = text.trim().replace(/^(?!etcd|dqlite|\S*\d)./, (firstLetter) => firstLetter.toUpperCase());
   return /[.!?]$/.test(capitalizedText) ? capitalizedText : `${capitalizedText}.`;
 }
 
 /** The text for a missing value, so that readers do not mistake it for 0. */
 export const UNKNOWN_TEXT = "not known";
-const NOT_MEASURED = "not measured";
+const NOT_MEASURED_TEXT = "not measured";
 
-const ROUND = { nearest: Math.round, down: Math.floor, up: Math.ceil } as const;
+const ROUNDING_FUNCTIONS = { nearest: Math.round, down: Math.floor, up: Math.ceil } as const;
 
-/** A time in seconds with two decimals. */
+/** Formats milliseconds as seconds with two decimals, e.g. "7.16 s". */
 export function seconds(ms: number, rounding: Rounding = "nearest"): string {
   return `${secondsNumber(ms, rounding)} s`;
 }
@@ -56,7 +56,7 @@ export function seconds(ms: number, rounding: Rounding = "nearest"): string {
 /** Formats a time like `seconds`, but without the unit. */
 export function secondsNumber(ms: number, rounding: Rounding = "nearest"): string {
   // toFixed(6) removes floating-point error, which could otherwise round 1.10 up to 1.11.
-  return (ROUND[rounding](Number((ms / 10).toFixed(6))) / 100).toFixed(2);
+  return (ROUNDING_FUNCTIONS[rounding](Number((ms / 10).toFixed(6))) / 100).toFixed(2);
 }
 
 /** Formats a time as seconds since the fault, or since the start of the run if there was no fault. */
@@ -66,7 +66,7 @@ export function offset(atMs: number, { injectedAtMs }: DrillResult["timeline"]):
 }
 
 /** Formats a time in seconds, or returns `fallback` for null. */
-export function secondsOr(ms: number | null, fallback: string): string {
+export function formatSecondsOr(ms: number | null, fallback: string): string {
   return ms === null ? fallback : seconds(ms);
 }
 
@@ -75,8 +75,8 @@ export function count(value: number | null): string {
   return value === null ? UNKNOWN_TEXT : value.toLocaleString("en-US");
 }
 
-/** A range of counts, or one number if both ends are equal. */
-export function countRange(range: { readonly low: number; readonly high: number } | null): string {
+/** Formats a range of counts as "3 to 5", or as one number if both ends are equal. */
+export function formatCountRange(range: { readonly low: number; readonly high: number } | null): string {
   if (range === null) return UNKNOWN_TEXT;
   return range.low === range.high ? count(range.low) : `${count(range.low)} to ${count(range.high)}`;
 }

@@ -5,7 +5,7 @@ import { renderJunit } from "./junit.ts";
 import { runReport } from "./run-report.ts";
 import { healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
-import { HOSTILE, withHostileText } from "../../fixtures/reports/hostile.ts";
+import { HOSTILE_STRINGS, withHostileText } from "../../fixtures/reports/hostile.ts";
 import { escapeControls, escapeLine } from "./escape.ts";
 
 interface Case {
@@ -98,7 +98,7 @@ test("a drill that never recovered has no time", () => {
   expect(xml).toContain("still missing at 300.00 s");
 });
 
-test.each(HOSTILE)("%j everywhere stays text", (text) => {
+test.each(HOSTILE_STRINGS)("%j everywhere stays text", (text) => {
   const plain = suiteOf(junitOf(withHostileText(withFinding({ outcome: "failed", details: ["d"] }), "x")));
   const suite = suiteOf(junitOf(withHostileText(withFinding({ outcome: "failed", details: ["d"] }), text)));
   expect(shapeOf(suite)).toEqual(shapeOf(plain));

@@ -7,9 +7,9 @@ import type { Finding } from "../judge/index.ts";
 import { ciOutcome, type RunReport } from "./run-report.ts";
 import { escapeControls, escapeLine } from "./escape.ts";
 
-/** The drill as JUnit XML 1.0. Characters that XML forbids are shown as `\u{…}`. */
+/** Renders one run as JUnit XML. Characters that XML forbids are shown as `\u{…}`. */
 export function renderJunit({ facts, failedStep, logs, remarks, result, source, summary }: RunReport): string {
-  const report = newReport();
+  const report = newJunitReport();
   const { control, drillId, findings, measurements, runId, seed, startedAt } = result;
   const name = control === "none" ? drillId : `${drillId} (control ${control})`;
   const suite = report.testSuite().name(escapeLine(name)).timestamp(escapeLine(startedAt));
@@ -20,16 +20,16 @@ export function renderJunit({ facts, failedStep, logs, remarks, result, source, 
   }
   const details = [...(source?.lines ?? []), ...(failedStep === null ? [] : [failedStep.output]), ...logs, ...remarks];
   const verdict = { name: "verdict", outcome: ciOutcome(result, result), summary, details: [...details, result.title] };
-  addCase(suite, name, verdict, recoveryMs);
+  addTestCase(suite, name, verdict, recoveryMs);
   for (const finding of findings) {
-    addCase(suite, name, { ...finding, outcome: ciOutcome(result, finding), name: finding.checkId }, null);
+    addTestCase(suite, name, { ...finding, outcome: ciOutcome(result, finding), name: finding.checkId }, null);
   }
   return report.build();
 }
 
-/** A drill that was not run, as JUnit XML 1.0: one case that is skipped. */
-export function renderSkipped(skippedRun: { readonly drillId: string; readonly reason: string }): string {
-  const report = newReport();
+/** Renders a drill that was not run as JUnit XML with one skipped test case. */
+export function renderSkippedJunit(skippedRun: { readonly drillId: string; readonly reason: string }): string {
+  const report = newJunitReport();
   const suite = report.testSuite().name(escapeLine(skippedRun.drillId));
   const verdict: Verdict = {
     name: "verdict",
@@ -37,12 +37,12 @@ export function renderSkipped(skippedRun: { readonly drillId: string; readonly r
     summary: skippedRun.reason,
     details: ["The drill was not run: nothing is proven about the procedure."],
   };
-  addCase(suite, skippedRun.drillId, verdict, null);
+  addTestCase(suite, skippedRun.drillId, verdict, null);
   return report.build();
 }
 
-/** An empty report. */
-export function newReport(): Builder {
+/** Creates the builder of an empty JUnit report. */
+export function newJunitReport(): Builder {
   // The types declare a default export, but the CommonJS module is the builder itself.
   return (junitReportBuilder as unknown as Builder).newBuilder();
 }
@@ -52,8 +52,8 @@ export interface Verdict extends Pick<Finding, "outcome" | "summary" | "details"
   readonly name: string;
 }
 
-/** Adds a test case with the status of its outcome. */
-export function addCase(suite: TestSuite, className: string, verdict: Verdict, timeMs: number | null): void {
+/** Adds a test case to the suite, and marks it as passed, skipped, failure or error according to the outcome. */
+export function addTestCase(suite: TestSuite, className: string, verdict: Verdict, timeMs: number | null): void {
   const testCase = suite.testCase().className(escapeLine(className)).name(escapeLine(verdict.name));
   if (timeMs !== null) testCase.time(timeMs / 1000);
   const { details, outcome, summary } = verdict;

@@ -7,8 +7,8 @@ import { fromHtml } from "hast-util-from-html";
 import { fromMarkdown } from "mdast-util-from-markdown";
 import { XMLParser, XMLValidator } from "fast-xml-parser";
 import { expect, test } from "vitest";
-import { changed, healthyLedger, RUNBOOK_RECORD } from "../../fixtures/ledgers/build.ts";
-import { HOSTILE } from "../../fixtures/reports/hostile.ts";
+import { mapEntries, healthyLedger, RUNBOOK_RECORD } from "../../fixtures/ledgers/build.ts";
+import { HOSTILE_STRINGS } from "../../fixtures/reports/hostile.ts";
 import { judge, lostKeysText } from "../judge/index.ts";
 import type { Ledger, LedgerEntry } from "../ledger/index.ts";
 import { HEADER } from "../ledger/plan.ts";
@@ -21,12 +21,12 @@ import { renderHtml } from "./write.ts";
 
 /** Every kind of entry, with findings that quote what they found: keys are missing on a member, and things are left behind. */
 const LEDGER: Ledger = ((): Ledger => {
-  const onN2 = changed(healthyLedger(), "read-back", (entry) =>
+  const onN2 = mapEntries(healthyLedger(), "read-back", (entry) =>
     entry.node === "n2" ? { ...entry, items: [] } : entry,
   );
-  const short = changed(onN2, "read-back-end", (entry) => (entry.node === "n2" ? { ...entry, keys: 0 } : entry));
+  const short = mapEntries(onN2, "read-back-end", (entry) => (entry.node === "n2" ? { ...entry, keys: 0 } : entry));
   // A start command that is no program's own stands in a finding, whatever is put before its words.
-  const healthy = changed(short, "process", (entry) =>
+  const healthy = mapEntries(short, "process", (entry) =>
     entry.command === null ? entry : { ...entry, command: ["/bin/sh", ...entry.command] },
   );
   const trouble: LedgerEntry = { kind: "run-error", atMs: 1, outcome: "broken", phase: "fault", message: "m" };
@@ -178,7 +178,7 @@ test("the plain ledger shows what came from outside in every output", () => {
   for (const text of [plain.html, plain.junit, plain.summary, plain.terminal]) expect(text).toContain("exited: xpanic");
 });
 
-test.each(HOSTILE)("%j in every such field changes no output but its text", async (text) => {
+test.each(HOSTILE_STRINGS)("%j in every such field changes no output but its text", async (text) => {
   const seen = await outputs(spoiled(text));
   expect(shapesOf(seen)).toEqual(shapes);
   for (const [name, shown] of Object.entries(seen)) {
@@ -190,7 +190,7 @@ test.each(HOSTILE)("%j in every such field changes no output but its text", asyn
 
 const result = judge(LEDGER);
 
-test.each(HOSTILE)("%j as the runbook brings in nothing that runs or is fetched", async (text) => {
+test.each(HOSTILE_STRINGS)("%j as the runbook brings in nothing that runs or is fetched", async (text) => {
   const runbook = { ...RUNBOOK_RECORD, text };
   const html = await renderHtml({ ...LEDGER, header: { ...LEDGER.header, runbook } }, result);
   const all = tags(fromHtml(html));

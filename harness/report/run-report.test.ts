@@ -1,11 +1,11 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { AT, changed, healthyLedger, without } from "../../fixtures/ledgers/build.ts";
+import { AT, mapEntries, healthyLedger, without } from "../../fixtures/ledgers/build.ts";
 import { ledgerWithLoad } from "../../fixtures/ledgers/with-load.ts";
 import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { judge, type DrillResult, type Finding, type WriteTotals } from "../judge/index.ts";
-import { readLedger, TOLERATED } from "../ledger/index.ts";
-import { count, recoveryTime, secondsNumber, sentence } from "./format.ts";
+import { readLedger, TOLERATED_FAILURE_NOTE } from "../ledger/index.ts";
+import { count, formatRecoveryTime, secondsNumber, toSentence } from "./format.ts";
 import { runReport, stepOutcome } from "./run-report.ts";
 
 const LEDGER = healthyLedger();
@@ -35,9 +35,9 @@ test("a bound is rounded so that what is printed is still true", () => {
 });
 
 test("a recovery time is an interval, a bound, or not there", () => {
-  expect(recoveryTime({ low: 8005, high: 8508, censored: false })).toBe("8.00 to 8.51 s");
-  expect(recoveryTime({ low: 299_999, high: null, censored: true })).toBe("more than 299.99 s");
-  expect(recoveryTime({ low: null, high: null, censored: false })).toBe("not measured");
+  expect(formatRecoveryTime({ low: 8005, high: 8508, censored: false })).toBe("8.00 to 8.51 s");
+  expect(formatRecoveryTime({ low: 299_999, high: null, censored: true })).toBe("more than 299.99 s");
+  expect(formatRecoveryTime({ low: null, high: null, censored: false })).toBe("not measured");
 });
 
 test("a pass says how long the recovery took and that nothing was lost", () => {
@@ -79,7 +79,7 @@ test("what is not known is never zero", () => {
 });
 
 test("the step that failed is the reason, with its place in the runbook and what it printed", () => {
-  const ledger = changed(LEDGER, "step", (one) =>
+  const ledger = mapEntries(LEDGER, "step", (one) =>
     one.id === "replace-first" ? { ...one, exitCode: 7, outputTail: "\u001b[31mno quorum\u001b[0m\n" } : one,
   );
   const { failedStep, problems, summary, undecided } = runReport(ledger, judge(ledger));
@@ -141,8 +141,8 @@ test("each phase of the user's own load has its numbers", () => {
 });
 
 test("a text becomes a sentence only where it is none", () => {
-  expect(sentence("the leader survives")).toBe("The leader survives.");
-  expect(sentence("Done! ")).toBe("Done!");
+  expect(toSentence("the leader survives")).toBe("The leader survives.");
+  expect(toSentence("Done! ")).toBe("Done!");
 });
 
 test("what follows from a cause is folded beneath it, and lost data never is", () => {
@@ -169,7 +169,7 @@ test("a failure shows the last fatal line of a member, unless the member accepte
 });
 
 test("a status check that may fail shows its own exit code", () => {
-  const text = `exit 1 ${TOLERATED}`;
+  const text = `exit 1 ${TOLERATED_FAILURE_NOTE}`;
   expect(stepOutcome({ status: "ran", exitCode: 0, outputTail: `unhealthy\n${text}\n` })).toEqual({ text, ok: true });
 });
 

@@ -1,8 +1,8 @@
-/** The content that all report formats share, in reading order. Pure. */
+/** Builds the content that all report formats share. Does no I/O. */
 import type { Outcome } from "../core/index.ts";
 import {
   entriesOf,
-  toleratedExit,
+  findToleratedExitNote,
   type ControlKind,
   type Ledger,
   type LedgerEntry,
@@ -16,8 +16,8 @@ import {
   type ObjectiveResult,
   type RecoveryPart,
 } from "../judge/index.ts";
-import { count, UNKNOWN_TEXT, offset, OUTCOME_MEANING, recoveryTime, seconds, sentence } from "./format.ts";
-import { lastPart, escapeOutput } from "./escape.ts";
+import { count, UNKNOWN_TEXT, offset, OUTCOME_MEANING, formatRecoveryTime, seconds, toSentence } from "./format.ts";
+import { keepLastChars, escapeOutput } from "./escape.ts";
 
 /** The content of one run's report. All text is untrusted, so each output format must escape it. */
 export interface RunReport {
@@ -32,7 +32,7 @@ export interface RunReport {
   readonly failedStep: FailedStep | null;
   /** A runbook excerpt with line numbers: the failed step, or the line that a failed check points to. */
   readonly source: { readonly at: string; readonly lines: readonly string[] } | null;
-  /** Each member's last error, unless it accepted a write afterwards. Empty if the run passed. */
+  /** Each member's last error, unless the member accepted a write afterwards. Empty if the run passed. */
   readonly logs: readonly string[];
   /** The end of each step's output, by step id. */
   readonly stepOutputs: ReadonlyMap<string, string>;
@@ -41,7 +41,7 @@ export interface RunReport {
   readonly problems: readonly Finding[];
   /** The checks that failed as a result of another failed check. */
   readonly consequences: readonly Finding[];
-  /** The remaining inconclusive checks. */
+  /** The inconclusive or interrupted checks, unless they are already listed in `problems`. */
   readonly undecided: readonly Finding[];
   readonly skipped: readonly Finding[];
 }
@@ -54,44 +54,44 @@ export interface FailedStep {
   readonly output: string;
 }
 
-/** The limit for the failed step's output in a summary. */
+/** How many characters of the failed step's output a summary shows. */
 const MAX_OUTPUT_CHARS = 1000;
-const MAX_SLOW_STEPS = 3;
+const MAX_SLOWEST_STEPS_SHOWN = 3;
 
 /** Builds the report content of a judged run. */
 export function runReport(ledger: Ledger, result: DrillResult): RunReport {
-  const findingsWith = (...outcomes: readonly Finding["outcome"][]): readonly Finding[] =>
+  const findingsWithOutcome = (...outcomes: readonly Finding["outcome"][]): readonly Finding[] =>
     result.findings.filter(({ outcome }) => outcomes.includes(outcome));
-  const failedChecks = findingsWith("failed", "broken");
-  const undecidedChecks = findingsWith("inconclusive", "interrupted");
-  const followOnIds = new Set(findingsWith("failed").flatMap(({ checkId }) => CHECKS[checkId].causes ?? []));
-  const consequences = findingsWith("failed").filter(({ checkId }) => followOnIds.has(checkId));
-  const causes = failedChecks.filter((finding) => !consequences.includes(finding));
-  const problems = failedChecks.length === 0 && result.outcome === "inconclusive" ? undecidedChecks : causes;
+  const failedChecks = findingsWithOutcome("failed", "broken");
+  const undecidedChecks = findingsWithOutcome("inconclusive", "interrupted");
+  const followOnIds = new Set(findingsWithOutcome("failed").flatMap(({ checkId }) => CHECKS[checkId].causes ?? []));
+  const consequences = findingsWithOutcome("failed").filter(({ checkId }) => followOnIds.has(checkId));
+  const rootCauses = failedChecks.filter((finding) => !consequences.includes(finding));
+  const problems = failedChecks.length === 0 && result.outcome === "inconclusive" ? undecidedChecks : rootCauses;
   const failedStep = result.outcome === "passed" ? null : failedStepOf(ledger);
-  const { reasons, notes } = reasonsOf(result, failedStep, problems);
+  const { reasons, notes } = explainOutcome(result, failedStep, problems);
   return {
     result,
     verdict: result.expected?.asExpected === true ? `${result.outcome} as expected` : result.outcome,
     summary: [...reasons, ...describeStepCoverage(ledger)].filter((text) => text !== "").join(" "),
     remarks: [
       controlNote(result),
-      expectedNote(result),
+      expectedFailureNote(result),
       ...notes,
       harmfulStepNote(ledger, result),
       laterOutagesNote(ledger, result),
-      upgradeNote(result),
-      hangNote(failedStep),
+      skippedUpgradeNote(result),
+      blockingStartNote(failedStep),
     ].filter((note) => note !== null),
     failedStep,
     source: sourceOf(ledger, failedStep, problems),
-    logs: result.outcome === "passed" ? [] : lastErrors(ledger, result),
+    logs: result.outcome === "passed" ? [] : lastMemberErrors(ledger, result),
     stepOutputs: new Map(entriesOf(ledger, "step").map(({ id, outputTail }) => [id, outputTail])),
     facts: factsOf(result),
     problems,
     consequences,
     undecided: problems === undecidedChecks ? [] : undecidedChecks,
-    skipped: findingsWith("skipped"),
+    skipped: findingsWithOutcome("skipped"),
   };
 }
 
@@ -100,7 +100,7 @@ export function ciOutcome({ expected }: DrillResult, finding: Pick<Finding, "out
   return expected?.asExpected === true && finding.outcome !== "passed" ? "skipped" : finding.outcome;
 }
 
-/** How a step ended. */
+/** Describes how a step ended, e.g. "exit 1" or "timed out", and whether that counts as success. */
 export function stepOutcome({
   exitCode,
   outputTail = "",
@@ -109,7 +109,7 @@ export function stepOutcome({
   readonly text: string;
   readonly ok: boolean;
 } {
-  if (status === "ran" && exitCode === 0) return { text: toleratedExit(outputTail) ?? "exit 0", ok: true };
+  if (status === "ran" && exitCode === 0) return { text: findToleratedExitNote(outputTail) ?? "exit 0", ok: true };
   if (status === "ran") return { text: `exit ${exitCode ?? `code ${UNKNOWN_TEXT}`}`, ok: false };
   const text = {
     "timed-out": "timed out",
@@ -128,7 +128,7 @@ export function stepDurationMs({ endMs, startMs }: Pick<StepEntry, "endMs" | "st
 function failedStepOf({ entries, header }: Ledger): FailedStep | null {
   const step = entries.find((entry): entry is StepEntry => entry.kind === "step" && !stepOutcome(entry).ok);
   if (step === undefined) return null;
-  const output = lastPart(escapeOutput(step.outputTail), MAX_OUTPUT_CHARS).replaceAll("\t", "  ").trimEnd();
+  const output = keepLastChars(escapeOutput(step.outputTail), MAX_OUTPUT_CHARS).replaceAll("\t", "  ").trimEnd();
   return { step, at: `${header.runbook?.file}:${step.line}`, output };
 }
 
@@ -156,15 +156,15 @@ function describeStepCoverage({ entries, header }: Ledger): readonly string[] {
   return ranAll ? [`${commands - exceptions.length} of ${commands} steps ran as written.`] : [];
 }
 
-function hangNote(failedStep: FailedStep | null): string | null {
-  const isStart =
+function blockingStartNote(failedStep: FailedStep | null): string | null {
+  const isTimedOutEtcdStart =
     failedStep?.step.status === "timed-out" && /systemctl (?:re)?start etcd/.test(failedStep.step.command ?? "");
-  return isStart
+  return isTimedOutEtcdStart
     ? "`systemctl start etcd` returns only with a quorum (Type=notify). Use --no-block for all but the last member."
     : null;
 }
 
-function upgradeNote({ findings, outcome }: DrillResult): string | null {
+function skippedUpgradeNote({ findings, outcome }: DrillResult): string | null {
   const upgrade = findings.find(({ checkId }) => checkId === "can-be-upgraded");
   return outcome === "passed" && upgrade?.outcome === "skipped" ? upgrade.summary : null;
 }
@@ -177,7 +177,7 @@ interface MemberEvent {
 }
 
 /** Converts a ledger entry into a member's start, stop or error event. Returns null for other entries. */
-export function memberEvent(entry: LedgerEntry): MemberEvent | null {
+export function toMemberEvent(entry: LedgerEntry): MemberEvent | null {
   if (entry.kind === "cluster-id-mismatch")
     return {
       ...entry,
@@ -200,14 +200,14 @@ export function memberEvent(entry: LedgerEntry): MemberEvent | null {
   return status === null || status === 0 ? event("stop", "exited") : event("error", `exited with status ${status}`);
 }
 
-function lastErrors({ entries }: Ledger, { timeline }: DrillResult): readonly string[] {
+function lastMemberErrors({ entries }: Ledger, { timeline }: DrillResult): readonly string[] {
   const lastErrorBySource = new Map<string, MemberEvent>();
   const lastWriteMs = new Map<string, number>();
   let expectsErrors = false;
   for (const entry of entries) {
-    // Ignore errors during the old-data test and the teardown, which both cause errors on purpose.
+    // Ignore two phases that cause errors on purpose: teardown, and old-data, which restarts a lost member.
     if (entry.kind === "phase") expectsErrors = entry.phase === "old-data" || entry.phase === "teardown";
-    const event = expectsErrors ? null : memberEvent(entry);
+    const event = expectsErrors ? null : toMemberEvent(entry);
     // The key includes the entry's kind, so that an exit code does not replace the log line that explains the exit.
     if (event?.type === "error") lastErrorBySource.set(`${entry.kind} ${event.node}`, event);
     if (entry.kind === "service-probe" && entry.ok === true) lastWriteMs.set(entry.node, entry.sentAtMs);
@@ -227,19 +227,19 @@ function harmfulStepNote({ entries, header }: Ledger, { outcome, timeline }: Dri
     .filter((entry) => entry.kind === "step")
     .filter(({ mutates, part }) => mutates && part === "recovery");
   // List every step that ran within one probe interval of the last write, since the probes cannot tell them apart.
-  const suspects = steps
+  const suspectSteps = steps
     .filter(({ endMs }) => (endMs ?? 0) >= lastWriteMs - periodMs)
     .filter(({ startMs }, index) => startMs !== null && startMs <= lastWriteMs + (index === 0 ? timeoutMs : periodMs));
   const isDown = entries.some(
     (entry) => entry.kind === "service-probe" && entry.ok === false && entry.sentAtMs > lastWriteMs + timeoutMs,
   );
-  if (suspects.length === 0 || !isDown || lastWriteMs < (timeline.injectedAtMs ?? 0) + timeoutMs) return null;
-  const stepNames = suspects.map(({ id, line }) => `${id} (${header.runbook?.file}:${line})`).join(" or ");
+  if (suspectSteps.length === 0 || !isDown || lastWriteMs < (timeline.injectedAtMs ?? 0) + timeoutMs) return null;
+  const stepNames = suspectSteps.map(({ id, line }) => `${id} (${header.runbook?.file}:${line})`).join(" or ");
   return `The runbook made it worse: the cluster took writes until step ${stepNames}, and none after it.`;
 }
 
-/** Returns the sentences that explain the outcome, failures first, and the notes that those sentences do not repeat. */
-function reasonsOf(
+/** Returns the sentences that explain the outcome, failures first, and the result's notes that they leave out. */
+function explainOutcome(
   result: DrillResult,
   failedStep: FailedStep | null,
   problems: readonly Finding[],
@@ -259,11 +259,14 @@ function reasonsOf(
   if (outcome === "failed") {
     const [firstProblem] = problems;
     if (firstProblem === undefined || hasForbiddenLoss) return { reasons: figures, notes };
-    return { reasons: [sentence(firstProblem.summary), ...(isCensored ? [describeLoss(result)] : figures)], notes };
+    return { reasons: [toSentence(firstProblem.summary), ...(isCensored ? [describeLoss(result)] : figures)], notes };
   }
   const [reason = problems[0]?.summary, ...otherNotes] = notes;
   const meaning = outcome === "inconclusive" ? [] : [OUTCOME_MEANING[outcome]];
-  return { reasons: [...(reason === undefined ? [] : [sentence(reason)]), ...meaning, ...figures], notes: otherNotes };
+  return {
+    reasons: [...(reason === undefined ? [] : [toSentence(reason)]), ...meaning, ...figures],
+    notes: otherNotes,
+  };
 }
 
 function describeRecovery(result: DrillResult): string {
@@ -280,7 +283,7 @@ function describeRecovery(result: DrillResult): string {
     firstServiceAtMs === null || injectedAtMs === null
       ? ""
       : `; writes were possible after ${seconds(firstServiceAtMs - injectedAtMs, "up")}`;
-  return `Recovered in ${seconds(high, "up")}${selfHealingNote}${writes}${reliabilityNote(result)}.`;
+  return `Recovered in ${seconds(high, "up")}${selfHealingNote}${writes}${unreliableTimeNote(result)}.`;
 }
 
 function describeLoss({ measurements: { writes } }: DrillResult): string {
@@ -293,7 +296,7 @@ function describeLoss({ measurements: { writes } }: DrillResult): string {
 }
 
 /** Returns a warning unless the check `time-trustworthy` passed. Control runs do not have that check. */
-function reliabilityNote({ control, findings }: DrillResult): string {
+function unreliableTimeNote({ control, findings }: DrillResult): string {
   const isChecked = findings.some(({ checkId, outcome }) => checkId === "time-trustworthy" && outcome === "passed");
   return isChecked || control !== "none" ? "" : " (unreliable: see time-trustworthy)";
 }
@@ -310,16 +313,16 @@ function controlNote({ control }: DrillResult): string | null {
   return control === "none" ? null : `Control run “${control}”: a pass shows that ${CONTROL_MEANING[control]}.`;
 }
 
-/** A note on an expected failure or a substituted runbook. */
-function expectedNote({ expected, runbookKind }: DrillResult): string | null {
+/** Says whether the run failed as the drill expects, or that it followed the corrected runbook. Otherwise null. */
+function expectedFailureNote({ expected, runbookKind }: DrillResult): string | null {
   if (expected === null)
     return runbookKind === "corrected" ? "The corrected runbook was followed, not the one as written." : null;
-  const { asExpected, reason, docsHeading, details: why } = expected;
-  const cause = `${sentence(reason)} See docs/findings.md, “${docsHeading}”.`;
+  const { asExpected, reason, docsHeading, details: expectationDetails } = expected;
+  const cause = `${toSentence(reason)} See docs/findings.md, “${docsHeading}”.`;
   if (asExpected === true) return `Expected failure: ${cause}`;
   const verdict =
     asExpected === null ? "It is not certain that this is the expected failure." : "This is not the expected failure.";
-  return `${verdict} ${why.join(" ")} Expected failure: ${cause}`;
+  return `${verdict} ${expectationDetails.join(" ")} Expected failure: ${cause}`;
 }
 
 /** Describes outages after writes first resumed, e.g. from a restart or `member add`. Null if there were none. */
@@ -330,19 +333,19 @@ function laterOutagesNote(ledger: Ledger, { outcome, timeline }: DrillResult): s
   const probes = entriesOf(ledger, "service-probe").filter(
     ({ atMs }) => atMs >= firstServiceAtMs && atMs <= steadyAgainSinceMs,
   );
-  let [lastWriteMs, downMs, backAtMs, hasFailed] = [Infinity, 0, 0, false];
+  let [lastWriteMs, downMs, lastOutageEndMs, hasFailedSinceLastWrite] = [Infinity, 0, 0, false];
   for (const { atMs, ok } of probes) {
-    hasFailed ||= ok === false;
+    hasFailedSinceLastWrite ||= ok === false;
     if (ok !== true) continue;
-    if (hasFailed && atMs - lastWriteMs > ledger.header.plan.serviceProbe.timeoutMs)
-      [downMs, backAtMs] = [downMs + atMs - lastWriteMs, atMs];
-    [lastWriteMs, hasFailed] = [atMs, false];
+    if (hasFailedSinceLastWrite && atMs - lastWriteMs > ledger.header.plan.serviceProbe.timeoutMs)
+      [downMs, lastOutageEndMs] = [downMs + atMs - lastWriteMs, atMs];
+    [lastWriteMs, hasFailedSinceLastWrite] = [atMs, false];
   }
   if (downMs === 0) return null;
-  return `Service was back for good ${seconds(backAtMs - injectedAtMs, "up")} after the fault. Writes had resumed earlier, but stopped again for ${seconds(downMs)} in total.`;
+  return `Service was back for good ${seconds(lastOutageEndMs - injectedAtMs, "up")} after the fault. Writes had resumed earlier, but stopped again for ${seconds(downMs)} in total.`;
 }
 
-const LABELS: Readonly<Record<RecoveryPart["part"], string>> = {
+const RECOVERY_PART_LABELS: Readonly<Record<RecoveryPart["part"], string>> = {
   "visible-after": "fault to first error",
   detection: "detection",
   reaction: "wait for first step",
@@ -355,28 +358,28 @@ function factsOf(result: DrillResult): RunReport["facts"] {
   const { assumedReactionMs, findings, load = [], measurements, runbook } = result;
   const { parts, recoveryTimeMs: time, writes } = measurements;
   const unconfirmed = `not confirmed when observation ended; still missing at ${seconds(time.low ?? 0, "down")}`;
-  const redundancy = time.censored && time.low !== null ? unconfirmed : recoveryTime(time);
-  const caveat = time.high === null ? "" : reliabilityNote(result);
+  const redundancy = time.censored && time.low !== null ? unconfirmed : formatRecoveryTime(time);
+  const caveat = time.high === null ? "" : unreliableTimeNote(result);
   const facts: (readonly [string, string])[] = [
     ...firstWriteFact(result),
     ["full redundancy", `${redundancy}${objectiveNote(result, "rto")}${caveat}`],
   ];
-  const phases = parts.map(({ durationMs, part }) => `${LABELS[part]} ${seconds(durationMs)}`);
+  const phases = parts.map(({ durationMs, part }) => `${RECOVERY_PART_LABELS[part]} ${seconds(durationMs)}`);
   if (phases.length > 0) facts.push(["time by phase", phases.join(" + ")]);
   if (assumedReactionMs !== null && time.low !== null) {
     const high = time.high === null ? null : time.high + assumedReactionMs;
-    const totalTime = recoveryTime({ ...time, low: time.low + assumedReactionMs, high });
+    const totalTime = formatRecoveryTime({ ...time, low: time.low + assumedReactionMs, high });
     facts.push([
       "with people",
       `${totalTime}, if they take ${seconds(assumedReactionMs)} to react (assumed, not measured)`,
     ]);
   } else if (time.low !== null) facts.push(["not included", "the time that people need to react"]);
   facts.push(
-    ["acknowledged writes lost", `${lostWrites(result)}${objectiveNote(result, "rpo")}`],
-    ["other writes", `${count(writes.refused)} refused; ${describeInFlight(result)}`],
+    ["acknowledged writes lost", `${describeLostWriteCounts(result)}${objectiveNote(result, "rpo")}`],
+    ["other writes", `${count(writes.refused)} refused; ${describeUnansweredWrites(result)}`],
     ...load.map((phase): readonly [string, string] => [`load, ${phase.phase}`, describeLoad(phase)]),
   );
-  if (runbook !== null) facts.push(["slowest steps", listSlowestSteps(result)]);
+  if (runbook !== null) facts.push(["slowest steps", describeSlowestSteps(result)]);
   const countOutcome = (wantedOutcome: Finding["outcome"]): number =>
     findings.filter(({ outcome }) => outcome === wantedOutcome).length;
   const skippedNote = countOutcome("skipped") === 0 ? "" : `, ${countOutcome("skipped")} skipped`;
@@ -393,14 +396,14 @@ function firstWriteFact({ timeline: { firstServiceAtMs, injectedAtMs } }: DrillR
 }
 
 function objectiveNote({ objectives }: DrillResult, id: ObjectiveResult["id"]): string {
-  const match = objectives.find((candidate) => candidate.id === id);
-  if (match === undefined) return "";
-  const { limit, met } = match;
+  const objective = objectives.find((candidate) => candidate.id === id);
+  if (objective === undefined) return "";
+  const { limit, met } = objective;
   const verdict = met === null ? "not decided" : met ? "met" : "missed";
   return ` (${id.toUpperCase()} ${limit === null ? "none" : seconds(limit, "down").replace(".00 ", " ")}: ${verdict})`;
 }
 
-function lostWrites({ measurements: { writes } }: DrillResult): string {
+function describeLostWriteCounts({ measurements: { writes } }: DrillResult): string {
   const { acknowledged, lost, lostTimeMs, lostGuaranteed } = writes;
   if (lost === null)
     return `${UNKNOWN_TEXT}, since not every member could be read; ${count(acknowledged)} were acknowledged`;
@@ -413,7 +416,7 @@ function lostWrites({ measurements: { writes } }: DrillResult): string {
 }
 
 /** Describes the writes that got no reply. They do not count as lost, because they may never have been applied. */
-function describeInFlight({ measurements: { writes } }: DrillResult): string {
+function describeUnansweredWrites({ measurements: { writes } }: DrillResult): string {
   const { unknown, unknownKept } = writes;
   const appliedNote = unknownKept === null ? "" : `, of which ${count(unknownKept)} took effect`;
   return `${count(unknown)} got no reply${unknown === 0 ? "" : `${appliedNote}. These never count as lost`}`;
@@ -437,12 +440,12 @@ function formatPercent(share: number): string {
   return `${text.replace(/\.0$/, "")} %`;
 }
 
-function listSlowestSteps({ runbook }: DrillResult): string {
+function describeSlowestSteps({ runbook }: DrillResult): string {
   const timedSteps = (runbook?.steps ?? []).flatMap((step) => {
     const durationMs = stepDurationMs(step);
     return durationMs === null || step.part === "preparation" ? [] : [{ id: step.id, durationMs }];
   });
-  const slowestSteps = timedSteps.toSorted((a, b) => b.durationMs - a.durationMs).slice(0, MAX_SLOW_STEPS);
+  const slowestSteps = timedSteps.toSorted((a, b) => b.durationMs - a.durationMs).slice(0, MAX_SLOWEST_STEPS_SHOWN);
   return slowestSteps.length === 0
     ? "no step ran"
     : slowestSteps.map(({ durationMs, id }) => `${id} ${seconds(durationMs)}`).join(", ");

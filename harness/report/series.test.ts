@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { OperationEntry, ServiceProbeEntry } from "../ledger/index.ts";
-import { serviceSpans, writeBuckets } from "./series.ts";
+import { serviceSpans, bucketWrites } from "./series.ts";
 
 function write(scheduledAtMs: number, changes: Partial<OperationEntry> = {}): OperationEntry {
   return {
@@ -31,7 +31,7 @@ test("every write is in exactly one bucket, and reads are in none", () => {
   const some = fc.array(fc.tuple(fc.double({ min: 0, max: 1e6, noNaN: true }), outcomes, ops));
   fc.assert(
     fc.property(some, (all) => {
-      const buckets = writeBuckets(
+      const buckets = bucketWrites(
         all.map(([atMs, outcome, op]) => write(atMs, { outcome, op })),
         ALL,
       );
@@ -47,25 +47,25 @@ test("every write is in exactly one bucket, and reads are in none", () => {
 
 test("an even schedule is an even rate, to its last bucket", () => {
   const writes = Array.from({ length: 2345 }, (_, index) => write(500 + index * 10));
-  for (const one of writeBuckets(writes, ALL))
+  for (const one of bucketWrites(writes, ALL))
     expect((one.acknowledged * 1000) / (one.toMs - one.fromMs)).toBeCloseTo(100, 6);
 });
 
 test("latency counts from the scheduled instant, of acknowledged writes only", () => {
   const latencies = Array.from({ length: 100 }, (_, index) => index + 1);
   const writes = latencies.map((latencyMs) => write(10, { sentAtMs: 10.5, atMs: 10 + latencyMs }));
-  const [bucket] = writeBuckets([...writes, write(10, { outcome: "unknown", atMs: 910 })], ALL);
+  const [bucket] = bucketWrites([...writes, write(10, { outcome: "unknown", atMs: 910 })], ALL);
   expect(bucket?.latencyMs).toEqual({ p50: 50, p99: 99, max: 100 });
 });
 
 test("a bucket without an answer has no latency, not zero", () => {
-  const [bucket] = writeBuckets([write(0, { outcome: "refused" })], ALL);
+  const [bucket] = bucketWrites([write(0, { outcome: "refused" })], ALL);
   expect(bucket).toMatchObject({ latencyMs: null, refused: 1 });
 });
 
 test("without writes there is no series", () => {
-  expect(writeBuckets([write(0, { op: "get" })], ALL)).toEqual([]);
-  expect(writeBuckets([write(5)], { ...ALL, fromMs: 6 })).toEqual([]);
+  expect(bucketWrites([write(0, { op: "get" })], ALL)).toEqual([]);
+  expect(bucketWrites([write(5)], { ...ALL, fromMs: 6 })).toEqual([]);
 });
 
 const GRID = { periodMs: 100, timeoutMs: 500 };

@@ -1,6 +1,6 @@
 /** Time series for charts. No verdict depends on them. */
 import {
-  ANSWERED_DURATION,
+  K6_SUCCESS_DURATION_METRIC,
   isFirstOfRequest,
   REQUEST_FAILED,
   type ProbeSchedule,
@@ -9,7 +9,7 @@ import {
   type ServiceProbeEntry,
 } from "../ledger/index.ts";
 
-/** An interval on the run's clock. */
+/** A time interval, in milliseconds since the start of the run. */
 export interface Span {
   readonly fromMs: number;
   readonly toMs: number;
@@ -24,15 +24,15 @@ export interface WriteBucket extends Span {
   readonly latencyMs: { readonly p50: number; readonly p99: number; readonly max: number } | null;
 }
 
-const WIDTHS_MS = [100, 200, 250, 500, 1000, 2000, 5000, 10_000, 20_000, 30_000, 60_000] as const;
-/** The limit on buckets. With more, each bar would be only a pixel or two wide. */
+const BUCKET_WIDTHS_MS = [100, 200, 250, 500, 1000, 2000, 5000, 10_000, 20_000, 30_000, 60_000] as const;
+/** The maximum number of buckets in a chart. With more, each bar would be only a pixel or two wide. */
 const MAX_BUCKETS = 120;
 
 /**
  * Groups the writes scheduled in [fromMs, toMs) into time buckets. The buckets end at the last write, because empty
  * ones after it would look like an outage.
  */
-export function writeBuckets(
+export function bucketWrites(
   entries: readonly LedgerEntry[],
   span: Span & { writesPerSecond: number },
 ): readonly WriteBucket[] {
@@ -48,10 +48,10 @@ export function writeBuckets(
 }
 
 /** Buckets the k6 requests sent in [fromMs, toMs). A failed request counts as refused. */
-export function requestBuckets(entries: readonly LedgerEntry[], { fromMs, toMs }: Span): readonly WriteBucket[] {
+export function bucketLoadRequests(entries: readonly LedgerEntry[], { fromMs, toMs }: Span): readonly WriteBucket[] {
   const requests = entries.flatMap((entry): readonly Write[] => {
     if (entry.kind !== "load") return [];
-    if (entry.metric === ANSWERED_DURATION)
+    if (entry.metric === K6_SUCCESS_DURATION_METRIC)
       return entry.samples.map(([, atMs, tookMs]) => ({ outcome: "acknowledged", scheduledAtMs: atMs - tookMs, atMs }));
     if (entry.metric !== REQUEST_FAILED) return [];
     // Give a failed request no latency, because k6 reports 0 for a refused connection.
@@ -61,28 +61,28 @@ export function requestBuckets(entries: readonly LedgerEntry[], { fromMs, toMs }
   });
   return splitIntoBuckets(
     requests.filter((request) => request.scheduledAtMs >= fromMs && request.scheduledAtMs < toMs),
-    WIDTHS_MS[0],
+    BUCKET_WIDTHS_MS[0],
     toMs,
   );
 }
 
 type Write = Pick<OperationEntry, "atMs" | "outcome" | "scheduledAtMs">;
 
-/** Groups writes into time buckets. The last bucket ends `tickMs` after the last write, or at `maxEndMs` if earlier. */
-function splitIntoBuckets(writes: readonly Write[], tickMs: number, maxEndMs: number): readonly WriteBucket[] {
+/** Groups writes into time buckets. The last ends `writeIntervalMs` after the last write, or by `maxEndMs`. */
+function splitIntoBuckets(writes: readonly Write[], writeIntervalMs: number, maxEndMs: number): readonly WriteBucket[] {
   if (writes.length === 0) return [];
   const startMs = writes.reduce((earliestMs, write) => Math.min(earliestMs, write.scheduledAtMs), Infinity);
   const lastMs = writes.reduce((latestMs, write) => Math.max(latestMs, write.scheduledAtMs), -Infinity);
-  const endMs = Math.min(lastMs + tickMs, maxEndMs);
+  const endMs = Math.min(lastMs + writeIntervalMs, maxEndMs);
   const widthMs =
-    WIDTHS_MS.find((width) => (endMs - startMs) / width <= MAX_BUCKETS) ?? (endMs - startMs) / MAX_BUCKETS;
-  const count = Math.max(1, Math.floor((endMs - startMs) / widthMs));
-  const writesByBucket: Write[][] = Array.from({ length: count }, () => []);
+    BUCKET_WIDTHS_MS.find((width) => (endMs - startMs) / width <= MAX_BUCKETS) ?? (endMs - startMs) / MAX_BUCKETS;
+  const bucketCount = Math.max(1, Math.floor((endMs - startMs) / widthMs));
+  const writesByBucket: Write[][] = Array.from({ length: bucketCount }, () => []);
   for (const write of writes)
-    writesByBucket[Math.min(count - 1, Math.floor((write.scheduledAtMs - startMs) / widthMs))]?.push(write);
+    writesByBucket[Math.min(bucketCount - 1, Math.floor((write.scheduledAtMs - startMs) / widthMs))]?.push(write);
   return writesByBucket.map((group, index) => {
     const fromMs = startMs + index * widthMs;
-    return summarizeBucket(group, fromMs, index === count - 1 ? endMs : fromMs + widthMs);
+    return summarizeBucket(group, fromMs, index === bucketCount - 1 ? endMs : fromMs + widthMs);
   });
 }
 
@@ -101,7 +101,7 @@ function summarizeBucket(writes: readonly Write[], fromMs: number, toMs: number)
   };
 }
 
-/** The nearest-rank quantile: always a latency that was measured. */
+/** Returns the nearest-rank quantile, which is always one of the measured values. */
 function quantile(sortedValues: readonly number[], share: number): number {
   return sortedValues[Math.max(0, Math.ceil(share * sortedValues.length) - 1)] ?? Number.NaN;
 }
@@ -127,7 +127,7 @@ export function serviceSpans(
       spans.push({ state: "not-probed", fromMs: coveredUntilMs, toMs });
   };
   for (const { ok, sentAtMs } of probes.toSorted((a, b) => a.sentAtMs - b.sentAtMs)) {
-    // Ignore a probe that the harness's own stall made unreliable.
+    // `ok` is null if the harness itself stalled during the probe, which makes the result unreliable.
     if (ok === null || sentAtMs < range.fromMs || sentAtMs > range.toMs) continue;
     addGapUntil(sentAtMs);
     coveredUntilMs = Math.min(range.toMs, sentAtMs + periodMs);

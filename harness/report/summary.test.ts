@@ -1,9 +1,9 @@
 import type { Nodes } from "mdast";
 import { fromMarkdown } from "mdast-util-from-markdown";
 import { expect, test } from "vitest";
-import { changed, healthyLedger } from "../../fixtures/ledgers/build.ts";
+import { mapEntries, healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
-import { HOSTILE, withHostileText } from "../../fixtures/reports/hostile.ts";
+import { HOSTILE_STRINGS, withHostileText } from "../../fixtures/reports/hostile.ts";
 import type { DrillResult } from "../judge/index.ts";
 import { runReport } from "./run-report.ts";
 import { renderSummary } from "./summary.ts";
@@ -42,9 +42,9 @@ test("what a failed step printed is code, whatever it is", () => {
   const printed = (outputTail: string) =>
     summaryOf(
       failed,
-      changed(LEDGER, "step", (one) => ({ ...one, exitCode: 1, outputTail })),
+      mapEntries(LEDGER, "step", (one) => ({ ...one, exitCode: 1, outputTail })),
     );
-  for (const text of HOSTILE)
+  for (const text of HOSTILE_STRINGS)
     expect(typesOf(fromMarkdown(printed(`x ${text}\n\`\`\`\n# y`)))).toEqual(typesOf(fromMarkdown(printed("x"))));
 });
 
@@ -57,7 +57,7 @@ test("long lists are cut, and say so", () => {
   expect(text.length).toBeLessThan(5000);
 });
 
-test.each(HOSTILE)("%j everywhere stays text", (text) => {
+test.each(HOSTILE_STRINGS)("%j everywhere stays text", (text) => {
   const markdown = summaryOf(withHostileText(failed, text));
   expect(typesOf(fromMarkdown(markdown))).toEqual(typesOf(fromMarkdown(summaryOf(withHostileText(failed, "x")))));
   // Nothing that GitHub makes something of by itself, and no cell or line more than with a plain text.

@@ -2,24 +2,24 @@
  * Renders `summary.md` for a CI job's summary page: the failures, then the numbers, then collapsed details. Untrusted
  * text is escaped, so it cannot create links, HTML elements or table cells.
  */
-import { secondsOr } from "./format.ts";
+import { formatSecondsOr } from "./format.ts";
 import { stepDurationMs, stepOutcome, type RunReport } from "./run-report.ts";
-import { firstItems, firstPart, escapeLine } from "./escape.ts";
+import { keepFirstItems, keepFirstChars, escapeLine } from "./escape.ts";
 
-/** The most details listed per check. report.html and result.json have the rest. */
-const MAX_DETAILS = 10;
+/** The maximum number of details listed per check. report.html and result.json have the rest. */
+const MAX_DETAILS_PER_CHECK = 10;
 /** The length limit for untrusted text. */
 const MAX_TEXT_CHARS = 500;
 
-/** The summary in GitHub-flavoured Markdown. */
+/** Renders a run's summary.md in GitHub-flavoured Markdown. */
 export function renderSummary(report: RunReport): string {
   const { consequences, failedStep, problems, result, skipped, undecided } = report;
-  const steps = (result.runbook?.steps ?? []).map((step) => [
+  const stepRows = (result.runbook?.steps ?? []).map((step) => [
     step.part === "preparation" ? `${step.id} (before the disaster)` : step.id,
     String(step.line),
     step.node ?? "",
     stepOutcome({ ...step, outputTail: report.stepOutputs.get(step.id) }).text,
-    secondsOr(stepDurationMs(step), ""),
+    formatSecondsOr(stepDurationMs(step), ""),
   ]);
   const otherCheckRows = [...consequences, ...undecided, ...skipped].map((finding) => [
     finding.checkId,
@@ -27,9 +27,9 @@ export function renderSummary(report: RunReport): string {
     finding.summary,
   ]);
   const details = problems.flatMap((finding) =>
-    firstItems(finding.details, MAX_DETAILS).map((text) => [finding.checkId, text]),
+    keepFirstItems(finding.details, MAX_DETAILS_PER_CHECK).map((text) => [finding.checkId, text]),
   );
-  return blocks([
+  return joinMarkdownBlocks([
     `## ${report.verdict.toUpperCase()}: ${escaped(result.title)}`,
     `**${escaped(report.summary)}**`,
     codeBlock(report.source?.lines),
@@ -40,13 +40,13 @@ export function renderSummary(report: RunReport): string {
     foldedTable("Details", ["check", "detail"], details),
     table(["measurement", "value"], report.facts).join("\n"),
     foldedTable("Other checks that did not pass", ["check", "outcome", "reason"], otherCheckRows),
-    foldedTable("Steps", ["step", "line", "node", "result", "duration"], steps),
+    foldedTable("Steps", ["step", "line", "node", "result", "duration"], stepRows),
     `Fault: ${escaped(result.fault.effect)} (${result.fault.proof}). Run ${escaped(result.runId)}, seed ${result.seed}, ${escaped(result.system)} on ${escaped(result.substrate)}.`,
   ]);
 }
 
 /** Joins the non-blank Markdown blocks into one document. */
-export function blocks(blockTexts: readonly string[]): string {
+export function joinMarkdownBlocks(blockTexts: readonly string[]): string {
   return `${blockTexts.filter((text) => text.trim() !== "").join("\n\n")}\n`;
 }
 
@@ -55,20 +55,20 @@ function codeBlock(lines: readonly string[] = []): string {
   return lines.map((line) => `    ${escapeLine(line)}`).join("\n");
 }
 
-function foldedTable(title: string, head: readonly string[], rows: readonly (readonly string[])[]): string {
+function foldedTable(title: string, columnTitles: readonly string[], rows: readonly (readonly string[])[]): string {
   if (rows.length === 0) return "";
-  return [`<details><summary>${title}</summary>`, "", ...table(head, rows), "", "</details>"].join("\n");
+  return [`<details><summary>${title}</summary>`, "", ...table(columnTitles, rows), "", "</details>"].join("\n");
 }
 
-/** A table in Markdown, its cells escaped. */
-export function table(head: readonly string[], rows: readonly (readonly string[])[]): readonly string[] {
+/** Renders the lines of a Markdown table, and escapes its cells. */
+export function table(columnTitles: readonly string[], rows: readonly (readonly string[])[]): readonly string[] {
   const formatRow = (cells: readonly string[]): string => `| ${cells.map(escaped).join(" | ")} |`;
-  return [formatRow(head), `| ${head.map(() => "---").join(" | ")} |`, ...rows.map(formatRow)];
+  return [formatRow(columnTitles), `| ${columnTitles.map(() => "---").join(" | ")} |`, ...rows.map(formatRow)];
 }
 
 /** Escapes Markdown and HTML in one line of text. Also encodes `@` and `://`, which GitHub would turn into mentions and links. */
 export function escaped(text: string): string {
-  return escapeLine(firstPart(text, MAX_TEXT_CHARS))
+  return escapeLine(keepFirstChars(text, MAX_TEXT_CHARS))
     .replace(/[\\`*_{}[\]()#+!|~$^]/g, "\\$&")
     .replaceAll("&", "&amp;")
     .replaceAll("<", "&lt;")

@@ -1,8 +1,8 @@
 import { stripVTControlCharacters } from "node:util";
 import { expect, test } from "vitest";
 import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
-import { HOSTILE, withHostileText } from "../../fixtures/reports/hostile.ts";
-import { changed, healthyLedger } from "../../fixtures/ledgers/build.ts";
+import { HOSTILE_STRINGS, withHostileText } from "../../fixtures/reports/hostile.ts";
+import { mapEntries, healthyLedger } from "../../fixtures/ledgers/build.ts";
 import type { DrillResult } from "../judge/index.ts";
 import { runReport } from "./run-report.ts";
 import { renderVerdict, type VerdictOptions } from "./verdict.ts";
@@ -40,7 +40,7 @@ test("a failed drill names the failed checks and counts those that could not be 
 
 test("the source of a failed step and the end of its output follow the reason", () => {
   const outputTail = `${"first\n".repeat(9)}no \u001b[31mquorum\n`;
-  const ledger = changed(LEDGER, "step", (one) => ({ ...one, exitCode: 1, outputTail }));
+  const ledger = mapEntries(LEDGER, "step", (one) => ({ ...one, exitCode: 1, outputTail }));
   const text = verdictOf(sampleResult({ outcome: "failed" }), PLAIN, ledger);
   expect(text).toMatch(/\nStep .*\n(    \d+ \| .*\n)+(    first\n){4}    no quorum\n/);
 });
@@ -55,7 +55,7 @@ test("colour is an addition, and only on request", () => {
   expect(stripVTControlCharacters(colored)).toBe(verdictOf(sampleResult()));
 });
 
-test.each(HOSTILE)("%j everywhere neither acts on the terminal nor adds a line", (text) => {
+test.each(HOSTILE_STRINGS)("%j everywhere neither acts on the terminal nor adds a line", (text) => {
   const failed = sampleResult({ outcome: "failed", notes: ["note"] });
   const spoil = (by: string): string => verdictOf(withHostileText(failed, by));
   expect(spoil(text)).not.toMatch(/[^\P{C}\n]|[\p{Zl}\p{Zp}]/u);

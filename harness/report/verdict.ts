@@ -2,7 +2,7 @@
 import { styleText } from "node:util";
 import type { Outcome } from "../core/index.ts";
 import type { RunReport } from "./run-report.ts";
-import { firstItems, firstPart, escapeLine } from "./escape.ts";
+import { keepFirstItems, keepFirstChars, escapeLine } from "./escape.ts";
 
 export interface VerdictOptions {
   /** Whether to colour with escape sequences. */
@@ -15,10 +15,10 @@ export interface VerdictOptions {
 const MAX_FINDINGS = 6;
 /** The length limit for a line of untrusted text. */
 const MAX_TEXT_CHARS = 300;
-/** The most lines shown of a step's source, a step's output or a check's details. */
-const MAX_LINES = 5;
+/** The maximum number of lines shown of a step's source, a step's output or a check's details. */
+const MAX_EXCERPT_LINES = 5;
 
-const COLOR: Readonly<Record<Outcome | "skipped", Parameters<typeof styleText>[0]>> = {
+const TEXT_STYLE_BY_OUTCOME: Readonly<Record<Outcome | "skipped", Parameters<typeof styleText>[0]>> = {
   passed: ["bold", "green"],
   failed: ["bold", "red"],
   broken: ["bold", "magenta"],
@@ -31,22 +31,22 @@ const COLOR: Readonly<Record<Outcome | "skipped", Parameters<typeof styleText>[0
 export function renderVerdict(report: RunReport, options: VerdictOptions): string {
   const { consequences, facts, failedStep, problems, result, source, undecided } = report;
   const colorize = (outcome: Outcome | "skipped", text: string): string =>
-    options.color ? styleText(COLOR[outcome], text, { validateStream: false }) : text;
+    options.color ? styleText(TEXT_STYLE_BY_OUTCOME[outcome], text, { validateStream: false }) : text;
   const indentLines = (lines: readonly string[] = []): readonly string[] =>
     lines.map((line) => `    ${toSafeLine(line)}`);
   const output = failedStep?.output.split("\n").filter((line) => line !== "");
   const omittedCount = problems.length - MAX_FINDINGS;
   const lines = [
     `${colorize(result.outcome, report.verdict.toUpperCase())}  ${toSafeLine(result.title)} (${toSafeLine(result.drillId)}, seed ${result.seed})`,
-    escapeLine(firstPart(report.summary, 2 * MAX_TEXT_CHARS)),
-    ...indentLines(firstItems(source?.lines ?? [], MAX_LINES)),
-    ...indentLines(output?.slice(-MAX_LINES)),
+    escapeLine(keepFirstChars(report.summary, 2 * MAX_TEXT_CHARS)),
+    ...indentLines(keepFirstItems(source?.lines ?? [], MAX_EXCERPT_LINES)),
+    ...indentLines(output?.slice(-MAX_EXCERPT_LINES)),
     ...[...report.logs, ...report.remarks].map((text) => `  ${toSafeLine(text)}`),
     ...problems
       .slice(0, MAX_FINDINGS)
       .flatMap(({ checkId, details, outcome, summary }, index) => [
         `  check ${toSafeLine(checkId)} ${colorize(outcome, outcome)}${report.summary.startsWith(summary) ? "" : `: ${toSafeLine(summary)}`}`,
-        ...indentLines(index === 0 && source === null ? firstItems(details, MAX_LINES) : []),
+        ...indentLines(index === 0 && source === null ? keepFirstItems(details, MAX_EXCERPT_LINES) : []),
       ]),
     ...(omittedCount > 0 ? [`  and ${omittedCount} more, in the report`] : []),
     ...(consequences.length > 0
@@ -63,7 +63,7 @@ function formatFact(label: string, text: string): string {
   return `  ${label.padEnd(25)} ${text}`;
 }
 
-/** Untrusted text, escaped to one line. */
+/** Truncates untrusted text and escapes it, so that it prints as one line. */
 function toSafeLine(text: string): string {
-  return escapeLine(firstPart(text, MAX_TEXT_CHARS));
+  return escapeLine(keepFirstChars(text, MAX_TEXT_CHARS));
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { DrillError, messageOf, PROGRAM } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import type { Ledger } from "../ledger/index.ts";
-import { renderJunit, renderSkipped } from "./junit.ts";
+import { renderJunit, renderSkippedJunit } from "./junit.ts";
 import { runReport } from "./run-report.ts";
 import { renderSummary } from "./summary.ts";
 
@@ -26,11 +26,11 @@ export async function writeReports({ ledger, result, runDir }: WriteReportsOptio
   await writeReport(runDir, "summary.md", renderSummary(report));
   const html = await renderHtml(ledger, result);
   await writeReport(runDir, "report.html", html);
-  const { addRun, writeAllure } = await import("./allure.ts");
-  writeAllure(runDir, (writer) => addRun(writer, { ledger, report, html }));
+  const { addRunToAllure, writeAllure } = await import("./allure.ts");
+  writeAllure(runDir, (writer) => addRunToAllure(writer, { ledger, report, html }));
 }
 
-/** Imports the renderer on demand, so that commands start without its libraries. */
+/** Renders report.html. Imports the renderer on demand, so that its libraries do not slow down startup. */
 export async function renderHtml(ledger: Ledger, result: DrillResult): Promise<string> {
   const { renderPage } = await import("./html/page.ts");
   return renderPage(ledger, result);
@@ -45,12 +45,12 @@ export async function writeSkippedReports(
   skippedRun: { readonly runId: string; readonly drillId: string; readonly reason: string },
 ): Promise<void> {
   const { runId: id, drillId: name, reason } = skippedRun;
-  await writeReport(runDir, "junit.xml", renderSkipped(skippedRun));
-  const { allureVerdict, writeAllure } = await import("./allure.ts");
-  writeAllure(runDir, (writer) => writer.writeResult(allureVerdict({ id, name }, "skipped", [reason])));
+  await writeReport(runDir, "junit.xml", renderSkippedJunit(skippedRun));
+  const { allureTestWithOutcome, writeAllure } = await import("./allure.ts");
+  writeAllure(runDir, (writer) => writer.writeResult(allureTestWithOutcome({ id, name }, "skipped", [reason])));
 }
 
-/** Writes one report. */
+/** Writes one report file atomically. @throws DrillError `environment` if writing fails. */
 export async function writeReport(runDir: string, name: string, content: string): Promise<void> {
   const path = join(runDir, name);
   const tempFile = `${path}.${process.pid}.part`;
@@ -61,12 +61,12 @@ export async function writeReport(runDir: string, name: string, content: string)
   } catch (error) {
     // A cleanup failure must not hide the first error.
     await rm(tempFile, { force: true }).catch(() => {});
-    throw notWritten(runDir, path, error);
+    throw reportWriteError(runDir, path, error);
   }
 }
 
 /** The error for a report that could not be written. */
-export function notWritten(runDir: string, path: string, error: unknown): DrillError {
+export function reportWriteError(runDir: string, path: string, error: unknown): DrillError {
   const message = `cannot write ${path}: ${messageOf(error)}. The ledger stands; make room and write the reports again with "${PROGRAM} report ${runDir}".`;
   return new DrillError("environment", "report", message, { cause: error });
 }

@@ -28,39 +28,39 @@ export interface AttributeProblem {
   readonly message: string;
 }
 
-const SHELLS = new Set(["sh", "bash"]);
+const SHELL_LANGUAGES = new Set(["sh", "bash"]);
 const KNOWN_ATTRIBUTES = ["step", "on", "timeout", "effect", "when", "names", "if"] as const;
-const GRAMMAR =
+const FENCE_SYNTAX_HELP =
   "```sh step=ID on=ROLE [timeout=60s] [effect=none] [when=before] [names=cluster] [if=CHOICE:VALUE[|VALUE]]";
 
 /** The pattern for step ids and roles. It is strict, because ids become file names and roles become variable names. */
 const NAME = /^[a-z0-9](?:[a-z0-9-]{0,62}[a-z0-9])?$/;
-const NAME_RULE = "1 to 64 of a-z, 0-9 and -, not beginning or ending with -";
+const NAME_RULE_TEXT = "1 to 64 of a-z, 0-9 and -, not beginning or ending with -";
 
-/** Parses a code fence's language and attributes. */
-export function readFence(language: string, meta: string): ParsedFence {
-  const words = meta.split(/\s+/).filter((word) => word !== "");
+/** Parses a code fence's language and attributes, to decide whether its block is a step or only for reading. */
+export function parseFence(language: string, attributeText: string): ParsedFence {
+  const words = attributeText.split(/\s+/).filter((word) => word !== "");
   // If the fence names no language, Markdown parses the first attribute as the language.
   if (language.includes("=")) {
-    return invalidFence("not-a-shell", `"${language}" stands where the language must be; write ${GRAMMAR}`);
+    return invalidFence("not-a-shell", `"${language}" stands where the language must be; write ${FENCE_SYNTAX_HELP}`);
   }
   if (words.length === 0) return { kind: "prose" };
-  if (!SHELLS.has(language)) {
+  if (!SHELL_LANGUAGES.has(language)) {
     return invalidFence(
       "not-a-shell",
-      `a block in "${language}" cannot be a step; write sh or bash, or remove "${meta.trim()}" if it is only for reading`,
+      `a block in "${language}" cannot be a step; write sh or bash, or remove "${attributeText.trim()}" if it is only for reading`,
     );
   }
-  return readStep(words);
+  return parseStepAttributes(words);
 }
 
-function readStep(words: readonly string[]): ParsedFence {
+function parseStepAttributes(words: readonly string[]): ParsedFence {
   const problems: AttributeProblem[] = [];
   const report = (code: RunbookProblemCode, message: string): void => void problems.push({ code, message });
   const values = new Map<string, string>();
   for (const word of words) {
     const [, name = "", value = ""] = /^([^=]+)=(.+)$/s.exec(word) ?? [];
-    if (name === "") report("malformed-attribute", `"${word}" is not name=value; write ${GRAMMAR}`);
+    if (name === "") report("malformed-attribute", `"${word}" is not name=value; write ${FENCE_SYNTAX_HELP}`);
     else if (!KNOWN_ATTRIBUTES.some((attribute) => attribute === name)) {
       report("unknown-attribute", `unknown attribute "${name}"; known are ${KNOWN_ATTRIBUTES.join(", ")}`);
     } else if (values.has(name)) report("repeated-attribute", `"${name}" is given twice; keep one`);
@@ -72,11 +72,11 @@ function readStep(words: readonly string[]): ParsedFence {
   if (id === undefined && problems.length === 0) {
     report("missing-step", "the block has attributes but no step=ID, so it would not run; name it");
   }
-  if (id !== undefined && !NAME.test(id)) report("bad-step-id", `"${id}" cannot name a step; use ${NAME_RULE}`);
+  if (id !== undefined && !NAME.test(id)) report("bad-step-id", `"${id}" cannot name a step; use ${NAME_RULE_TEXT}`);
 
   const role = values.get("on");
   if (role === undefined) report("missing-on", "the step does not say where it runs; add on=ROLE or on=workstation");
-  else if (!NAME.test(role)) report("bad-role", `"${role}" cannot name a role; use ${NAME_RULE}`);
+  else if (!NAME.test(role)) report("bad-role", `"${role}" cannot name a role; use ${NAME_RULE_TEXT}`);
 
   const timeout = values.get("timeout");
   const timeoutMs = timeout === undefined ? DEFAULT_STEP_TIMEOUT_MS : parseDurationMs(timeout);
@@ -105,11 +105,11 @@ function readStep(words: readonly string[]): ParsedFence {
   }
 
   const condition = values.get("if");
-  const onlyIf = condition === undefined ? null : readCondition(condition);
+  const onlyIf = condition === undefined ? null : parseCondition(condition);
   if (onlyIf === undefined) {
     report(
       "bad-if",
-      `"${condition}" is no choice; write if=CHOICE:VALUE or if=CHOICE:VALUE|VALUE, each with ${NAME_RULE}`,
+      `"${condition}" is no choice; write if=CHOICE:VALUE or if=CHOICE:VALUE|VALUE, each with ${NAME_RULE_TEXT}`,
     );
   }
 
@@ -137,7 +137,7 @@ function readStep(words: readonly string[]): ParsedFence {
 }
 
 /** Parses `CHOICE:VALUE` or `CHOICE:A|B`. Returns undefined if invalid. */
-function readCondition(text: string): StepCondition | undefined {
+function parseCondition(text: string): StepCondition | undefined {
   const [choice = "", valueList = "", ...rest] = text.split(":");
   const values = valueList.split("|");
   const isValid = NAME.test(choice) && values.every((value) => NAME.test(value)) && rest.length === 0;

@@ -16,18 +16,18 @@ export const DURATION = z
 
 const textField = z.string().trim().min(1);
 const command = z.strictObject({ on: textField, run: textField });
-const sections = z.union([textField, z.array(textField)]);
+const headingsSchema = z.union([textField, z.array(textField)]);
 
-const BINDING = z
+const BINDING_SCHEMA = z
   .strictObject({
     runbook: z
       .union([textField, z.strictObject({ url: z.url({ protocol: /^https?$/ }), sha256: z.hash("sha256") })])
       .describe("The runbook's path, relative to this file; or its address at one commit, and its digest."),
-    follow: sections.describe(
+    follow: headingsSchema.describe(
       "The headings of the recovery, as `Heading` or `Heading > Tab`. Default: all but `before`.",
     ),
     before: z
-      .union([sections, command])
+      .union([headingsSchema, command])
       .describe("The headings of the backup, or its command. It runs before the fault and sets the recovery point."),
     on: textField.describe("The machine of blocks that name none."),
     machines: z.record(textField, textField).describe("The runbook's words for a machine, and the drill's."),
@@ -56,11 +56,11 @@ const BINDING = z
   .required({ runbook: true });
 
 /** The parsed content of a `NAME.drill.yaml`. */
-export type Binding = Omit<z.infer<typeof BINDING>, "runbook">;
+export type Binding = Omit<z.infer<typeof BINDING_SCHEMA>, "runbook">;
 
 /** The JSON Schema that is published in docs/. */
 export function bindingJsonSchema(): object {
-  return z.toJSONSchema(BINDING);
+  return z.toJSONSchema(BINDING_SCHEMA);
 }
 
 /** A runbook together with its binding file (`NAME.drill.yaml`). */
@@ -101,7 +101,7 @@ export function readSource(path: string, formatPath: (path: string) => string): 
   const rawBinding = loadFile(bindingPath, (text): unknown =>
     parse(text, (_key, value) => (value === UNANSWERED ? undefined : value), { schema: "failsafe" }),
   );
-  const { runbook, ...binding } = parseInput(formatPath(bindingPath), BINDING, rawBinding);
+  const { runbook, ...binding } = parseInput(formatPath(bindingPath), BINDING_SCHEMA, rawBinding);
   const siblingPath = (name: string): string => resolve(dirname(bindingPath), name);
   const scriptNames = Object.values(binding.do ?? {}).flatMap(
     (answer) => /^\.\/\S+/.exec(typeof answer === "string" ? answer : "run" in answer ? answer.run : "") ?? [],
@@ -121,7 +121,7 @@ export function readSource(path: string, formatPath: (path: string) => string): 
   return { ...bindingFields, file: location.url, text: loadFile(cacheFile, String) };
 }
 
-/** A runbook on the web. */
+/** The URL of a runbook on the web, and the expected hash of its content. */
 export interface Address {
   readonly url: string;
   readonly sha256: string;
@@ -139,7 +139,7 @@ export class NotCached extends DrillError {
 
 /**
  * Downloads a runbook into the cache, within 30 s.
- * @throws DrillError `environment` when it cannot be reached; `usage` when it has another digest.
+ * @throws DrillError `environment` if the URL cannot be reached; `usage` if the content has a different hash.
  */
 export async function download(address: Address): Promise<void> {
   const { sha256, url } = address;

@@ -14,13 +14,13 @@ export function unknownChoices(
   return stepsOf(runbook).flatMap(({ id, line, onlyIf }): readonly RunbookProblem[] => {
     if (onlyIf === null) return [];
     const { choice } = onlyIf;
-    const values = declaredChoices.get(choice);
-    const unknownValue = onlyIf.values.find((value) => values?.includes(value) !== true);
+    const declaredValues = declaredChoices.get(choice);
+    const unknownValue = onlyIf.values.find((value) => declaredValues?.includes(value) !== true);
     if (unknownValue === undefined) return [];
     const message =
-      values === undefined
+      declaredValues === undefined
         ? `step "${id}" depends on the choice "${choice}", which the scenario does not declare${declaredChoices.size === 0 ? "" : ` (it declares ${[...declaredChoices.keys()].join(", ")})`}`
-        : `step "${id}" depends on ${choice}:${unknownValue}, and the scenario knows ${values.join(", ")} for ${choice}`;
+        : `step "${id}" depends on ${choice}:${unknownValue}, and the scenario knows ${declaredValues.join(", ")} for ${choice}`;
     return [{ code: "unknown-choice", file: runbook.file, line, message }];
   });
 }

@@ -2,7 +2,7 @@
 import { basename, join, posix } from "node:path";
 import { DrillError, secretFinder, type RunContext, type SecretFinder } from "../core/index.ts";
 import type { RunbookPart, Variant, Recorder, StepEntry } from "../ledger/index.ts";
-import { UNSET_VARIABLE, type BlockResult, type Machine, type ShellSession } from "../machine/index.ts";
+import { UNSET_LIST_VARIABLE, type BlockResult, type Machine, type ShellSession } from "../machine/index.ts";
 import type { Cluster, RoleBinding } from "../cluster/index.ts";
 import { formatProblem, isChosen, stepsOf, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
 import { openStepOutput } from "./step-output.ts";
@@ -40,7 +40,7 @@ export async function followRunbook(options: FollowOptions): Promise<boolean> {
   run.signal.throwIfAborted();
   const steps = stepsOf(runbook, part);
   const firstStepNumber = part === "preparation" ? 1 : stepsOf(runbook, "preparation").length + 1;
-  const recordRunbook = (event: "started" | "ended"): void => {
+  const recordRunbookEvent = (event: "started" | "ended"): void => {
     const { length: blocks } = runbook.blocks;
     // Count the blocks that are not steps, so that a check can verify that no block was overlooked.
     const proseBlocks = runbook.blocks.filter((block) => block.kind === "prose").length;
@@ -56,37 +56,37 @@ export async function followRunbook(options: FollowOptions): Promise<boolean> {
     });
   };
 
-  recordRunbook("started");
-  await using sessions = new Sessions(options);
-  let isOk = true;
+  recordRunbookEvent("started");
+  await using machineShells = new MachineShells(options);
+  let allStepsSucceeded = true;
   for (const [index, step] of steps.entries()) {
     if (!isChosen(step, options.variant)) {
       recorder.record(notRunEntry(step, "not-chosen", run.clock.nowMs()));
       continue;
     }
-    const machine = isOk ? machineFor(step.role, sessions.subject) : null;
+    const machine = allStepsSucceeded ? machineFor(step.role, machineShells.currentTarget) : null;
     if (machine === null) {
-      isOk = false;
+      allStepsSucceeded = false;
       recorder.record(notRunEntry(step, "skipped", run.clock.nowMs()));
       continue;
     }
-    const entry = await runStep(step, firstStepNumber + index, await sessions.on(machine), options);
+    const entry = await runStep(step, firstStepNumber + index, await machineShells.on(machine), options);
     recorder.record(entry);
-    isOk = entry.status === "ran" && entry.exitCode === 0;
-    if (isOk && step.namesCluster)
-      isOk = await sessions.findCluster(entry.outputTail.trimEnd().split("\n").at(-1) ?? "");
+    allStepsSucceeded = entry.status === "ran" && entry.exitCode === 0;
+    if (allStepsSucceeded && step.namesCluster)
+      allStepsSucceeded = await machineShells.findCluster(entry.outputTail.trimEnd().split("\n").at(-1) ?? "");
   }
-  recordRunbook("ended");
-  return isOk;
+  recordRunbookEvent("ended");
+  return allStepsSucceeded;
 }
 
 function assertValid(runbook: Runbook): void {
   if (runbook.problems.length === 0) return;
-  const list = runbook.problems.map(formatProblem).join("\n");
+  const problemList = runbook.problems.map(formatProblem).join("\n");
   throw new DrillError(
     "usage",
     "runbook",
-    `the runbook cannot be followed before its problems are put right:\n${list}`,
+    `the runbook cannot be followed before its problems are put right:\n${problemList}`,
   );
 }
 
@@ -112,42 +112,42 @@ interface NamedShell {
   readonly secrets: SecretFinder;
 }
 
-/** One shell for each machine, however many roles it has. */
-class Sessions implements AsyncDisposable {
+/** Keeps one open shell per machine, even if the machine has several roles. */
+class MachineShells implements AsyncDisposable {
   readonly #options: FollowOptions;
   readonly #open = new Map<string, NamedShell>();
   #stack = new AsyncDisposableStack();
   /** The cluster that the next step operates on. */
-  subject: Target;
+  currentTarget: Target;
 
   constructor(options: FollowOptions) {
     this.#options = options;
-    this.subject = options;
+    this.currentTarget = options;
   }
 
   /** Switches to the named cluster, with new shells. @returns false if it does not exist. */
   async findCluster(name: string): Promise<boolean> {
-    const subject = (await this.#options.findCluster?.(name)) ?? null;
-    if (subject === null) return false;
-    const shells = this.#stack;
+    const currentTarget = (await this.#options.findCluster?.(name)) ?? null;
+    if (currentTarget === null) return false;
+    const previousShells = this.#stack;
     this.#stack = new AsyncDisposableStack();
     this.#open.clear();
-    this.subject = subject;
-    await shells.disposeAsync();
+    this.currentTarget = currentTarget;
+    await previousShells.disposeAsync();
     return true;
   }
 
   async on({ name, machine }: NamedMachine): Promise<NamedShell> {
     const openShell = this.#open.get(name);
     if (openShell !== undefined) return openShell;
-    const { cluster, bindings } = this.subject;
-    const nodeNameRoles = cluster.nodes.map((node) => ({ role: node.name, node: node.name, reason: "" }));
+    const { cluster, bindings } = this.currentTarget;
+    const nodeNamesAsRoles = cluster.nodes.map((node) => ({ role: node.name, node: node.name, reason: "" }));
     const environment = {
-      ...cluster.roleEnvironment([...nodeNameRoles, ...bindings]),
+      ...cluster.roleEnvironment([...nodeNamesAsRoles, ...bindings]),
       ...variablesToUnset(this.#options.runbook),
     };
     const session = this.#stack.use(await machine.openSession(environment));
-    // Shells do not inherit the harness's environment, but redact its secrets anyway in case they reach the output.
+    // The shell does not inherit the harness's environment. Redact the secrets in it anyway, in case they get printed.
     const secrets = secretFinder(process.env, machine.environment, environment);
     const shell = { name, session, secrets, environment };
     this.#open.set(name, shell);
@@ -159,7 +159,7 @@ class Sessions implements AsyncDisposable {
   }
 }
 
-/** Lists the ETCDCTL_* variables to unset because the runbook passes them as flags. etcdctl rejects getting both. */
+/** Lists the ETCDCTL_* variables to unset because the runbook passes them as flags. etcdctl rejects the duplicate. */
 function variablesToUnset(runbook: Runbook): Readonly<Record<string, string>> {
   const commands = stepsOf(runbook)
     .map(({ command = "" }) => command)
@@ -167,7 +167,7 @@ function variablesToUnset(runbook: Runbook): Readonly<Record<string, string>> {
   const flags = new Set(commands.join("\n").match(/(?<=--)(?:endpoints|cacert|cert|key)(?=[= ])/g));
   return flags.size === 0
     ? {}
-    : { [UNSET_VARIABLE]: [...flags].map((flag) => `ETCDCTL_${flag.toUpperCase()}`).join(" ") };
+    : { [UNSET_LIST_VARIABLE]: [...flags].map((flag) => `ETCDCTL_${flag.toUpperCase()}`).join(" ") };
 }
 
 async function runStep(

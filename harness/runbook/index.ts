@@ -9,7 +9,7 @@ export {
   type Address,
   type Source,
 } from "./binding.ts";
-export { etcdCalls, lint, type Lint } from "./lint.ts";
+export { findEtcdCalls, lint, type Lint } from "./lint.ts";
 export { passagesOf } from "./passages.ts";
 export { formatQuestion, type Plan, type Question, type Row } from "./plan.ts";
 export { runbookOf } from "./steps.ts";

@@ -4,7 +4,7 @@ import { PLACEHOLDER, type Command } from "./commands/split.ts";
 import { readMarkdown } from "./markdown.ts";
 import { passagesOf, type Passage } from "./passages.ts";
 
-/** A lint finding. One of level `note` may be a false positive. */
+/** A likely mistake in a runbook. A finding of level `note` may be a false positive. */
 export interface Lint {
   readonly line: number;
   readonly rule: string;
@@ -12,7 +12,7 @@ export interface Lint {
   readonly message: string;
 }
 
-interface Document {
+interface LintInput {
   readonly lines: readonly Pick<Command, "line" | "text">[];
   readonly commands: readonly Command[];
   readonly passages: readonly Passage[];
@@ -20,21 +20,21 @@ interface Document {
   readonly isPlainText: boolean;
 }
 
-type Hit = readonly [line: number, message: string];
-type Rule = (text: Document) => readonly Hit[];
+type RuleHit = readonly [line: number, message: string];
+type LintRule = (text: LintInput) => readonly RuleHit[];
 
 const NAMESPACED_COMMAND =
   /\b(?:kubectl|oc)\b[^|]* (?:exec|logs|rsh|(?:get|delete|scale|annotate|describe|patch|label)\b.* (?:pods?|pvc|sts|statefulsets?|deploy(?:ments?)?|leases?|secrets?|cm|configmaps?|svc|etcd))\b/;
 
-const ERRORS: Readonly<Record<string, Rule>> = {
+const ERROR_RULES: Readonly<Record<string, LintRule>> = {
   "missing-backslash": ({ commands }) =>
     findHits(
-      maskQuotes(commands).filter(({ text }) => !/<<|=\(|--help/.test(text)),
+      maskQuotesAndComments(commands).filter(({ text }) => !/<<|=\(|--help/.test(text)),
       /(?<=[^\\\n]\n[ \t]*)--[a-z][\w-]*/g,
       (flag) => `${flag} is not part of the command: the line above must end in a backslash.`,
     ),
   "typographic-dash": ({ commands, lines }) => [
-    ...findHits(maskQuotes(commands), /(?<=\s)[–—]-?[a-z][\w-]*/g, wrongDashMessage),
+    ...findHits(maskQuotesAndComments(commands), /(?<=\s)[–—]-?[a-z][\w-]*/g, wrongDashMessage),
     ...findHits(lines, /(?<=^|[\s`])[–—][a-z]+(?:-[a-z]+)+(?![\w–—-])/g, wrongDashMessage),
   ],
   "blank-in-selector": ({ commands }) =>
@@ -45,14 +45,14 @@ const ERRORS: Readonly<Record<string, Rule>> = {
     ),
   "missing-namespace": ({ commands }) => {
     const namespacedCommands = commands.filter(({ text }) => NAMESPACED_COMMAND.test(text));
-    const commandsWithoutFlag = namespacedCommands.filter(
+    const commandsWithoutNamespace = namespacedCommands.filter(
       ({ text }) => !/\s(?:-n|--namespace|-A|--all-namespaces)/.test(text),
     );
-    const hasDefault = commands.some(({ text }) => /oc project |set-context|kubens /.test(text));
-    const message = `The command has no -n, unlike ${namespacedCommands.length - commandsWithoutFlag.length} others. It acts in the default namespace.`;
-    return hasDefault || commandsWithoutFlag.length > 0.3 * namespacedCommands.length
+    const setsDefaultNamespace = commands.some(({ text }) => /oc project |set-context|kubens /.test(text));
+    const message = `The command has no -n, unlike ${namespacedCommands.length - commandsWithoutNamespace.length} others. It acts in the default namespace.`;
+    return setsDefaultNamespace || commandsWithoutNamespace.length > 0.3 * namespacedCommands.length
       ? []
-      : commandsWithoutFlag.map(({ line }) => [line, message]);
+      : commandsWithoutNamespace.map(({ line }) => [line, message]);
   },
   "unclosed-fence": ({ passages }) =>
     passages.flatMap(({ line, unclosedAt }) =>
@@ -60,7 +60,7 @@ const ERRORS: Readonly<Record<string, Rule>> = {
     ),
 };
 
-const NOTES: Readonly<Record<string, Rule>> = {
+const NOTE_RULES: Readonly<Record<string, LintRule>> = {
   "fence-as-text": ({ isPlainText, lines }) => {
     const blocks = isPlainText
       ? lines
@@ -105,7 +105,7 @@ const NOTES: Readonly<Record<string, Rule>> = {
   },
   "similar-name": ({ lines }) => {
     const NAME = /(?:\/[\w-]+){3}(?![\w/-])|\b[a-z]+(?:-\w+){2,}|\b[a-z]{5,}\d[a-z]*\b/g;
-    const uses = Map.groupBy(
+    const occurrencesByName = Map.groupBy(
       lines.flatMap(({ text }) => text.match(NAME) ?? []),
       String,
     );
@@ -118,16 +118,16 @@ const NOTES: Readonly<Record<string, Rule>> = {
           ((count > 1 || (name.startsWith("/") && name.length > otherName.length)) &&
             stem(otherName) !== stem(name) &&
             distance(otherName, name) === 1));
-      const similarEntry =
-        uses.get(name)?.length === 1
-          ? [...uses].find(([candidate, { length }]) => isTypo(candidate, length))
+      const similarNameEntry =
+        occurrencesByName.get(name)?.length === 1
+          ? [...occurrencesByName].find(([candidate, { length }]) => isTypo(candidate, length))
           : undefined;
-      return similarEntry === undefined ? null : `${name} is ${similarEntry[0]} elsewhere.`;
+      return similarNameEntry === undefined ? null : `${name} is ${similarNameEntry[0]} elsewhere.`;
     });
   },
 };
 
-/** Returns at most one finding per rule and line. */
+/** Applies all lint rules to a runbook's text. Returns at most one finding per rule and line. */
 export function lint(source: string, file: string): readonly Lint[] {
   const passages = passagesOf(source, file);
   const lines = source.split("\n").map((text, index) => ({ line: index + 1, text }));
@@ -137,18 +137,18 @@ export function lint(source: string, file: string): readonly Lint[] {
     commands: passages.flatMap(({ commands }) => commands),
     isPlainText: file.endsWith(".txt"),
   };
-  return Object.entries({ ...ERRORS, ...NOTES }).flatMap(([rule, applyRule]) =>
+  return Object.entries({ ...ERROR_RULES, ...NOTE_RULES }).flatMap(([rule, applyRule]) =>
     [...new Map(applyRule(text))].map(([line, message]): Lint => ({
       line,
       rule,
-      level: rule in ERRORS ? "error" : "note",
+      level: rule in ERROR_RULES ? "error" : "note",
       message,
     })),
   );
 }
 
 /** Lists the calls to etcd's programs, for checking against `--help`. Calls in containers or prose only get a note. */
-export function etcdCalls(
+export function findEtcdCalls(
   source: string,
   file: string,
 ): readonly (Pick<Command, "line" | "text"> & Pick<Lint, "level">)[] {
@@ -169,7 +169,11 @@ export function etcdCalls(
   ];
 }
 
-function findHits(texts: Document["lines"], pattern: RegExp, message: (text: string) => string | null): readonly Hit[] {
+function findHits(
+  texts: LintInput["lines"],
+  pattern: RegExp,
+  message: (text: string) => string | null,
+): readonly RuleHit[] {
   return texts.flatMap(({ line, text }) =>
     [...text.matchAll(pattern)].flatMap(({ 0: matchedText, index }) => {
       const messageText = message(matchedText);
@@ -178,7 +182,7 @@ function findHits(texts: Document["lines"], pattern: RegExp, message: (text: str
   );
 }
 
-function maskQuotes(commands: readonly Command[]): Document["lines"] {
+function maskQuotesAndComments(commands: readonly Command[]): LintInput["lines"] {
   return commands.map(({ line, text }) => ({
     line,
     text: text.replaceAll(/"[^"]*"|'[^']*'|[ \t]#.*/g, (quotedText) => quotedText.replaceAll(/./g, "x")),

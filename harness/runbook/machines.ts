@@ -1,4 +1,4 @@
-/** Infers from a runbook's prose which machine runs a command. If that is ambiguous, it asks instead of guessing. */
+/** Infers from a runbook's prose which machine runs a command. If the prose is ambiguous, the user is asked. */
 import { stripMarkup, sentencesOf } from "./passages.ts";
 
 /** A phrase that names a machine, and the drill's machine that the `.drill.yaml` maps it to, or null. */
@@ -7,17 +7,17 @@ export interface MachineRef {
   readonly on: string | null;
 }
 
-const LOCATION_PREFIX = String.raw`\b(?:on|(?:log(?: ?in| ?on)?|ssh|connect|go|switch)(?: back)? (?:in|on)?to)`;
-const NOUN =
+const LOCATION_PREPOSITION = String.raw`\b(?:on|(?:log(?: ?in| ?on)?|ssh|connect|go|switch)(?: back)? (?:in|on)?to)`;
+const MACHINE_NOUN =
   "(?:nodes?|masters?|servers?|hosts?|machines?|members?|vms?|workstation|laptop|bastion|survivors?|leader|followers?|others|rest|replacements?)";
 const HOST = String.raw`(?!v\d|s3\b|k[38]s\b)(?:[a-z][\w.-]*\d(?:[\w.-]*\w)?|(?:[a-z]+-)+[a-z]\b|\d+(?:\.\d+){3})`;
-const SEPARATOR = "(?:,? and(?: then)?(?: on)? |, | ?[&/+] ?)";
+const LIST_SEPARATOR = "(?:,? and(?: then)?(?: on)? |, | ?[&/+] ?)";
 const EXCEPT = String.raw`,? \(?(?:except|but|other than|apart from|besides)\b[^,:.)]*`;
-const PHRASE = String.raw`(?:${HOST}(?:${SEPARATOR}${HOST})*|(?:[\w-]+ ){0,5}?${NOUN}(?: ${NOUN})?(?: (?:\d+|${HOST})(?:${SEPARATOR}(?:\d+|${HOST}))*)?|(?:all|both|each)(?: three| of them)?)\b(?:${EXCEPT})?`;
+const MACHINE_NOUN_PHRASE = String.raw`(?:${HOST}(?:${LIST_SEPARATOR}${HOST})*|(?:[\w-]+ ){0,5}?${MACHINE_NOUN}(?: ${MACHINE_NOUN})?(?: (?:\d+|${HOST})(?:${LIST_SEPARATOR}(?:\d+|${HOST}))*)?|(?:all|both|each)(?: three| of them)?)\b(?:${EXCEPT})?`;
 /** Matches phrases such as "all nodes" and "each member", which all mean the same machines. */
 const ALL_MACHINES = /^(?:all|each|every)(?: (?:of|the|three|3|etcd))* (?:node|member|server|host|machine)s?$/i;
-const MACHINE_PHRASE = new RegExp(
-  `(?<!(?:depend(?:s|ing)?|based|not|never) )(?:${LOCATION_PREFIX}|^from|(?<=\\b(?:run|do|promote|announce|add|check|verify) (?:\\S+ )?)from|\\bfrom(?= any)) (${PHRASE})`,
+const MACHINE_LOCATION_PHRASE = new RegExp(
+  `(?<!(?:depend(?:s|ing)?|based|not|never) )(?:${LOCATION_PREPOSITION}|^from|(?<=\\b(?:run|do|promote|announce|add|check|verify) (?:\\S+ )?)from|\\bfrom(?= any)) (${MACHINE_NOUN_PHRASE})`,
   "gi",
 );
 
@@ -26,7 +26,7 @@ const OPENING_PHRASE =
   /^(?:(?:then|now|next|back|first|finally|still),? )*on (?!success|failure|error)([^,:]+)(?=[,:])/i;
 
 /** Matches a remark in parentheses after "On HOST", such as "(once etcd-2 is up)". Hosts in it are not targets. */
-const PARENTHETICAL = new RegExp(
+const REMARK_AFTER_HOST = new RegExp(
   String.raw`(?<=\bon \W*${HOST}\W*) \((?![^)]*\b(?:on|also|then|too|same|repeat)\b|and |or )[^)]*\b(?:until|once|after|because|while|when)\b[^)]*\)`,
   "gi",
 );
@@ -47,7 +47,7 @@ export function wholeWord(phrase: string): string {
  * @param machines the `machines` of the runbook's `.drill.yaml`.
  * @param confirmMentions whether a mere mention ("Now wipe etcd-2") needs the user's confirmation.
  */
-export function machineIn(
+export function findMachineInProse(
   texts: readonly string[],
   machines: Readonly<Record<string, string>>,
   confirmMentions = true,
@@ -56,35 +56,35 @@ export function machineIn(
     .map(([phrase, machine]) => ({ words: stripMarkup(phrase), on: machine }))
     .toSorted((a, b) => b.words.length - a.words.length);
   for (const sentence of texts.flatMap((text) =>
-    sentencesOf(text.replace(/^[-=#\s]{2,}/, "").replace(PARENTHETICAL, "")).toReversed(),
+    sentencesOf(text.replace(/^[-=#\s]{2,}/, "").replace(REMARK_AFTER_HOST, "")).toReversed(),
   )) {
     const openingRef = knownRefs.find(({ words }) => {
       const label = words.split(" ").length > 2 ? "" : String.raw`\W*$|^\(${wholeWord(words)}|^${wholeWord(words)}:`;
-      return new RegExp(`^${wholeWord(words)}(?!${EXCEPT}|${SEPARATOR}${HOST})${label}`, "i").test(sentence);
+      return new RegExp(`^${wholeWord(words)}(?!${EXCEPT}|${LIST_SEPARATOR}${HOST})${label}`, "i").test(sentence);
     });
     if (openingRef !== undefined) return openingRef;
-    const label = new RegExp(`^${HOST}(?:${SEPARATOR}${HOST})*(?=:)`).exec(sentence)?.[0];
+    const label = new RegExp(`^${HOST}(?:${LIST_SEPARATOR}${HOST})*(?=:)`).exec(sentence)?.[0];
     if (label !== undefined) return resolvePhrase(label, sentence, knownRefs);
     if (/^(?:do not|don't|never)\b/i.test(sentence)) continue;
-    const mentions = [...sentence.matchAll(MACHINE_PHRASE)].map(({ 1: phrase = "" }) =>
+    const locationRefs = [...sentence.matchAll(MACHINE_LOCATION_PHRASE)].map(({ 1: phrase = "" }) =>
       resolvePhrase(phrase, sentence, knownRefs),
     );
     const findRefsAfter = (prefix: string): readonly MachineRef[] =>
       knownRefs.filter(({ words }) => new RegExp(prefix + wholeWord(words), "i").test(sentence));
     const openingPhrase = OPENING_PHRASE.exec(sentence)?.[1];
     const [
-      firstRef = findRefsAfter(`${LOCATION_PREFIX} (?:the )?`)[0] ??
+      firstRef = findRefsAfter(`${LOCATION_PREPOSITION} (?:the )?`)[0] ??
         (openingPhrase === undefined ? undefined : { words: openingPhrase, on: null }),
-    ] = mentions;
-    const unmappedRef = [firstRef, ...mentions].find((ref) => ref?.on === null);
+    ] = locationRefs;
+    const unmappedRef = [firstRef, ...locationRefs].find((ref) => ref?.on === null);
     if (unmappedRef !== undefined) return unmappedRef;
-    const otherRefs = findRefsAfter(String.raw`(?<!\b(?:to|from|of) (?:the )?(?:\S+${SEPARATOR})*)`).filter(
+    const otherRefs = findRefsAfter(String.raw`(?<!\b(?:to|from|of) (?:the )?(?:\S+${LIST_SEPARATOR})*)`).filter(
       ({ on, words }) =>
         firstRef?.on?.includes(on ?? "") !== true &&
         firstRef?.words.includes(words) !== true &&
         (openingPhrase ?? words).includes(words),
     );
-    if ((confirmMentions && otherRefs.length > 0) || mentions.some(({ on }) => on !== firstRef?.on))
+    if ((confirmMentions && otherRefs.length > 0) || locationRefs.some(({ on }) => on !== firstRef?.on))
       return { words: sentence.replace(/[:.]$/, ""), on: null };
     if (firstRef !== undefined) return firstRef;
   }
@@ -100,29 +100,29 @@ function resolvePhrase(phrase: string, sentence: string, knownRefs: readonly Mac
   if (matchingRef !== undefined) return matchingRef;
   const names = new RegExp(EXCEPT).test(phrase)
     ? [phrase]
-    : phrase.replace(new RegExp(`^.*?${NOUN} (?=${HOST})`, "i"), "").split(new RegExp(SEPARATOR));
-  const targets = names.map((item) => knownRefs.find(({ words }) => normalize(words) === normalize(item))?.on);
-  if (targets.includes(undefined) && ALL_MACHINES.test(phrase))
+    : phrase.replace(new RegExp(`^.*?${MACHINE_NOUN} (?=${HOST})`, "i"), "").split(new RegExp(LIST_SEPARATOR));
+  const mappedMachines = names.map((item) => knownRefs.find(({ words }) => normalize(words) === normalize(item))?.on);
+  if (mappedMachines.includes(undefined) && ALL_MACHINES.test(phrase))
     return { words: phrase, on: knownRefs.find(({ words }) => ALL_MACHINES.test(words))?.on ?? null };
-  const unknownName = names[targets.indexOf(undefined)];
+  const unknownName = names[mappedMachines.indexOf(undefined)];
   if (unknownName !== undefined && names.every(isHost)) return { words: unknownName, on: null };
-  return { words: phrase, on: targets.includes(undefined) ? null : targets.join(", ") };
+  return { words: phrase, on: mappedMachines.includes(undefined) ? null : mappedMachines.join(", ") };
 }
 
-/** Suggests a machine for an unambiguous phrase. */
-export function obviousMachine(phrase: string): string | undefined {
+/** Suggests the drill's machine for a phrase with an obvious meaning, such as "all nodes" or "the bastion". */
+export function suggestMachine(phrase: string): string | undefined {
   if (ALL_MACHINES.test(phrase)) return "each member";
   if (/^the surviv(?:or|ing \w+)$/i.test(phrase)) return "survivor";
   return /^(?:the|your) (?:workstation|laptop|bastion)$/i.test(phrase) ? "workstation" : undefined;
 }
 
-/** Whether the words are a host's name or address, which commands may use too. */
+/** Whether the phrase looks like a host name or IP address, and so may also appear in commands. */
 export function isHost(phrase: string): boolean {
   return /^[\w.-]+$/.test(phrase) && /[\d.-]/.test(phrase);
 }
 
 /** Maps IP addresses to host names, using the runbook's table rows and list items that have exactly one of each. */
-export function hostTable(text: string): ReadonlyMap<string, string> {
+export function parseHostTable(text: string): ReadonlyMap<string, string> {
   const pairs = (text.match(/^\s*(?:\||[-*] ).*/gm) ?? []).flatMap((row) => {
     const cells = row
       .replace(/^\s*-/, "")

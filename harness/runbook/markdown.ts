@@ -1,4 +1,4 @@
-/** The code blocks of a Markdown text, by CommonMark (mdast-util-from-markdown; docs/decisions/README.md). */
+/** Extracts the code blocks of a Markdown text with a CommonMark parser (see docs/decisions/README.md). */
 import { runInNewContext } from "node:vm";
 import { fromMarkdown } from "mdast-util-from-markdown";
 import type { Code, Nodes } from "mdast";
@@ -52,20 +52,22 @@ function parseMarkdown(text: string): MarkdownRunbook {
 function codeBlock(node: Code, fenceOffsets: readonly number[]): CodeBlock {
   const start = node.position?.start.offset ?? 0;
   const end = node.position?.end.offset ?? 0;
-  const fences = fenceOffsets.filter((offset) => offset >= start && offset < end).length;
+  const fenceCount = fenceOffsets.filter((offset) => offset >= start && offset < end).length;
   return {
     language: node.lang ?? "",
     meta: node.meta ?? "",
     text: node.value.replace(/\r\n?/g, "\n"),
     line: node.position?.start.line ?? 1,
     lastLine: node.position?.end.line ?? 1,
-    fence: fences === 0 ? "indented" : fences === 1 ? "unclosed" : "closed",
+    fence: fenceCount === 0 ? "indented" : fenceCount === 1 ? "unclosed" : "closed",
   };
 }
 
 function plainText(node: Nodes): string {
-  const words = walkTree(node).map((part) => (part.type === "text" || part.type === "inlineCode" ? part.value : ""));
-  return [...words].join("").replace(/\s+/g, " ").trim();
+  const textPieces = walkTree(node).map((part) =>
+    part.type === "text" || part.type === "inlineCode" ? part.value : "",
+  );
+  return [...textPieces].join("").replace(/\s+/g, " ").trim();
 }
 
 /** Walks the tree in document order. Iterative, because nesting depth is unbounded. */

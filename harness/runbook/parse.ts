@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { basename } from "node:path";
 import { messageOf } from "../core/index.ts";
 import { declaredChanges } from "../ledger/index.ts";
-import { readFence } from "./attributes.ts";
+import { parseFence } from "./attributes.ts";
 import { readMarkdown, type CodeBlock, type MarkdownRunbook } from "./markdown.ts";
 import { type Runbook, type RunbookBlock, type RunbookProblem, type RunbookProblemCode } from "./runbook.ts";
 
@@ -32,32 +32,32 @@ export function parseRunbook(text: string, file: string): Runbook {
       "the front matter cannot be read; write YAML, and what the runbook changes as a list: `changes: [quota-backend-bytes]`",
     );
 
-  let recoveryBegan = false;
-  let clusterNameLine: number | null = null;
+  let hasSeenRecoveryStep = false;
+  let clusterNamingStepLine: number | null = null;
   const lineByStepId = new Map<string, number>();
   const blocks = runbook.blocks.map((block): RunbookBlock => {
     const { line, text: commands } = block;
-    const prose: RunbookBlock = { kind: "prose", line, text: commands };
-    if (block.fence === "indented") return prose;
+    const proseBlock: RunbookBlock = { kind: "prose", line, text: commands };
+    if (block.fence === "indented") return proseBlock;
     if (block.fence === "unclosed") {
       report("unclosed-fence", line, "the block is never closed, so what follows belongs to it; add the closing fence");
     }
-    const parsedFence = readFence(block.language, block.meta);
-    if (parsedFence.kind === "prose") return prose;
+    const parsedFence = parseFence(block.language, block.meta);
+    if (parsedFence.kind === "prose") return proseBlock;
     if (parsedFence.kind === "wrong") {
       for (const problem of parsedFence.problems) report(problem.code, line, problem.message);
-      return prose;
+      return proseBlock;
     }
     const { id, namesCluster, part } = parsedFence.attributes;
-    if (namesCluster && clusterNameLine !== null)
+    if (namesCluster && clusterNamingStepLine !== null)
       report(
         "repeated-naming",
         line,
-        `the cluster is named on line ${clusterNameLine} already; a runbook is about one cluster`,
+        `the cluster is named on line ${clusterNamingStepLine} already; a runbook is about one cluster`,
       );
-    else if (namesCluster) clusterNameLine = line;
-    if (part === "recovery") recoveryBegan = true;
-    else if (recoveryBegan)
+    else if (namesCluster) clusterNamingStepLine = line;
+    if (part === "recovery") hasSeenRecoveryStep = true;
+    else if (hasSeenRecoveryStep)
       report("late-preparation", line, `step "${id}" is of the preparation and follows one that is not; move it up`);
     const firstLine = lineByStepId.get(id);
     if (firstLine === undefined) lineByStepId.set(id, line);
@@ -66,7 +66,7 @@ export function parseRunbook(text: string, file: string): Runbook {
     return { kind: "step", line, text: commands, ...parsedFence.attributes };
   });
 
-  for (const line of hiddenSteps(text, runbook.blocks)) {
+  for (const line of findHiddenStepLines(text, runbook.blocks)) {
     report(
       "hidden-step",
       line,
@@ -89,14 +89,14 @@ function isEmpty(commands: string): boolean {
   return commands.split("\n").every((line) => /^\s*(?:#.*)?$/.test(line));
 }
 
-/** A fence with a `step` attribute, perhaps in a list or a quotation. */
+/** Matches an opening code fence with a `step` attribute, even inside a list item or a block quote. */
 const STEP_FENCE = /^[ \t>]*(?:(?:[-+*]|\d+[.)])[ \t]+)*(`{3,}|~{3,})(?:.*[\s`~])?step\s*=/;
 
 /**
  * Finds steps that Markdown does not parse as code blocks, because they are indented too far, inside HTML, or inside an
  * unclosed block. Examples inside a block with a longer or different fence are allowed.
  */
-function hiddenSteps(text: string, blocks: readonly CodeBlock[]): readonly number[] {
+function findHiddenStepLines(text: string, blocks: readonly CodeBlock[]): readonly number[] {
   const lines = text.split(/\r\n|\r|\n/);
   const fenceLines = new Set(blocks.filter((block) => block.fence !== "indented").map((block) => block.line));
   return lines.flatMap((content, index) => {

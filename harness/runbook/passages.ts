@@ -18,19 +18,19 @@ export interface Passage {
   readonly items: readonly string[];
   /** The commands in a code block. Empty for a paragraph, and for a block of sample output or settings. */
   readonly commands: readonly Command[];
-  /** For an unclosed block: the line of the next fence or the end of the file. */
+  /** Set only if the block has no closing fence: the line number of the next fence, or of the file's last line. */
   readonly unclosedAt?: number;
 }
 
 const FENCE = /^([\s>]*(?:(?:[-+*]|\d+[.)])\s+)?)(`{3,}|~{3,})([^`]*)$/;
 const ITEM = /^(?:[-+*]|\d+[.)]|[a-z][.)])\s+/;
 /** Matches the start of a tab in Docusaurus, Hugo, MkDocs or MyST. */
-const TAB =
+const TAB_START =
   /^(?:(?:<Tab(?:Item)?|\{\{[<%]\s*tab)\s(?:.*?\b(?:value|label|title|name|header)=)?|===\+? )"([^"]+)"|^[`:]{3,}\{(?:tab-item|group-tab|tab)\}\s*(.+)/;
 const TAB_END = /^(?:<\/Tab(?:Item)?>|\{\{[<%]\s*\/tab\b)/;
 /** A MyST directive whose body is Markdown. */
-const DIRECTIVE = /^(`{3,}|:{3,})\{(?!code|sourcecode|terminal)[\w-]+\}/;
-const MARKUP = /^(?::{3}|!!!|\?{3}|\{\{[<%]|<\/?(?!pre)[A-Za-z][^>]*>$|[-*_]{3,}$)/;
+const MYST_DIRECTIVE = /^(`{3,}|:{3,})\{(?!code|sourcecode|terminal)[\w-]+\}/;
+const MARKUP_ONLY_LINE = /^(?::{3}|!!!|\?{3}|\{\{[<%]|<\/?(?!pre)[A-Za-z][^>]*>$|[-*_]{3,}$)/;
 const SAMPLE_LANGUAGE =
   /^(?:ya?ml|jsonc?|log|output|toml|ini|env|properties|conf|systemd|mermaid|diff|python|go|ruby|sql|xml|hcl|promql)$/i;
 /** Matches the content of etcd's environment file. These lines would have no effect if run as commands. */
@@ -38,28 +38,28 @@ const SETTINGS =
   /^(?=[^]*ETCD_(?:INITIAL_CLUSTER_STATE|FORCE))(?:(?:ETCD_(?:INITIAL|FORCE|LISTEN|ADVERTISE|NAME|DATA_DIR)\w*=.*|#.*)(?:\n+|$))+$/;
 const SHELL = /^(?:(?:ba|z)?sh|shell)$/i;
 
-/** Reads Markdown, or, from a `.txt` file, text that was saved from a browser. */
+/** Splits a runbook into passages. A `.txt` file is read as text saved from a browser, any other file as Markdown. */
 export function passagesOf(text: string, file: string): readonly Passage[] {
-  const blankLines = (part: string): string => part.replaceAll(/.+/g, "");
-  const lines = text.replace(FRONT_MATTER, blankLines).split(/\r\n|\r|\n/);
+  const blankOutLines = (part: string): string => part.replaceAll(/.+/g, "");
+  const lines = text.replace(FRONT_MATTER, blankOutLines).split(/\r\n|\r|\n/);
   return file.endsWith(".txt") ? splitPlainText(lines) : splitMarkdown(lines);
 }
 
 function splitMarkdown(lines: readonly string[]): readonly Passage[] {
   const passages: Passage[] = [];
   const directives: string[] = [];
-  let titles: readonly { readonly depth: number; readonly text: string }[] = [];
+  let enclosingHeadings: readonly { readonly depth: number; readonly text: string }[] = [];
   let items: readonly { readonly indent: number; readonly text: string }[] = [];
   let tab: { readonly name: string; readonly indent: number; readonly directives: number } | null = null;
   let headings: readonly string[] = [];
   const addPassage = (passage: Omit<Passage, "headings" | "items" | "tab">): void => {
-    const currentHeadings = [...titles.map(({ text }) => text), ...(tab === null ? [] : [tab.name])];
+    const currentHeadings = [...enclosingHeadings.map(({ text }) => text), ...(tab === null ? [] : [tab.name])];
     if (currentHeadings.join("\n") !== headings.join("\n")) headings = currentHeadings;
     passages.push({ ...passage, headings, tab: tab?.name ?? null, items: items.map(({ text }) => text) });
   };
-  const findEnd = (startIndex: number, isEnd: (line: string) => boolean): number => {
+  const findLineIndex = (startIndex: number, isMatch: (line: string) => boolean): number => {
     let end = startIndex;
-    while (end < lines.length && !isEnd(lines[end] ?? "")) end++;
+    while (end < lines.length && !isMatch(lines[end] ?? "")) end++;
     return end;
   };
 
@@ -70,50 +70,50 @@ function splitMarkdown(lines: readonly string[]): readonly Passage[] {
     items = items.filter((item) => item.indent < indent);
     if (tab !== null && (indent <= tab.indent || TAB_END.test(content) || directives.length < tab.directives))
       tab = null;
-    const directive = DIRECTIVE.exec(content)?.[1];
+    const directive = MYST_DIRECTIVE.exec(content)?.[1];
     if (directive !== undefined) directives.push(directive);
-    const name = TAB.exec(content)?.slice(1).join("");
-    if (name !== undefined)
-      tab = { name, indent: content.startsWith("=") ? indent : -1, directives: directives.length };
-    const [, margin = "", fence, info = ""] = FENCE.exec(rawLine) ?? [];
+    const tabName = TAB_START.exec(content)?.slice(1).join("");
+    if (tabName !== undefined)
+      tab = { name: tabName, indent: content.startsWith("=") ? indent : -1, directives: directives.length };
+    const [, margin = "", fence, fenceInfo = ""] = FENCE.exec(rawLine) ?? [];
     const underline = /^(=+|-{2,})\s*$/.exec(lines[index + 1] ?? "")?.[1];
     const heading = /^(#{1,6})\s+(.*?)(?:\s+#+|\s*\{#.*\})?$/.exec(content);
 
     if (content === directives.at(-1)) directives.pop();
-    else if (content.startsWith("<!--")) index = findEnd(index, (row) => row.includes("-->"));
-    else if (directive !== undefined || name !== undefined || MARKUP.test(content))
+    else if (content.startsWith("<!--")) index = findLineIndex(index, (row) => row.includes("-->"));
+    else if (directive !== undefined || tabName !== undefined || MARKUP_ONLY_LINE.test(content))
       items = [...items, { indent, text: "" }];
     else if (fence !== undefined) {
-      const end = findEnd(line, (row) => contentOf(row).startsWith(fence));
+      const end = findLineIndex(line, (row) => contentOf(row).startsWith(fence));
       const isClosed = /^[`~]+\s*$/.test(contentOf(lines[end] ?? ""));
       const rawBody = lines.slice(line, end).map((row) => (margin.includes(">") ? row.replace(/^(?:\s*>)+/, "") : row));
       const body = rawBody.map((row) =>
-        info.startsWith("{") ? row.replace(/^(\s*):input:/, "$1$$").replace(/^\s*:[\w-]+:.*/, "") : row,
+        fenceInfo.startsWith("{") ? row.replace(/^(\s*):input:/, "$1$$").replace(/^\s*:[\w-]+:.*/, "") : row,
       );
-      const language = /[\w-]+/.exec(info.replace(/^\{[\w-]+\}/, ""))?.[0] ?? "";
-      const title = /title="(.*?)"/.exec(info)?.[1];
+      const language = /[\w-]+/.exec(fenceInfo.replace(/^\{[\w-]+\}/, ""))?.[0] ?? "";
+      const title = /title="(.*?)"/.exec(fenceInfo)?.[1];
       addPassage({
         ...(title === undefined
           ? codePassage(body, line + 1, language)
-          : withTitle(codePassage(body, line + 1, language), title)),
+          : addTitleToFirstComment(codePassage(body, line + 1, language), title)),
         line,
         ...(isClosed ? {} : { unclosedAt: Math.min(end + 1, lines.length) }),
       });
       index = isClosed ? end : end - 1;
     } else if (isIndentedCode(content, indent, items.at(-1)?.indent)) {
-      index = findEnd(line, (row) => contentOf(row) !== "" && indentOf(row) < indent) - 1;
+      index = findLineIndex(line, (row) => contentOf(row) !== "" && indentOf(row) < indent) - 1;
       addPassage({ ...codePassage(lines.slice(line - 1, index + 1), line, ""), line });
     } else if (heading !== null || (underline !== undefined && !ITEM.test(content))) {
       const depth = heading?.[1]?.length ?? (underline?.startsWith("=") === true ? 1 : 2);
-      titles = [
-        ...titles.filter((title) => title.depth < depth),
+      enclosingHeadings = [
+        ...enclosingHeadings.filter((title) => title.depth < depth),
         { depth, text: stripMarkup(heading?.[2] ?? content) },
       ];
       if (heading === null) index++;
     } else {
       index =
-        findEnd(line, (row) =>
-          [/^$|^#+ |^<!--|^\|/, FENCE, ITEM, MARKUP, TAB].some((start) => start.test(contentOf(row))),
+        findLineIndex(line, (row) =>
+          [/^$|^#+ |^<!--|^\|/, FENCE, ITEM, MARKUP_ONLY_LINE, TAB_START].some((start) => start.test(contentOf(row))),
         ) - 1;
       const text = lines
         .slice(line - 1, index + 1)
@@ -151,7 +151,7 @@ function codePassage(
 }
 
 /** Adds the fence's title to the first command's comment, because the title may name the machine. */
-function withTitle(block: ReturnType<typeof codePassage>, title: string): ReturnType<typeof codePassage> {
+function addTitleToFirstComment(block: ReturnType<typeof codePassage>, title: string): ReturnType<typeof codePassage> {
   return {
     ...block,
     commands: block.commands.map((command, index) =>
@@ -163,20 +163,20 @@ function withTitle(block: ReturnType<typeof codePassage>, title: string): Return
 /** Plain text has no fences or headings, so a line counts as code if it begins with a known program. */
 function splitPlainText(lines: readonly string[]): readonly Passage[] {
   const passages: Passage[] = [];
-  const context = { headings: [], items: [], tab: null };
+  const emptyContext = { headings: [], items: [], tab: null };
   for (let index = 0; index < lines.length; index++) {
     const line = index + 1;
     const text = (lines[index] ?? "").trim().replace(/^(?:\[.*?\])?[$#] /, (prompt) => (prompt === "# " ? "" : prompt));
     if (!STARTS_WITH_PROGRAM.test(text)) {
       if (/\w/.test(text))
-        passages.push({ ...context, kind: "text", line, text: lines[index]?.trim() ?? "", commands: [] });
+        passages.push({ ...emptyContext, kind: "text", line, text: lines[index]?.trim() ?? "", commands: [] });
       continue;
     }
     const body = [text];
     // Append lines until the command is complete. Stop at ` done`, because a loop flattened to one line never parses.
     while (!text.endsWith(" done") && index + 1 < lines.length && isUnfinished(body.join("\n")))
       body.push(lines[++index] ?? "");
-    passages.push({ ...context, ...codePassage(body, line, "sh"), line });
+    passages.push({ ...emptyContext, ...codePassage(body, line, "sh"), line });
   }
   return passages;
 }

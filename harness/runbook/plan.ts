@@ -3,11 +3,11 @@ import { distance } from "fastest-levenshtein";
 import type { RunbookPart, StepCondition } from "../ledger/index.ts";
 import type { Binding, Source } from "./binding.ts";
 import { commandsOf, type Command } from "./commands/split.ts";
-import { machineIn, MENTIONS_MACHINE, obviousMachine, wholeWord, type MachineRef } from "./machines.ts";
+import { findMachineInProse, MENTIONS_MACHINE, suggestMachine, wholeWord, type MachineRef } from "./machines.ts";
 import { parseRunbook } from "./parse.ts";
 import { passagesOf, stripMarkup, sentencesOf, type Passage } from "./passages.ts";
 import { stepsOf, WORKSTATION_ROLE } from "./runbook.ts";
-import { APPLY, applySettings, blockBelow, CHOICE, CONDITION, proseStep, quoteOf, withPause } from "./prose.ts";
+import { APPLY, applySettings, blockBelow, CHOICE, CONDITION, findProseStep, quoteOf, withPause } from "./prose.ts";
 
 /** One command of the plan. */
 export interface Row {
@@ -19,7 +19,7 @@ export interface Row {
   readonly on: string | null;
   /** The nested shells in which the command runs, outermost first, each given by its opening command, e.g. `ssh n2`. */
   readonly shells: readonly string[];
-  /** The command before substitution or, if skipped, the reason. */
+  /** The command before values are substituted. For a skipped command, the reason why it is skipped. */
   readonly command: string;
   readonly how: "as written" | "replaced" | "skipped";
   /** The key under `do` or `skip` in the `.drill.yaml` that replaces or skips this command. */
@@ -50,22 +50,22 @@ export function formatQuestion({ answer, line, message }: Question, { bindingFil
 export interface Plan {
   readonly rows: readonly Row[];
   readonly questions: readonly Question[];
-  /** The line numbers of code blocks that the plan does not use. */
+  /** The line numbers of sample output or settings in followed sections. `unusedLines`: blocks in other sections. */
   readonly samples: readonly number[];
   readonly unusedLines: readonly number[];
 }
 
 /** Whether the runbook was written for Drillbook, with attributes on its fences. */
-export function hasAttributes(text: string): boolean {
+export function hasStepAttributes(text: string): boolean {
   return /(?:```|~~~).*\b(?:step|on)\s*=/.test(text);
 }
 
 /** Matches a command such as `sudo -i` or `ssh n2`, which opens a shell for the following commands. */
-const OPENS_SHELL =
+const SHELL_OPENING_COMMAND =
   /^(?:sudo(?: -u \S+)? (?:-[is]|(?:ba)?sh)|sudo -iu \S+|(?:sudo )?su(?: -l?)?(?: \w+)?|ssh(?: -[iplJoF] \S+| -\w+)* [^\s-]\S*|oc rsh(?: -[nc] \S+| -\S+)* [^\s-]\S*|(?:sudo )?(?:kubectl|oc|d8 k|docker|podman|crictl|nerdctl)\b.* (?:rsh|exec .*?-(?:it?|ti))\b.* (?:\S*\/)?(?:ba)?sh)(?:\s+#.*)?$/;
 
 const OPTIONAL_HEADING = /^[\d. ]*(?:roll(?:ing)? ?back|undo|troubleshooting|if\b.*(?:fails?|wrong|not|n't))\b/i;
-const EVERYTHING_ON =
+const RUN_EVERYTHING_ON_PHRASE =
   /\b(?:run (?:everything|all commands)|run(?=[^.]* unless (?:stated|noted|otherwise))|(?:everything|all commands)(?: \w+){0,2} runs?)(?: as root)? (?:from|on) ((?:the |your )?[\w-]+)/i;
 const REMOTE = /^(?:\w+=\$\(|cat <<.*\| *)?(?:sudo )?(?:kubectl|oc|d8 k|helm|talosctl|ssh) /;
 const ASSIGNMENT = /^(?:export )?\w+=(?:"[^"(]*"|'[^']*'|[^\s(]*)$/;
@@ -73,13 +73,13 @@ const ASSIGNMENT = /^(?:export )?\w+=(?:"[^"(]*"|'[^']*'|[^\s(]*)$/;
 /** Builds the runbook's plan. Never throws: errors and missing values are returned in `questions`. */
 export function planOf(source: Source): Plan {
   const { binding, file, text } = source;
-  if (hasAttributes(text)) return planOfAttributes(source);
-  const ownBackup = typeof binding.before === "object" && "run" in binding.before ? binding.before : null;
+  if (hasStepAttributes(text)) return planOfAnnotatedRunbook(source);
+  const backupCommand = typeof binding.before === "object" && "run" in binding.before ? binding.before : null;
   const allPassages = passagesOf(text, file);
   const [backupHeadings = [], followHeadings = []] = [
-    ownBackup === null ? (binding.before as string | string[]) : [],
+    backupCommand === null ? (binding.before as string | string[]) : [],
     binding.follow,
-  ].map((paths) => [paths ?? []].flat());
+  ].map((headingPaths) => [headingPaths ?? []].flat());
   const missingHeadings = [...backupHeadings, ...followHeadings].filter(
     (path) => !allPassages.some((passage) => isUnder(path, passage)),
   );
@@ -90,17 +90,17 @@ export function planOf(source: Source): Plan {
     );
     return { rows: [], questions, samples: [], unusedLines: [] };
   }
-  const passagesUnder = (paths: readonly string[]): Passage[] =>
-    paths.flatMap((path) => allPassages.filter((passage) => isUnder(path, passage)));
-  const backup = new Set(passagesUnder(backupHeadings));
+  const passagesUnder = (headingPaths: readonly string[]): Passage[] =>
+    headingPaths.flatMap((path) => allPassages.filter((passage) => isUnder(path, passage)));
+  const backupPassages = new Set(passagesUnder(backupHeadings));
   const activePassages = [
-    ...new Set([...backup, ...(followHeadings.length === 0 ? allPassages : passagesUnder(followHeadings))]),
+    ...new Set([...backupPassages, ...(followHeadings.length === 0 ? allPassages : passagesUnder(followHeadings))]),
   ];
   const questions: Question[] = [];
   const overrides = overridesOf(source, activePassages, questions);
   const rows: Row[] = [];
-  if (ownBackup !== null) {
-    const { on, run } = ownBackup;
+  if (backupCommand !== null) {
+    const { on, run } = backupCommand;
     rows.push({
       line: 1,
       block: 0,
@@ -114,15 +114,15 @@ export function planOf(source: Source): Plan {
   }
   const isAllRemote = activePassages.every(({ commands }) => commands.every((command) => REMOTE.test(command.text)));
   for (const section of Map.groupBy(activePassages, ({ headings }) => headings).values()) {
-    const part = section.some((passage) => backup.has(passage)) ? "preparation" : "recovery";
-    planSection(section, { binding, exceptions: overrides, isAllRemote, part, questions, rows });
+    const part = section.some((passage) => backupPassages.has(passage)) ? "preparation" : "recovery";
+    planSection(section, { binding, allOverrides: overrides, isAllRemote, part, questions, rows });
     questions.push(...proseQuestions(section, overrides, file));
   }
-  const tabs = Map.groupBy(
+  const tabBlocksByHeading = Map.groupBy(
     activePassages.filter(({ kind, tab }) => kind === "code" && tab !== null),
     ({ headings }) => headings.at(-2),
   );
-  for (const [heading, blocks] of tabs) {
+  for (const [heading, blocks] of tabBlocksByHeading) {
     const names = [...new Set(blocks.map(({ tab }) => `"${heading} > ${tab}"`))];
     if (names.length > 1 && !blocks.every(({ tab }) => followHeadings.some((path) => path.endsWith(tab ?? ""))))
       questions.push({
@@ -131,7 +131,7 @@ export function planOf(source: Source): Plan {
         answer: ["follow"],
       });
   }
-  if (followHeadings.length === 0) questions.push(...optionalSections(activePassages));
+  if (followHeadings.length === 0) questions.push(...optionalSectionQuestions(activePassages));
   for (const words of Object.keys(binding.machines ?? {}).filter(
     (phrase) => !new RegExp(wholeWord(stripMarkup(phrase)), "i").test(stripMarkup(text)),
   ))
@@ -141,14 +141,14 @@ export function planOf(source: Source): Plan {
   );
   return {
     rows,
-    questions: questions.map((question) => mergeMachineQuestion(question, text)),
+    questions: questions.map((question) => generalizeMachineQuestion(question, text)),
     samples: unusedBlocks.filter((passage) => activePassages.includes(passage)).map(({ line }) => line),
     unusedLines: unusedBlocks.filter((passage) => !activePassages.includes(passage)).map(({ line }) => line),
   };
 }
 
-/** If the runbook has a rollback or troubleshooting section, asks which sections to run and suggests all the others. */
-function optionalSections(passages: readonly Passage[]): readonly Question[] {
+/** Asks which sections to run if the runbook has rollback or troubleshooting sections. Suggests leaving those out. */
+function optionalSectionQuestions(passages: readonly Passage[]): readonly Question[] {
   const optionalPassages = passages.filter(
     ({ commands, headings }) => commands.length > 0 && OPTIONAL_HEADING.test(headings.at(-1) ?? ""),
   );
@@ -168,7 +168,7 @@ function optionalSections(passages: readonly Passage[]): readonly Question[] {
   }));
 }
 
-function planOfAttributes({ binding, file, text }: Source): Plan {
+function planOfAnnotatedRunbook({ binding, file, text }: Source): Plan {
   const runbook = parseRunbook(text, file);
   const rows = stepsOf(runbook).flatMap(({ line: block, onlyIf, part, role, text: commands }) =>
     commandsOf(commands, block + 1).map(({ line, text: command }): Row => ({
@@ -206,7 +206,7 @@ function isUnder(path: string, { headings }: Passage): boolean {
 }
 
 /** A special value under `do:` that writes the settings in the runbook's next code block to their file. */
-const APPLY_SETTINGS = "apply these settings";
+const APPLY_SETTINGS_ANSWER = "apply these settings";
 
 type Answer = Partial<{ on: string | null; run: string; repeat: string; with: Record<string, string> }>;
 type Override = Pick<Row, "command" | "how" | "on"> & {
@@ -222,11 +222,11 @@ function overridesOf({ binding, text }: Source, activePassages: readonly Passage
     for (const [quote, answer] of Object.entries(binding[bindingKey] ?? {})) {
       const [heading = "", ...rest] = quote.split(" > ");
       const sectionPassages = rest.length === 0 ? [] : activePassages.filter((passage) => isUnder(heading, passage));
-      const needle = stripMarkup(sectionPassages.length > 0 ? rest.join(" > ") : quote).toLowerCase();
+      const normalizedQuote = stripMarkup(sectionPassages.length > 0 ? rest.join(" > ") : quote).toLowerCase();
       const hits = (sectionPassages.length > 0 ? sectionPassages : activePassages)
         .flatMap((passage): readonly (Passage | Command)[] => (passage.kind === "text" ? [passage] : passage.commands))
-        .filter((candidate) => stripMarkup(candidate.text).toLowerCase().includes(needle));
-      const exactHits = hits.filter((candidate) => stripMarkup(candidate.text).toLowerCase() === needle);
+        .filter((candidate) => stripMarkup(candidate.text).toLowerCase().includes(normalizedQuote));
+      const exactHits = hits.filter((candidate) => stripMarkup(candidate.text).toLowerCase() === normalizedQuote);
       const [hit, secondHit] = exactHits.length > 0 ? exactHits : hits;
       const {
         on = null,
@@ -248,9 +248,9 @@ function overridesOf({ binding, text }: Source, activePassages: readonly Passage
           ),
         );
       const nextPassage = activePassages.find(({ line }) => line > (hit?.line ?? 0));
-      const command = run === APPLY_SETTINGS ? applySettings(hit?.text ?? "", nextPassage?.text ?? "") : run;
+      const command = run === APPLY_SETTINGS_ANSWER ? applySettings(hit?.text ?? "", nextPassage?.text ?? "") : run;
       const isAlreadySkipped =
-        hit === undefined && bindingKey === "skip" && stripMarkup(text).toLowerCase().includes(needle);
+        hit === undefined && bindingKey === "skip" && stripMarkup(text).toLowerCase().includes(normalizedQuote);
       if (isAlreadySkipped) continue;
       if (hit === undefined)
         questions.push(
@@ -284,7 +284,7 @@ function overridesOf({ binding, text }: Source, activePassages: readonly Passage
 
 interface PlanContext {
   readonly binding: Binding;
-  readonly exceptions: Overrides;
+  readonly allOverrides: Overrides;
   readonly part: RunbookPart;
   /** Whether every command uses a remote client such as kubectl or ssh, and so can run on the workstation. */
   readonly isAllRemote: boolean;
@@ -295,7 +295,7 @@ interface PlanContext {
 /** Plans one section's commands. Each runs on the same machine as the previous one, until the prose names another. */
 function planSection(
   section: readonly Passage[],
-  { binding, exceptions, isAllRemote, part, questions, rows }: PlanContext,
+  { binding, allOverrides, isAllRemote, part, questions, rows }: PlanContext,
 ): void {
   const { machines = {} } = binding;
   const previousRow = rows.at(-1);
@@ -303,26 +303,26 @@ function planSection(
   let shell: Pick<Row, "shells" | "on"> = { on: null, shells: [] };
   let currentRef: MachineRef | null = null;
   let overriddenBlock: { readonly block: Passage; readonly by: Override } | undefined;
-  let paragraphs: string[] = [];
+  let precedingParagraphs: string[] = [];
 
   for (const [index, passage] of section.entries()) {
     const { commands, headings, items, kind, line, text } = passage;
-    if (kind === "text" && !text.startsWith("|")) paragraphs.unshift(text);
-    const overrides = exceptions.get(passage) ?? [];
+    if (kind === "text" && !text.startsWith("|")) precedingParagraphs.unshift(text);
+    const overrides = allOverrides.get(passage) ?? [];
     if (overrides[0]?.repeats !== undefined) {
-      rows.push(...repeatRows(rows, overrides[0].repeats, machines));
-      [currentRef, shell, paragraphs] = [null, { on: null, shells: [] }, []];
+      rows.push(...copyRowsForRepeat(rows, overrides[0].repeats, machines));
+      [currentRef, shell, precedingParagraphs] = [null, { on: null, shells: [] }, []];
       continue;
     }
     const nextPassage = section[index + 1];
     const overridesNextBlock =
       overrides.length > 0 &&
       nextPassage?.kind === "code" &&
-      proseStep(text, blockBelow(section, index), false)?.precedesBlock !== true;
+      findProseStep(text, blockBelow(section, index), false)?.precedesBlock !== true;
     if (passage === overriddenBlock?.block) {
       const { command, how, quote } = overriddenBlock.by;
       const skippedRow = { block: line, part, on: null, shells: [], how: "skipped", quote } as const;
-      // The paragraph's own row already stands for the block's first command.
+      // The overriding paragraph's row already stands for the block's first command, so add rows only for the rest.
       for (const candidate of commands.slice(1))
         rows.push({ ...skippedRow, line: candidate.line, command: how === "skipped" ? command : "replaced above" });
       continue;
@@ -335,28 +335,28 @@ function planSection(
       (commandText) =>
         REMOTE.test(commandText) || ASSIGNMENT.test(commandText) || (isAllRemote && commandText.startsWith("./")),
     );
-    const label =
-      sentencesOf(paragraphs[0] ?? headings.at(-1) ?? "")
+    const leadInSentence =
+      sentencesOf(precedingParagraphs[0] ?? headings.at(-1) ?? "")
         .at(-1)
         ?.replace(/[:.]$/, "") ?? "";
-    const headingMachine = machineIn(headings.toReversed(), machines);
-    let ref: MachineRef | null = machineIn([...paragraphs, ...items.toReversed()], machines);
+    const headingMachine = findMachineInProse(headings.toReversed(), machines);
+    let ref: MachineRef | null = findMachineInProse([...precedingParagraphs, ...items.toReversed()], machines);
     if (ref?.on === null && isRemote) ref = null;
-    const maySwitchMachine = !isRemote && paragraphs.length > 0 && MENTIONS_MACHINE.test(label);
+    const maySwitchMachine = !isRemote && precedingParagraphs.length > 0 && MENTIONS_MACHINE.test(leadInSentence);
     if (ref === null && maySwitchMachine && (currentRef !== null || shell.shells.length > 0))
-      ref = { words: label, on: null };
+      ref = { words: leadInSentence, on: null };
     if (ref === null && shell.shells.length === 0) {
-      const fallback = headingMachine?.on ?? binding.on;
+      const fallbackMachine = headingMachine?.on ?? binding.on;
       const isAmbiguous: boolean =
         currentRef === null
           ? wasLoggedIn && !isRemote && !REMOTE.test(passageCommands[0]?.text ?? "") && headingMachine === null
           : currentRef.on !== null &&
-            fallback !== undefined &&
-            fallback !== currentRef.on &&
-            !/\bthere(?:,|$)/.test(label);
-      ref = isAmbiguous ? { words: label, on: null } : (currentRef ?? headingMachine);
+            fallbackMachine !== undefined &&
+            fallbackMachine !== currentRef.on &&
+            !/\bthere(?:,|$)/.test(leadInSentence);
+      ref = isAmbiguous ? { words: leadInSentence, on: null } : (currentRef ?? headingMachine);
     }
-    if (kind === "code" || overridesNextBlock) paragraphs = [];
+    if (kind === "code" || overridesNextBlock) precedingParagraphs = [];
 
     for (const command of passageCommands) {
       const promptMachine =
@@ -365,33 +365,33 @@ function planSection(
           : { words: command.host, on: machines[command.host] ?? null };
       ref =
         promptMachine ??
-        machineIn([command.comment, /\s# (.*)$/.exec(command.text)?.[1] ?? ""], machines, false) ??
+        findMachineInProse([command.comment, /\s# (.*)$/.exec(command.text)?.[1] ?? ""], machines, false) ??
         ref;
       const staysInShell =
         shell.shells.length > 0 && (ref === null || ref.on === (machineOfShell(shell, machines) ?? shell.on));
       const defaultMachine =
-        isRemote || (OPENS_SHELL.test(command.text) && REMOTE.test(command.text)) ? WORKSTATION_ROLE : null;
+        isRemote || (SHELL_OPENING_COMMAND.test(command.text) && REMOTE.test(command.text)) ? WORKSTATION_ROLE : null;
       const target = staysInShell ? shell : { on: ref === null ? (binding.on ?? defaultMachine) : ref.on, shells: [] };
       const noOverride = { command: command.text, how: "as written", on: null } as const;
-      for (const override of exceptions.get(kind === "text" ? passage : command) ?? [noOverride]) {
-        const isElsewhere = override.how === "skipped" || override.on !== null;
+      for (const override of allOverrides.get(kind === "text" ? passage : command) ?? [noOverride]) {
+        const bypassesCurrentShell = override.how === "skipped" || override.on !== null;
         // If the `.drill.yaml` only repeats the paragraph's inline command, the step still counts as run "as written".
-        const status =
+        const executionKind =
           override.how === "replaced" &&
-          text.split("`").some((code, at) => at % 2 === 1 && withPause(text, code) === override.command)
+          text.split("`").some((code, partIndex) => partIndex % 2 === 1 && withPause(text, code) === override.command)
             ? "as written"
             : override.how;
         const row: Row = {
           ...override,
-          how: status,
+          how: executionKind,
           line: command.line,
           block,
           part,
-          ...(isElsewhere ? { shells: [] } : target),
+          ...(bypassesCurrentShell ? { shells: [] } : target),
         };
         rows.push(row);
-        if (isElsewhere) continue;
-        if (row.on === null) questions.push(machineQuestion(row.line, ref?.words ?? label, ref !== null));
+        if (bypassesCurrentShell) continue;
+        if (row.on === null) questions.push(machineQuestion(row.line, ref?.words ?? leadInSentence, ref !== null));
         shell = { on: row.on, shells: shellsAfter(row) };
         currentRef = ref;
         // After an ssh command, forget the machine from the prose: it was the login target, not the next command's
@@ -402,8 +402,8 @@ function planSection(
   }
 }
 
-/** "Repeat step 4 for etcd-3": copies that step's rows, substituting names and machines. */
-function repeatRows(
+/** For an instruction such as "Repeat step 4 for etcd-3", copies that step's rows with other names and machines. */
+function copyRowsForRepeat(
   rows: readonly Row[],
   { passages, renames }: NonNullable<Override["repeats"]>,
   machines: Readonly<Record<string, string>>,
@@ -411,7 +411,7 @@ function repeatRows(
   const words = Object.keys(renames).sort((a, b) => b.length - a.length);
   const substituteNames = (text: string): string =>
     text.replaceAll(new RegExp(words.map(wholeWord).join("|"), "g"), (oldName) => renames[oldName] ?? oldName);
-  const machineMap = new Map(
+  const newMachineByOld = new Map(
     Object.entries(renames).map(([oldName, newName]) => [machines[oldName] ?? oldName, machines[newName] ?? newName]),
   );
   return rows
@@ -420,14 +420,14 @@ function repeatRows(
       ...row,
       command: substituteNames(row.command),
       shells: row.shells.map(substituteNames),
-      on: row.on && (machineMap.get(row.on) ?? row.on),
+      on: row.on && (newMachineByOld.get(row.on) ?? row.on),
     }));
 }
 
 /** Returns the nested shells (e.g. from `ssh n2`) that are open after this command. */
 export function shellsAfter({ command, shells }: Pick<Row, "command" | "shells">): readonly string[] {
   if (/^(?:exit|logout)$/.test(command)) return shells.slice(0, -1);
-  return OPENS_SHELL.test(command.replaceAll(/<[^<>]+>/g, "x")) ? [...shells, command] : shells;
+  return SHELL_OPENING_COMMAND.test(command.replaceAll(/<[^<>]+>/g, "x")) ? [...shells, command] : shells;
 }
 
 function machineOfShell(
@@ -441,34 +441,34 @@ function machineOfShell(
   return host === undefined ? undefined : (machines[host] ?? host);
 }
 
-function machineQuestion(line: number, words: string, isNamed: boolean): Question {
-  if (isNamed)
+function machineQuestion(line: number, words: string, wordsNameMachine: boolean): Question {
+  if (wordsNameMachine)
     return {
       line,
       message: `Which machine is meant by "${words}"?`,
       answer: ["machines", words],
-      suggestion: obviousMachine(words),
+      suggestion: suggestMachine(words),
     };
   // Suggest no answer here, because a single default machine could send the replacements' commands to the survivor.
   if (words === "") return { line, message: "The runbook names no machine.", answer: ["on"] };
   return { line, message: `"${words}" names no machine. Where does it run?`, answer: ["machines", words] };
 }
 
-/** If the runbook says e.g. "Run everything from the bastion", asks about that machine instead of each command's. */
-function mergeMachineQuestion(question: Question, text: string): Question {
-  const [sentence, machine = ""] = EVERYTHING_ON.exec(stripMarkup(text)) ?? [];
+/** If the runbook says e.g. "Run everything from the bastion", asks once about that machine, not per command. */
+function generalizeMachineQuestion(question: Question, text: string): Question {
+  const [sentence, machine = ""] = RUN_EVERYTHING_ON_PHRASE.exec(stripMarkup(text)) ?? [];
   if (sentence === undefined || !question.message.includes("names no machine")) return question;
   return {
     line: question.line,
     message: `"${sentence}": which machine is that?`,
     answer: ["on"],
-    suggestion: obviousMachine(machine),
+    suggestion: suggestMachine(machine),
   };
 }
 
-/** Questions about prose-only steps, alternatives, conditions and unclosed blocks. */
+/** Returns a section's questions about steps given only in prose, alternatives, conditions and unclosed blocks. */
 function proseQuestions(section: readonly Passage[], overrides: Overrides, file: string): readonly Question[] {
-  const hasChosen = section.some((passage) =>
+  const hasSkippedAlternative = section.some((passage) =>
     [passage, ...passage.commands].some((item) => overrides.get(item)?.[0]?.how === "skipped"),
   );
   const askAbout = (
@@ -481,7 +481,7 @@ function proseQuestions(section: readonly Passage[], overrides: Overrides, file:
     { line, message: `"${quoteOf(words)}" ${description}`, answer: [bindingKey, quoteOf(words)], suggestion },
   ];
   const askChoice = (line: number, words: string): readonly Question[] =>
-    hasChosen ? [] : askAbout(line, words, "leaves a choice. Skip the way that you do not take.", "skip");
+    hasSkippedAlternative ? [] : askAbout(line, words, "leaves a choice. Skip the way that you do not take.", "skip");
   return section.flatMap((passage, index): readonly Question[] => {
     const { commands, kind, line, text, unclosedAt } = passage;
     if (unclosedAt !== undefined) return [{ line, message: "The block has no closing fence." }];
@@ -495,7 +495,7 @@ function proseQuestions(section: readonly Passage[], overrides: Overrides, file:
     if (alternative !== undefined) return askChoice(line, alternative);
     if (condition !== undefined)
       return askAbout(line, condition, "is not for every recovery. Skip it, or say what a person runs here.", "skip");
-    const step = proseStep(text, block, file.endsWith(".txt"));
+    const step = findProseStep(text, block, file.endsWith(".txt"));
     const nextPassage = section[index + 1];
     const leadIn = sentencesOf(text).at(-1) ?? "";
     if (
@@ -509,7 +509,7 @@ function proseQuestions(section: readonly Passage[], overrides: Overrides, file:
         step?.quote ?? leadIn,
         "gives settings, but no command. Say how a person applies them.",
         "do",
-        applySettings(text, nextPassage.text) && APPLY_SETTINGS,
+        applySettings(text, nextPassage.text) && APPLY_SETTINGS_ANSWER,
       );
     if (step === null) return [];
     if (/\b(?:repeat|same (?:for|on)|likewise)\b/i.test(step.quote))
@@ -537,13 +537,13 @@ function bindingError(message: string): Question {
   return { line: null, message };
 }
 
-/** The two closest lines to a quote that no longer matches the runbook. */
+/** Returns a hint for an error message: the two runbook lines most similar to a quote that matches nothing. */
 function suggestLines(quote: string, text: string): string {
-  const needle = stripMarkup(quote).toLowerCase();
+  const normalizedQuote = stripMarkup(quote).toLowerCase();
   const scoredLines = text.split("\n").flatMap((rawLine, index) => {
     const line = stripMarkup(rawLine);
     const scores = [...line.matchAll(/\S+/g)].map(({ index: offset }) =>
-      distance(needle, line.slice(offset, offset + needle.length).toLowerCase()),
+      distance(normalizedQuote, line.slice(offset, offset + normalizedQuote.length).toLowerCase()),
     );
     return line === "" ? [] : [{ gap: Math.min(...scores), shown: `\n    line ${index + 1}: ${line.slice(0, 100)}` }];
   });

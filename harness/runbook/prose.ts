@@ -2,15 +2,15 @@
 import { PROGRAMS } from "./commands/split.ts";
 import { stripMarkup, sentencesOf, type Passage } from "./passages.ts";
 
-const LEAD_IN =
+const SENTENCE_LEAD_IN =
   "^(?:(?:then|next|now|first|finally|also|again|afterwards|you (?:must|should|need to)),? |(?:on|after|once|when|in) [^,]+, )*";
-const INSTRUCTION = new RegExp(
-  String.raw`${LEAD_IN}(?:edit|change|modify|open|add|put|write|append|remove|set|update|delete|increase|copy|move|stop|start|restart|reboot|repeat|(?:do the )?same|likewise|replace|restore|create|provision|wipe|wait)\b`,
+const MANUAL_INSTRUCTION = new RegExp(
+  String.raw`${SENTENCE_LEAD_IN}(?:edit|change|modify|open|add|put|write|append|remove|set|update|delete|increase|copy|move|stop|start|restart|reboot|repeat|(?:do the )?same|likewise|replace|restore|create|provision|wipe|wait)\b`,
   "i",
 );
-const RUN = new RegExp(String.raw`${LEAD_IN}(?:run|execute|type)\b`, "i");
-const EDIT = new RegExp(String.raw`${LEAD_IN}(?:edit|open)\b`, "i");
-const PAUSE = /\b(?:wait|give it)\b[^,.]*(?:\b(?:seconds?|minutes?)|\d ?(?:s|min))\b/i;
+const RUN_INSTRUCTION = new RegExp(String.raw`${SENTENCE_LEAD_IN}(?:run|execute|type)\b`, "i");
+const EDIT_INSTRUCTION = new RegExp(String.raw`${SENTENCE_LEAD_IN}(?:edit|open)\b`, "i");
+const TIMED_WAIT_INSTRUCTION = /\b(?:wait|give it)\b[^,.]*(?:\b(?:seconds?|minutes?)|\d ?(?:s|min))\b/i;
 const INLINE_COMMAND = new RegExp(String.raw`(?:\x60|<pre>|<code>)\s*((?:${PROGRAMS}) .+?)(?:\x60|</)`, "g");
 const UNMARKED_COMMAND = new RegExp(
   String.raw`(?:\b(?:with|run|running|using|issue|or|via|use|an?) (?:the |')?|: ?|^[#\x60].*? )((?:${PROGRAMS}|microk\w+)(?: .+?)?)(?=[,.'](?: |$)| or | on each|$)`,
@@ -33,9 +33,9 @@ export const APPLY: RegExp =
 export function applySettings(paragraph: string, block: string): string | undefined {
   const file = /\/etc\/[\w./-]*\w/.exec(paragraph)?.[0];
   const lines = block.split("\n").filter((line) => !/^\s*(?:#|$)/.test(line));
-  const keys = lines.flatMap((line) => /^(?:ETCD_\w+=|[a-z-]+:(?= \S))/.exec(line) ?? []);
-  if (file === undefined || keys.length === 0 || keys.length < lines.length) return undefined;
-  return `sed -i '${keys.map((key) => `/^${key}/d`).join("; ")}' ${file}\ncat >>${file} <<'END'\n${lines.join("\n")}\nEND`;
+  const settingKeys = lines.flatMap((line) => /^(?:ETCD_\w+=|[a-z-]+:(?= \S))/.exec(line) ?? []);
+  if (file === undefined || settingKeys.length === 0 || settingKeys.length < lines.length) return undefined;
+  return `sed -i '${settingKeys.map((key) => `/^${key}/d`).join("; ")}' ${file}\ncat >>${file} <<'END'\n${lines.join("\n")}\nEND`;
 }
 
 /** An instruction in prose, without a code block. */
@@ -56,29 +56,29 @@ export function blockBelow(section: readonly Passage[], index: number): string {
 }
 
 /** Finds a manual instruction in a paragraph, or returns null. `isPlainText` means that the text has no markup. */
-export function proseStep(text: string, block: string, isPlainText: boolean): ProseStep | null {
+export function findProseStep(text: string, block: string, isPlainText: boolean): ProseStep | null {
   const sentences = sentencesOf(text);
   const commands = [...text.matchAll(isPlainText ? UNMARKED_COMMAND : INLINE_COMMAND)]
     .map(({ 1: command = "" }) => stripMarkup(command))
     .filter((command) => isPlainText || !command.split(" ").every((word) => block.includes(word)));
-  const isListed = isPlainText || /^(?:\d+[.)]|[-*|]) |^`[^`]+`\W*$|^<pre/.test(text);
+  const looksLikeStep = isPlainText || /^(?:\d+[.)]|[-*|]) |^`[^`]+`\W*$|^<pre/.test(text);
   const instruction = sentences.find((sentence) => {
     if (
       commands.some((command) => sentence.includes(command)) &&
-      (isListed || RUN.test(sentence) || INSTRUCTION.test(sentence))
+      (looksLikeStep || RUN_INSTRUCTION.test(sentence) || MANUAL_INSTRUCTION.test(sentence))
     )
       return true;
-    if (block === "") return INSTRUCTION.test(sentence);
+    if (block === "") return MANUAL_INSTRUCTION.test(sentence);
     return (
-      (EDIT.test(sentence) && !/>|\b(?:sed|tee|vim?|nano|yq|edit|patch|ssh|rsh|exec)\b/.test(block)) ||
-      (PAUSE.test(sentence) && !/\b(?:sleep|wait|until)\b/.test(block))
+      (EDIT_INSTRUCTION.test(sentence) && !/>|\b(?:sed|tee|vim?|nano|yq|edit|patch|ssh|rsh|exec)\b/.test(block)) ||
+      (TIMED_WAIT_INSTRUCTION.test(sentence) && !/\b(?:sleep|wait|until)\b/.test(block))
     );
   });
-  const sentence = instruction ?? (isListed && commands.length > 0 ? sentences[0] : undefined);
+  const sentence = instruction ?? (looksLikeStep && commands.length > 0 ? sentences[0] : undefined);
   return sentence === undefined ? null : { quote: quoteOf(sentence), commands, precedesBlock: block !== "" };
 }
 
-/** The beginning of a sentence or command, in whole words. */
+/** Shortens a sentence or command to about 60 characters, at a word boundary, for quoting it in a question. */
 export function quoteOf(text: string): string {
   return stripMarkup(text)
     .replace(/^(.{60}\S*).*/, "$1")
@@ -91,8 +91,8 @@ export function withPause(paragraph: string, command: string): string | undefine
     .split(command)
     .map((words) => {
       if (!/\b(?:wait|give it|until)\b/i.test(words)) return [];
-      const [, amount, minutes] = /(\d+) ?(?:s|sec|seconds?|(min|minutes?))\b/.exec(words) ?? [];
-      return amount === undefined ? null : [`sleep ${Number(amount) * (minutes === undefined ? 1 : 60)}`];
+      const [, amount, minuteUnit] = /(\d+) ?(?:s|sec|seconds?|(min|minutes?))\b/.exec(words) ?? [];
+      return amount === undefined ? null : [`sleep ${Number(amount) * (minuteUnit === undefined ? 1 : 60)}`];
     });
   return before === null || after === null ? undefined : [...(before ?? []), command, ...(after ?? [])].join("\n");
 }

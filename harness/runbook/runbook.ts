@@ -20,7 +20,7 @@ export interface Runbook extends Pick<RunbookRecord, "binding" | "changes"> {
 /** A code block of the runbook. */
 export type RunbookBlock = RunbookStep | ProseBlock;
 
-/** A block that is run. */
+/** A code block that the drill runs as one step. */
 export interface RunbookStep {
   readonly kind: "step";
   /** The line of the step's opening fence (1-based). */
@@ -51,7 +51,7 @@ export interface ProseBlock {
   readonly text: string;
 }
 
-/** The role of the operator's machine, which is always bound. */
+/** The role of the operator's machine. Unlike other roles, it needs no node assigned to it. */
 export const WORKSTATION_ROLE = "workstation";
 
 /** A validation error in a runbook. */
@@ -63,7 +63,7 @@ export interface RunbookProblem {
   readonly message: string;
 }
 
-/** The kinds of problems. */
+/** Identifies the kind of validation error in a runbook. */
 export type RunbookProblemCode =
   | "not-a-shell"
   | "malformed-attribute"

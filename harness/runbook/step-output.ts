@@ -1,6 +1,6 @@
 /**
  * Captures a step's output, with secrets redacted. The beginning goes to an evidence file, and the end and the size go
- * to the ledger. It never blocks the command, which would distort its timing.
+ * to the ledger. Capturing never blocks the command, since that would distort the step's timing.
  */
 import { createWriteStream, type WriteStream } from "node:fs";
 import { mkdir } from "node:fs/promises";
@@ -17,10 +17,10 @@ export const TAIL_CHARACTERS = 4_000;
 /** How much of the output's end is buffered. It exceeds the recorded part, so that a secret is not cut in two. */
 const TAIL_BYTES = 64 * 1024;
 
-/** The output of one step while it runs. */
+/** Collects the output of one step while the step runs. */
 export interface StepOutput {
   readonly write: (chunk: Uint8Array) => void;
-  /** Flushes and closes the file. Never throws: write errors are returned in `run-error`. */
+  /** Flushes and closes the file. Never throws: a write error is returned in the result's `error`. */
   close(): Promise<CapturedOutput>;
 }
 
@@ -55,7 +55,7 @@ export async function openStepOutput(
   let bytes = 0;
   let tailChunks: Buffer[] = [];
   let tailBytes = 0;
-  const compactTail = (): Buffer => {
+  const trimTailBuffer = (): Buffer => {
     const tail = Buffer.concat(tailChunks).subarray(-TAIL_BYTES);
     tailChunks = [tail];
     tailBytes = tail.length;
@@ -72,7 +72,7 @@ export async function openStepOutput(
       tailChunks.push(copy);
       tailBytes += copy.length;
       // Trim the buffer only occasionally, because trimming copies it and some commands print one byte at a time.
-      if (tailBytes > 16 * TAIL_BYTES) compactTail();
+      if (tailBytes > 16 * TAIL_BYTES) trimTailBuffer();
     },
     close: async () => {
       const droppedBytes = bytes - maxBytes;
@@ -81,12 +81,12 @@ export async function openStepOutput(
         file.end(Buffer.concat([redactor.end(), Buffer.from(note)]));
         await finished(file).catch(recordError);
       }
-      const redactedTail = secrets.redact(redactPartialKey(compactTail().toString("latin1"), bytes), "latin1");
-      const isInFile = writeError === null && droppedBytes <= 0;
+      const redactedTail = secrets.redact(dropPartialPrivateKey(trimTailBuffer().toString("latin1"), bytes), "latin1");
+      const isTailInFile = writeError === null && droppedBytes <= 0;
       return {
         bytes,
-        tail: lastCharacters(Buffer.from(redactedTail.text, "latin1")),
-        redactions: redactor.redactionCount() + (isInFile ? 0 : redactedTail.replaced),
+        tail: decodeTail(Buffer.from(redactedTail.text, "latin1")),
+        redactions: redactor.redactionCount() + (isTailInFile ? 0 : redactedTail.replaced),
         error: writeError,
       };
     },
@@ -94,7 +94,7 @@ export async function openStepOutput(
 }
 
 /** Drops the rest of a private key whose BEGIN line is no longer in the buffer, since redaction would miss it. */
-function redactPartialKey(tailText: string, bytes: number): string {
+function dropPartialPrivateKey(tailText: string, bytes: number): string {
   if (tailText.length >= bytes) return tailText;
   const end = tailText.indexOf("-----END ");
   const begin = tailText.indexOf("-----BEGIN ");
@@ -102,7 +102,7 @@ function redactPartialKey(tailText: string, bytes: number): string {
 }
 
 /** Decodes the tail of a UTF-8 buffer that may start mid-character. */
-function lastCharacters(bytes: Buffer): string {
+function decodeTail(bytes: Buffer): string {
   let start = 0;
   while (start < 3 && start < bytes.length && ((bytes[start] ?? 0) & 0xc0) === 0x80) start++;
   const text = bytes.subarray(start).toString("utf8").slice(-TAIL_CHARACTERS);

@@ -1,27 +1,27 @@
 /** Turns a plan into executable steps, one for each command on each machine that runs it. */
-import { TOLERATED } from "../ledger/index.ts";
+import { TOLERATED_FAILURE_NOTE } from "../ledger/index.ts";
 import { hash } from "node:crypto";
-import { UNSET_VARIABLE } from "../machine/index.ts";
+import { UNSET_LIST_VARIABLE } from "../machine/index.ts";
 import type { Source } from "./binding.ts";
 import { parseRunbook } from "./parse.ts";
-import { hasAttributes, shellsAfter, type Plan, type Row } from "./plan.ts";
+import { hasStepAttributes, shellsAfter, type Plan, type Row } from "./plan.ts";
 import type { Runbook, RunbookStep } from "./runbook.ts";
-import { machinesOf, type RunEnv } from "./values.ts";
+import { expandMachineNames, type RunEnv } from "./values.ts";
 
-const PREFIX = String.raw`^(?:\w+=\S* |sudo (?:-E )?|ssh \S+ ["']?)*`;
+const COMMAND_PREFIX = String.raw`^(?:\w+=\S* |sudo (?:-E )?|ssh \S+ ["']?)*`;
 /** Query commands, for which a non-zero exit code is not a failure. */
 const QUERY_COMMAND = new RegExp(
-  String.raw`${PREFIX}(?:systemctl (?:status|is-active)|pgrep|pidof|ps|ss|journalctl|ping)\b`,
+  String.raw`${COMMAND_PREFIX}(?:systemctl (?:status|is-active)|pgrep|pidof|ps|ss|journalctl|ping)\b`,
 );
 const READ_ONLY_COMMAND = new RegExp(
-  String.raw`${PREFIX}(?:ls|df|du|cd|curl\b.*/health|(?:kubectl|oc) (?:get|describe|logs)|etcdctl\b.* (?:endpoint \w+|member list|alarm list|get))\b|^(?:export )?(?:\w+=\S* *)+$`,
+  String.raw`${COMMAND_PREFIX}(?:ls|df|du|cd|curl\b.*/health|(?:kubectl|oc) (?:get|describe|logs)|etcdctl\b.* (?:endpoint \w+|member list|alarm list|get))\b|^(?:export )?(?:\w+=\S* *)+$`,
   "s",
 );
-/** Matches mv, rm or cp of a path. For the data folder, the step is skipped if the fault already removed it. */
-const MOVES_DATA = /^(?:sudo )?(?:mv|rm|cp)(?: -\w+)* (\/[\w./-]*\w)(?:\/\*?)?(?: [^;&|\n]*)?$/;
+/** Matches mv, rm or cp and captures the first path. Such a step is skipped if the path is a deleted data folder. */
+const MOVE_REMOVE_OR_COPY = /^(?:sudo )?(?:mv|rm|cp)(?: -\w+)* (\/[\w./-]*\w)(?:\/\*?)?(?: [^;&|\n]*)?$/;
 const AWAIT_START = "while systemctl is-active etcd | grep -qx activating; do sleep 0.1; done";
-const STARTS_MEMBER = new RegExp(
-  String.raw`(?<=${PREFIX}(?:.*&& (?:sudo )?)?systemctl )(?:(?:re)?start|enable --now)(?= etcd(?:\.service)?["']?(?:\s+#.*)?$)`,
+const ETCD_START_VERB = new RegExp(
+  String.raw`(?<=${COMMAND_PREFIX}(?:.*&& (?:sudo )?)?systemctl )(?:(?:re)?start|enable --now)(?= etcd(?:\.service)?["']?(?:\s+#.*)?$)`,
 );
 
 /**
@@ -36,15 +36,15 @@ export function runbookOf(source: Source, plan: Plan, env: RunEnv, timeoutMs: nu
     ...(names ? ["name"] : []),
     ...(quota ? ["quota-backend-bytes"] : []),
   ];
-  if (hasAttributes(text)) return { ...parseRunbook(text, file), ...(changes.length > 0 && { changes }) };
+  if (hasStepAttributes(text)) return { ...parseRunbook(text, file), ...(changes.length > 0 && { changes }) };
 
   const rows = expandPerMachine(plan.rows, env);
   const allCommands = rows.map(({ command }) => command).join("\n");
-  const isRolling = /systemctl restart/.test(allCommands) && !/snapshot restore/.test(allCommands);
-  const growsOneByOne = isRolling || /member add|force.new.cluster/i.test(allCommands);
-  const lastStart = rows.findLastIndex(({ command }) => STARTS_MEMBER.test(command));
-  const firstAction = rows.findIndex((row) => row.part === "recovery" && mayChangeState(row));
-  const counts = new Map<string, number>();
+  const isRollingRestart = /systemctl restart/.test(allCommands) && !/snapshot restore/.test(allCommands);
+  const startsMembersOneByOne = isRollingRestart || /member add|force.new.cluster/i.test(allCommands);
+  const lastMemberStartIndex = rows.findLastIndex(({ command }) => ETCD_START_VERB.test(command));
+  const firstMutationIndex = rows.findIndex((row) => row.part === "recovery" && mayChangeState(row));
+  const countByStepName = new Map<string, number>();
   const steps = rows.map((row, index): RunbookStep => {
     const { command, line, on, part } = row;
     let script = command
@@ -57,19 +57,19 @@ export function runbookOf(source: Source, plan: Plan, env: RunEnv, timeoutMs: nu
         " -i",
       );
     // `systemctl start etcd` blocks until there is a quorum. Add --no-block, as if the operator used another terminal.
-    if (index < lastStart && part === "recovery" && !growsOneByOne)
-      script = script.replace(STARTS_MEMBER, "$& --no-block");
+    if (index < lastMemberStartIndex && part === "recovery" && !startsMembersOneByOne)
+      script = script.replace(ETCD_START_VERB, "$& --no-block");
     const changesShell = shellsAfter(row).length !== row.shells.length;
-    const isDiagnosis = part === "recovery" && index < firstAction && !command.startsWith("cd ");
+    const isDiagnosis = part === "recovery" && index < firstMutationIndex && !command.startsWith("cd ");
     // Exit codes of 126 and above still fail the step: the program could not run, or was killed.
     if (!changesShell && !mayChangeState(row) && (isDiagnosis || QUERY_COMMAND.test(command)))
-      script = `{ ${script}\n} || { set -- $?; [ $1 -lt 126 ] && echo "exit $1 ${TOLERATED}"; }`;
+      script = `{ ${script}\n} || { set -- $?; [ $1 -lt 126 ] && echo "exit $1 ${TOLERATED_FAILURE_NOTE}"; }`;
     script = script.replace(/^((?:\[\[?|test) [^&|\n]*)&&([^|\n]*)$/, "if $1; then $2\nfi");
-    const dataPath = MOVES_DATA.exec(command)?.[1];
+    const dataPath = MOVE_REMOVE_OR_COPY.exec(command)?.[1];
     if (dataPath?.replace(/\/member$/, "") === (env.dataDir ?? "/var/lib/etcd") && part === "recovery")
       script = `if [ -e ${dataPath} ]; then ${script}\nelse echo "${dataPath} is gone already"; fi`;
-    const name = nameOf(command);
-    const count = counts.set(name, (counts.get(name) ?? 0) + 1).get(name);
+    const name = stepNameOf(command);
+    const count = countByStepName.set(name, (countByStepName.get(name) ?? 0) + 1).get(name);
     const id = count === 1 ? name : `${name}-${count}`;
     return {
       kind: "step",
@@ -92,7 +92,7 @@ export function runbookOf(source: Source, plan: Plan, env: RunEnv, timeoutMs: nu
         step.text.includes("--no-block") && !/--no-block|\bssh /.test(`${step.command}${rows[index]?.shells.join()}`),
     )
     .map((step) => ({ ...step, id: `${step.id}-returns`, command: AWAIT_START, text: AWAIT_START, mutates: false }));
-  steps.splice(lastStart + 1, 0, ...waitSteps);
+  steps.splice(lastMemberStartIndex + 1, 0, ...waitSteps);
   const prose = [...plan.samples, ...plan.unusedLines].map((line) => ({ kind: "prose", line, text: "" }) as const);
   const exceptions = plan.rows.flatMap(({ command, how, line, quote = "" }) =>
     how === "as written" ? [] : [{ line, how, quote, answer: command }],
@@ -126,7 +126,7 @@ function expandPerMachine(rows: readonly Row[], env: RunEnv): readonly Row[] {
     else block.push(row);
   }
   return blocks.flatMap((block) =>
-    machinesOf(block[0]?.on ?? "", env).flatMap((machine) => block.map((row) => ({ ...row, on: machine }))),
+    expandMachineNames(block[0]?.on ?? "", env).flatMap((machine) => block.map((row) => ({ ...row, on: machine }))),
   );
 }
 
@@ -139,7 +139,7 @@ function mayChangeState(row: Row): boolean {
 }
 
 /** Derives a step id: `sudo systemctl stop etcd` becomes `systemctl-stop-etcd`. */
-function nameOf(command: string): string {
+function stepNameOf(command: string): string {
   const variable = /^(?:export )?(\w{1,40})=(?:\$\(|["']|\S*$)/.exec(command)?.[1];
   if (variable !== undefined && !command.includes("; ")) return `set-${variable.toLowerCase().replaceAll("_", "-")}`;
   const words = command
@@ -176,16 +176,16 @@ function wrapForShell(row: Row, command: string): string {
   if (depthAfter === depthBefore)
     return sendToShell(`${STEP_FUNCTION}; __drillbook_step ${shellQuote(command)} </dev/null; ${echoStatus}`);
   const enterCommand = `{ ${command}\n} && ${echoStatus} || ${echoStatus}`;
-  const greeting = `"unset _ \${${UNSET_VARIABLE}-}; echo ${EXIT_MARKER} 0"`;
-  if (depthBefore > 0) return `${sendToShell(`${enterCommand}\n`)}${greeting}`;
-  // Open the pipes separately for the shell, because ssh makes its descriptors non-blocking, which would break ours.
+  const shellInitCommand = `"unset _ \${${UNSET_LIST_VARIABLE}-}; echo ${EXIT_MARKER} 0"`;
+  if (depthBefore > 0) return `${sendToShell(`${enterCommand}\n`)}${shellInitCommand}`;
+  // The nested shell opens the pipes itself: ssh makes its descriptors non-blocking, which would break shared ones.
   return `${SEND_FUNCTION}
 __drillbook_pipes=$(mktemp -d)
 mkfifo "$__drillbook_pipes"/{in,out}
 exec 240<>"$__drillbook_pipes/in" 241<>"$__drillbook_pipes/out"
 (exec <"$__drillbook_pipes/in" >"$__drillbook_pipes/out" 2>&1 240>&- 241>&-; ${enterCommand}) &
 disown
-__drillbook_type ${greeting}`;
+__drillbook_type ${shellInitCommand}`;
 }
 
 function shellQuote(text: string): string {

@@ -5,8 +5,8 @@ import { ROLE_VARIABLE, variablePrefix } from "../cluster/index.ts";
 import type { Source } from "./binding.ts";
 import { programsIn } from "./commands/read.ts";
 import { PLACEHOLDER, syntaxOf } from "./commands/split.ts";
-import { hostTable, isHost, wholeWord } from "./machines.ts";
-import { hasAttributes, planOf, type Plan, type Question, type Row } from "./plan.ts";
+import { parseHostTable, isHost, wholeWord } from "./machines.ts";
+import { hasStepAttributes, planOf, type Plan, type Question, type Row } from "./plan.ts";
 import { isChosen, WORKSTATION_ROLE } from "./runbook.ts";
 import { quoteOf } from "./prose.ts";
 
@@ -25,7 +25,7 @@ export interface RunEnv {
 }
 
 /** Expands `survivor`, `n1, n2` or `each replacement` to roles and nodes. Unknown names pass through. */
-export function machinesOf(target: string, { members, roles }: RunEnv): readonly string[] {
+export function expandMachineNames(target: string, { members, roles }: RunEnv): readonly string[] {
   return target.split(/,\s*/).flatMap((word) => {
     const group = /^each (.+)/.exec(word)?.[1];
     if (/^(?:member|node|server)$/.test(group ?? "")) return members;
@@ -47,7 +47,7 @@ const INTERACTIVE_COMMAND =
 /** Matches the variables that bash or the drill's machines set (docs/writing-a-drill.md). */
 const PRESET_NAME =
   /^(?:HOME|PATH|USER|HOSTNAME|(?:OLD)?PWD|RANDOM|SECONDS|E?UID|IFS|REPLY|PIPESTATUS|BASH\w*|_|(?:CLIENT|PEER)_URL|NODE_(?:NAME|ADDRESS)|ETCDCTL_(?:ENDPOINTS|CACERT|CERT|KEY))$/;
-const HOSTS =
+const HOST_REFERENCES =
   /\/\/([\w.-]+):23(?:79|80)|\bssh(?: -[iplJoF] \S+| -\w+)* (?:\w+@)?(\w[\w.-]*)(?=\s|$)|(?<=\b(?:scp|rsync) .*)(?<=[ @])([\w.-]+):|(?<=\bfor (?:\w+) in (?:\S+ )*)([a-z][\w.-]*)(?=(?: \S+)*(?:;|\n)\s*do\s+(?:ssh|scp|rsync) )|member add (\w[\w.-]*)|(?<=[ ,="])([a-z][\w.-]*)(?==https?:\S+?:2380)|(?<![\w.])(\d{1,3}(?:\.\d{1,3}){3})(?![\w.]|\/\d)/g;
 /** Patterns of common runbook values, each with the replacement to suggest for the drill's machines. */
 const SUGGESTED_VALUES = [
@@ -58,7 +58,7 @@ const SUGGESTED_VALUES = [
   [/^\/.*key(?:\.pem)?$/, "/etc/etcd/pki/client.key"],
   [/^\/.*\.(?:crt|pem)$/, "/etc/etcd/pki/client.crt"],
 ] as const;
-const FILES =
+const CERTIFICATE_AND_CONFIG_PATHS =
   /(?:--(?:cacert|cert|key)[= ]|ETCDCTL_(?:CACERT|CERT|KEY)=)["']?(\/[\w./-]+)|(?<![\w/])(\/etc\/[\w/.-]*etcd[\w.-]*)(?=["'\s]|$)/g;
 
 /**
@@ -67,10 +67,10 @@ const FILES =
  * @param env the drill's environment. If null, the checks that depend on it are skipped.
  */
 export function resolvePlan(originalSource: Source, env: RunEnv | null): Plan {
-  const hostNames = hostTable(originalSource.text);
-  const source = withAddresses(originalSource, hostNames);
+  const hostNameByAddress = parseHostTable(originalSource.text);
+  const source = withAddressAliases(originalSource, hostNameByAddress);
   const plan = planOf(source);
-  const usesBinding = !hasAttributes(source.text);
+  const usesBinding = !hasStepAttributes(source.text);
   const questions = [...plan.questions];
   const rows: Row[] = [];
   for (const rawRow of plan.rows) {
@@ -82,7 +82,7 @@ export function resolvePlan(originalSource: Source, env: RunEnv | null): Plan {
     if (env !== null && row.on !== null && isChosen({ onlyIf: row.onlyIf ?? null }, env.variant ?? null)) {
       const names = machineNames(env, row.part);
       const phasePrefix = row.part === "preparation" ? "Before the fault: " : "";
-      for (const name of (usesBinding ? machinesOf(row.on, env) : [row.on]).filter(
+      for (const name of (usesBinding ? expandMachineNames(row.on, env) : [row.on]).filter(
         (machine) => !names.includes(machine),
       ))
         questions.push({ line: row.block, message: phasePrefix + unknownName("machine", name, names) });
@@ -112,30 +112,30 @@ export function resolvePlan(originalSource: Source, env: RunEnv | null): Plan {
     const message = `The members keep their data in ${dataDir}, not in ${firstDataDir}. Give the drill etcd({ dataDir }), or map the path.`;
     questions.push({ line, message, answer: ["values", firstDataDir], suggestion: dataDir });
   }
-  const questionsByHostName = questions.map((question): Question => {
+  const questionsNamingHosts = questions.map((question): Question => {
     const machinePhrase = question.answer?.[0] === "machines" ? question.answer[1] : undefined;
-    const [address, name] = [...hostNames].find((host) => host.some((word) => word === machinePhrase)) ?? [];
+    const [address, name] = [...hostNameByAddress].find((host) => host.some((word) => word === machinePhrase)) ?? [];
     return name === undefined
       ? question
       : { ...question, message: `Which machine is meant by "${name}" (${address})?`, answer: ["machines", name] };
   });
-  const questionGroups = Map.groupBy(questionsByHostName, ({ answer, line, message }) =>
+  const duplicateQuestionGroups = Map.groupBy(questionsNamingHosts, ({ answer, line, message }) =>
     answer === undefined ? `${line} ${message}` : message,
   );
   return {
     ...plan,
     rows,
-    questions: [...questionGroups.values()]
+    questions: [...duplicateQuestionGroups.values()]
       .flatMap((group) => group.slice(0, 1))
       .sort((a, b) => (a.line ?? 0) - (b.line ?? 0)),
   };
 }
 
 /** Maps each host's IP address to the same machine as the host's name. */
-function withAddresses(source: Source, hostNames: ReadonlyMap<string, string>): Source {
+function withAddressAliases(source: Source, hostNameByAddress: ReadonlyMap<string, string>): Source {
   const { machines } = source.binding;
   if (machines === undefined) return source;
-  const aliases = [...hostNames].flatMap(([address, name]) =>
+  const aliases = [...hostNameByAddress].flatMap(([address, name]) =>
     machines[name] ? [[address, machines[name]] as const] : [],
   );
   return { ...source, binding: { ...source.binding, machines: { ...Object.fromEntries(aliases), ...machines } } };
@@ -150,11 +150,11 @@ export function dataDirsIn(commands: string): readonly string[] {
   return folders.filter((folder) => !/backup|snap|restore|[.-](?:old|new|bak|broken|db|tgz|gz)/.test(folder));
 }
 
-/** Marks a command as replaced if a substituted value changes a program or a flag, and not just a name or a path. */
+/** Returns the fields that mark a row as replaced, if a value changes a program or flag and not just a name or path. */
 function markReplaced({ command, how }: Row, { binding, text }: Source): Partial<Row> {
   const [quote] =
     Object.entries(binding.values ?? {}).find(([key, value]) => {
-      const isName = /^(?:<.*>|\{\{.*|[A-Z_]+|(?!-)[^\s=]*[\d./@-][^\s=]*)$/.test(key) || isVariable(key, text);
+      const isName = /^(?:<.*>|\{\{.*|[A-Z_]+|(?!-)[^\s=]*[\d./@-][^\s=]*)$/.test(key) || isShellVariable(key, text);
       return (
         new RegExp(wholeWord(key)).test(command) &&
         (!isName || /[;&|#\n]|(?:^|\s)-/.test(value) || command.startsWith(`${key} `))
@@ -163,11 +163,11 @@ function markReplaced({ command, how }: Row, { binding, text }: Source): Partial
   return how === "as written" && quote !== undefined ? { how: "replaced", quote } : {};
 }
 
-function isVariable(name: string, runbook: string): boolean {
+function isShellVariable(name: string, runbook: string): boolean {
   return /^\w+$/.test(name) && new RegExp(String.raw`\$\{?${name}\b|export ${name}=`).test(runbook);
 }
 
-function deferVariables(value: string, { text }: Source): string {
+function deferRoleVariables(value: string, { text }: Source): string {
   return value.replaceAll(/\$(?:\{(\w+)\}|(\w+))/g, (match, braced?: string, unbraced?: string) => {
     const name = braced ?? unbraced ?? "";
     return ROLE_VARIABLE.test(name) && !PRESET_NAME.test(name) && !text.includes(`${name}=`) ? `{{${name}}}` : match;
@@ -180,15 +180,15 @@ function fillValues({ command, how }: Row, source: Source): string {
   const hosts = Object.entries(machines).filter(
     ([words, target]) => isHost(words) && !/[ ,]/.test(target) && !(words in values),
   );
-  const rules = [
+  const substitutions = [
     ...Object.entries(values).map(([key, value]) =>
-      isVariable(key, source.text)
+      isShellVariable(key, source.text)
         ? {
             key,
             from: String.raw`(?<=(?:^|[;\s])${key}=)(?:"[^"]*"|'[^']*'|<[^>]*>|\$\(.*\)|[^\s;])*`,
-            to: `"${deferVariables(value, source)}"`,
+            to: `"${deferRoleVariables(value, source)}"`,
           }
-        : { key, from: wholeWord(key), to: deferVariables(value, source) },
+        : { key, from: wholeWord(key), to: deferRoleVariables(value, source) },
     ),
     ...hosts.flatMap(([key, target]) => {
       const variableFor = (suffix: string): string =>
@@ -199,12 +199,12 @@ function fillValues({ command, how }: Row, source: Source): string {
       ];
     }),
   ].sort((a, b) => b.key.length - a.key.length);
-  const text = how === "replaced" ? deferVariables(command, source) : command;
-  if (rules.length === 0) return text;
-  const combinedPattern = new RegExp(rules.map(({ from }) => `(${from})`).join("|"), "g");
+  const text = how === "replaced" ? deferRoleVariables(command, source) : command;
+  if (substitutions.length === 0) return text;
+  const combinedPattern = new RegExp(substitutions.map(({ from }) => `(${from})`).join("|"), "g");
   return text.replaceAll(
     combinedPattern,
-    (match, ...groups: unknown[]) => rules[groups.findIndex((group) => group !== undefined)]?.to ?? match,
+    (match, ...groups: unknown[]) => substitutions[groups.findIndex((group) => group !== undefined)]?.to ?? match,
   );
 }
 
@@ -218,7 +218,7 @@ function withVariables(row: Row, previousRows: readonly Row[], source: Source): 
   return {
     ...row,
     command:
-      boundNames.map((name) => `${name}="${deferVariables(values[name] ?? "", source)}"; `).join("") + row.command,
+      boundNames.map((name) => `${name}="${deferRoleVariables(values[name] ?? "", source)}"; `).join("") + row.command,
   };
 }
 
@@ -276,12 +276,12 @@ function questionsOf(row: Row, quote: string, previousRows: readonly Row[], env:
 
   const { files, hasProgram, nodes } = env;
   const priorText = previousRows.map((earlierRow) => earlierRow.command).join("\n");
-  for (const host of [...command.matchAll(HOSTS)].map((match) => match.slice(1).join("")))
+  for (const host of [...command.matchAll(HOST_REFERENCES)].map((match) => match.slice(1).join("")))
     if (![...nodes, WORKSTATION_ROLE, "localhost", "127.0.0.1", "0.0.0.0"].includes(host))
       addQuestion(`Which machine is meant by "${host}"?`, isHost(host) ? "machines" : "values", host);
   for (const [user] of command.matchAll(/(?<=\b(?:ssh|scp|rsync)\b.* )(?!root@)[\w-]+@/g))
     addQuestion(`Only root@ can log in to the drill's machines, not ${user}.`, "values", user);
-  for (const path of [...command.matchAll(FILES)].map((match) => match.slice(1).join(""))) {
+  for (const path of [...command.matchAll(CERTIFICATE_AND_CONFIG_PATHS)].map((match) => match.slice(1).join(""))) {
     const isCreated = new RegExp(
       String.raw`(?:[^>]> ?|tee |-out |mkdir .*|\b(?:s?cp|mv) .*[ :])${RegExp.escape(path)}(?:\s*$| <)`,
       "m",

@@ -47,7 +47,7 @@ export interface PackageInfo {
   readonly binary?: string;
 }
 
-export function resolved(stamp: ProgramStamp, source: ProgramSourceId, path: string): ResolvedProgram {
+export function toResolvedProgram(stamp: ProgramStamp, source: ProgramSourceId, path: string): ResolvedProgram {
   const { name, version, sha256, libraries = [] } = stamp;
   return { name, version, source, sha256, path, libraries };
 }
@@ -75,7 +75,7 @@ export async function stampProgram(
 }
 
 /** Returns the cached metadata, or undefined if a program's content has changed. A new mtime alone does not count. */
-export async function validStamps(
+export async function readValidStamps(
   file: string,
   programs: Readonly<Record<string, string>>,
 ): Promise<readonly ProgramStamp[] | undefined> {
@@ -93,7 +93,7 @@ export async function validStamps(
   return currentStamps;
 }
 
-/** Ignores write errors: a read-only cache only slows down the next start. */
+/** Saves the programs' metadata. Ignores write errors, because a read-only cache only slows down the next start. */
 export function trySaveStamps(file: string, stamps: readonly ProgramStamp[]): void {
   tryOr(() => writeStamps(file, stamps), null);
 }
@@ -118,11 +118,11 @@ function writeStamps(file: string, stamps: readonly ProgramStamp[]): void {
   renameSync(tempFile, file);
 }
 
-export async function readCached({ family, machine, name, source }: CacheEntry): Promise<Programs | undefined> {
+export async function readCachedPrograms({ family, machine, name, source }: CacheEntry): Promise<Programs | undefined> {
   const folder = join(machine.cacheDir, name);
   const paths = Object.fromEntries(family.programs.map((program) => [program.name, join(folder, program.name)]));
-  const stamps = await validStamps(join(folder, STAMPS_FILE), paths);
-  return stamps?.map((stamp) => resolved(stamp, source, join(folder, stamp.name)));
+  const stamps = await readValidStamps(join(folder, STAMPS_FILE), paths);
+  return stamps?.map((stamp) => toResolvedProgram(stamp, source, join(folder, stamp.name)));
 }
 
 export function cachedFolders({ cacheDir }: Pick<ToolHost, "cacheDir">, prefix: string): readonly string[] {
@@ -143,16 +143,16 @@ export async function addToCache(entry: CacheEntry, options: ObtainOptions, inst
     const packageInfos = await install(tempDir, options);
     const stamps: ProgramStamp[] = [];
     for (const kind of family.programs) {
-      const details = { signal: options.signal, pkg: packageInfos?.get(kind.name) ?? { version, libraries: [] } };
-      const stamp = await stampProgram(kind, join(tempDir, kind.name), machine, details);
+      const stampOptions = { signal: options.signal, pkg: packageInfos?.get(kind.name) ?? { version, libraries: [] } };
+      const stamp = await stampProgram(kind, join(tempDir, kind.name), machine, stampOptions);
       if (version !== undefined && stamp.version !== version)
         throw new DrillError("harness", "programs", `Built ${kind.name} ${version}, but it reports ${stamp.version}.`);
       stamps.push(stamp);
     }
     writeStamps(join(tempDir, STAMPS_FILE), stamps);
     return (
-      (await publish(tempDir, folder, entry)) ??
-      stamps.map((stamp) => resolved(stamp, source, join(folder, stamp.name)))
+      (await moveIntoPlace(tempDir, folder, entry)) ??
+      stamps.map((stamp) => toResolvedProgram(stamp, source, join(folder, stamp.name)))
     );
   } finally {
     rmSync(tempDir, { recursive: true, force: true });
@@ -160,13 +160,13 @@ export async function addToCache(entry: CacheEntry, options: ObtainOptions, inst
 }
 
 /** Renames the temporary folder into place. If a concurrent run got there first, returns that run's programs. */
-async function publish(tempDir: string, folder: string, entry: CacheEntry): Promise<Programs | undefined> {
+async function moveIntoPlace(tempDir: string, folder: string, entry: CacheEntry): Promise<Programs | undefined> {
   for (let attempt = 1; ; attempt++) {
     try {
       renameSync(tempDir, folder);
       return undefined;
     } catch (error) {
-      const existingPrograms = await readCached(entry);
+      const existingPrograms = await readCachedPrograms(entry);
       if (existingPrograms !== undefined) return existingPrograms;
       if (attempt === 10 || !existsSync(folder)) throw cacheError(folder, error);
       // The existing folder is invalid. Rename it before deleting it, so that no run sees it half removed. Ignore

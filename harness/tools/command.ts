@@ -57,9 +57,9 @@ export function outputOf(commandLabel: string, { ok, stdout, error }: CommandRes
   return stdout.trim();
 }
 
-const RESPONSE_TIMEOUT_MS = 10_000;
-/** The limit on a program's help output. etcd's has about 25,000 characters. */
-const MAX_CHARACTERS = 100_000;
+const QUERY_TIMEOUT_MS = 10_000;
+/** The most output that `queryProgram` returns. The output of `etcd --help` has about 25,000 characters. */
+const MAX_OUTPUT_CHARACTERS = 100_000;
 
 export interface ProgramOutput {
   /** The exit code, or null if the program could not start or timed out. */
@@ -68,7 +68,7 @@ export interface ProgramOutput {
   readonly output: string;
 }
 
-/** Runs a program with an empty environment, so that no variable acts as a flag. Never throws. */
+/** Runs a program with an empty environment, because etcd treats `ETCD_*` variables as flags. Never throws. */
 export async function queryProgram(
   path: string | undefined,
   args: readonly string[],
@@ -76,11 +76,11 @@ export async function queryProgram(
 ): Promise<ProgramOutput> {
   if (path === undefined) return { exitCode: null, output: "no such program was resolved" };
   const { promise, resolve } = Promise.withResolvers<ProgramOutput>();
-  const options = { env: {}, signal, timeout: RESPONSE_TIMEOUT_MS, maxBuffer: 10 * MAX_CHARACTERS };
+  const options = { env: {}, signal, timeout: QUERY_TIMEOUT_MS, maxBuffer: 10 * MAX_OUTPUT_CHARACTERS };
   const child = execFile(path, [...args], options, (error, stdout, stderr) => {
     const exitCode = error === null ? 0 : typeof error.code === "number" ? error.code : null;
     const output = exitCode === null ? (error?.message ?? "") : `${stdout}${stderr}`;
-    resolve({ exitCode, output: output.slice(0, MAX_CHARACTERS) });
+    resolve({ exitCode, output: output.slice(0, MAX_OUTPUT_CHARACTERS) });
   });
   child.stdin?.end();
   return promise;

@@ -7,8 +7,8 @@ import type { PackageInfo } from "./cache.ts";
 import { outputOf, runCommand } from "./command.ts";
 import { findOnPath, type LibraryRecord, type ToolHost } from "./program.ts";
 
-const KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg";
-const RESPONSE_TIMEOUT_MS = 20_000;
+const DEBIAN_KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg";
+const DPKG_QUERY_TIMEOUT_MS = 20_000;
 
 export interface UnpackedPackage {
   readonly name: string;
@@ -22,7 +22,7 @@ export function whyAptUnavailable(machine: ToolHost): string | undefined {
   return findMirror(machine.aptDir) === undefined ? `${machine.aptDir} names no mirror of Debian` : undefined;
 }
 
-/** Runs apt with private state in `folder` and accepts only Debian's signatures (apt-secure(8)). */
+/** Downloads and unpacks packages in `folder`, leaving the host's apt state alone. Only Debian's key is trusted. */
 export async function unpackPackages(
   machine: ToolHost,
   options: {
@@ -60,12 +60,12 @@ export function findMirror(aptDir: string): string | undefined {
   return files
     .flatMap((file) => {
       const text = readFileSync(join(aptDir, file), "utf8");
-      return file.endsWith(".sources") ? text.split(/\n\s*\n/).map(readStanza) : text.split("\n").map(readLine);
+      return file.endsWith(".sources") ? text.split(/\n\s*\n/).map(readStanza) : text.split("\n").map(parseSourceLine);
     })
     .find(isDebianMirror)?.uri;
 }
 
-interface SourceEntry {
+interface AptSource {
   readonly uri: string;
   readonly suites: string;
   readonly components: string;
@@ -73,20 +73,20 @@ interface SourceEntry {
 }
 
 /** Whether an apt source is a Debian mirror. Other archives also have a `stable` suite, so check the key or the URI. */
-function isDebianMirror({ components, signedBy, suites, uri }: SourceEntry): boolean {
+function isDebianMirror({ components, signedBy, suites, uri }: AptSource): boolean {
   const isRelease = /(^|\s)(bullseye|bookworm|trixie|forky|sid|oldstable|stable|testing|unstable)(\s|$)/.test(suites);
-  const isSigned = signedBy === undefined ? uri.includes("debian") : signedBy.includes("/debian-archive-");
-  return isRelease && isSigned && /\bmain\b/.test(components);
+  const isDebianArchive = signedBy === undefined ? uri.includes("debian") : signedBy.includes("/debian-archive-");
+  return isRelease && isDebianArchive && /\bmain\b/.test(components);
 }
 
 /** Parses a sources.list line: `deb [options] URI SUITE COMPONENTS...`. */
-function readLine(line: string): SourceEntry {
+function parseSourceLine(line: string): AptSource {
   const [, options = "", uri = "", suites = "", components = ""] =
     /^\s*deb\s+(?:\[([^\]]*)\]\s+)?(\S+)\s+(\S+)\s+(.*)/.exec(line) ?? [];
   return { uri, suites, components, signedBy: /signed-by=(\S+)/.exec(options)?.[1] };
 }
 
-function readStanza(stanza: string): SourceEntry {
+function readStanza(stanza: string): AptSource {
   const field = (name: string): string | undefined => new RegExp(`^${name}:[ \\t]*(.*)$`, "im").exec(stanza)?.[1];
   const [uri = ""] = field("URIs")?.split(/\s+/) ?? [];
   const components = field("Enabled") === "no" ? "" : (field("Components") ?? "");
@@ -97,7 +97,7 @@ function writeAptConfiguration(stateDir: string, mirror: string, release: string
   for (const folder of ["lists/partial", "cache/archives/partial", "none", "unpacked"]) {
     mkdirSync(join(stateDir, folder), { recursive: true });
   }
-  writeFileSync(join(stateDir, "sources.list"), `deb [signed-by=${KEYRING}] ${mirror} ${release} main\n`);
+  writeFileSync(join(stateDir, "sources.list"), `deb [signed-by=${DEBIAN_KEYRING}] ${mirror} ${release} main\n`);
   // With an empty dpkg status file, apt treats no package as installed.
   writeFileSync(join(stateDir, "status"), "");
   const settings: Record<string, string> = {
@@ -151,6 +151,6 @@ async function versionOf(machine: ToolHost, name: string): Promise<string | unde
 
 async function dpkgQuery(machine: ToolHost, ...args: readonly string[]): Promise<string | undefined> {
   if (findOnPath(machine, "dpkg-query") === undefined) return undefined;
-  const result = await runCommand(machine, "dpkg-query", args, { timeoutMs: RESPONSE_TIMEOUT_MS });
+  const result = await runCommand(machine, "dpkg-query", args, { timeoutMs: DPKG_QUERY_TIMEOUT_MS });
   return result.ok ? result.stdout : undefined;
 }

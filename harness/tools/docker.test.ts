@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { fakeEngine, type FakeEngine } from "../../fixtures/tools/fake-engine.ts";
 import { fakeMachine } from "../../fixtures/tools/fake-machine.ts";
-import { dockerImage, findEngine, PRIVATE_HOST, requireImage, type DockerEngine } from "./docker.ts";
+import { ensureImageBuilt, findEngine, PRIVATE_DOCKER_HOST, ensureImagePulled, type DockerEngine } from "./docker.ts";
 import { inspectDocker } from "./inspect.ts";
 
 const DOCKERFILE = "FROM debian:trixie-slim\nRUN true\n";
@@ -15,17 +15,27 @@ async function found(machine: FakeEngine): Promise<DockerEngine> {
 async function image(machine: FakeEngine, signal?: AbortSignal) {
   const progress: string[] = [];
   const options = { progress: (line: string) => void progress.push(line), signal };
-  return { ...(await dockerImage(await found(machine), "node", options)), progress };
+  return { ...(await ensureImageBuilt(await found(machine), "node", options)), progress };
 }
 
 test.each<readonly [string, readonly string[], string | undefined, object]>([
-  ["the client's own", ["default", PRIVATE_HOST], undefined, { origin: "default", host: null }],
-  ["the private one, though nobody named it", [PRIVATE_HOST], undefined, { origin: "private", host: PRIVATE_HOST }],
+  ["the client's own", ["default", PRIVATE_DOCKER_HOST], undefined, { origin: "default", host: null }],
+  [
+    "the private one, though nobody named it",
+    [PRIVATE_DOCKER_HOST],
+    undefined,
+    { origin: "private", host: PRIVATE_DOCKER_HOST },
+  ],
   ["the one that is named", ["tcp://x", "default"], "tcp://x", { origin: "named", host: "tcp://x" }],
-  ["the private one by its name", [PRIVATE_HOST], PRIVATE_HOST, { origin: "private", host: PRIVATE_HOST }],
+  [
+    "the private one by its name",
+    [PRIVATE_DOCKER_HOST],
+    PRIVATE_DOCKER_HOST,
+    { origin: "private", host: PRIVATE_DOCKER_HOST },
+  ],
   [
     "no other than the one that is named",
-    ["default", PRIVATE_HOST],
+    ["default", PRIVATE_DOCKER_HOST],
     "tcp://x",
     { reason: "Cannot connect to tcp://x" },
   ],
@@ -68,10 +78,10 @@ test("an aborted signal ends it, and builds nothing", async () => {
 test("an image of a registry is pulled once; where none answers, drills that need it are skipped", async () => {
   const progress = (): void => undefined;
   using engine = fakeEngine({ registry: {} });
-  for (let round = 0; round < 2; round++) await requireImage(await found(engine), "kindest/node:v1", { progress });
+  for (let round = 0; round < 2; round++) await ensureImagePulled(await found(engine), "kindest/node:v1", { progress });
   expect(engine.calls().filter((call) => call.startsWith("pull"))).toEqual(["pull --quiet kindest/node:v1"]);
   using other = fakeEngine();
-  await expect(requireImage(await found(other), "kindest/node:v1", { progress })).rejects.toMatchObject({
+  await expect(ensureImagePulled(await found(other), "kindest/node:v1", { progress })).rejects.toMatchObject({
     code: "skipped",
     message: expect.stringContaining("(no such host); where no registry answers"),
   });

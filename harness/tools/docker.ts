@@ -8,18 +8,18 @@ import { findOnPath, localHost, type ObtainOptions, type ToolHost } from "./prog
 
 const RESPONSE_TIMEOUT_MS = 10_000;
 /** The timeout for building an image, or for pulling one as large as kind's 400 MB node image. */
-const IMAGE_WITHIN_MS = 600_000;
+const IMAGE_TIMEOUT_MS = 600_000;
 
 export const BASE_IMAGE = "debian:trixie-slim";
 
-/** The socket of the private engine that `npm run docker-engine` starts. It is in /run, so that a reboot clears it. */
-export const PRIVATE_HOST = "unix:///run/drillbook-engine/docker.sock";
+/** The socket of Drillbook's own engine, started by `npm run docker-engine`. A reboot clears it, as it is in /run. */
+export const PRIVATE_DOCKER_HOST = "unix:///run/drillbook-engine/docker.sock";
 
 export function privateProgramsFolder({ cacheDir }: ToolHost): string {
   return join(cacheDir, "docker-engine", "programs");
 }
 
-const REMEDY =
+const NO_ENGINE_REMEDY =
   "start one, and set DOCKER_HOST to it; or, on a Debian with root, `npm run docker-engine -- start` in a clone of Drillbook";
 
 export interface DockerEngine {
@@ -40,11 +40,11 @@ export interface NoDockerEngine {
 /** Finds a running Docker engine: DOCKER_HOST if set, else the default engine, else Drillbook's private engine. */
 export async function findEngine(machine: ToolHost = localHost()): Promise<DockerEngine | NoDockerEngine> {
   const client = dockerClient(machine);
-  if (client === undefined) return { reason: "no docker client on PATH", remedy: REMEDY };
+  if (client === undefined) return { reason: "no docker client on PATH", remedy: NO_ENGINE_REMEDY };
   const envHost = machine.environment["DOCKER_HOST"] ?? "";
   const errors: string[] = [];
-  for (const host of envHost === "" ? [null, PRIVATE_HOST] : [envHost]) {
-    const engineKind = host === null ? "default" : host === PRIVATE_HOST ? "private" : "named";
+  for (const host of envHost === "" ? [null, PRIVATE_DOCKER_HOST] : [envHost]) {
+    const engineKind = host === null ? "default" : host === PRIVATE_DOCKER_HOST ? "private" : "named";
     const engine = { machine, client, host, origin: engineKind } as const;
     const format = "{{.Client.Version}} {{.Server.Version}}";
     const result = await dockerCommand(engine, ["version", "--format", format], { timeoutMs: RESPONSE_TIMEOUT_MS });
@@ -52,12 +52,12 @@ export async function findEngine(machine: ToolHost = localHost()): Promise<Docke
     if (result.ok && version !== "") return { ...engine, clientVersion, version };
     errors.push(result.ok ? "it says no version" : result.error);
   }
-  return { reason: errors[0] ?? "", remedy: REMEDY };
+  return { reason: errors[0] ?? "", remedy: NO_ENGINE_REMEDY };
 }
 
 export function dockerClient(machine: ToolHost = localHost()): string | undefined {
-  const bundledClient = join(privateProgramsFolder(machine), "usr/bin/docker");
-  return findOnPath(machine, "docker") ?? (existsSync(bundledClient) ? bundledClient : undefined);
+  const privateClient = join(privateProgramsFolder(machine), "usr/bin/docker");
+  return findOnPath(machine, "docker") ?? (existsSync(privateClient) ? privateClient : undefined);
 }
 
 export async function dockerCommand(
@@ -75,7 +75,7 @@ export interface DockerImage {
 }
 
 /** Builds the image if it is missing. Its tag is the Dockerfile's digest, which is the build's only input. */
-export async function dockerImage(
+export async function ensureImageBuilt(
   engine: DockerEngine,
   name: string,
   { progress, signal }: Pick<ObtainOptions, "progress" | "signal">,
@@ -88,7 +88,7 @@ export async function dockerImage(
   progress(`building ${reference} on ${BASE_IMAGE}`);
   // Build on the host network, because containers of Drillbook's private engine have no outside access.
   const args = ["build", "--tag", reference, "--network", "host", folder];
-  const { ok, stderr, stdout, error } = await dockerCommand(engine, args, { signal, timeoutMs: IMAGE_WITHIN_MS });
+  const { ok, stderr, stdout, error } = await dockerCommand(engine, args, { signal, timeoutMs: IMAGE_TIMEOUT_MS });
   const id = ok ? await imageId(engine, reference, signal) : undefined;
   if (id !== undefined) return { reference, id };
   // Docker's classic builder writes errors to both stdout and stderr.
@@ -99,14 +99,14 @@ export async function dockerImage(
 }
 
 /** Pulls the image if it is missing. @throws DrillError `skipped` if the pull fails. */
-export async function requireImage(
+export async function ensureImagePulled(
   engine: DockerEngine,
   reference: string,
   { progress, signal }: Pick<ObtainOptions, "progress" | "signal">,
 ): Promise<void> {
   if ((await imageId(engine, reference, signal)) !== undefined) return;
   progress(`pulling ${reference}`);
-  const result = await dockerCommand(engine, ["pull", "--quiet", reference], { signal, timeoutMs: IMAGE_WITHIN_MS });
+  const result = await dockerCommand(engine, ["pull", "--quiet", reference], { signal, timeoutMs: IMAGE_TIMEOUT_MS });
   if (result.ok) return;
   const remedy = "where no registry answers, `npm run docker-engine -- kind-node` in a clone of Drillbook makes kind's";
   throw new DrillError("skipped", "docker", `the engine has no image ${reference} (${result.error}); ${remedy}`);

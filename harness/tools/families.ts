@@ -30,7 +30,7 @@ export const ETCD: ProgramFamily = {
   },
 };
 
-/** go-dqlite's demo server and shell. Neither reports a version. */
+/** go-dqlite's demo server and SQL shell. Neither reports a version, so their Debian package's version is used. */
 export const DQLITE: ProgramFamily = {
   name: "dqlite",
   programs: ["dqlite-demo", "dqlite"].map((name) => ({ name, versionArguments: ["--help"] })),
@@ -104,7 +104,7 @@ export const KUBERNETES: ProgramFamily = {
     linkerFlags: (version) => {
       const [major = "", minor = ""] = version.split(".");
       const values = { gitVersion: `v${version}`, gitMajor: major, gitMinor: minor, gitTreeState: "archive" };
-      // The same packages as in Kubernetes' build (hack/lib/version.sh).
+      // Set the version in the same Go packages as Kubernetes' own build does (hack/lib/version.sh).
       return ["k8s.io/component-base/version", "k8s.io/client-go/pkg/version"].flatMap((name) =>
         Object.entries(values).map(([variable, value]) => `-X=${name}.${variable}=${value}`),
       );
@@ -116,7 +116,7 @@ function kubernetesProgram(name: string, versionArguments: readonly string[], ve
   return { name, goPackage: `k8s.io/kubernetes/cmd/${name}`, versionArguments, versionPattern };
 }
 
-/** kind, which makes Kubernetes clusters of containers (https://kind.sigs.k8s.io). */
+/** kind, which runs Kubernetes nodes as Docker containers (https://kind.sigs.k8s.io). */
 const KIND: ProgramFamily = {
   name: "kind",
   programs: [
@@ -128,7 +128,7 @@ const KIND: ProgramFamily = {
   go: { module: "sigs.k8s.io/kind", buildTime: "10 seconds" },
 };
 
-/** The command line of a node's container runtime (https://github.com/kubernetes-sigs/cri-tools). */
+/** crictl, the CLI for a Kubernetes node's container runtime (https://github.com/kubernetes-sigs/cri-tools). */
 const CRICTL: ProgramFamily = {
   name: "crictl",
   programs: [
@@ -188,7 +188,7 @@ const OPENSSH: ProgramFamily = {
   },
 };
 
-/** sudo, for runbooks that use it. Its version comes from its package, because it only runs inside a drill's machines. */
+/** sudo, for runbooks that use it. It cannot run on the host, so its Debian package's version is used. */
 const SUDO: ProgramFamily = {
   name: "sudo",
   programs: [{ name: "sudo", versionArguments: [] }],

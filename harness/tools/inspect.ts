@@ -1,4 +1,4 @@
-/** Collects the data for `doctor` without building or installing anything. */
+/** Reports which programs and Docker engine are available, for `drillbook doctor`. Builds and installs nothing. */
 import { messageOf } from "../core/index.ts";
 import { BASE_IMAGE, dockerClient, findEngine, imageId, type DockerEngine, type NoDockerEngine } from "./docker.ts";
 import { FAMILIES } from "./families.ts";

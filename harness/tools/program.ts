@@ -47,7 +47,7 @@ export interface ProgramFamily {
   readonly isOptional: boolean;
   readonly conda?: {
     readonly version: string;
-    /** The checksums by package name, for Linux on x86-64. */
+    /** The SHA-256 checksum of each conda package (for Linux on x86-64), by package name. */
     readonly sha256: Readonly<Record<string, string>>;
   };
   readonly go?: GoBuild;
@@ -130,7 +130,7 @@ export function isAtLeast(version: string, minimum: string): boolean {
   return true;
 }
 
-/** The minor version that follows that of `version`: `3.7` after `3.6.14`. */
+/** Returns the next minor version, e.g. `3.7` for `3.6.14`. */
 export function nextMinor(version: string): string {
   const [major = 0, minor = 0] = parseVersion(version);
   return `${major}.${minor + 1}`;

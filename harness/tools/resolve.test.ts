@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSyn
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { DrillError } from "../core/index.ts";
-import { fakeMachine, PINNED, type FakeMachine } from "../../fixtures/tools/fake-machine.ts";
+import { fakeMachine, PINNED_VERSION, type FakeMachine } from "../../fixtures/tools/fake-machine.ts";
 import { inspectTools } from "./inspect.ts";
 import type { ResolvedProgram } from "./program.ts";
 import { resolvePrograms } from "./resolve.ts";
@@ -34,9 +34,9 @@ describe("the order", () => {
     machine.addGo("1.26.8");
     machine.addEtcd("3.5.21");
     const { programs, progress } = await resolve(machine);
-    expect(sources(programs)).toEqual([`cache ${PINNED}`]);
+    expect(sources(programs)).toEqual([`cache ${PINNED_VERSION}`]);
     expect(programs.map(({ name }) => name)).toEqual(NAMES);
-    expect(progress.join("\n")).toContain(`building etcd, etcdctl, etcdutl ${PINNED}`);
+    expect(progress.join("\n")).toContain(`building etcd, etcdctl, etcdutl ${PINNED_VERSION}`);
   });
 
   test("without Go, PATH, with the version that the programs say", async () => {
@@ -127,9 +127,9 @@ describe("the cache", () => {
     const first = await resolve(machine);
     const path = first.programs[0]?.path ?? "";
     const good = readFileSync(path, "utf8");
-    writeFileSync(path, good.replaceAll(PINNED, "3.6.99"));
+    writeFileSync(path, good.replaceAll(PINNED_VERSION, "3.6.99"));
     const second = await resolve(machine);
-    expect(sources(second.programs)).toEqual([`cache ${PINNED}`]);
+    expect(sources(second.programs)).toEqual([`cache ${PINNED_VERSION}`]);
     expect(readFileSync(path, "utf8")).toBe(good);
     expect(machine.count("go build")).toBe(2);
   });
@@ -145,14 +145,16 @@ describe("the cache", () => {
 
   test.each([
     ["go.sum", "etcd/go.sum", "other sums\n"],
-    ["go.mod", "etcd/go.mod", `require go.etcd.io/etcd/server/v3 v${PINNED} // again\n`],
+    ["go.mod", "etcd/go.mod", `require go.etcd.io/etcd/server/v3 v${PINNED_VERSION} // again\n`],
   ])("a change of %s builds anew", async (_name, file, text) => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
     await resolve(machine);
     writeFileSync(
       join(machine.pinsDir, file),
-      file.endsWith("mod") ? `module x\nrequire (\n\tgo.etcd.io/etcd/server/v3 v${PINNED}\n)\n// ${text}` : text,
+      file.endsWith("mod")
+        ? `module x\nrequire (\n\tgo.etcd.io/etcd/server/v3 v${PINNED_VERSION}\n)\n// ${text}`
+        : text,
     );
     await resolve(machine);
     expect(machine.count("go build")).toBe(2);
@@ -167,7 +169,7 @@ describe("the cache", () => {
     await resolve(machine);
     expect(machine.count("go build")).toBe(2);
     rmSync(join(machine.searchPath[0] ?? "", "go"));
-    expect(sources((await resolve(machine)).programs)).toEqual([`cache ${PINNED}`]);
+    expect(sources((await resolve(machine)).programs)).toEqual([`cache ${PINNED_VERSION}`]);
   });
 
   test("a build that gives another version than the pinned one is refused and not kept", async () => {

@@ -11,7 +11,7 @@ import {
   type ToolHost,
 } from "./program.ts";
 import { knownVersions, lookUpGoBuild } from "./source-go.ts";
-import { programsOfImage, SOURCES } from "./sources.ts";
+import { copyProgramsFromImage, SOURCES } from "./sources.ts";
 
 export interface ResolveOptions {
   /** Reports builds and downloads. */
@@ -21,7 +21,7 @@ export interface ResolveOptions {
   readonly machine?: ToolHost;
   /** The versions to use, e.g. `{ etcd: "3.5.21" }`. Default: whichever version is found first. */
   readonly versions?: Readonly<Record<string, string>>;
-  /** The container image from which to take each program, e.g. for `etcd`. `versions` takes precedence. */
+  /** Maps a program name, such as `etcd`, to the container image to copy it from. `versions` takes precedence. */
   readonly images?: Readonly<Record<string, string>> | undefined;
   /** Whether to build the next minor version (`NAME@next`) if it is missing. Default: false, since that takes minutes. */
   readonly buildNext?: boolean | undefined;
@@ -36,8 +36,8 @@ export interface ResolveOptions {
  */
 export async function resolvePrograms(names: readonly string[], options: ResolveOptions): Promise<Programs> {
   const { machine = localHost(), versions = {} } = options;
-  const plainNames = names.filter((name) => !name.includes("@"));
-  validateVersions(versions, plainNames);
+  const unversionedNames = names.filter((name) => !name.includes("@"));
+  validateVersions(versions, unversionedNames);
   const programsByName = new Map<string, ResolvedProgram>();
   for (const name of names) {
     if (programsByName.has(name)) continue;
@@ -49,7 +49,7 @@ export async function resolvePrograms(names: readonly string[], options: Resolve
     }
     const baseProgram = programsByName.get(baseName);
     const version =
-      tag === "next" && baseProgram !== undefined ? await nextVersion(baseProgram, machine, options) : tag;
+      tag === "next" && baseProgram !== undefined ? await findNextMinorRelease(baseProgram, machine, options) : tag;
     if (version === undefined) continue;
     for (const program of await resolveFamily(family, machine, { ...options, versions: { [family.name]: version } }))
       programsByName.set(`${program.name}@${tag}`, { ...program, name: `${program.name}-${tag}` });
@@ -68,18 +68,18 @@ export async function installedPrograms(name: string): Promise<Programs> {
 }
 
 /** Returns the latest known release of the next minor version. Without `buildNext`, only releases already built count. */
-async function nextVersion(
+async function findNextMinorRelease(
   baseProgram: ResolvedProgram,
   machine: ToolHost,
   { buildNext = false, progress }: ResolveOptions,
 ) {
   const family = familyOf(baseProgram.name);
-  const minor = nextMinor(baseProgram.version);
+  const nextMinorVersion = nextMinor(baseProgram.version);
   for (const { version } of knownVersions(family, machine).toReversed()) {
-    if (!version.startsWith(`${minor}.`)) continue;
+    if (!version.startsWith(`${nextMinorVersion}.`)) continue;
     if (buildNext || (await lookUpGoBuild(family, machine, version)).kind === "ready") return version;
   }
-  if (buildNext) progress(`No version of ${family.name} ${minor} is known here.`);
+  if (buildNext) progress(`No version of ${family.name} ${nextMinorVersion} is known here.`);
   return undefined;
 }
 
@@ -95,10 +95,10 @@ function validateVersions(versions: Readonly<Record<string, string>>, names: rea
   for (const [name, version] of Object.entries(versions)) {
     const family = families.find((candidate) => candidate.name === name);
     if (family === undefined) {
-      const usedFamilies = families.map(
+      const familyDescriptions = families.map(
         (entry) => `${entry.name} (${entry.programs.map((program) => program.name).join(", ")})`,
       );
-      const message = `The drill does not use ${name}, so it cannot run with ${name} ${version}. It uses ${usedFamilies.join(", ") || "no program"}.`;
+      const message = `The drill does not use ${name}, so it cannot run with ${name} ${version}. It uses ${familyDescriptions.join(", ") || "no program"}.`;
       throw new DrillError("usage", "programs", message);
     }
     const { minimum } = family;
@@ -117,7 +117,7 @@ export async function resolveFamily(
 ): Promise<Programs> {
   const version = options.versions?.[family.name];
   const image = options.images?.[family.name];
-  if (image !== undefined && version === undefined) return programsOfImage(family, image, machine, options);
+  if (image !== undefined && version === undefined) return copyProgramsFromImage(family, image, machine, options);
   /** Returns the programs, or why the source cannot provide them. */
   const trySource = async (source: keyof typeof SOURCES): Promise<Programs | string> => {
     const lookup = await SOURCES[source].lookUp(family, machine, version);

@@ -13,7 +13,7 @@ import {
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { DrillError, formatMs, tryOr } from "../core/index.ts";
-import { cachedFolders, obtainable, readCached, type CacheEntry } from "./cache.ts";
+import { cachedFolders, obtainable, readCachedPrograms, type CacheEntry } from "./cache.ts";
 import { outputOf, runCommand } from "./command.ts";
 import { unpackPackages, whyAptUnavailable } from "./debian-packages.ts";
 import {
@@ -25,13 +25,13 @@ import {
   type ToolHost,
 } from "./program.ts";
 
-const RESPONSE_TIMEOUT_MS = 60_000;
+const LIST_VERSIONS_TIMEOUT_MS = 60_000;
 
 /** Keeps the user's workspace, flags and toolchain downloads from affecting the build. */
 const GO_ENVIRONMENT = { CGO_ENABLED: "0", GOFLAGS: "", GOWORK: "off", GOTOOLCHAIN: "local" } as const;
 
 /** Finds `go` on PATH and returns its path and version, e.g. `1.26.8`. */
-async function findGo(machine: ToolHost): Promise<Build["go"] | undefined> {
+async function findGo(machine: ToolHost): Promise<BuildTarget["go"] | undefined> {
   const path = findOnPath(machine, "go");
   if (path === undefined) return undefined;
   // Reading the VERSION file is faster than `go version`, which takes 10 to 30 ms.
@@ -41,14 +41,14 @@ async function findGo(machine: ToolHost): Promise<Build["go"] | undefined> {
   return version === undefined ? undefined : { path, version };
 }
 
-interface Build extends Required<CacheEntry> {
+interface BuildTarget extends Required<CacheEntry> {
   readonly go: { readonly path: string; readonly version: string };
   /** The checked-in go.mod and go.sum. Undefined if this version has none. */
-  readonly pins: Pins | undefined;
+  readonly pins: PinnedModules | undefined;
 }
 
 /** Throws a usage error that lists the available versions, if the requested version cannot be built. */
-async function assertPublished({ family, go, machine, version }: Build, signal?: AbortSignal): Promise<void> {
+async function assertPublished({ family, go, machine, version }: BuildTarget, signal?: AbortSignal): Promise<void> {
   const unavailableError = (reason: string): DrillError =>
     new DrillError("usage", "programs", `${family.name} ${version} is not available: ${reason}.`);
   if (family.go?.buildsUnpinned !== true)
@@ -56,7 +56,7 @@ async function assertPublished({ family, go, machine, version }: Build, signal?:
   const result = await runCommand(machine, go.path, ["list", "-m", "-versions", family.go.module], {
     cwd: join(machine.pinsDir, family.name),
     environment: { ...GO_ENVIRONMENT, GOFLAGS: "-mod=mod" },
-    timeoutMs: RESPONSE_TIMEOUT_MS,
+    timeoutMs: LIST_VERSIONS_TIMEOUT_MS,
     signal,
   });
   const [, ...publishedVersions] = outputOf(`listing the versions of ${family.name}`, result).split(/\s+v?/);
@@ -74,7 +74,7 @@ function buildFlags({ go }: ProgramFamily, version: string): readonly string[] {
   return ["-mod=readonly", "-trimpath", "-buildvcs=false", ...tags, `-ldflags=${linkerFlags.join(" ")}`];
 }
 
-interface Pins {
+interface PinnedModules {
   /** Folder with go.mod and go.sum. */
   readonly folder: string;
   /** The module's version, without the leading `v`. */
@@ -86,17 +86,17 @@ interface Pins {
 }
 
 /** Reads the pinned go.mod and go.sum. `subfolder` selects a non-default version. */
-export function readPins(family: ProgramFamily, machine: ToolHost, subfolder = ""): Pins {
+export function readPins(family: ProgramFamily, machine: ToolHost, subfolder = ""): PinnedModules {
   const folder = join(machine.pinsDir, family.name, subfolder);
-  const [manifest = "", sums = ""] = ["go.mod", "go.sum"].map((file) => readFileSync(join(folder, file), "utf8"));
-  const requireLine = manifest.split("\n").find((line) => line.trim().startsWith(`${family.go?.module} v`));
+  const [goMod = "", goSum = ""] = ["go.mod", "go.sum"].map((file) => readFileSync(join(folder, file), "utf8"));
+  const requireLine = goMod.split("\n").find((line) => line.trim().startsWith(`${family.go?.module} v`));
   const version = requireLine?.trim().split(/\s+/)[1]?.slice(1);
   if (version === undefined)
     throw new DrillError("harness", "programs", `${folder}/go.mod lacks ${family.go?.module}.`);
   const hash = createHash("sha256");
   const ownCode = tryOr(() => [readFileSync(join(folder, "main.go"), "utf8")], []);
-  for (const part of [manifest, sums, ...ownCode, ...buildFlags(family, version)]) hash.update(part).update("\0");
-  const neededGo = /^go (\S+?)(?:\.0)?$/m.exec(manifest)?.[1] ?? "1";
+  for (const part of [goMod, goSum, ...ownCode, ...buildFlags(family, version)]) hash.update(part).update("\0");
+  const neededGo = /^go (\S+?)(?:\.0)?$/m.exec(goMod)?.[1] ?? "1";
   return { folder, version, neededGo, digest: hash.digest("hex").slice(0, 12) };
 }
 
@@ -110,7 +110,7 @@ function pinnedVersions(family: ProgramFamily, machine: ToolHost): readonly stri
 const PROGRESS_PERIOD_MS = 3_000;
 
 export async function lookUpGoBuild(family: ProgramFamily, machine: ToolHost, request?: string): Promise<Lookup> {
-  let pins: Pins | undefined = readPins(family, machine);
+  let pins: PinnedModules | undefined = readPins(family, machine);
   const { neededGo } = pins;
   const version = request ?? pins.version;
   if (version !== pins.version)
@@ -122,7 +122,7 @@ export async function lookUpGoBuild(family: ProgramFamily, machine: ToolHost, re
   const entry = { family, machine, version, source: "cache", name: `${prefix}${go?.version}` } as const;
   // Without a usable Go toolchain, accept a cached build of the same modules by any Go version.
   for (const name of canBuild ? [entry.name] : cachedFolders(machine, prefix).toReversed()) {
-    const programs = await readCached({ ...entry, name });
+    const programs = await readCachedPrograms({ ...entry, name });
     if (programs !== undefined) return { kind: "ready", programs };
   }
   const remedy = `install Go ${neededGo} or later; ${family.name} ${version} is then built once`;
@@ -154,7 +154,7 @@ export function knownVersions(family: ProgramFamily, machine: ToolHost): readonl
     .map((version) => ({ version, built: builtList.includes(version), pinned: pinnedList.includes(version) }));
 }
 
-async function build(target: Build, folder: string, { progress, signal }: ObtainOptions): Promise<void> {
+async function build(target: BuildTarget, folder: string, { progress, signal }: ObtainOptions): Promise<void> {
   const { family, go, machine, pins, version } = target;
   const packages = family.programs.flatMap(({ goPackage }) => goPackage ?? []);
   const flags = [...buildFlags(family, version)];
@@ -162,12 +162,12 @@ async function build(target: Build, folder: string, { progress, signal }: Obtain
     await assertPublished(target, signal);
     // Require only the family's own modules. Go resolves their dependencies and writes go.sum.
     const requireLines = packages.map((name) => `\t${name} v${version}\n`).toSorted();
-    const manifest = `module drillbook.invalid/programs/${family.name}\n\ngo 1.25.0\n\nrequire (\n${requireLines.join("")})\n`;
-    writeFileSync(join(folder, "go.mod"), manifest);
+    const goMod = `module drillbook.invalid/programs/${family.name}\n\ngo 1.25.0\n\nrequire (\n${requireLines.join("")})\n`;
+    writeFileSync(join(folder, "go.mod"), goMod);
     flags.push("-mod=mod");
   }
-  const names = `${family.programs.map(({ name }) => name).join(", ")} ${version}`;
-  progress(`building ${names} with Go ${go.version}: only the first time, ${family.go?.buildTime}`);
+  const programsLabel = `${family.programs.map(({ name }) => name).join(", ")} ${version}`;
+  progress(`building ${programsLabel} with Go ${go.version}: only the first time, ${family.go?.buildTime}`);
   const startedMs = performance.now();
   const elapsed = (): string => formatMs(performance.now() - startedMs);
   let moduleCount = 0;
@@ -182,7 +182,7 @@ async function build(target: Build, folder: string, { progress, signal }: Obtain
     signal,
     onErrorLine: (line) => void (line.startsWith("go: downloading ") ? moduleCount++ : packageCount++),
   });
-  outputOf(`go build of ${names}`, result);
+  outputOf(`go build of ${programsLabel}`, result);
   rmSync(libraries, { recursive: true, force: true });
   for (const { name, goPackage = name } of family.programs) {
     // Rename the binary, because `go build` names it after its package (e.g. `server` for etcd).
@@ -196,12 +196,12 @@ async function build(target: Build, folder: string, { progress, signal }: Obtain
     // File by file, because Go's folders are read-only and their copies could not be removed.
     for (const file of globSync("**/*.*", { cwd: source })) cpSync(join(source, file), join(folder, "assets", file));
   }
-  progress(`built ${names} in ${elapsed()}`);
+  progress(`built ${programsLabel} in ${elapsed()}`);
 }
 
 /** Unpacks the family's C libraries into `folder`, and returns the variables that make Go link them statically. */
 async function cgoEnvironment(
-  { family, machine }: Build,
+  { family, machine }: BuildTarget,
   folder: string,
   signal?: AbortSignal,
 ): Promise<Readonly<Record<string, string>>> {

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { fakeMachine, PINNED, type FakeMachine } from "../../fixtures/tools/fake-machine.ts";
+import { fakeMachine, PINNED_VERSION, type FakeMachine } from "../../fixtures/tools/fake-machine.ts";
 import { inspectTools } from "./inspect.ts";
 import { resolvePrograms } from "./resolve.ts";
 
@@ -23,7 +23,9 @@ describe("a version that is asked for", () => {
     await resolve(machine, { etcd: "3.5.21" });
     expect(machine.count("go build")).toBe(2);
     expect(machine.count("go list")).toBe(0);
-    expect(await said(resolve(machine, { etcd: PINNED }))).toEqual(NAMES.map((name) => `${name} ${PINNED} cache`));
+    expect(await said(resolve(machine, { etcd: PINNED_VERSION }))).toEqual(
+      NAMES.map((name) => `${name} ${PINNED_VERSION} cache`),
+    );
     expect(machine.count("go build")).toBe(2);
   });
 
@@ -45,7 +47,7 @@ describe("a version that is asked for", () => {
     machine.addGo("1.26.8", "3.5.21");
     const programs = await resolvePrograms([...NAMES, "etcd@3.5.21"], { progress() {}, machine });
     expect(programs.map(({ name, version }) => `${name} ${version}`)).toEqual([
-      ...NAMES.map((name) => `${name} ${PINNED}`),
+      ...NAMES.map((name) => `${name} ${PINNED_VERSION}`),
       "etcd-3.5.21 3.5.21",
     ]);
     expect(new Set(programs.map(({ path }) => path)).size).toBe(4);
@@ -56,7 +58,7 @@ describe("a version that is asked for", () => {
     machine.addGo("1.26.8");
     const refused = resolve(machine, { etcd: "3.5.99" });
     await expect(refused).rejects.toMatchObject({ code: "usage" });
-    await expect(refused).rejects.toThrow(`the published releases are 3.5.0, 3.5.21, ${PINNED}.`);
+    await expect(refused).rejects.toThrow(`the published releases are 3.5.0, 3.5.21, ${PINNED_VERSION}.`);
     expect(machine.count("go build")).toBe(0);
   });
 
@@ -85,7 +87,7 @@ describe("a version that is asked for", () => {
 
   test("whose build gives another version is refused and not kept", async () => {
     using machine = fakeMachine();
-    machine.addGo("1.26.8", PINNED);
+    machine.addGo("1.26.8", PINNED_VERSION);
     await expect(resolve(machine, { etcd: "3.5.21" })).rejects.toMatchObject({ code: "harness" });
     expect(existsSync(join(machine.cacheDir, "etcd-3.5.21"))).toBe(false);
   });
@@ -104,7 +106,7 @@ describe("the next minor version", () => {
     expect(machine.count("go build")).toBe(1);
     machine.addGo("1.26.8");
     await resolve(machine, {});
-    expect(await withNext(machine, false)).toEqual([`etcd-next ${PINNED}`]);
+    expect(await withNext(machine, false)).toEqual([`etcd-next ${PINNED_VERSION}`]);
   });
 
   test("is built from its pins when that is asked for; of one that nobody knows there is none", async () => {
@@ -112,8 +114,8 @@ describe("the next minor version", () => {
     machine.addGo("1.26.8", "3.5.21");
     await resolve(machine, { etcd: "3.5.21" });
     machine.addGo("1.26.8");
-    expect(await withNext(machine, true)).toEqual([`etcd-next ${PINNED}`]);
-    expect(await withNext(machine, true, PINNED)).toEqual([]);
+    expect(await withNext(machine, true)).toEqual([`etcd-next ${PINNED_VERSION}`]);
+    expect(await withNext(machine, true, PINNED_VERSION)).toEqual([]);
     expect(machine.count("go build")).toBe(2);
   });
 });
@@ -126,6 +128,6 @@ test("doctor says which versions are built and which are pinned", async () => {
   expect(report?.versions).toEqual([
     { version: "3.5.0", built: true, pinned: false },
     { version: "3.5.21", built: false, pinned: true },
-    { version: PINNED, built: false, pinned: true },
+    { version: PINNED_VERSION, built: false, pinned: true },
   ]);
 });

@@ -2,11 +2,11 @@ import type { Random } from "../core/index.ts";
 import type { UnsupportedFeatures } from "../ledger/index.ts";
 import type { Attempt, Cluster, ClusterNode, Transaction } from "../cluster/index.ts";
 
-/** The nodes that a client connects to: its own member first, and the spare machines if that fails. */
+/** The nodes that a client can use: its own member first, then the spare machines if that member fails. */
 export interface Endpoint {
   readonly nodes: readonly string[];
   current(): string;
-  /** Moves to the next node, unless another operation already did. */
+  /** Switches from the failed `node` to the next one, unless another operation has already switched. */
   failOverFrom(node: string): void;
 }
 
@@ -14,7 +14,7 @@ export function nodeNames({ nodes }: Cluster, initialRole: ClusterNode["initialR
   return nodes.filter((node) => node.initialRole === initialRole).map(({ name }) => name);
 }
 
-export function endpointOf(cluster: Cluster, member: string): Endpoint {
+export function failoverEndpointFor(cluster: Cluster, member: string): Endpoint {
   const nodes = [member, ...nodeNames(cluster, "spare")];
   let nodeIndex = 0;
   const currentNode = (): string => nodes[nodeIndex % nodes.length] ?? member;
@@ -32,13 +32,13 @@ const DELETE_SHARE = 0.1;
 
 /** The share of writes that are transactions. It is high enough that several occur in the last second before a fault. */
 const TRANSACTION_SHARE = 0.1;
-const CONDITIONAL_SHARE = 0.05;
+const CONDITIONAL_WRITE_SHARE = 0.05;
 /** A transaction has at least two writes, so that a partly applied one is detectable. */
-const MIN_WRITES = 2;
-const MAX_WRITES = 3;
+const MIN_TRANSACTION_WRITES = 2;
+const MAX_TRANSACTION_WRITES = 3;
 
-/** The share of reads by other clients that pick this client's newest key, where a stale read is most likely. */
-const NEWEST_SHARE = 0.5;
+/** How often a read by another client picks this client's newest key, where a stale read is most likely. */
+const NEWEST_KEY_READ_SHARE = 0.5;
 
 export interface PlannedWrite {
   readonly op: "put" | "delete";
@@ -56,14 +56,14 @@ export interface ClientKeys {
   planRead(): string | null;
   /** Picks one of this client's keys for another client to read. The key may have a write in flight. */
   planForeignRead(): string | null;
-  /** Records a request's outcome and releases its keys. After an unknown outcome, they are never written again. */
+  /** Records a request's outcome and releases its keys. Keys with an unknown outcome are never written again. */
   settle(request: PlannedRequest, attempt: Pick<Attempt, "outcome" | "revision">, comparedKey: Attempt | null): void;
 }
 
 export function clientKeys(client: string, random: Random, unsupported: UnsupportedFeatures = {}): ClientKeys {
   const idleKeys: string[] = [];
   /** The last acknowledged revision of each key, for conditional writes. It is `0` after a delete. */
-  const revisions = new Map<string, string>();
+  const revisionByKey = new Map<string, string>();
   const writtenKeys: string[] = [];
   let keyCount = 0;
 
@@ -86,7 +86,7 @@ export function clientKeys(client: string, random: Random, unsupported: Unsuppor
   const planConditionalWrite = (): PlannedRequest | null => {
     const key = takeIdleKey();
     if (key === undefined) return null;
-    const revision = revisions.get(key);
+    const revision = revisionByKey.get(key);
     return { writes: [{ op: "put", key }], onlyIf: revision === undefined ? null : { key, revision } };
   };
 
@@ -95,23 +95,23 @@ export function clientKeys(client: string, random: Random, unsupported: Unsuppor
       if (unsupported.transactions !== undefined) return { writes: [planSingleWrite()], onlyIf: null };
       const draw = random.next();
       if (draw < TRANSACTION_SHARE) {
-        const length = MIN_WRITES + random.integer(MAX_WRITES - MIN_WRITES + 1);
+        const length = MIN_TRANSACTION_WRITES + random.integer(MAX_TRANSACTION_WRITES - MIN_TRANSACTION_WRITES + 1);
         return { writes: Array.from({ length }, planSingleWrite), onlyIf: null };
       }
-      const conditionalWrite = draw < TRANSACTION_SHARE + CONDITIONAL_SHARE ? planConditionalWrite() : null;
+      const conditionalWrite = draw < TRANSACTION_SHARE + CONDITIONAL_WRITE_SHARE ? planConditionalWrite() : null;
       return conditionalWrite ?? { writes: [planSingleWrite()], onlyIf: null };
     },
     planRead: () => idleKeys[random.integer(idleKeys.length)] ?? null,
     planForeignRead: () => {
-      const picksNewest = random.next() < NEWEST_SHARE;
+      const picksNewest = random.next() < NEWEST_KEY_READ_SHARE;
       return writtenKeys[picksNewest ? writtenKeys.length - 1 : random.integer(writtenKeys.length)] ?? null;
     },
     settle: ({ writes }, { outcome, revision }, comparedKey) => {
       for (const { op, key } of writes) {
         writtenKeys.push(key);
         if (outcome !== "unknown") idleKeys.push(key);
-        if (outcome === "acknowledged" && revision !== null) revisions.set(key, op === "put" ? revision : "0");
-        if (comparedKey !== null) revisions.set(key, comparedKey.revision ?? "0");
+        if (outcome === "acknowledged" && revision !== null) revisionByKey.set(key, op === "put" ? revision : "0");
+        if (comparedKey !== null) revisionByKey.set(key, comparedKey.revision ?? "0");
       }
     },
   };

@@ -1,6 +1,6 @@
 /** What is kept of k6's output, and when the iteration of a sample began. */
 import { expect, test } from "vitest";
-import { loadSamples } from "./load.ts";
+import { k6OutputParser } from "./load.ts";
 
 const ZERO = Date.parse("2026-01-02T03:04:05Z");
 
@@ -17,8 +17,8 @@ const point = (
     data: { time: new Date(ZERO + atMs).toISOString(), value, tags, metadata: { vu } },
   });
 
-const variant = (thresholds: readonly string[], lines: readonly string[]): ReturnType<typeof loadSamples> => {
-  const samples = loadSamples(thresholds, 100, ZERO + 100);
+const variant = (thresholds: readonly string[], lines: readonly string[]): ReturnType<typeof k6OutputParser> => {
+  const samples = k6OutputParser(thresholds, 100, ZERO + 100);
   for (const line of [JSON.stringify({ type: "Metric", metric: "checks", data: { type: "rate" } }), ...lines])
     samples.read(line);
   return samples;

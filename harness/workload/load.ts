@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { messageOf, sleepUnlessAborted, tryOr, type RunContext } from "../core/index.ts";
 import {
-  ANSWERED_DURATION,
-  checkMetric,
+  K6_SUCCESS_DURATION_METRIC,
+  k6CheckMetricName,
   REQUEST_FAILED,
   type LoadCheckPlan,
   type LoadEntry,
@@ -41,11 +41,11 @@ const EXIT_TIMEOUT_MS = 5000;
 const SYSTEM_TAGS =
   "proto,subproto,status,method,url,name,group,check,error,error_code,tls_version,scenario,service,expected_response,ip,ocsp_status,vu";
 
-/** Restarts k6 whenever the script ends. Requests cut off by the final stop are not recorded. */
+/** Runs the k6 script until stopped, restarting it whenever it ends. Requests cut off by the stop are not recorded. */
 export function startLoad({ cluster, programs, recorder, run, script }: LoadOptions): Stoppable {
-  const runOnce = async (environment: Readonly<Record<string, string>>, signal: AbortSignal): Promise<void> => {
+  const runK6Once = async (environment: Readonly<Record<string, string>>, signal: AbortSignal): Promise<void> => {
     const metrics = script.plan.thresholds.map(({ metric }) => metric);
-    const samples = loadSamples(metrics, run.clock.nowMs());
+    const samples = k6OutputParser(metrics, run.clock.nowMs());
     let stoppedAtMs = Infinity;
     const record = (includeUnfinished?: boolean): void => {
       for (const batch of samples.take(includeUnfinished)) {
@@ -83,7 +83,7 @@ export function startLoad({ cluster, programs, recorder, run, script }: LoadOpti
       .flatMap(({ name }) => cluster.probeAccess(name) ?? []);
     const environment = await loadEnvironment(join(run.workDir, "load"), endpoints);
     while (!signal.aborted) {
-      await runOnce(environment, signal);
+      await runK6Once(environment, signal);
       await sleepUnlessAborted(run.clock, RESTART_DELAY_MS, signal);
     }
   };
@@ -123,9 +123,9 @@ export async function loadEnvironment(
   return environment["CA_FILE"] === undefined ? environment : { ...environment, SSL_CERT_FILE: environment["CA_FILE"] };
 }
 
-// Parses k6's `--out json` and keeps requests, checks and metrics with thresholds.
+// The code below parses k6's JSON output. It keeps the samples of requests, checks, and metrics with a threshold.
 
-export interface LoadSamples {
+export interface K6OutputParser {
   read(line: string): void;
   /** Returns the samples since the last call. By default, only those of finished iterations. */
   take(includeUnfinished?: boolean): readonly Pick<LoadEntry, "metric" | "type" | "samples">[];
@@ -147,27 +147,27 @@ type OutputLine =
 
 type PendingSample = readonly [metric: string, type: LoadMetricType, atMs: number, value: number];
 
-/** Creates a parser for k6's output. It converts k6's wall-clock times, given that `unixMs` equals `startedAtMs`. */
-export function loadSamples(
+/** Creates a parser for k6's output. Both start times are the same instant, on the run's clock and in Unix time. */
+export function k6OutputParser(
   thresholds: readonly string[],
   startedAtMs: number,
-  unixMs: number = Date.now(),
-): LoadSamples {
-  const series = [...new Set([REQUEST_FAILED, ANSWERED_DURATION, ...thresholds])].map(parseSeries);
-  const wantedMetrics = new Set(["checks", "iteration_duration", ...series.map(({ metric }) => metric)]);
-  const types = new Map<string, LoadMetricType>();
-  const samplesByUser = new Map<string, PendingSample[]>();
+  startedAtUnixMs: number = Date.now(),
+): K6OutputParser {
+  const selectors = [...new Set([REQUEST_FAILED, K6_SUCCESS_DURATION_METRIC, ...thresholds])].map(parseMetricSelector);
+  const wantedMetrics = new Set(["checks", "iteration_duration", ...selectors.map(({ metric }) => metric)]);
+  const typeByMetric = new Map<string, LoadMetricType>();
+  const pendingSamplesByVirtualUser = new Map<string, PendingSample[]>();
   const iterationEndedAtMs = new Map<string, number>();
-  let readyBatches = new Map<string, { type: LoadMetricType; samples: LoadSample[] }>();
+  let readyBatchByMetric = new Map<string, { type: LoadMetricType; samples: LoadSample[] }>();
 
   /** Adds the iteration's start time to a virtual user's samples. k6 only reports that time when the iteration ends. */
-  const finishIteration = (user: string, beganAtMs: number): void => {
-    for (const [metric, type, atMs, value] of samplesByUser.get(user) ?? []) {
-      const batch = readyBatches.get(metric) ?? { type, samples: [] };
-      readyBatches.set(metric, batch);
+  const finishIteration = (virtualUser: string, beganAtMs: number): void => {
+    for (const [metric, type, atMs, value] of pendingSamplesByVirtualUser.get(virtualUser) ?? []) {
+      const batch = readyBatchByMetric.get(metric) ?? { type, samples: [] };
+      readyBatchByMetric.set(metric, batch);
       batch.samples.push([roundTo3Places(Math.min(beganAtMs, atMs)), roundTo3Places(atMs), roundTo3Places(value)]);
     }
-    samplesByUser.delete(user);
+    pendingSamplesByVirtualUser.delete(virtualUser);
   };
 
   return {
@@ -177,40 +177,40 @@ export function loadSamples(
       if (metricName !== undefined && !wantedMetrics.has(metricName)) return;
       // The user's script may print lines that are not JSON.
       const line = tryOr(() => JSON.parse(text) as OutputLine, null);
-      if (line?.type === "Metric") types.set(line.metric, line.data.type);
+      if (line?.type === "Metric") typeByMetric.set(line.metric, line.data.type);
       if (line?.type !== "Point") return;
       const { metadata, time, value } = line.data;
       const tags = line.data.tags ?? {};
-      const atMs = startedAtMs + Date.parse(time) - unixMs;
-      const user = metadata?.["vu"] ?? "";
+      const atMs = startedAtMs + Date.parse(time) - startedAtUnixMs;
+      const virtualUser = metadata?.["vu"] ?? "";
       const names = new Set(
-        series
+        selectors
           .filter(
             (entry) => entry.metric === line.metric && entry.tags.every(([name, expected]) => tags[name] === expected),
           )
           .map(({ name }) => name),
       );
-      if (line.metric === "checks") names.add(checkMetric(tags["check"] ?? ""));
-      const queue = samplesByUser.get(user) ?? [];
-      samplesByUser.set(user, queue);
-      for (const name of names) queue.push([name, types.get(line.metric) ?? "trend", atMs, value]);
+      if (line.metric === "checks") names.add(k6CheckMetricName(tags["check"] ?? ""));
+      const pendingSamples = pendingSamplesByVirtualUser.get(virtualUser) ?? [];
+      pendingSamplesByVirtualUser.set(virtualUser, pendingSamples);
+      for (const name of names) pendingSamples.push([name, typeByMetric.get(line.metric) ?? "trend", atMs, value]);
       if (line.metric !== "iteration_duration") return;
-      finishIteration(user, atMs - value);
-      iterationEndedAtMs.set(user, atMs);
+      finishIteration(virtualUser, atMs - value);
+      iterationEndedAtMs.set(virtualUser, atMs);
     },
     take: (includeUnfinished = false) => {
       if (includeUnfinished)
-        for (const user of [...samplesByUser.keys()])
-          finishIteration(user, iterationEndedAtMs.get(user) ?? startedAtMs);
-      const entries = [...readyBatches].map(([metric, { samples, type }]) => ({ metric, type, samples }));
-      readyBatches = new Map();
+        for (const virtualUser of [...pendingSamplesByVirtualUser.keys()])
+          finishIteration(virtualUser, iterationEndedAtMs.get(virtualUser) ?? startedAtMs);
+      const entries = [...readyBatchByMetric].map(([metric, { samples, type }]) => ({ metric, type, samples }));
+      readyBatchByMetric = new Map();
       return entries;
     },
   };
 }
 
 /** Parses a k6 metric selector such as `http_req_duration{name:login,status:200}`. */
-function parseSeries(name: string) {
+function parseMetricSelector(name: string) {
   const [, metric = name, filter = ""] = /^([^{]*)\{(.*)\}$/s.exec(name) ?? [];
   const tags = filter.split(",").flatMap((pair) => {
     const [tag = "", ...value] = pair.split(":");

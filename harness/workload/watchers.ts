@@ -5,16 +5,16 @@
 import { sleepUnlessAborted } from "../core/index.ts";
 import type { WatchEvent } from "../ledger/index.ts";
 import { startTasks, type ClusterContext, type Stoppable, type Watches } from "../cluster/index.ts";
-import { endpointOf, nodeNames, WORKLOAD_PREFIX } from "./clients.ts";
+import { failoverEndpointFor, nodeNames, WORKLOAD_PREFIX } from "./clients.ts";
 
 /** The pause before a watch is reopened. It is longer than in etcd's client (100 ms), to keep the ledger small. */
-const REOPEN_AFTER_MS = 250;
+const REOPEN_DELAY_MS = 250;
 
 /** The timeout for opening a watch, so that a stuck member cannot block the watcher forever. */
 const OPEN_TIMEOUT_MS = 2000;
 
-/** Events within this window share a ledger entry. */
-const BATCH_MS = 100;
+/** How long events are collected before they are recorded together in one ledger entry. */
+const BATCH_WINDOW_MS = 100;
 
 /** The running watchers. Stopping them records how many events each has received. */
 export type Watchers = Stoppable;
@@ -37,7 +37,7 @@ export function startWatchers(context: ClusterContext): Watchers {
 async function runWatch(context: ClusterContext, watches: Watches, member: string, signal: AbortSignal): Promise<void> {
   const { cluster, recorder, run } = context;
   const { clock } = run;
-  const endpoint = endpointOf(cluster, member);
+  const endpoint = failoverEndpointFor(cluster, member);
   const watcher = `watcher-${member}`;
   let attempts = 0;
   let events = 0;
@@ -45,18 +45,18 @@ async function runWatch(context: ClusterContext, watches: Watches, member: strin
   let fromRevision: string | null = null;
   let batch: { readonly events: WatchEvent[]; readonly sinceMs: number; atMs: number } | null = null;
 
-  const flush = (): void => {
+  const recordBatch = (): void => {
     if (batch === null) return;
     recorder.record({ kind: "watch-events", atMs: batch.atMs, watcher, attempt: attempts, events: batch.events });
     batch = null;
   };
-  const receive = (newEvents: readonly WatchEvent[], atMs: number): void => {
+  const addToBatch = (newEvents: readonly WatchEvent[], atMs: number): void => {
     const lastEvent = newEvents.at(-1);
     if (lastEvent === undefined) return;
     // It is safe to resume at the next revision, because etcd delivers all events of a revision in one message.
     fromRevision = String(BigInt(lastEvent.revision) + 1n);
     events += newEvents.length;
-    if (batch !== null && atMs - batch.sinceMs >= BATCH_MS) flush();
+    if (batch !== null && atMs - batch.sinceMs >= BATCH_WINDOW_MS) recordBatch();
     batch ??= { events: [], sinceMs: atMs, atMs };
     batch.events.push(...newEvents);
     batch.atMs = atMs;
@@ -66,28 +66,28 @@ async function runWatch(context: ClusterContext, watches: Watches, member: strin
     const stream = watches.open(node, { prefix: WORKLOAD_PREFIX, fromRevision, openWithinMs: OPEN_TIMEOUT_MS, signal });
     let step = await stream.next();
     for (; step.done !== true; step = await stream.next()) {
-      if (step.value.kind === "events") receive(step.value.events, clock.nowMs());
+      if (step.value.kind === "events") addToBatch(step.value.events, clock.nowMs());
       else {
         recorder.record({ ...request, atMs: clock.nowMs(), opened: true, revision: step.value.revision, reason: null });
         // Until the first event, resume from the store's revision, as etcd's client does.
         fromRevision ??= step.value.revision;
       }
     }
-    const [end, atMs] = [step.value, clock.nowMs()];
-    flush();
-    if (end.kind === "not-opened") {
-      recorder.record({ ...request, atMs, opened: false, revision: null, reason: end.reason });
+    const [watchEnd, atMs] = [step.value, clock.nowMs()];
+    recordBatch();
+    if (watchEnd.kind === "not-opened") {
+      recorder.record({ ...request, atMs, opened: false, revision: null, reason: watchEnd.reason });
       return endpoint.failOverFrom(node);
     }
-    const reason = end.kind === "ended" ? null : end.reason;
-    const compactRevision = end.kind === "cancelled" ? end.compactRevision : null;
-    recorder.record({ kind: "watch-end", atMs, watcher, attempt, how: end.kind, compactRevision, reason });
+    const reason = watchEnd.kind === "ended" ? null : watchEnd.reason;
+    const compactRevision = watchEnd.kind === "cancelled" ? watchEnd.compactRevision : null;
+    recorder.record({ kind: "watch-end", atMs, watcher, attempt, how: watchEnd.kind, compactRevision, reason });
     if (compactRevision !== null) fromRevision = null;
   };
 
   while (!signal.aborted) {
     await watchOnce(endpoint.current(), ++attempts);
-    await sleepUnlessAborted(clock, REOPEN_AFTER_MS, signal);
+    await sleepUnlessAborted(clock, REOPEN_DELAY_MS, signal);
   }
   recorder.record({ kind: "watcher-stopped", atMs: clock.nowMs(), watcher, node: member, attempts, events });
 }

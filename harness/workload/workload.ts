@@ -1,6 +1,6 @@
 /** The workload sends requests at a fixed rate, even if the server stalls, and never retries. */
 import { once } from "node:events";
-import { DrillError, formatMs, sleepUnlessAborted, withTimeout, type Random } from "../core/index.ts";
+import { DrillError, formatMs, sleepUnlessAborted, finishesWithin, type Random } from "../core/index.ts";
 import { wasServed, type OperationEntry, type StorePlan, type WorkloadPlan } from "../ledger/index.ts";
 import {
   hashValue,
@@ -11,7 +11,7 @@ import {
   type StoreClient,
   type TransactionAttempt,
 } from "../cluster/index.ts";
-import { clientKeys, endpointOf, nodeNames, type ClientKeys, type Endpoint } from "./clients.ts";
+import { clientKeys, failoverEndpointFor, nodeNames, type ClientKeys, type Endpoint } from "./clients.ts";
 
 /** The size of each value: small, but large enough to make every value unique. */
 const VALUE_BYTES = 128;
@@ -43,13 +43,13 @@ export function startWorkload(options: WorkloadOptions): Workload {
   const { clock } = run;
   const random = run.random.fork("workload");
   const clients = openClients(options, random);
-  const inFlight = new Set<Promise<void>>();
+  const operationsInFlight = new Set<Promise<void>>();
   let sentCount = 0;
   let skippedTicks = 0;
   /** Keeps the first unexpected error, for stop() to throw. */
   const failure = new AbortController();
 
-  /** Sends one request. The returned `record` logs each of the request's operations with the same timestamps. */
+  /** Sends one request. Returns its result and a function that records each of its operations in the ledger. */
   const send = async (
     { endpoint, name, stores }: WorkloadClient,
     request: Pick<OperationEntry, "scheduledAtMs" | "transaction">,
@@ -113,11 +113,11 @@ export function startWorkload(options: WorkloadOptions): Workload {
       const scheduledAtMs = startMs + (tick * 1000) / perSecond;
       await sleepUnlessAborted(clock, scheduledAtMs - clock.nowMs(), signal);
       if (signal.aborted) return;
-      if (inFlight.size >= MAX_IN_FLIGHT) skippedTicks++;
+      if (operationsInFlight.size >= MAX_IN_FLIGHT) skippedTicks++;
       else {
         const operation = runOperation(client, scheduledAtMs).catch((error: unknown) => failure.abort(error));
-        inFlight.add(operation);
-        void operation.then(() => inFlight.delete(operation));
+        operationsInFlight.add(operation);
+        void operation.then(() => operationsInFlight.delete(operation));
       }
     }
   };
@@ -125,17 +125,17 @@ export function startWorkload(options: WorkloadOptions): Workload {
   const runUntilAborted = async (signal: AbortSignal): Promise<void> => {
     await Promise.all([runAtRate(plan.writesPerSecond, write, signal), runAtRate(plan.readsPerSecond, read, signal)]);
     const drainTimeoutMs = plan.timeoutMs + STOP_GRACE_MS;
-    const isDrained = await withTimeout(clock, Promise.all(inFlight), drainTimeoutMs);
+    const isDrained = await finishesWithin(clock, Promise.all(operationsInFlight), drainTimeoutMs);
     const disposals = clients
       .flatMap(({ stores }) => [...stores.values()])
       .map(async (store) => store[Symbol.asyncDispose]());
-    const isClosed = await withTimeout(clock, Promise.all(disposals), STOP_GRACE_MS);
+    const isClosed = await finishesWithin(clock, Promise.all(disposals), STOP_GRACE_MS);
     failure.signal.throwIfAborted();
     if (isDrained && isClosed)
       return recorder.record({ kind: "workload-stopped", atMs: clock.nowMs(), sent: sentCount, skippedTicks });
     const message = isDrained
       ? `the workload's connections could not be closed in ${formatMs(STOP_GRACE_MS)}`
-      : `${inFlight.size} operations of the workload were still under way ${formatMs(drainTimeoutMs)} after the last one was sent: the client ignores its timeout of ${formatMs(plan.timeoutMs)}, or retries forever`;
+      : `${operationsInFlight.size} operations of the workload were still under way ${formatMs(drainTimeoutMs)} after the last one was sent: the client ignores its timeout of ${formatMs(plan.timeoutMs)}, or retries forever`;
     throw new DrillError("harness", "workload", message);
   };
   return startTasks(null, (signal) => [runUntilAborted(signal)]);
@@ -147,7 +147,7 @@ function openClients({ cluster, plan, store }: WorkloadOptions, random: Random):
     const node = members[index % members.length];
     if (node === undefined) throw new RangeError("a workload needs a cluster with at least one node");
     const name = `c${index + 1}`;
-    const endpoint = endpointOf(cluster, node);
+    const endpoint = failoverEndpointFor(cluster, node);
     const stores = new Map(
       endpoint.nodes.map((target) => [target, cluster.openClient(target, { timeoutMs: plan.timeoutMs })]),
     );

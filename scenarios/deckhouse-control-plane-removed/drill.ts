@@ -1,4 +1,4 @@
-/** The control plane shrinks from three masters to one. The step from two to one costs the quorum, as Deckhouse warns. */
+/** Two of three masters are removed. As Deckhouse warns, etcd loses its quorum when the second one is removed. */
 import { deckhouse, leaderAndReplacements, survivorAndReplacements } from "../../harness/cluster/index.ts";
 import { defineDrill } from "../../harness/drill/index.ts";
 import { removeControlPlanes } from "../../harness/fault/remove-control-planes.ts";

@@ -2,16 +2,16 @@
 import { deckhouse, leaderAndFollowers } from "../../harness/cluster/index.ts";
 import { defineDrill } from "../../harness/drill/index.ts";
 import { fragment } from "../../harness/fault/fragment.ts";
-import { FRAGMENTED_CONTROLS } from "../shared.ts";
+import { DEFRAGMENTATION_CONTROLS } from "../shared.ts";
 
 export default defineDrill({
   title: "etcd is defragmented on three masters, the leader last",
   proves: "that the runbook shrinks every member's file without losing an acknowledged write",
   cluster: deckhouse({ masters: 3 }),
-  // The free space is several times the size of Kubernetes' own data.
+  // The unused space that the fault leaves in each database is several times the size of Kubernetes' own data.
   fault: fragment({ freeBytes: 24 * 1024 * 1024 }),
   roles: leaderAndFollowers,
   detection: { kind: "none", reason: "it is planned maintenance" },
   membership: { clusterId: "kept" },
-  controls: FRAGMENTED_CONTROLS,
+  controls: DEFRAGMENTATION_CONTROLS,
 });

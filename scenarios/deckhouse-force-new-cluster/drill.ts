@@ -1,4 +1,4 @@
-/** Two of three masters lose their etcd for good. Deckhouse's runbook forces a new cluster from the third. */
+/** Two of three masters permanently lose etcd. Deckhouse's runbook forces a new cluster from the third master. */
 import { deckhouse, leaderAndReplacements, survivorAndReplacements } from "../../harness/cluster/index.ts";
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { crashLoop } from "../../harness/fault/crash-loop.ts";

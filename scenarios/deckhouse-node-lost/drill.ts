@@ -1,11 +1,11 @@
-/** Deckhouse's table of fault tolerance: three masters survive the loss of one. No runbook is needed. */
+/** Tests Deckhouse's claim that a cluster with three masters survives the loss of one. No runbook is needed. */
 import { deckhouse } from "../../harness/cluster/index.ts";
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { partition } from "../../harness/fault/partition.ts";
 import { stopNodes } from "../../harness/fault/process-fault.ts";
 
-/** The leader is away for longer than an election, but less than the 50 s after which its node counts as not ready. */
-const LEADER_FOR_A_WHILE = { targets: "leader", temporary: { forMs: 15_000 } } as const;
+/** The outage is longer than an election, but shorter than the 50 s after which Kubernetes marks a node NotReady. */
+const TEMPORARY_LEADER_OUTAGE = { targets: "leader", temporary: { forMs: 15_000 } } as const;
 
 const SHARED: Partial<DrillDefinition> = {
   proves: "that the master rejoins by itself, and that every API server serves every acknowledged write",
@@ -18,14 +18,14 @@ const SHARED: Partial<DrillDefinition> = {
 export default defineCases(SHARED, {
   killed: {
     title: "the master with etcd's leader is killed and boots again",
-    fault: stopNodes({ ...LEADER_FOR_A_WHILE, state: "off" }),
+    fault: stopNodes({ ...TEMPORARY_LEADER_OUTAGE, state: "off" }),
   },
   paused: {
     title: "the master with etcd's leader freezes for a while",
-    fault: stopNodes({ ...LEADER_FOR_A_WHILE, state: "paused" }),
+    fault: stopNodes({ ...TEMPORARY_LEADER_OUTAGE, state: "paused" }),
   },
   "cut-off": {
     title: "the master with etcd's leader is cut off from the others for a while",
-    fault: partition({ ...LEADER_FOR_A_WHILE, mode: "drop" }),
+    fault: partition({ ...TEMPORARY_LEADER_OUTAGE, mode: "drop" }),
   },
 });

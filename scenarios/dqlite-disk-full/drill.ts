@@ -2,38 +2,38 @@
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { fillDisk } from "../../harness/fault/fill-disk.ts";
 import { dqlite, laggingAndHealthy } from "../../harness/cluster/index.ts";
-import { NEEDS_FAILED_MEMBER } from "../shared.ts";
+import { FAILED_MEMBER_CONTROLS } from "../shared.ts";
 
 /** The disk's size. It fits dqlite's three preallocated 8 MiB segments, the drill's writes and a snapshot. */
 const DISK_BYTES = 128 * 1024 * 1024;
 /** How many large values to write after the disk is full: 32 MiB in total, more than dqlite preallocates. */
-const WRITES = 64;
+const LARGE_WRITE_COUNT = 64;
 
 const SHARED: Partial<DrillDefinition> = {
   membership: { clusterId: "kept" },
   cluster: dqlite({ members: 3, diskBytes: DISK_BYTES }),
   // The RTO is four times the measured time for an election, the alert and a member's start.
   objectives: { rto: "2m", rpo: "0s" },
-  controls: NEEDS_FAILED_MEMBER,
+  controls: FAILED_MEMBER_CONTROLS,
 };
 
 export default defineCases(SHARED, {
   leader: {
     title: "the leader of a three-member dqlite cluster runs out of disk space",
     proves: "that freeing disk space and restarting the member recovers a leader whose disk was full",
-    fault: fillDisk({ targets: "leader", writes: WRITES }),
+    fault: fillDisk({ targets: "leader", writes: LARGE_WRITE_COUNT }),
   },
   follower: {
     title: "a follower in a three-member dqlite cluster runs out of disk space",
     proves: "that freeing disk space and restarting the member recovers a follower whose disk was full",
-    fault: fillDisk({ targets: "a-follower", writes: WRITES }),
+    fault: fillDisk({ targets: "a-follower", writes: LARGE_WRITE_COUNT }),
     roles: laggingAndHealthy,
     detection: {
       kind: "none",
       reason: "a disk space alert starts the runbook, because all probes of the store still succeed",
     },
     controls: {
-      ...NEEDS_FAILED_MEMBER,
+      ...FAILED_MEMBER_CONTROLS,
       selfHealing: "the probes see no outage, because the stalled member keeps running and answering",
     },
   },

@@ -1,19 +1,19 @@
 /** The dqlite leader is killed or paused, then returns with its data. No runbook is needed. */
 import { defineCases } from "../../harness/drill/index.ts";
 import { kill, pause } from "../../harness/fault/process-fault.ts";
-import { DQLITE_HEALS } from "../shared.ts";
+import { SELF_HEALING_DQLITE } from "../shared.ts";
 
-/** How long the leader stays down. The others need 4 to 7 s to elect a new one and serve clients again. */
+/** How long the leader stays down. The followers need 4 to 7 s to elect a new leader and serve clients again. */
 const DOWNTIME_MS = 10_000;
-/** How long the leader hangs. This is longer than clients were seen to wait for a hung leader. */
+/** How long the leader hangs. It exceeds the longest time that clients were measured to wait for a hung leader. */
 const HANG_MS = 30_000;
 
-export default defineCases(DQLITE_HEALS, {
+export default defineCases(SELF_HEALING_DQLITE, {
   killed: {
     title: "the leader of three dqlite members is killed and started again",
     proves: "that dqlite recovers from a leader crash without an operator, and loses no acknowledged write",
     fault: kill({ targets: "leader", temporary: { forMs: DOWNTIME_MS } }),
-    // The RTO is the downtime plus four times the measured time for an election and a start.
+    // The RTO is the downtime plus four times the measured time for an election and a member's restart.
     objectives: { rto: "40s", rpo: "0s" },
     controls: { selfHealing: "the member is restarted when the fault ends" },
   },

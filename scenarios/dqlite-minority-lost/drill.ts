@@ -1,13 +1,13 @@
 /** A dqlite follower is killed, then restarts with its data. No runbook is needed. */
 import { defineDrill } from "../../harness/drill/index.ts";
 import { kill } from "../../harness/fault/process-fault.ts";
-import { DQLITE_HEALS } from "../shared.ts";
+import { SELF_HEALING_DQLITE } from "../shared.ts";
 
 /** How long the follower stays down. It misses at least a hundred writes in this time. */
 const DOWNTIME_MS = 8000;
 
 export default defineDrill({
-  ...DQLITE_HEALS,
+  ...SELF_HEALING_DQLITE,
   title: "a follower of three dqlite members is killed and started again",
   proves: "that dqlite keeps serving while a follower is down, and that the follower catches up afterwards",
   fault: kill({ targets: "a-follower", temporary: { forMs: DOWNTIME_MS } }),

@@ -5,10 +5,10 @@
 import { defineDrill, type Drill } from "../../harness/drill/index.ts";
 import { damagedWhileDown, type StoreDamage } from "../../harness/fault/damaged-while-down.ts";
 import { failedAndHealthy } from "../../harness/cluster/index.ts";
-import { DQLITE_HEALS, NEEDS_FAILED_MEMBER } from "../shared.ts";
+import { SELF_HEALING_DQLITE, FAILED_MEMBER_CONTROLS } from "../shared.ts";
 
 /** How long all members stay down. This is enough for the probes to confirm the fault. */
-const DOWN_FOR_MS = 5000;
+const DOWNTIME_MS = 5000;
 
 /** The expected failure if the damaged member cannot start: it stays down until an operator replaces it. */
 const FAILS_TO_START: Drill["expected"] = {
@@ -20,7 +20,7 @@ const FAILS_TO_START: Drill["expected"] = {
     runbook: "replace.md",
     roles: failedAndHealthy,
     detection: { kind: "not-steady" },
-    controls: NEEDS_FAILED_MEMBER,
+    controls: FAILED_MEMBER_CONTROLS,
     // Delay the alert until the downtime and the following election are over.
     settings: { unavailableForMs: 20_000, detectWithinMs: 40_000 },
   },
@@ -28,7 +28,7 @@ const FAILS_TO_START: Drill["expected"] = {
 
 interface DamageCase {
   readonly damage: StoreDamage;
-  /** How the member handles the damage, for the description. Null if it fails to start. */
+  /** How the member handles the damage, as a phrase for the drill's `proves` text. Null if it fails to start. */
   readonly reaction: string | null;
 }
 
@@ -43,15 +43,15 @@ const CASES: readonly DamageCase[] = [
 
 export default CASES.map(({ damage, reaction }) =>
   defineDrill({
-    ...DQLITE_HEALS,
+    ...SELF_HEALING_DQLITE,
     case: damage,
     title: "all three dqlite members are killed, and restart with a damaged file on one of them",
     proves:
       reaction === null
         ? "that the damaged member cannot start, the other two keep serving, and a runbook restores the third voter without data loss"
         : `that the member ${reaction} and catches up from its peers, with no data loss and no operator`,
-    fault: damagedWhileDown({ target: "a-follower", damage, stopMode: "killed", temporary: { forMs: DOWN_FOR_MS } }),
-    // The RTO includes the fault's filler writes, which can take a minute on a busy host.
+    fault: damagedWhileDown({ target: "a-follower", damage, stopMode: "killed", temporary: { forMs: DOWNTIME_MS } }),
+    // The RTO includes the writes with which the fault fills the log, which can take a minute on a busy host.
     objectives: { rto: "2m", rpo: "0s" },
     expected: reaction === null ? FAILS_TO_START : { kind: "passed" },
     controls: { selfHealing: "the members are restarted when the fault ends" },

@@ -8,7 +8,7 @@ const SHARED: Partial<DrillDefinition> = {
   ...ALL_MACHINES_LOST,
   preparation: backedUpAndNew,
   recoveryPoint: { kind: "backup", step: "copy-machine", description: "one machine's backup from before the fault" },
-  // The RTO is four times the recovery time measured on two cores, which includes three joins and four graceful stops.
+  // The RTO is four times the recovery time measured on two cores, including 3 member joins and 4 graceful stops.
   objectives: { rto: "4m", rpo: "1m" },
   membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },
 };

@@ -6,7 +6,7 @@ import { etcd } from "../../harness/cluster/index.ts";
 /** The fault lasts several election timeouts (1 s each), so that the leader can change repeatedly. */
 const temporary = { forMs: 8000 };
 /** The share of packets that are lost. At this rate, TCP still makes slow progress. */
-const LOST_SHARE = 0.4;
+const PACKET_LOSS_SHARE = 0.4;
 /** The bandwidth limit. It is a fraction of what the members need to replicate the drill's writes. */
 const BITS_PER_SECOND = 256_000;
 
@@ -23,7 +23,7 @@ export default defineCases(SHARED, {
   "packets-lost": {
     title: "two of three etcd members lose 40 % of their inbound packets for a while",
     proves: "that etcd recovers from packet loss without an operator, and loses no acknowledged write",
-    fault: badNetwork({ targets: "majority", how: { kind: "lossy", share: LOST_SHARE }, temporary }),
+    fault: badNetwork({ targets: "majority", how: { kind: "lossy", share: PACKET_LOSS_SHARE }, temporary }),
   },
   "slow-line": {
     title: "two of three etcd members send at 256 kbit/s for a while",

@@ -2,9 +2,9 @@
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { fragment } from "../../harness/fault/fragment.ts";
 import { etcd, leaderAndFollowers } from "../../harness/cluster/index.ts";
-import { FRAGMENTED_CONTROLS } from "../shared.ts";
+import { DEFRAGMENTATION_CONTROLS } from "../shared.ts";
 
-/** The free space to create in each database. It is enough for the probes to notice each defragmentation. */
+/** The free space to create in each database. It makes defragmenting slow enough for the probes to notice. */
 const FREE_BYTES = 16 * 1024 * 1024;
 
 const SHARED: Partial<DrillDefinition> = {
@@ -13,7 +13,7 @@ const SHARED: Partial<DrillDefinition> = {
   detection: { kind: "none", reason: "this is planned maintenance, so no alert starts it" },
   // The RTO is ten times the duration measured on two cores.
   objectives: { rto: "30s", rpo: "0s" },
-  controls: FRAGMENTED_CONTROLS,
+  controls: DEFRAGMENTATION_CONTROLS,
 };
 
 export default defineCases(SHARED, {

@@ -18,15 +18,15 @@ const SHARED: Partial<DrillDefinition> = {
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndLost } },
 };
 
-const SAME_CLUSTER = { voters: 3, clusterId: "kept", revisionMayGoBack: false } as const;
+const UNCHANGED_MEMBERSHIP = { voters: 3, clusterId: "kept", revisionMayGoBack: false } as const;
 
-/** The runbook as written fails only because the old members return. */
-const splitBrain = (reason: string, corrected: string): ExpectedFailure => ({
+/** Declares that the runbook as written is expected to fail, because the old members return and cause a split brain. */
+const expectSplitBrain = (reason: string, correctedRunbook: string): ExpectedFailure => ({
   kind: "failed",
   findings: ["old-data-cannot-rejoin"],
   reason,
   docsHeading: "Dark machines that come back are a cluster of their own",
-  corrected: { runbook: corrected },
+  corrected: { runbook: correctedRunbook },
 });
 
 export default defineCases(SHARED, {
@@ -37,7 +37,7 @@ export default defineCases(SHARED, {
     runbook: "forced.md",
     // The RTO is about three times the recovery time measured on two cores.
     objectives: { rto: "2m", rpo: "0s" },
-    membership: SAME_CLUSTER,
+    membership: UNCHANGED_MEMBERSHIP,
   },
   "forced-then-survivor-removed": {
     title: "two of three etcd machines power off, and return after all three were replaced",
@@ -45,19 +45,19 @@ export default defineCases(SHARED, {
       "that two old members cause a split brain under the same cluster id once the survivor is gone, unless they are fenced",
     cluster: etcd({ members: 3, spares: 3 }),
     runbook: "survivor-removed.md",
-    expected: splitBrain(
+    expected: expectSplitBrain(
       "only the survivor knew that the old members were removed; without it, the two form a quorum of their old cluster",
       "survivor-removed-fenced.md",
     ),
     objectives: { rto: "160s", rpo: "0s" },
-    membership: SAME_CLUSTER,
+    membership: UNCHANGED_MEMBERSHIP,
   },
   restored: {
     title: "two of three etcd machines power off, and return after a snapshot was restored without them",
     proves: "that a new cluster id does not stop two old members from causing a split brain, but fencing them does",
     cluster: etcd({ members: 3, spares: 2 }),
     runbook: "restored.md",
-    expected: splitBrain(
+    expected: expectSplitBrain(
       "the new cluster rejects the old members but does not stop them, so the two form a quorum of their old cluster",
       "restored-fenced.md",
     ),

@@ -1,4 +1,4 @@
-/** A majority or all of the disks are lost. The runbook wipes the rest and rebuilds the cluster from one member. */
+/** Most or all etcd members lose their disks. The runbook wipes every member and rebuilds the cluster from one. */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { loseDisks } from "../../harness/fault/lose-machines.ts";
 import { etcd, nodesByName } from "../../harness/cluster/index.ts";
@@ -11,20 +11,20 @@ const SHARED: Partial<DrillDefinition> = {
   membership: { voters: 3, clusterId: "changed", revisionMayGoBack: true },
 };
 
-/** Four times the recovery time measured on two cores, which includes two joins and a graceful stop. */
+/** Four times the recovery time measured on two cores, which includes two member joins and a graceful stop. */
 const RTO = "160s";
 
-const MAJORITY = loseDisks({ targets: "majority" });
-const ALL = loseDisks({ targets: "all" });
+const LOSE_MAJORITY_OF_DISKS = loseDisks({ targets: "majority" });
+const LOSE_ALL_DISKS = loseDisks({ targets: "all" });
 
-/** The original runbook uses no backup, so all data is lost by design. */
-const EMPTY: Partial<DrillDefinition> = {
+/** Fields for the cases that follow the original runbook. It uses no backup, so all data is lost by design. */
+const RECREATED_EMPTY: Partial<DrillDefinition> = {
   recoveryPoint: { kind: "nothing", description: "the runbook wipes every member and starts an empty cluster" },
   objectives: { rto: RTO, rpo: null },
 };
 
-/** Restores a backup on the first member before it starts, as the vendor's sidecar does. */
-const FROM_BACKUP: Partial<DrillDefinition> = {
+/** Fields for the cases that restore a backup on the first member before it starts, as the vendor's sidecar does. */
+const RESTORED_FROM_BACKUP: Partial<DrillDefinition> = {
   runbook: "runbook-with-backup.md",
   recoveryPoint: { kind: "backup", step: "save-backup", description: "the backup from before the fault" },
   objectives: { rto: RTO, rpo: "1m" },
@@ -32,28 +32,28 @@ const FROM_BACKUP: Partial<DrillDefinition> = {
 
 export default defineCases(SHARED, {
   "majority-lost": {
-    ...EMPTY,
+    ...RECREATED_EMPTY,
     title: "two of three etcd members lose their disks, and the cluster is recreated empty",
     proves:
       "that the runbook creates a working three-member cluster but loses all data, even what the third member still had",
-    fault: MAJORITY,
+    fault: LOSE_MAJORITY_OF_DISKS,
   },
   "majority-lost-with-backup": {
-    ...FROM_BACKUP,
+    ...RESTORED_FROM_BACKUP,
     title: "two of three etcd members lose their disks, and the cluster is recreated from a backup",
     proves: "that the runbook restores a three-member cluster from the backup, and loses only later writes",
-    fault: MAJORITY,
+    fault: LOSE_MAJORITY_OF_DISKS,
   },
   "all-lost": {
-    ...EMPTY,
+    ...RECREATED_EMPTY,
     title: "all etcd members lose their disks, and the cluster is recreated empty",
     proves: "that the runbook creates a working three-member cluster when no member has any data left",
-    fault: ALL,
+    fault: LOSE_ALL_DISKS,
   },
   "all-lost-with-backup": {
-    ...FROM_BACKUP,
+    ...RESTORED_FROM_BACKUP,
     title: "all etcd members lose their disks, and the cluster is recreated from a backup",
     proves: "that the runbook restores a three-member cluster from the backup when no member has any data left",
-    fault: ALL,
+    fault: LOSE_ALL_DISKS,
   },
 });

@@ -1,6 +1,6 @@
 /**
- * After permanent quorum loss, a vendor's runbook forces a new cluster from the survivor and grows it to three. Data loss depends on
- * the survivor: none for the leader, little for a follower, more for a lagging one.
+ * After permanent quorum loss, a vendor's runbook forces a new cluster from the survivor and adds two members. No
+ * writes are lost if the leader survives, a few if a follower does, and more if a lagging follower does.
  */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { loseMajority } from "../../harness/fault/lose-majority.ts";
@@ -11,7 +11,7 @@ const SHARED: Partial<DrillDefinition> = {
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndReplacements } },
 };
 
-/** Twice the recovery time measured on two cores, which includes two graceful stops and two joins (docs/findings.md). */
+/** Twice the recovery time measured on two cores, including 2 graceful stops and 2 member joins (docs/findings.md). */
 const RTO = "2m";
 
 export default defineCases(SHARED, {

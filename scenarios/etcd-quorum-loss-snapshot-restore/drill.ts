@@ -12,21 +12,21 @@ const SHARED: Partial<DrillDefinition> = {
 /** Four times the recovery time measured on two cores, which includes 7 s for a graceful stop (docs/findings.md). */
 const RTO = "80s";
 
-/** Restores the survivor's data, so no acknowledged write may be lost. */
-const FROM_SURVIVOR: Partial<DrillDefinition> = {
+/** Fields for the cases that restore the survivor's data, so no acknowledged write may be lost. */
+const RESTORED_FROM_SURVIVOR: Partial<DrillDefinition> = {
   objectives: { rto: RTO, rpo: "0s" },
   membership: { voters: 3, clusterId: "changed", revisionMayGoBack: false },
 };
 
-/** What was written after the snapshot is lost by design. */
-const FROM_BACKUP: Partial<DrillDefinition> = {
+/** Fields for the cases that restore an earlier backup. Writes made after that backup are lost by design. */
+const RESTORED_FROM_BACKUP: Partial<DrillDefinition> = {
   recoveryPoint: { kind: "backup", step: "save-snapshot", description: "the snapshot from before the fault" },
   objectives: { rto: RTO, rpo: "1m" },
 };
 
 export default defineCases(SHARED, {
   "earlier-backup": {
-    ...FROM_BACKUP,
+    ...RESTORED_FROM_BACKUP,
     title: "etcd loses quorum and is restored from an earlier backup",
     proves:
       "that the runbook restores a three-member cluster to the snapshot, and loses only what was written after it",
@@ -34,21 +34,21 @@ export default defineCases(SHARED, {
     membership: { voters: 3, clusterId: "changed", revisionMayGoBack: true },
   },
   "raised-revisions": {
-    ...FROM_BACKUP,
+    ...RESTORED_FROM_BACKUP,
     title: "etcd loses quorum and is restored from an earlier backup with a revision bump",
     proves: "that bumping the revision on restore gives watchers a compaction error instead of silently missed events",
     runbook: "runbook-raised-revisions.md",
     membership: { voters: 3, clusterId: "changed", revisionMayGoBack: false },
   },
   "live-member": {
-    ...FROM_SURVIVOR,
+    ...RESTORED_FROM_SURVIVOR,
     title: "etcd loses quorum and is restored from a snapshot of the surviving member",
     proves:
       "that a snapshot taken without quorum has every acknowledged write, and that the restored members form one cluster",
     runbook: "runbook-live-member.md",
   },
   "database-copy": {
-    ...FROM_SURVIVOR,
+    ...RESTORED_FROM_SURVIVOR,
     title: "etcd loses quorum and is restored from the surviving member's database file",
     proves:
       "that the survivor's database file has every acknowledged write, and that the restored members form one cluster",

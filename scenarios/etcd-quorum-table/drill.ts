@@ -8,9 +8,9 @@ import type { PromisedService } from "../../harness/ledger/index.ts";
 import { etcd } from "../../harness/cluster/index.ts";
 
 /** The runbook's table of how many members a cluster of each size can lose without losing quorum. */
-const FAILURE_TOLERANCE = { 1: 0, 2: 0, 3: 1, 4: 1, 5: 2, 6: 2, 7: 3, 8: 3, 9: 4 };
+const FAILURE_TOLERANCE_BY_SIZE = { 1: 0, 2: 0, 3: 1, 4: 1, 5: 2, 6: 2, 7: 3, 8: 3, 9: 4 };
 
-export default Object.entries(FAILURE_TOLERANCE).map(([size, tolerance]) => {
+export default Object.entries(FAILURE_TOLERANCE_BY_SIZE).map(([size, tolerance]) => {
   const members = Number(size);
   return defineDrill({
     case: `members-${members}`,
@@ -23,17 +23,17 @@ export default Object.entries(FAILURE_TOLERANCE).map(([size, tolerance]) => {
       kind: "none",
       reason: "there is no recovery procedure; the members are restarted when the fault ends",
     },
-    // The RTO allows for up to nine one-second measurements, with an election after each.
+    // The RTO allows for losing up to nine members, each with a one-second measurement and an election.
     objectives: { rto: "2m", rpo: "0s" },
     membership: { clusterId: "kept", revisionMayGoBack: false },
-    service: expectedService(members, tolerance),
+    service: expectedServiceAfterEachLoss(members, tolerance),
     controls: { selfHealing: "all members are restarted when the fault ends" },
     // Lower the write and probe rates, so that nine members have enough CPU on two cores.
     settings: { writesPerSecond: 50, readsPerSecond: 20, serviceProbePeriodMs: 100, clusterProbePeriodMs: 500 },
   });
 });
 
-function expectedService(members: number, tolerance: number): readonly PromisedService[] {
+function expectedServiceAfterEachLoss(members: number, tolerance: number): readonly PromisedService[] {
   return Array.from({ length: members }, (_, index): PromisedService => {
     const lost = index + 1;
     return { lost, service: lost <= tolerance ? "writable" : lost < members ? "readable" : "down" };

@@ -6,7 +6,7 @@ import { etcd, leaderAndFollowers } from "../../harness/cluster/index.ts";
 /** A small quota, which the fault fills within 2 s. It is still well above the workload's total of about 3 MB. */
 const QUOTA_BYTES = 12 * 1024 * 1024;
 
-const quota = (bytes: number): readonly string[] => [`--quota-backend-bytes=${bytes}`];
+const quotaFlags = (bytes: number): readonly string[] => [`--quota-backend-bytes=${bytes}`];
 
 const SHARED: Partial<DrillDefinition> = {
   fault: fillQuota(),
@@ -17,15 +17,15 @@ const SHARED: Partial<DrillDefinition> = {
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-alarm" } },
 };
 
-const SAME_CLUSTER = { voters: 3, clusterId: "kept", revisionMayGoBack: false } as const;
+const UNCHANGED_MEMBERSHIP = { voters: 3, clusterId: "kept", revisionMayGoBack: false } as const;
 
 export default defineCases(SHARED, {
   "all-members": {
     title: "etcd exceeds its quota on all members, and the runbook raises it on only one",
     proves: "that the alarm returns if the quota is raised on only one member, but not if it is raised on all",
-    cluster: etcd({ members: 3, flags: quota(QUOTA_BYTES) }),
+    cluster: etcd({ members: 3, flags: quotaFlags(QUOTA_BYTES) }),
     runbook: "runbook.md",
-    membership: { ...SAME_CLUSTER, quota: "raised" },
+    membership: { ...UNCHANGED_MEMBERSHIP, quota: "raised" },
     expected: {
       kind: "failed",
       findings: ["converged", "quota-as-promised", "no-alarm", "every-member-writes"],
@@ -39,16 +39,16 @@ export default defineCases(SHARED, {
     proves: "that one member's quota stops writes on all members, and that raising it on every member fixes that",
     cluster: etcd({
       members: 3,
-      memberFlags: { n1: quota(4 * QUOTA_BYTES), n2: quota(QUOTA_BYTES), n3: quota(4 * QUOTA_BYTES) },
+      memberFlags: { n1: quotaFlags(4 * QUOTA_BYTES), n2: quotaFlags(QUOTA_BYTES), n3: quotaFlags(4 * QUOTA_BYTES) },
     }),
     runbook: "every-member.md",
-    membership: { ...SAME_CLUSTER, quota: "raised" },
+    membership: { ...UNCHANGED_MEMBERSHIP, quota: "raised" },
   },
   compacted: {
     title: "etcd exceeds its quota with old revisions, and the runbook compacts them",
     proves: "that compacting, defragmenting and disarming clear the alarm without a higher quota",
-    cluster: etcd({ members: 3, flags: quota(QUOTA_BYTES) }),
+    cluster: etcd({ members: 3, flags: quotaFlags(QUOTA_BYTES) }),
     runbook: "compact-and-defragment.md",
-    membership: SAME_CLUSTER,
+    membership: UNCHANGED_MEMBERSHIP,
   },
 });

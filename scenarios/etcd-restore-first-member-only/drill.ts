@@ -1,19 +1,19 @@
 /**
- * After quorum loss, a vendor's runbook restores a snapshot on the first member only, and the others start empty. The empty
- * members are interchangeable, so three cases cover every start order.
+ * After quorum loss, a vendor's runbook restores a snapshot on the first member only. The other two members start
+ * empty and are interchangeable, so three cases cover every start order.
  */
 import { defineDrill } from "../../harness/drill/index.ts";
 import { loseMajority } from "../../harness/fault/lose-majority.ts";
 import { etcd } from "../../harness/cluster/index.ts";
-import { restoreRoles, healthyClusterRoles, type StartOrder } from "./roles.ts";
+import { rolesAfterQuorumLoss, healthyClusterRoles, type StartOrder } from "./roles.ts";
 
-const ORDERS: Readonly<Record<string, StartOrder>> = {
+const START_ORDER_BY_CASE: Readonly<Record<string, StartOrder>> = {
   "restored-starts-first": ["first", "second", "third"],
   "restored-starts-second": ["second", "first", "third"],
   "restored-starts-last": ["second", "third", "first"],
 };
 
-export default Object.entries(ORDERS).map(([name, order]) =>
+export default Object.entries(START_ORDER_BY_CASE).map(([name, order]) =>
   defineDrill({
     case: name,
     title: `a snapshot is restored on the first of three members only, which starts ${name.replace("restored-starts-", "")}`,
@@ -21,7 +21,7 @@ export default Object.entries(ORDERS).map(([name, order]) =>
       "that restoring only one member leaves the others with different data, and that restoring all members loses nothing",
     cluster: etcd({ members: 3 }),
     fault: loseMajority({ survivor: "leader" }),
-    roles: restoreRoles(order),
+    roles: rolesAfterQuorumLoss(order),
     recoveryPoint: {
       kind: "survivor-commit",
       description: "what the surviving leader had committed when its snapshot was saved",

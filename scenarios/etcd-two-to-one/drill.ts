@@ -1,4 +1,4 @@
-/** A two-member cluster loses one machine and its quorum. The runbook forces a new cluster from the other. */
+/** A two-member cluster loses one machine and its quorum. The runbook forces a new cluster from the survivor. */
 import { defineDrill } from "../../harness/drill/index.ts";
 import { loseMajority } from "../../harness/fault/lose-majority.ts";
 import { etcd, leaderAndReplacements } from "../../harness/cluster/index.ts";

@@ -6,15 +6,15 @@ import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts"
 import { removedThenRestarted } from "../../harness/fault/removed-then-restarted.ts";
 import { etcd, nodesByName } from "../../harness/cluster/index.ts";
 
-/** A version with the bug, and a fixed one that can read its data. */
-const WITH_DEFECT = "3.5.0";
-const WITHOUT_DEFECT = "3.6.14";
+/** An etcd version that panics, and a fixed version that can read the data which the buggy one wrote. */
+const BUGGY_VERSION = "3.5.0";
+const FIXED_VERSION = "3.6.14";
 
 /**
- * Makes etcd take raft snapshots often (the default is 100,000). The panic needs a snapshot before the removal, but
- * none between the removal and the restart, which can be 3,500 entries apart.
+ * Makes etcd take raft snapshots more often than the default of every 100,000 entries. The panic needs a snapshot
+ * before the removal, but none between the removal and the restart, which can be 3,500 entries apart.
  */
-const SNAPSHOTS_OFTEN = ["--snapshot-count=6000"];
+const FREQUENT_SNAPSHOT_FLAGS = ["--snapshot-count=6000"];
 
 const SHARED: Partial<DrillDefinition> = {
   roles: nodesByName,
@@ -23,10 +23,15 @@ const SHARED: Partial<DrillDefinition> = {
 
 export default defineCases(SHARED, {
   "database-copy": {
-    title: `etcd ${WITH_DEFECT} panics at every start after a member was removed, and is restored from a database file`,
+    title: `etcd ${BUGGY_VERSION} panics at every start after a member was removed, and is restored from a database file`,
     proves:
       "that restoring a killed member's database file loses its latest writes, and that starting a newer etcd loses none",
-    cluster: etcd({ members: 3, version: WITH_DEFECT, extraVersions: [WITHOUT_DEFECT], flags: SNAPSHOTS_OFTEN }),
+    cluster: etcd({
+      members: 3,
+      version: BUGGY_VERSION,
+      extraVersions: [FIXED_VERSION],
+      flags: FREQUENT_SNAPSHOT_FLAGS,
+    }),
     fault: removedThenRestarted({ remove: "n3", othersPanic: true }),
     detection: { kind: "no-member-serves" },
     controls: { recoveryOnly: { kind: "harmless", stopsAt: "start-once-more" } },
@@ -46,8 +51,8 @@ export default defineCases(SHARED, {
   // The same fault on the default version of etcd. The drill fails if that version has the bug.
   "newer-version": {
     title: "a fixed version of etcd is killed and restarted after a member was removed",
-    proves: `that this version replays the removal and recovers with every acknowledged write, whereas ${WITH_DEFECT} panics`,
-    cluster: etcd({ members: 3, flags: SNAPSHOTS_OFTEN }),
+    proves: `that this version replays the removal and recovers with every acknowledged write, whereas ${BUGGY_VERSION} panics`,
+    cluster: etcd({ members: 3, flags: FREQUENT_SNAPSHOT_FLAGS }),
     fault: removedThenRestarted({ remove: "n3", othersPanic: false }),
     runbook: null,
     detection: { kind: "not-steady" },

@@ -7,8 +7,8 @@ import { ALL_MACHINES_LOST } from "../shared.ts";
 const CHOICES = { leader: ["stays", "changes"] } as const satisfies Drill["choices"];
 
 const SHARED: Partial<DrillDefinition> = {
-  // Keep as many log entries in memory as 3.5 does. With 3.6's default of 5,000 (etcd-io/etcd#18825), the leader would
-  // sometimes send a snapshot, which repairs the stuck member by chance.
+  // Keep as many log entries in memory as etcd 3.5 does. With 3.6's default of 5,000 (etcd-io/etcd#18825), the leader
+  // would sometimes send a snapshot, which repairs the stuck member by chance.
   cluster: etcd({ members: 3, flags: ["--snapshot-count=100000", "--snapshot-catchup-entries=100000"] }),
   choices: CHOICES,
   variant: { leader: "stays" },
@@ -19,18 +19,29 @@ const SHARED: Partial<DrillDefinition> = {
   membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },
 };
 
-/** The snapshots are taken in name order, so that of node-1 is the oldest. */
-const OLDEST = { kind: "backup", step: "snapshot-node-1", description: "what the oldest snapshot holds" } as const;
-const NEWEST = { kind: "backup", step: "snapshot-node-3", description: "what the newest snapshot holds" } as const;
+/** The snapshots are taken in the order of the node names, so node-1 has the oldest snapshot. */
+const OLDEST_SNAPSHOT_RECOVERY_POINT = {
+  kind: "backup",
+  step: "snapshot-node-1",
+  description: "what the oldest snapshot holds",
+} as const;
+const NEWEST_SNAPSHOT_RECOVERY_POINT = {
+  kind: "backup",
+  step: "snapshot-node-3",
+  description: "what the newest snapshot holds",
+} as const;
 
-const NEWEST_FIRST = { runbook: "runbook-newest-first.md", recoveryPoint: NEWEST } as const;
+const START_NEWEST_FIRST = {
+  runbook: "runbook-newest-first.md",
+  recoveryPoint: NEWEST_SNAPSHOT_RECOVERY_POINT,
+} as const;
 
 export default defineCases(SHARED, {
   "oldest-first": {
     title: "every etcd machine is restored from a VM snapshot, and the oldest snapshots start first",
     proves: "that members restored from different times do not form a cluster if the oldest start first",
     runbook: "runbook.md",
-    recoveryPoint: OLDEST,
+    recoveryPoint: OLDEST_SNAPSHOT_RECOVERY_POINT,
     expected: {
       kind: "failed",
       findings: ["every-step-ran", "converged", "every-member-writes"],
@@ -38,7 +49,7 @@ export default defineCases(SHARED, {
       reason:
         "the two older members elect a leader; the newest has committed conflicting entries, rejects the leader's log and cannot serve",
       docsHeading: "Machine snapshots of different instants: the order of the start decides",
-      corrected: NEWEST_FIRST,
+      corrected: START_NEWEST_FIRST,
     },
   },
   "oldest-first-new-leader": {
@@ -47,7 +58,7 @@ export default defineCases(SHARED, {
     proves:
       "that members restored from before an election reuse its term, and the third joins them with different data",
     runbook: "runbook.md",
-    recoveryPoint: OLDEST,
+    recoveryPoint: OLDEST_SNAPSHOT_RECOVERY_POINT,
     expected: {
       kind: "failed",
       findings: [
@@ -62,17 +73,17 @@ export default defineCases(SHARED, {
         "revision-not-back",
         "watches-told",
       ],
-      // This fails if the diverged member misses a transaction that deletes keys, and one of those keys is absent
+      // This check fails if the diverged member misses a transaction that deletes keys, and one of those keys is absent
       // anyway.
       mayAlsoFail: ["transactions-whole"],
       reason:
         "two leaders had the same term, so the newest member mistakes its own entries for the leader's and diverges",
       docsHeading: "A term that is given twice: members differ, and all are healthy",
-      corrected: NEWEST_FIRST,
+      corrected: START_NEWEST_FIRST,
     },
   },
   "newest-first": {
-    ...NEWEST_FIRST,
+    ...START_NEWEST_FIRST,
     title: "every etcd machine is restored from a VM snapshot, and the newest snapshot starts first",
     proves: "that members restored from different times keep everything that the newest had committed",
   },

@@ -10,7 +10,7 @@ const SHARED: Partial<DrillDefinition> = {
   cluster: etcd({ name: "main", members: 3, secondCluster: { name: "events", members: 3 } }),
   fault: loseDisks({ targets: "majority" }),
   roles: nodesByName,
-  // The operator picks the wrong cluster. A runbook that identifies the cluster ignores this.
+  // The operator picks the wrong cluster. A runbook that diagnoses which cluster is broken ignores this choice.
   suspectedCluster: "events",
   detection: { kind: "no-member-serves" },
   recoveryPoint: { kind: "backup", step: "save-backups", description: "the backup of main from before the fault" },
@@ -32,12 +32,12 @@ export default defineCases(SHARED, {
     proves:
       "that a runbook without a diagnosis step loses writes of the healthy cluster, and one with that step does not",
     runbook: "as-written.md",
-    // Use a short timeout, because the runbook never touches the broken cluster, so it cannot recover.
+    // Use a short timeout. The broken cluster cannot recover, because the runbook never touches it.
     settings: { convergeWithinMs: 12_000 },
     expected: {
       kind: "failed",
       findings: ["converged", "second-cluster-unharmed"],
-      // These may fail too, because the survivor of `main` can still answer, with the old cluster id and no quorum.
+      // These checks may fail too, because the survivor of `main` can answer with the old cluster id and no quorum.
       mayAlsoFail: ["cluster-id-as-promised", "every-member-writes"],
       reason: "the runbook wipes the members that the operator names, without checking that their cluster is broken",
       docsHeading: "The runbook on the wrong one of two clusters",

@@ -1,4 +1,4 @@
-/** One etcd member of a HyperShift control plane crash-loops. The runbook deletes its volume and pod, and it rejoins. */
+/** One etcd member of a HyperShift control plane crash-loops. The runbook deletes the member's volume and pod. */
 import { defineDrill } from "../../harness/drill/index.ts";
 import { crashLoop } from "../../harness/fault/crash-loop.ts";
 import { hypershift, leaderAsFailed } from "../../harness/cluster/index.ts";

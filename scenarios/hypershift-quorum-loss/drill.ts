@@ -1,6 +1,6 @@
 /**
- * Two of three etcd members of a HyperShift hosted control plane crash-loop, and a snapshot of the third is restored on the first member only, as
- * HyperShift's runbook has it.
+ * Two of three etcd members of a HyperShift hosted control plane crash-loop. HyperShift's runbook takes a snapshot of
+ * the healthy member and restores it on the first member only.
  */
 import { defineDrill } from "../../harness/drill/index.ts";
 import { crashLoop } from "../../harness/fault/crash-loop.ts";

@@ -1,11 +1,11 @@
 /**
- * Two of three MicroK8s machines are replaced at the same addresses. The runbook claims that one good node is enough, but that depends on
- * files that its archive omits.
+ * Two of three MicroK8s machines are replaced at the same addresses. The runbook claims that one good node is enough,
+ * but the new machines also need files that the runbook leaves out of its copy of that node's data.
  */
 import { allVariants, caseOfVariant, defineDrill, type Drill } from "../../harness/drill/index.ts";
 import { loseMachines } from "../../harness/fault/lose-machines.ts";
 import { goodAndNew, nodesByName } from "../../harness/cluster/index.ts";
-import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
+import { MICROK8S_DRILL_DEFAULTS } from "../microk8s-runbook.ts";
 
 const CHOICES = {
   /** Whether a new machine gets only the good node's data, or also the old machine's saved files. */
@@ -22,9 +22,9 @@ const EXPECTED_FAILURE: Drill["expected"] = {
 };
 
 export default allVariants(CHOICES).map((variant) => {
-  const isKept = variant["files"] === "kept";
+  const keepsOldMachineFiles = variant["files"] === "kept";
   return defineDrill({
-    ...MICROK8S_RUNBOOK,
+    ...MICROK8S_DRILL_DEFAULTS,
     case: caseOfVariant(variant),
     title: "two of three MicroK8s machines are lost and replaced at the same addresses",
     proves:
@@ -33,8 +33,8 @@ export default allVariants(CHOICES).map((variant) => {
     fault: loseMachines({ targets: "followers" }),
     choices: CHOICES,
     variant,
-    preparation: isKept ? nodesByName : null,
+    preparation: keepsOldMachineFiles ? nodesByName : null,
     roles: goodAndNew,
-    expected: isKept ? { kind: "passed" } : EXPECTED_FAILURE,
+    expected: keepsOldMachineFiles ? { kind: "passed" } : EXPECTED_FAILURE,
   });
 });

@@ -5,7 +5,7 @@
 import { caseOfVariant, defineDrill, pairwiseVariants, type Drill } from "../../harness/drill/index.ts";
 import { damagedWhileDown } from "../../harness/fault/damaged-while-down.ts";
 import { goodAndBehind } from "../../harness/cluster/index.ts";
-import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
+import { MICROK8S_DRILL_DEFAULTS } from "../microk8s-runbook.ts";
 
 /** Variants of the fault and of the runbook. */
 const CHOICES = {
@@ -17,20 +17,20 @@ const CHOICES = {
     "last-closed-segment-missing",
     "open-segment-truncated",
   ],
-  /** How to handle existing files that are not in the archive. */
+  /** What the operator does with existing files that are not in the archive of the good node's data. */
   leftovers: ["stay", "removed", "emptied"],
-  /** When the damaged node is started. */
+  /** Whether the damaged node is the second or the last node to start. */
   order: ["second", "last"],
 } as const satisfies Drill["choices"];
 
-type CorruptNode = { readonly [C in keyof typeof CHOICES]: (typeof CHOICES)[C][number] };
+type CorruptNodeVariant = { readonly [C in keyof typeof CHOICES]: (typeof CHOICES)[C][number] };
 
-function isOpenSegment({ damage }: CorruptNode): boolean {
+function damagesOpenSegment({ damage }: CorruptNodeVariant): boolean {
   return damage.startsWith("open-segment");
 }
 
 /** Why leftover segments or snapshots keep the damaged node from starting, and the heading in docs/findings.md. */
-function failureReason({ damage }: CorruptNode): { readonly reason: string; readonly docsHeading: string } {
+function failureReason({ damage }: CorruptNodeVariant): { readonly reason: string; readonly docsHeading: string } {
   return damage === "snapshot-byte"
     ? {
         reason:
@@ -44,9 +44,9 @@ function failureReason({ damage }: CorruptNode): { readonly reason: string; read
 }
 
 /** The expected outcome of the runbook as written; see docs/findings.md. */
-function expectedOf(variant: CorruptNode): Drill["expected"] {
+function expectedOutcomeOf(variant: CorruptNodeVariant): Drill["expected"] {
   // Open segments have the same names on all nodes, so the copy overwrites the damaged one.
-  if (variant.leftovers !== "stay" || isOpenSegment(variant)) return { kind: "passed" };
+  if (variant.leftovers !== "stay" || damagesOpenSegment(variant)) return { kind: "passed" };
   return {
     kind: "failed",
     findings: ["every-step-ran", "converged", "every-member-writes"],
@@ -56,25 +56,25 @@ function expectedOf(variant: CorruptNode): Drill["expected"] {
   };
 }
 
-const variants = pairwiseVariants(CHOICES) as readonly CorruptNode[];
+const variants = pairwiseVariants(CHOICES) as readonly CorruptNodeVariant[];
 export default variants.map((variant) =>
   defineDrill({
-    ...MICROK8S_RUNBOOK,
+    ...MICROK8S_DRILL_DEFAULTS,
     case: caseOfVariant(variant),
     title: "a MicroK8s store is down, and a file of one of three nodes is damaged",
     proves: "that this interpretation of the runbook recovers every acknowledged write from a good node",
     fault: damagedWhileDown({
-      // Pick the member whose file a copy is least likely to replace: the leader for segments, else a follower.
+      // Pick the file that the copy is least likely to overwrite: the leader's for closed segments, else a follower's.
       target: variant.damage.startsWith("last-closed") ? "leader" : "a-follower",
       damage: variant.damage,
       stopMode: "killed",
       // Make sure that copying the good node's data does not repair the damage by chance.
-      survivesCopy: variant.leftovers === "stay" && !isOpenSegment(variant),
+      survivesCopy: variant.leftovers === "stay" && !damagesOpenSegment(variant),
     }),
     runbook: "../microk8s-stale-node/runbook.md",
     choices: CHOICES,
     variant,
     roles: goodAndBehind("log"),
-    expected: expectedOf(variant),
+    expected: expectedOutcomeOf(variant),
   }),
 );

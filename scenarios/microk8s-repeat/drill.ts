@@ -1,8 +1,8 @@
-/** The MicroK8s runbook is interrupted halfway and restarted from the top, as it recommends. */
+/** The MicroK8s runbook is interrupted halfway and restarted from its first step, as the runbook itself recommends. */
 import { allVariants, caseOfVariant, defineDrill, type Drill } from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
 import { goodAndBehind } from "../../harness/cluster/index.ts";
-import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
+import { MICROK8S_DRILL_DEFAULTS } from "../microk8s-runbook.ts";
 
 const CHOICES = {
   /** Where the first attempt is interrupted. */
@@ -13,7 +13,7 @@ const CHOICES = {
 
 export default allVariants(CHOICES).map((variant) =>
   defineDrill({
-    ...MICROK8S_RUNBOOK,
+    ...MICROK8S_DRILL_DEFAULTS,
     case: caseOfVariant(variant),
     title: "a MicroK8s store is down, and the runbook is interrupted halfway and started again",
     proves: "that an interrupted attempt does not break the second one",

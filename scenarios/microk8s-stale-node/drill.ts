@@ -11,35 +11,35 @@ import {
 } from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
 import { goodAndBehind } from "../../harness/cluster/index.ts";
-import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
+import { MICROK8S_DRILL_DEFAULTS } from "../microk8s-runbook.ts";
 
 /** The runbook's choices, and variants of the disaster. */
 const CHOICES = {
-  /** How the stale node and the others were stopped. */
+  /** How the stale node (`behind`) and the two other nodes (`others`) were stopped. */
   behind: ["killed", "stopped"],
   others: ["crashed", "halted"],
   /** How much the stale node missed: a few writes, or several segments and a snapshot. */
   missed: ["few", "many"],
   /** Whether the operator picks the good node by file names or by log contents. */
   source: ["names", "log"],
-  /** How to handle existing files that are not in the archive. */
+  /** What the operator does with existing files that are not in the archive of the good node's data. */
   leftovers: ["stay", "removed", "emptied"],
-  /** When the stale node is started. */
+  /** Whether the stale node is the second or the last node to start. */
   order: ["second", "last"],
 } as const satisfies Drill["choices"];
 
-type StaleNode = { readonly [C in keyof typeof CHOICES]: (typeof CHOICES)[C][number] };
+type StaleNodeVariant = { readonly [C in keyof typeof CHOICES]: (typeof CHOICES)[C][number] };
 
 /**
  * Whether a case always has the same outcome. It does not if a killed node keeps its old segments after missing many
  * writes, because the two logs then mix differently in every run (docs/findings.md).
  */
-function isDeterministic({ behind, leftovers, missed }: StaleNode): boolean {
+function isDeterministic({ behind, leftovers, missed }: StaleNodeVariant): boolean {
   return !(behind === "killed" && missed === "many" && leftovers !== "emptied");
 }
 
 /** Whether the operator picks the stale node, whose file names look newest if only that node closed its segments. */
-function picksStaleNode({ behind, missed, others, source }: StaleNode): boolean {
+function picksStaleNode({ behind, missed, others, source }: StaleNodeVariant): boolean {
   return source === "names" && behind === "stopped" && others === "crashed" && missed === "few";
 }
 
@@ -48,20 +48,20 @@ const EXPECTED_FAILURE = {
   corrected: { runbook: "corrected.md", roles: goodAndBehind("log") },
 } as const;
 
-const DATA_LOSS = {
+const EXPECTED_DATA_LOSS = {
   ...EXPECTED_FAILURE,
   findings: ["acknowledged-writes-kept", "loss-within-objective"],
   mayAlsoFail: ["nothing-resurrected", "linearizable"],
 } as const;
 
 /** The expected outcome of the runbook as written; see docs/findings.md. */
-function expectedOf(variant: StaleNode): Drill["expected"] {
+function expectedOutcomeOf(variant: StaleNodeVariant): Drill["expected"] {
   const { behind, leftovers, missed, order, others } = variant;
   if (picksStaleNode(variant)) {
     // The missing writes survive if the other nodes keep their open segments, which contain those entries.
     if (leftovers !== "emptied" || order === "last") return { kind: "passed" };
     return {
-      ...DATA_LOSS,
+      ...EXPECTED_DATA_LOSS,
       reason: "the file names make the stale node look newest, so its data overwrites one of the two good nodes",
       docsHeading: "The numbers in the names do not say how far a log goes",
     };
@@ -79,9 +79,9 @@ function expectedOf(variant: StaleNode): Drill["expected"] {
   // the stale node starts before a leader is elected.
   if (behind === "killed" && leftovers !== "emptied" && others === "halted" && order === "second")
     return {
-      ...DATA_LOSS,
+      ...EXPECTED_DATA_LOSS,
       findings: ["acknowledged-writes-kept", "nothing-resurrected"],
-      // These fail in about half of the runs, in which the database stays locked and cannot be read completely.
+      // These checks fail in about half of the runs, when the database stays locked and cannot be read completely.
       mayAlsoFail: ["every-step-ran", "converged", "every-member-writes", "loss-within-objective", "linearizable"],
       // Any step that waits for a node after quorum returns can hit the locked database.
       stopsAt: ["start-behind-second", "start-other", "verify-good", "verify-other", "verify-behind"],
@@ -92,9 +92,9 @@ function expectedOf(variant: StaleNode): Drill["expected"] {
   return { kind: "passed" };
 }
 
-function staleNode(variant: StaleNode): DrillDefinition {
+function staleNodeCase(variant: StaleNodeVariant): DrillDefinition {
   return {
-    ...MICROK8S_RUNBOOK,
+    ...MICROK8S_DRILL_DEFAULTS,
     case: caseOfVariant(variant),
     title: "a MicroK8s store is down, and one of three nodes has missed writes",
     proves: "that this interpretation of the runbook recovers every acknowledged write from the good node",
@@ -107,12 +107,12 @@ function staleNode(variant: StaleNode): DrillDefinition {
     choices: CHOICES,
     variant,
     roles: goodAndBehind(variant.source),
-    expected: expectedOf(variant),
+    expected: expectedOutcomeOf(variant),
   };
 }
 
 /** Always include the case where stale entries win, even if the pairwise selection omits it. */
-const OLD_ENTRIES_WIN: StaleNode = {
+const STALE_ENTRIES_WIN_VARIANT: StaleNodeVariant = {
   behind: "killed",
   others: "halted",
   missed: "few",
@@ -121,6 +121,11 @@ const OLD_ENTRIES_WIN: StaleNode = {
   order: "second",
 };
 
-const pairwise = pairwiseVariants(CHOICES, (variant) => isDeterministic(variant as StaleNode)) as readonly StaleNode[];
-const variants = [OLD_ENTRIES_WIN, ...pairwise.filter((c) => caseOfVariant(c) !== caseOfVariant(OLD_ENTRIES_WIN))];
-export default variants.map(staleNode).map(defineDrill);
+const deterministicVariants = pairwiseVariants(CHOICES, (variant) =>
+  isDeterministic(variant as StaleNodeVariant),
+) as readonly StaleNodeVariant[];
+const variants = [
+  STALE_ENTRIES_WIN_VARIANT,
+  ...deterministicVariants.filter((candidate) => caseOfVariant(candidate) !== caseOfVariant(STALE_ENTRIES_WIN_VARIANT)),
+];
+export default variants.map(staleNodeCase).map(defineDrill);

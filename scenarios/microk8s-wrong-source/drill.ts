@@ -2,14 +2,14 @@
 import { allVariants, caseOfVariant, defineDrill, type Drill } from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
 import { goodAndBehind } from "../../harness/cluster/index.ts";
-import { MICROK8S_RUNBOOK } from "../microk8s-runbook.ts";
+import { MICROK8S_DRILL_DEFAULTS } from "../microk8s-runbook.ts";
 
 /** Whether the destination folders are emptied before the copy. */
 const CHOICES = { leftovers: ["stay", "emptied"] } as const satisfies Drill["choices"];
 
 export default allVariants(CHOICES).map((variant) =>
   defineDrill({
-    ...MICROK8S_RUNBOOK,
+    ...MICROK8S_DRILL_DEFAULTS,
     case: caseOfVariant(variant),
     title: "a MicroK8s store is down, and the operator mistakes the stale node for the good one",
     proves: "that no step warns an operator who copies the stale node's data over the others, so writes are lost",
@@ -20,7 +20,7 @@ export default allVariants(CHOICES).map((variant) =>
     expected: {
       kind: "failed",
       findings: ["acknowledged-writes-kept", "loss-within-objective"],
-      // These also fail if one of the lost writes overwrote an older value.
+      // These checks also fail if one of the lost writes overwrote an older value.
       mayAlsoFail: ["nothing-resurrected", "linearizable"],
       reason: "the runbook only compares the copy with its source, so no step shows that the source is stale",
       docsHeading: "The runbook's own checks pass on the wrong store",

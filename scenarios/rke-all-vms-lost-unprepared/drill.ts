@@ -17,15 +17,15 @@ interface Case extends Pick<DrillDefinition, "case" | "expected" | "proves"> {
   readonly folders: (typeof CHOICES.folders)[number];
 }
 
-const PROVES =
+const DEFAULT_PROVES_TEXT =
   "that a snapshot, the saved certificates and another host's container commands are enough to rebuild the cluster";
-const RANCHEROS_PROVES =
+const RANCHEROS_PROVES_TEXT =
   "that the runbook also rebuilds the cluster from a snapshot and the saved state if RKE keeps its folders in /opt/rke";
 
 const CASES: readonly Case[] = [
-  { case: "keys", workloadKind: "keys", folders: "usual", proves: PROVES },
-  { case: "objects", workloadKind: "objects", folders: "usual", proves: PROVES },
-  { case: "rancheros", workloadKind: "keys", folders: "rancheros", proves: RANCHEROS_PROVES },
+  { case: "keys", workloadKind: "keys", folders: "usual", proves: DEFAULT_PROVES_TEXT },
+  { case: "objects", workloadKind: "objects", folders: "usual", proves: DEFAULT_PROVES_TEXT },
+  { case: "rancheros", workloadKind: "keys", folders: "rancheros", proves: RANCHEROS_PROVES_TEXT },
   {
     case: "rancheros-as-written",
     workloadKind: "keys",
@@ -38,7 +38,7 @@ const CASES: readonly Case[] = [
       stopsAt: ["restore-snapshot"],
       reason: "the runbook puts the certificates in a folder that no container mounts, so etcd cannot start",
       docsHeading: "One letter in a path",
-      corrected: { runbook: "runbook.md", variant: { folders: "rancheros" }, proves: RANCHEROS_PROVES },
+      corrected: { runbook: "runbook.md", variant: { folders: "rancheros" }, proves: RANCHEROS_PROVES_TEXT },
     },
   },
 ];

@@ -1,13 +1,13 @@
-/** All VMs of an RKE cluster are deleted. One host is restored from backup, and the others join it. */
+/** All VMs of an RKE cluster are deleted. One host is restored from backup, and the other hosts join it. */
 import { defineDrill, type Drill, type DrillDefinition } from "../../harness/drill/index.ts";
 import { backedUpAndNew, type RkeOptions } from "../../harness/cluster/index.ts";
 import { RANCHEROS_PREFIX, rkeHosts } from "../rke-hosts.ts";
 import { ALL_MACHINES_LOST } from "../shared.ts";
 
 const CHOICES = {
-  /** Where RKE keeps its folders: on most systems, or on RancherOS. */
+  /** Where RKE keeps its folders: at the default paths, or under /opt/rke as on RancherOS. */
   folders: ["usual", "rancheros"],
-  /** Which script forces a new cluster: one that checks its result, or an older one that only sleeps. */
+  /** Which script forces a new cluster: `looks` checks its result, and the older `sleeps` only waits. */
   script: ["looks", "sleeps"],
   /** The etcd image name: the current one, or the former one that the older script expects. */
   image: ["today", "former"],
@@ -22,12 +22,12 @@ interface Case extends Pick<DrillDefinition, "case" | "expected" | "proves"> {
   readonly variant: Variant;
 }
 
-const PROVES =
+const DEFAULT_PROVES_TEXT =
   "that one host's folders and its saved container commands are enough to rebuild the cluster with all the data in that backup";
 
 const CASES: readonly Case[] = [
-  { case: "keys", workloadKind: "keys", variant: DEFAULT_VARIANT, proves: PROVES },
-  { case: "objects", workloadKind: "objects", variant: DEFAULT_VARIANT, proves: PROVES },
+  { case: "keys", workloadKind: "keys", variant: DEFAULT_VARIANT, proves: DEFAULT_PROVES_TEXT },
+  { case: "objects", workloadKind: "objects", variant: DEFAULT_VARIANT, proves: DEFAULT_PROVES_TEXT },
   {
     case: "rancheros",
     workloadKind: "keys",
@@ -53,7 +53,7 @@ const CASES: readonly Case[] = [
       reason:
         "the older script does not recognize the image's name, so it stops etcd's container and starts no replacement",
       docsHeading: "A script that knows the image by its name leaves no member, and says that it made one",
-      corrected: { runbook: "runbook.md", variant: DEFAULT_VARIANT, proves: PROVES },
+      corrected: { runbook: "runbook.md", variant: DEFAULT_VARIANT, proves: DEFAULT_PROVES_TEXT },
     },
   },
 ];

@@ -2,36 +2,36 @@
 
 type Target = { readonly atMost: number } | { readonly atLeast: number };
 
-/** A row of the Markdown table: the median of the rounds, their range, and whether the median meets the aim. */
+/** A row of the Markdown table: the median of the rounds, their range, and whether the median meets the target. */
 export function resultRow(label: string, values: readonly number[], unit: string, target: Target, note = ""): string {
   const format = (value: number): string => value.toLocaleString("en", { maximumSignificantDigits: 4 });
-  const medianValue = median(values);
+  const middle = median(values);
   const range = values.length > 1 ? ` (${format(Math.min(...values))} to ${format(Math.max(...values))})` : "";
   const limit = "atMost" in target ? `at most ${format(target.atMost)}` : `at least ${format(target.atLeast)}`;
-  const isMet = "atMost" in target ? medianValue <= target.atMost : medianValue >= target.atLeast;
-  const verdict = Number.isNaN(medianValue) ? "not known" : isMet ? "met" : "**not met**";
-  return `| ${label} | ${format(medianValue)} ${unit}${range}${note && `; ${note}`} | ${limit} ${unit} | ${verdict} |`;
+  const isMet = "atMost" in target ? middle <= target.atMost : middle >= target.atLeast;
+  const verdict = Number.isNaN(middle) ? "not known" : isMet ? "met" : "**not met**";
+  return `| ${label} | ${format(middle)} ${unit}${range}${note && `; ${note}`} | ${limit} ${unit} | ${verdict} |`;
 }
 
 /** Measures and prints each round. Returns the values of all rounds by name. */
-export async function repeat<Name extends string>(
+export async function measureRounds<Name extends string>(
   rounds: number,
   measure: (round: number) => Promise<Record<Name, number>>,
 ): Promise<Record<Name, number[]>> {
-  const columns: Record<string, number[]> = {};
+  const valuesByName: Record<string, number[]> = {};
   for (let round = 1; round <= rounds; round++) {
     const values = await measure(round);
     console.log(`round ${round}: ${JSON.stringify(values)}`);
-    for (const [name, value] of Object.entries<number>(values)) (columns[name] ??= []).push(value);
+    for (const [name, value] of Object.entries<number>(values)) (valuesByName[name] ??= []).push(value);
   }
-  return columns;
+  return valuesByName;
 }
 
-/** NaN if there are no values. */
+/** Returns the median, or NaN if there are no values. */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
-  const medianValue = (sorted.length - 1) / 2;
-  return ((sorted[Math.floor(medianValue)] ?? NaN) + (sorted[Math.ceil(medianValue)] ?? NaN)) / 2;
+  const middle = (sorted.length - 1) / 2;
+  return ((sorted[Math.floor(middle)] ?? NaN) + (sorted[Math.ceil(middle)] ?? NaN)) / 2;
 }
 
 export function sum(values: readonly number[]): number {

@@ -9,18 +9,18 @@ import { etcdClient } from "../../harness/cluster/etcd/client.ts";
 import { etcdConfiguration, LAYOUT, type MemberAddress } from "../../harness/cluster/etcd/layout.ts";
 
 /** The flag that starts etcd with the configuration in a member's folder. */
-export const ETCD_ARGUMENT: string = `--config-file=${LAYOUT.configuration}`;
+export const CONFIG_FILE_FLAG: string = `--config-file=${LAYOUT.configuration}`;
 
 /** A loopback subnet that drills do not use. */
-export const NETWORK = "127.0.77";
+export const SUBNET_PREFIX = "127.0.77";
 
-/** The URL of member n1. */
-export const FIRST_URL: string = `https://${NETWORK}.1:2379`;
+/** The client URL of member n1, to which the benchmarks send their writes. */
+export const N1_CLIENT_URL: string = `https://${SUBNET_PREFIX}.1:2379`;
 
 /** Creates the folders n1, n2 and so on below `folder`. */
-export async function layOutMembers(folder: string, count: number): Promise<readonly MemberAddress[]> {
+export async function createMemberFolders(folder: string, count: number): Promise<readonly MemberAddress[]> {
   const nodes = Array.from({ length: count }, (_, index) => {
-    const address = `${NETWORK}.${index + 1}`;
+    const address = `${SUBNET_PREFIX}.${index + 1}`;
     return { name: `n${index + 1}`, address, clientUrl: `https://${address}:2379`, peerUrl: `https://${address}:2380` };
   });
   const { authority, client, members } = await makeCertificates({ runId: "bench", nodes });
@@ -42,10 +42,13 @@ export async function layOutMembers(folder: string, count: number): Promise<read
 }
 
 /** Opens the workload's client to member n1. */
-export function connect(folder: string): ReturnType<typeof etcdClient> {
+export function connectToN1(folder: string): ReturnType<typeof etcdClient> {
   const paths = [LAYOUT.authority, LAYOUT.clientCertificate, LAYOUT.clientKey];
   const [ca, cert, key] = paths.map((path) => readFileSync(join(folder, "n1", path)));
-  return etcdClient(openChannel({ clientUrl: FIRST_URL, credentials: createSecureContext({ ca, cert, key }) }), 5000);
+  return etcdClient(
+    openChannel({ clientUrl: N1_CLIENT_URL, credentials: createSecureContext({ ca, cert, key }) }),
+    5000,
+  );
 }
 
 /** Makes etcd's paths relative to a member's folder. */

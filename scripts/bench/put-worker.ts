@@ -1,13 +1,13 @@
 /**
- * `node put-worker.ts JSON`: sends puts with the workload's client, hash and ledger, and prints a PutReport. Each connection
- * sends its next put as soon as the last one is answered, as in fixtures/k6/puts.js.
+ * `node put-worker.ts JSON`: sends puts with the workload's client, hash and ledger, and prints a PutReport.
+ * Each connection sends its next put as soon as the previous one is answered, as in fixtures/k6/puts.js.
  */
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { HEADER } from "../../fixtures/ledgers/header.ts";
 import { openLedger, type OperationEntry } from "../../harness/ledger/index.ts";
 import { hashValue } from "../../harness/cluster/index.ts";
-import { connect } from "./member-folder.ts";
+import { connectToN1 } from "./member-folder.ts";
 
 export interface PutOptions {
   readonly folder: string;
@@ -15,7 +15,7 @@ export interface PutOptions {
   readonly durationMs: number;
   /** Splits the run into this many time slices, which alternate between recording and not recording. Default: 1. */
   readonly slices?: number;
-  /** Extra entries to append, in bursts of 1,000. Default: none. */
+  /** How many extra ledger entries to append, in bursts of 1,000. Default: none. */
   readonly burstEntries?: number;
 }
 
@@ -30,13 +30,13 @@ const {
 } = JSON.parse(process.argv[2] ?? "") as PutOptions;
 using ledger = openLedger(join(folder, `ledger-${process.pid}.ndjson`), HEADER);
 const report = { putsPerSlice: Array.from({ length: slices }, () => 0), appended: 0, appendMs: 0, elapsedMs: 0 };
-const stores = Array.from({ length: connections }, () => connect(folder));
+const clients = Array.from({ length: connections }, () => connectToN1(folder));
 const startMs = performance.now();
 const nowMs = (): number => performance.now() - startMs;
 let nextId = 0;
-let last: OperationEntry | undefined;
+let lastRecorded: OperationEntry | undefined;
 
-async function sendPuts(connection: ReturnType<typeof connect>, index: number): Promise<void> {
+async function sendPuts(connection: ReturnType<typeof connectToN1>, index: number): Promise<void> {
   await using store = connection;
   const commonFields = { kind: "operation", op: "put", transaction: null, client: `c${index}`, node: "n1" } as const;
   while (nowMs() < durationMs) {
@@ -51,19 +51,31 @@ async function sendPuts(connection: ReturnType<typeof connect>, index: number): 
     report.putsPerSlice[slice] = (report.putsPerSlice[slice] ?? 0) + 1;
     if (slice % 2 === 1) continue;
     const valueHash = hashValue(value);
-    last = { ...commonFields, atMs, id, key, valueHash, scheduledAtMs: sentAtMs, sentAtMs, outcome, revision, reason };
-    ledger.record(last);
+    lastRecorded = {
+      ...commonFields,
+      atMs,
+      id,
+      key,
+      valueHash,
+      scheduledAtMs: sentAtMs,
+      sentAtMs,
+      outcome,
+      revision,
+      reason,
+    };
+    ledger.record(lastRecorded);
   }
 }
 
 async function appendBursts(): Promise<void> {
   while (report.appended < burstEntries && nowMs() < durationMs) {
     const fromMs = nowMs();
-    for (let entry = 0; entry < 1000 && last !== undefined; entry++, report.appended++) ledger.record(last);
+    for (let entry = 0; entry < 1000 && lastRecorded !== undefined; entry++, report.appended++)
+      ledger.record(lastRecorded);
     report.appendMs += nowMs() - fromMs;
     await setImmediate();
   }
 }
 
-await Promise.all([...stores.map(sendPuts), appendBursts()]);
+await Promise.all([...clients.map(sendPuts), appendBursts()]);
 console.log(JSON.stringify({ ...report, elapsedMs: nowMs() }));

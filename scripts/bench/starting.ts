@@ -1,13 +1,13 @@
-/** Time to the first phase of a drill, and until each of three members has acknowledged a write. */
+/** Measures a drill's startup: the time to its first phase, and until all three members have acknowledged a write. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { execa } from "execa";
 import { readLedger } from "../../harness/ledger/index.ts";
-import { resultRow, repeat } from "./figures.ts";
+import { resultRow, measureRounds } from "./figures.ts";
 
 /** Starts the drill once a round, and interrupts it as soon as its cluster is steady. */
 export async function benchStart(folder: string, rounds: number): Promise<readonly string[]> {
-  const all = await repeat(rounds, async (round) => {
+  const measured = await measureRounds(rounds, async (round) => {
     const out = join(folder, String(round));
     const startedMs = performance.now();
     const args = ["harness/cli/drillbook.js", "run", "etcd-quorum-loss", "--out", out];
@@ -17,21 +17,23 @@ export async function benchStart(folder: string, rounds: number): Promise<readon
       if (line.endsWith("preflight ...")) firstPhaseMs = performance.now() - startedMs;
       if (line.endsWith("workload ...")) drill.kill("SIGINT");
     }
-    const [run = ""] = readdirSync(out);
-    return { firstPhaseMs, serveMs: await timeToReadyMs(join(out, run, "ledger.ndjson")) };
+    const [runName = ""] = readdirSync(out);
+    return { firstPhaseMs, serveMs: await timeToReadyMs(join(out, runName, "ledger.ndjson")) };
   });
   return [
-    resultRow("start: command to first phase", all.firstPhaseMs, "ms", { atMost: 500 }),
-    resultRow("start: three machines booted, until each member has taken a write", all.serveMs, "ms", { atMost: 2000 }),
+    resultRow("start: command to first phase", measured.firstPhaseMs, "ms", { atMost: 500 }),
+    resultRow("start: three machines booted, until each member has taken a write", measured.serveMs, "ms", {
+      atMost: 2000,
+    }),
   ];
 }
 
 async function timeToReadyMs(file: string): Promise<number> {
   const { entries } = await readLedger(file);
-  const fromMs = entries.find((entry) => entry.kind === "phase" && entry.phase === "provision")?.atMs ?? NaN;
+  const provisionStartMs = entries.find((entry) => entry.kind === "phase" && entry.phase === "provision")?.atMs ?? NaN;
   const nodes = entries.filter((entry) => entry.kind === "node").map((entry) => entry.node);
-  const served = nodes.map(
+  const firstWriteTimesMs = nodes.map(
     (node) => entries.find((entry) => entry.kind === "service-probe" && entry.node === node && entry.ok)?.atMs ?? NaN,
   );
-  return Math.max(...served) - fromMs;
+  return Math.max(...firstWriteTimesMs) - provisionStartMs;
 }

@@ -5,8 +5,8 @@ import { runCommand } from "../../harness/tools/command.ts";
 import { mirrorOf, unpackPackages } from "../../harness/tools/debian-packages.ts";
 import { dockerCommand, imageId, type DockerEngine } from "../../harness/tools/docker.ts";
 
-/** The timeout for pulling the 30 MB image, after which debootstrap builds it instead. */
-const PULL_WITHIN_MS = 60_000;
+/** The timeout for pulling the 30 MB base image. After a timeout, debootstrap builds the image instead. */
+const PULL_TIMEOUT_MS = 60_000;
 /** The timeout for debootstrap, which usually takes 30 to 70 s. */
 const BUILD_TIMEOUT_MS = 600_000;
 
@@ -27,34 +27,34 @@ export async function ensureBaseImage(
   const image = `debian:${release}-slim`;
   if ((await imageId(engine, image, signal)) !== undefined) return;
   progress(`pulling ${image}`);
-  if ((await dockerCommand(engine, ["pull", "--quiet", image], { signal, timeoutMs: PULL_WITHIN_MS })).ok) return;
+  if ((await dockerCommand(engine, ["pull", "--quiet", image], { signal, timeoutMs: PULL_TIMEOUT_MS })).ok) return;
   progress(`no registry gives it; making it with debootstrap (half a minute to a minute)`);
   mkdirSync(machine.cacheDir, { recursive: true });
   using scratch = mkdtempDisposableSync(join(machine.cacheDir, ".unfinished-"));
-  const work = scratch.path;
+  const workDir = scratch.path;
   // debootstrap is a shell script, so it runs without being installed.
-  const [unpacked] = await unpackPackages(machine, { release, packages: ["debootstrap"], folder: work, signal });
-  const folder = unpacked?.folder ?? work;
+  const [unpacked] = await unpackPackages(machine, { release, packages: ["debootstrap"], folder: workDir, signal });
+  const folder = unpacked?.folder ?? workDir;
   const environment = { DEBOOTSTRAP_DIR: join(folder, "usr/share/debootstrap") };
-  const run = async (file: string, ...args: readonly string[]): Promise<void> => {
+  const runOrThrow = async (file: string, ...args: readonly string[]): Promise<void> => {
     const result = await runCommand(machine, file, args, { environment, signal, timeoutMs: BUILD_TIMEOUT_MS });
     if (result.ok) return;
     // debootstrap prints errors to stdout.
     const reason = /^E: .*$/m.exec(result.stdout)?.[0] ?? result.error;
     throw new Error(`No registry gives ${image}, and ${file} failed: ${reason}`);
   };
-  const root = join(work, "root");
-  const program = join(folder, "usr/sbin/debootstrap");
-  await run(
+  const rootfsDir = join(workDir, "root");
+  const debootstrapPath = join(folder, "usr/sbin/debootstrap");
+  await runOrThrow(
     "unshare",
     // Run debootstrap in its own namespaces, so that its mounts and processes go away even after a crash.
     ...["--mount", "--pid", "--fork", "--kill-child"],
-    ...[program, "--variant=minbase", "--force-check-gpg", release, root, mirrorOf(machine)],
+    ...[debootstrapPath, "--variant=minbase", "--force-check-gpg", release, rootfsDir, mirrorOf(machine)],
   );
-  writeFileSync(join(root, "etc/apt/apt.conf.d/50drillbook"), APT_SETTINGS);
-  const archive = join(work, "base.tar");
-  const excluded = [...EXCLUDED_DOCS, ...APT_CACHES].map((pattern) => `--exclude=${pattern}`);
-  await run("tar", "--create", "--file", archive, "--directory", root, ...excluded, ".");
+  writeFileSync(join(rootfsDir, "etc/apt/apt.conf.d/50drillbook"), APT_SETTINGS);
+  const archive = join(workDir, "base.tar");
+  const excludeFlags = [...EXCLUDED_DOCS, ...APT_CACHES].map((pattern) => `--exclude=${pattern}`);
+  await runOrThrow("tar", "--create", "--file", archive, "--directory", rootfsDir, ...excludeFlags, ".");
   const imported = await dockerCommand(engine, ["import", archive, image], { signal });
   if (!imported.ok) throw new Error(`docker import failed: ${imported.error}`);
 }

@@ -1,6 +1,6 @@
 /**
- * The cgroup that tracks all processes of the private Docker engine, regardless of forks and pid reuse. Its child `daemons`
- * contains the engine, and `containers` contains the containers.
+ * The cgroup that tracks all processes of the private Docker engine, regardless of forks and pid reuse. It has two
+ * child cgroups: `daemons` for dockerd and containerd, and `containers` for the containers.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,83 +11,83 @@ export interface KernelFolders {
   readonly cgroupFolder: string;
   readonly procFolder: string;
 }
-export const KERNEL: KernelFolders = { cgroupFolder: "/sys/fs/cgroup", procFolder: "/proc" };
+export const KERNEL_FOLDERS: KernelFolders = { cgroupFolder: "/sys/fs/cgroup", procFolder: "/proc" };
 
-/** The cgroup's name, directly below each hierarchy's root. */
-const GROUP = "drillbook-engine";
+/** The name of the engine's cgroup, which sits directly below the root of each cgroup hierarchy. */
+const ENGINE_CGROUP = "drillbook-engine";
 /** dockerd's `cgroup-parent`. */
-export const CONTAINERS_GROUP: string = `/${GROUP}/containers`;
+export const CONTAINERS_CGROUP: string = `/${ENGINE_CGROUP}/containers`;
 
 const POLL_MS = 100;
 
-/** The v1 freezer hierarchy or the v2 hierarchy. Undefined if neither is mounted. */
-export function hierarchyOf({ cgroupFolder }: KernelFolders): string | undefined {
+/** The path of the cgroup v1 freezer hierarchy, or else of the cgroup v2 hierarchy. Undefined if neither is mounted. */
+export function cgroupHierarchyPath({ cgroupFolder }: KernelFolders): string | undefined {
   const freezer = join(cgroupFolder, "freezer");
   if (existsSync(join(freezer, "cgroup.procs"))) return freezer;
   return existsSync(join(cgroupFolder, "cgroup.controllers")) ? cgroupFolder : undefined;
 }
 
 /** Creates the daemons' cgroup and returns the path of its cgroup.procs. */
-export function makeGroup(host: KernelFolders): string {
-  const folder = join(rootOf(host), "daemons");
+export function createDaemonsCgroup(kernel: KernelFolders): string {
+  const folder = join(engineCgroupPath(kernel), "daemons");
   mkdirSync(folder, { recursive: true });
   return join(folder, "cgroup.procs");
 }
 
-/** All pids in the engine's cgroup. Empty if it does not exist. */
-export function processesOf(host: KernelFolders): readonly number[] {
-  return foldersBelow(rootOf(host)).flatMap((folder) =>
-    read(join(folder, "cgroup.procs")).split("\n").filter(Boolean).map(Number),
+/** All pids in the engine's cgroup and its child cgroups. Empty if the cgroup does not exist. */
+export function enginePids(kernel: KernelFolders): readonly number[] {
+  return folderAndDescendants(engineCgroupPath(kernel)).flatMap((folder) =>
+    readOrEmpty(join(folder, "cgroup.procs")).split("\n").filter(Boolean).map(Number),
   );
 }
 
-/** Unfreezes the cgroups. A container killed during exec can leave a frozen `runc init`, which blocks its removal. */
-export function thaw(host: KernelFolders): void {
-  for (const folder of foldersBelow(rootOf(host))) {
-    const [file, thawed] = existsSync(join(folder, "freezer.state"))
+/** Unfreezes the cgroups. Killing a container during exec can leave a frozen `runc init` that blocks `docker rm`. */
+export function thawEngineCgroups(kernel: KernelFolders): void {
+  for (const folder of folderAndDescendants(engineCgroupPath(kernel))) {
+    const [file, thawedValue] = existsSync(join(folder, "freezer.state"))
       ? [join(folder, "freezer.state"), "THAWED"]
       : [join(folder, "cgroup.freeze"), "0"];
-    const state = read(file).trim();
-    if (state !== "" && state !== thawed) tryOr(() => writeFileSync(file, thawed), undefined);
+    const state = readOrEmpty(file).trim();
+    if (state !== "" && state !== thawedValue) tryOr(() => writeFileSync(file, thawedValue), undefined);
   }
 }
 
-/** Kills all processes in the cgroup. Returns the pids that remain after `withinMs`. */
-export async function killGroup(host: KernelFolders, withinMs: number): Promise<readonly number[]> {
-  const until = performance.now() + withinMs;
+/** Kills all processes in the engine's cgroup. Returns the pids that remain after `timeoutMs`. */
+export async function killEngineProcesses(kernel: KernelFolders, timeoutMs: number): Promise<readonly number[]> {
+  const deadlineMs = performance.now() + timeoutMs;
   for (;;) {
-    thaw(host);
-    const left = processesOf(host);
-    if (left.length === 0 || performance.now() > until) return left;
-    for (const pid of left) {
-      // Check again, because the pid may have been reused.
-      if (isInCgroup(host, pid)) tryOr(() => process.kill(pid, "SIGKILL"), false);
+    thawEngineCgroups(kernel);
+    const remainingPids = enginePids(kernel);
+    if (remainingPids.length === 0 || performance.now() > deadlineMs) return remainingPids;
+    for (const pid of remainingPids) {
+      // Check the pid's cgroup again, because another process may have reused the pid.
+      if (isInEngineCgroup(kernel, pid)) tryOr(() => process.kill(pid, "SIGKILL"), false);
     }
     await delay(POLL_MS);
   }
 }
 
 /** Removes the empty cgroup from every hierarchy. Returns the paths that remain. */
-export function removeGroup(host: KernelFolders): readonly string[] {
-  const hierarchies = [host.cgroupFolder, ...subfolders(host.cgroupFolder)];
+export function removeEngineCgroups(kernel: KernelFolders): readonly string[] {
+  const hierarchies = [kernel.cgroupFolder, ...subfolders(kernel.cgroupFolder)];
   // Symlinks such as cpu -> cpu,cpuacct can list a cgroup twice.
-  const roots = hierarchies.map((folder) => join(folder, GROUP)).filter((folder) => existsSync(folder));
-  const folders = roots.flatMap((root) => foldersBelow(root)).toSorted((a, b) => b.length - a.length);
+  const roots = hierarchies.map((folder) => join(folder, ENGINE_CGROUP)).filter((folder) => existsSync(folder));
+  const folders = roots.flatMap((root) => folderAndDescendants(root)).toSorted((a, b) => b.length - a.length);
   for (const folder of folders) tryOr(() => rmdirSync(folder), undefined);
   return roots.filter((folder) => existsSync(folder));
 }
 
-function rootOf(host: KernelFolders): string {
-  return join(hierarchyOf(host) ?? host.cgroupFolder, GROUP);
+function engineCgroupPath(kernel: KernelFolders): string {
+  return join(cgroupHierarchyPath(kernel) ?? kernel.cgroupFolder, ENGINE_CGROUP);
 }
 
-function isInCgroup({ procFolder }: KernelFolders, pid: number): boolean {
-  const lines = read(join(procFolder, String(pid), "cgroup")).split("\n");
-  return lines.some((line) => line.split(":").at(-1)?.startsWith(`/${GROUP}/`));
+function isInEngineCgroup({ procFolder }: KernelFolders, pid: number): boolean {
+  const lines = readOrEmpty(join(procFolder, String(pid), "cgroup")).split("\n");
+  return lines.some((line) => line.split(":").at(-1)?.startsWith(`/${ENGINE_CGROUP}/`));
 }
 
-function foldersBelow(root: string): readonly string[] {
-  return existsSync(root) ? [root, ...subfolders(root).flatMap((folder) => foldersBelow(folder))] : [];
+function folderAndDescendants(root: string): readonly string[] {
+  return existsSync(root) ? [root, ...subfolders(root).flatMap((folder) => folderAndDescendants(folder))] : [];
 }
 
 function subfolders(folder: string): readonly string[] {
@@ -97,7 +97,7 @@ function subfolders(folder: string): readonly string[] {
     .filter(isFolder);
 }
 
-function read(file: string): string {
+function readOrEmpty(file: string): string {
   return tryOr(() => readFileSync(file, "utf8"), "");
 }
 

@@ -21,24 +21,24 @@ interface Options {
   readonly signal: AbortSignal;
 }
 
-const FOLDER = fileURLToPath(new URL("kind-node", import.meta.url));
+const NODE_BUILD_CONTEXT = fileURLToPath(new URL("kind-node", import.meta.url));
 
-/** An image with iptables and a shell. It also runs the stand-ins for kind's network plugin and volume helper. */
+/** The base of the component images, with iptables and a shell. Also replaces kind's network and volume helpers. */
 const TOOLS_IMAGE = "drillbook/node-tools:latest";
 const STORAGE_IMAGE = "drillbook/local-path-provisioner:latest";
-const BASE = "debian:bookworm-slim";
-const EMPTY_NODE = "drillbook/kind-node:empty";
-const INSTALL = "RUN apt-get update && apt-get install --yes --no-install-recommends";
-const ARCHIVE = "images.tar";
+const BASE_IMAGE = "debian:bookworm-slim";
+const EMPTY_NODE_IMAGE = "drillbook/kind-node:empty";
+const APT_INSTALL_INSTRUCTION = "RUN apt-get update && apt-get install --yes --no-install-recommends";
+const IMAGE_ARCHIVE_NAME = "images.tar";
 
-const COMPONENTS = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy"];
+const KUBERNETES_COMPONENTS = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy"];
 const NODE_PROGRAMS = ["kubelet", "kubeadm", "kubectl"];
-const ETCD = ["etcd", "etcdctl", "etcdutl"];
+const ETCD_PROGRAMS = ["etcd", "etcdctl", "etcdutl"];
 
-const CONTAINERD_WITHIN_MS = 60_000;
+const CONTAINERD_START_TIMEOUT_MS = 60_000;
 
-/** Programs that only this image needs. */
-function family({ program, ...go }: { readonly program: ProgramKind } & GoBuild): ProgramFamily {
+/** Describes how to build a Go program that only kind's node image needs. */
+function singleProgramFamily({ program, ...go }: { readonly program: ProgramKind } & GoBuild): ProgramFamily {
   return {
     name: program.name,
     programs: [program],
@@ -49,8 +49,8 @@ function family({ program, ...go }: { readonly program: ProgramKind } & GoBuild)
   };
 }
 
-const ADDONS = [
-  family({
+const ADDON_FAMILIES = [
+  singleProgramFamily({
     program: {
       name: "coredns",
       goPackage: "drillbook.invalid/programs/coredns",
@@ -60,7 +60,7 @@ const ADDONS = [
     module: "github.com/coredns/coredns",
     buildTime: "2 minutes",
   }),
-  family({
+  singleProgramFamily({
     program: {
       name: "local-path-provisioner",
       goPackage: "github.com/rancher/local-path-provisioner",
@@ -74,8 +74,8 @@ const ADDONS = [
 ];
 
 /** The containers beside the nodes: each image's Debian packages, and the rest of its Dockerfile. */
-const SERVICE_IMAGES = {
-  // kind writes the real configuration later. `-n` keeps its 100,000 connections within the limit for open files.
+const RECIPE_BY_SERVICE_IMAGE = {
+  // kind later writes a config for 100,000 connections. `-n` lowers that number to fit the limit on open files.
   [LOAD_BALANCER_IMAGE]: String.raw`haproxy procps
 RUN mkdir -p /usr/local/etc/haproxy && printf 'listen none\n  bind :6443\n' >/usr/local/etc/haproxy/haproxy.cfg
 ENTRYPOINT ["haproxy", "-n", "4000", "-W", "-db", "-f", "/usr/local/etc/haproxy/haproxy.cfg"]`,
@@ -84,7 +84,7 @@ ENTRYPOINT ["docker-registry", "serve", "/etc/docker/registry/config.yml"]`,
 };
 
 /** Context shared by the build steps. */
-interface Build {
+interface BuildContext {
   readonly engine: DockerEngine;
   readonly signal: AbortSignal;
   /** The path of a temporary folder. */
@@ -98,105 +98,128 @@ interface Build {
 export async function makeKindNode(engine: DockerEngine, options: Options): Promise<void> {
   const { progress, signal } = options;
   await ensureBaseImage(engine, "bookworm", options);
-  for (const [image, recipe] of Object.entries(SERVICE_IMAGES)) {
+  for (const [image, recipe] of Object.entries(RECIPE_BY_SERVICE_IMAGE)) {
     if ((await imageId(engine, image, signal)) !== undefined) continue;
     progress(`making ${image}`);
     using context = mkdtempDisposableSync(join(engine.machine.cacheDir, ".unfinished-"));
-    writeFileSync(join(context.path, "Dockerfile"), `FROM ${BASE}\n${INSTALL} ${recipe}\n`);
+    writeFileSync(join(context.path, "Dockerfile"), `FROM ${BASE_IMAGE}\n${APT_INSTALL_INSTRUCTION} ${recipe}\n`);
     const args = ["build", "--network", "host", "--tag", image, context.path];
-    stdoutOf("docker", await dockerCommand(engine, args, { signal }), args);
+    stdoutOrThrow("docker", await dockerCommand(engine, args, { signal }), args);
   }
   if ((await imageId(engine, KIND_NODE_IMAGE, signal)) !== undefined) return;
-  const programs = [...(await resolvePrograms([...COMPONENTS, ...NODE_PROGRAMS, ...ETCD], options))];
-  for (const item of ADDONS) programs.push(...(await resolveFamily(item, engine.machine, options)));
+  const programs = [
+    ...(await resolvePrograms([...KUBERNETES_COMPONENTS, ...NODE_PROGRAMS, ...ETCD_PROGRAMS], options)),
+  ];
+  for (const addon of ADDON_FAMILIES) programs.push(...(await resolveFamily(addon, engine.machine, options)));
   using scratch = mkdtempDisposableSync(join(engine.machine.cacheDir, ".unfinished-"));
   const work = scratch.path;
-  const build: Build = {
+  const build: BuildContext = {
     engine,
     signal,
     work,
     pathOf: (name) => programs.find((program) => program.name === name)?.path ?? name,
-    docker: async (...args) => stdoutOf("docker", await dockerCommand(engine, args, { signal }), args),
+    docker: async (...args) => stdoutOrThrow("docker", await dockerCommand(engine, args, { signal }), args),
   };
   progress("making the images of Kubernetes' components and of the node (1 to 2 minutes)");
   const kubeadm = build.pathOf("kubeadm");
   const runKubeadm = async (...args: readonly string[]): Promise<string> =>
-    stdoutOf("kubeadm", await runCommand(engine.machine, kubeadm, args, { signal }), args);
+    stdoutOrThrow("kubeadm", await runCommand(engine.machine, kubeadm, args, { signal }), args);
   const version = await runKubeadm("version", "--output=short");
   const images = (await runKubeadm("config", "images", "list", `--kubernetes-version=${version}`)).split("\n");
-  await saveComponents(build, images);
-  await buildNode(build, version);
-  await loadComponents(build);
+  await saveComponentImages(build, images);
+  await buildEmptyNodeImage(build, version);
+  await preloadComponentImages(build);
 }
 
 /** Returns a command's stdout. @throws if it failed. */
-function stdoutOf(program: string, result: CommandResult, args: readonly string[]): string {
+function stdoutOrThrow(program: string, result: CommandResult, args: readonly string[]): string {
   if (result.ok) return result.stdout.trim();
   throw new Error(`${program} ${args.slice(0, 2).join(" ")} failed: ${result.error}`);
 }
 
 /** Builds the kubeadm, storage and network images, and saves them as one archive. */
-async function saveComponents({ docker, pathOf, work }: Build, images: readonly string[]): Promise<void> {
-  /** The first program is the entrypoint. */
-  const build = async (tag: string, programs: readonly string[], from = TOOLS_IMAGE, run = ""): Promise<void> => {
+async function saveComponentImages({ docker, pathOf, work }: BuildContext, images: readonly string[]): Promise<void> {
+  /** Builds an image that contains `programs`, with the first program as its entrypoint. */
+  const build = async (
+    tag: string,
+    programs: readonly string[],
+    baseImage = TOOLS_IMAGE,
+    runInstruction = "",
+  ): Promise<void> => {
     const context = mkdtempSync(join(work, "image-"));
     mkdirSync(join(context, "bin"));
     for (const path of programs) cpSync(path, join(context, "bin", basename(path)));
     // kubeadm expects kube-proxy in /usr/local/bin, and HyperShift's runbook expects etcdctl in /usr/bin.
-    const copy = "COPY bin /usr/local/bin/\nRUN ln -s /usr/local/bin/* /usr/bin/";
-    const entry = programs[0] === undefined ? "" : `${copy}\nENTRYPOINT ["/usr/bin/${basename(programs[0])}"]`;
-    writeFileSync(join(context, "Dockerfile"), `FROM ${from}\n${run}\n${entry}\n`);
+    const copyInstructions = "COPY bin /usr/local/bin/\nRUN ln -s /usr/local/bin/* /usr/bin/";
+    const entrypoint =
+      programs[0] === undefined ? "" : `${copyInstructions}\nENTRYPOINT ["/usr/bin/${basename(programs[0])}"]`;
+    writeFileSync(join(context, "Dockerfile"), `FROM ${baseImage}\n${runInstruction}\n${entrypoint}\n`);
     await docker("build", "--network", "host", "--tag", tag, context);
   };
-  await build(TOOLS_IMAGE, [], BASE, `${INSTALL} conntrack iproute2 iptables`);
-  const pause = join(work, "pause");
+  await build(TOOLS_IMAGE, [], BASE_IMAGE, `${APT_INSTALL_INSTRUCTION} conntrack iproute2 iptables`);
+  const pauseScript = join(work, "pause");
   // Trap SIGTERM, because a plain sleep would ignore it as PID 1.
-  writeFileSync(pause, "#!/bin/sh\ntrap 'exit 0' INT TERM\nsleep infinity &\nwait\n", { mode: 0o755 });
-  const others: Readonly<Record<string, readonly string[]>> = { etcd: ETCD.map(pathOf), pause: [pause] };
+  writeFileSync(pauseScript, "#!/bin/sh\ntrap 'exit 0' INT TERM\nsleep infinity &\nwait\n", { mode: 0o755 });
+  const programsByImageName: Readonly<Record<string, readonly string[]>> = {
+    etcd: ETCD_PROGRAMS.map(pathOf),
+    pause: [pauseScript],
+  };
   for (const image of images) {
     const [name = ""] = basename(image).split(":");
-    await build(image, others[name] ?? [pathOf(name)]);
+    await build(image, programsByImageName[name] ?? [pathOf(name)]);
   }
-  await build(ETCD_IMAGE, ETCD.map(pathOf));
+  await build(ETCD_IMAGE, ETCD_PROGRAMS.map(pathOf));
   await build(STORAGE_IMAGE, [pathOf("local-path-provisioner")]);
-  await docker("save", "--output", join(work, ARCHIVE), TOOLS_IMAGE, STORAGE_IMAGE, ETCD_IMAGE, ...images);
+  await docker("save", "--output", join(work, IMAGE_ARCHIVE_NAME), TOOLS_IMAGE, STORAGE_IMAGE, ETCD_IMAGE, ...images);
 }
 
-/** Builds the node without the components' images. */
-async function buildNode({ docker, engine, pathOf, signal, work }: Build, version: string): Promise<void> {
+/** Builds the node image, as yet without the preloaded component images. */
+async function buildEmptyNodeImage(
+  { docker, engine, pathOf, signal, work }: BuildContext,
+  version: string,
+): Promise<void> {
   const context = join(work, "node");
-  cpSync(FOLDER, context, { recursive: true });
+  cpSync(NODE_BUILD_CONTEXT, context, { recursive: true });
   writeFileSync(join(context, "files/kind/version"), `${version}\n`);
   mkdirSync(join(context, "programs"));
   for (const name of NODE_PROGRAMS) cpSync(pathOf(name), join(context, "programs", name));
   // Take containerd from Debian trixie, since bookworm's is too old. Keep bookworm's runc: trixie's needs a newer libc.
   const folder = join(work, "apt");
   mkdirSync(folder);
-  const trixie = { release: "trixie", packages: ["containerd"], folder, signal };
-  const [containerd] = await unpackPackages(engine.machine, trixie);
+  const unpackOptions = { release: "trixie", packages: ["containerd"], folder, signal };
+  const [containerd] = await unpackPackages(engine.machine, unpackOptions);
   for (const name of ["containerd", "ctr", "containerd-shim-runc-v2"])
     cpSync(join(containerd?.folder ?? folder, "usr/bin", name), join(context, "programs", name));
-  await docker("build", "--network", "host", "--tag", EMPTY_NODE, context);
+  await docker("build", "--network", "host", "--tag", EMPTY_NODE_IMAGE, context);
 }
 
-/** Starts containerd in a node, imports the images, and commits that as kind's image. */
-async function loadComponents({ docker, engine, work }: Build): Promise<void> {
+/** Runs the empty node image, imports the component images into its containerd, and commits it as kind's node image. */
+async function preloadComponentImages({ docker, engine, work }: BuildContext): Promise<void> {
   const name = `drillbook-kind-node-${process.pid}`;
   try {
     await docker(
       ...["run", "--detach", "--privileged", "--name", name, "--tmpfs", "/run", "--tmpfs", "/tmp"],
-      ...["--volume", `${join(work, ARCHIVE)}:/${ARCHIVE}:ro`, EMPTY_NODE, "containerd"],
+      ...["--volume", `${join(work, IMAGE_ARCHIVE_NAME)}:/${IMAGE_ARCHIVE_NAME}:ro`, EMPTY_NODE_IMAGE, "containerd"],
     );
-    for (const untilMs = performance.now() + CONTAINERD_WITHIN_MS; ; await delay(500)) {
+    for (const untilMs = performance.now() + CONTAINERD_START_TIMEOUT_MS; ; await delay(500)) {
       const answer = await dockerCommand(engine, ["exec", name, "ctr", "version"]);
       if (answer.ok) break;
       if (performance.now() > untilMs) throw new Error(`containerd: ${answer.error}`);
     }
-    const load = ["--all-platforms", "--no-unpack", "--digests"];
-    await docker("exec", name, "ctr", "--namespace=k8s.io", "images", "import", ...load, `/${ARCHIVE}`);
+    const importFlags = ["--all-platforms", "--no-unpack", "--digests"];
+    await docker(
+      "exec",
+      name,
+      "ctr",
+      "--namespace=k8s.io",
+      "images",
+      "import",
+      ...importFlags,
+      `/${IMAGE_ARCHIVE_NAME}`,
+    );
     await docker("stop", name);
-    const entry = `ENTRYPOINT ["/usr/local/bin/entrypoint", "/sbin/init"]`;
-    await docker("commit", "--change", entry, "--change", "CMD []", name, KIND_NODE_IMAGE);
+    const entrypoint = `ENTRYPOINT ["/usr/local/bin/entrypoint", "/sbin/init"]`;
+    await docker("commit", "--change", entrypoint, "--change", "CMD []", name, KIND_NODE_IMAGE);
   } finally {
     await dockerCommand(engine, ["rm", "--force", "--volumes", name]);
   }

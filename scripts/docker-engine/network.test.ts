@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { BRIDGE, bridgesOf, tearDownNetwork, setUpNetwork, type Run } from "./network.ts";
+import { DEFAULT_BRIDGE, dockerNetworkBridges, tearDownNetwork, setUpNetwork, type CommandRunner } from "./network.ts";
 
 let data: string;
 
@@ -15,7 +15,7 @@ afterEach(() => rmSync(data, { recursive: true, force: true }));
 /** Answers by the beginning of the command; what has none gives an empty one. */
 function world(answers: Readonly<Record<string, string>>) {
   const calls: string[] = [];
-  const run: Run = (file, ...args) => {
+  const run: CommandRunner = (file, ...args) => {
     const call = [file, ...args].join(" ");
     calls.push(call);
     const stdout = Object.entries(answers).find(([begin]) => call.startsWith(begin))?.[1] ?? "";
@@ -29,7 +29,7 @@ const RULE = "-A FORWARD -s 198.18.0.0/15 -m comment --comment drillbook-engine 
 test("where forwarding is allowed, no rule is made", async () => {
   const { run, calls } = world({ "iptables-nft -w -S": "-P FORWARD ACCEPT\n" });
   await setUpNetwork(run);
-  expect(calls).toContain(`ip link add ${BRIDGE} type bridge`);
+  expect(calls).toContain(`ip link add ${DEFAULT_BRIDGE} type bridge`);
   expect(calls.filter((call) => call.startsWith("iptables-nft")).join("\n")).not.toContain("-I");
 });
 
@@ -52,9 +52,9 @@ test("what is taken away: its bridges and each rule that bears its comment, nobo
   mkdirSync(join(data, "network/files"), { recursive: true });
   writeFileSync(
     join(data, "network/files/local-kv.db"),
-    `\0\u0001{"BridgeName":"${BRIDGE}"}\0{"ID":"x","BridgeName":"br-0123456789ab"}{"BridgeName":"br-0123456789ab"}`,
+    `\0\u0001{"BridgeName":"${DEFAULT_BRIDGE}"}\0{"ID":"x","BridgeName":"br-0123456789ab"}{"BridgeName":"br-0123456789ab"}`,
   );
-  expect(bridgesOf(data)).toEqual(["br-0123456789ab"]);
+  expect(dockerNetworkBridges(data)).toEqual(["br-0123456789ab"]);
   const theirs = "-A FORWARD -m comment --comment drillbook-engine-of-others -j ACCEPT";
   const { run, calls } = world({
     "iptables-nft -w -S": `-P FORWARD DROP\n${RULE}\n${theirs}\n${RULE}\n`,
@@ -62,7 +62,7 @@ test("what is taken away: its bridges and each rule that bears its comment, nobo
   });
   await tearDownNetwork(run, data);
   expect(calls.filter((call) => / (delete|-D) /.test(call))).toEqual([
-    `ip link delete ${BRIDGE}`,
+    `ip link delete ${DEFAULT_BRIDGE}`,
     "ip link delete br-0123456789ab",
     `iptables-nft -w -D ${RULE.slice(3)}`,
     `iptables-nft -w -D ${RULE.slice(3)}`,

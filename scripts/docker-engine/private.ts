@@ -5,51 +5,60 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { identityOf, isAlive, type ProcessIdentity } from "../../harness/machine/process/labelled-processes.ts";
 import { runCommand } from "../../harness/tools/command.ts";
-import { dockerCommand, findEngine, PRIVATE_HOST, type DockerEngine } from "../../harness/tools/docker.ts";
+import { dockerCommand, findEngine, PRIVATE_DOCKER_HOST, type DockerEngine } from "../../harness/tools/docker.ts";
 import { localHost } from "../../harness/tools/program.ts";
-import { CONTAINERS_GROUP, KERNEL, killGroup, makeGroup, processesOf, removeGroup, thaw, tryOr } from "./group.ts";
-import { ADDRESS_POOL, BRIDGE, tearDownNetwork, setUpNetwork, type Run } from "./network.ts";
-import { environmentOf, fetchPrograms } from "./programs.ts";
+import {
+  CONTAINERS_CGROUP,
+  KERNEL_FOLDERS,
+  killEngineProcesses,
+  createDaemonsCgroup,
+  enginePids,
+  removeEngineCgroups,
+  thawEngineCgroups,
+  tryOr,
+} from "./group.ts";
+import { ADDRESS_POOL, DEFAULT_BRIDGE, tearDownNetwork, setUpNetwork, type CommandRunner } from "./network.ts";
+import { engineEnvironment, fetchPrograms } from "./programs.ts";
 
 /** The timeout for the engine's start, which usually takes up to 6 s. */
-const READY_WITHIN_MS = 60_000;
+const START_TIMEOUT_MS = 60_000;
 const EXIT_TIMEOUT_MS = 15_000;
-/** The timeout for `docker rm`. After it, the remaining processes are killed through the cgroup. */
-const DELETE_WITHIN_MS = 30_000;
+/** The timeout for `docker rm`. Processes that outlast this timeout are killed through the cgroup. */
+const REMOVAL_TIMEOUT_MS = 30_000;
 const POLL_MS = 200;
 
 /** containerd hard-codes this path for shim sockets, so the engine mounts a private tmpfs over it. */
 const SHIM_FOLDER = "/run/containerd";
 
 /** Contains the engine's socket, state and log. */
-const runFolder = join(PRIVATE_HOST.replace("unix://", ""), "..");
-/** Identifies the process that is starting the engine. Removed once the engine is up. */
+const runFolder = join(PRIVATE_DOCKER_HOST.replace("unix://", ""), "..");
+/** This file identifies the process that is starting the engine. It is removed once the engine is up. */
 const starterFile = join(runFolder, "starter.json");
 const stateFile = join(runFolder, "state.json");
 const logFile = join(runFolder, "dockerd.log");
 
 /** The contents of state.json. */
-interface State extends ProcessIdentity {
+interface EngineState extends ProcessIdentity {
   readonly dataFolder: string;
 }
 
-/** The engine's status. `starting`: another process is starting it. `left`: it died and needs cleanup. */
-export type Status =
+/** The engine's status. `starting`: another process is starting the engine. `leftovers`: the engine died uncleanly. */
+export type EngineStatus =
   | { readonly kind: "stopped" | "starting" }
-  | { readonly kind: "running" | "left"; readonly state: State | undefined };
+  | { readonly kind: "running" | "left"; readonly state: EngineState | undefined };
 
-export function status(): Status {
-  const state = readJson(stateFile) as State | undefined;
+export function engineStatus(): EngineStatus {
+  const state = readJson(stateFile) as EngineState | undefined;
   const starterProcess = readJson(starterFile) as ProcessIdentity | undefined;
   if (starterProcess !== undefined && starterProcess.pid !== process.pid && isAlive(starterProcess))
     return { kind: "starting" };
-  const processes = processesOf(KERNEL);
-  if (state !== undefined && isAlive(state) && processes.includes(state.pid)) return { kind: "running", state };
-  return existsSync(runFolder) || processes.length > 0 ? { kind: "left", state } : { kind: "stopped" };
+  const pids = enginePids(KERNEL_FOLDERS);
+  if (state !== undefined && isAlive(state) && pids.includes(state.pid)) return { kind: "running", state };
+  return existsSync(runFolder) || pids.length > 0 ? { kind: "left", state } : { kind: "stopped" };
 }
 
 /** Starts the engine, which must be fully stopped. Cleans up and throws on failure or abort. */
-export async function start(options: {
+export async function startPrivateEngine(options: {
   progress(line: string): void;
   readonly signal: AbortSignal;
 }): Promise<DockerEngine> {
@@ -59,46 +68,46 @@ export async function start(options: {
   writeFileSync(starterFile, JSON.stringify(identityOf(process.pid)));
   try {
     await setUpNetwork(commandRunner());
-    const engine = await launch(options.signal);
+    const engine = await launchDockerd(options.signal);
     await pruneEngine(engine);
     options.signal.throwIfAborted();
     rmSync(starterFile);
     return engine;
   } catch (error) {
-    await stop();
+    await stopPrivateEngine();
     throw error;
   }
 }
 
-async function launch(signal: AbortSignal): Promise<DockerEngine> {
+async function launchDockerd(signal: AbortSignal): Promise<DockerEngine> {
   const dataFolder = defaultDataRoot();
-  const settings = join(runFolder, "daemon.json");
-  writeFileSync(settings, JSON.stringify(daemonSettings(dataFolder), null, 2));
+  const settingsFile = join(runFolder, "daemon.json");
+  writeFileSync(settingsFile, JSON.stringify(daemonSettings(dataFolder), null, 2));
   mkdirSync(SHIM_FOLDER, { recursive: true });
-  const log = openSync(logFile, "a");
+  const logDescriptor = openSync(logFile, "a");
   // A separate mount namespace cleans up the engine's mounts, even after a crash.
-  const script = `echo $$ >'${makeGroup(KERNEL)}' && mount -t tmpfs none ${SHIM_FOLDER} && exec dockerd --config-file '${settings}'`;
+  const script = `echo $$ >'${createDaemonsCgroup(KERNEL_FOLDERS)}' && mount -t tmpfs none ${SHIM_FOLDER} && exec dockerd --config-file '${settingsFile}'`;
   const child = spawn("unshare", ["--mount", "--propagation", "slave", "sh", "-c", script], {
     cwd: "/",
     detached: true,
-    stdio: ["ignore", log, log],
-    env: { ...process.env, ...environmentOf(localHost()) },
+    stdio: ["ignore", logDescriptor, logDescriptor],
+    env: { ...process.env, ...engineEnvironment(localHost()) },
   });
   child.on("error", () => {
     // Ignore the error event. A failed spawn has no pid, which is reported below.
   });
-  closeSync(log);
+  closeSync(logDescriptor);
   child.unref();
   const identity = child.pid === undefined ? null : identityOf(child.pid);
   if (identity === null) throw new Error("unshare, of util-linux, could not be started.");
-  const state: State = { ...identity, dataFolder };
+  const state: EngineState = { ...identity, dataFolder };
   writeFileSync(stateFile, JSON.stringify(state));
-  const until = performance.now() + READY_WITHIN_MS;
+  const deadlineMs = performance.now() + START_TIMEOUT_MS;
   for (;;) {
     const engine = await findPrivateEngine();
     if (engine !== undefined) return engine;
     signal.throwIfAborted();
-    if (!isAlive(identity) || performance.now() >= until) break;
+    if (!isAlive(identity) || performance.now() >= deadlineMs) break;
     await delay(POLL_MS);
   }
   const logTail = readFileSync(logFile, "utf8").trim().split("\n").slice(-8).join("\n");
@@ -111,15 +120,15 @@ function daemonSettings(dataFolder: string): object {
     "data-root": dataFolder,
     "exec-root": join(runFolder, "exec"),
     pidfile: join(runFolder, "docker.pid"),
-    hosts: [PRIVATE_HOST],
-    bridge: BRIDGE,
+    hosts: [PRIVATE_DOCKER_HOST],
+    bridge: DEFAULT_BRIDGE,
     "default-address-pools": [ADDRESS_POOL],
     iptables: false,
     ip6tables: false,
     "ip-forward": false,
     "ip-masq": false,
     "exec-opts": ["native.cgroupdriver=cgroupfs"],
-    "cgroup-parent": CONTAINERS_GROUP,
+    "cgroup-parent": CONTAINERS_CGROUP,
     "shutdown-timeout": 3,
   };
 }
@@ -128,31 +137,32 @@ function daemonSettings(dataFolder: string): object {
  * Stops the engine and removes everything but its images. Idempotent, and works after a crash.
  * @throws with a list of any leftovers.
  */
-export async function stop(): Promise<void> {
-  const before = status();
-  const dataFolder = ("state" in before ? before.state?.dataFolder : undefined) ?? defaultDataRoot();
-  if (before.kind === "running" && before.state !== undefined) {
-    const thawTimer = setInterval(() => thaw(KERNEL), POLL_MS);
+export async function stopPrivateEngine(): Promise<void> {
+  const statusBeforeStop = engineStatus();
+  const dataFolder =
+    ("state" in statusBeforeStop ? statusBeforeStop.state?.dataFolder : undefined) ?? defaultDataRoot();
+  if (statusBeforeStop.kind === "running" && statusBeforeStop.state !== undefined) {
+    const thawTimer = setInterval(() => thawEngineCgroups(KERNEL_FOLDERS), POLL_MS);
     await pruneEngine(await findPrivateEngine());
-    if (isAlive(before.state)) process.kill(before.state.pid, "SIGTERM");
-    const until = performance.now() + EXIT_TIMEOUT_MS;
-    while (processesOf(KERNEL).length > 0 && performance.now() < until) await delay(POLL_MS);
+    if (isAlive(statusBeforeStop.state)) process.kill(statusBeforeStop.state.pid, "SIGTERM");
+    const deadlineMs = performance.now() + EXIT_TIMEOUT_MS;
+    while (enginePids(KERNEL_FOLDERS).length > 0 && performance.now() < deadlineMs) await delay(POLL_MS);
     clearInterval(thawTimer);
   }
-  const processes = await killGroup(KERNEL, EXIT_TIMEOUT_MS);
-  const groups = removeGroup(KERNEL);
-  const interfaces = await tearDownNetwork(commandRunner(), dataFolder);
+  const pids = await killEngineProcesses(KERNEL_FOLDERS, EXIT_TIMEOUT_MS);
+  const remainingCgroups = removeEngineCgroups(KERNEL_FOLDERS);
+  const remainingBridges = await tearDownNetwork(commandRunner(), dataFolder);
   const mounts = readFileSync("/proc/self/mounts", "utf8").split("\n");
-  const left = [
-    ...processes.map((pid) => `process ${pid}`),
-    ...groups,
-    ...interfaces,
+  const leftovers = [
+    ...pids.map((pid) => `process ${pid}`),
+    ...remainingCgroups,
+    ...remainingBridges,
     ...mounts
       .map((line) => line.split(" ")[1] ?? "")
-      .filter((point) => point.startsWith(`${dataFolder}/`) || point.startsWith(`${runFolder}/`)),
+      .filter((mountPoint) => mountPoint.startsWith(`${dataFolder}/`) || mountPoint.startsWith(`${runFolder}/`)),
   ];
-  if (left.length > 0) {
-    throw new Error(`The private engine left behind: ${left.join(", ")}. Run stop again.`);
+  if (leftovers.length > 0) {
+    throw new Error(`The private engine left behind: ${leftovers.join(", ")}. Run stop again.`);
   }
   // Delete Docker's network database, or the next start would recreate the old bridges.
   rmSync(join(dataFolder, "network"), { recursive: true, force: true });
@@ -161,29 +171,32 @@ export async function stop(): Promise<void> {
   tryOr(() => rmdirSync(SHIM_FOLDER), undefined);
 }
 
-/** Docker's data root for a new start. A running engine's is in state.json, since the cache path can change. */
+/** The data root for a newly started engine. state.json records the root in use, since the cache path can change. */
 function defaultDataRoot(): string {
   return join(localHost().cacheDir, "docker-engine", "data");
 }
 
 /** Returns a function that runs commands. It prefers the downloaded iptables to the host's. */
-function commandRunner(): Run {
+function commandRunner(): CommandRunner {
   const machine = localHost();
-  const environment = environmentOf(machine);
+  const environment = engineEnvironment(machine);
   return (file, ...args) => runCommand(machine, file, args, { environment, timeoutMs: 20_000 });
 }
 
-/** The private engine, if it answers. */
+/** Returns the private engine, or undefined if it does not answer. */
 async function findPrivateEngine(): Promise<DockerEngine | undefined> {
   const machine = localHost();
-  const engine = await findEngine({ ...machine, environment: { ...machine.environment, DOCKER_HOST: PRIVATE_HOST } });
+  const engine = await findEngine({
+    ...machine,
+    environment: { ...machine.environment, DOCKER_HOST: PRIVATE_DOCKER_HOST },
+  });
   return "version" in engine ? engine : undefined;
 }
 
-/** Removes all containers, networks and volumes, but no images. Ignores errors, since `stop` checks for leftovers. */
+/** Removes all containers, networks and volumes, but no images. Ignores errors, since leftovers are checked later. */
 async function pruneEngine(engine: DockerEngine | undefined): Promise<void> {
   if (engine === undefined) return;
-  const docker = (...args: readonly string[]) => dockerCommand(engine, args, { timeoutMs: DELETE_WITHIN_MS });
+  const docker = (...args: readonly string[]) => dockerCommand(engine, args, { timeoutMs: REMOVAL_TIMEOUT_MS });
   const containers = (await docker("ps", "--all", "--quiet")).stdout.split("\n").filter(Boolean);
   if (containers.length > 0) await docker("rm", "--force", "--volumes", ...containers);
   await docker("network", "prune", "--force");

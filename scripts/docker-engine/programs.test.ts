@@ -6,7 +6,7 @@ import { fakeMachine, type FakeMachine } from "../../fixtures/tools/fake-machine
 import { findEngine, privateProgramsFolder } from "../../harness/tools/docker.ts";
 import { ensureBaseImage } from "./base.ts";
 import type { KernelFolders } from "./group.ts";
-import { whyUnavailable } from "./programs.ts";
+import { whyEngineUnavailable } from "./programs.ts";
 
 /** With all that a private engine takes, nothing of which runs. */
 function ableMachine(): { machine: FakeMachine; kernel: KernelFolders } {
@@ -23,24 +23,24 @@ function ableMachine(): { machine: FakeMachine; kernel: KernelFolders } {
 test("nothing keeps a Debian with root and control groups of either kind from a private engine", () => {
   const { machine, kernel } = ableMachine();
   using _machine = machine;
-  expect(whyUnavailable(machine, kernel, 0)).toBeUndefined();
+  expect(whyEngineUnavailable(machine, kernel, 0)).toBeUndefined();
   rmSync(join(kernel.cgroupFolder, "freezer"), { recursive: true });
   writeFileSync(join(kernel.cgroupFolder, "cgroup.controllers"), "");
-  expect(whyUnavailable(machine, kernel, 0)).toBeUndefined();
+  expect(whyEngineUnavailable(machine, kernel, 0)).toBeUndefined();
 });
 
 test("what does is said, with what to do", () => {
   const { machine, kernel } = ableMachine();
   using _machine = machine;
-  expect(whyUnavailable(machine, kernel, 1000)).toContain("not root");
-  expect(whyUnavailable(machine, { ...kernel, cgroupFolder: "/nowhere" }, 0)).toContain("no control groups");
+  expect(whyEngineUnavailable(machine, kernel, 1000)).toContain("not root");
+  expect(whyEngineUnavailable(machine, { ...kernel, cgroupFolder: "/nowhere" }, 0)).toContain("no control groups");
   rmSync(machine.aptDir, { recursive: true });
-  expect(whyUnavailable(machine, kernel, 0)).toContain("names no mirror of Debian");
+  expect(whyEngineUnavailable(machine, kernel, 0)).toContain("names no mirror of Debian");
   // Nothing is downloaded then.
   mkdirSync(privateProgramsFolder(machine), { recursive: true });
-  expect(whyUnavailable(machine, kernel, 0)).toBeUndefined();
+  expect(whyEngineUnavailable(machine, kernel, 0)).toBeUndefined();
   rmSync(join(machine.searchPath[0] ?? "", "ip"));
-  expect(whyUnavailable(machine, kernel, 0)).toBe(
+  expect(whyEngineUnavailable(machine, kernel, 0)).toBe(
     "no ip on PATH. To have them: apt-get install iproute2 util-linux mount",
   );
 });

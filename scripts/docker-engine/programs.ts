@@ -9,9 +9,9 @@ import { dirname, join } from "node:path";
 import { whyAptUnavailable, unpackPackages } from "../../harness/tools/debian-packages.ts";
 import { privateProgramsFolder } from "../../harness/tools/docker.ts";
 import { findOnPath, type ToolHost } from "../../harness/tools/program.ts";
-import { hierarchyOf, KERNEL, type KernelFolders } from "./group.ts";
+import { cgroupHierarchyPath, KERNEL_FOLDERS, type KernelFolders } from "./group.ts";
 
-const PACKAGES: Readonly<Record<string, readonly string[]>> = {
+const PACKAGES_BY_RELEASE: Readonly<Record<string, readonly string[]>> = {
   trixie: ["docker.io", "docker-cli", "containerd", "tini"],
   bookworm: [
     ...["runc", "libseccomp2"],
@@ -21,13 +21,13 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Why this host cannot run a private engine and how to fix that, or undefined if it can. */
-export function whyUnavailable(
+export function whyEngineUnavailable(
   machine: ToolHost,
-  kernel: KernelFolders = KERNEL,
+  kernel: KernelFolders = KERNEL_FOLDERS,
   uid: number | undefined = process.getuid?.(),
 ): string | undefined {
   if (uid !== 0) return "an engine is root's, and this is not root";
-  if (hierarchyOf(kernel) === undefined)
+  if (cgroupHierarchyPath(kernel) === undefined)
     return `${kernel.cgroupFolder} has no control groups for containers. Mount them, e.g. mount -t cgroup2 none ${kernel.cgroupFolder}`;
   const missing = ["ip", "unshare", "mount"].filter((name) => findOnPath(machine, name) === undefined);
   if (missing.length > 0)
@@ -45,32 +45,32 @@ export async function fetchPrograms(
   if (existsSync(folder)) return;
   mkdirSync(dirname(folder), { recursive: true });
   using scratch = mkdtempDisposableSync(join(dirname(folder), ".unfinished-"));
-  const work = scratch.path;
-  const programs = join(work, "programs");
-  for (const [release, packages] of Object.entries(PACKAGES)) {
+  const workDir = scratch.path;
+  const stagingDir = join(workDir, "programs");
+  for (const [release, packages] of Object.entries(PACKAGES_BY_RELEASE)) {
     progress(`downloading ${packages.join(", ")} of Debian ${release}; nothing is installed`);
-    for (const item of await unpackPackages(machine, { release, packages, folder: join(work, release), signal }))
-      await cp(item.folder, programs, { recursive: true, verbatimSymlinks: true, force: true });
+    for (const unpacked of await unpackPackages(machine, { release, packages, folder: join(workDir, release), signal }))
+      await cp(unpacked.folder, stagingDir, { recursive: true, verbatimSymlinks: true, force: true });
   }
   // Create the symlinks that installing the package would create.
   for (const name of ["iptables", "ip6tables"]) {
-    const link = join(programs, "usr/sbin", name);
+    const link = join(stagingDir, "usr/sbin", name);
     rmSync(link, { force: true });
     symlinkSync("xtables-nft-multi", link);
   }
-  // A concurrent start may already have created the folder.
-  if (!existsSync(folder)) renameSync(programs, folder);
+  // Another `start` command may have created the folder in the meantime.
+  if (!existsSync(folder)) renameSync(stagingDir, folder);
 }
 
 /** Environment variables for running the unpacked programs. */
-export function environmentOf(machine: ToolHost): Readonly<Record<string, string>> {
+export function engineEnvironment(machine: ToolHost): Readonly<Record<string, string>> {
   const folder = privateProgramsFolder(machine);
   // Debian's name of the architecture, in the paths of its libraries.
   const triplet = process.arch === "arm64" ? "aarch64-linux-gnu" : "x86_64-linux-gnu";
-  const libraries = ["usr/lib", "lib"].flatMap((from) => [join(folder, from, triplet), join(folder, from)]);
+  const libraryDirs = ["usr/lib", "lib"].flatMap((libDir) => [join(folder, libDir, triplet), join(folder, libDir)]);
   return {
     PATH: [join(folder, "usr/bin"), join(folder, "usr/sbin"), join(folder, "sbin"), ...machine.searchPath].join(":"),
-    LD_LIBRARY_PATH: libraries.join(":"),
+    LD_LIBRARY_PATH: libraryDirs.join(":"),
     XTABLES_LIBDIR: join(folder, "usr/lib", triplet, "xtables"),
   };
 }

@@ -26,61 +26,62 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   cli: "everything",
 };
 
-/** Folders whose functions depend on their arguments only. `report` is not among them: it writes files. */
+/** Folders whose functions depend on their arguments only. `report` is not listed, because it writes files. */
 const PURE_FOLDERS: ReadonlySet<string> = new Set(["measure", "judge", "history", "inspect"]);
 
 /** The Node modules that pure code may import. */
 const PURE_NODE_MODULES: ReadonlySet<string> = new Set(["node:crypto", "node:buffer", "node:util"]);
 
 /**
- * What is wrong with an import, or undefined.
+ * Returns the lint error for an import, or undefined if the import is allowed.
  *
  * @param rootDir the project's folder
  * @param fromFile absolute path of the importing file
  * @param specifier as written in the import
  */
 export function importProblem(rootDir: string, fromFile: string, specifier: string): string | undefined {
-  const from = relative(rootDir, fromFile).split(sep);
+  const fromSegments = relative(rootDir, fromFile).split(sep);
   if (fromFile.endsWith(".test.ts")) return undefined;
-  const fromFolder = folderOf(from);
+  const fromFolder = restrictedFolderOf(fromSegments);
   if (fromFolder === undefined) return undefined;
-  if (!specifier.startsWith(".")) return packageProblem(fromFolder, specifier);
+  if (!specifier.startsWith(".")) return packageImportProblem(fromFolder, specifier);
 
-  const to = relative(rootDir, join(dirname(fromFile), specifier)).split(sep);
-  const toFolder = folderOf(to);
+  const toSegments = relative(rootDir, join(dirname(fromFile), specifier)).split(sep);
+  const toFolder = restrictedFolderOf(toSegments);
   if (fromFolder === toFolder) return undefined;
-  if (from[0] === "harness" && to[0] !== "harness") {
-    return `harness/${fromFolder} must not import ${to[0]}/: the harness knows no scenario, fixture or script.`;
+  if (fromSegments[0] === "harness" && toSegments[0] !== "harness") {
+    return `harness/${fromFolder} must not import ${toSegments[0]}/: the harness knows no scenario, fixture or script.`;
   }
-  if (toFolder === undefined || to[0] !== "harness") return undefined;
+  if (toFolder === undefined || toSegments[0] !== "harness") return undefined;
   const allowed = ALLOWED_IMPORTS[fromFolder];
-  if (from[0] === "harness" && allowed !== "everything" && !allowed?.includes(toFolder)) {
+  if (fromSegments[0] === "harness" && allowed !== "everything" && !allowed?.includes(toFolder)) {
     return `harness/${fromFolder} must not import harness/${toFolder} (scripts/lint/allowed-imports.ts has the table).`;
   }
   // A scenario may import a fault's file directly, so that a new fault needs no entry in index.ts.
-  if (from[0] === "scenarios" && toFolder === "fault" && to.length === 3) return undefined;
-  if (to.length !== 3 || to[2] !== "index.ts") {
+  if (fromSegments[0] === "scenarios" && toFolder === "fault" && toSegments.length === 3) return undefined;
+  if (toSegments.length !== 3 || toSegments[2] !== "index.ts") {
     return `Import harness/${toFolder}/index.ts: a folder shows its public face in that one file.`;
   }
   return undefined;
 }
 
-/** Returns the lint error for an import with a computed path, or undefined if this file may have one. */
+/** Returns the lint error for an import with a computed path, or undefined if this file may use such imports. */
 export function computedImportProblem(rootDir: string, fromFile: string): string | undefined {
-  const from = relative(rootDir, fromFile).split(sep);
-  if (fromFile.endsWith(".test.ts") || from[0] !== "harness" || folderOf(from) === "cli") return undefined;
+  const fromSegments = relative(rootDir, fromFile).split(sep);
+  if (fromFile.endsWith(".test.ts") || fromSegments[0] !== "harness" || restrictedFolderOf(fromSegments) === "cli")
+    return undefined;
   return "Only harness/cli may compute what it imports: a computed import cannot be checked against the table.";
 }
 
-function packageProblem(fromFolder: string, specifier: string): string | undefined {
+function packageImportProblem(fromFolder: string, specifier: string): string | undefined {
   if (!PURE_FOLDERS.has(fromFolder)) return undefined;
   if (!specifier.startsWith("node:") || PURE_NODE_MODULES.has(specifier)) return undefined;
   return `harness/${fromFolder} is pure and must not import ${specifier}: what it says depends on what it is given alone.`;
 }
 
 /** The harness subfolder of a path, or `scenarios`. Undefined for scripts and fixtures, which are unrestricted. */
-function folderOf(path: readonly string[]): string | undefined {
-  const [top, second] = path;
-  if (top === "harness") return path.length > 2 ? second : undefined;
-  return top === "scenarios" ? top : undefined;
+function restrictedFolderOf(path: readonly string[]): string | undefined {
+  const [topFolder, subfolder] = path;
+  if (topFolder === "harness") return path.length > 2 ? subfolder : undefined;
+  return topFolder === "scenarios" ? topFolder : undefined;
 }

@@ -7,20 +7,20 @@ import { computedImportProblem, importProblem } from "./allowed-imports.ts";
 interface RuleContext {
   readonly cwd: string;
   readonly filename: string;
-  report(problem: { readonly message: string; readonly node: Source }): void;
+  report(problem: { readonly message: string; readonly node: ImportSourceNode }): void;
 }
 
-interface Source {
+interface ImportSourceNode {
   readonly type: string;
   readonly value?: unknown;
   /** The static parts of a template literal. */
   readonly quasis?: readonly { readonly value: { readonly cooked: string | null } }[];
 }
 
-type Visitor = (node: { readonly source: Source | null }) => void;
+type Visitor = (node: { readonly source: ImportSourceNode | null }) => void;
 
 function create(context: RuleContext): Readonly<Record<string, Visitor>> {
-  const check: Visitor = ({ source }) => {
+  const checkImport: Visitor = ({ source }) => {
     if (source === null) return; // `export { name }` without a source
     const specifier = specifierOf(source);
     const message =
@@ -29,15 +29,15 @@ function create(context: RuleContext): Readonly<Record<string, Visitor>> {
         : importProblem(context.cwd, context.filename, specifier);
     if (message !== undefined) context.report({ message, node: source });
   };
-  const nodes = ["ImportDeclaration", "ImportExpression", "ExportAllDeclaration", "ExportNamedDeclaration"];
+  const nodeTypes = ["ImportDeclaration", "ImportExpression", "ExportAllDeclaration", "ExportNamedDeclaration"];
   // TSImportType: `type T = import("../x.ts").T`
-  return Object.fromEntries([...nodes, "TSImportType"].map((node) => [node, check]));
+  return Object.fromEntries([...nodeTypes, "TSImportType"].map((node) => [node, checkImport]));
 }
 
 export default { meta: { name: "boundaries" }, rules: { imports: { create } } };
 
 /** The import's specifier, or undefined if it is computed. */
-function specifierOf(source: Source): string | undefined {
+function specifierOf(source: ImportSourceNode): string | undefined {
   if (source.type === "Literal" && typeof source.value === "string") return source.value;
   if (source.type === "TemplateLiteral" && source.quasis?.length === 1)
     return source.quasis[0]?.value.cooked ?? undefined;

@@ -12,8 +12,8 @@ for (const { files: maxFiles, folders, lines: maxLines } of BUDGET) {
     (file) => !file.includes(".test."),
   );
   const lines = files.reduce((sum, file) => sum + readFileSync(file, "utf8").split("\n").length - 1, 0);
-  const isOver = lines > maxLines || files.length > maxFiles;
-  if (isOver) process.exitCode = 1;
+  const isOverBudget = lines > maxLines || files.length > maxFiles;
+  if (isOverBudget) process.exitCode = 1;
   const size = `${lines} of ${maxLines} lines, ${files.length} of ${maxFiles} files`;
-  process.stdout.write(`${folders.join(", ")}: ${size}${isOver ? ": OVER BUDGET, delete something" : ""}\n`);
+  process.stdout.write(`${folders.join(", ")}: ${size}${isOverBudget ? ": OVER BUDGET, delete something" : ""}\n`);
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { catalogueTable, readRow, type CatalogueRow } from "./catalogue-table.ts";
+import { catalogueTable, parseRow, type CatalogueRow } from "./catalogue-table.ts";
 
 function row(change: Partial<CatalogueRow> = {}): CatalogueRow {
   return {
@@ -57,6 +57,6 @@ test("shows each run that did not come out as expected, and takes no time from i
 });
 
 test("a line of the record is read back as it was, and one that is none is refused", () => {
-  expect(readRow(JSON.stringify(row()))).toEqual(row());
-  expect(() => readRow(JSON.stringify({ ...row(), asExpected: "yes" }))).toThrow();
+  expect(parseRow(JSON.stringify(row()))).toEqual(row());
+  expect(() => parseRow(JSON.stringify({ ...row(), asExpected: "yes" }))).toThrow();
 });

@@ -2,20 +2,20 @@
 import { z } from "zod";
 import { folderOf } from "../../harness/cli/catalogue.ts";
 
-/** The kind of run: normal, with control runs, or with an empty runbook. */
+/** The kinds of campaign run: normal, with control runs, or with an empty runbook. */
 export const RUN_KINDS = ["drill", "controls", "empty runbook"] as const;
 export type RunKind = (typeof RUN_KINDS)[number];
 
 /** One run of the campaign. */
-export type CatalogueRow = z.infer<typeof ROW>;
+export type CatalogueRow = z.infer<typeof ROW_SCHEMA>;
 
-const ROW = z.strictObject({
+const ROW_SCHEMA = z.strictObject({
   drillId: z.string(),
   runKind: z.enum(RUN_KINDS),
   seed: z.int(),
   commit: z.string(),
   outcome: z.string(),
-  /** True if the run passed or, with an empty runbook, failed. */
+  /** Whether the run ended as it should: failed if its runbook was empty, and passed otherwise. */
   asExpected: z.boolean(),
   recoveryHighMs: z.number().nullable(),
   /** Why the run did not pass. */
@@ -23,17 +23,17 @@ const ROW = z.strictObject({
 });
 
 /** Parses one line of the results file. @throws if it is invalid. */
-export function readRow(line: string): CatalogueRow {
-  return ROW.parse(JSON.parse(line));
+export function parseRow(line: string): CatalogueRow {
+  return ROW_SCHEMA.parse(JSON.parse(line));
 }
 
 /** One row per scenario: how many runs met expectations, the cases covered, and any unexpected results. */
 export function catalogueTable(rows: readonly CatalogueRow[]): string {
-  const scenarios = Map.groupBy(rows, ({ drillId }) => folderOf(drillId));
+  const runsByScenario = Map.groupBy(rows, ({ drillId }) => folderOf(drillId));
   return [
     "| drill | as expected | with its controls | empty runbook found out | cases | recovery time (high end) | not so |",
     "|---|---|---|---|---|---|---|",
-    ...[...scenarios].sort(([a], [b]) => (a < b ? -1 : 1)).map(([scenario, runs]) => tableRow(scenario, runs)),
+    ...[...runsByScenario].sort(([a], [b]) => (a < b ? -1 : 1)).map(([scenario, runs]) => tableRow(scenario, runs)),
   ].join("\n");
 }
 
@@ -41,26 +41,26 @@ function tableRow(scenario: string, rows: readonly CatalogueRow[]): string {
   const unexpected = rows.filter(({ asExpected }) => !asExpected);
   const cells = [
     `\`${scenario}\``,
-    ...RUN_KINDS.map((runKind) => share(rows.filter((row) => row.runKind === runKind))),
+    ...RUN_KINDS.map((runKind) => asExpectedText(rows.filter((row) => row.runKind === runKind))),
     String(new Set(rows.map(({ drillId }) => drillId)).size),
-    range(rows.filter((row) => row.asExpected).flatMap((row) => row.recoveryHighMs ?? [])),
-    unexpected.map(notAsExpected).join("; "),
+    timeRangeText(rows.filter((row) => row.asExpected).flatMap((row) => row.recoveryHighMs ?? [])),
+    unexpected.map(unexpectedRunText).join("; "),
   ];
   return `| ${cells.join(" | ")} |`;
 }
 
-function share(rows: readonly CatalogueRow[]): string {
+function asExpectedText(rows: readonly CatalogueRow[]): string {
   if (rows.length === 0) return "not run";
   return `${rows.filter(({ asExpected }) => asExpected).length} of ${rows.length}`;
 }
 
-function range(timesMs: readonly number[]): string {
+function timeRangeText(timesMs: readonly number[]): string {
   if (timesMs.length === 0) return "";
   const [low, high] = [Math.min(...timesMs), Math.max(...timesMs)].map((ms) => (ms / 1000).toFixed(2));
   return low === high ? `${low} s` : `${low} to ${high} s`;
 }
 
-function notAsExpected({ drillId, runKind, seed, outcome, summary }: CatalogueRow): string {
-  const why = summary.replaceAll(/[|\s]+/g, " ").slice(0, 160);
-  return `\`${drillId}\` ${runKind === "drill" ? "" : `${runKind} `}seed ${seed}: ${outcome}, ${why}`;
+function unexpectedRunText({ drillId, runKind, seed, outcome, summary }: CatalogueRow): string {
+  const shortSummary = summary.replaceAll(/[|\s]+/g, " ").slice(0, 160);
+  return `\`${drillId}\` ${runKind === "drill" ? "" : `${runKind} `}seed ${seed}: ${outcome}, ${shortSummary}`;
 }

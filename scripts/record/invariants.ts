@@ -1,7 +1,7 @@
 /** Generates docs/invariants.md, which lists every check and its rationale. A test keeps the file up to date. */
 import { CHECKS } from "../../harness/judge/index.ts";
 
-const HEAD = `# Invariants
+const DOCUMENT_INTRO = `# Invariants
 
 What every drill is judged by. Each is a pure function of the ledger in \`harness/judge/checks/\`, rests on a public
 document or issue (or, where it concerns the harness's own honesty, on one of its laws), and has a mutant that breaks it:
@@ -16,13 +16,13 @@ This page is made from the code: \`npx vitest run harness/judge/checks/invariant
 /** Renders docs/invariants.md. */
 export function invariantsDocument(): string {
   const rows = Object.entries(CHECKS).map(
-    ([id, { reason, proves, source }]) => `| \`${id}\` | ${proves} | ${reason} ${link(source)} |`,
+    ([id, { reason, proves, source }]) => `| \`${id}\` | ${proves} | ${reason} ${sourceLink(source)} |`,
   );
-  return `${HEAD}${rows.join("\n")}\n`;
+  return `${DOCUMENT_INTRO}${rows.join("\n")}\n`;
 }
 
-/** Makes internal links relative to docs/. */
-function link(address: string): string {
+/** Formats a check's source as a Markdown link. A path below docs/ becomes relative to that folder. */
+function sourceLink(address: string): string {
   if (address.startsWith("docs/")) return `([${address}](${address.slice("docs/".length)}))`;
   return `(<${address}>)`;
 }

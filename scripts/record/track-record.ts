@@ -1,14 +1,17 @@
-/** Puts a table into docs/track-record.md, between the markers of its name. */
+/** Updates the generated tables in docs/track-record.md. */
 import { readFile, writeFile } from "node:fs/promises";
 
-const FILE = "docs/track-record.md";
+const TRACK_RECORD_FILE = "docs/track-record.md";
 
 /** Replaces the text between `<!-- name:begin -->` and `<!-- name:end -->`. @throws if a marker is missing. */
 export async function writeTrackRecord(name: string, text: string): Promise<void> {
-  const page = await readFile(FILE, "utf8");
-  const begin = `<!-- ${name}:begin -->`;
-  const from = page.indexOf(begin);
-  const to = page.indexOf(`<!-- ${name}:end -->`);
-  if (from < 0 || to < from) throw new Error(`${FILE} has no markers for ${name}`);
-  await writeFile(FILE, `${page.slice(0, from + begin.length)}\n\n${text}\n\n${page.slice(to)}`);
+  const page = await readFile(TRACK_RECORD_FILE, "utf8");
+  const beginMarker = `<!-- ${name}:begin -->`;
+  const beginIndex = page.indexOf(beginMarker);
+  const endIndex = page.indexOf(`<!-- ${name}:end -->`);
+  if (beginIndex < 0 || endIndex < beginIndex) throw new Error(`${TRACK_RECORD_FILE} has no markers for ${name}`);
+  await writeFile(
+    TRACK_RECORD_FILE,
+    `${page.slice(0, beginIndex + beginMarker.length)}\n\n${text}\n\n${page.slice(endIndex)}`,
+  );
 }

@@ -1,6 +1,6 @@
 /**
  * The control plane of a Deckhouse cluster: etcd and an API server as static pods on each master. Deckhouse uses kubeadm's
- * layout, and kind runs kubeadm. Deckhouse's own controllers are not there (docs/fidelity.md).
+ * layout, and kind runs kubeadm. Deckhouse's own controllers do not run (docs/fidelity.md).
  */
 import { copyFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -16,7 +16,7 @@ import { nodeNamed, recordNode, stopMember } from "../members.ts";
 import { REGISTRY_HOSTS_PATCH, REGISTRY_IMAGE, startRegistry } from "./registry.ts";
 
 export interface DeckhouseOptions {
-  /** The number of control planes, named master-0, master-1... Three need 1.4 GiB and half a core. */
+  /** The number of control plane nodes (master-0, master-1...). Three nodes need 1.4 GiB and half a CPU core. */
   readonly masters: number;
   /** etcd's `--quota-backend-bytes`. Default: etcd's own, 2 GiB. */
   readonly quotaBytes?: number;
@@ -24,8 +24,8 @@ export interface DeckhouseOptions {
   readonly privateRegistry?: boolean;
 }
 
-/** Deckhouse's CLI. Runbooks use only `d8 k`, which is kubectl. */
-const D8 = `#!/bin/sh
+/** A stand-in for `d8Path`, Deckhouse's CLI. Runbooks use only `d8 k`, which runs kubectl. */
+const D8_SCRIPT = `#!/bin/sh
 [ "$1" = k ] || { echo "d8: only \\"d8 k\\" exists in a drill" >&2; exit 127; }
 shift
 exec kubectl "$@"
@@ -39,17 +39,17 @@ const POLL_INTERVAL_MS = 200;
 
 /**
  * A kubeadm control plane. The workload writes objects through each master's API server. Masters have `d8 k`, `kubectl`,
- * `crictl`, `etcdctl` and `etcdutl`; the workstation has the first two.
+ * `crictl`, `etcdctl` and `etcdutl`; the workstation has only `d8 k` and `kubectl`.
  */
 export function deckhouse(options: DeckhouseOptions): System {
   const { masters, privateRegistry = false } = options;
-  const names = controlPlaneNames(masters);
+  const masterNames = controlPlaneNames(masters);
   return {
     ...etcd({ members: masters }),
     id: "deckhouse",
     files: undefined,
     programs: ["kind", "kubectl", ...NODE_PROGRAMS],
-    // Skip command validation, since most commands run inside a pod.
+    // List no programs, so that the runbook's commands are not validated: most of them run inside a pod.
     commandLines: { programs: {} },
     needs: ["containers"],
     images: [
@@ -57,24 +57,24 @@ export function deckhouse(options: DeckhouseOptions): System {
       ...(masters > 1 ? [LOAD_BALANCER_IMAGE] : []),
       ...(privateRegistry ? [REGISTRY_IMAGE] : []),
     ],
-    nodeNames: names,
-    memberNames: names,
+    nodeNames: masterNames,
+    memberNames: masterNames,
     unsupported: UNSUPPORTED_FOR_OBJECTS,
     settings: {
       ...OBJECT_SETTINGS,
       // Probe less often, because each probe also hashes all of Kubernetes' own data.
       clusterProbePeriodMs: 500,
-      // Require a longer steady period, because the kubelet acts on a changed manifest only after some seconds.
+      // The cluster must stay steady for longer, because the kubelet takes seconds to notice a changed manifest.
       holdForMs: 10_000,
       steadyWithinMs: 90_000,
       convergeWithinMs: RESTART_TIMEOUT_MS,
       restartWithinMs: RESTART_TIMEOUT_MS,
     },
-    provision: async (context) => provision(options, context),
+    provision: async (context) => provisionDeckhouse(options, context),
   };
 }
 
-async function provision(
+async function provisionDeckhouse(
   { masters, privateRegistry = false, quotaBytes }: DeckhouseOptions,
   { programs, recorder, run, substrate }: ProvisionOptions,
 ): Promise<Cluster> {
@@ -87,14 +87,14 @@ async function provision(
     containerdConfigPatches: privateRegistry ? [REGISTRY_HOSTS_PATCH] : [],
   };
   const cluster = await createKindCluster({ config, controlPlanes: masters, engine, programs, run });
-  const d8 = join(run.workDir, "d8");
-  await writeFile(d8, D8, { mode: 0o755 });
-  const tools = { d8, kubectl: programs["kubectl"] ?? "" };
-  const workstation = await substrate.createWorkstation({ name: "workstation", programs: tools });
+  const d8Path = join(run.workDir, "d8");
+  await writeFile(d8Path, D8_SCRIPT, { mode: 0o755 });
+  const workstationPrograms = { d8: d8Path, kubectl: programs["kubectl"] ?? "" };
+  const workstation = await substrate.createWorkstation({ name: "workstation", programs: workstationPrograms });
   await cluster.logIn(workstation);
   for (const { rootDir } of cluster.nodes)
     for (const name of ["d8", ...NODE_PROGRAMS])
-      await copyFile(programs[name] ?? d8, join(rootDir, "usr/local/bin", name));
+      await copyFile(programs[name] ?? d8Path, join(rootDir, "usr/local/bin", name));
   if (privateRegistry) await startRegistry(cluster, engine, run);
 
   using watchers = new DisposableStack();
@@ -119,24 +119,24 @@ async function provision(
   for (const node of nodes) recordNode(node, { recorder, run });
 
   const { machine } = nodeNamed(nodes, cluster.name);
-  const read = async (path: string): Promise<string> => machine.readFile(`etc/kubernetes/${path}`);
+  const readKubernetesFile = async (path: string): Promise<string> => machine.readFile(`etc/kubernetes/${path}`);
   const client = {
-    certificate: await read("pki/etcd/healthcheck-client.crt"),
-    key: await read("pki/etcd/healthcheck-client.key"),
+    certificate: await readKubernetesFile("pki/etcd/healthcheck-client.crt"),
+    key: await readKubernetesFile("pki/etcd/healthcheck-client.key"),
   };
   const store = etcdCluster({
     name: "etcd",
     nodes,
     workstation,
-    authority: await read("pki/etcd/ca.crt"),
+    authority: await readKubernetesFile("pki/etcd/ca.crt"),
     client,
     run,
   });
-  // This user is in system:masters, so the API server never throttles the workload.
-  const kubeconfig = await read("super-admin.conf");
+  // The super-admin user is in the group system:masters, so the API server never throttles the workload.
+  const kubeconfig = await readKubernetesFile("super-admin.conf");
   const decode = (field: string): string => atob(new RegExp(`${field}: (\\S+)`).exec(kubeconfig)?.[1] ?? "");
   // Import the Kubernetes client only when needed, because it is slow to load.
-  const objects = (await import("../kubernetes/object-cluster.ts")).objectCluster({
+  const kubernetesCluster = (await import("../kubernetes/object-cluster.ts")).objectCluster({
     store,
     apiUrlOf: (node) => `https://${node.machine.address}:6443`,
     authority: decode("certificate-authority-data"),
@@ -145,12 +145,12 @@ async function provision(
   });
   const runningWatchers = watchers.move();
   return {
-    ...objects,
+    ...kubernetesCluster,
     restart: async (name) => restartStaticPod(nodeNamed(nodes, name), run),
     leftRunning: () => machines.flatMap((master) => master.leftRunning()),
     [Symbol.asyncDispose]: async () => {
       runningWatchers.dispose();
-      await objects[Symbol.asyncDispose]();
+      await kubernetesCluster[Symbol.asyncDispose]();
     },
   };
 }

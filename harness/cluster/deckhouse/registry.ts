@@ -1,4 +1,4 @@
-/** A registry that asks for a login, as Deckhouse's does. It is the only source of the control plane's images. */
+/** A password-protected image registry, like Deckhouse's. The first master pulls its images from here. */
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { RunContext } from "../../core/index.ts";
@@ -12,7 +12,7 @@ export const REGISTRY_IMAGE = "registry:2";
 export const REGISTRY_HOSTS_PATCH = `[plugins."io.containerd.grpc.v1.cri".registry]
 config_path = "/etc/containerd/certs.d"`;
 
-/** The login protects nothing: the registry holds public images, and only the run's network reaches it. */
+/** These credentials are not secret: the registry holds public images, and only the run's network can reach it. */
 const LOGIN = "drill:drill";
 const HTPASSWD = "drill:$2b$04$drillbookdrillbookdrieJQhAtANp/iAejoZ6/XMfvkE42hYo9wW";
 
@@ -38,9 +38,9 @@ export async function startRegistry(cluster: KindCluster, engine: EngineAddress,
     ...["run", "--detach", `--label=${RUN_LABEL}=${run.runId}`, `--network=${cluster.network.name}`, `--ip=${address}`],
     ...[`--volume=${folder}:${CONFIG_DIR}:ro`, REGISTRY_IMAGE],
   ]);
-  // The images keep their names. `server` replaces their public registry, so the node cannot fall back to it.
+  // The images keep their names. The `server` line in hosts.toml redirects all their pulls to this registry.
   // containerd 1.7 ignores a hosts.toml that has no `[host]` table.
-  const publish = `until curl --silent ${address}:5000; do sleep 0.2; done >/dev/null
+  const pushImagesScript = `until curl --silent ${address}:5000; do sleep 0.2; done >/dev/null
 images=$(awk '$1 == "image:" { print $2 }' /etc/kubernetes/manifests/*; containerd config dump | grep -o '[^ "]*/pause:[^"]*')
 for image in $images; do
   ctr --namespace=k8s.io images push --plain-http --user=${LOGIN} "${address}:5000/\${image#*/}" "$image" >/dev/null
@@ -48,7 +48,7 @@ for image in $images; do
   printf '%s\\n' 'server = "http://${address}:5000"' '[host]' >"/etc/containerd/certs.d/\${image%%/*}/hosts.toml"
 done
 echo "\${image%%/*}"`;
-  const host = await runDocker(engine, ["exec", cluster.containerId, "bash", "-ec", publish], PUSH_TIMEOUT_MS);
+  const host = await runDocker(engine, ["exec", cluster.containerId, "bash", "-ec", pushImagesScript], PUSH_TIMEOUT_MS);
   const [user, password] = LOGIN.split(":");
   await cluster.kubectl(["create", "namespace", "d8-system"]);
   await cluster.kubectl([

@@ -16,14 +16,14 @@ export interface DqliteClientOptions {
   /** The timeout per request, including the wait for the write lock. */
   readonly timeoutMs: number;
   readonly lock: WriteLock;
-  /** Reads the member's local copy. */
+  /** Reads a key from the member's own copy of the database, without asking the leader. */
   readonly readLocal: StoreClient["getLocal"];
 }
 
 const ERROR_PREFIX = "Error: ";
 
 /** The reply for a missing key. The text comes from Go's database/sql. */
-const NO_SUCH_KEY = `${ERROR_PREFIX}sql: no rows in result set\n`;
+const NO_SUCH_KEY_REPLY = `${ERROR_PREFIX}sql: no rows in result set\n`;
 
 export function dqliteClient({ clientUrl, readLocal, timeoutMs, lock }: DqliteClientOptions): StoreClient {
   const http = openHttp(clientUrl);
@@ -31,21 +31,21 @@ export function dqliteClient({ clientUrl, readLocal, timeoutMs, lock }: DqliteCl
   let isUnresponsive = false;
   return {
     put: async (key, value) => {
-      using guard = isUnresponsive ? null : await lock.take();
-      const remainingMs = Math.max(1, timeoutMs - (guard?.waitedMs ?? 0));
-      const reply = await http.exchange(pathOf(key), remainingMs, value);
+      using lockGuard = isUnresponsive ? null : await lock.take();
+      const remainingMs = Math.max(1, timeoutMs - (lockGuard?.waitedMs ?? 0));
+      const reply = await http.exchange(urlPathOf(key), remainingMs, value);
       isUnresponsive = reply.kind !== "whole";
       return writeAttempt(reply);
     },
-    get: async (key) => readAttempt(await http.exchange(pathOf(key), timeoutMs)),
+    get: async (key) => readAttempt(await http.exchange(urlPathOf(key), timeoutMs)),
     getLocal: readLocal,
-    delete: async () => unsupportedCall("deletes"),
-    transact: async () => unsupportedCall("transactions"),
+    delete: async () => throwUnsupported("deletes"),
+    transact: async () => throwUnsupported("transactions"),
     [Symbol.asyncDispose]: async () => http[Symbol.dispose](),
   };
 }
 
-function pathOf(key: string): string {
+function urlPathOf(key: string): string {
   return `/${key.split("/").map(encodeURIComponent).join("/")}`;
 }
 
@@ -59,17 +59,17 @@ export function writeAttempt(reply: HttpExchange): Attempt {
 export function readAttempt(reply: HttpExchange): Attempt {
   if (reply.kind !== "whole" || reply.status !== 200 || !reply.text.endsWith("\n"))
     return notAcknowledged(failureOf(reply));
-  if (reply.text === NO_SUCH_KEY) return acknowledged(null);
+  if (reply.text === NO_SUCH_KEY_REPLY) return acknowledged(null);
   return reply.text.startsWith(ERROR_PREFIX)
     ? notAcknowledged(failureOf(reply))
     : acknowledged(null, reply.text.slice(0, -1));
 }
 
-function unsupportedCall(feature: string): never {
+function throwUnsupported(feature: string): never {
   throw new RangeError(`this store lacks ${feature}`);
 }
 
-function matchError(text: string): (reply: HttpExchange) => boolean {
+function errorContains(text: string): (reply: HttpExchange) => boolean {
   return (reply) => reply.kind === "whole" && reply.text.startsWith(ERROR_PREFIX) && reply.text.includes(text);
 }
 
@@ -79,10 +79,10 @@ function matchError(text: string): (reply: HttpExchange) => boolean {
  */
 export const OUTCOME_TABLE: readonly OutcomeRow<HttpExchange>[] = [
   ...TRANSPORT_FAILURES,
-  unknown("locked", matchError("database is locked")),
-  unknown("no-leader", matchError("no available dqlite leader")),
+  unknown("locked", errorContains("database is locked")),
+  unknown("no-leader", errorContains("no available dqlite leader")),
   // SQLite reports any replication failure as a disk I/O error.
-  unknown("disk-error", matchError("disk I/O error")),
+  unknown("disk-error", errorContains("disk I/O error")),
   unknown("unreadable-answer", (reply) => reply.kind === "whole" && !reply.text.startsWith(ERROR_PREFIX)),
 ];
 
@@ -90,13 +90,13 @@ export const failureOf = (reply: HttpExchange): Failure => classify(OUTCOME_TABL
 
 // A lock that lets only one thread write at a time. dqlite rejects concurrent writes with `database is locked`, and
 // unlike MicroK8s, `dqlite-demo` does not retry them. The lock expires, so that a write to a hung member cannot block
-// the others.
+// writes to the other members.
 
-/** When the lock expires: later than a healthy write on a busy host (p99: 35 ms), but before a probe times out. */
+/** How long the lock may be held: longer than a healthy write (p99: 35 ms), but shorter than a probe's timeout. */
 const LOCK_TIMEOUT_MS = 400;
 
 const UNLOCKED = 0;
-/** Each lock holder has a random token up to this value, so that it cannot release another holder's lock. */
+/** The largest lock token. Each holder picks a random token, so that it cannot release another holder's lock. */
 const MAX_TOKEN = 2 ** 31 - 1;
 
 interface WriteLock {
@@ -111,27 +111,27 @@ export interface LockGuard extends Disposable {
 }
 
 export function writeLock(shared: SharedArrayBuffer = new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT)): WriteLock {
-  const state = new Int32Array(shared);
+  const lockState = new Int32Array(shared);
   return {
     shared,
     take: async () => {
       const token = 1 + Math.floor(Math.random() * MAX_TOKEN);
       const startMs = performance.now();
       for (;;) {
-        const holder = Atomics.compareExchange(state, 0, UNLOCKED, token);
+        const holderToken = Atomics.compareExchange(lockState, 0, UNLOCKED, token);
         const waitedMs = performance.now() - startMs;
-        if (holder === UNLOCKED) return holdLock(state, token, waitedMs);
+        if (holderToken === UNLOCKED) return createLockGuard(lockState, token, waitedMs);
         if (waitedMs >= LOCK_TIMEOUT_MS) return { isAcquired: false, waitedMs, [Symbol.dispose]: () => undefined };
-        await Atomics.waitAsync(state, 0, holder, LOCK_TIMEOUT_MS - waitedMs).value;
+        await Atomics.waitAsync(lockState, 0, holderToken, LOCK_TIMEOUT_MS - waitedMs).value;
       }
     },
   };
 }
 
-function holdLock(state: Int32Array, token: number, waitedMs: number): LockGuard {
+function createLockGuard(lockState: Int32Array, token: number, waitedMs: number): LockGuard {
   const release = (): void => {
     clearTimeout(expiryTimer);
-    if (Atomics.compareExchange(state, 0, token, UNLOCKED) === token) Atomics.notify(state, 0, 1);
+    if (Atomics.compareExchange(lockState, 0, token, UNLOCKED) === token) Atomics.notify(lockState, 0, 1);
   };
   const expiryTimer = setTimeout(release, LOCK_TIMEOUT_MS);
   return { isAcquired: true, waitedMs, [Symbol.dispose]: release };

@@ -13,13 +13,13 @@ import {
   callNode,
   parseLeader,
   parseMembers,
-  wireFailure,
+  classifyWireFailure,
   type WireMember,
   type WireReply,
 } from "./wire.ts";
 
-/** The stop timeout. On SIGTERM, a member may look for a leader for a minute (go-dqlite app/app.go, Handover). */
-const GRACEFUL_STOP_MS = 75_000;
+/** Long, because after SIGTERM a member may search for a leader for a minute (go-dqlite app/app.go, Handover). */
+const GRACEFUL_STOP_TIMEOUT_MS = 75_000;
 
 export function dqliteCluster(nodes: readonly ClusterNode[], workstation: Machine, run: RunContext): Cluster {
   const lock = writeLock();
@@ -45,7 +45,7 @@ export function dqliteCluster(nodes: readonly ClusterNode[], workstation: Machin
       return { ...status, stored };
     },
     scan: (node, options) => scanKeys(targetOf(node), options, run),
-    restart: async (node) => restartMember(nodeOf(node), run, GRACEFUL_STOP_MS),
+    restart: async (node) => restartMember(nodeOf(node), run, GRACEFUL_STOP_TIMEOUT_MS),
     isFatalLogLine,
     roleEnvironment: (bindings) => roleEnvironment(bindings, nodes),
     [Symbol.asyncDispose]: inspector[Symbol.asyncDispose],
@@ -54,7 +54,7 @@ export function dqliteCluster(nodes: readonly ClusterNode[], workstation: Machin
 
 type Peer = Pick<ClusterNode, "name" | "peerUrl">;
 
-/** dqlite uses plain `host:port`; the ledger needs URLs. */
+/** Converts dqlite's `host:port` address to a URL, which is the form that the ledger stores. */
 export const peerUrlOf = (address: string): string => `dqlite://${address}`;
 
 function peerAddress({ peerUrl }: Peer): { readonly host: string; readonly port: number } {
@@ -76,14 +76,14 @@ export function parseStatus(reply: WireReply, node: Peer): MemberStatus {
     ...EMPTY_STATUS,
     node: node.name,
     answered,
-    reason: answered ? null : wireFailure(reply).reason,
+    reason: answered ? null : classifyWireFailure(reply).reason,
     memberId: members?.find(({ address }) => peerUrlOf(address) === node.peerUrl)?.id ?? null,
     leaderId: leader?.id ?? null,
     members: members?.map(toListedMember) ?? null,
   };
 }
 
-/** dqlite lists neither names nor client URLs. */
+/** Converts a dqlite member to the ledger's format. dqlite reports no name or client URL, so those stay empty. */
 function toListedMember({ address, id, role }: WireMember): ListedMember {
   return { memberId: id, name: "", peerUrls: [peerUrlOf(address)], clientUrls: [], isLearner: role !== "voter" };
 }

@@ -1,9 +1,9 @@
-/** Members run `dqlite-demo`, built on the same go-dqlite `app` as MicroK8s's k8s-dqlite (docs/fidelity.md). */
+/** dqlite as a system under test. Members run `dqlite-demo`, built on go-dqlite like MicroK8s (docs/fidelity.md). */
 import { mkdir, symlink } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { DrillError, formatMs, type RunContext } from "../../core/index.ts";
 import type { UnsupportedFeatures } from "../../ledger/index.ts";
-import { controlGroup, type Node } from "../../machine/index.ts";
+import { serviceCgroupSuffix, type Node } from "../../machine/index.ts";
 import type { Cluster, ClusterNode, ProvisionOptions, System, SystemSettings } from "../cluster.ts";
 import { recordNode } from "../members.ts";
 import { dqliteCluster, peerUrlOf } from "./dqlite-cluster.ts";
@@ -14,9 +14,9 @@ export interface DqliteOptions {
   readonly members: number;
   /** Extra machines with a unit file but no member. Default: 0. */
   readonly spares?: number;
-  /** Gives each member a separate disk of this size; needs `own-disks`. */
+  /** Gives each member a separate disk of this size. Requires the capability `own-disks`. */
   readonly diskBytes?: number;
-  /** Extra commands on every node, such as `microk8s`: name to path. */
+  /** Extra commands to install on every node, such as `microk8s`. Maps each command's name to its file. */
   readonly nodeCommands?: Readonly<Record<string, string>>;
 }
 
@@ -32,11 +32,11 @@ const UNSUPPORTED_FEATURES: UnsupportedFeatures = {
   "state-hash": "no dqlite member hashes its data",
 };
 
-const SETTINGS: Partial<SystemSettings> = {
+const DQLITE_SETTINGS: Partial<SystemSettings> = {
   // Low rates, because dqlite handles one write at a time and each can take 160 ms on a shared disk.
   writesPerSecond: 15,
   readsPerSecond: 10,
-  // A long period, because probes add to the write load.
+  // Probe less often, because each probe is a write too.
   serviceProbePeriodMs: 300,
   // Long timeouts, because clients back off while they look for the leader (go-dqlite internal/protocol/connector.go).
   convergeWithinMs: 60_000,
@@ -58,10 +58,10 @@ export function dqlite(options: DqliteOptions): System {
     electionTimeoutMs: 3000,
     memberNames: nodeNames.slice(0, members),
     secondCluster: null,
-    // dqlite logs no rejection of a former member.
+    // Empty, because dqlite logs nothing when it rejects a former member.
     rejectionMessages: [],
     unsupported: UNSUPPORTED_FEATURES,
-    settings: SETTINGS,
+    settings: DQLITE_SETTINGS,
     provision: async (context) => provisionDqlite(nodeNames, options, context),
   };
 }
@@ -74,11 +74,11 @@ async function provisionDqlite(
   const disk = diskBytes === undefined ? {} : { disk: { path: LAYOUT.disk, sizeBytes: diskBytes } };
   const nodeOptions = { programs: { ...programs, ...nodeCommands }, recorder, ...disk };
   const machines = await Promise.all(nodeNames.map(async (name) => substrate.createNode({ name, ...nodeOptions })));
-  const nodes = machines.map((machine, index) => clusterNode(machine, run, index < memberCount));
+  const nodes = machines.map((machine, index) => toClusterNode(machine, run, index < memberCount));
   for (const node of nodes) recordNode(node, { recorder, run });
   const workstation = await substrate.createWorkstation({ name: "workstation", programs });
   const members = nodes.filter(({ initialRole }) => initialRole === "member");
-  await workstation.export({ DQLITE_SERVERS: members.map(({ machine }) => addressOf(machine).db).join(",") });
+  await workstation.export({ DQLITE_SERVERS: members.map(({ machine }) => memberAddressOf(machine).db).join(",") });
   const [firstMember] = members;
   for (const node of nodes)
     await installMemberFiles(node, firstMember === undefined || node === firstMember ? [] : [firstMember]);
@@ -92,8 +92,8 @@ async function provisionDqlite(
 }
 
 /** The node that `dqlite-demo` makes of a machine. */
-export function clusterNode(machine: Node, { runId }: Pick<RunContext, "runId">, isMember: boolean): ClusterNode {
-  const { api, db } = addressOf(machine);
+export function toClusterNode(machine: Node, { runId }: Pick<RunContext, "runId">, isMember: boolean): ClusterNode {
+  const { api, db } = memberAddressOf(machine);
   return {
     name: machine.name,
     clientUrl: `http://${api}`,
@@ -102,25 +102,25 @@ export function clusterNode(machine: Node, { runId }: Pick<RunContext, "runId">,
     dataDir: LAYOUT.dataDir,
     process: DQLITE_SERVICE,
     configuration: LAYOUT.unit,
-    processTag: controlGroup(runId, machine.name, DQLITE_SERVICE),
+    processTag: serviceCgroupSuffix(runId, machine.name, DQLITE_SERVICE),
     machine,
   };
 }
 
 /** Returns a member's addresses, with the ports from dqlite's examples. */
-export function addressOf({ address }: Node): MemberAddress {
+export function memberAddressOf({ address }: Node): MemberAddress {
   return { api: `${address}:8001`, db: `${address}:9001` };
 }
 
 async function installMemberFiles({ machine }: ClusterNode, joinTargets: readonly ClusterNode[]): Promise<void> {
-  const member = addressOf(machine);
+  const member = memberAddressOf(machine);
   await machine.export({ CLIENT_URL: `http://${member.api}`, DB_ADDRESS: member.db });
   const symlinkDir = join(machine.disk, LAYOUT.addresses);
   const dataDir = join(machine.disk, LAYOUT.dataDir);
   await mkdir(dataDir, { recursive: true });
   await mkdir(symlinkDir, { recursive: true });
   await symlink(relative(symlinkDir, dataDir), join(symlinkDir, member.db));
-  const joinAddresses = joinTargets.map((node) => addressOf(node.machine));
+  const joinAddresses = joinTargets.map((node) => memberAddressOf(node.machine));
   await machine.writeFile(LAYOUT.unit, dqliteUnit(member, joinAddresses));
 }
 
@@ -146,13 +146,13 @@ export async function waitUntilReady(
   }
 }
 
-/** The member's service, as MicroK8s calls it. */
+/** The name of the member's systemd service, the same as in MicroK8s. */
 export const DQLITE_SERVICE = "snap.microk8s.daemon-k8s-dqlite";
 
 /** A member's paths, relative to the machine's root. */
 const LAYOUT = {
   dataDir: "var/snap/microk8s/current/var/kubernetes/backend",
-  /** The mount point of the optional disk. It is above the data folder, so that other files can fill the disk. */
+  /** The mount point of the optional disk. It is the data folder's parent, so other files can fill the disk. */
   disk: "var/snap/microk8s/current/var/kubernetes",
   /** The `--dir` of `dqlite-demo`, which stores data in DIR/<address>. That path is a symlink to `dataDir`. */
   addresses: "var/lib/dqlite",
@@ -168,8 +168,8 @@ export interface MemberAddress {
 
 /** The member's systemd unit. A member without data joins `joinTargets`, or bootstraps a cluster if that is empty. */
 export function dqliteUnit(member: MemberAddress, joinTargets: readonly MemberAddress[]): string {
-  const flags = joinTargets.map(({ db }) => ` --join=${db}`);
-  const command = `dqlite-demo --api=${member.api} --db=${member.db} --dir=/${LAYOUT.addresses}${flags.join("")}`;
+  const joinFlags = joinTargets.map(({ db }) => ` --join=${db}`);
+  const command = `dqlite-demo --api=${member.api} --db=${member.db} --dir=/${LAYOUT.addresses}${joinFlags.join("")}`;
   return snapUnit(DQLITE_SERVICE, command);
 }
 

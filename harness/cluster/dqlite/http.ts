@@ -1,4 +1,4 @@
-/** HTTP/1.1 to one member, without retries. */
+/** Sends HTTP/1.1 requests to one dqlite member, without retries. */
 import { once } from "node:events";
 import { Agent, request, type IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
@@ -15,7 +15,7 @@ export interface HttpConnections extends Disposable {
   exchange(path: string, timeoutMs: number, body?: string): Promise<HttpExchange>;
 }
 
-/** Connects on first use. */
+/** Creates an HTTP client for one member. It connects only when the first request is sent. */
 export function openHttp(clientUrl: string): HttpConnections {
   const agent = new Agent({ keepAlive: true });
   let isClosed = false;
@@ -23,7 +23,7 @@ export function openHttp(clientUrl: string): HttpConnections {
     exchange: async (path, timeoutMs, body) => {
       if (isClosed) return { kind: "closed" };
       const httpRequest = request(clientUrl, { agent, path, method: body === undefined ? "GET" : "PUT" });
-      // `once` below reports errors. This listener keeps a later error from crashing the process.
+      // `once(...)` below catches errors before the response. This listener keeps later ones from crashing Node.
       httpRequest.on("error", () => undefined);
       let stage: CallStage = "connecting";
       httpRequest.once("socket", (socket) => {

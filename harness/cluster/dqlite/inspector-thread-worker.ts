@@ -1,7 +1,7 @@
 /** Reads a member's data folder directly, which also works while the member is down. */
 import { parentPort } from "node:worker_threads";
 import { DrillError } from "../../core/index.ts";
-import { highestNamedIndex, inspectStore, storesIn } from "../../inspect/index.ts";
+import { highestIndexInFileNames, inspectStore, detectStoreKinds } from "../../inspect/index.ts";
 import type { StoredLog } from "../../ledger/index.ts";
 import { openStoreFolder } from "../open-store-folder.ts";
 
@@ -9,15 +9,15 @@ parentPort?.on("message", (folder: string) => parentPort?.postMessage(inspectFol
 
 export function inspectFolder(folder: string): StoredLog | null {
   try {
-    using view = openStoreFolder(folder, folder);
-    if (!storesIn(view.files.map(({ name }) => name)).includes("dqlite")) return null;
-    const fileIndex = highestNamedIndex(view.files);
-    const { findings, last } = inspectStore(view, "dqlite");
+    using openedFolder = openStoreFolder(folder, folder);
+    if (!detectStoreKinds(openedFolder.files.map(({ name }) => name)).includes("dqlite")) return null;
+    const highestFileNameIndex = highestIndexInFileNames(openedFolder.files);
+    const { findings, last } = inspectStore(openedFolder, "dqlite");
     return {
       lastTerm: last === null ? null : String(last.term),
       lastIndex: last === null ? null : String(last.index),
-      fileNameIndex: fileIndex === null ? null : String(fileIndex),
-      writtenAtUnixMs: view.writtenAtUnixMs,
+      fileNameIndex: highestFileNameIndex === null ? null : String(highestFileNameIndex),
+      writtenAtUnixMs: openedFolder.writtenAtUnixMs,
       flaws: findings.flatMap(({ file, kind, what }) =>
         kind === "damage" ? [file === null ? what : `${file}: ${what}`] : [],
       ),

@@ -14,7 +14,7 @@ export interface InspectorThread extends AsyncDisposable {
   inspectFolder(folder: string): Promise<StoredLog | null>;
 }
 
-/** The thread keeps the process alive only while a request is pending. */
+/** Starts the thread that reads data folders. It keeps the process alive only while a request is pending. */
 export function openInspectorThread(): InspectorThread {
   const thread = new Worker(WORKER_URL, { name: "stored" });
   const pendingRequests: PromiseWithResolvers<StoredLog | null>[] = [];

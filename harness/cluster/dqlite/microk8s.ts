@@ -8,7 +8,7 @@ import { OBJECT_SETTINGS, UNSUPPORTED_FOR_OBJECTS } from "../kubernetes/object.t
 import { nodeNamed, recordNode, stopMember } from "../members.ts";
 import { kubeconfig, toSec1 } from "../rke/pki.ts";
 import { dqliteCluster } from "./dqlite-cluster.ts";
-import { addressOf, clusterNode, dqlite, DQLITE_SERVICE, snapUnit, type DqliteOptions } from "./dqlite.ts";
+import { memberAddressOf, toClusterNode, dqlite, DQLITE_SERVICE, snapUnit, type DqliteOptions } from "./dqlite.ts";
 
 /** In MicroK8s, this service also runs the kubelet and the controllers. */
 const API_SERVICE = "snap.microk8s.daemon-kubelite";
@@ -57,7 +57,7 @@ async function provisionMicroK8s(
   const nodeOptions = { programs: { ...programs, ...nodeCommands }, recorder };
   const machines = await Promise.all(nodeNames.map(async (name) => substrate.createNode({ name, ...nodeOptions })));
   const nodes = machines.map((machine) => ({
-    ...clusterNode(machine, run, true),
+    ...toClusterNode(machine, run, true),
     clientUrl: `https://${machine.address}:${API_PORT}`,
   }));
   for (const node of nodes) recordNode(node, { recorder, run });
@@ -111,10 +111,10 @@ async function makeCredentials(runId: string, nodes: readonly ClusterNode[]) {
 /** A member without `joinTarget` starts a new cluster. */
 async function installServices(node: ClusterNode, joinTarget: ClusterNode | undefined): Promise<void> {
   const { clientUrl, configuration, dataDir, machine } = node;
-  const { db } = addressOf(machine);
+  const { db } = memberAddressOf(machine);
   await machine.export({ CLIENT_URL: clientUrl, DB_ADDRESS: db, MICROK8S_KUBECONFIG: KUBECONFIG });
   await mkdir(join(machine.disk, dataDir), { recursive: true });
-  const joinFlag = joinTarget === undefined ? "" : ` --join=${addressOf(joinTarget.machine).db}`;
+  const joinFlag = joinTarget === undefined ? "" : ` --join=${memberAddressOf(joinTarget.machine).db}`;
   const member = `kine-dqlite --storage-dir=/${dataDir} --db=${db}${joinFlag}`;
   await machine.writeFile(configuration, snapUnit(DQLITE_SERVICE, member));
   const apiServer = [

@@ -3,7 +3,7 @@ import type { MemberStatus } from "../../ledger/index.ts";
 import type { RoleBinder } from "../cluster.ts";
 
 /**
- * How the operator picks the good node. `names`: by the highest number in a file name, then by modification time.
+ * How the operator picks the node to copy data from. `names`: by the highest number in a file name, then by mtime.
  * `log`: by the last term and index among undamaged folders. `mistaken`: picks the shortest log.
  */
 export type SourceStrategy = "names" | "log" | "mistaken";
@@ -14,7 +14,7 @@ interface RankedNode {
   readonly summary: string;
 }
 
-/** Assigns the roles `good` (the source of the copy), `behind` (the most stale) and `other`. Names break ties. */
+/** Assigns `good` (the node to copy data from), `behind` (the most outdated node) and `other`. Ties go by name. */
 export function goodAndBehind(strategy: SourceStrategy): RoleBinder {
   return (statuses) => {
     const ranking = statuses
@@ -23,13 +23,13 @@ export function goodAndBehind(strategy: SourceStrategy): RoleBinder {
     const nodesWithData = ranking.filter(({ status }) => status.stored !== null);
     const goodNode = strategy === "mistaken" ? nodesWithData.at(-1) : nodesWithData[0];
     const otherNodes = ranking.filter((entry) => entry !== goodNode);
-    const details = ranking.map(({ summary, status }) => `${status.node} ${summary}`).join(", ");
+    const nodeSummary = ranking.map(({ summary, status }) => `${status.node} ${summary}`).join(", ");
     const middleNodes = otherNodes.slice(0, -1);
     return [
       {
         role: "good",
         node: goodNode?.status.node ?? null,
-        reason: goodNode ? REASONS[strategy] : "no node has a store",
+        reason: goodNode ? REASON_BY_STRATEGY[strategy] : "no node has a store",
       },
       { role: "behind", node: otherNodes.at(-1)?.status.node ?? null, reason: "the shortest log among the others" },
       ...middleNodes.map(({ status }, index) => ({
@@ -37,11 +37,11 @@ export function goodAndBehind(strategy: SourceStrategy): RoleBinder {
         node: status.node,
         reason: "the remaining node",
       })),
-    ].map((binding) => ({ ...binding, reason: `${binding.reason}: ${details}` }));
+    ].map((binding) => ({ ...binding, reason: `${binding.reason}: ${nodeSummary}` }));
   };
 }
 
-const REASONS: Readonly<Record<SourceStrategy, string>> = {
+const REASON_BY_STRATEGY: Readonly<Record<SourceStrategy, string>> = {
   names: "the highest number in a file's name",
   log: "the highest term and index among undamaged stores",
   mistaken: "chosen by mistake, with the shortest log",
@@ -58,11 +58,11 @@ function rankOf({ stored }: MemberStatus, strategy: SourceStrategy): Omit<Ranked
       summary: `has ${fileNameIndex ?? "no number"} in its names and was written ${writeTime}`,
     };
   }
-  const logEnd = `ends at term ${lastTerm ?? "unknown"}, index ${lastIndex ?? "unknown"}`;
+  const logEndText = `ends at term ${lastTerm ?? "unknown"}, index ${lastIndex ?? "unknown"}`;
   const isIntact = flaws.length === 0 && lastTerm !== null && lastIndex !== null;
   return {
     rank: isIntact ? [1n, BigInt(lastTerm), BigInt(lastIndex)] : [0n],
-    summary: flaws.length === 0 ? logEnd : `${logEnd}, and is damaged`,
+    summary: flaws.length === 0 ? logEndText : `${logEndText}, and is damaged`,
   };
 }
 
@@ -80,20 +80,20 @@ export const goodAndNew: RoleBinder = (statuses) => {
   const nodesWithData = sortedStatuses.filter(({ stored }) => stored !== null).map(({ node }) => node);
   const [firstNode, ...extraNodes] = nodesWithData;
   const goodNode = extraNodes.length === 0 ? (firstNode ?? null) : null;
-  const details = nodesWithData.length === 0 ? "no node has a store" : `with a store: ${nodesWithData.join(", ")}`;
+  const nodeSummary = nodesWithData.length === 0 ? "no node has a store" : `with a store: ${nodesWithData.join(", ")}`;
   return [
-    { role: "good", node: goodNode, reason: details },
+    { role: "good", node: goodNode, reason: nodeSummary },
     ...sortedStatuses
       .filter(({ stored }) => stored === null)
-      .map(({ node }, index) => ({ role: `new-${index + 1}`, node, reason: `${node} has no store; ${details}` })),
+      .map(({ node }, index) => ({ role: `new-${index + 1}`, node, reason: `${node} has no store; ${nodeSummary}` })),
   ];
 };
 
 const ROLE_RENAMES: Readonly<Record<string, string>> = { behind: "failed", good: "healthy" };
 
 /**
- * Assigns `failed` to the member with the shortest log and `healthy` to the one with the longest. Even healthy members
- * differ slightly, so the runbook must check the machine before it acts.
+ * Assigns `failed` to the member with the shortest log and `healthy` to the one with the longest. Even healthy members'
+ * logs differ slightly in length, so the runbook must confirm that the `failed` member has really failed.
  */
 export const laggingAndHealthy: RoleBinder = (statuses) =>
   goodAndBehind("log")(statuses).flatMap(({ reason, node, role }) => {

@@ -8,9 +8,9 @@ import { DatabaseSync } from "node:sqlite";
 import { codeOf, type RunContext } from "../../core/index.ts";
 import { MARKER_MISSING, type StoredKey } from "../../ledger/index.ts";
 import type { Attempt, ScanResult, ScanOptions } from "../cluster.ts";
-import { hashValue, incompleteRead, PAGE_KEYS } from "../members.ts";
+import { hashValue, incompleteScan, PAGE_KEYS } from "../members.ts";
 import { acknowledged, notAcknowledged, type Failure } from "../outcomes.ts";
-import { dumpRequest, callNode, parseDump, wireFailure } from "./wire.ts";
+import { dumpRequest, callNode, parseDump, classifyWireFailure } from "./wire.ts";
 
 export interface DumpTarget {
   readonly host: string;
@@ -19,10 +19,10 @@ export interface DumpTarget {
   readonly folder: string;
 }
 
-/** The database of `dqlite-demo` (go-dqlite cmd/dqlite-demo). */
-const DATABASE = "demo";
+/** The name of the database that `dqlite-demo` creates (go-dqlite cmd/dqlite-demo). */
+const DATABASE_NAME = "demo";
 const POLL_INTERVAL_MS = 100;
-/** Do not retry with less time left than this, because that attempt would only time out and hide the real error. */
+/** The least time that must remain for a retry. A shorter attempt would time out and hide the real error. */
 const MIN_ATTEMPT_MS = 1000;
 
 /** Reads a member's keys. Waits for the marker write first, so that replication lag does not look like data loss. */
@@ -44,7 +44,7 @@ export async function* scanKeys(
       return { complete: true, reason: null, markerValueHash, revision: null, stateHash: null };
     }
     if (clock.nowMs() + POLL_INTERVAL_MS + MIN_ATTEMPT_MS >= deadlineMs)
-      return incompleteRead("rows" in result ? MARKER_MISSING : result.reason, markerValueHash);
+      return incompleteScan("rows" in result ? MARKER_MISSING : result.reason, markerValueHash);
     await clock.sleep(POLL_INTERVAL_MS, signal);
   }
 }
@@ -55,21 +55,21 @@ export async function readLocal(target: DumpTarget, key: string, timeoutMs: numb
   return acknowledged(null, result.rows.find((row) => row.key === key)?.value);
 }
 
-/** The `model` table of go-dqlite cmd/dqlite-demo. */
-interface Table {
+/** The rows of the `model` table, in which `dqlite-demo` stores its keys and values. */
+interface DumpedTable {
   readonly rows: readonly { readonly key: string; readonly value: string }[];
 }
 
-async function dumpTable(target: DumpTarget, timeoutMs: number): Promise<Table | Failure> {
-  const reply = await callNode(target, [dumpRequest(DATABASE)], timeoutMs);
-  if (reply.kind !== "answers") return wireFailure(reply);
+async function dumpTable(target: DumpTarget, timeoutMs: number): Promise<DumpedTable | Failure> {
+  const reply = await callNode(target, [dumpRequest(DATABASE_NAME)], timeoutMs);
+  if (reply.kind !== "answers") return classifyWireFailure(reply);
   await mkdir(target.folder, { recursive: true });
   const folder = await mkdtemp(join(target.folder, "dump-"));
   try {
     // Accept only the expected file names, so that a member's reply cannot write to other paths.
     for (const { bytes, name } of parseDump(reply.bodies[0]) ?? [])
-      if (name === DATABASE || name === `${DATABASE}-wal`) await writeFile(join(folder, name), bytes);
-    using database = new DatabaseSync(join(folder, DATABASE));
+      if (name === DATABASE_NAME || name === `${DATABASE_NAME}-wal`) await writeFile(join(folder, name), bytes);
+    using database = new DatabaseSync(join(folder, DATABASE_NAME));
     const rows = database.prepare("SELECT key, value FROM model").all();
     return { rows: rows.map(({ key, value }) => ({ key: String(key), value: String(value) })) };
   } catch (error) {

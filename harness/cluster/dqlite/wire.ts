@@ -17,15 +17,15 @@ export function encodeWord(value: bigint): Buffer {
 
 export function encodeText(text: string): Buffer {
   const bytes = Buffer.from(`${text}\0`);
-  return Buffer.concat([bytes], padToWords(bytes.length));
+  return Buffer.concat([bytes], roundUpToWholeWords(bytes.length));
 }
 
-function padToWords(lengthBytes: number): number {
+function roundUpToWholeWords(lengthBytes: number): number {
   return Math.ceil(lengthBytes / WORD_BYTES) * WORD_BYTES;
 }
 
-/** The header has the body's length in words, then the type. */
-export function frame({ body, type }: WireMessage): Buffer {
+/** Encodes a message for sending: a header with the body's length in words and the type, followed by the body. */
+export function encodeMessage({ body, type }: WireMessage): Buffer {
   const header = Buffer.alloc(HEADER_BYTES);
   header.writeUInt32LE(body.length / WORD_BYTES, 0);
   header.writeUInt8(type, 4);
@@ -50,7 +50,7 @@ export type WireReply =
   | TransportFailure;
 
 /** Classifies a reply that has no usable body. */
-export function wireFailure(reply: WireReply): Failure {
+export function classifyWireFailure(reply: WireReply): Failure {
   if (reply.kind === "answers") return { outcome: "unknown", reason: "unreadable-answer" };
   return reply.kind === "error" ? { outcome: "unknown", reason: reply.message } : classify(TRANSPORT_FAILURES, reply);
 }
@@ -58,7 +58,7 @@ export function wireFailure(reply: WireReply): Failure {
 const PROTOCOL_VERSION = 1n;
 const HEADER_BYTES = 8;
 
-const FAILURE_TYPE = 0;
+const FAILURE_RESPONSE_TYPE = 0;
 
 /** Sends the requests in order over one new connection, with a shared deadline. Never throws or retries. */
 export async function callNode(
@@ -73,7 +73,7 @@ export async function callNode(
   const sendNext = (): void => {
     const request = requests[bodies.length];
     if (request === undefined) resolve({ kind: "answers", bodies });
-    else socket.write(frame(request));
+    else socket.write(encodeMessage(request));
   };
   using _deadline = setTimeout(() => resolve({ kind: "deadline" }), timeoutMs);
   socket.on("error", (error) => resolve({ kind: "failure", stage, code: codeOf(error) }));
@@ -88,13 +88,13 @@ export async function callNode(
   socket.on("data", (chunk: Buffer) => {
     chunks.push(chunk);
     receivedBytes += chunk.length;
-    // Read only the header until the whole reply has arrived, because a dump comes in a thousand chunks.
+    // Join the chunks only once the whole reply has arrived, because a dump can come in a thousand chunks.
     const header = Buffer.concat(chunks.slice(0, HEADER_BYTES), HEADER_BYTES);
     const messageBytes = HEADER_BYTES + header.readUInt32LE(0) * WORD_BYTES;
     if (receivedBytes < messageBytes) return;
     const body = Buffer.concat(chunks.splice(0)).subarray(HEADER_BYTES, messageBytes);
     receivedBytes = 0;
-    if (header[4] === FAILURE_TYPE)
+    if (header[4] === FAILURE_RESPONSE_TYPE)
       return resolve({ kind: "error", message: body.toString("utf8", WORD_BYTES).split("\0")[0] ?? "" });
     bodies.push(body);
     sendNext();
@@ -114,7 +114,7 @@ export interface DumpedFile {
 }
 
 /** `DQLITE_VOTER`, `DQLITE_STANDBY`, `DQLITE_SPARE` (dqlite src/protocol.h). */
-const ROLES = ["voter", "stand-by", "spare"] as const;
+const ROLE_NAMES = ["voter", "stand-by", "spare"] as const;
 
 /** Returns the leader's id, or `{ id: null }` if there is no leader. Returns null for an invalid body. */
 export function parseLeader(body: Buffer | undefined): { readonly id: string | null } | null {
@@ -127,7 +127,7 @@ export function parseLeader(body: Buffer | undefined): { readonly id: string | n
 export function parseMembers(body: Buffer | undefined): readonly WireMember[] | null {
   return parseBody(body, ({ text, word }) =>
     Array.from({ length: Number(word()) }, () => {
-      const [id, address, role] = [String(word()), text(), ROLES[Number(word())]];
+      const [id, address, role] = [String(word()), text(), ROLE_NAMES[Number(word())]];
       if (role === undefined) throw new RangeError("unknown role");
       return { id, address, role };
     }),
@@ -156,7 +156,7 @@ function parseBody<T>(body: Buffer | undefined, parse: (reader: BodyReader) => T
   const text = (): string => {
     const length = body.indexOf(0, offset) - offset;
     if (length < 0) throw new RangeError("unterminated text");
-    return bytes(padToWords(length + 1)).toString("utf8", 0, length);
+    return bytes(roundUpToWholeWords(length + 1)).toString("utf8", 0, length);
   };
   return tryOr(() => parse({ bytes, text, word: () => bytes(WORD_BYTES).readBigUInt64LE() }), null);
 }

@@ -6,7 +6,7 @@ export interface Certificates {
   /** The self-signed CA. */
   readonly authority: KeyPair;
   readonly client: KeyPair;
-  /** Key pairs by node name. Each serves as both the server and the peer certificate. */
+  /** Key pairs by node name. A member uses the same pair for clients and for peers. */
   readonly members: Readonly<Record<string, KeyPair>>;
 }
 
@@ -22,16 +22,16 @@ export interface CertificateOptions {
  * On loopback, peer connections always come from this address, and etcd requires the source address in the peer's SANs
  * (client/pkg/transport/listener_tls.go, checkCertSAN).
  */
-const LOOPBACK_SOURCE = "127.0.0.1";
+const LOOPBACK_SOURCE_ADDRESS = "127.0.0.1";
 
 /** Generates keys and certificates in memory. */
 export async function makeCertificates({ authority: userCa, nodes, runId }: CertificateOptions): Promise<Certificates> {
   const { issue, ...authority } = await makeAuthority(`drillbook ${runId}`, userCa);
   const members = await Promise.all(
     nodes.map(async ({ address, name }) => {
-      // The certificate also serves as a client's: a member dials its peers, and its HTTP gateway dials its gRPC
+      // A member also acts as a TLS client: it connects to its peers, and its HTTP gateway connects to its gRPC
       // server.
-      const addresses = [...new Set([address, LOOPBACK_SOURCE, name, "localhost"])];
+      const addresses = [...new Set([address, LOOPBACK_SOURCE_ADDRESS, name, "localhost"])];
       return [name, await issue({ name, addresses, usages: ["server", "client"] })] as const;
     }),
   );

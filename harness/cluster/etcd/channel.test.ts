@@ -17,7 +17,7 @@ import { createSecureContext, createServer as createTlsServer } from "node:tls";
 import { Worker } from "node:worker_threads";
 import { afterEach, describe, expect, test } from "vitest";
 import { makeCertificates } from "./certificates.ts";
-import { encode, grpcMessage, openChannel, type Channel, type Reply } from "./channel.ts";
+import { encode, frameGrpcMessage, openChannel, type Channel, type Reply } from "./channel.ts";
 import { RPC } from "./rpc.ts";
 
 const certificates = await makeCertificates({ runId: "test", nodes: [{ name: "n1", address: "127.0.0.1" }] });
@@ -79,7 +79,7 @@ const put = async (channel: Channel, timeoutMs = 10_000, key = "k"): Promise<Rep
   channel.call(RPC.put, { key: Buffer.from(key) }, timeoutMs);
 
 const ANSWER = { header: { cluster_id: "18446744073709551615", member_id: "2", revision: "9007199254740993" } };
-const MESSAGE = grpcMessage(encode(RPC.put.response, ANSWER));
+const MESSAGE = frameGrpcMessage(encode(RPC.put.response, ANSWER));
 
 const answer = (stream: ServerHttp2Stream, body: Buffer = MESSAGE, trailers: object = { "grpc-status": "0" }): void => {
   stream.respond({ ":status": 200, "content-type": "application/grpc" }, { waitForTrailers: true });
@@ -149,7 +149,7 @@ describe("a call", () => {
     ["is a message that is cut", (stream) => answer(stream, MESSAGE.subarray(0, -1)), 200],
     ["is two messages", (stream) => answer(stream, Buffer.concat([MESSAGE, MESSAGE])), 200],
     ["is compressed", (stream) => answer(stream, Buffer.concat([Buffer.of(1), MESSAGE.subarray(1)])), 200],
-    ["is no message of this kind", (stream) => answer(stream, grpcMessage(Buffer.of(0x0a, 0x05))), 200],
+    ["is no message of this kind", (stream) => answer(stream, frameGrpcMessage(Buffer.of(0x0a, 0x05))), 200],
     ["has no status of gRPC", (stream) => answer(stream, MESSAGE, {}), 200],
     ["has a status that is no number", (stream) => answer(stream, MESSAGE, { "grpc-status": "OK" }), 200],
     [

@@ -1,5 +1,5 @@
 /**
- * gRPC to one member, without retries (docs/decisions/etcd-client.md). etcd serves gRPC and HTTP on the same port
+ * Calls one member over gRPC, without retries (docs/decisions/etcd-client.md). etcd serves HTTP on the same port
  * (server/embed/serve.go, grpcHandlerFunc).
  */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http2";
@@ -13,7 +13,7 @@ import type { Rpc } from "./rpc.ts";
 /** A gRPC channel that connects on first use. After disposal, calls in flight return `closed`. */
 export interface Channel extends Disposable {
   call(rpc: Rpc, request: Message, timeoutMs: number): Promise<Reply>;
-  /** HTTP GET. Returns null unless the status is 200. */
+  /** Fetches a page such as `/metrics` with HTTP GET. Returns null unless the status is 200. */
   page(path: string, timeoutMs: number): Promise<string | null>;
 }
 
@@ -25,9 +25,9 @@ export function openChannel(options: LinkOptions): Channel {
   const connections = openConnections(options);
   return {
     call: async (rpc, request, timeoutMs) => {
-      const body = grpcMessage(encode(rpc.request, request));
+      const body = frameGrpcMessage(encode(rpc.request, request));
       const reply = await connections.exchange({ headers: grpcHeaders(rpc.path), body }, timeoutMs);
-      return reply.kind === "whole" ? readReply(reply, rpc.response) : reply;
+      return reply.kind === "whole" ? toGrpcReply(reply, rpc.response) : reply;
     },
     page: async (path, timeoutMs) => {
       const reply = await connections.exchange({ headers: { ":path": path } }, timeoutMs);
@@ -38,13 +38,13 @@ export function openChannel(options: LinkOptions): Channel {
 }
 
 /**
- * A gRPC message's prefix: compression flag and length
+ * The size of the prefix before each gRPC message: one byte for the compression flag and four for the length
  * (https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md).
  */
 const HEAD_BYTES = 5;
 const GRPC_OK = "0";
 
-export function grpcMessage(message: Uint8Array): Buffer {
+export function frameGrpcMessage(message: Uint8Array): Buffer {
   const bytes = Buffer.allocUnsafe(HEAD_BYTES + message.length);
   bytes[0] = 0;
   bytes.writeUInt32BE(message.length, 1);
@@ -52,7 +52,7 @@ export function grpcMessage(message: Uint8Array): Buffer {
   return bytes;
 }
 
-function readReply({ body, headers, status }: HttpResponse, responseType: Type): Reply {
+function toGrpcReply({ body, headers, status }: HttpResponse, responseType: Type): Reply {
   const error = grpcError(headers);
   if (error !== null) return { kind: "error", ...error };
   const isComplete = body.length >= HEAD_BYTES && body[0] === 0 && body.readUInt32BE(1) === body.length - HEAD_BYTES;
@@ -68,7 +68,7 @@ export function grpcError(headers: IncomingHttpHeaders): { readonly code: number
   return { code: Number(code), message: typeof message === "string" ? unescape(message) : "" };
 }
 
-/** Reassembles messages from chunks; null stands for a malformed one. */
+/** Returns a function that takes a stream's chunks and returns the completed messages, with null for bad ones. */
 export function messageReader(responseType: Type): (chunk: Buffer) => readonly (Message | null)[] {
   let unparsedBytes: Buffer = Buffer.alloc(0);
   return (chunk) => {
@@ -102,6 +102,6 @@ export function decode(type: Type, bytes: Uint8Array): Message | null {
 export type Reply =
   | { readonly kind: "answer"; readonly body: Message }
   | { readonly kind: "error"; readonly code: number; readonly message: string }
-  /** `status` is the HTTP status. */
+  /** The response is not valid gRPC. `status` is its HTTP status. */
   | { readonly kind: "unreadable"; readonly status: number }
   | TransportFailure;

@@ -12,7 +12,7 @@ import {
   type OutcomeRow,
 } from "../outcomes.ts";
 import type { Channel, Message, Reply } from "./channel.ts";
-import { FAILED_TXN_RESPONSE, parseReply, RANGE_RESPONSE, RESPONSE, RPC, type KeyValue } from "./rpc.ts";
+import { FAILED_TXN_RESPONSE, parseReply, RANGE_RESPONSE, HEADER_ONLY_RESPONSE, RPC, type KeyValue } from "./rpc.ts";
 
 export function etcdClient(channel: Channel, timeoutMs: number): StoreClient {
   return {
@@ -29,9 +29,9 @@ export function etcdClient(channel: Channel, timeoutMs: number): StoreClient {
   };
 }
 
-/** Converts the reply to a write. It counts as acknowledged only if the response has a revision. */
+/** Interprets etcd's reply to a write. The write counts as acknowledged only if the reply has a revision. */
 function writeAttempt(reply: Reply): Attempt {
-  const revision = parseReply(RESPONSE, reply)?.header.revision ?? null;
+  const revision = parseReply(HEADER_ONLY_RESPONSE, reply)?.header.revision ?? null;
   return revision === null ? notAcknowledged(failureOf(reply)) : acknowledged(revision);
 }
 
@@ -45,15 +45,15 @@ function foundAttempt([keyValue]: readonly KeyValue[]): Attempt {
 }
 
 function transactionRequest({ writes, onlyIf }: Transaction): Message {
-  const success = writes.map(({ key, value }) =>
+  const successOps = writes.map(({ key, value }) =>
     value === null
       ? { request_delete_range: { key: Buffer.from(key) } }
       : { request_put: { key: Buffer.from(key), value: Buffer.from(value) } },
   );
-  if (onlyIf === null) return { success };
+  if (onlyIf === null) return { success: successOps };
   const key = Buffer.from(onlyIf.key);
   const compare = { key, target: "MOD", result: "EQUAL", mod_revision: onlyIf.revision };
-  return { compare: [compare], success, failure: [{ request_range: { key } }] };
+  return { compare: [compare], success: successOps, failure: [{ request_range: { key } }] };
 }
 
 function transactionAttempt(reply: Reply): TransactionAttempt {
@@ -71,14 +71,14 @@ function matchGrpcError(codes: readonly number[], message?: string): (reply: Rep
 /** Maps gRPC errors to write outcomes. The codes and messages come from etcd's api/v3rpc/rpctypes/error.go. */
 export const OUTCOME_TABLE: readonly OutcomeRow<Reply>[] = [
   ...TRANSPORT_FAILURES,
-  // An `answer` reaches this table only if it lacks a required field.
+  // A successful reply (kind `answer`) is classified here only if it lacks a required field.
   unknown("unreadable-answer", ({ kind }) => kind === "unreadable" || kind === "answer"),
   // etcd rejects the write before proposing it (server/etcdserver/v3_server.go, processInternalRaftRequestOnce). The
   // docs say code 8, but 3.6.14 sends code 2 (server/etcdserver/api/v3rpc/util.go, toGRPCErrorMap).
   refused("too-many-requests", matchGrpcError([2, 8], "etcdserver: too many requests")),
   // The write may have been applied: etcd returns this error both before proposing a write and while applying it.
   unknown("no-space", matchGrpcError([8], "etcdserver: mvcc: database space exceeded")),
-  // The request itself cannot be applied by any member.
+  // The request is malformed, so no member can apply it.
   refused("invalid-argument", matchGrpcError([3])),
   // etcd rejects the request before proposing it to raft.
   refused("unauthenticated", matchGrpcError([16])),

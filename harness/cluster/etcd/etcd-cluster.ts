@@ -14,11 +14,11 @@ export interface EtcdClusterOptions {
   readonly name: string;
   readonly nodes: readonly ClusterNode[];
   readonly workstation: Machine;
-  /** CA certificate, PEM. */
+  /** The CA certificate in PEM format. */
   readonly authority: string;
   readonly client: KeyPair;
   readonly run: RunContext;
-  /** Overrides a client URL that the harness cannot reach. */
+  /** Returns the URL at which the harness reaches a node. Default: the node's `clientUrl`. */
   readonly dial?: (node: ClusterNode) => string;
   /** Whether every node has the next minor version installed as `etcd-next`. */
   readonly canUpgrade?: boolean;
@@ -26,11 +26,11 @@ export interface EtcdClusterOptions {
 
 export const NEXT_ETCD = "etcd-next";
 
-/** Settings that 3.6 or 3.7 removed (https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/). None affects recovery. */
-const REMOVED_SETTINGS = /^(?:experimental-|enable-v2|proxy).*\n/gm;
+/** Matches settings that etcd 3.6 or 3.7 removed (https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/). */
+const REMOVED_SETTING_LINES = /^(?:experimental-|enable-v2|proxy).*\n/gm;
 
 /** The timeout for a graceful stop. It is well above etcd's longest internal wait during shutdown (7 s). */
-const GRACEFUL_STOP_MS = 30_000;
+const GRACEFUL_STOP_TIMEOUT_MS = 30_000;
 
 export function etcdCluster(options: EtcdClusterOptions): Cluster {
   const { authority, dial = ({ clientUrl }) => clientUrl, canUpgrade = false, nodes, run, workstation } = options;
@@ -38,25 +38,25 @@ export function etcdCluster(options: EtcdClusterOptions): Cluster {
   const credentials = createSecureContext({ ca: authority, cert: certificate, key: privateKey });
   const nodeOf = (name: string): ClusterNode => nodeNamed(nodes, name);
   const openChannels: Channel[] = [];
-  const channelTo = (name: string): Channel => {
+  const openChannelTo = (name: string): Channel => {
     const channel = openChannel({ clientUrl: dial(nodeOf(name)), credentials });
     openChannels.push(channel);
     return channel;
   };
   /** Status requests use their own connections, so that a stalled client cannot delay them. */
-  const statusChannels = new Map(nodes.map((node) => [node.name, channelTo(node.name)]));
+  const statusChannels = new Map(nodes.map((node) => [node.name, openChannelTo(node.name)]));
 
   return {
     name: options.name,
     secondCluster: null,
     nodes,
     workstation,
-    openClient: (node, { timeoutMs }) => etcdClient(channelTo(node), timeoutMs),
+    openClient: (node, { timeoutMs }) => etcdClient(openChannelTo(node), timeoutMs),
     openMemberClient: null,
     probeAccess: (node) => ({ kind: "etcd", clientUrl: dial(nodeOf(node)), authority, certificate, privateKey }),
     watches: { open: (node, watch) => openWatch({ clientUrl: dial(nodeOf(node)), credentials }, watch) },
     status: async (node, statusOptions) => {
-      const status = await fetchStatus(statusChannels.get(node) ?? channelTo(node), node, statusOptions);
+      const status = await fetchStatus(statusChannels.get(node) ?? openChannelTo(node), node, statusOptions);
       // Translate host names in peer URLs to addresses, because a runbook may add a member by its host name.
       const resolvePeerUrl = (url: string): string =>
         nodes.find(({ name }) => url === `https://${name}:2380`)?.peerUrl ?? url;
@@ -65,10 +65,10 @@ export function etcdCluster(options: EtcdClusterOptions): Cluster {
       return { ...status, members };
     },
     scan: async function* (node, scanOptions) {
-      using channel = channelTo(node);
+      using channel = openChannelTo(node);
       return yield* scanKeys(channel, scanOptions);
     },
-    restart: async (name) => restartMember(nodeOf(name), run, GRACEFUL_STOP_MS),
+    restart: async (name) => restartMember(nodeOf(name), run, GRACEFUL_STOP_TIMEOUT_MS),
     startNext: canUpgrade ? async (name) => startNextVersion(nodeOf(name)) : undefined,
     isFatalLogLine,
     mismatchedClusterId,
@@ -84,7 +84,7 @@ async function startNextVersion({ configuration: file, machine }: ClusterNode): 
   const upgradedUnit = unit.replace(/^(ExecStart=.*\/etcd)(?= |$)/m, "$1-next");
   if (upgradedUnit === unit) return false;
   await machine.writeFile(LAYOUT.unit, upgradedUnit);
-  await machine.writeFile(file, configuration.replaceAll(REMOVED_SETTINGS, ""));
+  await machine.writeFile(file, configuration.replaceAll(REMOVED_SETTING_LINES, ""));
   await machine.start(ETCD_SERVICE, "harness");
   return true;
 }

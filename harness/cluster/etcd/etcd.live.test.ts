@@ -5,15 +5,15 @@ import { createSecureContext } from "node:tls";
 import { afterAll, describe, expect, test, vi, type TestContext } from "vitest";
 import {
   readAllKeys,
-  leadersOf,
+  distinctLeaderIds,
   provisionedEtcd,
-  shell,
+  runInFreshShell,
   statusesOf,
   type TestCluster,
 } from "../../../fixtures/live/etcd-cluster.ts";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
 import type { Attempt } from "../cluster.ts";
-import { hashValue, processLog } from "../members.ts";
+import { hashValue, readProcessLog } from "../members.ts";
 import { openChannel } from "./channel.ts";
 import { etcd } from "./etcd.ts";
 import { RPC } from "./rpc.ts";
@@ -221,13 +221,13 @@ describe("a healthy cluster", () => {
     const stage = await healthy(context);
     const machines = [stage.cluster.workstation, ...stage.cluster.nodes.map((node) => node.machine)];
     const results = await Promise.all(
-      machines.map(async (machine) => shell(machine, "etcdctl endpoint health && etcdutl version")),
+      machines.map(async (machine) => runInFreshShell(machine, "etcdctl endpoint health && etcdutl version")),
     );
     expect(
       results.map((result) => result.exitCode),
       JSON.stringify(results),
     ).toEqual([0, 0, 0, 0]);
-    const node = await shell(
+    const node = await runInFreshShell(
       stage.cluster.nodes[1]?.machine ?? stage.cluster.workstation,
       'test -d /var/lib/etcd/member && grep -c "^name: $(hostname)$" /etc/etcd/etcd.conf.yml',
     );
@@ -299,7 +299,9 @@ describe("a healthy cluster", () => {
       ["n1", "exited", "harness"],
       ["n1", "started", "harness"],
     ]);
-    await expect.poll(async () => leadersOf(await statusesOf(stage.cluster)), { timeout: 60_000 }).toHaveLength(1);
+    await expect
+      .poll(async () => distinctLeaderIds(await statusesOf(stage.cluster)), { timeout: 60_000 })
+      .toHaveLength(1);
     expect((await stage.cluster.status("n1", { timeoutMs: 2000 })).memberId).toBe(before.memberId);
   });
 
@@ -320,12 +322,12 @@ describe("a healthy cluster", () => {
     expect((await cluster.status(name, { timeoutMs: 2000 })).memberId).toBe(before.memberId);
 
     await machine.remove(`${dataDir}/member/wal`);
-    const { length } = await processLog(machine, "etcd");
+    const { length } = await readProcessLog(machine, "etcd");
     await machine.signal("etcd", "SIGKILL", "harness");
     await machine.exited("etcd");
     await machine.start("etcd", "harness");
     await machine.exited("etcd");
-    const log = (await processLog(machine, "etcd", length)).toString("utf8").split("\n");
+    const log = (await readProcessLog(machine, "etcd", length)).toString("utf8").split("\n");
     expect(log.filter((line) => cluster.isFatalLogLine(line))).toEqual([expect.stringContaining('"error":"')]);
   });
 });
@@ -337,13 +339,15 @@ test("two clusters side by side: each is its own, one workstation reaches both, 
   const { cluster, entries } = await provisionedEtcd(two, { cleanup, programs });
   const { secondCluster } = cluster;
   if (secondCluster === null) throw new Error("the second cluster is missing");
-  await vi.waitFor(async () => expect(leadersOf(await statusesOf(secondCluster))).toHaveLength(1), { timeout: 60_000 });
+  await vi.waitFor(async () => expect(distinctLeaderIds(await statusesOf(secondCluster))).toHaveLength(1), {
+    timeout: 60_000,
+  });
   const ids = [...(await statusesOf(cluster)), ...(await statusesOf(secondCluster))].map((status) => status.clusterId);
   expect(new Set(ids).size).toBe(2);
   const put = 'ETCDCTL_ENDPOINTS="$EVENTS_ENDPOINTS" etcdctl put of events';
   const get =
     'for at in "$MAIN_ENDPOINTS" "$EVENTS_ENDPOINTS"; do ETCDCTL_ENDPOINTS="$at" etcdctl get of --print-value-only; done';
-  expect(await shell(cluster.workstation, `echo "$CLUSTERS"\n${put}\n${get}`)).toEqual({
+  expect(await runInFreshShell(cluster.workstation, `echo "$CLUSTERS"\n${put}\n${get}`)).toEqual({
     exitCode: 0,
     output: "main events\nOK\nevents\n",
   });

@@ -14,10 +14,10 @@ export interface EtcdOptions {
   readonly secondCluster?: { readonly name: string; readonly members: number };
   /** Extra machines without a member. Default: none. */
   readonly spares?: number;
-  /** `configured` spares have certificates and a configuration, `bare` ones only the programs. Default: configured. */
+  /** What a spare starts with: certificates and a configuration (`configured`, the default) or neither (`bare`). */
   readonly spareMachines?: "configured" | "bare";
   /**
-   * Whether each member has the CA's private key, as with kubeadm (https://kubernetes.io/docs/setup/best-practices/certificates/).
+   * Where the CA's private key is stored. `with-members` puts it on every member's machine, as kubeadm does.
    * Default: `nowhere`, since few runbooks issue certificates.
    */
   readonly authorityKey?: "with-members" | "nowhere";
@@ -33,9 +33,9 @@ export interface EtcdOptions {
   readonly dataDir?: string;
   /** Files to copy to every machine, such as scripts or a systemd drop-in: destination path to local file. Default: none. */
   readonly files?: Readonly<Record<string, string>>;
-  /** Initial data: a snapshot without authentication, generated values, or both. Default: empty. */
+  /** Initial data: a snapshot (with etcd's auth off), gigabytes of generated values, or both. Default: none. */
   readonly data?: { readonly snapshot?: string; readonly gigabytes?: number };
-  /** Extra server versions on every node, installed as `etcd-3.6.14`. Default: none. */
+  /** Extra etcd versions to install on every node, under names such as `etcd-3.6.14`. Default: none. */
   readonly extraVersions?: readonly string[];
   /** Extra flags for every member, e.g. `--snapshot-count=100`; default: none. */
   readonly flags?: readonly string[];
@@ -59,11 +59,11 @@ export function etcd(options: EtcdOptions): System {
   const {
     authorityKey,
     dataDir: _,
-    ...paths
+    ...standardPaths
   } = { ...LAYOUT, configuration: options.environmentFile?.slice(1) ?? LAYOUT.configuration };
-  const files = [...Object.values(paths), ...(options.authorityKey === "with-members" ? [authorityKey] : [])];
+  const files = [...Object.values(standardPaths), ...(options.authorityKey === "with-members" ? [authorityKey] : [])];
   const primarySpec: ClusterSpec = { ...options, name: options.name ?? "etcd", nodeNames, memberNames, flagsOf };
-  const electionTimeouts = memberNames.flatMap(
+  const electionTimeoutFlagValues = memberNames.flatMap(
     (name) => /--?election-timeout[= ](\d+)/.exec(flagsOf(name).join(" "))?.[1] ?? [],
   );
   const secondNames = secondSpec === undefined ? [] : numberedNames(`${secondSpec.name}-`, secondSpec.members);
@@ -86,10 +86,10 @@ export function etcd(options: EtcdOptions): System {
     needs: [],
     nodeNames,
     memberNames,
-    electionTimeoutMs: Math.max(1000, ...electionTimeouts.map(Number)),
+    electionTimeoutMs: Math.max(1000, ...electionTimeoutFlagValues.map(Number)),
     secondCluster,
     unsupported: {},
-    settings: settingsFor(options),
+    settings: settingsForDataSize(options),
     // Logged by a member that its peers reject (server/etcdserver/api/rafthttp/util.go).
     rejectionMessages: ["permanently removed from the cluster", "cluster ID mismatch"],
     provision: async (context) => provisionEtcd(primarySpec, secondCluster, context),
@@ -97,7 +97,7 @@ export function etcd(options: EtcdOptions): System {
 }
 
 /** Scales timeouts with the data size: each cluster probe hashes all data, and each member reads it at startup. */
-function settingsFor({ data, flags = [] }: EtcdOptions): System["settings"] {
+function settingsForDataSize({ data, flags = [] }: EtcdOptions): System["settings"] {
   if (data === undefined) return {};
   const gigabytes = (data.gigabytes ?? 0) + (data.snapshot === undefined ? 0 : statSync(data.snapshot).size / 1e9);
   const quotaBytes = Number(/--quota-backend-bytes=(\d+)/.exec(flags.join(" "))?.[1] ?? 2 ** 31);

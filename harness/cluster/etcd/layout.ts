@@ -21,7 +21,7 @@ export const LAYOUT = {
 
 /**
  * etcd's systemd unit. With `Type=notify`, as in etcd's contrib/systemd, `systemctl start` blocks until the member has
- * joined, so forever without quorum. The unit has no `Restart=`, so that the drill controls how long a member is down.
+ * joined, which it never does without quorum. There is no `Restart=`, so the drill controls how long a member is down.
  */
 export const ETCD_UNIT: string = `[Unit]
 Description=etcd key-value store
@@ -37,7 +37,7 @@ TimeoutStartSec=infinity
 WantedBy=multi-user.target
 `;
 
-/** An entry of `initial-cluster`. */
+/** A member's name and URLs, from which its entry in `initial-cluster` is built. */
 export interface MemberAddress {
   readonly name: string;
   readonly clientUrl: string;
@@ -46,11 +46,11 @@ export interface MemberAddress {
 
 export interface ConfigurationOptions {
   readonly member: MemberAddress & { readonly dataDir?: string };
-  /** The members of the new cluster, this one included. */
+  /** All members of the new cluster, including `member`. */
   readonly initialCluster: readonly MemberAddress[];
-  /** Makes the new cluster's id differ from those of other runs. */
+  /** etcd's `initial-cluster-token`. It gives the cluster a different id from those of other runs. */
   readonly token: string;
-  /** More settings, as flags, e.g. `--snapshot-count=100`; default: none. */
+  /** Extra settings, written as command-line flags, e.g. `--snapshot-count=100`. Default: none. */
   readonly flags?: readonly string[];
 }
 
@@ -76,38 +76,38 @@ ${tlsSettings}peer-transport-security:
 ${tlsSettings}`;
 }
 
-/** The same settings as `ETCD_*` variables, for systemd's `EnvironmentFile=`. */
+/** Generates the settings of `etcdConfiguration` as `ETCD_*` variables, for systemd's `EnvironmentFile=`. */
 export function etcdVariables({ flags = [], ...options }: ConfigurationOptions): string {
   const [mainYaml = "", peerYaml = ""] = etcdConfiguration(options).split("peer-transport-security:\n");
   const baseSettings = [...(mainYaml + peerYaml.replaceAll("  ", "peer-")).matchAll(/([\w-]+): (.+)/g)];
-  const settings = [...baseSettings, ...flags.map((flag) => FLAG.exec(flag) ?? [])];
+  const settings = [...baseSettings, ...flags.map((flag) => FLAG_PATTERN.exec(flag) ?? [])];
   return settings
     .map(([, name = "", value = "true"]) => `ETCD_${name.toUpperCase().replaceAll("-", "_")}="${value}"\n`)
     .join("");
 }
 
-/** The systemd unit for configuration through an environment file. */
+/** Returns a systemd unit that configures etcd from an environment file instead of the YAML file. */
 export function unitWithVariables(file: string): string {
   return ETCD_UNIT.replace(/ --config-file=.*/, `\nEnvironmentFile=${file}`);
 }
 
-const FLAG = /^--([\w-]+)(?:=(.*))?$/;
+const FLAG_PATTERN = /^--([\w-]+)(?:=(.*))?$/;
 
 /** Converts a flag to YAML. Durations must be in nanoseconds (etcd, server/embed/config.go). */
 function flagToYaml(flag: string): string {
-  const [, name = "", value = "true"] = FLAG.exec(flag) ?? [];
+  const [, name = "", value = "true"] = FLAG_PATTERN.exec(flag) ?? [];
   const durationMs = name === "auto-compaction-retention" ? undefined : parseDurationMs(value);
   if (durationMs !== undefined) return `${name}: ${durationMs * 1e6}\n`;
   return ["cipher-suites", "log-outputs"].includes(name) ? `${name}: [${value}]\n` : `${name}: ${value}\n`;
 }
 
-/** The endpoints and credentials for etcdctl. */
+/** The environment variables that give etcdctl its endpoints and TLS credentials. */
 export function etcdctlEnvironment(endpoints: readonly string[]): Readonly<Record<string, string>> {
-  return { ETCDCTL_ENDPOINTS: endpoints.join(","), ...CREDENTIALS };
+  return { ETCDCTL_ENDPOINTS: endpoints.join(","), ...ETCDCTL_TLS_VARIABLES };
 }
 
 /** etcdctl's TLS variables, without the endpoints. */
-export const CREDENTIALS: Readonly<Record<string, string>> = {
+export const ETCDCTL_TLS_VARIABLES: Readonly<Record<string, string>> = {
   ETCDCTL_CACERT: `/${LAYOUT.authority}`,
   ETCDCTL_CERT: `/${LAYOUT.clientCertificate}`,
   ETCDCTL_KEY: `/${LAYOUT.clientKey}`,
@@ -115,9 +115,9 @@ export const CREDENTIALS: Readonly<Record<string, string>> = {
 
 /** Workstation variables for multiple clusters: `CLUSTERS`, and each one's endpoints, e.g. `EVENTS_ENDPOINTS`. */
 export function multiClusterEnv(
-  endpointsOf: Readonly<Record<string, readonly string[]>>,
+  endpointsByCluster: Readonly<Record<string, readonly string[]>>,
 ): Readonly<Record<string, string>> {
-  const clusters = Object.entries(endpointsOf);
+  const clusters = Object.entries(endpointsByCluster);
   return {
     CLUSTERS: clusters.map(([name]) => name).join(" "),
     ...Object.fromEntries(
@@ -126,15 +126,15 @@ export function multiClusterEnv(
   };
 }
 
-/** Writes the client's credentials to the paths in `CREDENTIALS`. */
+/** Writes the CA certificate and the client's certificate and key to the paths where etcdctl expects them. */
 export async function writeCredentials(
   machine: Machine,
   { authority, client }: { readonly authority: string; readonly client: KeyPair },
 ): Promise<void> {
   await machine.writeFile(LAYOUT.authority, authority);
   await machine.writeFile(LAYOUT.clientCertificate, client.certificate);
-  await machine.writeFile(LAYOUT.clientKey, client.key, SECRET_MODE);
+  await machine.writeFile(LAYOUT.clientKey, client.key, PRIVATE_KEY_MODE);
 }
 
 /** The file mode for private keys, which only their owner may read. */
-export const SECRET_MODE = 0o600;
+export const PRIVATE_KEY_MODE = 0o600;

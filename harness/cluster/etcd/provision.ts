@@ -6,21 +6,21 @@ import { join, normalize } from "node:path";
 import { promisify } from "node:util";
 import { DrillError, type RunContext } from "../../core/index.ts";
 import { recorderOfSecondCluster } from "../../ledger/index.ts";
-import { controlGroup, type Machine, type Node } from "../../machine/index.ts";
+import { serviceCgroupSuffix, type Machine, type Node } from "../../machine/index.ts";
 import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
 import { recordNode } from "../members.ts";
 import type { Certificates } from "./certificates.ts";
 import { etcdCluster, NEXT_ETCD } from "./etcd-cluster.ts";
 import type { EtcdOptions } from "./etcd.ts";
 import {
-  CREDENTIALS,
+  ETCDCTL_TLS_VARIABLES,
   ETCD_SERVICE,
   ETCD_UNIT,
   etcdConfiguration,
   etcdctlEnvironment,
   etcdVariables,
   LAYOUT,
-  SECRET_MODE,
+  PRIVATE_KEY_MODE,
   multiClusterEnv,
   unitWithVariables,
   writeCredentials,
@@ -47,15 +47,15 @@ export async function provisionEtcd(
   const { programs, recorder, run, substrate } = options;
   const secondRecorder = secondCluster === null ? recorder : recorderOfSecondCluster(recorder, secondCluster.name);
   // The certificate library is slow to import, so load it while the machines boot.
-  const [nodes, { makeCertificates }] = await Promise.all([makeNodes(primary, options), import("./certificates.ts")]);
+  const [nodes, { makeCertificates }] = await Promise.all([createNodes(primary, options), import("./certificates.ts")]);
   const otherNodes =
-    secondCluster === null ? [] : await makeNodes(secondCluster, { ...options, recorder: secondRecorder });
+    secondCluster === null ? [] : await createNodes(secondCluster, { ...options, recorder: secondRecorder });
   for (const node of nodes) recordNode(node, { ...options, recorder });
   for (const node of otherNodes) recordNode(node, { ...options, recorder: secondRecorder });
   // The workstation boots while the members start. After an error, wait for that boot before the teardown begins.
   const workstationBoot = substrate.createWorkstation({ name: "workstation", programs });
-  const bootResult = Promise.allSettled([workstationBoot]);
-  await using _bootGuard = { [Symbol.asyncDispose]: async () => void (await bootResult) };
+  const workstationBootSettled = Promise.allSettled([workstationBoot]);
+  await using _waitForBootOnExit = { [Symbol.asyncDispose]: async () => void (await workstationBootSettled) };
   const allNodes = [...nodes, ...otherNodes];
   const certificates = await makeCertificates({
     runId: run.runId,
@@ -70,7 +70,7 @@ export async function provisionEtcd(
     await Promise.all(hosts.map(async (node) => configureNode(node, { cluster, members, token }, certificates)));
     for (const { machine } of hosts) await copyFiles(cluster, machine);
     if (cluster.data?.snapshot !== undefined) await restoreSnapshot(cluster.data.snapshot, members, token, options);
-    // Wait for each member's WAL before starting the next. New members that query each other at once stall for 1 s.
+    // Start a member only once the previous one has its WAL. Members that start together block each other for 1 s.
     for (const { dataDir, machine } of members) {
       await machine.start(ETCD_SERVICE, "harness");
       const deadlineMs = machine === members.at(-1)?.machine ? 0 : run.clock.nowMs() + 1000;
@@ -89,14 +89,14 @@ export async function provisionEtcd(
     secondCluster === null
       ? etcdctlEnvironment(endpoints)
       : {
-          ...CREDENTIALS,
+          ...ETCDCTL_TLS_VARIABLES,
           ...multiClusterEnv({
             [primary.name]: endpoints,
             [secondCluster.name]: otherNodes.map((node) => node.clientUrl),
           }),
         },
   );
-  const clusterOf = (cluster: ClusterSpec, hosts: readonly ClusterNode[]): Cluster => {
+  const connectToCluster = (cluster: ClusterSpec, hosts: readonly ClusterNode[]): Cluster => {
     const { authority, client } = certificates;
     return etcdCluster({
       name: cluster.name,
@@ -108,9 +108,9 @@ export async function provisionEtcd(
       canUpgrade: programs[NEXT_ETCD] !== undefined,
     });
   };
-  const cluster = clusterOf(primary, nodes);
+  const cluster = connectToCluster(primary, nodes);
   await generateData(cluster, primary.data?.gigabytes ?? 0, run);
-  return secondCluster === null ? cluster : pairClusters(cluster, clusterOf(secondCluster, otherNodes));
+  return secondCluster === null ? cluster : pairClusters(cluster, connectToCluster(secondCluster, otherNodes));
 }
 
 async function copyFiles({ files = {} }: ClusterSpec, { disk }: Machine): Promise<void> {
@@ -124,7 +124,7 @@ async function restoreSnapshot(
   token: string,
   { programs, run }: ProvisionOptions,
 ): Promise<void> {
-  const peers = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
+  const initialCluster = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
   for (const { dataDir, machine, name, peerUrl } of members) {
     const memberFlags = [
       "--name",
@@ -140,7 +140,7 @@ async function restoreSnapshot(
       snapshot,
       ...memberFlags,
       "--initial-cluster",
-      peers,
+      initialCluster,
       "--initial-cluster-token",
       token,
     ];
@@ -166,7 +166,7 @@ async function generateData(cluster: Cluster, gigabytes: number, { clock, signal
   }
 }
 
-/** Links the two clusters, and gives the runbook the variables `CLUSTER` and `CLUSTER_ENDPOINTS` for each. */
+/** Attaches the second cluster to the first. Each gives the runbook its own `CLUSTER` and `CLUSTER_ENDPOINTS`. */
 function pairClusters(cluster: Cluster, secondCluster: Cluster): Cluster {
   const withClusterEnv = (target: Cluster): Pick<Cluster, "roleEnvironment"> => ({
     roleEnvironment: (bindings) => ({
@@ -191,19 +191,19 @@ function membersOf(nodes: readonly ClusterNode[]): readonly ClusterNode[] {
 }
 
 /** Creates the machines, without recording them in the ledger or starting etcd. */
-async function makeNodes(
+async function createNodes(
   { dataDir, environmentFile, memberNames, nodeNames }: ClusterSpec,
   { programs, recorder, run, substrate }: ProvisionOptions,
 ): Promise<readonly ClusterNode[]> {
   const machines = await Promise.all(nodeNames.map(async (name) => substrate.createNode({ name, programs, recorder })));
   return machines.map((machine) => ({
-    ...clusterNode(machine, run, memberNames.includes(machine.name)),
+    ...toClusterNode(machine, run, memberNames.includes(machine.name)),
     ...(dataDir !== undefined && { dataDir: dataDir.slice(1) }),
     ...(environmentFile !== undefined && { configuration: environmentFile.slice(1) }),
   }));
 }
 
-function clusterNode(machine: Node, { runId }: Pick<RunContext, "runId">, isMember: boolean): ClusterNode {
+function toClusterNode(machine: Node, { runId }: Pick<RunContext, "runId">, isMember: boolean): ClusterNode {
   return {
     name: machine.name,
     clientUrl: `https://${machine.address}:2379`,
@@ -212,7 +212,7 @@ function clusterNode(machine: Node, { runId }: Pick<RunContext, "runId">, isMemb
     dataDir: LAYOUT.dataDir,
     configuration: LAYOUT.configuration,
     process: ETCD_SERVICE,
-    processTag: controlGroup(runId, machine.name, ETCD_SERVICE),
+    processTag: serviceCgroupSuffix(runId, machine.name, ETCD_SERVICE),
     machine,
   };
 }
@@ -243,7 +243,7 @@ async function configureNode(
   const keyPair = certificates.members[name];
   if (keyPair === undefined) throw new RangeError(`no certificate was made for ${name}`);
   await machine.writeFile(LAYOUT.memberCertificate, keyPair.certificate);
-  await machine.writeFile(LAYOUT.memberKey, keyPair.key, SECRET_MODE);
+  await machine.writeFile(LAYOUT.memberKey, keyPair.key, PRIVATE_KEY_MODE);
   await writeCredentials(machine, clientCredentials(certificates));
   const flags = cluster.flagsOf(name);
   await machine.writeFile(
@@ -256,7 +256,7 @@ async function configureNode(
     }),
   );
   if (initialRole === "member" && cluster.authorityKey === "with-members")
-    await machine.writeFile(LAYOUT.authorityKey, certificates.authority.key, SECRET_MODE);
+    await machine.writeFile(LAYOUT.authorityKey, certificates.authority.key, PRIVATE_KEY_MODE);
 }
 
 function clientCredentials({ authority, client }: Certificates): Parameters<typeof writeCredentials>[1] {

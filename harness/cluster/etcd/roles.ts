@@ -5,11 +5,11 @@ import type { RoleBinder, RoleBinding } from "../cluster.ts";
 type Statuses = readonly MemberStatus[];
 
 const sortedByNode = (statuses: Statuses): Statuses => statuses.toSorted((a, b) => (a.node < b.node ? -1 : 1));
-const namesOf = (statuses: Statuses): string => statuses.map(({ node }) => node).join(", ");
+const joinNodeNames = (statuses: Statuses): string => statuses.map(({ node }) => node).join(", ");
 const isLeader = (status: MemberStatus): boolean => reportsMemberId(status) && status.memberId === status.leaderId;
 
 /**
- * Assigns the role `survivor` to the only member that responds. It stays unassigned if none or several respond. The
+ * Assigns the role `survivor` to the only member that responds. No role is assigned if none or several respond. The
  * other nodes become `replacement-1`, `replacement-2`, ... in name order.
  */
 export const survivorAndReplacements: RoleBinder = (statuses) => {
@@ -17,7 +17,7 @@ export const survivorAndReplacements: RoleBinder = (statuses) => {
   if (survivor === undefined)
     return noSurvivor(statuses, `no member answers: ${statuses.map(describeStatus).join(", ")}`);
   if (otherResponders.length > 0)
-    return noSurvivor(statuses, `more than one member answers: ${namesOf([survivor, ...otherResponders])}`);
+    return noSurvivor(statuses, `more than one member answers: ${joinNodeNames([survivor, ...otherResponders])}`);
   const otherStatuses = sortedByNode(statuses).filter((status) => status !== survivor);
   const reason = `only ${survivor.node} answers; ${otherStatuses.map(describeStatus).join(", ")}`;
   return [{ role: "survivor", node: survivor.node, reason }, ...numberRoles("replacement", otherStatuses)];
@@ -90,7 +90,7 @@ export const spareMachines: RoleBinder = (statuses) => {
 /** Assigns `survivor` to the only responding member, and `lost-1`, `lost-2`, ... to the other members. */
 export const survivorAndLost: RoleBinder = withLostRoles(survivorAndReplacements);
 
-/** Like `survivorAndLost` on a healthy cluster: the leader is `survivor`. */
+/** Assigns roles on a healthy cluster: the leader is `survivor`, and the other members are `lost-1`, `lost-2`... */
 export const leaderAndLost: RoleBinder = withLostRoles(leaderAndReplacements);
 
 function withLostRoles(bind: RoleBinder): RoleBinder {
@@ -105,15 +105,15 @@ function withLostRoles(bind: RoleBinder): RoleBinder {
  * hash. Assigns `healthy` to the first other member. If the choice is ambiguous, the roles stay unassigned.
  */
 export const failedAndHealthy: RoleBinder = (statuses) => {
-  const [downStatus, ...otherDown] = statuses.filter((status) => !reportsMemberId(status));
-  if (otherDown.length > 0 && downStatus !== undefined)
-    return bindFailed(statuses, `more than one does not answer: ${namesOf([downStatus, ...otherDown])}`);
+  const [downStatus, ...otherDownStatuses] = statuses.filter((status) => !reportsMemberId(status));
+  if (otherDownStatuses.length > 0 && downStatus !== undefined)
+    return bindFailed(statuses, `more than one does not answer: ${joinNodeNames([downStatus, ...otherDownStatuses])}`);
   if (downStatus !== undefined) return bindFailed(statuses, `only ${describeStatus(downStatus)}`, downStatus);
   const hashes = statuses.map(
-    ({ stateHash: state }) => state && `${state.revision}/${state.compactRevision}/${state.hash}`,
+    ({ stateHash: hashInfo }) => hashInfo && `${hashInfo.revision}/${hashInfo.compactRevision}/${hashInfo.hash}`,
   );
   if (hashes.includes(null)) return bindFailed(statuses, "all members answer, but not all report a data hash");
-  // Find the member with a unique hash. This needs at least three members.
+  // Find the one member whose hash differs from all the others. This needs at least three members.
   const [outlier, ...moreOutliers] = statuses.filter(
     (_, index) => hashes.filter((hash) => hash === hashes[index]).length === 1,
   );

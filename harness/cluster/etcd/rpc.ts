@@ -1,4 +1,4 @@
-/** The subset of api/etcdserverpb/rpc.proto and api/mvccpb/kv.proto that is used here; the same in 3.5 to 3.7. */
+/** The parts of etcd's rpc.proto and kv.proto that Drillbook uses. They are the same in etcd 3.5 to 3.7. */
 import { parse, type Type } from "protobufjs";
 import { z } from "zod";
 import type { Reply } from "./channel.ts";
@@ -9,7 +9,7 @@ export interface Rpc {
   readonly response: Type;
 }
 
-const MESSAGES = `
+const PROTO_DEFINITIONS = `
   syntax = "proto3";
 
   message ResponseHeader { uint64 cluster_id = 1; uint64 member_id = 2; int64 revision = 3; }
@@ -69,7 +69,7 @@ const MESSAGES = `
   }
 `;
 
-const { root } = parse(MESSAGES, { keepCase: true });
+const { root } = parse(PROTO_DEFINITIONS, { keepCase: true });
 
 function defineRpc(path: string, request: string, response: string): Rpc {
   return { path: `/etcdserverpb.${path}`, request: root.lookupType(request), response: root.lookupType(response) };
@@ -93,28 +93,33 @@ export function parseReply<T>(schema: z.ZodType<T>, reply: Reply): T | undefined
 
 const int64 = z.string().regex(/^-?\d+$/);
 const optionalInt64 = int64.nullable().default(null);
-const bytes = z.custom<Buffer>(Buffer.isBuffer);
-const flag = z.boolean().default(false);
-const strings = z.array(z.string()).default([]);
+const bytesField = z.custom<Buffer>(Buffer.isBuffer);
+const booleanField = z.boolean().default(false);
+const stringListField = z.array(z.string()).default([]);
 
 const header = z.object({ cluster_id: int64, member_id: int64, revision: optionalInt64 });
-const kv = z.object({ key: bytes, value: bytes.default(Buffer.alloc(0)), mod_revision: int64, version: optionalInt64 });
+const kv = z.object({
+  key: bytesField,
+  value: bytesField.default(Buffer.alloc(0)),
+  mod_revision: int64,
+  version: optionalInt64,
+});
 const kvs = z.array(kv).default([]);
 const member = z.object({
   ID: int64,
   name: z.string().default(""),
-  peerURLs: strings,
-  clientURLs: strings,
-  isLearner: flag,
+  peerURLs: stringListField,
+  clientURLs: stringListField,
+  isLearner: booleanField,
 });
 
 export type KeyValue = z.infer<typeof kv>;
 
-export const RESPONSE = z.object({ header });
-export const RANGE_RESPONSE = z.object({ header, kvs, more: flag });
+export const HEADER_ONLY_RESPONSE = z.object({ header });
+export const RANGE_RESPONSE = z.object({ header, kvs, more: booleanField });
 export const MEMBER_LIST_RESPONSE = z.object({ members: z.array(member).min(1) });
 
-/** The response to a failed compare. Protobuf omits `succeeded: false`, so this matches on the else branch's result. */
+/** The response to a transaction whose condition was false. Protobuf omits `succeeded` when it is false. */
 export const FAILED_TXN_RESPONSE = z.object({
   header: header.extend({ revision: int64 }),
   succeeded: z.never().optional(),
@@ -126,7 +131,7 @@ export const STATUS_RESPONSE = z.object({
   leader: optionalInt64,
   raftTerm: optionalInt64,
   raftAppliedIndex: optionalInt64,
-  errors: strings,
+  errors: stringListField,
   dbSizeQuota: optionalInt64,
 });
 
@@ -139,8 +144,8 @@ export const HASH_RESPONSE = z.object({
 
 export const WATCH_RESPONSE = z.object({
   header: header.pick({ revision: true }),
-  created: flag,
-  canceled: flag,
+  created: booleanField,
+  canceled: booleanField,
   cancel_reason: z.string().default(""),
   compact_revision: optionalInt64,
   events: z.array(z.object({ type: z.enum(["PUT", "DELETE"]).default("PUT"), kv })).default([]),

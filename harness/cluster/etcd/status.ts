@@ -1,7 +1,7 @@
-/** One member's view of the cluster. These calls are read-only and need no leader. */
+/** Reads one member's status and keys. These calls work even if the cluster has no leader. */
 import { MARKER_MISSING, type StoredKey, type MemberStatus, type StateHash } from "../../ledger/index.ts";
 import type { ScanResult, ScanOptions, StatusOptions } from "../cluster.ts";
-import { EMPTY_STATUS, hashValue, incompleteRead, PAGE_KEYS } from "../members.ts";
+import { EMPTY_STATUS, hashValue, incompleteScan, PAGE_KEYS } from "../members.ts";
 import type { Channel, Message, Reply } from "./channel.ts";
 import { failureOf } from "./client.ts";
 import {
@@ -50,7 +50,7 @@ export async function fetchStatus(
       revision: status.header.revision,
       // Reduce `memberID:123 alarm:NOSPACE ` to `NOSPACE`. Keep other errors, such as `etcdserver: no leader`.
       alarms: status.errors.map((error) => /\balarm:(\w+)/.exec(error)?.[1] ?? error.trim()),
-      quotaBytes: status.dbSizeQuota ?? (await quotaInMetrics(channel, timeoutMs)),
+      quotaBytes: status.dbSizeQuota ?? (await fetchQuotaFromMetrics(channel, timeoutMs)),
     }),
   };
 }
@@ -62,14 +62,14 @@ function stateHashOf(reply: Reply, revision: string): StateHash | null {
   return { revision: body.hash_revision ?? revision, compactRevision: body.compact_revision, hash: String(body.hash) };
 }
 
-/** Matches the backend quota in etcd's metrics, the only place that reports it before 3.6. */
-const QUOTA_METRIC = /^etcd_server_quota_backend_bytes (\S+)$/m;
+/** Matches the storage quota in `/metrics`. Before 3.6, etcd reports the quota nowhere else. */
+const QUOTA_METRIC_PATTERN = /^etcd_server_quota_backend_bytes (\S+)$/m;
 
 /** Reads the backend quota from the member's metrics. Each call costs the member about 3 ms. */
-async function quotaInMetrics(channel: Pick<Channel, "page">, timeoutMs: number): Promise<string | null> {
+async function fetchQuotaFromMetrics(channel: Pick<Channel, "page">, timeoutMs: number): Promise<string | null> {
   const text = await channel.page("/metrics", timeoutMs);
   // The metric is a floating-point number, e.g. 2.147483648e+09, and is exact up to 2^53.
-  const bytes = Number(QUOTA_METRIC.exec(text ?? "")?.[1] ?? NaN);
+  const bytes = Number(QUOTA_METRIC_PATTERN.exec(text ?? "")?.[1] ?? NaN);
   return Number.isSafeInteger(bytes) && bytes > 0 ? String(bytes) : null;
 }
 
@@ -81,7 +81,7 @@ export async function* scanKeys(
   channel: Pick<Channel, "call">,
   { marker, prefix, timeoutMs }: ScanOptions,
 ): AsyncGenerator<readonly StoredKey[], ScanResult> {
-  if (marker === null) return incompleteRead("no marker was written");
+  if (marker === null) return incompleteScan("no marker was written");
   const readLocal = async (query: Message) => {
     const reply = await channel.call(RPC.range, { ...query, serializable: true }, timeoutMs);
     return (
@@ -89,19 +89,19 @@ export async function* scanKeys(
     );
   };
   const markerRange = await readLocal({ key: Buffer.from(marker.key) });
-  if ("error" in markerRange) return incompleteRead(markerRange.error);
+  if ("error" in markerRange) return incompleteScan(markerRange.error);
   const [markerKv] = markerRange.kvs;
-  if (markerKv === undefined) return incompleteRead(MARKER_MISSING);
+  if (markerKv === undefined) return incompleteScan(MARKER_MISSING);
   const markerValueHash = hashValue(markerKv.value);
-  if (markerValueHash !== hashValue(marker.value)) return incompleteRead(MARKER_MISSING, markerValueHash);
+  if (markerValueHash !== hashValue(marker.value)) return incompleteScan(MARKER_MISSING, markerValueHash);
   const revision = markerKv.mod_revision;
   for (let range = prefixRange(prefix); ;) {
     const page = await readLocal({ ...range, limit: PAGE_KEYS, revision });
-    if ("error" in page) return incompleteRead(page.error, markerValueHash);
+    if ("error" in page) return incompleteScan(page.error, markerValueHash);
     const lastKv = page.kvs.at(-1);
-    if (lastKv !== undefined) yield page.kvs.map(toKeyRecord);
+    if (lastKv !== undefined) yield page.kvs.map(toStoredKey);
     if (!page.more) break;
-    if (lastKv === undefined) return incompleteRead("a page was empty but had `more` set", markerValueHash);
+    if (lastKv === undefined) return incompleteScan("a page was empty but had `more` set", markerValueHash);
     // Continue at the next possible key: the last key plus a zero byte.
     range = { ...range, key: Buffer.concat([lastKv.key, Buffer.of(0)]) };
   }
@@ -109,7 +109,7 @@ export async function* scanKeys(
   return { complete: true, revision, markerValueHash, reason: null, stateHash };
 }
 
-function toKeyRecord({ key, mod_revision, value, version }: KeyValue): StoredKey {
+function toStoredKey({ key, mod_revision, value, version }: KeyValue): StoredKey {
   return { key: key.toString(), valueHash: hashValue(value), revision: mod_revision, version };
 }
 

@@ -1,9 +1,9 @@
 /** Watches on real etcd: what the harness relies on is seen here to be so. */
 import { afterAll, expect, test, vi, type TestContext } from "vitest";
 import {
-  leadersOf,
+  distinctLeaderIds,
   provisionedEtcd,
-  shell,
+  runInFreshShell,
   statusesOf,
   type TestCluster,
 } from "../../../fixtures/live/etcd-cluster.ts";
@@ -94,7 +94,7 @@ test("a watch whose revisions are gone is told so", async (context) => {
   const { cluster } = await healthy(context);
   await using client = cluster.openClient("n1", { timeoutMs: 5000 });
   const { revision } = await client.put("elsewhere", "2");
-  expect(await shell(cluster.workstation, `etcdctl compact ${revision}`)).toMatchObject({ exitCode: 0 });
+  expect(await runInFreshShell(cluster.workstation, `etcdctl compact ${revision}`)).toMatchObject({ exitCode: 0 });
   const { signal } = new AbortController();
   const watch = watching(cluster, "n1", { prefix: "watched/", fromRevision: "2", signal });
   expect(await watch.end).toMatchObject({ kind: "cancelled", compactRevision: revision });
@@ -112,7 +112,9 @@ test("a watch at a member that is stopped is lost, and nobody takes one while it
   const refused = watching(cluster, "n3", { prefix: "watched/", fromRevision: null, signal });
   expect(await refused.end).toEqual({ kind: "not-opened", reason: "ECONNREFUSED" });
   await machine?.start("etcd", "harness");
-  await vi.waitFor(async () => expect(leadersOf(await statusesOf(cluster))).toHaveLength(1), { timeout: 60_000 });
+  await vi.waitFor(async () => expect(distinctLeaderIds(await statusesOf(cluster))).toHaveLength(1), {
+    timeout: 60_000,
+  });
 });
 
 test("a watch at a member that has lost its majority ends and says so", async (context) => {
@@ -124,5 +126,7 @@ test("a watch at a member that has lost its majority ends and says so", async (c
   for (const machine of others) await machine.signal("etcd", "SIGKILL", "harness");
   expect(await watch.end).toEqual({ kind: "lost", reason: "etcdserver: no leader" });
   for (const machine of others) await machine.start("etcd", "harness");
-  await vi.waitFor(async () => expect(leadersOf(await statusesOf(cluster))).toHaveLength(1), { timeout: 60_000 });
+  await vi.waitFor(async () => expect(distinctLeaderIds(await statusesOf(cluster))).toHaveLength(1), {
+    timeout: 60_000,
+  });
 });

@@ -5,13 +5,13 @@
 import type { WatchEvent } from "../../ledger/index.ts";
 import type { LinkOptions } from "../http2/connections.ts";
 import { streamWatch, type WatchEnd, type WatchItem, type WatchMessage, type WatchOptions } from "../watches.ts";
-import { encode, grpcError, grpcHeaders, grpcMessage, messageReader, type Message } from "./channel.ts";
+import { encode, grpcError, grpcHeaders, frameGrpcMessage, messageReader, type Message } from "./channel.ts";
 import { RPC, WATCH_RESPONSE } from "./rpc.ts";
 import { prefixRange } from "./status.ts";
 
 export function openWatch(target: LinkOptions, options: WatchOptions): AsyncGenerator<WatchMessage, WatchEnd> {
   const createRequest = { ...prefixRange(options.prefix), start_revision: options.fromRevision };
-  const body = grpcMessage(encode(RPC.watch.request, { create_request: createRequest }));
+  const body = frameGrpcMessage(encode(RPC.watch.request, { create_request: createRequest }));
   const readMessages = messageReader(RPC.watch.response);
   return streamWatch(target, options, {
     // Keep the request open: etcd ends a watch when the client half-closes.

@@ -1,4 +1,4 @@
-/** Sends all requests over one HTTP/2 connection, so that requests that pile up in an outage need no new handshakes. */
+/** An HTTP/2 client. Requests share one connection, so a backlog during an outage causes no extra handshakes. */
 import {
   connect as connectHttp2,
   constants,
@@ -22,7 +22,7 @@ interface TrackedLink {
   lastReplyAtMs: number;
   callsInFlight: number;
   /** A retired connection takes no new calls and closes when its last call ends. */
-  retired: boolean;
+  isRetired: boolean;
 }
 
 export function openConnections(options: LinkOptions): Connections {
@@ -30,25 +30,25 @@ export function openConnections(options: LinkOptions): Connections {
   let activeLink: TrackedLink | null = null;
   let isClosed = false;
 
-  const currentLink = (): TrackedLink => {
-    if (activeLink !== null && !activeLink.retired && activeLink.link.accepts()) return activeLink;
+  const getOrOpenLink = (): TrackedLink => {
+    if (activeLink !== null && !activeLink.isRetired && activeLink.link.acceptsRequests()) return activeLink;
     const link = openLink(options, () => links.delete(connection));
-    const connection: TrackedLink = { link, lastReplyAtMs: performance.now(), callsInFlight: 0, retired: false };
+    const connection: TrackedLink = { link, lastReplyAtMs: performance.now(), callsInFlight: 0, isRetired: false };
     links.add(connection);
     return (activeLink = connection);
   };
   return {
     exchange: async (request, timeoutMs) => {
       if (isClosed) return { kind: "closed" };
-      const connection = currentLink();
+      const connection = getOrOpenLink();
       connection.callsInFlight++;
       const sentAtMs = performance.now();
       const reply = await roundTrip(connection.link, request, timeoutMs);
       connection.callsInFlight--;
       if (reply.kind === "whole") connection.lastReplyAtMs = performance.now();
       // A connection that is silent for a whole timeout may be dead. Replace it, so that a recovery is seen promptly.
-      if (reply.kind === "deadline" && connection.lastReplyAtMs <= sentAtMs) connection.retired = true;
-      if (connection.retired && connection.callsInFlight === 0) connection.link[Symbol.dispose]();
+      if (reply.kind === "deadline" && connection.lastReplyAtMs <= sentAtMs) connection.isRetired = true;
+      if (connection.isRetired && connection.callsInFlight === 0) connection.link[Symbol.dispose]();
       return isClosed && reply.kind === "failure" ? { kind: "closed" } : reply;
     },
     [Symbol.dispose]: () => {
@@ -86,13 +86,13 @@ export async function roundTrip(link: Link, request: LinkRequest, timeoutMs: num
   return await promise;
 }
 
-// One HTTP/2 connection. For a failed request, it reports whether the request may have reached the server. It sets up
-// TLS only after TCP connects, because that is expensive and most connections fail during an outage.
+// A link is one HTTP/2 connection. It reports whether a failed request may have reached the server. It sets up
+// TLS only after TCP connects, because TLS setup is expensive and most connections fail during an outage.
 
 export interface LinkRequest {
   readonly headers: OutgoingHttpHeaders;
   readonly body?: Uint8Array;
-  /** Leaves the request stream open after the body. */
+  /** Whether to leave the request stream open after the body has been sent. */
   readonly keepOpen?: boolean;
 }
 
@@ -112,26 +112,26 @@ export interface LinkOptions {
 }
 
 export interface Link extends Disposable {
-  accepts(): boolean;
+  acceptsRequests(): boolean;
   /** Sends the request once the TLS handshake is done. Returns a function that cancels the request. */
   begin(request: LinkRequest, listener: LinkListener): () => void;
 }
 
-/** Calls `onClose` when the connection closes or fails. */
+/** Opens one HTTP/2 connection. Calls `onClose` when the connection closes or fails. */
 export function openLink({ clientUrl, credentials }: LinkOptions, onClose?: () => void): Link {
   const { hostname, port } = new URL(clientUrl);
   let stage: CallStage = "connecting";
   let session: ClientHttp2Session | undefined;
-  let tls: TLSSocket | undefined;
-  /** The socket's first error code. HTTP/2 streams report only a generic cancellation. */
-  let socketError: string | undefined;
+  let tlsSocket: TLSSocket | undefined;
+  /** The socket's first error code. It is kept because HTTP/2 streams report only a generic cancellation. */
+  let socketErrorCode: string | undefined;
   let isClosed = false;
   const queuedCalls = new Map<LinkListener, (session: ClientHttp2Session) => void>();
 
   const fail = (listener: LinkListener, code = "ERR_STREAM_PREMATURE_CLOSE"): void =>
-    listener.failed({ kind: "failure", stage, code: socketError ?? code });
+    listener.failed({ kind: "failure", stage, code: socketErrorCode ?? code });
   const watchSocket = (socket: Socket): void => {
-    socket.on("error", (error) => (socketError ??= codeOf(error)));
+    socket.on("error", (error) => (socketErrorCode ??= codeOf(error)));
     socket.once("close", () => {
       isClosed = true;
       for (const listener of queuedCalls.keys()) fail(listener);
@@ -141,7 +141,7 @@ export function openLink({ clientUrl, credentials }: LinkOptions, onClose?: () =
   };
   const startSession = (socket: TLSSocket): void => {
     if (socket.alpnProtocol !== "h2") {
-      socketError = "ERR_ALPN";
+      socketErrorCode = "ERR_ALPN";
       socket.destroy();
       return;
     }
@@ -172,16 +172,16 @@ export function openLink({ clientUrl, credentials }: LinkOptions, onClose?: () =
     return stream;
   };
 
-  const tcp = connectTcp({ host: hostname, port: Number(port), noDelay: true }, () => {
+  const tcpSocket = connectTcp({ host: hostname, port: Number(port), noDelay: true }, () => {
     stage = "handshake";
-    const socket = connectTls({ socket: tcp, host: hostname, secureContext: credentials, ALPNProtocols: ["h2"] });
-    tls = socket.once("secureConnect", () => startSession(socket));
-    watchSocket(tls);
+    const socket = connectTls({ socket: tcpSocket, host: hostname, secureContext: credentials, ALPNProtocols: ["h2"] });
+    tlsSocket = socket.once("secureConnect", () => startSession(socket));
+    watchSocket(tlsSocket);
   });
-  watchSocket(tcp);
+  watchSocket(tcpSocket);
 
   return {
-    accepts: () => !isClosed && (session === undefined || !(session.closed || session.destroyed)),
+    acceptsRequests: () => !isClosed && (session === undefined || !(session.closed || session.destroyed)),
     begin: (request, listener) => {
       let stream: ClientHttp2Stream | undefined;
       const send = (client: ClientHttp2Session): void => {
@@ -202,8 +202,8 @@ export function openLink({ clientUrl, credentials }: LinkOptions, onClose?: () =
     [Symbol.dispose]: () => {
       // Destroy every layer: a graceful close to an unreachable member would keep this thread alive for minutes.
       session?.destroy();
-      tls?.destroy();
-      tcp.destroy();
+      tlsSocket?.destroy();
+      tcpSocket.destroy();
     },
   };
 }

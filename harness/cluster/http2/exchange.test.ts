@@ -34,7 +34,7 @@ test("one that has come when the time-out is looked at is heard, and may be late
     order.push("second standstill");
   });
   const link: Link = {
-    accepts: () => true,
+    acceptsRequests: () => true,
     begin: (_request, listener) => {
       own.once("data", () => {
         order.push("answer");

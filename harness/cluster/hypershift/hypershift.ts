@@ -21,10 +21,10 @@ const HOSTED_CLUSTER = "my-cluster";
 const NAMESPACE = `${CLUSTERS_NAMESPACE}-${HOSTED_CLUSTER}`;
 const MEMBERS = ["etcd-0", "etcd-1", "etcd-2"] as const;
 
-const MANIFESTS = new URL("../../../fixtures/hypershift/", import.meta.url);
+const MANIFESTS_DIR = new URL("../../../fixtures/hypershift/", import.meta.url);
 
 /** A kubectl plugin that imitates `oc rsh`: it runs the given command, or a shell, in a pod. */
-const RSH_PLUGIN = `#!/bin/sh
+const RSH_PLUGIN_SCRIPT = `#!/bin/sh
 options=
 while :; do
   case $1 in
@@ -50,7 +50,7 @@ export function hypershift({ workloadKind }: HostedEtcdOptions): System {
 
 async function provision(workloadKind: HostedEtcdOptions["workloadKind"], options: ProvisionOptions): Promise<Cluster> {
   const rsh = join(options.run.workDir, "kubectl-rsh");
-  await writeFile(rsh, RSH_PLUGIN, { mode: 0o755 });
+  await writeFile(rsh, RSH_PLUGIN_SCRIPT, { mode: 0o755 });
   const host = await createHost(options, NAMESPACE, { oc: options.programs["kubectl"] ?? "", "kubectl-rsh": rsh });
   const service = `etcd-discovery.${NAMESPACE}.svc`;
   const addresses = [
@@ -70,13 +70,13 @@ async function provision(workloadKind: HostedEtcdOptions["workloadKind"], option
     await tlsSecret("etcd-client-tls", "etcd-client"),
     resource("ConfigMap", "etcd-ca", { data: { "ca.crt": host.authority.certificate } }),
   ]);
-  await host.applyFile(new URL("crd.yaml", MANIFESTS));
+  await host.applyFile(new URL("crd.yaml", MANIFESTS_DIR));
   const layout = { name: HOSTED_CLUSTER, members: MEMBERS, service: "etcd-discovery", claim: "data", dataDir: "data" };
   const store = await startEtcd(host, layout, async () => {
-    await host.applyFile(new URL("etcd.yaml", MANIFESTS), { ETCD_IMAGE });
+    await host.applyFile(new URL("etcd.yaml", MANIFESTS_DIR), { ETCD_IMAGE });
     await host.awaitReady("etcd", MEMBERS.length);
   });
   const withApi = await startApiServers(host, store, "etcd-client", workloadKind === "objects" ? MEMBERS.length : 1);
-  await host.cluster.kubectl(["apply", "-f", fileURLToPath(new URL("hosted-cluster.yaml", MANIFESTS))]);
+  await host.cluster.kubectl(["apply", "-f", fileURLToPath(new URL("hosted-cluster.yaml", MANIFESTS_DIR))]);
   return workloadKind === "objects" ? withApi() : store;
 }

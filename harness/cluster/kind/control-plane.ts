@@ -1,4 +1,4 @@
-/** Presents a kind control plane as a machine: a root shell, its files, its network, and etcd as a static pod. */
+/** Wraps a control plane node of kind as a drill machine, with a root shell, files, network and an etcd pod. */
 import { readlinkSync } from "node:fs";
 import { DrillError, tryOr, type RunContext } from "../../core/index.ts";
 import type { Actor, Recorder } from "../../ledger/index.ts";
@@ -26,12 +26,12 @@ export interface ControlPlaneOptions {
 
 /** A control plane node. Disposing it stops watching its etcd. */
 export interface ControlPlane extends Node, Disposable {
-  /** See `Substrate.leftRunning`. */
+  /** Lists processes that were started from a shell and are still running, as `NODE: PID COMMAND`. */
   leftRunning(): readonly string[];
 }
 
-/** https://kubernetes.io/docs/setup/best-practices/certificates/#certificate-paths */
-const ENVIRONMENT = {
+/** The variables of root's shell on the node. The certificate paths are kubeadm's defaults. */
+const SHELL_ENVIRONMENT = {
   HOME: "/root",
   PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
   KUBECONFIG: "/etc/kubernetes/admin.conf",
@@ -40,51 +40,51 @@ const ENVIRONMENT = {
   ETCDCTL_KEY: "/etc/kubernetes/pki/etcd/healthcheck-client.key",
 };
 
-/** Starts recording the node's etcd processes. Root of a kind node is root of the host, since its container is privileged. */
+/** Wraps the node and starts recording its etcd processes. Its container is privileged: root there is host root. */
 export function controlPlane(
   node: KindNode,
   { engine, harnessAddress, recorder, run }: ControlPlaneOptions,
 ): ControlPlane {
   const { address, containerId, name } = node;
-  const pod = { namespace: "kube-system", pods: [name], process: "etcd", isStatic: true };
-  const processes = watchPodProcesses({ ...pod, cluster: node, recorder, run });
+  const etcdPodOptions = { namespace: "kube-system", pods: [name], process: "etcd", isStatic: true };
+  const processes = watchPodProcesses({ ...etcdPodOptions, cluster: node, recorder, run });
   const docker = async (...args: readonly string[]): Promise<string> => runDocker(engine, [...args, containerId]);
   const pidNamespaceOf = (pid: number): string | null => tryOr(() => readlinkSync(`/proc/${pid}/ns/pid`), null);
-  let power: "off" | "paused" | "on" = "on";
-  // The PID of a stopped node may now belong to another process.
+  let powerState: "off" | "paused" | "on" = "on";
+  // Refuse access unless the node is on, because a stopped node's PID may now belong to another process.
   const requireRunning = (): KindNode => {
-    if (power !== "on") throw new DrillError("harness", "machine", `${name} is ${power}`);
+    if (powerState !== "on") throw new DrillError("harness", "machine", `${name} is ${powerState}`);
     return node;
   };
-  const setPower = async (state: typeof power, actor: Actor): Promise<void> => {
-    if (state === power) return;
-    const wasPaused = power === "paused";
-    power = state;
+  const setPower = async (state: typeof powerState, actor: Actor): Promise<void> => {
+    if (state === powerState) return;
+    const wasPaused = powerState === "paused";
+    powerState = state;
     if (state === "paused") await docker("pause");
     else if (state === "off") {
-      // Killing etcd first records who caused its exit.
+      // Kill etcd before the container, so that the ledger records who caused etcd's exit.
       processes.signal(name, "SIGKILL", actor);
       await docker("kill");
     } else await docker(wasPaused ? "unpause" : "start");
     node.pid = Number(await docker("inspect", "--format={{.State.Pid}}"));
   };
-  // Assign instead of spreading, to keep the getter for `disk`.
+  // Use Object.assign, because a spread would replace the `disk` getter with its current value.
   return Object.assign(kubeletNode({ name, address, processes, diskOf: () => requireRunning().rootDir }), {
-    environment: ENVIRONMENT,
+    environment: SHELL_ENVIRONMENT,
     network: networkPort(address, harnessAddress, { attachedPid: node.pid, canImpair: false }).network,
     openSession: async (variables) => {
       const target = { init: requireRunning().pid, controlDir: run.workDir };
-      return shellSession(await connectShell(target, { ...ENVIRONMENT, ...variables }));
+      return shellSession(await connectShell(target, { ...SHELL_ENVIRONMENT, ...variables }));
     },
     setPower,
     deleteMachine: async (actor) => {
-      power = "off";
+      powerState = "off";
       processes.signal(name, "SIGKILL", actor);
       await removeContainer(engine, containerId);
     },
-    // Shells enter the node's namespaces but stay outside its cgroup.
+    // Processes started from a shell are in the node's PID namespace, but not in its container's cgroup.
     leftRunning: () => {
-      const namespace = power === "on" ? pidNamespaceOf(node.pid) : undefined;
+      const namespace = powerState === "on" ? pidNamespaceOf(node.pid) : undefined;
       return processIds()
         .filter((pid) => pidNamespaceOf(pid) === namespace && !readProc(pid, "cgroup").includes(containerId))
         .map((pid) => `${name}: ${pid} ${readProcList(pid, "cmdline").join(" ")}`);

@@ -21,7 +21,7 @@ export const KIND_NODE_IMAGE = "kindest/node:v1.34.0";
 /** The image of the load balancer that kind 0.30 puts in front of several control planes. */
 export const LOAD_BALANCER_IMAGE = "kindest/haproxy:v20230606-42a2262b";
 
-/** The timeout for creating one control plane, which takes one to two minutes on two cores. */
+/** The timeout for creating one control plane node, which takes one to two minutes on two cores. */
 const CREATE_TIMEOUT_MS = 300_000;
 const KUBECTL_TIMEOUT_MS = 180_000;
 
@@ -41,9 +41,9 @@ export interface KindNode {
   readonly name: string;
   /** The IP address at which the host reaches the node. */
   readonly address: string;
-  /** Part of the cgroup path of every process on the node. */
+  /** The id of the node's Docker container. It appears in the cgroup path of every process on the node. */
   readonly containerId: string;
-  /** The host PID of the node's systemd. Update it when the container restarts. */
+  /** The host PID of the node's systemd. It must be updated whenever the container restarts. */
   pid: number;
   /** The node's file system, as seen from the host. */
   readonly rootDir: string;
@@ -62,7 +62,7 @@ export interface KindCluster extends KindNode {
   logIn(workstation: Machine): Promise<void>;
 }
 
-/** The host names of a cluster's control planes. */
+/** Returns the host names of the control plane nodes: master-0, master-1... */
 export function controlPlaneNames(count: number): readonly string[] {
   return Array.from({ length: count }, (_, index) => `master-${index}`);
 }
@@ -85,21 +85,25 @@ export async function createKindCluster({
     container: `${clusterName}-control-plane${index === 0 ? "" : index + 1}`,
     address: network.address(index + 1),
   }));
-  const balancer = { name: "api", container: `${clusterName}-external-load-balancer`, address: network.address(100) };
+  const loadBalancer = {
+    name: "api",
+    container: `${clusterName}-external-load-balancer`,
+    address: network.address(100),
+  };
   // kind has no option for labels, addresses or host names, so a `docker` wrapper on PATH sets them.
-  const wrapper = `#!/bin/bash
+  const dockerWrapperScript = `#!/bin/bash
 docker=$(PATH=\${PATH#*:} command -v '${engine.client}')
 [ "$1" = run ] || exec "$docker" "$@"
 args=(run --label '${RUN_LABEL}=${run.runId}')
 while shift && [ $# -gt 0 ]; do
   case "$1 $2" in
-${[...hosts, balancer].map(({ address, container, name }) => `  "--hostname ${container}") args+=(--hostname ${name} --ip ${address}); shift ;;`).join("\n")}
+${[...hosts, loadBalancer].map(({ address, container, name }) => `  "--hostname ${container}") args+=(--hostname ${name} --ip ${address}); shift ;;`).join("\n")}
   *) args+=("$1") ;;
   esac
 done
 exec "$docker" "\${args[@]}"
 `;
-  await writeFile(join(folder, "docker"), wrapper, { mode: 0o755 });
+  await writeFile(join(folder, "docker"), dockerWrapperScript, { mode: 0o755 });
   const kubeconfig = join(folder, "kubeconfig");
   const environment = {
     ...process.env,
@@ -123,14 +127,14 @@ exec "$docker" "\${args[@]}"
       });
     }
   };
-  const roles = hosts.map(() => ({ role: "control-plane" }));
+  const nodeConfigs = hosts.map(() => ({ role: "control-plane" }));
   await runTool(
     "kind",
     ["create", "cluster", "--name", clusterName, "--image", KIND_NODE_IMAGE, "--wait", "3m", "--config", "-"],
     controlPlanes * CREATE_TIMEOUT_MS,
-    JSON.stringify({ kind: "Cluster", apiVersion: "kind.x-k8s.io/v1alpha4", nodes: roles, ...config }),
+    JSON.stringify({ kind: "Cluster", apiVersion: "kind.x-k8s.io/v1alpha4", nodes: nodeConfigs, ...config }),
   );
-  const inspect = async ({ address, container, name }: typeof balancer): Promise<KindNode> => {
+  const inspectNode = async ({ address, container, name }: typeof loadBalancer): Promise<KindNode> => {
     const format = "--format={{.Id}} {{.State.Pid}}";
     const [containerId = "", pid = ""] = (await runDocker(engine, ["inspect", format, container])).split(" ");
     const node = {
@@ -144,11 +148,11 @@ exec "$docker" "\${args[@]}"
     };
     return node;
   };
-  const nodes = await Promise.all(hosts.map(inspect));
-  const [first] = nodes;
-  if (first === undefined) throw new RangeError("a cluster needs a control plane");
+  const nodes = await Promise.all(hosts.map(inspectNode));
+  const [firstNode] = nodes;
+  if (firstNode === undefined) throw new RangeError("a cluster needs a control plane");
   return {
-    ...first,
+    ...firstNode,
     nodes,
     network,
     kubeconfig,
@@ -156,11 +160,11 @@ exec "$docker" "\${args[@]}"
     logIn: async (workstation) => {
       // kind has a separate network, so connect its API endpoint to the machines' network too.
       const address = workstation.address.replace(/\d+$/, "200");
-      const endpoint = controlPlanes === 1 ? first.containerId : balancer.container;
-      await runDocker(engine, ["network", "connect", `--ip=${address}`, `drillbook-${run.runId}`, endpoint]);
-      const server = `server: https://${address}:6443\n    tls-server-name: kubernetes`;
-      const text = (await readFile(kubeconfig, "utf8")).replace(/server: .*/, server);
-      await workstation.writeFile("root/.kube/config", text, 0o600);
+      const apiContainer = controlPlanes === 1 ? firstNode.containerId : loadBalancer.container;
+      await runDocker(engine, ["network", "connect", `--ip=${address}`, `drillbook-${run.runId}`, apiContainer]);
+      const serverLines = `server: https://${address}:6443\n    tls-server-name: kubernetes`;
+      const kubeconfigText = (await readFile(kubeconfig, "utf8")).replace(/server: .*/, serverLines);
+      await workstation.writeFile("root/.kube/config", kubeconfigText, 0o600);
     },
   };
 }

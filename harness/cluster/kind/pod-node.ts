@@ -1,4 +1,4 @@
-/** Presents a pod as a node. It has no shell or network control and cannot be replaced. */
+/** Wraps a Kubernetes pod as a drill node. Such a node has no shell or network faults and cannot be replaced. */
 import { spawn } from "node:child_process";
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -6,12 +6,12 @@ import { basename, dirname, join } from "node:path";
 import { DrillError, tryOr, type RunContext } from "../../core/index.ts";
 import { recordedVariable, type Actor, type Recorder } from "../../ledger/index.ts";
 import {
-  logStart,
+  openLogWithStartLine,
   processIds,
   readLogFrom,
   readProc,
   readProcList,
-  serviceLog,
+  serviceLogPath,
   trackProcess,
   type Node,
   type TrackedProcess,
@@ -27,19 +27,19 @@ export interface PodNodeOptions {
 }
 
 /** Where kind's default storage class keeps volumes (local-path-provisioner). */
-const VOLUMES = "var/local-path-provisioner";
+const VOLUMES_DIR = "var/local-path-provisioner";
 
 /** Presents a pod as a node whose disk is the pod's volume. The disk's path changes when the claim is recreated. */
 export function podNode({ cluster, name, processes, volume }: PodNodeOptions): Node {
-  const volumes = join(cluster.rootDir, VOLUMES);
-  const currentVolume = (): string => {
+  const volumesDir = join(cluster.rootDir, VOLUMES_DIR);
+  const currentVolumePath = (): string => {
     const ctimeOf = (folder: string): number =>
-      statSync(join(volumes, folder), { throwIfNoEntry: false })?.ctimeMs ?? 0;
-    const folders = readdirSync(volumes).filter((folder) => folder.endsWith(`_${volume}`));
+      statSync(join(volumesDir, folder), { throwIfNoEntry: false })?.ctimeMs ?? 0;
+    const folders = readdirSync(volumesDir).filter((folder) => folder.endsWith(`_${volume}`));
     const [newestFolder] = folders.toSorted((a, b) => ctimeOf(b) - ctimeOf(a));
-    return join(volumes, newestFolder ?? `none_${volume}`);
+    return join(volumesDir, newestFolder ?? `none_${volume}`);
   };
-  return kubeletNode({ name, address: cluster.address, processes, diskOf: currentVolume });
+  return kubeletNode({ name, address: cluster.address, processes, diskOf: currentVolumePath });
 }
 
 interface KubeletNodeOptions extends Pick<Node, "address" | "name"> {
@@ -47,10 +47,10 @@ interface KubeletNodeOptions extends Pick<Node, "address" | "name"> {
   readonly diskOf: () => string;
 }
 
-/** A node whose member the kubelet runs. It has files and a process, but no shell or network control. */
+/** Creates a node whose member the kubelet starts. It has files and a process, but no shell or network faults. */
 export function kubeletNode({ address, diskOf, name, processes }: KubeletNodeOptions): Node {
   const hostPath = (path: string): string => join(diskOf(), path);
-  const rejectCall = async (): Promise<never> => {
+  const rejectAsUnsupported = async (): Promise<never> => {
     throw new DrillError(
       "harness",
       "pod",
@@ -60,7 +60,7 @@ export function kubeletNode({ address, diskOf, name, processes }: KubeletNodeOpt
   return {
     name,
     address,
-    network: { harnessAddress: "", cut: rejectCall, heal: rejectCall, impair: rejectCall },
+    network: { harnessAddress: "", cut: rejectAsUnsupported, heal: rejectAsUnsupported, impair: rejectAsUnsupported },
     get disk() {
       return diskOf();
     },
@@ -80,19 +80,19 @@ export function kubeletNode({ address, diskOf, name, processes }: KubeletNodeOpt
     readLog: async (_process, fromByte) => readLogFrom(processes.logFileOf(name), fromByte),
     environment: {},
     enter: () => [],
-    export: rejectCall,
-    openSession: rejectCall,
-    setAside: rejectCall,
-    moveBack: rejectCall,
-    deleteMachine: rejectCall,
-    installMachine: rejectCall,
+    export: rejectAsUnsupported,
+    openSession: rejectAsUnsupported,
+    setAside: rejectAsUnsupported,
+    moveBack: rejectAsUnsupported,
+    deleteMachine: rejectAsUnsupported,
+    installMachine: rejectAsUnsupported,
   };
 }
 
 export interface PodProcessesOptions {
   readonly cluster: Pick<KindCluster, "containerId" | "rootDir">;
   readonly namespace: string;
-  /** The pods to watch. In each, `process` is the name of both the container and its program. */
+  /** The names of the pods to watch. In each pod, both the container and its program must be named `process`. */
   readonly pods: readonly string[];
   readonly process: string;
   /** Whether the pods are static pods on the host network. `pods` then lists their nodes' names. Default: false. */
@@ -111,17 +111,17 @@ export interface PodProcesses extends Disposable {
   logFileOf(pod: string): string;
 }
 
-/** How often to look for processes. This is shorter than a container restart, so that none is missed. */
+/** How often to scan /proc. The interval is shorter than a container restart, so that no restart is missed. */
 const POLL_INTERVAL_MS = 100;
-/** How long to wait for a container's start shell to exec its program, which normally takes milliseconds. */
-const EXEC_WITHIN_MS = 3000;
+/** How long a new process is rechecked, in case it is a startup shell that has yet to exec the watched program. */
+const EXEC_TIMEOUT_MS = 3000;
 
 export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
   const { cluster, isStatic = false, namespace, pods, process: name, recorder, run } = options;
   const processByPod = new Map<string, TrackedProcess>();
-  const lastPodUid = new Map<string, string>();
-  const deletedBy = new Map<string, Actor>();
-  const firstSeenMs = new Map<number, number>();
+  const lastUidByPod = new Map<string, string>();
+  const deletingActorByPod = new Map<string, Actor>();
+  const firstSeenMsByPid = new Map<number, number>();
 
   const onStart = (pid: number): void => {
     const command = readProcList(pid, "cmdline");
@@ -130,12 +130,12 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
     // The pod's IP changes on every restart, so record it as `$(POD_IP)`.
     const address = variables.find((variable) => variable.startsWith("POD_IP="))?.slice("POD_IP=".length) ?? "";
     if (pod === undefined || processByPod.has(pod)) return;
-    const uid = /pod([\da-f][\da-f_-]{31,35})/.exec(readProc(pid, "cgroup"))?.[1]?.replaceAll("_", "-") ?? "";
-    // The kubelet restarts containers by itself. A new pod means that the old one was deleted.
-    const isRestart = isStatic || lastPodUid.get(pod) === uid;
-    const actor = lastPodUid.has(pod) ? (isRestart ? null : (deletedBy.get(pod) ?? "runbook")) : "harness";
-    if (!isRestart) deletedBy.delete(pod);
-    lastPodUid.set(pod, uid);
+    const podUid = /pod([\da-f][\da-f_-]{31,35})/.exec(readProc(pid, "cgroup"))?.[1]?.replaceAll("_", "-") ?? "";
+    // The same pod UID means that the kubelet restarted the container. A new UID means that the pod was deleted.
+    const isRestart = isStatic || lastUidByPod.get(pod) === podUid;
+    const actor = lastUidByPod.has(pod) ? (isRestart ? null : (deletingActorByPod.get(pod) ?? "runbook")) : "harness";
+    if (!isRestart) deletingActorByPod.delete(pod);
+    lastUidByPod.set(pod, podUid);
     const podProcess = trackProcess({ node: pod, recorder, run }, name, pid);
     processByPod.set(pod, podProcess);
     const stableVariables =
@@ -145,15 +145,15 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
     const configField = configuration === "" ? {} : { configuration };
     podProcess.record("started", { actor, command, variables: stableVariables.map(recordedVariable), ...configField });
     const podName = isStatic ? `${name}-${pod}` : pod;
-    copyLog(pod, pid, join(cluster.rootDir, "var/log/pods", `${namespace}_${podName}_${uid}`, name));
+    startCopyingLog(pod, pid, join(cluster.rootDir, "var/log/pods", `${namespace}_${podName}_${podUid}`, name));
   };
   /** Copies a container's log as it grows, because the kubelet deletes the log with the pod. */
-  const copyLog = (pod: string, pid: number, folder: string): void => {
+  const startCopyingLog = (pod: string, pid: number, folder: string): void => {
     // The folder is gone if the pod has just been deleted.
     const [file] = tryOr(() => readdirSync(folder), []).toSorted(
       (a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10),
     );
-    using log = logStart({ node: pod, recorder, run }, name);
+    using log = openLogWithStartLine({ node: pod, recorder, run }, name);
     // containerd prefixes each line with the time, the stream and a partial-line flag.
     const stripPrefix = String.raw`sed --unbuffered --regexp-extended 's/^\S+ std(out|err) [FP] //'`;
     const tailCommand = `tail --bytes=+1 --follow=descriptor --pid=${pid} --sleep-interval=0.2 "$0" | ${stripPrefix}`;
@@ -168,11 +168,11 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
     const nowMs = run.clock.nowMs();
     const watchedPids = new Set([...processByPod.values()].map(({ pid }) => pid));
     const pids = new Set(processIds());
-    for (const pid of firstSeenMs.keys()) if (!pids.has(pid)) firstSeenMs.delete(pid);
+    for (const pid of firstSeenMsByPid.keys()) if (!pids.has(pid)) firstSeenMsByPid.delete(pid);
     for (const pid of pids) {
-      const seenAtMs = firstSeenMs.get(pid) ?? nowMs;
-      if (watchedPids.has(pid) || nowMs - seenAtMs > EXEC_WITHIN_MS) continue;
-      firstSeenMs.set(pid, seenAtMs);
+      const seenAtMs = firstSeenMsByPid.get(pid) ?? nowMs;
+      if (watchedPids.has(pid) || nowMs - seenAtMs > EXEC_TIMEOUT_MS) continue;
+      firstSeenMsByPid.set(pid, seenAtMs);
       if (readProc(pid, "comm").trim() === name && readProc(pid, "cgroup").includes(cluster.containerId)) onStart(pid);
     }
   };
@@ -187,10 +187,10 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
       if (podProcess !== undefined) process.kill(podProcess.pid, signal);
     },
     markDeleted: (pod, actor) => {
-      deletedBy.set(pod, actor);
+      deletingActorByPod.set(pod, actor);
       processByPod.get(pod)?.record("signalled", { actor, signal: "SIGTERM" });
     },
-    logFileOf: (pod) => serviceLog(run, pod, name),
+    logFileOf: (pod) => serviceLogPath(run, pod, name),
     [Symbol.dispose]: () => clearInterval(timer),
   };
 }

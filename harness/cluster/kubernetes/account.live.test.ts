@@ -1,7 +1,7 @@
 /** The account of writes over objects of a real API: what was acknowledged is held, and what is lost or comes back beneath the API is seen. */
 import { afterAll, expect, test } from "vitest";
-import { apiOnEtcd, apiProgramsOrSkip, N1, TIMEOUT_MS } from "../../../fixtures/live/api-on-etcd.ts";
-import { readAllKeys, shell } from "../../../fixtures/live/etcd-cluster.ts";
+import { apiOnEtcd, apiProgramsOrSkip, N1, REQUEST_TIMEOUT_MS } from "../../../fixtures/live/api-on-etcd.ts";
+import { readAllKeys, runInFreshShell } from "../../../fixtures/live/etcd-cluster.ts";
 import {
   explainKey,
   keyHistories,
@@ -19,7 +19,7 @@ const WORKS_FOR_MS = 6000;
 const PLAN = {
   writesPerSecond: 20,
   readsPerSecond: 10,
-  timeoutMs: TIMEOUT_MS,
+  timeoutMs: REQUEST_TIMEOUT_MS,
   clients: 3,
   minimum: { windowMs: 1000, acknowledgedShare: 0.9, lastWriteWithinMs: 250 },
 };
@@ -59,8 +59,8 @@ test("a workload's objects are all kept; one that is taken away is lost, and one
     return new Map([...byKey].map(([key, history]) => [key, explainKey(history, keys.get(key) ?? null)]));
   };
   const wrong = (all: ReadonlyMap<string, KeyVerdict>): readonly (readonly [string, number, boolean])[] =>
-    [...all].flatMap(([key, { lost, phantom, resurrected, rewritten, appliedRefusal }]) =>
-      lost.length > 0 || phantom || resurrected || rewritten !== null || appliedRefusal !== null
+    [...all].flatMap(([key, { lost, phantom, resurrected, rewritten, refusedButApplied }]) =>
+      lost.length > 0 || phantom || resurrected || rewritten !== null || refusedButApplied !== null
         ? [[key, lost.length, resurrected] as const]
         : [],
     );
@@ -78,7 +78,7 @@ test("a workload's objects are all kept; one that is taken away is lost, and one
   const beneath = `set -e
 etcdctl del ${placeOf(taken.key)}
 etcdctl get ${place} --rev=${first.revision} --print-value-only | head --bytes=-1 | etcdctl put ${place}`;
-  expect(await shell(cluster.workstation, beneath)).toMatchObject({ exitCode: 0, output: "1\nOK\n" });
+  expect(await runInFreshShell(cluster.workstation, beneath)).toMatchObject({ exitCode: 0, output: "1\nOK\n" });
   const later = back.writes.length - 1 - back.writes.indexOf(first);
   expect(new Set(wrong(await verdicts()).map(String))).toEqual(
     new Set([`${taken.key},1,false`, `${back.key},${later},true`]),

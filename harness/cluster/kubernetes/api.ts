@@ -1,4 +1,4 @@
-/** Runs the official Kubernetes client over Drillbook's own HTTP/2 connections, which report if a failed call was sent. */
+/** The official Kubernetes client, on Drillbook's HTTP/2 transport, which knows whether a failed call was sent. */
 import {
   CoreV1Api,
   createConfiguration,
@@ -95,8 +95,8 @@ const STATUS_SCHEMA = z.object({
 });
 
 export function parseApiError({ body, status }: Pick<HttpResponse, "body" | "status">): ApiError | Reply<never> {
-  const refusal = status < 400 ? null : toApiError(status, parseJson(body.toString("utf8")));
-  return refusal ?? { kind: "unreadable", status };
+  const apiError = status < 400 ? null : toApiError(status, parseJson(body.toString("utf8")));
+  return apiError ?? { kind: "unreadable", status };
 }
 
 export function toApiError(code: number, object: unknown): ApiError | null {

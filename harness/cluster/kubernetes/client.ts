@@ -19,16 +19,16 @@ export function objectClient(api: Api, timeoutMs: number): StoreClient {
   return {
     // Use server-side apply, the API's only call that creates or updates. An unchanged value creates no revision.
     put: async (key, value) => {
-      const patch = { name: objectNameOf(key), namespace: NAMESPACE, fieldManager: "drillbook", force: true };
-      const apply = async (core: CoreV1Api) =>
-        core.patchNamespacedPodTemplate({ ...patch, body: objectOf(key, value) });
-      return writeAttempt(await api.call(apply, { timeoutMs, contentType: PatchStrategy.ServerSideApply }));
+      const patchOptions = { name: objectNameOf(key), namespace: NAMESPACE, fieldManager: "drillbook", force: true };
+      const applyObject = async (core: CoreV1Api) =>
+        core.patchNamespacedPodTemplate({ ...patchOptions, body: objectOf(key, value) });
+      return writeAttempt(await api.call(applyObject, { timeoutMs, contentType: PatchStrategy.ServerSideApply }));
     },
     delete: async (key) => {
       const target = { name: objectNameOf(key), namespace: NAMESPACE };
       return writeAttempt(await api.call(async (core) => core.deleteNamespacedPodTemplate(target), { timeoutMs }));
     },
-    // Without a resourceVersion, this is a quorum read from etcd.
+    // A read without a resourceVersion is a quorum read from etcd.
     get: async (key) => readObject(api, key, { timeoutMs }),
     getLocal: async (key) => readObject(api, key, { timeoutMs, query: { resourceVersion: "0" } }),
     transact: async () => {
@@ -43,7 +43,7 @@ async function readObject(api: Api, key: string, options: CallOptions): Promise<
   return readAttempt(await api.call(async (core) => core.readNamespacedPodTemplate(target), options), target.name);
 }
 
-/** Converts the reply to a write. It counts as acknowledged only if the response has a revision. */
+/** Interprets the API's reply to a write. The write counts as acknowledged only if the reply has a revision. */
 export function writeAttempt(reply: Reply<V1PodTemplate>): Attempt {
   const storedObject = reply.kind === "answer" ? parseObject(reply.body) : null;
   if (storedObject === null) return notAcknowledged(failureOf(reply));
@@ -75,13 +75,13 @@ function missingObjectName(reply: Reply<unknown>): string | null {
 /** Maps the API's status codes to outcomes (apimachinery, pkg/api/errors/errors.go). */
 export const OUTCOME_TABLE: readonly OutcomeRow<Reply<unknown>>[] = [
   ...TRANSPORT_FAILURES,
-  // An `answer` reaches this table only if it lacks a required field.
+  // A successful reply (kind `answer`) is classified here only if it lacks a required field.
   unknown("unreadable-answer", ({ kind }) => kind === "unreadable" || kind === "answer"),
   // The object to delete did not exist.
   refused(KEY_NOT_FOUND, (reply) => missingObjectName(reply) !== null),
   // Unknown path or namespace. Both are checked before the write.
   refused("nobody-handles-it", matchStatus(404)),
-  // The request itself cannot be applied by any server.
+  // The request is malformed, so no server can apply it.
   refused("invalid", matchStatus(400, 405, 413, 415, 422)),
   refused("unauthenticated", matchStatus(401)),
   // Authorization and admission come before the write.
@@ -90,7 +90,7 @@ export const OUTCOME_TABLE: readonly OutcomeRow<Reply<unknown>>[] = [
   refused("too-many-requests", matchStatus(429)),
   // The server retries a patch internally and reports only the last attempt, so an earlier one may have applied.
   unknown("conflict", matchStatus(409)),
-  // The server stopped waiting for etcd, or for the end of the request.
+  // The API server timed out while waiting for etcd or for the request to finish.
   unknown("server-deadline", matchStatus(504)),
   // A 503 does not prove that the write was not applied.
   unknown("unavailable", matchStatus(503)),

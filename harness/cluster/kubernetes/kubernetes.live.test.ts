@@ -1,6 +1,12 @@
 /** Objects through a real API server on real etcd: what the harness relies on is seen here to be so. */
 import { afterAll, expect, test, vi, type TestContext } from "vitest";
-import { apiOnEtcd, apiProgramsOrSkip, N1, TIMEOUT_MS, type ApiOnEtcd } from "../../../fixtures/live/api-on-etcd.ts";
+import {
+  apiOnEtcd,
+  apiProgramsOrSkip,
+  N1,
+  REQUEST_TIMEOUT_MS,
+  type ApiOnEtcd,
+} from "../../../fixtures/live/api-on-etcd.ts";
 import { readAllKeys } from "../../../fixtures/live/etcd-cluster.ts";
 import { MARKER_MISSING, type WatchEvent } from "../../ledger/index.ts";
 import type { Cluster } from "../cluster.ts";
@@ -31,11 +37,11 @@ test("an object is made, changed, deleted and made anew, each at a revision of e
   const revisions = attempts.map(({ revision }) => Number(revision));
   expect(revisions).toEqual(revisions.toSorted((a, b) => a - b));
   expect(new Set(revisions).size).toBe(4);
-  const now = Number((await store.status(N1, { timeoutMs: TIMEOUT_MS })).revision);
+  const now = Number((await store.status(N1, { timeoutMs: REQUEST_TIMEOUT_MS })).revision);
   expect(now).toBeGreaterThanOrEqual(revisions[3] ?? Infinity);
   const found = { outcome: "acknowledged", revision: attempts[3]?.revision, value: "third", reason: null };
   expect(await client.get(key)).toEqual(found);
-  await vi.waitFor(async () => expect(await client.getLocal(key)).toEqual(found), { timeout: TIMEOUT_MS });
+  await vi.waitFor(async () => expect(await client.getLocal(key)).toEqual(found), { timeout: REQUEST_TIMEOUT_MS });
 });
 
 test("of what is not there a read finds nothing, and a delete deletes nothing", async (context) => {
@@ -62,7 +68,7 @@ test("a server is read behind the marker, with how often each object was changed
     { key: `${prefix}a`, valueHash: hashValue("1"), revision: written.get("a"), version: "1" },
     { key: `${prefix}b`, valueHash: hashValue("3"), revision: written.get("b"), version: "3" },
   ]);
-  const { stateHash } = await store.status(N1, { timeoutMs: TIMEOUT_MS, hashAtRevision: revision ?? "" });
+  const { stateHash } = await store.status(N1, { timeoutMs: REQUEST_TIMEOUT_MS, hashAtRevision: revision ?? "" });
   expect(end.stateHash?.hash).toBe(stateHash?.hash);
 
   const other = { prefix, key: marker.key, value: "another" };
@@ -86,7 +92,7 @@ function watching(
   const events: WatchEvent[] = [];
   const { promise: created, resolve } = Promise.withResolvers<string | null>();
   const listen = async (): Promise<WatchEnd> => {
-    const messages = cluster.watches?.open(N1, { ...options, openWithinMs: TIMEOUT_MS });
+    const messages = cluster.watches?.open(N1, { ...options, openWithinMs: REQUEST_TIMEOUT_MS });
     if (messages === undefined) throw new Error("the API has watches");
     for (;;) {
       const next = await messages.next();
@@ -112,14 +118,14 @@ test("a watch tells every change below its prefix in order, and goes on at the r
     await client.delete(`${prefix}a`),
   ];
   await client.put("drillbook/key/elsewhere", "after");
-  await vi.waitFor(() => expect(first.events).toHaveLength(3), { timeout: TIMEOUT_MS });
+  await vi.waitFor(() => expect(first.events).toHaveLength(3), { timeout: REQUEST_TIMEOUT_MS });
   expect(first.events).toEqual([
     { op: "put", key: `${prefix}a`, revision: written[0]?.revision },
     { op: "put", key: `${prefix}a`, revision: written[1]?.revision },
     { op: "delete", key: `${prefix}a`, revision: written[2]?.revision },
   ]);
   const again = watching(cluster, { prefix, fromRevision: written[1]?.revision ?? null, signal });
-  await vi.waitFor(() => expect(again.events).toEqual(first.events.slice(1)), { timeout: TIMEOUT_MS });
+  await vi.waitFor(() => expect(again.events).toEqual(first.events.slice(1)), { timeout: REQUEST_TIMEOUT_MS });
   ending.abort();
   expect(await Promise.all([first.end, again.end])).toEqual([{ kind: "ended" }, { kind: "ended" }]);
 });
@@ -132,13 +138,13 @@ test("a server is probed from the thread of the probes", async (context) => {
   const said: ProbeThreadMessage[] = [];
   const probed = runProbeThread({
     members: [{ node: N1, access }],
-    schedule: { periodMs: 100, timeoutMs: TIMEOUT_MS },
+    schedule: { periodMs: 100, timeoutMs: REQUEST_TIMEOUT_MS },
     baseInstantNs: process.hrtime.bigint(),
     record: (entry) => void said.push(entry),
     signal: ending.signal,
   });
   const answered = (): number => said.filter((one) => one.kind === "service-probe" && one.ok === true).length;
-  await vi.waitFor(() => expect(answered()).toBeGreaterThan(10), { timeout: TIMEOUT_MS });
+  await vi.waitFor(() => expect(answered()).toBeGreaterThan(10), { timeout: REQUEST_TIMEOUT_MS });
   ending.abort();
   await probed;
   expect(said.filter((one) => one.kind === "service-probe" && one.ok === false)).toEqual([]);

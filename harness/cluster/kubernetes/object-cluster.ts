@@ -4,7 +4,7 @@ import type { RunContext } from "../../core/index.ts";
 import { MARKER_MISSING, type StoredKey } from "../../ledger/index.ts";
 import type { KeyPair } from "../authority.ts";
 import type { Cluster, ClusterNode, ScanResult, ScanOptions } from "../cluster.ts";
-import { hashValue, incompleteRead, nodeNamed, PAGE_KEYS } from "../members.ts";
+import { hashValue, incompleteScan, nodeNamed, PAGE_KEYS } from "../members.ts";
 import { openApi, type Api } from "./api.ts";
 import { objectClient, failureOf } from "./client.ts";
 import { keyOf, NAMESPACE, parseObject } from "./object.ts";
@@ -14,7 +14,7 @@ export interface ObjectClusterOptions {
   /** The underlying etcd cluster. Disposing the Kubernetes cluster also disposes it. */
   readonly store: Cluster;
   readonly apiUrlOf: (node: ClusterNode) => string;
-  /** CA certificate, PEM. */
+  /** The CA certificate in PEM format. */
   readonly authority: string;
   readonly admin: KeyPair;
   readonly run: RunContext;
@@ -64,29 +64,29 @@ export function objectCluster({ admin, apiUrlOf, authority, run, store }: Object
 
 const POLL_INTERVAL_MS = 100;
 
-/** Lists the server's watch cache. Waits for the marker write first, so that lag does not look like data loss. */
+/** Reads all objects from the API server's cache. Waits for the marker write, so lag does not look like data loss. */
 async function* scanObjects(
   api: Api,
   { marker, prefix, timeoutMs }: ScanOptions,
   { clock, signal }: RunContext,
 ): AsyncGenerator<readonly StoredKey[], ScanResult> {
-  if (marker === null) return incompleteRead("no marker was written");
+  if (marker === null) return incompleteScan("no marker was written");
   const deadlineMs = clock.nowMs() + timeoutMs;
   for (;;) {
     const { reason, value } = await objectClient(api, timeoutMs).getLocal(marker.key);
     if (value === marker.value) break;
     if (clock.nowMs() + POLL_INTERVAL_MS >= deadlineMs)
-      return incompleteRead(reason ?? MARKER_MISSING, value === null ? null : hashValue(value));
+      return incompleteScan(reason ?? MARKER_MISSING, value === null ? null : hashValue(value));
     await clock.sleep(POLL_INTERVAL_MS, signal);
   }
   // List without paging, because the watch cache ignores `limit` (apiserver, pkg/storage/cacher).
   const query = { namespace: NAMESPACE, resourceVersion: "0" };
   const reply = await api.call(async (core) => core.listNamespacedPodTemplate(query), { timeoutMs });
   if (reply.kind !== "answer")
-    return incompleteRead(reply.kind === "refusal" ? reply.message : failureOf(reply).reason);
-  const keys = reply.body.items.flatMap(toKeyRecord);
+    return incompleteScan(reply.kind === "refusal" ? reply.message : failureOf(reply).reason);
+  const keys = reply.body.items.flatMap(toStoredKeys);
   const markerKey = keys.find(({ key }) => key === marker.key);
-  if (markerKey?.valueHash !== hashValue(marker.value)) return incompleteRead(MARKER_MISSING, markerKey?.valueHash);
+  if (markerKey?.valueHash !== hashValue(marker.value)) return incompleteScan(MARKER_MISSING, markerKey?.valueHash);
   const matchingKeys = keys.filter(({ key }) => key.startsWith(prefix));
   for (let offset = 0; offset < matchingKeys.length; offset += PAGE_KEYS)
     yield matchingKeys.slice(offset, offset + PAGE_KEYS);
@@ -99,8 +99,8 @@ async function* scanObjects(
   };
 }
 
-/** Converts an object to a key. One that the workload did not write gets an empty value, so that the checks report it. */
-function toKeyRecord(object: Parameters<typeof parseObject>[0]): readonly StoredKey[] {
+/** Converts an object to a stored key. If the workload did not write it, its value is empty, so the checks flag it. */
+function toStoredKeys(object: Parameters<typeof parseObject>[0]): readonly StoredKey[] {
   const storedObject = parseObject(object);
   const name = object.metadata?.name;
   if (storedObject === null || name === undefined) return [];

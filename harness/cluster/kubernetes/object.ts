@@ -1,5 +1,5 @@
 /**
- * Stores each workload key as a PodTemplate object, because no controller acts on those. Unlike with a ConfigMap, a
+ * Stores each workload key as a PodTemplate object, because no controller acts on that kind. Unlike with a ConfigMap, a
  * delete returns a revision, and `generation` counts the changes (kubernetes, pkg/registry/core/podtemplate). An
  * object's `resourceVersion` is etcd's mod revision (apiserver, pkg/storage/etcd3/store.go).
  */
@@ -51,7 +51,7 @@ const DNS_LABEL = "[a-z0-9](?:[-a-z0-9]*[a-z0-9])?";
 const KEY_PATTERN = new RegExp(`^${DNS_LABEL}(?:/${DNS_LABEL})*$`);
 const MAX_NAME_LENGTH = 253;
 
-/** Converts a key to an object name. `keyOf` can reverse this, because keys contain no dots. */
+/** Converts a key to an object name by replacing slashes with dots. Keys have no dots, so `keyOf` can undo this. */
 export function objectNameOf(key: string): string {
   if (key.length > MAX_NAME_LENGTH || !KEY_PATTERN.test(key))
     throw new RangeError(`no object can be named after the key ${key}`);

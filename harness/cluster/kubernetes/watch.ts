@@ -1,6 +1,6 @@
 /**
  * Watches objects without the official client's `Watch`, which skips unreadable lines, ends after 30 s of silence and
- * cannot be cancelled while it opens. The events that it missed would be blamed on the runbook.
+ * cannot be cancelled while it opens. Events missed that way would be blamed on the runbook.
  */
 import { StringDecoder } from "node:string_decoder";
 import { z } from "zod";
@@ -29,7 +29,7 @@ export async function* openObjectWatch(
       return { kind: "not-opened", reason: signal.aborted ? "client-closed" : failureOf(reply).reason };
     startRevision = String(BigInt(revision) + 1n);
   }
-  const itemsOf = (text: string): readonly WatchItem[] => {
+  const watchItemsOfLine = (text: string): readonly WatchItem[] => {
     const line = readWatchLine(text, startRevision);
     if (line === null) return [{ kind: "lost", reason: "a line that cannot be read" }];
     if ("end" in line) return [line.end];
@@ -43,7 +43,7 @@ export async function* openObjectWatch(
     request: { headers: { ":path": path, accept: "application/json" } },
     onHeaders: ({ ":status": status = "200" }) =>
       Number(status) === 200 ? { kind: "created", revision } : { kind: "lost", reason: `the status ${Number(status)}` },
-    onData: (chunk) => splitLines(chunk).flatMap(itemsOf),
+    onData: (chunk) => splitLines(chunk).flatMap(watchItemsOfLine),
   });
 }
 
@@ -60,7 +60,7 @@ const LINE_SCHEMA = z.union([
   z.object({ type: z.literal("ERROR"), object: z.looseObject({ code: z.number() }) }),
 ]);
 
-const GONE = 410;
+const HTTP_GONE = 410;
 
 export function lineReader(): (chunk: Buffer) => readonly string[] {
   const decoder = new StringDecoder();
@@ -72,7 +72,7 @@ export function lineReader(): (chunk: Buffer) => readonly string[] {
   };
 }
 
-/** Returns null for a malformed line. */
+/** Parses one line of a watch response into an event or the end of the watch. Returns null if it is malformed. */
 export function readWatchLine(line: string, fromRevision: string): WatchLine | null {
   const { data } = LINE_SCHEMA.safeParse(parseJson(line));
   if (data === undefined) return null;
@@ -80,7 +80,11 @@ export function readWatchLine(line: string, fromRevision: string): WatchLine | n
     const { code } = data.object;
     const reason = toApiError(code, data.object)?.message ?? `the status ${code}`;
     return {
-      end: { kind: "cancelled", reason, compactRevision: code === GONE ? oldestRevision(reason, fromRevision) : null },
+      end: {
+        kind: "cancelled",
+        reason,
+        compactRevision: code === HTTP_GONE ? oldestAvailableRevision(reason, fromRevision) : null,
+      },
     };
   }
   const { name, resourceVersion: revision } = data.object.metadata;
@@ -88,8 +92,8 @@ export function readWatchLine(line: string, fromRevision: string): WatchLine | n
   return { event: { op: data.type === "DELETED" ? "delete" : "put", key: keyOf(name), revision } };
 }
 
-/** Parses `too old resource version: 5 (12)` (apiserver, pkg/storage/cacher/watch_cache.go). */
-function oldestRevision(message: string, requestedRevision: string): string {
+/** Returns the oldest revision that can still be watched, from an error like `too old resource version: 5 (12)`. */
+function oldestAvailableRevision(message: string, requestedRevision: string): string {
   const compactedRevision = /\((\d+)\)$/.exec(message)?.[1];
   return compactedRevision === undefined ? requestedRevision : String(BigInt(compactedRevision) + 1n);
 }

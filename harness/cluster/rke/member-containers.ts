@@ -4,7 +4,7 @@ import { createInterface } from "node:readline";
 import { recordedVariable, type Actor } from "../../ledger/index.ts";
 import {
   engineEnvironment,
-  logStart,
+  openLogWithStartLine,
   runDocker,
   trackProcess,
   type EngineAddress,
@@ -36,30 +36,30 @@ const INSPECT_FORMAT =
   "[{{.RestartCount}}, {{.State.Restarting}}, {{.State.Pid}}, {{json .Path}}, {{json .Args}}, {{json .Config.Env}}]";
 type StringList = readonly string[] | null;
 type Inspection = readonly [number, boolean, number, path: string | null, args: StringList, environment: StringList];
-const EMPTY_INSPECTION = "[0, false, 0, null, null, null]";
+const EMPTY_INSPECTION_JSON = "[0, false, 0, null, null, null]";
 
-/** Starts tracking containers. It only sees those that start after this call. */
+/** Starts tracking etcd's containers. Containers that are already running are not seen. */
 export function watchMemberContainers(options: NodeContext & { readonly engine: EngineAddress }): MemberContainers {
   const { engine } = options;
   /** The running containers by id. Their names come from RKE's label, which `docker rename` does not change. */
   const runningContainers = new Map<string, TrackedProcess>();
   /** Who asked to start each container. A start without an entry here came from the runbook or the restart policy. */
   const pendingStarts = new Map<string, Actor>();
-  const restarts = policyRestarts();
-  const followers = new Set<ChildProcess>();
+  const restarts = automaticRestartDetector();
+  const dockerProcesses = new Set<ChildProcess>();
 
   const spawnDocker = (args: readonly string[], output: number | "pipe"): ChildProcess => {
     const env = { ...process.env, ...engineEnvironment(engine) };
     const child = spawn(engine.client, args, { env, stdio: ["ignore", output, output === "pipe" ? "ignore" : output] });
-    child.on("error", () => {}); // the `exit` handler cleans up
-    followers.add(child);
-    child.once("exit", () => followers.delete(child));
+    child.on("error", () => {}); // Without this listener, a failed spawn would crash the worker.
+    dockerProcesses.add(child);
+    child.once("exit", () => dockerProcesses.delete(child));
     return child;
   };
 
-  const recordStart = async (id: string, name: string, atNano: number): Promise<void> => {
+  const recordStart = async (id: string, name: string, startedAtUnixNs: number): Promise<void> => {
     const inspectionJson = await runDocker(engine, ["inspect", "--format", INSPECT_FORMAT, id]).catch(
-      () => EMPTY_INSPECTION,
+      () => EMPTY_INSPECTION_JSON,
     );
     const [restartCount, isRestarting, pid, path, args, environment] = JSON.parse(inspectionJson) as Inspection;
     const isAutomatic = restarts.isAutomatic(id, { restarts: restartCount, isRestarting });
@@ -67,16 +67,16 @@ export function watchMemberContainers(options: NodeContext & { readonly engine: 
     if (!isAutomatic) pendingStarts.delete(name);
     const command = [path, ...(args ?? [])].filter((word) => word !== null);
     const variables = (environment ?? []).map(recordedVariable);
-    const entry = trackProcess(options, name, pid);
-    runningContainers.set(id, entry);
-    entry.record("started", { actor, command, variables });
-    using log = logStart(options, name, command);
-    spawnDocker(["logs", "--follow", "--since", formatSeconds(atNano), id], log.fd);
+    const trackedProcess = trackProcess(options, name, pid);
+    runningContainers.set(id, trackedProcess);
+    trackedProcess.record("started", { actor, command, variables });
+    using log = openLogWithStartLine(options, name, command);
+    spawnDocker(["logs", "--follow", "--since", formatUnixSeconds(startedAtUnixNs), id], log.fd);
   };
   const recordExit = (id: string, exitCode: number | null, actor: Actor | null): void => {
-    const entry = runningContainers.get(id);
+    const trackedProcess = runningContainers.get(id);
     runningContainers.delete(id);
-    entry?.record("exited", { actor: actor ?? entry.killedBy(), exitCode });
+    trackedProcess?.record("exited", { actor: actor ?? trackedProcess.killedBy(), exitCode });
   };
   const onEvent = async ({ Action, Actor: { Attributes, ID }, timeNano }: EngineEvent): Promise<void> => {
     const name = Attributes[NAME_LABEL] ?? "";
@@ -85,17 +85,17 @@ export function watchMemberContainers(options: NodeContext & { readonly engine: 
   };
 
   const eventArgs = ["events", "--filter", "type=container", "--filter", `label=${NAME_LABEL}=${ETCD_SERVICE}`];
-  const events = spawnDocker([...eventArgs, "--format", "{{json .}}"], "pipe");
+  const eventsProcess = spawnDocker([...eventArgs, "--format", "{{json .}}"], "pipe");
   /** Handle the events one at a time, so that they are recorded in order. */
-  let queue = Promise.resolve();
-  if (events.stdout !== null)
-    createInterface({ input: events.stdout }).on("line", (line) => {
-      queue = queue.then(async () => onEvent(JSON.parse(line) as EngineEvent));
+  let eventQueue = Promise.resolve();
+  if (eventsProcess.stdout !== null)
+    createInterface({ input: eventsProcess.stdout }).on("line", (line) => {
+      eventQueue = eventQueue.then(async () => onEvent(JSON.parse(line) as EngineEvent));
     });
 
   const findContainer = (name: string): readonly [string, TrackedProcess] | undefined =>
     [...runningContainers].find(([, container]) => container.name === name);
-  const startAs = async (name: string, args: readonly string[], actor: Actor): Promise<void> => {
+  const startAttributedTo = async (name: string, args: readonly string[], actor: Actor): Promise<void> => {
     pendingStarts.set(name, actor);
     try {
       await runDocker(engine, args);
@@ -105,13 +105,13 @@ export function watchMemberContainers(options: NodeContext & { readonly engine: 
     }
   };
   return {
-    start: async (name, actor) => startAs(name, ["start", name], actor),
-    create: startAs,
+    start: async (name, actor) => startAttributedTo(name, ["start", name], actor),
+    create: startAttributedTo,
     signal: async (name, signal, actor) => {
-      const match = findContainer(name);
-      if (match === undefined) return;
-      const [id, entry] = match;
-      entry.record("signalled", { actor, signal });
+      const containerEntry = findContainer(name);
+      if (containerEntry === undefined) return;
+      const [id, trackedProcess] = containerEntry;
+      trackedProcess.record("signalled", { actor, signal });
       await runDocker(engine, ["kill", `--signal=${signal}`, id]);
     },
     isRunning: (name) => findContainer(name) !== undefined,
@@ -120,14 +120,14 @@ export function watchMemberContainers(options: NodeContext & { readonly engine: 
       for (const id of runningContainers.keys()) recordExit(id, null, actor);
     },
     [Symbol.asyncDispose]: async () => {
-      for (const child of followers) child.kill("SIGKILL");
-      await queue.catch(() => {});
+      for (const child of dockerProcesses) child.kill("SIGKILL");
+      await eventQueue.catch(() => {});
     },
   };
 }
 
 /** Formats a time for `docker logs --since`. Rounding loses less than a microsecond. */
-function formatSeconds(unixNs: number): string {
+function formatUnixSeconds(unixNs: number): string {
   const digits = BigInt(unixNs).toString().padStart(10, "0");
   return `${digits.slice(0, -9)}.${digits.slice(-9)}`;
 }
@@ -143,8 +143,8 @@ export interface RestartState {
 }
 
 /** Detects starts caused by Docker's restart policy. Call `isAutomatic` for every start, in order. */
-export function policyRestarts(): { isAutomatic(id: string, state: RestartState): boolean } {
-  /** Count the restarts as they are seen, because a delayed `docker inspect` can already include later ones. */
+export function automaticRestartDetector(): { isAutomatic(id: string, state: RestartState): boolean } {
+  /** The automatic restarts seen so far, by container id. A late `docker inspect` may already count later ones. */
   const restartCounts = new Map<string, number>();
   return {
     isAutomatic: (id, { isRestarting, restarts }) => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { policyRestarts, type RestartState } from "./member-containers.ts";
+import { automaticRestartDetector, type RestartState } from "./member-containers.ts";
 
 const at = (restarts: number): RestartState => ({ restarts, isRestarting: false });
 /** It has ended again since, and the engine waits before it starts it once more. */
@@ -24,12 +24,12 @@ describe("whose a start is", () => {
     ],
     ["each restart counted late", [at(0), at(2), endedSince(3), at(3)], [false, true, true, true]],
   ])("%s", (_what, counted, own) => {
-    const restarts = policyRestarts();
+    const restarts = automaticRestartDetector();
     expect(counted.map((one) => restarts.isAutomatic("c1", one))).toEqual(own);
   });
 
   test("each container is counted for itself: one that is made anew under the same name is somebody's", () => {
-    const restarts = policyRestarts();
+    const restarts = automaticRestartDetector();
     expect(["c1", "c1", "c2", "c1"].map((id, index) => restarts.isAutomatic(id, at(index)))).toEqual([
       false,
       true,

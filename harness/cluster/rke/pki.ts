@@ -1,4 +1,4 @@
-/** Certificates under RKE's file names (rancher/rke, pki/pki.go), because runbooks refer to them. */
+/** Generates certificates with the file names that RKE uses (rancher/rke, pki/pki.go) and runbooks refer to. */
 import { createPrivateKey } from "node:crypto";
 import type { CertificateSubject, KeyPair } from "../authority.ts";
 
@@ -12,14 +12,14 @@ export interface PkiHost {
 export interface Pki {
   /** The files' contents by absolute path. The keys and kubeconfigs among them are secret. */
   readonly files: Readonly<Record<string, string>>;
-  /** CA certificate, PEM. */
+  /** The CA certificate in PEM format. */
   readonly authority: string;
   readonly admin: KeyPair;
 }
 
-/** The API's cluster IP. */
+/** The cluster IP of the `kubernetes` Service, through which pods reach the API server. */
 const API_SERVICE_ADDRESS = "10.43.0.1";
-const API_NAMES = [
+const API_DNS_NAMES = [
   "localhost",
   "kubernetes",
   "kubernetes.default",
@@ -27,14 +27,14 @@ const API_NAMES = [
   "kubernetes.default.svc.cluster.local",
 ];
 
-const USERS: readonly (CertificateSubject & { readonly file: string })[] = [
+const KUBECONFIG_USERS: readonly (CertificateSubject & { readonly file: string })[] = [
   { file: "kube-node", name: "system:node", organization: "system:nodes", usages: ["client"] },
   { file: "kube-controller-manager", name: "system:kube-controller-manager", usages: ["client"] },
   { file: "kube-scheduler", name: "system:kube-scheduler", usages: ["client"] },
   { file: "kube-proxy", name: "system:kube-proxy", usages: ["client"] },
 ];
 
-export function etcdCertificate({ address }: Pick<PkiHost, "address">): string {
+export function etcdCertificateName({ address }: Pick<PkiHost, "address">): string {
   return `kube-etcd-${address.replaceAll(".", "-")}`;
 }
 
@@ -56,31 +56,31 @@ export async function makePki(runId: string, hosts: readonly PkiHost[]): Promise
   const authority = await makeAuthority(`drillbook ${runId} kube-ca`);
   const frontProxyCa = await makeAuthority(`drillbook ${runId} kube-apiserver-requestheader-ca`);
   const files: Record<string, string> = {};
-  const addPair = (name: string, pair: KeyPair): void => {
+  const addKeyPairFiles = (name: string, pair: KeyPair): void => {
     files[certificatePath(name)] = pair.certificate;
     files[keyPath(name)] = pair.key;
   };
   const addresses = hosts.map(({ address }) => address);
-  addPair("kube-ca", authority);
-  addPair("kube-apiserver-requestheader-ca", frontProxyCa);
+  addKeyPairFiles("kube-ca", authority);
+  addKeyPairFiles("kube-apiserver-requestheader-ca", frontProxyCa);
   const proxyName = "kube-apiserver-proxy-client";
-  addPair(proxyName, await frontProxyCa.issue({ name: proxyName, usages: ["client"] }));
+  addKeyPairFiles(proxyName, await frontProxyCa.issue({ name: proxyName, usages: ["client"] }));
   const apiSubject = {
     name: "system:kube-apiserver",
-    addresses: [...addresses, "127.0.0.1", API_SERVICE_ADDRESS, ...API_NAMES],
+    addresses: [...addresses, "127.0.0.1", API_SERVICE_ADDRESS, ...API_DNS_NAMES],
   };
-  addPair("kube-apiserver", await authority.issue({ ...apiSubject, usages: ["server", "client"] }));
-  const tokenPair = await authority.issue({ name: "kube-service-account-token", usages: ["client"] });
-  addPair("kube-service-account-token", { ...tokenPair, key: toSec1(tokenPair.key) });
-  for (const { file, ...user } of USERS) {
-    addPair(file, await authority.issue(user));
+  addKeyPairFiles("kube-apiserver", await authority.issue({ ...apiSubject, usages: ["server", "client"] }));
+  const serviceAccountKeyPair = await authority.issue({ name: "kube-service-account-token", usages: ["client"] });
+  addKeyPairFiles("kube-service-account-token", { ...serviceAccountKeyPair, key: toSec1(serviceAccountKeyPair.key) });
+  for (const { file, ...user } of KUBECONFIG_USERS) {
+    addKeyPairFiles(file, await authority.issue(user));
     const paths = { authority: certificatePath("kube-ca"), certificate: certificatePath(file), key: keyPath(file) };
     // Each host reaches the API on loopback, directly or through RKE's proxy.
     files[kubeconfigPath(file)] = kubeconfig(file, paths, "https://127.0.0.1:6443");
   }
   for (const host of hosts) {
-    const name = etcdCertificate(host);
-    addPair(
+    const name = etcdCertificateName(host);
+    addKeyPairFiles(
       name,
       await authority.issue({ name, addresses: [host.address, "127.0.0.1"], usages: ["server", "client"] }),
     );

@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, it, vi } from "vitest";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
 import { scratchRun } from "../../../fixtures/machine/scratch-run.ts";
-import { run } from "../../../fixtures/machine/contract/under-test.ts";
+import { runBlock } from "../../../fixtures/machine/contract/under-test.ts";
 import { messageOf } from "../../core/index.ts";
 import { SUBSTRATES, runDocker, type EngineAddress, type Node } from "../../machine/index.ts";
 import { KUBERNETES_PROGRAMS } from "./services.ts";
@@ -54,8 +54,8 @@ describe.skipIf(typeof hostSupport === "string")(
       // What was saved makes the same container again, word for word, whatever the order of its options.
       await using shell = await machine.openSession({});
       for (const name of SERVICES) {
-        const { output: saved } = await run(shell, `printf '%s\\n' $(runlike ${name}) | sort`);
-        const { output: ran } = await run(shell, `eval "printf '%s\\n' $(cat /opt/rke/run/${name}.sh)" | sort`);
+        const { output: saved } = await runBlock(shell, `printf '%s\\n' $(runlike ${name}) | sort`);
+        const { output: ran } = await runBlock(shell, `eval "printf '%s\\n' $(cat /opt/rke/run/${name}.sh)" | sort`);
         const besides = saved.split("\n").filter((word) => !ran.split("\n").includes(word));
         expect(
           besides.filter((word) => !/^--(env=PATH=.*|restart=no)$/.test(word)),
@@ -70,19 +70,19 @@ describe.skipIf(typeof hostSupport === "string")(
       const parts =
         "{ Name, HostConfig: (.HostConfig | .Binds |= sorted), Config: (.Config | del(.Hostname) | .Env |= sorted) }";
       const inspected = `docker inspect ${SERVICES.join(" ")} | jq --sort-keys 'def sorted: (. // []) | sort; map(${parts})'`;
-      const { output: before } = await run(shell, inspected);
+      const { output: before } = await runBlock(shell, inspected);
       const again = `for name in ${SERVICES.join(" ")}; do runlike "$name"; done >again && docker rm --force ${SERVICES.join(" ")} >removed && bash -e again >made`;
-      expect(await run(shell, again)).toMatchObject({ exitCode: 0 });
-      expect((await run(shell, inspected)).output).toBe(before);
+      expect(await runBlock(shell, again)).toMatchObject({ exitCode: 0 });
+      expect((await runBlock(shell, inspected)).output).toBe(before);
       await untilItLeads();
 
       // What ends by itself the engine starts again (`--restart=always`); a restart that is told to it is another's.
-      expect(await run(shell, `kill -9 "$(docker inspect --format '{{.State.Pid}}' etcd)"`)).toMatchObject({
+      expect(await runBlock(shell, `kill -9 "$(docker inspect --format '{{.State.Pid}}' etcd)"`)).toMatchObject({
         exitCode: 0,
       });
       await vi.waitFor(() => expect(scratch.processEvents().slice(3)).toHaveLength(2), { timeout: 20_000 });
       await untilItLeads();
-      expect(await run(shell, "docker restart etcd")).toMatchObject({ exitCode: 0 });
+      expect(await runBlock(shell, "docker restart etcd")).toMatchObject({ exitCode: 0 });
       await untilItLeads();
 
       await cluster.restart("n1");

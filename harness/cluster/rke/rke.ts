@@ -1,9 +1,9 @@
-/** RKE: Kubernetes components as containers in each machine's own Docker engine. */
+/** RKE as a system under test. Each machine runs the Kubernetes components as containers in its own Docker engine. */
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { DrillError, type RunContext } from "../../core/index.ts";
 import type { Actor } from "../../ledger/index.ts";
-import { readLogFrom, serviceLog, type Node } from "../../machine/index.ts";
+import { readLogFrom, serviceLogPath, type Node } from "../../machine/index.ts";
 import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
 import { etcdCluster } from "../etcd/etcd-cluster.ts";
 import { etcd } from "../etcd/etcd.ts";
@@ -13,14 +13,14 @@ import { recordNode } from "../members.ts";
 import { watchMemberContainers, type MemberContainers } from "./member-containers.ts";
 import { kubeconfig, makePki, SSL_FOLDER, type Pki } from "./pki.ts";
 import {
-  dockerRun,
+  dockerRunArgs,
   ELECTION_TIMEOUT_MS,
   ETCD_DATA_DIR,
   ETCD_SERVICE,
-  imagesNamed,
+  serviceImagesFor,
   KUBERNETES_PROGRAMS,
-  makeImages,
-  memberFlag,
+  buildServiceImages,
+  memberIdentifyingFlag,
   servicesOf,
   type EtcdRepository,
   type Service,
@@ -31,7 +31,7 @@ export interface RkeOptions {
   readonly members: number;
   /** Extra machines without cluster components. Default: 0. */
   readonly spares?: number;
-  /** Whether the workload writes keys to etcd or objects to the API servers. */
+  /** What the workload writes: keys directly to etcd, or Kubernetes objects through the API servers. */
   readonly workloadKind: "keys" | "objects";
   /** Extra commands to install on every machine, such as `runlike`. Maps each command's name to its file. */
   readonly nodeCommands?: Readonly<Record<string, string>>;
@@ -75,12 +75,12 @@ async function provisionRke(
 ): Promise<Cluster> {
   const { programs, recorder, run, substrate } = options;
   const { workloadKind, etcdImage = "rancher/mirrored-coreos-etcd", nodeCommands, prefix = "" } = spec;
-  const images = imagesNamed(etcdImage);
+  const images = serviceImagesFor(etcdImage);
   const nodeOptions = { programs: { ...programs, ...nodeCommands }, hasDocker: true, recorder };
   const machines = await Promise.all(nodeNames.map(async (name) => substrate.createNode({ name, ...nodeOptions })));
-  const installImages = serializeCalls(async (machine: Node) => makeImages(machine, images, run.signal));
-  const vms = machines.map((machine) => vmNode(machine, options, installImages));
-  const nodes = vms.map((machine) => clusterNode(machine, prefix, memberNames.includes(machine.name)));
+  const installImages = oneMachineAtATime(async (machine: Node) => buildServiceImages(machine, images, run.signal));
+  const vmNodes = machines.map((machine) => withDockerServices(machine, options, installImages));
+  const nodes = vmNodes.map((machine) => toClusterNode(machine, prefix, memberNames.includes(machine.name)));
   for (const node of nodes) recordNode(node, options);
   const workstation = await substrate.createWorkstation({ name: "workstation", programs });
   const pki = await makePki(run.runId, machines);
@@ -89,19 +89,19 @@ async function provisionRke(
   await workstation.writeFile("root/.kube/config", ADMIN_KUBECONFIG, 0o600);
   await workstation.export({ ...etcdctlEnvironment(members.map(({ clientUrl }) => clientUrl)), PREFIX: prefix });
   const etcdHosts = members.map(({ machine }) => machine);
-  // A spare machine gets the files of another cluster, so a runbook must correct the addresses in them.
+  // A spare's files list the spares as etcd hosts, as if in another cluster, so a runbook must fix the addresses.
   const spares = machines.filter((machine) => !etcdHosts.some(({ name }) => name === machine.name));
   const servicesOfHost = (host: Node): readonly Service[] =>
     servicesOf({ host, etcdHosts: memberNames.includes(host.name) ? etcdHosts : spares, images, prefix });
   await Promise.all(
-    vms.map(async (machine) => {
+    vmNodes.map(async (machine) => {
       await installImages(machine);
       await installFiles(machine, pki, prefix, servicesOfHost(machine));
     }),
   );
-  const hosts = vms.filter(({ name }) => memberNames.includes(name));
+  const memberHosts = vmNodes.filter(({ name }) => memberNames.includes(name));
   await Promise.all(
-    hosts.map(async (host) => {
+    memberHosts.map(async (host) => {
       for (const service of servicesOfHost(host)) await host.runService(service, "harness");
     }),
   );
@@ -111,17 +111,17 @@ async function provisionRke(
     ...cluster,
     [Symbol.asyncDispose]: async () => {
       await cluster[Symbol.asyncDispose]();
-      await Promise.all(vms.map(async (vm) => vm[Symbol.asyncDispose]()));
+      await Promise.all(vmNodes.map(async (vm) => vm[Symbol.asyncDispose]()));
     },
   };
 }
 
 /** Makes the machines install their images one at a time. Parallel installs stalled the harness for up to 0.6 s. */
-function serializeCalls(installImages: (machine: Node) => Promise<void>): (machine: Node) => Promise<void> {
+function oneMachineAtATime(installImages: (machine: Node) => Promise<void>): (machine: Node) => Promise<void> {
   let queue = Promise.resolve();
   return async (machine) => {
     const result = queue.then(async () => installImages(machine));
-    queue = result.catch(() => {}); // the caller gets the error
+    queue = result.catch(() => {}); // Keep the queue going. The caller gets the error through `result`.
     return result;
   };
 }
@@ -133,7 +133,7 @@ async function wrapInKubernetesApi(store: Cluster, { admin, authority }: Pki, ru
   return objectCluster({ store, apiUrlOf, authority, admin, run });
 }
 
-function clusterNode(machine: VmNode, prefix: string, isMember: boolean): ClusterNode {
+function toClusterNode(machine: VmNode, prefix: string, isMember: boolean): ClusterNode {
   const { address, name } = machine;
   return {
     name,
@@ -143,7 +143,7 @@ function clusterNode(machine: VmNode, prefix: string, isMember: boolean): Cluste
     dataDir: `${prefix}${ETCD_DATA_DIR}`.slice(1),
     process: ETCD_SERVICE,
     configuration: `${prefix}${SSL_FOLDER}/kube-ca.pem`.slice(1),
-    processTag: memberFlag(machine),
+    processTag: memberIdentifyingFlag(machine),
     machine,
   };
 }
@@ -163,7 +163,7 @@ async function installFiles(machine: Node, pki: Pki, prefix: string, services: r
     await machine.writeFile(file, content, isSecret ? 0o600 : 0o644);
   }
   for (const service of services) {
-    const args = ["docker", ...dockerRun(service)].map((word) => `'${word.replaceAll("'", String.raw`'\''`)}'`);
+    const args = ["docker", ...dockerRunArgs(service)].map((word) => `'${word.replaceAll("'", String.raw`'\''`)}'`);
     await machine.writeFile(`opt/rke/run/${service.name}.sh`, `${args.join(" ")}\n`);
   }
   await mkdir(join(machine.disk, `${prefix}${ETCD_DATA_DIR}`), { recursive: true });
@@ -182,7 +182,7 @@ interface VmNode extends Node, AsyncDisposable {
 }
 
 /** Controls a machine's services through Docker. A replacement machine gets the images, but none of RKE's files. */
-function vmNode(
+function withDockerServices(
   machine: Node,
   { recorder, run }: ProvisionOptions,
   installImages: (target: Node) => Promise<void>,
@@ -195,12 +195,12 @@ function vmNode(
   let containers = watchContainers();
   return {
     ...machine,
-    runService: async (service, actor) => containers.create(service.name, dockerRun(service), actor),
+    runService: async (service, actor) => containers.create(service.name, dockerRunArgs(service), actor),
     start: async (process, actor) => containers.start(process, actor),
     signal: async (process, signal, actor) => containers.signal(process, signal, actor),
     isRunning: (process) => containers.isRunning(process),
     exited: async (process) => containers.exited(process),
-    readLog: async (process, fromByte) => readLogFrom(serviceLog(run, machine.name, process), fromByte),
+    readLog: async (process, fromByte) => readLogFrom(serviceLogPath(run, machine.name, process), fromByte),
     deleteMachine: async (actor) => {
       await machine.deleteMachine(actor);
       containers.recordExits(actor);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { dockerRun, memberFlag, NAME_LABEL, servicesOf } from "./services.ts";
+import { dockerRunArgs, memberIdentifyingFlag, NAME_LABEL, servicesOf } from "./services.ts";
 
 const HOSTS = [
   { name: "n1", address: "198.18.0.1" },
@@ -39,7 +39,9 @@ describe("the containers of a host", () => {
     expect(apiserver?.command).toContain("--etcd-servers=https://198.18.0.1:2379,https://198.18.0.2:2379");
     const all = HOSTS.flatMap((one) => servicesOf({ host: one, etcdHosts: HOSTS, images, prefix: "" }));
     for (const one of HOSTS)
-      expect(all.filter(({ command }) => command.includes(memberFlag(one)))).toMatchObject([{ name: "etcd" }]);
+      expect(all.filter(({ command }) => command.includes(memberIdentifyingFlag(one)))).toMatchObject([
+        { name: "etcd" },
+      ]);
   });
 
   test("have RKE's folders of the host below its prefix, and at the same paths in every container", () => {
@@ -59,7 +61,7 @@ describe("the containers of a host", () => {
   test("are run with their name, RKE's label, and the command after the image", () => {
     const [sidekick] = services;
     if (sidekick === undefined) throw new Error("no sidekick");
-    expect(dockerRun(sidekick)).toEqual([
+    expect(dockerRunArgs(sidekick)).toEqual([
       ...["run", "--detach", "--name=service-sidekick", "--network=none", `--label=${NAME_LABEL}=service-sidekick`],
       ...["tools:1", "/bin/bash"],
     ]);

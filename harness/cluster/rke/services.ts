@@ -1,7 +1,7 @@
 /** Defines a host's containers as RKE does (rancher/rke, cluster/plan.go), without flags that Kubernetes has removed. */
 import { DrillError } from "../../core/index.ts";
 import type { Node } from "../../machine/index.ts";
-import { certificatePath, etcdCertificate, keyPath, kubeconfigPath, type PkiHost } from "./pki.ts";
+import { certificatePath, etcdCertificateName, keyPath, kubeconfigPath, type PkiHost } from "./pki.ts";
 
 export interface Service {
   readonly name: string;
@@ -25,22 +25,22 @@ export const ETCD_SERVICE = "etcd";
 /** RKE's default election timeout. etcd's own default is 1 s. */
 export const ELECTION_TIMEOUT_MS = 5000;
 
-/** etcd's data folder on the host, under RKE's `prefix_path`. The container mounts it at RANCHER_DATA_DIR. */
+/** etcd's data folder on the host, under RKE's `prefix_path`. The container sees it at RANCHER_DATA_DIR. */
 export const ETCD_DATA_DIR = "/var/lib/etcd";
 const RANCHER_DATA_DIR = "/var/lib/rancher/etcd";
 
-const SERVICE_ADDRESSES = "10.43.0.0/16";
-const POD_ADDRESSES = "10.42.0.0/16";
+const SERVICE_CIDR = "10.43.0.0/16";
+const POD_CIDR = "10.42.0.0/16";
 
 export interface ServiceOptions {
   readonly host: PkiHost;
   readonly etcdHosts: readonly PkiHost[];
   readonly images: ServiceImages;
-  /** RKE's `prefix_path`. It affects only host paths. */
+  /** RKE's `prefix_path`. It is prepended to paths on the host, but not to paths inside containers. */
   readonly prefix: string;
 }
 
-/** A host's containers, in start order. */
+/** Returns the definitions of a host's containers, in the order in which they start. */
 export function servicesOf(options: ServiceOptions): readonly Service[] {
   const { images, prefix } = options;
   const toolVolumes = ["--volumes-from=service-sidekick"];
@@ -51,18 +51,18 @@ export function servicesOf(options: ServiceOptions): readonly Service[] {
     options: ["--network=host", ...commonOptions, ...extras],
     command: ["/opt/rke-tools/entrypoint.sh", name, ...formatFlags(flags)],
   });
-  const kubeletData = `--volume=${prefix}/var/lib/kubelet:/var/lib/kubelet:shared,z`;
-  const hostAccess = ["--privileged", "--pid=host"];
+  const kubeletVolumeOption = `--volume=${prefix}/var/lib/kubelet:/var/lib/kubelet:shared,z`;
+  const hostAccessOptions = ["--privileged", "--pid=host"];
   return [
     { name: "service-sidekick", image: images.tools, options: ["--network=none"], command: ["/bin/bash"] },
     etcdService(options),
     component("kube-apiserver", [], apiserverFlags(options)),
-    component("kube-proxy", hostAccess, {
-      "cluster-cidr": POD_ADDRESSES,
+    component("kube-proxy", hostAccessOptions, {
+      "cluster-cidr": POD_CIDR,
       "hostname-override": options.host.name,
       kubeconfig: kubeconfigPath("kube-proxy"),
     }),
-    component("kubelet", [...hostAccess, kubeletData, "--volume=/var/run:/var/run:rw,rprivate"], {
+    component("kubelet", [...hostAccessOptions, kubeletVolumeOption, "--volume=/var/run:/var/run:rw,rprivate"], {
       address: "0.0.0.0",
       "hostname-override": options.host.name,
       kubeconfig: kubeconfigPath("kube-node"),
@@ -79,7 +79,7 @@ export function servicesOf(options: ServiceOptions): readonly Service[] {
       "allocate-node-cidrs": "true",
       "authentication-kubeconfig": kubeconfigPath("kube-controller-manager"),
       "authorization-kubeconfig": kubeconfigPath("kube-controller-manager"),
-      "cluster-cidr": POD_ADDRESSES,
+      "cluster-cidr": POD_CIDR,
       "configure-cloud-routes": "false",
       kubeconfig: kubeconfigPath("kube-controller-manager"),
       "leader-elect": "true",
@@ -87,23 +87,23 @@ export function servicesOf(options: ServiceOptions): readonly Service[] {
       profiling: "false",
       "root-ca-file": certificatePath("kube-ca"),
       "service-account-private-key-file": keyPath("kube-service-account-token"),
-      "service-cluster-ip-range": SERVICE_ADDRESSES,
+      "service-cluster-ip-range": SERVICE_CIDR,
       "use-service-account-credentials": "true",
     }),
   ];
 }
 
-export function dockerRun({ command, image, name, options }: Service): readonly string[] {
+export function dockerRunArgs({ command, image, name, options }: Service): readonly string[] {
   return ["run", "--detach", `--name=${name}`, ...options, `--label=${NAME_LABEL}=${name}`, image, ...command];
 }
 
 /** An etcd flag that is unique to this member, and so identifies its process. */
-export function memberFlag({ address }: Pick<PkiHost, "address">): string {
+export function memberIdentifyingFlag({ address }: Pick<PkiHost, "address">): string {
   return `--initial-advertise-peer-urls=https://${address}:2380`;
 }
 
 function etcdService({ etcdHosts, host, images, prefix }: ServiceOptions): Service {
-  const certName = etcdCertificate(host);
+  const certName = etcdCertificateName(host);
   const [certificate, key, authority] = [certificatePath(certName), keyPath(certName), certificatePath("kube-ca")];
   const environment = {
     ETCDCTL_API: "3",
@@ -124,7 +124,7 @@ function etcdService({ etcdHosts, host, images, prefix }: ServiceOptions): Servi
     ],
     command: [
       "/usr/local/bin/etcd",
-      memberFlag(host),
+      memberIdentifyingFlag(host),
       ...formatFlags({
         "advertise-client-urls": `https://${host.address}:2379`,
         "cert-file": certificate,
@@ -179,7 +179,7 @@ function apiserverFlags({ etcdHosts, host }: ServiceOptions): Readonly<Record<st
     "service-account-key-file": keyPath("kube-service-account-token"),
     "service-account-lookup": "true",
     "service-account-signing-key-file": keyPath("kube-service-account-token"),
-    "service-cluster-ip-range": SERVICE_ADDRESSES,
+    "service-cluster-ip-range": SERVICE_CIDR,
     "service-node-port-range": "30000-32767",
     "storage-backend": "etcd3",
     "tls-cert-file": certificatePath("kube-apiserver"),
@@ -194,7 +194,7 @@ function formatFlags(flags: Readonly<Record<string, string>>): readonly string[]
 /** The current and former names of RKE's etcd image (rancher/kontainer-driver-metadata). */
 export type EtcdRepository = "rancher/mirrored-coreos-etcd" | "rancher/coreos-etcd";
 
-export function imagesNamed(etcd: EtcdRepository): ServiceImages {
+export function serviceImagesFor(etcd: EtcdRepository): ServiceImages {
   return {
     etcd: `${etcd}:drillbook`,
     hyperkube: "rancher/hyperkube:drillbook",
@@ -205,7 +205,7 @@ export function imagesNamed(etcd: EtcdRepository): ServiceImages {
 export const KUBERNETES_PROGRAMS = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"];
 
 /** These components are replaced by scripts that only sleep (docs/fidelity.md). */
-const STUBS = ["kubelet", "kube-proxy"];
+const STUBBED_COMPONENTS = ["kubelet", "kube-proxy"];
 
 /** The timeout for building the images, which takes about 3 s on two idle cores. */
 const BUILD_TIMEOUT_MS = 120_000;
@@ -223,7 +223,7 @@ of etcd etcd etcdctl etcdutl
 of hyperkube ${KUBERNETES_PROGRAMS.join(" ")}
 # Programs of conda-forge need the loader, and no library.
 cp --dereference --parents /lib*/ld-linux*.so.* "$stage/hyperkube"
-for name in ${STUBS.join(" ")}; do
+for name in ${STUBBED_COMPONENTS.join(" ")}; do
   printf '#!/bin/bash\\ntrap "exit 0" TERM\\n/bin/busybox sleep 2147483647 &\\nwait\\n' >"$stage/hyperkube/usr/local/bin/$name"
   chmod +x "$stage/hyperkube/usr/local/bin/$name"
 done
@@ -236,7 +236,7 @@ make tools ${images.tools} --change "VOLUME /opt/rke-tools"
 rm -r "$stage"`;
 
 /** Builds the images from the machine's own programs, so that no registry is needed. */
-export async function makeImages(machine: Node, images: ServiceImages, signal: AbortSignal): Promise<void> {
+export async function buildServiceImages(machine: Node, images: ServiceImages, signal: AbortSignal): Promise<void> {
   await using shell = await machine.openSession({});
   let buildLog = "";
   const output = (chunk: Uint8Array): void => void (buildLog += Buffer.from(chunk).toString());

@@ -1,35 +1,36 @@
 /** Reads a dqlite folder (MicroK8s: `/var/snap/microk8s/current/var/kubernetes/backend`). */
 import { hash } from "node:crypto";
 import { check, Inspection, type FolderView, type ViewedFile } from "../folder-view.ts";
-import { splitLog, max, type Identity, type StoreReport } from "../report.ts";
-import { CLOSED_SEGMENT, MEMBERSHIP_CHANGE, readSegments, type SegmentEntry } from "./segments.ts";
+import { splitLogAtGaps, max, type MemberIdentity, type StoreReport } from "../report.ts";
+import { CLOSED_SEGMENT_PATTERN, MEMBERSHIP_CHANGE_KIND, readSegments, type SegmentEntry } from "./segments.ts";
 import { readMembers, readSnapshots, SNAPSHOT } from "./snapshot.ts";
 
 /** Reads a dqlite data folder. Damage is listed in the report's findings instead of being thrown. */
 export function readDqlite(view: FolderView): StoreReport {
   const folder = new Inspection(view);
-  const currentTerm = readTerm(folder);
+  const currentTerm = readCurrentTerm(folder);
   const snapshots = readSnapshots(folder);
   const newestSnapshot = snapshots.at(-1);
   const snapshotIndex = newestSnapshot?.position.index ?? 0n;
   const entries = readSegments(folder, snapshotIndex);
-  const log = splitLog(entries, newestSnapshot);
+  const log = splitLogAtGaps(entries, newestSnapshot);
   const hasData = entries.length > 0 || view.files.some(({ name }) => SNAPSHOT.test(name));
-  if (hasData && !view.files.some(({ name }) => METADATA.test(name))) {
+  if (hasData && !view.files.some(({ name }) => METADATA_FILE_PATTERN.test(name))) {
     const cause = "lost, or left out of a copy (as in MicroK8s's runbook)";
     folder.report("cannot-tell", null, `metadata1 and metadata2 are missing, with the term and vote: ${cause}`);
   }
   for (const [i, { file, index }] of entries.entries()) {
     const expectedIndex = (entries[i - 1]?.index ?? snapshotIndex) + 1n;
     if (index <= expectedIndex) continue;
-    const gap = `entries ${expectedIndex} to ${index - 1n} are missing before this file`;
+    const gapText = `entries ${expectedIndex} to ${index - 1n} are missing before this file`;
     // dqlite never leaves a gap between segments, so report one even if the snapshot covers the missing entries.
-    if (!log.beyond || index <= snapshotIndex) folder.report("cannot-tell", file, `${gap}; the snapshot covers them`);
-    else folder.report("damage", file, `${gap}; dqlite does not start, or starts without what follows`);
+    if (!log.beyond || index <= snapshotIndex)
+      folder.report("cannot-tell", file, `${gapText}; the snapshot covers them`);
+    else folder.report("damage", file, `${gapText}; dqlite does not start, or starts without what follows`);
   }
   for (const { name } of view.files.filter((file) => /^corrupt-\d+-/.test(file.name)))
     folder.report("cannot-tell", name, "dqlite found this segment corrupt and set it aside; its entries are ignored");
-  const membershipChange = entries.findLast(({ kind }) => kind === MEMBERSHIP_CHANGE);
+  const membershipChange = entries.findLast(({ kind }) => kind === MEMBERSHIP_CHANGE_KIND);
   return {
     ...log,
     folder: view.path,
@@ -43,18 +44,18 @@ export function readDqlite(view: FolderView): StoreReport {
     backend: null,
     findings: folder.findings,
     unchecked: folder.unchecked,
-    digests: digestsOf(view),
+    digests: fileDigestsOf(view),
   };
 }
 
 /** Returns the highest raft index in any file name. Open segments have no index in their names. */
-export function highestNamedIndex(files: readonly ViewedFile[]): bigint | null {
-  const indexes = files.flatMap(({ name }) => (CLOSED_SEGMENT.exec(name) ?? SNAPSHOT.exec(name))?.[2] ?? []);
+export function highestIndexInFileNames(files: readonly ViewedFile[]): bigint | null {
+  const indexes = files.flatMap(({ name }) => (CLOSED_SEGMENT_PATTERN.exec(name) ?? SNAPSHOT.exec(name))?.[2] ?? []);
   return indexes.length === 0 ? null : max(...indexes.map(BigInt));
 }
 
 /** Reads the member's id and address from go-dqlite's `info.yaml`. An unreadable file does not count as damage. */
-function identityOf(view: FolderView): Identity {
+function identityOf(view: FolderView): MemberIdentity {
   const folder = new Inspection(view);
   const file = folder.file("info.yaml");
   const text = (file && folder.read(file, String)) ?? "";
@@ -64,10 +65,10 @@ function identityOf(view: FolderView): Identity {
 }
 
 /** Hashes closed segments and snapshots. Open segments are skipped, because each member numbers them independently. */
-function digestsOf(view: FolderView): ReadonlyMap<string, string> {
+function fileDigestsOf(view: FolderView): ReadonlyMap<string, string> {
   const digests = new Map<string, string>();
   for (const file of view.files)
-    if (CLOSED_SEGMENT.test(file.name) || (SNAPSHOT.test(file.name) && !file.name.endsWith(".meta")))
+    if (CLOSED_SEGMENT_PATTERN.test(file.name) || (SNAPSHOT.test(file.name) && !file.name.endsWith(".meta")))
       new Inspection(view).read(file, (bytes) => digests.set(file.name, hash("sha256", bytes)));
   return digests;
 }
@@ -81,7 +82,7 @@ function checkTerms(folder: Inspection, entries: readonly SegmentEntry[], curren
   let highestTerm = 0n;
   let forcedIndex: bigint | null = null;
   for (const [i, { file, index, kind, term }] of entries.entries()) {
-    if (kind === MEMBERSHIP_CHANGE && term === 1n && (entries[i - 1]?.term ?? 0n) > 1n) forcedIndex = index;
+    if (kind === MEMBERSHIP_CHANGE_KIND && term === 1n && (entries[i - 1]?.term ?? 0n) > 1n) forcedIndex = index;
     else if (term === 0n) folder.report("damage", file, `entry ${index} has term 0`);
     else if (term < highestTerm)
       folder.report("damage", file, `the term drops from ${highestTerm} to ${term} at entry ${index}`);
@@ -98,29 +99,29 @@ function checkTerms(folder: Inspection, entries: readonly SegmentEntry[], curren
   return forcedIndex;
 }
 
-const METADATA = /^metadata[12]$/;
+const METADATA_FILE_PATTERN = /^metadata[12]$/;
 
 /**
  * Reads the current term. The files `metadata1` and `metadata2` each hold four little-endian uint64: format (1),
  * version, term and vote. The file with the higher version is current (canonical/raft src/uv_metadata.c).
  */
-function readTerm(folder: Inspection): bigint | null {
-  const copies: { name: string; version: bigint; term: bigint }[] = [];
-  for (const file of folder.view.files.filter(({ name }) => METADATA.test(name)))
+function readCurrentTerm(folder: Inspection): bigint | null {
+  const metadataCopies: { name: string; version: bigint; term: bigint }[] = [];
+  for (const file of folder.view.files.filter(({ name }) => METADATA_FILE_PATTERN.test(name)))
     folder.read(file, (bytes) => {
       const { name } = file;
-      const size = `has ${bytes.length} bytes of 32`;
+      const sizeText = `has ${bytes.length} bytes of 32`;
       if (bytes.length < 32)
-        return folder.report("cannot-tell", name, `${size}: a torn write, or damage; dqlite removes it`);
-      check(bytes.length === 32, `${size}; dqlite does not start`);
+        return folder.report("cannot-tell", name, `${sizeText}: a torn write, or damage; dqlite removes it`);
+      check(bytes.length === 32, `${sizeText}; dqlite does not start`);
       const [format, version] = [bytes.readBigUInt64LE(0), bytes.readBigUInt64LE(8)];
       check(format === 1n, `has the unknown format ${format}; dqlite does not start`);
       check(version > 0n, "has version 0; dqlite does not start");
       check(name === `metadata${2n - (version % 2n)}`, `has version ${version}, which belongs in the other file`);
-      copies.push({ name, version, term: bytes.readBigUInt64LE(16) });
+      metadataCopies.push({ name, version, term: bytes.readBigUInt64LE(16) });
       folder.unchecked.push({ file: name, fromByte: 16, toByte: 32, what: "the term and the vote have no checksum" });
     });
-  const [newer, older] = copies.sort((a, b) => Number(b.version - a.version));
+  const [newer, older] = metadataCopies.sort((a, b) => Number(b.version - a.version));
   if (newer && older && newer.version !== older.version + 1n)
     folder.report("cannot-tell", newer.name, `versions ${older.version} and ${newer.version} are not consecutive`, 8);
   if (newer && older && newer.term < older.term)

@@ -4,20 +4,20 @@
  */
 import { crc32HighestBitFirst } from "../checksums.ts";
 import { firstNonZero, type Inspection, type ViewedFile } from "../folder-view.ts";
-import { digestOf, type LogEntry } from "../report.ts";
+import { logEntryDigest, type LogEntry } from "../report.ts";
 
 /** Matches a closed segment's file name, which holds its first and last index (canonical/raft src/uv.h). */
-export const CLOSED_SEGMENT = /^(\d{16,20})-(\d{16,20})$/;
-const OPEN_SEGMENT = /^open-\d{1,20}$/;
+export const CLOSED_SEGMENT_PATTERN = /^(\d{16,20})-(\d{16,20})$/;
+const OPEN_SEGMENT_PATTERN = /^open-\d{1,20}$/;
 
 /** The size of an open segment (dqlite's UV__MAX_SEGMENT_SIZE). A single large entry can exceed it. */
 const OPEN_SEGMENT_BYTES = 8 * 1024 * 1024;
 
-/** The entry kinds are RAFT_COMMAND (1), RAFT_BARRIER (2) and RAFT_CHANGE (canonical/raft include/raft.h). */
-export const MEMBERSHIP_CHANGE = 3;
+/** The entry kind RAFT_CHANGE. Kinds 1 and 2 are RAFT_COMMAND and RAFT_BARRIER (canonical/raft include/raft.h). */
+export const MEMBERSHIP_CHANGE_KIND = 3;
 
 /** What dqlite does if its newest segments are corrupt (canonical/raft src/uv_segment.c, uvRecoverFromCorruptSegment). */
-const AUTO_RECOVERY =
+const AUTO_RECOVERY_EFFECT =
   "dqlite starts without this segment and all open ones (auto-recovery, its default), or not at all";
 
 interface BatchEntry {
@@ -33,32 +33,32 @@ export function readSegments(folder: Inspection, snapshotIndex: bigint): readonl
   const log: SegmentEntry[] = [];
   const append = (entries: readonly BatchEntry[], file: string, firstIndex: bigint): void => {
     for (const [i, entry] of entries.entries())
-      log.push({ ...entry, file, index: firstIndex + BigInt(i), digest: digestOf(entry.kind, entry.data) });
+      log.push({ ...entry, file, index: firstIndex + BigInt(i), digest: logEntryDigest(entry.kind, entry.data) });
   };
   const files = folder.view.files.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
-  const closedSegments = files.filter(({ name }) => CLOSED_SEGMENT.test(name));
+  const closedSegments = files.filter(({ name }) => CLOSED_SEGMENT_PATTERN.test(name));
   let nextIndex = snapshotIndex + 1n;
   for (const [i, file] of closedSegments.entries()) {
-    const [first = 0n, last = 0n] = file.name.split("-").map(BigInt);
-    const overlaps = i > 0 && first < nextIndex;
-    if (first > last) folder.report("damage", file.name, "its name says that it ends before it begins");
-    else if (overlaps)
+    const [firstIndexInName = 0n, last = 0n] = file.name.split("-").map(BigInt);
+    const overlapsPrevious = i > 0 && firstIndexInName < nextIndex;
+    if (firstIndexInName > last) folder.report("damage", file.name, "its name says that it ends before it begins");
+    else if (overlapsPrevious)
       folder.report("damage", file.name, `overlaps ${closedSegments[i - 1]?.name}; its entries are ignored`);
     nextIndex = last + 1n;
     folder.read(file, (bytes) => {
       const { endByte, entries, error } = readSegment(bytes);
-      const effect = file === closedSegments.at(-1) ? AUTO_RECOVERY : "dqlite does not start";
+      const effect = file === closedSegments.at(-1) ? AUTO_RECOVERY_EFFECT : "dqlite does not start";
       const damage = (description: string, atByte?: number): void =>
         folder.report("damage", file.name, `${description}; ${effect}`, atByte);
       if (error !== null) damage(error, endByte);
       else if (endByte === 0 || endByte < bytes.length) damage("ends with zeros, which a closed segment never does");
-      else if (BigInt(entries.length) !== nextIndex - first)
-        damage(`holds ${entries.length} entries; its name says ${nextIndex - first}`);
-      if (!overlaps) append(entries, file.name, first);
+      else if (BigInt(entries.length) !== nextIndex - firstIndexInName)
+        damage(`holds ${entries.length} entries; its name says ${nextIndex - firstIndexInName}`);
+      if (!overlapsPrevious) append(entries, file.name, firstIndexInName);
     });
   }
   let isIndexKnown = true;
-  for (const file of files.filter(({ name }) => OPEN_SEGMENT.test(name))) {
+  for (const file of files.filter(({ name }) => OPEN_SEGMENT_PATTERN.test(name))) {
     const { entries = [], error } = folder.read(file, (bytes) => readOpenSegment(folder, file, bytes)) ?? {};
     if (isIndexKnown) append(entries, file.name, nextIndex);
     else if (entries.length > 0)
@@ -84,7 +84,7 @@ function readOpenSegment(folder: Inspection, { name, sizeBytes }: ViewedFile, by
   let laterEntryCount = 0;
   for (let offset = endByte + WORD_BYTES; offset < sizeBytes && laterEntryCount === 0; offset += WORD_BYTES)
     laterEntryCount = readBatches(bytes, offset).entries.length;
-  if (endByte === 0 && sizeBytes >= WORD_BYTES) folder.report("damage", name, `${error}; ${AUTO_RECOVERY}`, 0);
+  if (endByte === 0 && sizeBytes >= WORD_BYTES) folder.report("damage", name, `${error}; ${AUTO_RECOVERY_EFFECT}`, 0);
   else if (laterEntryCount > 0)
     folder.report(
       "damage",
@@ -115,7 +115,7 @@ function readSegment(bytes: Buffer): Batches {
 }
 
 /**
- * Reads up to the first invalid batch (canonical/raft src/uv_encoding.c and uv_segment.c). A batch, little-endian:
+ * Reads up to the first invalid batch (canonical/raft src/uv_encoding.c, uv_segment.c). Batch layout (little-endian):
  *
  *     checksums  4 bytes for the header, 4 for the data
  *     header     8 bytes entry count; per entry 8 bytes term, 1 byte kind, 3 unused, 4 bytes length
@@ -127,17 +127,18 @@ function readBatches(bytes: Buffer, fromByte: number): Batches {
   const corruptBatch = (reason: string): Batches => ({ entries, endByte: offset, error: `corrupt batch (${reason})` });
   const crc = (start: number, stop: number): number => crc32HighestBitFirst(bytes.subarray(start, stop));
   while (offset + 16 <= bytes.length) {
-    const count = Number(bytes.readBigUInt64LE(offset + 8));
+    const entryCount = Number(bytes.readBigUInt64LE(offset + 8));
     // Reject an implausible entry count with the same limit as dqlite, which assumes at least 32 bytes per entry.
-    if (count === 0 || count > OPEN_SEGMENT_BYTES / 32) return corruptBatch(`it claims ${count} entries`);
-    const dataOffset = offset + 16 + count * 16;
+    if (entryCount === 0 || entryCount > OPEN_SEGMENT_BYTES / 32)
+      return corruptBatch(`it claims ${entryCount} entries`);
+    const dataOffset = offset + 16 + entryCount * 16;
     if (dataOffset > bytes.length) break;
     if (crc(offset + 8, dataOffset) !== bytes.readUInt32LE(offset)) return corruptBatch("header checksum mismatch");
     const batch: BatchEntry[] = [];
     let dataEnd = dataOffset;
     for (let headerOffset = offset + 16; headerOffset < dataOffset; headerOffset += 16) {
       const [kind, length] = [bytes.readUInt8(headerOffset + 8), bytes.readUInt32LE(headerOffset + 12)];
-      if (kind < 1 || kind > MEMBERSHIP_CHANGE) return corruptBatch(`it has an entry of the unknown kind ${kind}`);
+      if (kind < 1 || kind > MEMBERSHIP_CHANGE_KIND) return corruptBatch(`it has an entry of the unknown kind ${kind}`);
       batch.push({ term: bytes.readBigUInt64LE(headerOffset), kind, data: bytes.subarray(dataEnd, dataEnd + length) });
       dataEnd += length;
     }

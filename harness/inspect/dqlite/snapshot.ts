@@ -17,8 +17,8 @@ export function readSnapshots(folder: Inspection): readonly (StoredSnapshot & { 
       folder.report("note", meta?.name ?? file, `lacks ${missingFile}, which a crash can cause; dqlite removes it`);
       return [];
     }
-    const servers = folder.read(meta, readMeta);
-    const isChecked = folder.read(data, (bytes) => checkData(folder, file, bytes));
+    const servers = folder.read(meta, readMetaFile);
+    const isChecked = folder.read(data, (bytes) => checkSnapshotData(folder, file, bytes));
     if (isChecked === false)
       folder.unchecked.push({ file, fromByte: 0, toByte: data.sizeBytes, what: "the databases have no checksum" });
     if (servers === undefined || isChecked === undefined) return [];
@@ -29,7 +29,7 @@ export function readSnapshots(folder: Inspection): readonly (StoredSnapshot & { 
 }
 
 /** Parses a `.meta` file: four little-endian uint64 (format 1, checksum, index, length), then the membership. */
-function readMeta(bytes: Buffer): readonly StoredServer[] {
+function readMetaFile(bytes: Buffer): readonly StoredServer[] {
   check(bytes.length >= 32, `has ${bytes.length} bytes, less than its header`);
   const [format, checksum, length] = [0, 8, 24].map((offset) => Number(bytes.readBigUInt64LE(offset)));
   check(format === 1, `has the unknown format ${format}`);
@@ -40,8 +40,8 @@ function readMeta(bytes: Buffer): readonly StoredServer[] {
   return servers;
 }
 
-/** Validates a snapshot's data. Returns false if no checksum was verified, so that at most the sizes were checked. */
-function checkData(folder: Inspection, file: string, bytes: Buffer): boolean {
+/** Validates a snapshot's data. Returns whether a checksum was verified; otherwise at most the sizes were checked. */
+function checkSnapshotData(folder: Inspection, file: string, bytes: Buffer): boolean {
   const isCompressed = bytes.length >= 4 && bytes.readUInt32LE(0) === LZ4_MAGIC;
   const { content, isChecked } = isCompressed ? unpackLz4Frame(bytes) : { content: bytes, isChecked: false };
   if (content === null) {
@@ -49,11 +49,11 @@ function checkData(folder: Inspection, file: string, bytes: Buffer): boolean {
     return false;
   }
   check(content.length >= 16, `holds ${content.length} bytes, less than its header`);
-  const [format, count] = [content.readBigUInt64LE(0), content.readBigUInt64LE(8)];
+  const [format, databaseCount] = [content.readBigUInt64LE(0), content.readBigUInt64LE(8)];
   check(format === 1n, `holds data of the unknown format ${format}`);
   let offset = 16;
-  for (let database = 1; database <= count; database++) {
-    const truncationError = `ends within database ${database} of ${count}`;
+  for (let database = 1; database <= databaseCount; database++) {
+    const truncationError = `ends within database ${database} of ${databaseCount}`;
     const sizesOffset = Math.ceil((content.indexOf(0, offset) + 1) / 8) * 8;
     check(sizesOffset > 0 && sizesOffset + 16 <= content.length, truncationError);
     offset = sizesOffset + 16 + Number(content.readBigUInt64LE(sizesOffset) + content.readBigUInt64LE(sizesOffset + 8));
@@ -81,7 +81,7 @@ export function readMembers(bytes: Buffer): readonly StoredServer[] | undefined 
 }
 
 const LZ4_MAGIC = 0x184d2204;
-const UNCOMPRESSED = 0x80000000;
+const UNCOMPRESSED_BLOCK_FLAG = 0x80000000;
 
 function checkLz4(condition: boolean, reason: string): void {
   check(condition, `cannot be unpacked (LZ4): ${reason}`);
@@ -94,46 +94,49 @@ function checkLz4(condition: boolean, reason: string): void {
  *     blocks  4 bytes length (highest bit: uncompressed), data, 4 bytes checksum (if flagged); length 0 ends them
  *     footer  4 bytes checksum of the content (if flagged)
  *
- * @returns null content if it is too large.
+ * @returns the unpacked content (null if it is too large), and whether its checksum was verified.
  */
 export function unpackLz4Frame(bytes: Buffer): { content: Buffer | null; isChecked: boolean } {
   let offset = 4;
-  const take = (length: number): Buffer => {
+  const takeBytes = (length: number): Buffer => {
     offset += length;
     checkLz4(offset <= bytes.length, "it is truncated");
     return bytes.subarray(offset - length, offset);
   };
-  const header = take(10);
-  const [flags, size] = [header.readUInt8(0), header.readBigUInt64LE(2)];
-  const [hasBlockChecksums, hasSize, isChecked] = [(flags & 0x10) !== 0, (flags & 8) !== 0, (flags & 4) !== 0];
-  checkLz4(flags >> 6 === 1 && (flags & 3) === 0 && hasSize, `its flags are ${flags.toString(16)}`);
-  checkLz4(take(1)[0] === ((xxhash32(header) >>> 8) & 0xff), "header checksum mismatch");
-  if (size > WHOLE_FILE_LIMIT_BYTES) return { content: null, isChecked: false };
-  const content = Buffer.alloc(Number(size));
-  let filled = 0;
-  for (let length = take(4).readUInt32LE(); length !== 0; length = take(4).readUInt32LE()) {
-    const block = take(length & ~UNCOMPRESSED);
-    filled = length >= UNCOMPRESSED ? filled + block.copy(content, filled) : unpackBlock(block, content, filled);
-    checkLz4(filled !== -1, `invalid block before byte ${offset}`);
-    if (hasBlockChecksums) checkLz4(take(4).readUInt32LE() === xxhash32(block), "block checksum mismatch");
+  const header = takeBytes(10);
+  const [flags, contentSize] = [header.readUInt8(0), header.readBigUInt64LE(2)];
+  const [hasBlockChecksums, hasContentSize, isChecked] = [(flags & 0x10) !== 0, (flags & 8) !== 0, (flags & 4) !== 0];
+  checkLz4(flags >> 6 === 1 && (flags & 3) === 0 && hasContentSize, `its flags are ${flags.toString(16)}`);
+  checkLz4(takeBytes(1)[0] === ((xxhash32(header) >>> 8) & 0xff), "header checksum mismatch");
+  if (contentSize > WHOLE_FILE_LIMIT_BYTES) return { content: null, isChecked: false };
+  const content = Buffer.alloc(Number(contentSize));
+  let filledBytes = 0;
+  for (let length = takeBytes(4).readUInt32LE(); length !== 0; length = takeBytes(4).readUInt32LE()) {
+    const block = takeBytes(length & ~UNCOMPRESSED_BLOCK_FLAG);
+    filledBytes =
+      length >= UNCOMPRESSED_BLOCK_FLAG
+        ? filledBytes + block.copy(content, filledBytes)
+        : unpackBlock(block, content, filledBytes);
+    checkLz4(filledBytes !== -1, `invalid block before byte ${offset}`);
+    if (hasBlockChecksums) checkLz4(takeBytes(4).readUInt32LE() === xxhash32(block), "block checksum mismatch");
   }
-  checkLz4(filled === content.length, `it holds ${filled} bytes of ${content.length}`);
-  if (isChecked) checkLz4(take(4).readUInt32LE() === xxhash32(content), "content checksum mismatch");
+  checkLz4(filledBytes === content.length, `it holds ${filledBytes} bytes of ${content.length}`);
+  if (isChecked) checkLz4(takeBytes(4).readUInt32LE() === xxhash32(content), "content checksum mismatch");
   checkLz4(offset === bytes.length, `${bytes.length - offset} bytes follow its end`);
   return { content, isChecked };
 }
 
-/** Returns the new end of the content, or -1 for an invalid block (lz4 doc/lz4_Block_format.md). */
-function unpackBlock(block: Buffer, content: Buffer, filled: number): number {
-  let [readPos, writePos] = [0, filled];
-  const extendLength = (nibble: number): number => {
+/** Unpacks a block into `content`. Returns the new filled length, or -1 if invalid (lz4 doc/lz4_Block_format.md). */
+function unpackBlock(block: Buffer, content: Buffer, filledBytes: number): number {
+  let [readPos, writePos] = [0, filledBytes];
+  const readExtendedLength = (nibble: number): number => {
     let length = nibble;
     for (let extra = nibble === 15 ? 255 : 0; extra === 255; length += extra) extra = block[readPos++] ?? 0;
     return length;
   };
   while (readPos < block.length) {
     const token = block.readUInt8(readPos++);
-    const literalLength = extendLength(token >> 4);
+    const literalLength = readExtendedLength(token >> 4);
     if (readPos + literalLength > block.length || writePos + literalLength > content.length) return -1;
     writePos += block.copy(content, writePos, readPos, readPos + literalLength);
     readPos += literalLength;
@@ -142,7 +145,7 @@ function unpackBlock(block: Buffer, content: Buffer, filled: number): number {
     if (readPos + 2 > block.length) return -1;
     const matchPos = writePos - block.readUInt16LE(readPos);
     readPos += 2;
-    const length = extendLength(token & 15) + 4;
+    const length = readExtendedLength(token & 15) + 4;
     if (matchPos < 0 || matchPos >= writePos || writePos + length > content.length) return -1;
     // Copy byte by byte, because source and target can overlap.
     for (let offset = 0; offset < length; offset++) content[writePos + offset] = content[matchPos + offset] ?? 0;

@@ -1,46 +1,46 @@
 /** Reads the applied index and revision from etcd's database (server/storage/schema/bucket.go, cindex.go; mvcc/revision.go). */
 import { fnv1a64 } from "../checksums.ts";
 import { check, type Inspection, type ViewedFile } from "../folder-view.ts";
-import type { Backend } from "../report.ts";
+import type { EtcdBackendState } from "../report.ts";
 
-/** Returns null if the database is too damaged to read the bucket `meta`. */
-export function readBackend(folder: Inspection, file: ViewedFile): Backend | null {
+/** Reads the state of etcd's bbolt database. Returns null if the database is too damaged to read its bucket `meta`. */
+export function readBackend(folder: Inspection, file: ViewedFile): EtcdBackendState | null {
   const meta = new Map<string, Buffer>();
   let revision: bigint | null = null;
   let invalidKey: string | undefined;
-  const visit: Visitor = (bucket, key, value) => {
+  const visit: KeyValueVisitor = (bucket, key, value) => {
     if (bucket === "meta") meta.set(String(key), value);
     if (bucket !== "key") return;
     // A key is an 8-byte main revision, `_`, an 8-byte sub revision, and a final `t` if it is a tombstone.
     if ((key.length === 17 || key.length === 18) && key[8] === 0x5f) revision = key.readBigUInt64BE(0);
     else invalidKey ??= key.toString("hex");
   };
-  folder.parse(file.name, () => walkBolt(folder, file, visit));
+  folder.parse(file.name, () => walkBoltDatabase(folder, file, visit));
   if (invalidKey !== undefined) folder.report("damage", file.name, `bucket key has the invalid revision ${invalidKey}`);
   const description = "keys and values have no checksum; only the pages' structure and the two meta pages are checked";
   folder.unchecked.push({ file: file.name, fromByte: 0, toByte: file.sizeBytes, what: description });
   if (meta.size === 0 && folder.findings.some((finding) => finding.file === file.name)) return null;
-  const uint64 = (value?: Buffer): bigint | null => (value?.length === 8 ? value.readBigUInt64BE(0) : null);
+  const decodeUint64 = (value?: Buffer): bigint | null => (value?.length === 8 ? value.readBigUInt64BE(0) : null);
   return {
-    appliedIndex: uint64(meta.get("consistent_index")),
-    appliedTerm: uint64(meta.get("term")),
+    appliedIndex: decodeUint64(meta.get("consistent_index")),
+    appliedTerm: decodeUint64(meta.get("term")),
     revision,
     storageVersion: meta.get("storageVersion")?.toString() ?? null,
   };
 }
 
 /** Receives each key and value, bucket by bucket and in key order. */
-type Visitor = (bucket: string, key: Buffer, value: Buffer) => void;
+type KeyValueVisitor = (bucket: string, key: Buffer, value: Buffer) => void;
 
 /** The size of a page header, of a page element and of a bucket header (bbolt internal/common/page.go). */
 const HEADER_BYTES = 16;
-const BRANCH = 1;
-const LEAF = 2;
+const BRANCH_PAGE = 1;
+const LEAF_PAGE = 2;
 const IS_BUCKET = 1;
 
 /** Walks a bbolt database from the newer of its two meta pages, and calls `visit` for every key. */
-function walkBolt(folder: Inspection, { name, sizeBytes }: ViewedFile, visit: Visitor): void {
-  const meta = newerMeta(folder, name);
+function walkBoltDatabase(folder: Inspection, { name, sizeBytes }: ViewedFile, visit: KeyValueVisitor): void {
+  const meta = readNewerMetaPage(folder, name);
   if (meta === undefined) return;
   const { pageBytes, pageCount } = meta;
   if (sizeBytes < Number(pageCount) * pageBytes)
@@ -48,7 +48,7 @@ function walkBolt(folder: Inspection, { name, sizeBytes }: ViewedFile, visit: Vi
   const visitedPages = new Set<bigint>();
   const walkPage = (bucket: string, id: bigint): void => {
     const atByte = Number(id) * pageBytes;
-    const walk = (): void => {
+    const checkAndWalkPage = (): void => {
       check(id >= 2n && id < pageCount, `page ${id} is out of range`);
       check(!visitedPages.has(id), `page ${id} is used twice`);
       visitedPages.add(id);
@@ -59,10 +59,10 @@ function walkBolt(folder: Inspection, { name, sizeBytes }: ViewedFile, visit: Vi
       check(id + BigInt(pages) <= pageCount, `page ${id} covers ${pages} pages, more than are in use`);
       walkElements(bucket, folder.view.read(name, atByte, pages * pageBytes), `page ${id}`);
     };
-    folder.parse(name, walk, id < pageCount ? atByte : null);
+    folder.parse(name, checkAndWalkPage, id < pageCount ? atByte : null);
   };
-  const walkElements = (bucket: string, page: Buffer, label: string): void => {
-    for (const { child, isBucket, key, value } of elementsOf(page, label)) {
+  const walkElements = (bucket: string, page: Buffer, pageLabel: string): void => {
+    for (const { child, isBucket, key, value } of parsePageElements(page, pageLabel)) {
       if (child !== null) walkPage(bucket, child);
       else if (isBucket) folder.parse(name, () => walkBucket(String(key), value));
       else visit(bucket, key, value);
@@ -79,35 +79,41 @@ function walkBolt(folder: Inspection, { name, sizeBytes }: ViewedFile, visit: Vi
 }
 
 /** Parses a page's elements. Each holds its key's offset and length; a leaf element also has flags and a value length. */
-function elementsOf(page: Buffer, label: string) {
-  check(page.length >= HEADER_BYTES, `${label} is truncated`);
-  const [type, count] = [page.readUInt16LE(8), page.readUInt16LE(10)];
-  check(type === BRANCH || type === LEAF, `${label} has the flags ${type}, and is neither branch nor leaf`);
-  check((count + 1) * HEADER_BYTES <= page.length, `${label} has ${count} keys, more than fit`);
+function parsePageElements(page: Buffer, pageLabel: string) {
+  check(page.length >= HEADER_BYTES, `${pageLabel} is truncated`);
+  const [type, elementCount] = [page.readUInt16LE(8), page.readUInt16LE(10)];
+  check(
+    type === BRANCH_PAGE || type === LEAF_PAGE,
+    `${pageLabel} has the flags ${type}, and is neither branch nor leaf`,
+  );
+  check((elementCount + 1) * HEADER_BYTES <= page.length, `${pageLabel} has ${elementCount} keys, more than fit`);
   let previousKey: Buffer | undefined;
-  return Array.from({ length: count }, (_, index) => {
+  return Array.from({ length: elementCount }, (_, index) => {
     const elementOffset = (index + 1) * HEADER_BYTES;
     const words = [0, 4, 8, 12].map((offset) => page.readUInt32LE(elementOffset + offset));
-    const [flags = 0, offset = 0, keyBytes = 0, valueBytes = 0] = type === LEAF ? words : [0, words[0], words[1]];
+    const [flags = 0, offset = 0, keyBytes = 0, valueBytes = 0] = type === LEAF_PAGE ? words : [0, words[0], words[1]];
     const valueOffset = elementOffset + offset + keyBytes;
-    check(flags <= IS_BUCKET && valueOffset + valueBytes <= page.length, `${label}: key ${index + 1} is out of bounds`);
+    check(
+      flags <= IS_BUCKET && valueOffset + valueBytes <= page.length,
+      `${pageLabel}: key ${index + 1} is out of bounds`,
+    );
     const key = page.subarray(elementOffset + offset, valueOffset);
-    check(previousKey === undefined || previousKey.compare(key) < 0, `${label}: key ${index + 1} is out of order`);
+    check(previousKey === undefined || previousKey.compare(key) < 0, `${pageLabel}: key ${index + 1} is out of order`);
     previousKey = key;
-    const child = type === BRANCH ? page.readBigUInt64LE(elementOffset + 8) : null;
+    const child = type === BRANCH_PAGE ? page.readBigUInt64LE(elementOffset + 8) : null;
     return { key, value: page.subarray(valueOffset, valueOffset + valueBytes), isBucket: flags === IS_BUCKET, child };
   });
 }
 
 /** bbolt tries these page sizes when the first meta page is corrupt (db.go, getPageSize). */
 const PAGE_SIZES = [4096, 8192, 16_384, 32_768, 65_536, 1024, 2048];
-const MAGIC = 0xed0cdaed;
+const BBOLT_MAGIC = 0xed0cdaed;
 const META_BYTES = 64;
 
-function newerMeta(folder: Inspection, file: string) {
-  const metaAt = (byte: number) => readMeta(folder.view.read(file, byte + HEADER_BYTES, META_BYTES));
-  const firstMeta = metaAt(0);
-  const candidates = (typeof firstMeta === "string" ? PAGE_SIZES : [firstMeta.pageBytes]).map(metaAt);
+function readNewerMetaPage(folder: Inspection, file: string) {
+  const metaPageAt = (byte: number) => parseMetaPage(folder.view.read(file, byte + HEADER_BYTES, META_BYTES));
+  const firstMeta = metaPageAt(0);
+  const candidates = (typeof firstMeta === "string" ? PAGE_SIZES : [firstMeta.pageBytes]).map(metaPageAt);
   const metaPages = [firstMeta, candidates.find((candidate) => typeof candidate !== "string") ?? candidates[0]];
   const validMetas = metaPages.filter((candidate) => typeof candidate === "object");
   for (const [page, error] of metaPages.entries()) {
@@ -118,9 +124,9 @@ function newerMeta(folder: Inspection, file: string) {
   return validMetas.sort((a, b) => Number(b.transaction - a.transaction))[0];
 }
 
-function readMeta(meta: Buffer) {
+function parseMetaPage(meta: Buffer) {
   if (meta.length < META_BYTES) return "is truncated";
-  if (meta.readUInt32LE(0) !== MAGIC) return "has the wrong magic number";
+  if (meta.readUInt32LE(0) !== BBOLT_MAGIC) return "has the wrong magic number";
   if (meta.readUInt32LE(4) !== 2) return `has the unknown version ${meta.readUInt32LE(4)}`;
   if (fnv1a64(meta.subarray(0, 56)) !== meta.readBigUInt64LE(56)) return "has a checksum mismatch";
   return {

@@ -2,7 +2,13 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { PAGE_BYTES } from "../../../fixtures/inspect/bolt-file.ts";
 import { etcdFolder, walEntries, type MemberSpec, type WalRecordSpec } from "../../../fixtures/inspect/etcd-folder.ts";
-import { cut, flipped, folderOf, without, type Files } from "../../../fixtures/inspect/folder.ts";
+import {
+  withTruncatedFile,
+  withFlippedBits,
+  folderOf,
+  withoutFile,
+  type FileContents,
+} from "../../../fixtures/inspect/folder.ts";
 import type { Finding, StoreReport } from "../report.ts";
 import { readEtcd } from "./read.ts";
 
@@ -33,14 +39,15 @@ const MEMBER: MemberSpec = {
 // 64 MB of zeros in each file are made once.
 const WHOLE = etcdFolder(MEMBER);
 /** The same with few zeros; that this is a finding is taken out where it is used. */
-const small = (member: Partial<MemberSpec> = {}): Files => etcdFolder({ ...MEMBER, allocatedBytes: 4096, ...member });
+const small = (member: Partial<MemberSpec> = {}): FileContents =>
+  etcdFolder({ ...MEMBER, allocatedBytes: 4096, ...member });
 
-function read(files: Files): StoreReport {
+function read(files: FileContents): StoreReport {
   return readEtcd(folderOf(files));
 }
 
 /** Without what the small size brings. */
-function findings(files: Files): readonly Finding[] {
+function findings(files: FileContents): readonly Finding[] {
   return read(files).findings.filter(({ what }) => !what.includes("etcd allocates"));
 }
 
@@ -126,7 +133,7 @@ describe("a folder that is whole", () => {
   });
 
   test("old files of the WAL that a snapshot made superfluous are gone", () => {
-    const files = without(
+    const files = withoutFile(
       small({
         snaps: [[2, 8]],
         wal: [MEMBER.wal[0] ?? [], [...(MEMBER.wal[1] ?? []), { kind: "snapshot", term: 2, index: 12 }]],
@@ -146,54 +153,60 @@ describe("a folder that is whole", () => {
 describe("what is wrong", () => {
   const files = small();
   const written = lastWrittenByte(files[SECOND] ?? Buffer.alloc(0));
-  const after = (...records: readonly WalRecordSpec[]): Files =>
+  const after = (...records: readonly WalRecordSpec[]): FileContents =>
     small({ wal: [MEMBER.wal[0] ?? [], [...(MEMBER.wal[1] ?? []), ...records]] });
-  test.each<readonly [string, Files, Finding["kind"], string, Partial<StoreReport>]>([
-    ["a byte of an entry, with others behind", flipped(files, FIRST, 180, 1), "damage", "valid records follow", {}],
+  test.each<readonly [string, FileContents, Finding["kind"], string, Partial<StoreReport>]>([
+    [
+      "a byte of an entry, with others behind",
+      withFlippedBits(files, FIRST, 180, 1),
+      "damage",
+      "valid records follow",
+      {},
+    ],
     [
       "the length of a record, with others behind",
-      flipped(files, SECOND, 149, 1),
+      withFlippedBits(files, SECOND, 149, 1),
       "damage",
       "truncates the file here at startup, and silently drops the entries up to 16",
       { last: { term: 2n, index: 12n }, beyond: { term: 2n, index: 16n } },
     ],
     [
       "the mark at a record's length",
-      flipped(files, SECOND, 215, 0x10),
+      withFlippedBits(files, SECOND, 215, 0x10),
       "damage",
       "etcd ignores this",
       { last: { term: 2n, index: 16n }, beyond: null },
     ],
     [
       "a byte of the last record",
-      flipped(files, SECOND, written - 3, 1),
+      withFlippedBits(files, SECOND, written - 3, 1),
       "damage",
       "corrupt record",
       { last: { term: 2n, index: 16n } },
     ],
-    ["a file of the WAL that is cut off", cut(files, SECOND, 100), "cannot-tell", "a torn write", {}],
+    ["a file of the WAL that is cut off", withTruncatedFile(files, SECOND, 100), "cannot-tell", "a torn write", {}],
     [
       "an older file of the WAL that is cut off",
-      cut(files, FIRST, 300),
+      withTruncatedFile(files, FIRST, 300),
       "damage",
       "the file ends within",
       { beyond: { term: 2n, index: 16n } },
     ],
     [
       "an older file of the WAL is missing",
-      without(small({ wal: [...MEMBER.wal, []] }), SECOND),
+      withoutFile(small({ wal: [...MEMBER.wal, []] }), SECOND),
       "damage",
       "file 1 of the WAL is missing",
       {},
     ],
     [
       "the first file of the WAL is missing, and no snapshot covers it",
-      without(without(files, FIRST), SNAP),
+      withoutFile(withoutFile(files, FIRST), SNAP),
       "damage",
       "are missing",
       { last: null, beyond: { term: 2n, index: 16n } },
     ],
-    ["no WAL at all", without(without(files, FIRST), SECOND), "damage", "--wal-dir", { last: null }],
+    ["no WAL at all", withoutFile(withoutFile(files, FIRST), SECOND), "damage", "--wal-dir", { last: null }],
     [
       "a hole in the WAL",
       small({
@@ -207,31 +220,31 @@ describe("what is wrong", () => {
     ],
     [
       "something behind the end of the WAL",
-      flipped(files, SECOND, 4000, 1),
+      withFlippedBits(files, SECOND, 4000, 1),
       "cannot-tell",
       "a torn write",
       { last: { term: 2n, index: 16n } },
     ],
     [
       "a snapshot's file",
-      flipped(files, SNAP, 20, 1),
+      withFlippedBits(files, SNAP, 20, 1),
       "damage",
       "checksum mismatch",
       { last: { term: 2n, index: 16n }, snapshots: [] },
     ],
     ["an empty snapshot's file", { ...files, [SNAP]: Buffer.alloc(0) }, "damage", "is empty", {}],
-    ["no database", without(files, DB), "damage", "is missing", { backend: null }],
-    ["a database that is cut off", cut(files, DB, 3 * PAGE_BYTES), "damage", "is truncated", {}],
+    ["no database", withoutFile(files, DB), "damage", "is missing", { backend: null }],
+    ["a database that is cut off", withTruncatedFile(files, DB, 3 * PAGE_BYTES), "damage", "is truncated", {}],
     [
       "one meta page of the database",
-      flipped(files, DB, PAGE_BYTES + 20, 1),
+      withFlippedBits(files, DB, PAGE_BYTES + 20, 1),
       "cannot-tell",
       "meta page 1",
       { backend: { appliedIndex: 15n, appliedTerm: 2n, revision: 100n, storageVersion: null } },
     ],
     [
       "both meta pages of the database",
-      flipped(flipped(files, DB, 20, 1), DB, PAGE_BYTES + 20, 1),
+      withFlippedBits(withFlippedBits(files, DB, 20, 1), DB, PAGE_BYTES + 20, 1),
       "damage",
       "etcd does not start",
       { backend: null },
@@ -265,7 +278,7 @@ describe("what is wrong", () => {
   });
 
   test("where etcd starts from less, nothing says that it does not start", () => {
-    const said = findings(flipped(files, SECOND, 149, 1)).map(({ what }) => what);
+    const said = findings(withFlippedBits(files, SECOND, 149, 1)).map(({ what }) => what);
     expect(said.filter((what) => what.includes("does not start"))).toEqual([]);
   });
 
@@ -278,7 +291,7 @@ describe("what is wrong", () => {
 describe("any byte, any length", () => {
   const files = small();
   const usual = JSON.stringify(read(files).findings);
-  const news = (changed: Files): boolean => JSON.stringify(read(changed).findings) !== usual;
+  const news = (changed: FileContents): boolean => JSON.stringify(read(changed).findings) !== usual;
   const place = fc
     .constantFrom(...Object.keys(files))
     .chain((name) => fc.record({ name: fc.constant(name), at: fc.nat((files[name]?.length ?? 1) - 1) }));
@@ -290,7 +303,9 @@ describe("any byte, any length", () => {
         const isUnchecked = unchecked.some(
           ({ file, fromByte, toByte }) => file === name && fromByte <= at && at < toByte,
         );
-        expect(isUnchecked || news(flipped(files, name, at, mask)), `${name} byte ${at} xor ${mask}`).toBe(true);
+        expect(isUnchecked || news(withFlippedBits(files, name, at, mask)), `${name} byte ${at} xor ${mask}`).toBe(
+          true,
+        );
       }),
       { numRuns: 3000 },
     );
@@ -305,14 +320,14 @@ describe("any byte, any length", () => {
     expect(types.length).toBeGreaterThan(8);
     for (const at of types) {
       for (let mask = 1; mask < 8; mask++)
-        expect(news(flipped(files, SECOND, at, mask)), `byte ${at} xor ${mask}`).toBe(true);
+        expect(news(withFlippedBits(files, SECOND, at, mask)), `byte ${at} xor ${mask}`).toBe(true);
     }
   });
 
   test("a file that is cut off is found", () => {
     fc.assert(
       fc.property(place, ({ name, at }) => {
-        expect(news(cut(files, name, at)), `${name} to ${at} bytes`).toBe(true);
+        expect(news(withTruncatedFile(files, name, at)), `${name} to ${at} bytes`).toBe(true);
       }),
       { numRuns: 500 },
     );
@@ -330,7 +345,7 @@ describe("any byte, any length", () => {
   test("a byte within the database's pages never keeps the reader from ending", () => {
     fc.assert(
       fc.property(fc.nat((files[DB]?.length ?? 1) - 1), fc.integer({ min: 1, max: 255 }), (at, mask) => {
-        expect(read(flipped(files, DB, at, mask)).last).toEqual({ term: 2n, index: 16n });
+        expect(read(withFlippedBits(files, DB, at, mask)).last).toEqual({ term: 2n, index: 16n });
       }),
       { numRuns: 500 },
     );

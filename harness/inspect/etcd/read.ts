@@ -1,7 +1,7 @@
 /** Reads an etcd data folder (`--data-dir`, or its `member` folder). */
 import { crc32c } from "../checksums.ts";
 import { check, Inspection, type FolderView } from "../folder-view.ts";
-import { comparePositions, splitLog, max, type Position, type StoreReport } from "../report.ts";
+import { comparePositions, splitLogAtGaps, max, type Position, type StoreReport } from "../report.ts";
 import { readBackend } from "./backend.ts";
 import { readMessage } from "./wal-frame.ts";
 import { numberedFiles, readWal } from "./wal.ts";
@@ -14,34 +14,34 @@ export function readEtcd(view: FolderView): StoreReport {
   const snapshots = numberedFiles(folder, `${memberPrefix}snap/`, "snap").flatMap(([file, term, index]) => {
     const position = folder.read(file, (bytes) => readSnapFile(bytes, { term, index }));
     // etcd loads only committed snapshots that the WAL lists (wal.go, ValidSnapshotEntries; snapshotter.go).
-    const isListed = position && wal.snapshots.some((snapshot) => comparePositions(snapshot, position) === 0);
-    return isListed && index <= wal.committed ? [{ file: file.name, position }] : [];
+    const isListedInWal = position && wal.snapshots.some((snapshot) => comparePositions(snapshot, position) === 0);
+    return isListedInWal && index <= wal.committed ? [{ file: file.name, position }] : [];
   });
   const snapshotIndex = snapshots.at(-1)?.position.index ?? 0n;
-  const log = splitLog(wal.entries, snapshots.at(-1));
+  const log = splitLogAtGaps(wal.entries, snapshots.at(-1));
   const lastIndex = log.last?.index ?? 0n;
   const entryAfterGap = wal.entries.find(({ index }) => index > lastIndex);
   if (entryAfterGap !== undefined && !wal.isTruncatedAtStart) {
-    const gap = `entries ${lastIndex + 1n} to ${entryAfterGap.index - 1n} are missing`;
-    folder.report("damage", null, `${gap}, and no usable snapshot covers them; etcd does not start`);
+    const gapText = `entries ${lastIndex + 1n} to ${entryAfterGap.index - 1n} are missing`;
+    folder.report("damage", null, `${gapText}, and no usable snapshot covers them; etcd does not start`);
   }
 
   // Checks the database against the log (etcd server/storage/backend.go, RecoverSnapshotBackend).
-  const db = `${memberPrefix}snap/db`;
-  const dbFile = folder.file(db);
+  const dbPath = `${memberPrefix}snap/db`;
+  const dbFile = folder.file(dbPath);
   const backend = dbFile === undefined ? null : readBackend(folder, dbFile);
   const appliedIndex = backend?.appliedIndex ?? null;
-  if (dbFile === undefined) folder.report("damage", db, "is missing, so etcd has only the keys in the WAL");
+  if (dbFile === undefined) folder.report("damage", dbPath, "is missing, so etcd has only the keys in the WAL");
   else if (appliedIndex !== null && log.last !== null && appliedIndex > lastIndex)
-    folder.report("damage", db, `has applied entry ${appliedIndex}, but the WAL ends with ${lastIndex}`);
+    folder.report("damage", dbPath, `has applied entry ${appliedIndex}, but the WAL ends with ${lastIndex}`);
   else if (appliedIndex !== null && appliedIndex < snapshotIndex) {
-    const receivedSnapshot = `${memberPrefix}snap/${snapshotIndex.toString(16).padStart(16, "0")}.snap.db`;
-    if (folder.file(receivedSnapshot))
-      folder.report("note", receivedSnapshot, "a snapshot from the leader; etcd applies it at startup");
+    const leaderSnapshotPath = `${memberPrefix}snap/${snapshotIndex.toString(16).padStart(16, "0")}.snap.db`;
+    if (folder.file(leaderSnapshotPath))
+      folder.report("note", leaderSnapshotPath, "a snapshot from the leader; etcd applies it at startup");
     else
       folder.report(
         "damage",
-        db,
+        dbPath,
         `is at entry ${appliedIndex}, behind the snapshot at ${snapshotIndex}; etcd does not start`,
       );
   }
@@ -68,16 +68,16 @@ export function readEtcd(view: FolderView): StoreReport {
 }
 
 function readSnapFile(bytes: Buffer, expectedPosition: Position): Position {
-  const effect = "etcd renames it and starts from an older one";
-  check(bytes.length > 0, `is empty; ${effect}`);
-  const decodeError = `cannot be decoded; ${effect}`;
+  const startupEffect = "etcd renames it and starts from an older one";
+  check(bytes.length > 0, `is empty; ${startupEffect}`);
+  const decodeError = `cannot be decoded; ${startupEffect}`;
   const { crc, data } = readMessage(bytes, { crc: "number", data: "bytes" }, decodeError);
-  check(BigInt(crc32c(data)) === crc, `checksum mismatch; ${effect}`);
+  check(BigInt(crc32c(data)) === crc, `checksum mismatch; ${startupEffect}`);
   const { metadata } = readMessage(data, { data: "bytes", metadata: "bytes" }, decodeError);
   const { index, term } = readMessage(metadata, { confState: "bytes", index: "number", term: "number" }, decodeError);
   check(
     term === expectedPosition.term && index === expectedPosition.index,
-    `has term ${term} and index ${index}, unlike its name; ${effect}`,
+    `has term ${term} and index ${index}, unlike its name; ${startupEffect}`,
   );
   return expectedPosition;
 }

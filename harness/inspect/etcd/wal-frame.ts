@@ -1,16 +1,16 @@
 /**
  * Decodes a WAL file as etcd does, to predict what etcd does with damage (etcd server/storage/wal/decoder.go, repair.go,
- * walpb/record.proto). fixtures/inspect/wal-sweep compares this with etcd's code byte by byte.
+ * walpb/record.proto). fixtures/inspect/wal-sweep checks this decoder against etcd's own, byte by byte.
  */
 import { crc32c } from "../checksums.ts";
 import { check, firstNonZero } from "../folder-view.ts";
 
 /** Record types (etcd server/storage/wal/wal.go). */
-export const METADATA = 1n;
-export const ENTRY = 2n;
-export const STATE = 3n;
-export const CHECKSUM = 4n;
-export const SNAPSHOT = 5n;
+export const METADATA_RECORD = 1n;
+export const ENTRY_RECORD = 2n;
+export const STATE_RECORD = 3n;
+export const CHECKSUM_RECORD = 4n;
+export const SNAPSHOT_RECORD = 5n;
 
 const WORD_BYTES = 8;
 /** The disk sector size. A crash during a write leaves whole sectors unwritten (decoder.go, isTornEntry). */
@@ -23,7 +23,7 @@ export interface WalRecord {
   readonly data: Buffer;
   readonly atByte: number;
   readonly endByte: number;
-  /** Damage that etcd ignores. */
+  /** Describes damage in this record that etcd ignores. Null if there is none. */
   readonly anomaly: string | null;
 }
 
@@ -38,35 +38,35 @@ interface InvalidFrame {
 }
 
 /**
- * A frame starts with a little-endian uint64. The lower 56 bits are the record's length. The highest byte is 0, or 0x80
- * plus the padding to a multiple of 8; etcd reads only its sign and lowest three bits (decodeFrameSize).
+ * Reads the frame at `atByte`. Its header is a little-endian uint64 with the record's length in the lower 56 bits. The
+ * top byte is 0, or 0x80 plus the count of padding bytes; etcd reads only its bits 7 and 0 to 2 (decodeFrameSize).
  * @param priorCrc the previous record's checksum, if known. Checksums are chained across records and files.
  */
 export function readFrame(file: Buffer, atByte: number, priorCrc: number | null = null): WalRecord | InvalidFrame {
   const dataOffset = atByte + WORD_BYTES;
-  const word = dataOffset > file.length ? 0n : file.readBigUInt64LE(atByte);
-  const [length, topByte] = [BigInt.asUintN(56, word), Number(word >> 56n)];
+  const frameHeader = dataOffset > file.length ? 0n : file.readBigUInt64LE(atByte);
+  const [length, topByte] = [BigInt.asUintN(56, frameHeader), Number(frameHeader >> 56n)];
   const dataEnd = length === 0n ? firstNonZero(file, atByte) : dataOffset + Number(length);
   const endByte = dataOffset + Number(length) + (topByte >= 0x80 ? topByte & 7 : 0);
   const padding = Number(-length & 7n);
   let anomaly = topByte === (padding && 0x80 + padding) ? null : "invalid length";
   const invalidFrame = (reason: string, atStart: StartupAction) => ({ reason: anomaly ?? reason, atStart, dataEnd });
   if (atByte < file.length && endByte > file.length) return invalidFrame("the file ends within it", "truncated");
-  if (word === 0n) return invalidFrame("zeros instead of a record", "end");
-  const decoded = decode(file.subarray(dataOffset, dataOffset + Number(length)), {
+  if (frameHeader === 0n) return invalidFrame("zeros instead of a record", "end");
+  const decoded = decodeProtobuf(file.subarray(dataOffset, dataOffset + Number(length)), {
     type: "number",
     crc: "number",
     data: "bytes",
   });
-  const classifyError = (error: DecodeError) => (hasZeroSector(file, dataOffset, endByte) ? "truncated" : error);
-  if (typeof decoded === "string") return invalidFrame("invalid protobuf", classifyError(decoded));
+  const startupActionFor = (error: DecodeError) => (hasZeroSector(file, dataOffset, endByte) ? "truncated" : error);
+  if (typeof decoded === "string") return invalidFrame("invalid protobuf", startupActionFor(decoded));
   const { type, crc, data } = decoded.message;
   const checksum = Number(BigInt.asUintN(32, crc));
   if (!decoded.isCanonical || crc > checksum) anomaly ??= "invalid protobuf";
   if (file.subarray(dataEnd, endByte).some((byte) => byte !== 0)) anomaly ??= "non-zero padding";
-  if (priorCrc !== null && checksum !== (type === CHECKSUM ? priorCrc : crc32c(data, priorCrc))) {
+  if (priorCrc !== null && checksum !== (type === CHECKSUM_RECORD ? priorCrc : crc32c(data, priorCrc))) {
     anomaly ??= "checksum mismatch";
-    if (type !== CHECKSUM) return invalidFrame(anomaly, classifyError("refused"));
+    if (type !== CHECKSUM_RECORD) return invalidFrame(anomaly, startupActionFor("refused"));
     // Like etcd, accept any checksum record while the running checksum is still 0 (wal.go, ReadAll).
     if (priorCrc !== 0) return invalidFrame(anomaly, "refused");
   }
@@ -84,27 +84,27 @@ export interface WalDamage extends InvalidFrame {
 
 /** Reads a WAL file's records. `priorCrc` is the last checksum of the previous file, if known. */
 export function readWalFile(file: Buffer, priorCrc: number | null): { records: WalRecord[]; damage: WalDamage | null } {
-  const [records, badFrame] = readChain(file, 0, priorCrc);
+  const [records, badFrame] = readRecordsUntilInvalid(file, 0, priorCrc);
   const atByte = records.at(-1)?.endByte ?? 0;
   if (badFrame.atStart === "end" && badFrame.dataEnd === file.length) return { records, damage: null };
   const isTorn = hasZeroSector(file, atByte + WORD_BYTES, Math.min(badFrame.dataEnd, file.length));
-  return { records, damage: { ...badFrame, atByte, isTorn, later: recordsAfter(file, atByte) } };
+  return { records, damage: { ...badFrame, atByte, isTorn, later: validRecordsAfterDamage(file, atByte) } };
 }
 
-function readChain(file: Buffer, fromByte: number, priorCrc: number | null): [WalRecord[], InvalidFrame] {
+function readRecordsUntilInvalid(file: Buffer, fromByte: number, priorCrc: number | null): [WalRecord[], InvalidFrame] {
   const records: WalRecord[] = [];
   let frame = readFrame(file, fromByte, priorCrc);
   for (; "type" in frame; frame = readFrame(file, frame.endByte, frame.checksum)) records.push(frame);
   return [records, frame];
 }
 
-/** Finds valid records after the damage. It needs two in a row, because each checksum depends on the previous one. */
-function recordsAfter(file: Buffer, damagePos: number): readonly WalRecord[] {
+/** Finds valid records after the damage. Requires two in a row, because verifying a checksum needs the previous one. */
+function validRecordsAfterDamage(file: Buffer, damageOffset: number): readonly WalRecord[] {
   const alignDown = (byte: number): number => byte - (byte % WORD_BYTES);
   // Skips zeros in one step: there can be 64 MB of them.
-  for (let pos = damagePos; pos < file.length; pos = alignDown(firstNonZero(file, alignDown(pos) + WORD_BYTES))) {
-    const [records] = readChain(file, pos, null);
-    if (records.length > 1) return records.filter(({ atByte }) => atByte > damagePos);
+  for (let pos = damageOffset; pos < file.length; pos = alignDown(firstNonZero(file, alignDown(pos) + WORD_BYTES))) {
+    const [records] = readRecordsUntilInvalid(file, pos, null);
+    if (records.length > 1) return records.filter(({ atByte }) => atByte > damageOffset);
   }
   return [];
 }
@@ -119,14 +119,14 @@ function hasZeroSector(file: Buffer, fromByte: number, untilByte: number): boole
   return false;
 }
 
-/** The fields of a protobuf message, numbered from 1 in this order. */
-type Shape = Readonly<Record<string, "number" | "bytes">>;
-type Message<S extends Shape> = { [Field in keyof S]: S[Field] extends "number" ? bigint : Buffer };
+/** The fields of a protobuf message. The order of the keys gives the field numbers, starting at 1. */
+type MessageShape = Readonly<Record<string, "number" | "bytes">>;
+type Message<S extends MessageShape> = { [Field in keyof S]: S[Field] extends "number" ? bigint : Buffer };
 type DecodeError = "unexpected-eof" | "refused";
 
 /** Decodes a protobuf message. Throws with the text `damage` if the encoding is not one that etcd would write. */
-export function readMessage<const S extends Shape>(bytes: Buffer, shape: S, damage: string): Message<S> {
-  const decoded = decode(bytes, shape);
+export function readMessage<const S extends MessageShape>(bytes: Buffer, shape: S, damage: string): Message<S> {
+  const decoded = decodeProtobuf(bytes, shape);
   check(typeof decoded !== "string" && decoded.isCanonical, damage);
   return decoded.message;
 }
@@ -136,7 +136,7 @@ const WIRE = { number: 0, fixed64: 1, bytes: 2, startGroup: 3, endGroup: 4, fixe
 const EMPTY = { number: 0n, bytes: Buffer.alloc(0) };
 
 /** Decodes protobuf like etcd (walpb/record.pb.go). `isCanonical` is false if etcd would encode the message differently. */
-function decode<const S extends Shape>(
+function decodeProtobuf<const S extends MessageShape>(
   bytes: Buffer,
   shape: S,
 ): { message: Message<S>; isCanonical: boolean } | DecodeError {

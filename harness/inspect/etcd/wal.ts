@@ -1,22 +1,22 @@
 /** Replays the files `<sequence>-<first index>.wal` as one log (etcd server/storage/wal/util.go; wal.go, ReadAll). */
 import { check, type Inspection, type ViewedFile } from "../folder-view.ts";
-import { digestOf, max, type LogEntry, type Position } from "../report.ts";
+import { logEntryDigest, max, type LogEntry, type Position } from "../report.ts";
 import {
-  CHECKSUM,
-  ENTRY,
-  METADATA,
+  CHECKSUM_RECORD,
+  ENTRY_RECORD,
+  METADATA_RECORD,
   readMessage,
   readWalFile,
-  SNAPSHOT,
-  STATE,
+  SNAPSHOT_RECORD,
+  STATE_RECORD,
   type WalDamage,
   type WalRecord,
 } from "./wal-frame.ts";
 
 /** The size to which etcd preallocates a WAL file (wal.go, SegmentSizeBytes). */
-const ALLOCATED_BYTES = 64_000_000;
+const PREALLOCATED_WAL_BYTES = 64_000_000;
 
-/** The WAL or snapshot files in a subfolder, oldest first, with the two numbers in their names. */
+/** Lists WAL or snapshot files, oldest first, with the numbers in each name: sequence (WAL) or term, then index. */
 export function numberedFiles({ view }: Inspection, prefix: string, extension: string): [ViewedFile, bigint, bigint][] {
   const pattern = new RegExp(`^${prefix}.*([0-9a-f]{16})-([0-9a-f]{16})\\.${extension}$`);
   return view.files.flatMap((file) => {
@@ -30,36 +30,37 @@ export function readWal(folder: Inspection, prefix: string): WalLog {
   const [, firstSequence = 0n, firstIndex = 0n] = files[0] ?? [];
   const log = new WalLog(max(firstIndex - 1n, 0n));
   if (files.length === 0) folder.report("damage", prefix, "the WAL is missing. With --wal-dir, link member/wal to it");
-  let checksum = firstSequence === 0n ? 0 : null;
+  let lastCrc = firstSequence === 0n ? 0 : null;
   let nextSequence = firstSequence;
   for (const [fileIndex, [file, sequence, index]] of files.entries()) {
     const { name } = file;
     const isLast = fileIndex === files.length - 1;
-    const previousCrc: number | null = sequence === nextSequence ? checksum : null;
+    const previousCrc: number | null = sequence === nextSequence ? lastCrc : null;
     if (sequence !== nextSequence)
       folder.report("damage", name, `file ${nextSequence} of the WAL is missing before it; etcd does not start`);
     nextSequence = sequence + 1n;
-    checksum = null;
+    lastCrc = null;
     folder.read(file, (bytes) => {
       const { damage, records } = readWalFile(bytes, previousCrc);
       if (index > log.lastIndex + 1n)
         folder.report("damage", name, `starts at entry ${index}, but the log before it ends with ${log.lastIndex}`);
-      if (records[0]?.type !== CHECKSUM || records[1]?.type !== METADATA)
+      if (records[0]?.type !== CHECKSUM_RECORD || records[1]?.type !== METADATA_RECORD)
         folder.report("damage", name, "does not begin with a checksum record and a metadata record", 0);
       // Also replay the records after the damage, to learn how far the log reached.
       for (const record of [...records, ...(damage?.later ?? [])])
         folder.parse(name, () => log.apply(record, name), record.atByte);
       for (const { anomaly, atByte } of records)
         if (anomaly !== null) folder.report("damage", name, `corrupt record (${anomaly}); etcd ignores this`, atByte);
-      if (damage === null) checksum = records.at(-1)?.checksum ?? previousCrc;
+      if (damage === null) lastCrc = records.at(-1)?.checksum ?? previousCrc;
       else reportDamage(folder, name, damage, isLast, log);
     });
     folder.unchecked.push({ file: name, fromByte: 0, toByte: 0, what: "the type of a record has no checksum" });
-    if (!isLast || file.sizeBytes >= ALLOCATED_BYTES) continue;
-    const size = `is ${file.sizeBytes} bytes long; etcd allocates ${ALLOCATED_BYTES}`;
+    if (!isLast || file.sizeBytes >= PREALLOCATED_WAL_BYTES) continue;
+    const sizeText = `is ${file.sizeBytes} bytes long; etcd allocates ${PREALLOCATED_WAL_BYTES}`;
     if (folder.file(`${name}.broken`))
       folder.report("note", name, "etcd truncated it and kept the original as .broken");
-    else folder.report("cannot-tell", name, `${size}: truncated, perhaps by etcd at an earlier start`, file.sizeBytes);
+    else
+      folder.report("cannot-tell", name, `${sizeText}: truncated, perhaps by etcd at an earlier start`, file.sizeBytes);
   }
   if (log.committed > log.lastIndex)
     folder.report("damage", null, `the commit index is ${log.committed}, but the last entry is ${log.lastIndex}`);
@@ -79,7 +80,7 @@ function reportDamage(folder: Inspection, file: string, damage: WalDamage, isLas
   // etcd repairs only the last file.
   const atStart = isLast ? damage.atStart : "refused";
   log.isTruncatedAtStart = atStart !== "refused";
-  const losesEntries = log.isTruncatedAtStart && later.some(({ type }) => type === ENTRY);
+  const losesEntries = log.isTruncatedAtStart && later.some(({ type }) => type === ENTRY_RECORD);
   const effect = STARTUP[atStart] + (losesEntries ? `, and silently drops the entries up to ${log.lastIndex}` : "");
   const text = `corrupt record (${reason})${later.length > 0 ? `, and ${later.length} valid records follow` : ""}`;
   // A power loss can leave an incomplete last record, or a hole of zeros.
@@ -114,30 +115,30 @@ export class WalLog {
     return max(this.entries.at(-1)?.index ?? this.#startsAfter, ...this.snapshots.map(({ index }) => index));
   }
 
-  /** Replays one record. Throws if it contradicts earlier records, since the checksum cannot detect a corrupt record type. */
+  /** Replays one record. Throws if it contradicts earlier records, which is the only sign of a corrupt record type. */
   apply({ type, data }: WalRecord, file: string): void {
     const decodeError = `invalid record of type ${type}`;
-    if (type === ENTRY) {
+    if (type === ENTRY_RECORD) {
       const shape = { kind: "number", term: "number", index: "number", payload: "bytes" } as const;
       const { kind, term, index, payload } = readMessage(data, shape, decodeError);
       check(term > 0n && index > 0n && kind <= HIGHEST_ENTRY_KIND, decodeError);
-      this.#append({ term, index, file, digest: digestOf(Number(kind), payload) });
-    } else if (type === STATE) {
+      this.#append({ term, index, file, digest: logEntryDigest(Number(kind), payload) });
+    } else if (type === STATE_RECORD) {
       const { term, commit } = readMessage(data, { term: "number", vote: "number", commit: "number" }, decodeError);
       const highestTerm = max(1n, this.term, this.entries.at(-1)?.term ?? 0n);
       check(term >= highestTerm, `the term drops from ${highestTerm} to ${term}`);
       check(commit >= this.committed, `the commit index drops from ${this.committed} to ${commit}`);
       this.term = term;
       this.committed = commit;
-    } else if (type === METADATA) {
+    } else if (type === METADATA_RECORD) {
       const { member, cluster } = readMessage(data, { member: "number", cluster: "number" }, decodeError);
       this.memberId ??= member;
       this.clusterId ??= cluster;
       const owner = `member ${member.toString(16)} of cluster ${cluster.toString(16)}`;
       check(this.memberId === member && this.clusterId === cluster, `belongs to ${owner}, unlike earlier files`);
-    } else if (type === SNAPSHOT) {
+    } else if (type === SNAPSHOT_RECORD) {
       this.snapshots.push(readMessage(data, { index: "number", term: "number", confState: "bytes" }, decodeError));
-    } else check(type === CHECKSUM && data.length === 0, decodeError);
+    } else check(type === CHECKSUM_RECORD && data.length === 0, decodeError);
   }
 
   #append(entry: LogEntry): void {

@@ -1,12 +1,12 @@
 /** Checks for problems after the recovery: a panic, an old member that rejoins, or a failing upgrade. */
 import { unique } from "../../core/index.ts";
 import type { ClusterProbeEntry, EntryOf, MemberStatus, OldDataEntry } from "../../ledger/index.ts";
-import { restartResult, statusOf } from "../../measure/index.ts";
+import { restartEndEntry, statusOf } from "../../measure/index.ts";
 import {
   failed,
   inconclusive,
   inconclusiveAt,
-  neverSteadyAgain,
+  notRecoveredResult,
   passed,
   skipped,
   FULL_RUNS,
@@ -15,9 +15,9 @@ import {
 } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { gapOfRestart, type Gap, type DataGap } from "../gaps.ts";
-import { endMs, quietPeriods } from "./quiet-periods.ts";
+import { quietPeriodsEndMs, quietPeriods } from "./quiet-periods.ts";
 
-export const AFTER_RECOVERY = {
+export const AFTER_RECOVERY_CHECKS = {
   /** Only log lines written after the recovery count. If a line's time is uncertain, the check is inconclusive. */
   "no-fatal-log-line": {
     proves: "No member logged a fatal error or a panic between convergence and the end of the drill.",
@@ -30,8 +30,8 @@ export const AFTER_RECOVERY = {
       const sinceMs = timeline.steadyAgainSinceMs;
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
       if (nodes.length === 0) return inconclusive("No node is recorded.");
-      if (sinceMs === null) return neverSteadyAgain();
-      const untilMs = endMs(evidence);
+      if (sinceMs === null) return notRecoveredResult();
+      const untilMs = quietPeriodsEndMs(evidence);
       const linesInWindow = all("log-line").filter((entry) => entry.atMs >= sinceMs && entry.notBeforeMs <= untilMs);
       const certainLines = linesInWindow.filter((entry) => entry.notBeforeMs >= sinceMs && entry.atMs <= untilMs);
       const describe = ({ line, node, process }: EntryOf<"log-line">): string => `${node}: ${process}: ${line}`;
@@ -42,7 +42,7 @@ export const AFTER_RECOVERY = {
           description: `possibly outside that period: ${describe(entry)}`,
           gap: "unexplained",
         })),
-        ...nodes.flatMap((node) => unscannedLog(evidence, node, sinceMs) ?? []),
+        ...nodes.flatMap((node) => findLogScanGap(evidence, node, sinceMs) ?? []),
       ];
       return dataGaps.length > 0
         ? inconclusiveAt("It is not known whether a fatal line was logged after the recovery.", dataGaps)
@@ -116,13 +116,13 @@ export const AFTER_RECOVERY = {
         return inconclusive("The ledger does not show which version was tried.");
       const newRelease = `${oldProgram.name} ${newProgram.version}`;
       const crashedMembers = members.filter(
-        ({ fatalLine, isRunning }) => !isRunning && fatalLine !== null && !HOST_ERRORS.test(fatalLine),
+        ({ fatalLine, isRunning }) => !isRunning && fatalLine !== null && !HOST_ERROR_PATTERN.test(fatalLine),
       );
-      // If the earlier test with old data failed, the harness itself may have left a member without its data folder.
+      // If the harness failed to restart a lost member on its old data, it may have left a data folder missing.
       const oldDataTestFailed = all("old-data").some(({ event }) => event === "failed");
       if (crashedMembers.length > 0 && !oldDataTestFailed)
         return failed(
-          `The recovered cluster cannot be upgraded: ${newRelease} does not start on the data of ${crashedMembers.map(({ node }) => node).join(", ")} (${extractError(crashedMembers[0]?.fatalLine ?? "")}), and ${oldProgram.version} did. ` +
+          `The recovered cluster cannot be upgraded: ${newRelease} does not start on the data of ${crashedMembers.map(({ node }) => node).join(", ")} (${extractErrorField(crashedMembers[0]?.fatalLine ?? "")}), and ${oldProgram.version} did. ` +
             `Before an upgrade, run all members with the latest ${oldProgram.version.split(".", 2).join(".")} release, and drill again with it.`,
           crashedMembers.map(({ fatalLine, node }) => `${node}: ${fatalLine}`),
         );
@@ -137,22 +137,22 @@ export const AFTER_RECOVERY = {
   },
 } satisfies Partial<Checks>;
 
-/** How often the members' logs are read. It must match harness/drill/log-watch.ts. */
-const POLL_INTERVAL_MS = 500;
+/** How often the members' logs are read. Must equal the interval in harness/drill/log-watch.ts. */
+const LOG_POLL_INTERVAL_MS = 500;
 
 /** Describes the part of the node's log that was not scanned for errors, or returns null if there is none. */
-function unscannedLog(evidence: Evidence, node: string, sinceMs: number): DataGap | null {
+function findLogScanGap(evidence: Evidence, node: string, sinceMs: number): DataGap | null {
   const { all, ledger } = evidence;
   const makeGap = (text: string, gap: Gap = "unexplained"): DataGap => ({ description: `${node}: ${text}`, gap });
   const scan = all("log-scan").find((entry) => entry.node === node);
   if (scan === undefined) return makeGap("its log was not scanned");
   if (scan.reason !== null) return makeGap(scan.reason);
   if (scan.bytes === 0) return makeGap("its log is empty, so it is not what the member wrote");
-  const restartEnd = restartResult(ledger);
-  const untilMs = endMs(evidence);
+  const restartEnd = restartEndEntry(ledger);
+  const untilMs = quietPeriodsEndMs(evidence);
   // The log scan must last until the restart and the last probe have ended. One poll interval is tolerated.
   const endsEarly =
-    scan.untilMs < Math.max(restartEnd?.atMs ?? 0, untilMs - POLL_INTERVAL_MS) ||
+    scan.untilMs < Math.max(restartEnd?.atMs ?? 0, untilMs - LOG_POLL_INTERVAL_MS) ||
     [...all("service-probe"), ...all("cluster-probe")].some(({ atMs }) => atMs > scan.untilMs && atMs <= untilMs);
   if (scan.fromMs > sinceMs || endsEarly) return makeGap("its log was not scanned from convergence until the end");
   // If the rolling restart did not finish, the member could still have panicked later.
@@ -192,12 +192,12 @@ function* oldDataHarm(evidence: Evidence, oldNodes: readonly string[], before?: 
     const liveStatuses = [...statuses, ...(before?.statuses ?? [])].filter(({ node }) => !oldNodes.includes(node));
     for (const status of statuses) {
       if (oldNodes.includes(status.node)) yield* describeRejoin(status, liveStatuses, evidence);
-      else yield* memberChanges(status, statusOf(before, status.node) ?? status);
+      else yield* describeMemberChanges(status, statusOf(before, status.node) ?? status);
     }
   }
 }
 
-/** An old member that knows a leader has either rejoined the cluster or formed a separate one. */
+/** Reports a member on old data that has a leader: it has either rejoined the cluster or formed a separate one. */
 function describeRejoin(
   oldStatus: MemberStatus,
   liveStatuses: readonly MemberStatus[],
@@ -210,15 +210,15 @@ function describeRejoin(
     (status) => status.members?.some((member) => member.memberId === memberId) === true,
   );
   const isSameCluster = !hasIds || liveStatuses.some((status) => status.clusterId === clusterId);
-  const leader = `with a leader, ${leaderId}`;
+  const leaderClause = `with a leader, ${leaderId}`;
   return isListed && isSameCluster
-    ? [`${node} is the listed member ${memberId} of the cluster${hasIds ? ` ${clusterId}` : ""}, ${leader}`]
+    ? [`${node} is the listed member ${memberId} of the cluster${hasIds ? ` ${clusterId}` : ""}, ${leaderClause}`]
     : [
-        `${node} is the member ${memberId} of a separate cluster${hasIds ? ` with the id ${clusterId}` : ""}, ${leader}`,
+        `${node} is the member ${memberId} of a separate cluster${hasIds ? ` with the id ${clusterId}` : ""}, ${leaderClause}`,
       ];
 }
 
-function* memberChanges(status: MemberStatus, previous: MemberStatus): Generator<string> {
+function* describeMemberChanges(status: MemberStatus, previous: MemberStatus): Generator<string> {
   if (status.clusterId !== null && previous.clusterId !== null && status.clusterId !== previous.clusterId)
     yield `${status.node} was in cluster ${previous.clusterId} and is in ${status.clusterId}`;
   const [oldIds, newIds] = [previous, status].map(({ members }) => members?.map((member) => member.memberId).sort());
@@ -228,9 +228,9 @@ function* memberChanges(status: MemberStatus, previous: MemberStatus): Generator
     yield `the revision of ${status.node} went back from ${previous.revision} to ${status.revision}`;
 }
 
-/** Matches fatal errors that the host caused, and not the member's data. */
-const HOST_ERRORS = /address already in use|no space left on device|too many open files|cannot allocate memory/i;
+/** Matches fatal errors that are caused by the host rather than by the member's data. */
+const HOST_ERROR_PATTERN = /address already in use|no space left on device|too many open files|cannot allocate memory/i;
 
-function extractError(line: string): string {
+function extractErrorField(line: string): string {
   return /"error":"((?:[^"\\]|\\.)*)"/.exec(line)?.[1] ?? line;
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { LedgerEntry, ProcessEntry } from "../../ledger/index.ts";
 import { healthyStatus, unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
-import { answeredWithoutProcess } from "./preconditions.ts";
+import { findRepliesWithoutProcess } from "./preconditions.ts";
 
 const process = (event: ProcessEntry["event"], atMs: number, pid: number): LedgerEntry => {
   const nothing = { actor: null, command: null, variables: null, exitCode: null, signal: null };
@@ -31,5 +31,5 @@ test.each<readonly [string, readonly LedgerEntry[], readonly string[]]>([
     ["n1 exited 3 ms into the run, yet answered at 15 ms with no restart recorded"],
   ],
 ])("%s", (_, entries, expected) => {
-  expect(answeredWithoutProcess(entries)).toEqual(expected);
+  expect(findRepliesWithoutProcess(entries)).toEqual(expected);
 });

@@ -1,22 +1,22 @@
 /** The next version on the recovered data: whose word is needed to blame the runbook, and what proves nothing. */
-import { changed, healthyLedger, without, withEntries } from "../../../fixtures/ledgers/build.ts";
-import { describePlanted, type Planted } from "../../../fixtures/ledgers/planted.ts";
+import { mapEntries, healthyLedger, without, withEntries } from "../../../fixtures/ledgers/build.ts";
+import { registerPlantedBugTests, type PlantedBugCase } from "../../../fixtures/ledgers/planted.ts";
 import type { Ledger, UpgradedMember, UpgradeEntry } from "../../ledger/index.ts";
 
 const healthy = healthyLedger();
 const FATAL = '{"level":"fatal","error":"membership: too many learner members in cluster"}';
 
 const upgraded = (change: Partial<UpgradeEntry>): Ledger =>
-  changed(healthy, "upgrade", (one) => ({ ...one, ...change }));
+  mapEntries(healthy, "upgrade", (one) => ({ ...one, ...change }));
 const onN2 = (change: Partial<UpgradedMember>): Ledger =>
-  changed(healthy, "upgrade", (one) => ({
+  mapEntries(healthy, "upgrade", (one) => ({
     ...one,
     members: one.members.map((member) => (member.node === "n2" ? { ...member, ...change } : member)),
   }));
 const refused = onN2({ write: "refused", isRunning: false, fatalLine: FATAL });
 const oldData = healthy.entries.find((one) => one.kind === "old-data");
 
-const rows: readonly (readonly [what: string, Ledger, Planted[3], RegExp])[] = [
+const rows: readonly (readonly [what: string, Ledger, PlantedBugCase[3], RegExp])[] = [
   ["every member took a write", healthy, "passed", /^etcd 3\.7\.3 started on the data of 3 members/],
   [
     "one refuses to start",
@@ -60,4 +60,4 @@ const rows: readonly (readonly [what: string, Ledger, Planted[3], RegExp])[] = [
     /which version/,
   ],
 ];
-describePlanted(rows.map((row) => ["can-be-upgraded", ...row]));
+registerPlantedBugTests(rows.map((row) => ["can-be-upgraded", ...row]));

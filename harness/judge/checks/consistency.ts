@@ -1,18 +1,18 @@
-/** Checks that members agree, keep their data over a restart, and behave like a single copy. */
+/** Checks that members agree, keep their data over a restart, and are linearizable. */
 import { plural } from "../../core/index.ts";
 import { isFirstOfRequest, type EntryOf, type StoredKey, type OperationEntry } from "../../ledger/index.ts";
 import { compareHashes } from "../../measure/index.ts";
-import { inconclusive, neverSteadyAgain, passed, proven, skipped, FULL_RUNS, type Checks } from "../check.ts";
+import { inconclusive, notRecoveredResult, passed, proven, skipped, FULL_RUNS, type Checks } from "../check.ts";
 import { printable, type Evidence } from "../evidence.ts";
 import type { Gap } from "../gaps.ts";
 import type { WriteEntry } from "../key-histories.ts";
 import { historyOf, linearizability, minimalCounterexample, type Epoch } from "../linearizability.ts";
-import { PASSES, type MemberReadBack } from "../read-backs.ts";
+import { READ_BACK_PASSES, type MemberReadBack } from "../read-backs.ts";
 import { revisionOf, type Revision } from "../revision.ts";
 
 const MAX_COUNTEREXAMPLES = 5;
 
-export const CONSISTENCY = {
+export const CONSISTENCY_CHECKS = {
   /** Checks each key, and the keys of each transaction, separately. Ordering across unrelated keys is not checked. */
   linearizable: {
     proves:
@@ -21,7 +21,7 @@ export const CONSISTENCY = {
       "All operations but watches are linearizable: they take effect at one instant between their call and their answer, in one order for all clients.",
     source: "https://etcd.io/docs/v3.6/learning/api_guarantees/",
     appliesTo: FULL_RUNS,
-    acknowledgedOnly: true,
+    ignoresUnansweredWrites: true,
     judge: (evidence) => {
       if (evidence.audit.violations.length > 0)
         return inconclusive("The ledger is inconsistent, so linearizability was not checked.");
@@ -34,24 +34,24 @@ export const CONSISTENCY = {
       const knownFromMs = runbookEndedAtMs ?? Infinity;
       if (steadyAgainSinceMs !== null)
         epochs.push({ name: "after convergence", fromMs: steadyAgainSinceMs, untilMs: Infinity, knownFromMs });
-      const searches = epochs.map((epoch) => checkEpoch(evidence, epoch));
-      const violations = searches.flatMap((result) => result.counterexamples);
-      const undecidedCount = searches.reduce((sum, result) => sum + result.undecided, 0);
-      const keyCount = searches.reduce((sum, result) => sum + result.keys, 0);
+      const epochResults = epochs.map((epoch) => checkEpoch(evidence, epoch));
+      const violations = epochResults.flatMap((result) => result.counterexamples);
+      const undecidedCount = epochResults.reduce((sum, result) => sum + result.undecided, 0);
+      const keyCount = epochResults.reduce((sum, result) => sum + result.keys, 0);
       const examples = violations.slice(0, MAX_COUNTEREXAMPLES).flat();
       if (violations.length > 0)
         return proven(`${violations.length} histories have no order that explains their reads.`, examples);
-      const idleEpochs = searches.filter((result) => result.keys === 0).map(({ epoch }) => epoch.name);
+      const idleEpochs = epochResults.filter((result) => result.keys === 0).map(({ epoch }) => epoch.name);
       if (idleEpochs.length > 0) return inconclusive(`No read was answered ${idleEpochs.join(" or ")}.`);
       if (undecidedCount > 0) return inconclusive(`${undecidedCount} histories are too large to be searched.`);
-      if (faultMs !== Infinity && steadyAgainSinceMs === null) return neverSteadyAgain();
+      if (faultMs !== Infinity && steadyAgainSinceMs === null) return notRecoveredResult();
       return passed(
         `The reads of ${keyCount} keys are linearizable, per key and per transaction; the order across unrelated keys was not checked.`,
       );
     },
   },
 
-  /** Hashes are comparable only at the same revision and compact revision. */
+  /** Compares the members key by key, and by hash if they report the same revision and compact revision. */
   "members-agree": {
     proves:
       "Key by key and by the store's own hash, all members have the same data and revisions after the marker write, in both read-backs.",
@@ -64,16 +64,16 @@ export const CONSISTENCY = {
       const differences: string[] = [];
       const uncertainties: string[] = [];
       const gaps: Gap[] = [];
-      for (const pass of PASSES) {
+      for (const pass of READ_BACK_PASSES) {
         const members = audit.readBacks.filter((readBack) => readBack.pass === pass);
-        const fullReads = members.filter((member) => member.complete);
-        const [firstMember, ...otherMembers] = fullReads;
-        if (otherMembers.length === 0 || fullReads.length < members.length)
+        const completeReadBacks = members.filter((member) => member.complete);
+        const [firstMember, ...otherMembers] = completeReadBacks;
+        if (otherMembers.length === 0 || completeReadBacks.length < members.length)
           uncertainties.push(`${pass}: not every member was read back`);
-        const readGaps = members.flatMap(({ gap }) => gap ?? []);
-        gaps.push(...readGaps);
+        const readBackGaps = members.flatMap(({ gap }) => gap ?? []);
+        gaps.push(...readBackGaps);
         // The final marker write happened only once, so all members must report the same revision for it.
-        for (const { marker, node } of fullReads)
+        for (const { marker, node } of completeReadBacks)
           if (marker !== null && marker.storedAt !== marker.acknowledgedAt)
             differences.push(
               `the marker write ${pass}: acknowledged at revision ${marker.acknowledgedAt}, held at ${marker.storedAt} on ${node}`,
@@ -89,7 +89,7 @@ export const CONSISTENCY = {
         if (differ) differences.push(`${pass}: the members' own hashes differ`);
         else if (noHashReason === undefined && !comparable) {
           uncertainties.push(`${pass}: the members' own hashes are not comparable`);
-          if (readGaps.length === 0) gaps.push("unexplained");
+          if (readBackGaps.length === 0) gaps.push("unexplained");
         }
       }
       if (differences.length > 0) return proven("Members hold different data.", differences);
@@ -100,9 +100,9 @@ export const CONSISTENCY = {
           uncertainties,
           nodes.length < 2 ? [] : gaps,
         );
-      const hashNote =
+      const hashClause =
         noHashReason === undefined ? " and by their own hashes" : `; they have no hashes (${noHashReason})`;
-      return passed(`All ${nodes.length} members have the same data, key by key${hashNote}.`);
+      return passed(`All ${nodes.length} members have the same data, key by key${hashClause}.`);
     },
   },
 
@@ -125,10 +125,10 @@ export const CONSISTENCY = {
         }
         for (const [key, previous, current] of differingKeys(firstRead, secondRead)) {
           const write = audit.histories.byKey.get(key)?.writes.at(-1);
-          const mayBeLate =
+          const mayBeLateWrite =
             write !== undefined && audit.late.has(write) && isEffect(write, current) && !isEffect(write, previous);
           const change = `${printable(key)} on ${node}: ${stateOf(previous)} before the restart, ${stateOf(current)} after it`;
-          (mayBeLate ? lateChanges : provenChanges).push(change);
+          (mayBeLateWrite ? lateChanges : provenChanges).push(change);
         }
       }
       if (provenChanges.length > 0) return proven("The restart changed the members' data.", provenChanges);
@@ -154,14 +154,14 @@ export const CONSISTENCY = {
     appliesTo: FULL_RUNS,
     parameters: ({ membership }) => ({ mayGoBack: membership.revisionMayGoBack }),
     needs: "revisions",
-    acknowledgedOnly: true,
+    ignoresUnansweredWrites: true,
     judge: (evidence, { mayGoBack }) => {
       const { timeline, all } = evidence;
-      const boundaryMs = timeline.runbookStartedAtMs ?? timeline.injectedAtMs;
-      if (boundaryMs === null) return inconclusive("No fault was injected.");
+      const recoveryStartMs = timeline.runbookStartedAtMs ?? timeline.injectedAtMs;
+      if (recoveryStartMs === null) return inconclusive("No fault was injected.");
       const acks = acknowledgedRevisions(evidence);
-      const acksBefore = acks.filter(({ by }) => by.atMs < boundaryMs);
-      const acksAfter = acks.filter((ack) => sentAt(ack) >= boundaryMs);
+      const acksBefore = acks.filter(({ by }) => by.atMs < recoveryStartMs);
+      const acksAfter = acks.filter((ack) => sentAt(ack) >= recoveryStartMs);
       const oldMax = acksBefore.reduce<Revision | null>((a, { revision: b }) => (a === null || b > a ? b : a), null);
       const violations = mayGoBack ? [...outOfOrder(acksBefore), ...outOfOrder(acksAfter)] : outOfOrder(acks);
       if (violations.length > 0) {
@@ -171,12 +171,12 @@ export const CONSISTENCY = {
       if (oldMax === null) return inconclusive("No write was acknowledged before the runbook began.");
       if (!all("marker").some((marker) => marker.revision !== null))
         return inconclusive("No marker write was acknowledged after the recovery.", [], evidence.audit.gaps);
-      const regressions = acksAfter.filter(
+      const acksThatWentBack = acksAfter.filter(
         (ack) => ack.revision < oldMax || (ack.revision === oldMax && ack.makesRevision),
       );
       return passed(
-        regressions.length > 0
-          ? `The revision went back, as the drill declares: ${regressions.length} revisions are not above ${oldMax}.`
+        acksThatWentBack.length > 0
+          ? `The revision went back, as the drill declares: ${acksThatWentBack.length} revisions are not above ${oldMax}.`
           : `All ${acks.length} revisions are in order; the ${acksAfter.length} after the runbook began are above the previous maximum, ${oldMax}.`,
       );
     },
@@ -197,10 +197,10 @@ function checkEpoch({ audit: { histories }, all }: Evidence, epoch: Epoch) {
     if (verdict !== "not-linearizable") return;
     for (const key of keys) failedKeys.add(key);
     const ids = counterexamples.length < MAX_COUNTEREXAMPLES ? minimalCounterexample(history).map(({ id }) => id) : [];
-    const isInvolved = ({ id, key, op, transaction }: OperationEntry): boolean =>
+    const isInCounterexample = ({ id, key, op, transaction }: OperationEntry): boolean =>
       ids.includes(id) || (op !== "get" && ids.includes(transaction ?? id) && keys.includes(key));
-    const involvedOps = all("operation").filter(isInvolved);
-    const lines = involvedOps.sort((a, b) => a.sentAtMs - b.sentAtMs).map((op) => `  ${describeOp(op)}`);
+    const counterexampleOps = all("operation").filter(isInCounterexample);
+    const lines = counterexampleOps.sort((a, b) => a.sentAtMs - b.sentAtMs).map((op) => `  ${describeOp(op)}`);
     counterexamples.push([`${epoch.name}, no order of these:`, ...lines]);
   };
   for (const key of readsByKey.keys()) checkKeys([key]);
@@ -212,7 +212,7 @@ function checkEpoch({ audit: { histories }, all }: Evidence, epoch: Epoch) {
 }
 
 function describeOp({ id, key, op, node, sentAtMs, atMs, outcome, valueHash, transaction }: OperationEntry): string {
-  const value = valueHash?.slice(0, HASH_DIGITS);
+  const value = valueHash?.slice(0, SHOWN_HASH_DIGITS);
   const write = `${op} ${id}${transaction === null ? "" : ` of transaction ${transaction}`}${value ? ` of ${value}` : ""}`;
   const description = op === "get" ? `read ${id} found ${value ?? "nothing"}` : write;
   const endText = outcome === "acknowledged" ? atMs.toFixed(1) : outcome;
@@ -231,20 +231,20 @@ function isEffect({ op, valueHash }: WriteEntry, storedKey: StoredKey | undefine
   return op === "put" ? storedKey?.valueHash === valueHash : storedKey === undefined;
 }
 
-const HASH_DIGITS = 8;
+const SHOWN_HASH_DIGITS = 8;
 
 function stateOf(storedKey: StoredKey | undefined): string {
   if (storedKey === undefined) return "absent";
   return storedKey.revision === null
-    ? `the value ${storedKey.valueHash.slice(0, HASH_DIGITS)}`
+    ? `the value ${storedKey.valueHash.slice(0, SHOWN_HASH_DIGITS)}`
     : `revision ${storedKey.revision}`;
 }
 
 function acknowledgedRevisions({ all }: Evidence): readonly AcknowledgedRevision[] {
   const operations = all("operation");
-  const putTxns = new Set(operations.map(({ op, transaction }) => (op === "put" ? transaction : null)));
+  const transactionsWithPut = new Set(operations.map(({ op, transaction }) => (op === "put" ? transaction : null)));
   const makesRevision = ({ op, transaction }: OperationEntry): boolean =>
-    transaction === null ? op === "put" : putTxns.has(transaction);
+    transaction === null ? op === "put" : transactionsWithPut.has(transaction);
   const acks: AcknowledgedRevision[] = [];
   for (const op of operations) {
     if (op.op === "get" || op.outcome !== "acknowledged" || op.revision === null || !isFirstOfRequest(op)) continue;
@@ -255,11 +255,11 @@ function acknowledgedRevisions({ all }: Evidence): readonly AcknowledgedRevision
   return acks;
 }
 
-/** An acknowledged write and its revision. It refers to the ledger entry, because a run can have a million writes. */
+/** An acknowledged write and its revision. `by` references the write's ledger entry, to save memory. */
 interface AcknowledgedRevision {
   readonly by: WriteEntry | EntryOf<"marker">;
   readonly revision: Revision;
-  /** Deleting a missing key returns the current revision and creates none. */
+  /** Whether the write must have created a new revision. False for a delete, since its key may have been missing. */
   readonly makesRevision: boolean;
 }
 
@@ -279,14 +279,14 @@ function nameOf({ by: entry }: AcknowledgedRevision): string {
  * revision.
  */
 function outOfOrder(acks: readonly AcknowledgedRevision[]): readonly string[] {
-  const byReplyTime = acks.toSorted((a, b) => a.by.atMs - b.by.atMs);
+  const acksByReplyTime = acks.toSorted((a, b) => a.by.atMs - b.by.atMs);
   const violations: string[] = [];
   let replyIndex = 0;
   let maxAck: AcknowledgedRevision | null = null;
   for (const ack of acks.toSorted((a, b) => sentAt(a) - sentAt(b))) {
-    for (let earlierAck = byReplyTime[replyIndex]; earlierAck !== undefined && earlierAck.by.atMs < sentAt(ack);) {
+    for (let earlierAck = acksByReplyTime[replyIndex]; earlierAck !== undefined && earlierAck.by.atMs < sentAt(ack);) {
       if (maxAck === null || earlierAck.revision > maxAck.revision) maxAck = earlierAck;
-      earlierAck = byReplyTime[++replyIndex];
+      earlierAck = acksByReplyTime[++replyIndex];
     }
     if (maxAck === null) continue;
     if (ack.revision > maxAck.revision) continue;
@@ -296,10 +296,10 @@ function outOfOrder(acks: readonly AcknowledgedRevision[]): readonly string[] {
       `${nameOf(ack)} has revision ${ack.revision}, and ${nameOf(maxAck)} before it had ${maxAck.revision}`,
     );
   }
-  return [...violations, ...sharedRevisions(acks)];
+  return [...violations, ...findSharedRevisions(acks)];
 }
 
-function sharedRevisions(acks: readonly AcknowledgedRevision[]): readonly string[] {
+function findSharedRevisions(acks: readonly AcknowledgedRevision[]): readonly string[] {
   const sortedAcks = acks.filter((ack) => ack.makesRevision);
   sortedAcks.sort((a, b) => (a.revision < b.revision ? -1 : a.revision > b.revision ? 1 : 0));
   const collidingAcks = sortedAcks.filter(

@@ -2,12 +2,12 @@
 import { describe, expect, test } from "vitest";
 import {
   AT,
-  changed,
+  mapEntries,
   cutAt,
   entriesOf,
   healthyLedger,
   without,
-  withoutItems,
+  withoutReadBackKeys,
   withPlan,
   withEntries,
 } from "../../../fixtures/ledgers/build.ts";
@@ -50,7 +50,7 @@ const harmful = (...findings: readonly CheckId[]): ExpectedHarm => ({
 
 /** After the runbook nothing is steady any more. */
 const neverSteady = (ledger: Ledger): Ledger =>
-  changed(ledger, "service-probe", (probe) =>
+  mapEntries(ledger, "service-probe", (probe) =>
     probe.node === "n2" && probe.sentAtMs > AT.lastAction && probe.sentAtMs < AT.readBack
       ? { ...probe, ok: false, reason: "deadline" }
       : probe,
@@ -58,11 +58,11 @@ const neverSteady = (ledger: Ledger): Ledger =>
 
 /** A step of the runbook fails. */
 const failingStep = (ledger: Ledger, how: Partial<StepEntry> = { exitCode: 1 }): Ledger =>
-  changed(ledger, "step", (step) => (step.id === "look" ? { ...step, ...how } : step));
+  mapEntries(ledger, "step", (step) => (step.id === "look" ? { ...step, ...how } : step));
 
 /** One probe is bad just before the wait is over. */
 const badAtTheEnd = (ledger: Ledger): Ledger =>
-  changed(ledger, "service-probe", (probe) =>
+  mapEntries(ledger, "service-probe", (probe) =>
     probe.node === "n2" && probe.sentAtMs === AT.readBack - 100
       ? { ...probe, ok: false, reason: "deadline", atMs: AT.readBack - 20 }
       : probe,
@@ -84,7 +84,7 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
   [
     "stayed-steady",
     "a member falters",
-    changed(noFaultLedger(), "service-probe", (probe, index) =>
+    mapEntries(noFaultLedger(), "service-probe", (probe, index) =>
       probe.sentAtMs > 15_000 && index % 7 === 0 ? { ...probe, ok: false, reason: "deadline" } : probe,
     ),
     "failed",
@@ -93,7 +93,7 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
   [
     "stayed-steady",
     "it falters once and is well again",
-    changed(noFaultLedger(), "service-probe", (probe) =>
+    mapEntries(noFaultLedger(), "service-probe", (probe) =>
       probe.node === "n2" && probe.sentAtMs === 12_000 ? { ...probe, ok: false, reason: "deadline" } : probe,
     ),
     "failed",
@@ -102,7 +102,7 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
   [
     "stayed-steady",
     "one look in which a member does not tell its alarms",
-    changed(noFaultLedger(), "cluster-probe", (look) =>
+    mapEntries(noFaultLedger(), "cluster-probe", (look) =>
       look.sentAtMs === 15_000
         ? { ...look, statuses: look.statuses.map((status) => ({ ...status, alarms: null })) }
         : look,
@@ -313,14 +313,14 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
   [
     "stayed-steady",
     "a real fault",
-    changed(noFaultLedger(), "fault", (one) => ({ ...one, targets: ["n2"] })),
+    mapEntries(noFaultLedger(), "fault", (one) => ({ ...one, targets: ["n2"] })),
     "broken",
     /n2/,
   ],
   [
     "stayed-steady",
     "the workload is not served",
-    changed(noFaultLedger(), "operation", (one) =>
+    mapEntries(noFaultLedger(), "operation", (one) =>
       one.op === "get" && one.sentAtMs > 12_000 && one.sentAtMs < 14_000
         ? { ...one, outcome: "unknown", valueHash: null, revision: null, reason: "deadline" }
         : one,
@@ -331,7 +331,7 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
   [
     "stayed-steady",
     "a write has no answer that anybody saw",
-    changed(noFaultLedger(), "operation", (one) =>
+    mapEntries(noFaultLedger(), "operation", (one) =>
       one.op === "put" && one.transaction === null && one.sentAtMs > 12_000 && one.sentAtMs < 12_100
         ? { ...one, outcome: "unknown", revision: null, reason: "deadline" }
         : one,
@@ -378,7 +378,7 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
   [
     "restart-does-not-suffice",
     "they were started just before the end of the wait",
-    changed(restartOnlyLedger(), "process", (one) =>
+    mapEntries(restartOnlyLedger(), "process", (one) =>
       one.actor === "control" ? { ...one, atMs: AT.readBack - 100 } : one,
     ),
     "inconclusive",
@@ -415,10 +415,10 @@ function withEntry(ledger: Ledger, entry: Ledger["entries"][number]): Ledger {
 
 /** Every member lacks a key. */
 function losing(ledger: Ledger): Ledger {
-  const shorter = changed(ledger, "read-back", (part, index) =>
+  const shorter = mapEntries(ledger, "read-back", (part, index) =>
     index % 2 === 0 ? { ...part, items: part.items.slice(1) } : part,
   );
-  return changed(shorter, "read-back-end", (end) => ({ ...end, keys: end.keys - 1 }));
+  return mapEntries(shorter, "read-back-end", (end) => ({ ...end, keys: end.keys - 1 }));
 }
 
 /** A put is gone that was sent before the injection, and nobody was told that it was written. */
@@ -428,22 +428,22 @@ function goneUnanswered(ledger: Ledger): Ledger {
     (one) =>
       one.op === "put" && one.transaction === null && writes.every((other) => other === one || other.key !== one.key),
   );
-  const gone = withoutItems(ledger, (item) => item.key === put?.key);
-  return changed(gone, "operation", (one) =>
+  const gone = withoutReadBackKeys(ledger, (item) => item.key === put?.key);
+  return mapEntries(gone, "operation", (one) =>
     one === put ? { ...one, outcome: "unknown", revision: null, reason: "deadline" } : one,
   );
 }
 
 /** As if every write had been answered. */
 function allAnswered(ledger: Ledger): Ledger {
-  return changed(ledger, "operation", (one) =>
+  return mapEntries(ledger, "operation", (one) =>
     one.outcome === "unknown" ? { ...one, outcome: "refused", reason: "connect-refused" } : one,
   );
 }
 
 /** The recovery, as if starting everything had brought it. */
 function asRestartOnly(ledger: Ledger): Ledger {
-  const started = changed(ledger, "process", (entry) =>
+  const started = mapEntries(ledger, "process", (entry) =>
     entry.actor === "runbook" ? { ...entry, actor: "control" } : entry,
   );
   return withPlan(without(without(started, "runbook"), "step"), {

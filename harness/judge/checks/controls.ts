@@ -1,14 +1,14 @@
 /** Checks for control runs, which omit the fault or the runbook to show that the drill's result depends on both. */
 import { formatMs, unique } from "../../core/index.ts";
 import type { CheckId, LedgerEntry } from "../../ledger/index.ts";
-import { endsWait, longestProbeGap, steadyWhileWaiting, type Recovery } from "../../measure/index.ts";
-import { waitAfterFault } from "../blame.ts";
+import { endsRecoveryWait, longestProbeGap, steadyWhileWaiting, type Recovery } from "../../measure/index.ts";
+import { spanAfterFault } from "../blame.ts";
 import { broken, failed, inconclusive, passed, type Checks, type CheckResult } from "../check.ts";
 import { couldNotRun, findStoppingStep, type Evidence } from "../evidence.ts";
 import { isBeyondRpo } from "./data.ts";
 
 export const CONTROL_CHECKS = {
-  /** If the cluster is unhealthy without a fault, the harness or the host is interfering. */
+  /** Checks the run without a fault. Any outage in that run means that the harness or the host is interfering. */
   "stayed-steady": {
     proves: "Without a fault, no probe failed, no alert fired, and the cluster stayed steady.",
     reason:
@@ -19,7 +19,7 @@ export const CONTROL_CHECKS = {
       const { ledger, nodes, plan, recovery, timeline } = evidence;
       const { injectedAtMs } = timeline;
       const { status, waitEnded } = recovery;
-      const waitSpan = waitAfterFault(evidence);
+      const waitSpan = spanAfterFault(evidence);
       if (status === null || injectedAtMs === null) return inconclusive("The control did not start.");
       const fault = evidence.all("fault").find((entry) => entry.targets.length > 0 || entry.fault !== "none");
       if (fault !== undefined) return broken(`A fault was injected: ${fault.fault} on ${fault.targets.join(", ")}.`);
@@ -28,13 +28,13 @@ export const CONTROL_CHECKS = {
       // The end of the wait must be known. Otherwise, failures during the later rolling restart would count too.
       if (!waitEnded && recovery.windowEntries.some(isPostWaitEvent))
         return inconclusive("The ledger does not show when the watch ended.");
-      if (status.sawError || status.laterOutages > 0)
+      if (status.sawFailedProbe || status.laterOutages > 0)
         return failed("The cluster did not stay steady although nothing was broken.", status.lastErrors, waitSpan);
       if (timeline.firstFailureAtMs !== null) {
         const summary = `With nothing broken, an operation was not acknowledged, ${formatMs(timeline.firstFailureAtMs - injectedAtMs)} after the watch began.`;
-        return onlyWritesUnanswered(evidence) ? inconclusive(summary) : failed(summary, [], waitSpan);
+        return areFailuresOnlyUnansweredWrites(evidence) ? inconclusive(summary) : failed(summary, [], waitSpan);
       }
-      if (!waitEnded || !status.holdComplete)
+      if (!waitEnded || !status.isSteadyLongEnough)
         return inconclusive("The control ran for less than the hold period.", status.problems);
       const { longestMs } = longestProbeGap(ledger.entries, plan, { nodes, ...waitSpan });
       if (longestMs > MAX_PROBE_GAP_MS)
@@ -45,7 +45,7 @@ export const CONTROL_CHECKS = {
     },
   },
 
-  /** If the cluster recovers without the runbook, the drill would pass with any runbook. */
+  /** Checks the run without the runbook. If the cluster recovers anyway, the drill would pass with any runbook. */
   "did-not-converge": {
     proves:
       "With the fault injected and nobody following the runbook, the cluster did not converge for at least as long as the recovery was seen to take.",
@@ -59,16 +59,16 @@ export const CONTROL_CHECKS = {
       if (recovery.status === null) return inconclusive("No fault was injected.");
       if (all("runbook").some((entry) => entry.part === "recovery")) return inconclusive("The runbook was started.");
       const didConverge = everConverged(evidence);
-      const durationText = describeDowntime(recovery);
+      const downtimeText = describeDowntime(recovery);
       if (selfHealing === null)
         return didConverge
-          ? failed(`The cluster recovered without intervention, ${durationText}. So the runbook cannot be credited.`)
+          ? failed(`The cluster recovered without intervention, ${downtimeText}. So the runbook cannot be credited.`)
           : judgeStayedDown(evidence, timeline.injectedAtMs ?? 0);
-      if (didConverge) return passed(`It healed by itself, as expected (${selfHealing}): ${durationText}.`);
+      if (didConverge) return passed(`It healed by itself, as expected (${selfHealing}): ${downtimeText}.`);
       const problems = recovery.endProblems?.ongoing ?? [];
       const summary = `It did not heal by itself, as the scenario declares (${selfHealing}).`;
       return recovery.waitEnded && problems.length > 0
-        ? failed(summary, problems, waitAfterFault(evidence))
+        ? failed(summary, problems, spanAfterFault(evidence))
         : inconclusive("It is not known whether it would have healed by itself.");
     },
   },
@@ -87,7 +87,7 @@ export const CONTROL_CHECKS = {
     judge: (evidence) => {
       const { audit, recovery } = evidence;
       if (recovery.status === null) return inconclusive("No fault was injected.");
-      const starts = firstStarts(evidence);
+      const starts = controlRunStarts(evidence);
       if (starts.missing.length > 0 || starts.lastMs === null)
         return inconclusive(
           "Not everything that had stopped was started: the control is invalid.",
@@ -95,15 +95,15 @@ export const CONTROL_CHECKS = {
         );
       if (!everConverged(evidence)) return judgeStayedDown(evidence, starts.lastMs);
       const recoveryText = `It recovered after a restart alone, ${describeDowntime(recovery)}`;
-      const isDown = seenDownAt(evidence);
+      const wasClusterDown = clusterDownPredicate(evidence);
       // Ignore writes that were sent while all members were down.
-      const lostWrites = audit.lost.filter(({ write }) => !isDown(write.sentAtMs));
+      const lostWrites = audit.lost.filter(({ write }) => !wasClusterDown(write.sentAtMs));
       // The check passes if a plain restart lost more data than the runbook is allowed to lose.
       if (isBeyondRpo(lostWrites, evidence) || lostWrites.some((loss) => !isBeyondPoint(evidence, loss.write.revision)))
         return passed(`It recovered after a restart alone, but with ${lostWrites.length} acknowledged writes lost.`);
       if (!audit.complete || audit.lost.length > lostWrites.length)
         return inconclusive(`${recoveryText}; what it lost is not known.`);
-      const missingCount = [...audit.unknownLost].filter((write) => !isDown(write.sentAtMs)).length;
+      const missingCount = [...audit.unknownLost].filter((write) => !wasClusterDown(write.sentAtMs)).length;
       if (missingCount > 0)
         return inconclusive(`${recoveryText}; ${missingCount} of the writes that got no reply may have been lost.`);
       return failed(
@@ -121,17 +121,17 @@ export const CONTROL_CHECKS = {
     appliesTo: ["recovery-only"],
     // The nested checks omit every-step-ran, because a runbook is allowed to stop when it finds a healthy cluster.
     parameters: ({ harm }, checksOf) => (harm === null ? null : { expected: harm, checks: checksOf("harm") }),
-    judge: (evidence, { expected, checks }, others) => {
-      const stopResult = findStoppingStep(evidence);
-      if (!stopResult.known) return inconclusive(stopResult.reason);
-      const { at: failedStep } = stopResult;
-      // A runbook may stop on purpose when it finds a healthy cluster, but a timeout or a missing command is not that.
+    judge: (evidence, { expected, checks }, runner) => {
+      const runbookStop = findStoppingStep(evidence);
+      if (!runbookStop.known) return inconclusive(runbookStop.reason);
+      const { at: failedStep } = runbookStop;
+      // A runbook may stop on purpose on a healthy cluster, but a timeout or a missing command is an accident.
       if (failedStep !== null && (failedStep.status !== "ran" || couldNotRun(failedStep)))
         return inconclusive(
           `The runbook's step ${failedStep.id} gave no conclusive result: ${failedStep.status}, exit ${failedStep.exitCode}.`,
         );
       const failedStepId = failedStep?.id ?? null;
-      const results = checks.map((plan) => ({ id: plan.id, ...others.apply(plan, evidence) }));
+      const results = checks.map((plan) => ({ id: plan.id, ...runner.apply(plan, evidence) }));
       const summaries = results
         .filter(({ outcome }) => outcome !== "passed")
         .map(({ id, outcome, summary }) => `${id}: ${outcome}: ${summary}`);
@@ -151,7 +151,7 @@ export const CONTROL_CHECKS = {
         );
       const unseenHarm = declaredHarm.filter((id) => !harm.includes(id) && idsOf("passed").includes(id));
       const disprovedHarm = unseenHarm.filter(
-        (id) => evidence.audit.totals.unknown === 0 || others.checks[id].acknowledgedOnly !== true,
+        (id) => evidence.audit.totals.unknown === 0 || runner.checks[id].ignoresUnansweredWrites !== true,
       );
       if (disprovedHarm.length > 0)
         return failed(`Expected harm did not occur: ${disprovedHarm.join(", ")}.`, summaries);
@@ -161,17 +161,17 @@ export const CONTROL_CHECKS = {
       const undecidedIds = idsOf("inconclusive", "interrupted");
       if (undecidedIds.length > 0)
         return inconclusive(`It is not known what else the runbook does: ${undecidedIds.join(", ")}.`, summaries);
-      const impact = `it ${describeProgress(failedStepId)}; ${evidence.audit.lost.length} acknowledged writes lost; ${describeDowntime(evidence.recovery)}`;
+      const impactText = `it ${describeProgress(failedStepId)}; ${evidence.audit.lost.length} acknowledged writes lost; ${describeDowntime(evidence.recovery)}`;
       return expected.kind === "harmless"
-        ? passed(`The runbook does a healthy cluster no harm: ${impact}.`)
-        : passed(`The runbook harms a healthy cluster as expected (${harm.join(", ")}): ${impact}.`, summaries);
+        ? passed(`The runbook does a healthy cluster no harm: ${impactText}.`)
+        : passed(`The runbook harms a healthy cluster as expected (${harm.join(", ")}): ${impactText}.`, summaries);
     },
   },
 } satisfies Partial<Checks>;
 
 /** Whether the only failures were workload writes without a reply, which may still have succeeded. */
-function onlyWritesUnanswered(evidence: Evidence): boolean {
-  const { fromMs, untilMs } = waitAfterFault(evidence);
+function areFailuresOnlyUnansweredWrites(evidence: Evidence): boolean {
+  const { fromMs, untilMs } = spanAfterFault(evidence);
   const failedProbes = evidence.all("service-probe").filter(({ ok }) => ok === false);
   const unackedOps = evidence.all("operation").filter(({ outcome }) => outcome !== "acknowledged");
   const failures = [...failedProbes, ...unackedOps.filter(({ op, outcome }) => op === "get" || outcome === "refused")];
@@ -188,19 +188,19 @@ function isPostWaitEvent(entry: LedgerEntry): boolean {
   );
 }
 
-/** Returns when the control run started the last stopped node, and which stopped nodes it never started. */
-function firstStarts({ all, startingNodes, timeline }: Evidence): { lastMs: number | null; missing: string[] } {
-  const processes = all("process").filter(({ event }) => event !== "signalled");
-  const controlStarts = processes.filter((entry) => entry.event === "started" && entry.actor === "control");
+/** For the restart-only run: when the last stopped node was started (`lastMs`), and which never were (`missing`). */
+function controlRunStarts({ all, startingNodes, timeline }: Evidence): { lastMs: number | null; missing: string[] } {
+  const processEvents = all("process").filter(({ event }) => event !== "signalled");
+  const controlStarts = processEvents.filter((entry) => entry.event === "started" && entry.actor === "control");
   const firstStartMs = controlStarts[0]?.atMs ?? Infinity;
   const stoppedNodes = startingNodes.filter((node) => {
-    const lastEvent = processes.findLast((entry) => entry.node === node && entry.atMs < firstStartMs);
+    const lastEvent = processEvents.findLast((entry) => entry.node === node && entry.atMs < firstStartMs);
     return lastEvent?.event === "exited" && lastEvent.atMs >= (timeline.injectedAtMs ?? 0);
   });
   const runbookPhaseMs = all("phase").find(({ phase }) => phase === "runbook")?.atMs;
-  const waitEndMs = all("phase").find(endsWait)?.atMs ?? -Infinity;
+  const waitEndMs = all("phase").find(endsRecoveryWait)?.atMs ?? -Infinity;
   const keptRunning = (node: string): boolean =>
-    processes.findLast((entry) => entry.node === node && entry.atMs <= waitEndMs)?.event === "started";
+    processEvents.findLast((entry) => entry.node === node && entry.atMs <= waitEndMs)?.event === "started";
   if (
     controlStarts.length === 0 &&
     runbookPhaseMs !== undefined &&
@@ -208,10 +208,10 @@ function firstStarts({ all, startingNodes, timeline }: Evidence): { lastMs: numb
     startingNodes.every(keptRunning)
   )
     return { missing: [], lastMs: runbookPhaseMs };
-  const startMsByNode = new Map(controlStarts.toReversed().map((entry) => [entry.node, entry.atMs]));
+  const firstStartMsByNode = new Map(controlStarts.toReversed().map((entry) => [entry.node, entry.atMs]));
   return {
-    missing: stoppedNodes.filter((node) => !startMsByNode.has(node)),
-    lastMs: startMsByNode.size === 0 ? null : Math.max(...startMsByNode.values()),
+    missing: stoppedNodes.filter((node) => !firstStartMsByNode.has(node)),
+    lastMs: firstStartMsByNode.size === 0 ? null : Math.max(...firstStartMsByNode.values()),
   };
 }
 
@@ -226,7 +226,7 @@ function describeProgress(failedStepId: string | null): string {
 }
 
 /** Returns a function that tells whether every member was failing its probes at a given time. */
-function seenDownAt({ all, startingNodes, timeline }: Evidence): (atMs: number) => boolean {
+function clusterDownPredicate({ all, startingNodes, timeline }: Evidence): (atMs: number) => boolean {
   const probes = all("service-probe")
     .filter((probe) => probe.ok !== null && probe.sentAtMs >= (timeline.injectedAtMs ?? Infinity))
     .toSorted((a, b) => a.sentAtMs - b.sentAtMs);
@@ -252,11 +252,11 @@ function everConverged({ ledger, timeline }: Evidence): boolean {
 function judgeStayedDown(evidence: Evidence, sinceMs: number): CheckResult {
   const { ledger, nodes, plan, recovery } = evidence;
   const { control } = plan;
-  const { watchedForMs, endProblems } = recovery;
-  if (!("waitMs" in control) || watchedForMs === null || endProblems === null)
+  const { waitDurationMs, endProblems } = recovery;
+  if (!("waitMs" in control) || waitDurationMs === null || endProblems === null)
     return inconclusive("It is not known how long this control had to wait.");
   if (!recovery.waitEnded) return inconclusive("The wait was cut short.");
-  const { fromMs, untilMs } = waitAfterFault(evidence);
+  const { fromMs, untilMs } = spanAfterFault(evidence);
   const waitedMs = untilMs - sinceMs;
   const requiredWait = `${formatMs(control.waitMs, "up")} are needed: ${control.waitReason}`;
   if (waitedMs < control.waitMs)

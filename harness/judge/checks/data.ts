@@ -8,9 +8,9 @@ import type { WriteEntry } from "../key-histories.ts";
 import { lostTimeMs, type LostWrite } from "../loss-ranges.ts";
 import type { MemberReadBack } from "../read-backs.ts";
 
-const GUARANTEES = "https://etcd.io/docs/v3.6/learning/api_guarantees/";
+const ETCD_GUARANTEES_URL = "https://etcd.io/docs/v3.6/learning/api_guarantees/";
 
-export const DATA = {
+export const DATA_CHECKS = {
   /** Contradictory read-back entries mean a harness bug. An incomplete read-back makes the check inconclusive. */
   "read-back-complete": {
     proves:
@@ -23,12 +23,12 @@ export const DATA = {
       const contradictions = readBacks.filter((readBack) => readBack.contradiction);
       if (contradictions.length > 0)
         return broken("The read-back contradicts itself.", contradictions.map(describeReadBack));
-      const partialReads = readBacks.filter((readBack) => !readBack.complete);
+      const incompleteReadBacks = readBacks.filter((readBack) => !readBack.complete);
       if (nodes.length === 0) return inconclusive("No node is recorded.");
-      const gaps = partialReads.flatMap(({ gap }) => gap ?? []);
-      const summary = `${partialReads.length} of ${readBacks.length} read-backs are not complete.`;
-      return partialReads.length > 0
-        ? inconclusive(summary, partialReads.map(describeReadBack), gaps)
+      const gaps = incompleteReadBacks.flatMap(({ gap }) => gap ?? []);
+      const summary = `${incompleteReadBacks.length} of ${readBacks.length} read-backs are not complete.`;
+      return incompleteReadBacks.length > 0
+        ? inconclusive(summary, incompleteReadBacks.map(describeReadBack), gaps)
         : passed(`All ${nodes.length} members were read back twice.`);
     },
   },
@@ -39,35 +39,35 @@ export const DATA = {
       "Every write that was acknowledged up to the recovery point is there on every member, and every read found it.",
     reason:
       "etcd promises that every completed operation is durable, and that an operation is complete once the client has its answer.",
-    source: GUARANTEES,
+    source: ETCD_GUARANTEES_URL,
     appliesTo: FULL_RUNS,
-    acknowledgedOnly: true,
+    ignoresUnansweredWrites: true,
     judge: ({ audit, plan, timeline }) => {
       const { acknowledged } = audit.totals;
       const lostWrites = audit.lost.filter((loss) => !loss.afterRecoveryPoint);
-      const missedReads = badReads(audit, "absent").map(describe);
+      const missedPutMessages = badReads(audit, "absent").map(describeAnomaly);
       if (lostWrites.length > 0) {
-        const preBackupCount = lostWrites.filter(
+        const missingFromBackupCount = lostWrites.filter(
           ({ rollbackProblem, write }) => rollbackProblem === null && write.atMs < (timeline.runbookStartedAtMs ?? 0),
         ).length;
         const backupNote =
-          plan.recoveryPoint.kind === "backup" && audit.recoveryPointRevision !== null && preBackupCount > 0
-            ? ` The backup lacks ${preBackupCount} that were acknowledged before it began, or they were not restored from it.`
+          plan.recoveryPoint.kind === "backup" && audit.recoveryPointRevision !== null && missingFromBackupCount > 0
+            ? ` The backup lacks ${missingFromBackupCount} that were acknowledged before it began, or they were not restored from it.`
             : "";
         const summary = `${lostWrites.length} of ${acknowledged} acknowledged writes are lost but should have survived.${backupNote}`;
-        return proven(summary, [...lostWrites.map(describeLoss), ...missedReads]);
+        return proven(summary, [...lostWrites.map(describeLoss), ...missedPutMessages]);
       }
-      if (missedReads.length > 0)
-        return proven(`${missedReads.length} linearizable reads missed an acknowledged put.`, missedReads);
+      if (missedPutMessages.length > 0)
+        return proven(`${missedPutMessages.length} linearizable reads missed an acknowledged put.`, missedPutMessages);
       if (acknowledged === 0) return inconclusive("No write was acknowledged: nothing could be lost.");
-      if (!audit.complete) return notReadBack(audit, "lost writes cannot be ruled out");
-      const exceptionText = audit.lost.length === 0 ? "" : `, but for ${audit.lost.length} after the recovery point`;
-      return passed(`All ${acknowledged} acknowledged writes are present on every member${exceptionText}.`);
+      if (!audit.complete) return incompleteReadBackResult(audit, "lost writes cannot be ruled out");
+      const exceptClause = audit.lost.length === 0 ? "" : `, but for ${audit.lost.length} after the recovery point`;
+      return passed(`All ${acknowledged} acknowledged writes are present on every member${exceptClause}.`);
     },
   },
 
   /**
-   * An old value that is back because the store was rolled back counts as a lost write, not here. If a write that was
+   * Ignores old values that a rollback brought back, since those count as lost writes. If a write that was
    * recorded as refused is stored, the harness misclassified an error, so the run is `broken`.
    */
   "nothing-resurrected": {
@@ -75,9 +75,9 @@ export const DATA = {
       "No member holds a value that an acknowledged write had replaced or deleted, or one that nobody wrote, and no read found such.",
     reason:
       "etcd promises strict serializability: what an acknowledged write has replaced or deleted is never the current value again.",
-    source: GUARANTEES,
+    source: ETCD_GUARANTEES_URL,
     appliesTo: FULL_RUNS,
-    acknowledgedOnly: true,
+    ignoresUnansweredWrites: true,
     judge: ({ audit }) => {
       const { anomalies, totals } = audit;
       const {
@@ -96,20 +96,20 @@ export const DATA = {
           `${plural(countKeys(ambiguous), "key")} held several values at once`,
           `${plural(reads.length, "read")} returned a value that was outdated or never written`,
         ].filter((text) => !text.startsWith("0 "));
-        return proven(`${countTexts.join("; ")}.`, violations.map(describe));
+        return proven(`${countTexts.join("; ")}.`, violations.map(describeAnomaly));
       }
-      const appliedRefusals = [...refused, ...badReads(audit, "refused")];
-      const summary = `${countKeys(appliedRefusals)} writes that count as refused were applied: the table of outcomes is wrong.`;
-      if (appliedRefusals.length > 0) return broken(summary, appliedRefusals.map(describe));
+      const refusedButApplied = [...refused, ...badReads(audit, "refused")];
+      const summary = `${countKeys(refusedButApplied)} writes that count as refused were applied: the table of outcomes is wrong.`;
+      if (refusedButApplied.length > 0) return broken(summary, refusedButApplied.map(describeAnomaly));
       if (totals.attempted === 0) return inconclusive("Nothing was written.");
-      if (!audit.complete) return notReadBack(audit, "stale or foreign values cannot be ruled out");
+      if (!audit.complete) return incompleteReadBackResult(audit, "stale or foreign values cannot be ruled out");
       return passed(
         `No member holds a replaced, deleted or foreign value. ${totals.unknownKept} of ${totals.unknown} writes without a reply were applied, which is allowed.`,
       );
     },
   },
 
-  /** Even with the right value, a write applied twice breaks transactions, locks and watches. */
+  /** Finds writes that were applied twice, which breaks transactions, locks and watches even if the value is right. */
   "nothing-duplicated": {
     proves:
       "No acknowledged put is stored or read at another revision than the acknowledged one, and no key was put more often than puts were sent to it.",
@@ -118,7 +118,7 @@ export const DATA = {
     source: "https://etcd.io/docs/v3.6/learning/api/",
     appliesTo: FULL_RUNS,
     needs: "revisions",
-    acknowledgedOnly: true,
+    ignoresUnansweredWrites: true,
     judge: ({ audit }) => {
       const { anomalies, showsDuplicates, totals } = audit;
       const duplicates = [...anomalies.filter(({ kind }) => kind === "duplicated"), ...badReads(audit, "rewritten")];
@@ -126,10 +126,10 @@ export const DATA = {
       if (keyCount > 0)
         return proven(
           `Writes of ${keyCount} ${keyCount === 1 ? "key" : "keys"} were applied again.`,
-          duplicates.map(describe),
+          duplicates.map(describeAnomaly),
         );
       if (totals.attempted === 0) return inconclusive("Nothing was written.");
-      if (!audit.complete) return notReadBack(audit, "duplicates cannot be ruled out");
+      if (!audit.complete) return incompleteReadBackResult(audit, "duplicates cannot be ruled out");
       if (!showsDuplicates)
         return inconclusive("No key has a recorded revision or version that would show a duplicate.");
       return passed("Every acknowledged put is stored at its original revision, and no put was applied twice.");
@@ -141,17 +141,17 @@ export const DATA = {
     proves:
       "Of every transaction over several keys each member holds all writes that were not superseded, at one revision, or none.",
     reason: "An operation is completed in full or not at all, and all writes of one transaction have one revision.",
-    source: GUARANTEES,
+    source: ETCD_GUARANTEES_URL,
     appliesTo: FULL_RUNS,
     needs: "transactions",
     judge: ({ audit }) => {
-      const multiKeyTxns = [...audit.histories.transactions.values()].filter((parts) => parts.length > 1);
-      const txnCount = multiKeyTxns.filter(([first]) => first?.outcome === "acknowledged").length;
+      const multiKeyTransactions = [...audit.histories.transactions.values()].filter((parts) => parts.length > 1);
+      const txnCount = multiKeyTransactions.filter(([first]) => first?.outcome === "acknowledged").length;
       const tornCount = new Set(audit.torn.map(({ id }) => id)).size;
       const summary = `${tornCount} of ${txnCount} transactions are partly applied, or not at one revision.`;
-      if (tornCount > 0) return proven(summary, audit.torn.map(describeTorn));
+      if (tornCount > 0) return proven(summary, audit.torn.map(describeTornTransaction));
       if (txnCount === 0) return inconclusive("No transaction over several keys was acknowledged.");
-      if (!audit.complete) return notReadBack(audit, "partial transactions cannot be ruled out");
+      if (!audit.complete) return incompleteReadBackResult(audit, "partial transactions cannot be ruled out");
       return passed(`All ${txnCount} acknowledged transactions over several keys are atomic.`);
     },
   },
@@ -167,23 +167,24 @@ export const DATA = {
       "A recovery from one member's data or a snapshot can lose what only the others had; how much is allowed is declared as a time, and every lost write is counted.",
     source: "https://etcd.io/docs/v3.6/op-guide/recovery/",
     appliesTo: ["none", "harm"],
-    acknowledgedOnly: true,
+    ignoresUnansweredWrites: true,
     judge: (evidence) => {
       const { audit, plan, timeline } = evidence;
       if (audit.totals.acknowledged === 0) return inconclusive("No write was acknowledged.");
       const { rpoMs } = plan.objectives;
       const lostCount = audit.lost.length;
       const requiredCount = audit.lost.filter((lostWrite) => !lostWrite.afterRecoveryPoint).length;
-      const objective = rpoMs === null ? "the runbook promises to keep nothing" : `the RPO is ${formatMs(rpoMs)}`;
+      const objectiveText = rpoMs === null ? "the runbook promises to keep nothing" : `the RPO is ${formatMs(rpoMs)}`;
       const loss = `${lostCount} acknowledged writes are lost (${formatMs(lostTimeMs(audit.lost, timeline.injectedAtMs), "up")} of data)`;
-      if (requiredCount > 0) return proven(`${loss}, of which ${requiredCount} should have survived; ${objective}.`);
-      if (isBeyondRpo(audit.lost, evidence)) return proven(`${loss}, all after the recovery point; ${objective}.`);
+      if (requiredCount > 0)
+        return proven(`${loss}, of which ${requiredCount} should have survived; ${objectiveText}.`);
+      if (isBeyondRpo(audit.lost, evidence)) return proven(`${loss}, all after the recovery point; ${objectiveText}.`);
       if (plan.recoveryPoint.kind !== "everything" && audit.recoveryPointRevision === undefined)
         return inconclusive("No recovery point is recorded.");
       if (lostCount > 0 && plan.recoveryPoint.kind === "backup" && audit.recoveryPointRevision === "0")
         return inconclusive("No write was acknowledged early enough to be required in the backup.");
-      if (!audit.complete) return notReadBack(audit, `the loss is not known; ${objective}`);
-      return passed(`${loss}; ${objective}.`);
+      if (!audit.complete) return incompleteReadBackResult(audit, `the loss is not known; ${objectiveText}`);
+      return passed(`${loss}; ${objectiveText}.`);
     },
   },
 } satisfies Partial<Checks>;
@@ -193,10 +194,10 @@ export function isBeyondRpo(lost: readonly LostWrite[], { plan, timeline }: Evid
 }
 
 function badReads({ invalidReads }: WriteAudit, ...kinds: InvalidRead["kind"][]): Omit<Anomaly, "kind">[] {
-  return invalidReads.filter(({ kind }) => kinds.includes(kind)).map(explainRead);
+  return invalidReads.filter(({ kind }) => kinds.includes(kind)).map(describeInvalidRead);
 }
 
-function explainRead({ read, kind, missed }: InvalidRead): Omit<Anomaly, "kind"> {
+function describeInvalidRead({ read, kind, missed }: InvalidRead): Omit<Anomaly, "kind"> {
   const [readRevision, writeRevision] = [read, missed].map((operation) =>
     operation?.revision ? ` at revision ${operation.revision}` : "",
   );
@@ -211,15 +212,15 @@ function explainRead({ read, kind, missed }: InvalidRead): Omit<Anomaly, "kind">
   return { key: read.key, text: `read ${read.id} through ${read.node} ${textByKind[kind]}` };
 }
 
-function notReadBack({ gaps }: WriteAudit, effect: string): CheckResult {
+function incompleteReadBackResult({ gaps }: WriteAudit, effect: string): CheckResult {
   return inconclusive(`Not every member was read back, so ${effect}.`, [], gaps);
 }
 
-function describe({ key, text }: Omit<Anomaly, "kind">): string {
+function describeAnomaly({ key, text }: Omit<Anomaly, "kind">): string {
   return `${printable(key)}: ${text}`;
 }
 
-function describeTorn({ id, on: location, present, missing }: WriteAudit["torn"][number]): string {
+function describeTornTransaction({ id, on: location, present, missing }: WriteAudit["torn"][number]): string {
   const listWrites = (writes: readonly WriteEntry[]): string =>
     writes.map((write) => `${write.op} ${write.id} of ${printable(write.key)}`).join(" and ");
   const problem = missing.length === 0 ? "at different revisions" : `and lacks ${listWrites(missing)}`;

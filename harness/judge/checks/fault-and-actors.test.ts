@@ -1,7 +1,7 @@
 /** What a verdict stands on: it was steady before, the fault was proven, nobody but the runbook acted, and nothing was left. */
 import {
   AT,
-  changed,
+  mapEntries,
   cutAt,
   entriesOf,
   healthyLedger,
@@ -9,8 +9,8 @@ import {
   without,
   withPlan,
 } from "../../../fixtures/ledgers/build.ts";
-import { badProbe } from "../../../fixtures/ledgers/edit.ts";
-import { describePlanted, type Planted } from "../../../fixtures/ledgers/planted.ts";
+import { withFailedProbes } from "../../../fixtures/ledgers/edit.ts";
+import { registerPlantedBugTests, type PlantedBugCase } from "../../../fixtures/ledgers/planted.ts";
 import type { Actor, FaultEntry, LedgerEntry } from "../../ledger/index.ts";
 
 const healthy = healthyLedger();
@@ -29,12 +29,18 @@ const started = (atMs: number, actor: Actor | null = "harness"): LedgerEntry => 
   signal: null,
 });
 
-const planted: readonly Planted[] = [
-  ["steady-before-fault", "a member is ill at the injection", badProbe(healthy, "n2", 10_000), "broken", /not steady/],
+const planted: readonly PlantedBugCase[] = [
+  [
+    "steady-before-fault",
+    "a member is ill at the injection",
+    withFailedProbes(healthy, "n2", 10_000),
+    "broken",
+    /not steady/,
+  ],
   [
     "steady-before-fault",
     "the members were never one cluster",
-    changed(healthy, "cluster-probe", (one) =>
+    mapEntries(healthy, "cluster-probe", (one) =>
       one.sentAtMs < 10_000
         ? {
             ...one,
@@ -48,7 +54,7 @@ const planted: readonly Planted[] = [
     "broken",
     /different leaders/,
   ],
-  ["steady-before-fault", "it has only just become steady", badProbe(healthy, "n2", 9000), "passed", /steady/],
+  ["steady-before-fault", "it has only just become steady", withFailedProbes(healthy, "n2", 9000), "passed", /steady/],
   [
     "steady-before-fault",
     "it has not been steady for long enough",
@@ -63,28 +69,28 @@ const planted: readonly Planted[] = [
   [
     "fault-confirmed",
     "the injector did nothing",
-    changed(healthy, "witness", (one) => (one.when === "after" ? { ...one, seen: false } : one)),
+    mapEntries(healthy, "witness", (one) => (one.when === "after" ? { ...one, seen: false } : one)),
     "broken",
     /not there after/,
   ],
   [
     "fault-confirmed",
     "one symptom was there before",
-    changed(healthy, "witness", (one, index) => (index === 1 ? { ...one, seen: true } : one)),
+    mapEntries(healthy, "witness", (one, index) => (index === 1 ? { ...one, seen: true } : one)),
     "broken",
     /seen before/,
   ],
   [
     "fault-confirmed",
     "the witness could not look",
-    changed(healthy, "witness", (one) => ({ ...one, seen: null })),
+    mapEntries(healthy, "witness", (one) => ({ ...one, seen: null })),
     "inconclusive",
     /not observed/,
   ],
   [
     "fault-confirmed",
     "the witness came too late",
-    changed(healthy, "witness", (one) => (one.when === "after" ? { ...one, atMs: 12_200 } : one)),
+    mapEntries(healthy, "witness", (one) => (one.when === "after" ? { ...one, atMs: 12_200 } : one)),
     "inconclusive",
     /between the injection and the runbook/,
   ],
@@ -100,7 +106,7 @@ const planted: readonly Planted[] = [
   [
     "fault-confirmed",
     "the witness looked before it happened",
-    changed(healthy, "witness", (one) => (one.when === "after" ? { ...one, sentAtMs: 9000 } : one)),
+    mapEntries(healthy, "witness", (one) => (one.when === "after" ? { ...one, sentAtMs: 9000 } : one)),
     "inconclusive",
     /between the injection and the runbook/,
   ],
@@ -122,7 +128,7 @@ const planted: readonly Planted[] = [
     "only-the-runbook-acted",
     "the fault starts a member although it was not being ended",
     withEntries(
-      changed(healthy, "process", (one) =>
+      mapEntries(healthy, "process", (one) =>
         one.event === "started" && one.actor === "runbook" ? { ...one, actor: "fault" } : one,
       ),
       [],
@@ -169,7 +175,7 @@ const planted: readonly Planted[] = [
     "only-the-runbook-acted",
     "a member is started as the runbook would, long after the runbook's end",
     withEntries(
-      changed(healthy, "runbook", (one) => (one.event === "ended" ? { ...one, atMs: 13_000 } : one)),
+      mapEntries(healthy, "runbook", (one) => (one.event === "ended" ? { ...one, atMs: 13_000 } : one)),
       [started(18_001, "runbook")],
     ),
     "inconclusive",
@@ -193,17 +199,17 @@ const planted: readonly Planted[] = [
   [
     "nothing-left-behind",
     "a process is left",
-    changed(healthy, "residue", (one) => ({ ...one, processes: ["101 etcd"] })),
+    mapEntries(healthy, "residue", (one) => ({ ...one, processes: ["101 etcd"] })),
     "broken",
     /101 etcd/,
   ],
   [
     "nothing-left-behind",
     "the cluster was kept",
-    changed(healthy, "residue", (one) => ({ ...one, audited: false, processes: ["101 etcd"] })),
+    mapEntries(healthy, "residue", (one) => ({ ...one, audited: false, processes: ["101 etcd"] })),
     "skipped",
     /kept on request/,
   ],
 ];
 
-describePlanted(planted);
+registerPlantedBugTests(planted);

@@ -2,37 +2,37 @@ import type { CheckId, CheckPlan, StoreFeature, UnsupportedFeatures } from "../.
 import { broken, skipped, type Check, type Checks, type DrillSpec, type RunKind, type CheckResult } from "../check.ts";
 import { applyBlameRules } from "../blame.ts";
 import type { Evidence } from "../evidence.ts";
-import { AFTER_RECOVERY } from "./after-recovery.ts";
-import { SECOND_CLUSTER } from "./second-cluster.ts";
-import { CONSISTENCY } from "./consistency.ts";
+import { AFTER_RECOVERY_CHECKS } from "./after-recovery.ts";
+import { SECOND_CLUSTER_CHECKS } from "./second-cluster.ts";
+import { CONSISTENCY_CHECKS } from "./consistency.ts";
 import { CONTROL_CHECKS } from "./controls.ts";
-import { DATA } from "./data.ts";
-import { PRECONDITIONS } from "./preconditions.ts";
-import { MEMBERS } from "./members.ts";
-import { RESTART } from "./restart.ts";
-import { RUNBOOK } from "./runbook.ts";
-import { SERVICE } from "./service.ts";
-import { TIME } from "./time.ts";
-import { WATCHES } from "./watches.ts";
+import { DATA_CHECKS } from "./data.ts";
+import { PRECONDITION_CHECKS } from "./preconditions.ts";
+import { MEMBER_CHECKS } from "./members.ts";
+import { RESTART_CHECKS } from "./restart.ts";
+import { RUNBOOK_CHECKS } from "./runbook.ts";
+import { SERVICE_CHECKS } from "./service.ts";
+import { TIME_CHECKS } from "./time.ts";
+import { WATCH_CHECKS } from "./watches.ts";
 
 /**
- * Add a new check to the file of its subject, and its planted bug to fixtures/mutants. Then run
+ * All checks by id. To add one, put it in the file for its topic and add a bug for it to fixtures/mutants. Then run
  * `npx vitest run invariants -u`, `npx vitest run judge/result -u` and `node scripts/record.ts`: they regenerate
  * the list of ids and the documents.
  */
 export const CHECKS: Checks = {
-  ...PRECONDITIONS,
-  ...RUNBOOK,
+  ...PRECONDITION_CHECKS,
+  ...RUNBOOK_CHECKS,
   ...CONTROL_CHECKS,
-  ...SERVICE,
-  ...TIME,
-  ...DATA,
-  ...CONSISTENCY,
-  ...MEMBERS,
-  ...RESTART,
-  ...WATCHES,
-  ...AFTER_RECOVERY,
-  ...SECOND_CLUSTER,
+  ...SERVICE_CHECKS,
+  ...TIME_CHECKS,
+  ...DATA_CHECKS,
+  ...CONSISTENCY_CHECKS,
+  ...MEMBER_CHECKS,
+  ...RESTART_CHECKS,
+  ...WATCH_CHECKS,
+  ...AFTER_RECOVERY_CHECKS,
+  ...SECOND_CLUSTER_CHECKS,
 };
 
 /** Lists the checks for a drill. A drill cannot opt out of a check that applies to it. */
@@ -50,13 +50,13 @@ export function checksOf(settings: DrillSpec): readonly CheckPlan[] {
 export function applyCheck(plan: CheckPlan, evidence: Evidence): CheckResult {
   if (!Object.hasOwn(CHECKS, plan.id)) return broken(`There is no check "${plan.id}" in this version.`);
   const check: Check = CHECKS[plan.id];
-  const missingFeature = unsupportedFor(plan.id, evidence.unsupported);
+  const missingFeature = missingFeatureOfCheck(plan.id, evidence.unsupported);
   return missingFeature === null
     ? applyBlameRules(evidence, check.judge(evidence, plan, { apply: applyCheck, checks: CHECKS }))
     : skipped(`Not judged, since the store does not support ${missingFeature.feature}: ${missingFeature.reason}`);
 }
 
-export function unsupportedFor(
+export function missingFeatureOfCheck(
   id: CheckId,
   unsupported: UnsupportedFeatures,
 ): { readonly feature: StoreFeature; readonly reason: string } | null {

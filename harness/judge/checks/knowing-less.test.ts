@@ -6,12 +6,12 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   AT,
-  changed,
+  mapEntries,
   entriesOf,
   healthyLedger,
   without,
   withEntries,
-  withoutItems,
+  withoutReadBackKeys,
   withPlan,
 } from "../../../fixtures/ledgers/build.ts";
 import {
@@ -30,7 +30,7 @@ const healthy = healthyLedger();
 
 /** Service probes through a node go unanswered from one instant to another, by send time. */
 const deaf = (ledger: Ledger, node: string, fromMs: number, untilMs: number): Ledger =>
-  changed(ledger, "service-probe", (one) =>
+  mapEntries(ledger, "service-probe", (one) =>
     one.node === node && one.sentAtMs >= fromMs && one.sentAtMs < untilMs
       ? { ...one, ok: false, reason: "reset" }
       : one,
@@ -44,13 +44,13 @@ const stalled = (ledger: Ledger, fromMs: number, untilMs: number): Ledger => {
 
 /** Looks at the cluster from an instant on, with the views changed. */
 const seenFrom = (ledger: Ledger, fromMs: number, change: (status: MemberStatus) => MemberStatus): Ledger =>
-  changed(ledger, "cluster-probe", (one) =>
+  mapEntries(ledger, "cluster-probe", (one) =>
     one.sentAtMs < fromMs ? one : { ...one, statuses: one.statuses.map((status) => change(status)) },
   );
 
 describe("survives-rolling-restart: the drill's own wait says not-steady", () => {
   const notSteady = (ledger: Ledger, detail = "good, but not for long enough yet"): Ledger =>
-    changed(ledger, "restart", (one): RestartEntry =>
+    mapEntries(ledger, "restart", (one): RestartEntry =>
       one.event === "steady-again" ? { ...one, event: "not-steady", node: "n3", detail } : one,
     );
 
@@ -150,11 +150,11 @@ describe("converged", () => {
 });
 
 describe("roles-bound: a role that nobody was bound to", () => {
-  const unbound = changed(healthy, "role", (one, index) =>
+  const unbound = mapEntries(healthy, "role", (one, index) =>
     index === 0 ? { ...one, node: null, reason: "nobody answers" } : one,
   );
   const diagnosed = (change: (status: MemberStatus) => MemberStatus): Ledger =>
-    changed(unbound, "diagnosis", (one) => ({ ...one, statuses: one.statuses.map((status) => change(status)) }));
+    mapEntries(unbound, "diagnosis", (one) => ({ ...one, statuses: one.statuses.map((status) => change(status)) }));
 
   test("certain views: failed", () => {
     expect(findingOf(unbound, "roles-bound")).toMatchObject({ outcome: "failed" });
@@ -180,7 +180,7 @@ describe("roles-bound: a role that nobody was bound to", () => {
     ],
     [
       "a member was not asked",
-      changed(unbound, "diagnosis", (one) => ({ ...one, statuses: one.statuses.slice(1) })),
+      mapEntries(unbound, "diagnosis", (one) => ({ ...one, statuses: one.statuses.slice(1) })),
       /n1 .*not asked/,
     ],
     ["nobody was asked", without(unbound, "diagnosis"), /no diagnosis/],
@@ -195,13 +195,13 @@ describe("roles-bound: a role that nobody was bound to", () => {
 describe("a drill whose ground did not hold accuses no runbook", () => {
   const ill = (ledger: Ledger): Ledger => deaf(ledger, "n2", 10_000, 10_001);
   const unreal = (ledger: Ledger): Ledger =>
-    changed(ledger, "witness", (one) => (one.when === "after" ? { ...one, seen: false } : one));
-  const stepFails = changed(healthy, "step", (one, index) => (index === 4 ? { ...one, exitCode: 1 } : one));
+    mapEntries(ledger, "witness", (one) => (one.when === "after" ? { ...one, seen: false } : one));
+  const stepFails = mapEntries(healthy, "step", (one, index) => (index === 4 ? { ...one, exitCode: 1 } : one));
   const late = withPlan(healthy, { objectives: { ...healthy.header.plan.objectives, rtoMs: 5000 } });
   const lossy = without(healthy, "recovery-point");
   const key = entriesOf(healthy, "read-back")[0]?.items[0]?.key ?? "";
-  const lost = changed(
-    changed(lossy, "read-back", (one) => ({ ...one, items: one.items.filter((item) => item.key !== key) })),
+  const lost = mapEntries(
+    mapEntries(lossy, "read-back", (one) => ({ ...one, items: one.items.filter((item) => item.key !== key) })),
     "read-back-end",
     (one) => ({ ...one, keys: one.keys - 1 }),
   );
@@ -237,7 +237,7 @@ describe("a drill whose ground did not hold accuses no runbook", () => {
   });
 
   test("a fault that nobody could see spoils no accusation: a missing witness is no contradiction", () => {
-    const unseen = changed(stepFails, "witness", (one) => ({ ...one, seen: null }));
+    const unseen = mapEntries(stepFails, "witness", (one) => ({ ...one, seen: null }));
     expect(findingOf(unseen, "every-step-ran").outcome).toBe("failed");
   });
 });
@@ -250,7 +250,7 @@ test("an early bad probe after the last act is no lasting harm to a drill that t
 });
 
 test("a runbook's step that failed while the harness was in trouble is not held against the runbook", () => {
-  const failing = changed(healthyLedger(), "step", (one, index) => (index === 4 ? { ...one, exitCode: 1 } : one));
+  const failing = mapEntries(healthyLedger(), "step", (one, index) => (index === 4 ? { ...one, exitCode: 1 } : one));
   expect(judge(failing).outcome).toBe("failed");
   const trouble = {
     kind: "run-error",
@@ -275,7 +275,8 @@ describe("an acknowledged write that becomes one of unknown outcome turns no pas
       writes.every((other) => other === one || other.key !== one.key),
   );
   const tail = alone.filter((one) => one.atMs < AT.injecting).slice(-3);
-  const losing = (ledger: Ledger): Ledger => withoutItems(ledger, (item) => tail.some((one) => one.key === item.key));
+  const losing = (ledger: Ledger): Ledger =>
+    withoutReadBackKeys(ledger, (item) => tail.some((one) => one.key === item.key));
   const point = String(BigInt(tail[0]?.revision ?? "0") - 1n);
   const back = rolledBack(healthy, point);
   const byDesign = withPlan(back, {
@@ -286,7 +287,7 @@ describe("an acknowledged write that becomes one of unknown outcome turns no pas
       one.id === "revision-not-back" ? { ...one, mayGoBack: true } : one,
     ),
   });
-  const restarted = changed(healthy, "process", (one) =>
+  const restarted = mapEntries(healthy, "process", (one) =>
     one.actor === "runbook" ? { ...one, actor: "control" } : one,
   );
   const restartOnly: Ledger = {
@@ -332,7 +333,7 @@ describe("an acknowledged write that becomes one of unknown outcome turns no pas
 
   /** As if nobody had answered these requests: a transaction is answered as a whole. */
   const unanswered = (ledger: Ledger, requests: ReadonlySet<number>): Ledger =>
-    changed(ledger, "operation", (one) =>
+    mapEntries(ledger, "operation", (one) =>
       one.op !== "get" && one.outcome === "acknowledged" && requests.has(one.transaction ?? one.id)
         ? { ...one, outcome: "unknown", revision: null, reason: "deadline" }
         : one,

@@ -1,6 +1,6 @@
 /** A probe that is answered after its own time-out: excused by a standstill of the loop that probes, and by nothing else. */
 import { expect, test } from "vitest";
-import { changed, healthyLedger, withEntries, without } from "../../../fixtures/ledgers/build.ts";
+import { mapEntries, healthyLedger, withEntries, without } from "../../../fixtures/ledgers/build.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { judge } from "../judge.ts";
 
@@ -18,7 +18,7 @@ function answered(lateMs: number, ledger: Ledger): Ledger {
 }
 
 const stoodStill = (loop: "drill" | "probes", maxLagMs: number): Ledger =>
-  changed(healthy, "loop-lag", (one) => (one.loop === loop && one.atMs === 15_000 ? { ...one, maxLagMs } : one));
+  mapEntries(healthy, "loop-lag", (one) => (one.loop === loop && one.atMs === 15_000 ? { ...one, maxLagMs } : one));
 
 test.each<[why: string, outcome: string, ledger: Ledger]>([
   ["within a period", "passed", answered(periodMs, healthy)],

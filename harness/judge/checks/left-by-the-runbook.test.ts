@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import {
   AT,
-  changed,
+  mapEntries,
   cutAt,
   healthyLedger,
   NODES,
@@ -26,7 +26,7 @@ const seen = (
   change: (status: MemberStatus) => MemberStatus,
   ledger = healthy,
 ): Ledger =>
-  changed(ledger, "cluster-probe", (one) =>
+  mapEntries(ledger, "cluster-probe", (one) =>
     one.sentAtMs >= fromMs && one.sentAtMs < untilMs
       ? { ...one, statuses: one.statuses.map((status) => change(status)) }
       : one,
@@ -41,14 +41,14 @@ const learning = (status: MemberStatus): MemberStatus => ({
 });
 
 const unanswered = (node: string, fromMs: number, untilMs: number, ledger = healthy): Ledger =>
-  changed(ledger, "service-probe", (one) =>
+  mapEntries(ledger, "service-probe", (one) =>
     one.node === node && one.sentAtMs >= fromMs && one.sentAtMs < untilMs
       ? { ...one, ok: false, reason: "deadline" }
       : one,
   );
 
 const nobodyKnows = (fromMs: number, untilMs: number, ledger = healthy): Ledger =>
-  changed(ledger, "service-probe", (one) =>
+  mapEntries(ledger, "service-probe", (one) =>
     one.sentAtMs >= fromMs && one.sentAtMs < untilMs ? { ...one, ok: null, reason: "harness-stood-still" } : one,
   );
 
@@ -70,7 +70,7 @@ const endingAt = (atMs: number): Ledger =>
   ]);
 
 const starting = (change: (start: ProcessEntry) => ProcessEntry, ledger = healthy): Ledger =>
-  changed(ledger, "process", (one) => (one.event === "started" ? change(one) : one));
+  mapEntries(ledger, "process", (one) => (one.event === "started" ? change(one) : one));
 const started =
   (node: string, fromMs: number, untilMs: number, ...flags: readonly string[]) =>
   (start: ProcessEntry): ProcessEntry =>
@@ -134,7 +134,7 @@ const neverSteady = without(
 const fatal = (notBeforeMs: number, atMs: number): Ledger =>
   withEntries(healthy, [{ kind: "log-line", atMs, notBeforeMs, node: "n2", process: "etcd", line: "panic: x" }]);
 const scanned = (change: Partial<LogScanEntry>): Ledger =>
-  changed(healthy, "log-scan", (one) => ({ ...one, ...change }));
+  mapEntries(healthy, "log-scan", (one) => ({ ...one, ...change }));
 
 type Case = readonly [id: CheckId, what: string, ledger: Ledger, outcome: Finding["outcome"], says: RegExp];
 
@@ -519,7 +519,7 @@ const cases: readonly Case[] = [
   [
     "configuration-kept",
     "a process that a step has left",
-    changed(healthy, "left-running", (one) => ({ ...one, processes: ["n2: 7 etcd --name=n2"] })),
+    mapEntries(healthy, "left-running", (one) => ({ ...one, processes: ["n2: 7 etcd --name=n2"] })),
     "failed",
     /does not announce it\.\nn2: 7 etcd --name=n2 was started by a step/,
   ],
@@ -660,7 +660,7 @@ test("knowing less of a look never accuses: each of its members unheard", () => 
 });
 
 test("a restart that did not end in steady state leaves what follows open", () => {
-  const notSteady = changed(healthy, "restart", (one): RestartEntry =>
+  const notSteady = mapEntries(healthy, "restart", (one): RestartEntry =>
     one.event === "steady-again" ? { ...one, event: "not-steady", node: "n3" } : one,
   );
   expect(findingOf(notSteady, "every-member-writes").outcome).toBe("inconclusive");

@@ -1,12 +1,13 @@
 /** A threshold counts for the time after the recovery, and what was broken before the fault accuses nobody. */
 import { expect, test } from "vitest";
-import { changed, without } from "../../../fixtures/ledgers/edit.ts";
-import { LATENCIES, ledgerWithLoad } from "../../../fixtures/ledgers/with-load.ts";
+import { mapEntries, without } from "../../../fixtures/ledgers/edit.ts";
+import { PASSING_LATENCIES, ledgerWithLoad } from "../../../fixtures/ledgers/with-load.ts";
 import { findingOf } from "../../../fixtures/ledgers/planted.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { judge } from "../judge.ts";
 
-const threshold = (metric: string, expression: string): Ledger => ledgerWithLoad(LATENCIES, [{ metric, expression }]);
+const threshold = (metric: string, expression: string): Ledger =>
+  ledgerWithLoad(PASSING_LATENCIES, [{ metric, expression }]);
 
 test.each<[string, Ledger, string, RegExp]>([
   [
@@ -35,7 +36,7 @@ test.each<[string, Ledger, string, RegExp]>([
     /no measurement after/,
   ],
   ["is of a metric that counts what never happened", threshold("errors", "rate<0.1"), "passed", /measured nothing/],
-  ["is not there", ledgerWithLoad(LATENCIES, []), "skipped", /declares no thresholds/],
+  ["is not there", ledgerWithLoad(PASSING_LATENCIES, []), "skipped", /declares no thresholds/],
   [
     "is broken, and nobody knows whether the machine had time for it",
     without(ledgerWithLoad({ before: 10, after: 600 }), "processor-wait"),
@@ -50,7 +51,7 @@ test.each<[string, Ledger, string, RegExp]>([
 });
 
 test("k6's own words say why nothing was measured", () => {
-  const mute = changed(without(ledgerWithLoad(), "load"), "load-ended", (one) => ({
+  const mute = mapEntries(without(ledgerWithLoad(), "load"), "load-ended", (one) => ({
     ...one,
     exitCode: 107,
     stderrTail: "TypeError: no order",

@@ -6,7 +6,7 @@ import {
   failed,
   inconclusive,
   inconclusiveAt,
-  neverSteadyAgain,
+  notRecoveredResult,
   passed,
   FULL_RUNS,
   type Checks,
@@ -17,7 +17,7 @@ import { gapOfMember, gapOfPass, ackedNoWrite } from "../gaps.ts";
 import { quietPeriods } from "./quiet-periods.ts";
 
 /** The membership checks. Each one fails if even a single member reports a wrong status. */
-export const MEMBERS = {
+export const MEMBER_CHECKS = {
   /** Judges the member lists of the last cluster probe before the keys are read back. */
   "membership-as-promised": {
     proves: "After the recovery every member lists the promised voters and nobody else, with their nodes' addresses.",
@@ -61,7 +61,7 @@ export const MEMBERS = {
     },
   },
 
-  /** A user-supplied runbook may change the cluster id. The check then reports the change and passes. */
+  /** A user-supplied runbook may change the cluster id. The check then passes and reports what happened. */
   "cluster-id-as-promised": {
     proves:
       "After the recovery and after the restart every member reports the old cluster id, or a new one, as the runbook promises.",
@@ -81,22 +81,22 @@ export const MEMBERS = {
         (probes.at(-1)?.statuses ?? []).flatMap((status) => (status.clusterId === null ? [] : [{ ...status, when }])),
       );
       const ids = new Set(statuses.map(({ clusterId }) => clusterId));
-      const isCustomRunbook =
+      const mayKeepOrChangeId =
         expectation.clusterId === "any" || (evidence.plan.runbookKind === "given" && ids.size === 1);
-      const expectedChange = isCustomRunbook ? (ids.has(oldId) ? "kept" : "changed") : expectation.clusterId;
+      const expectedIdState = mayKeepOrChangeId ? (ids.has(oldId) ? "kept" : "changed") : expectation.clusterId;
       const mismatches = statuses.flatMap(({ clusterId, node, when }) =>
-        oldId === null || (clusterId === oldId) === (expectedChange === "kept")
+        oldId === null || (clusterId === oldId) === (expectedIdState === "kept")
           ? []
-          : [`${when}: ${node} was in cluster ${oldId} and is in ${clusterId}; it should have been ${expectedChange}`],
+          : [`${when}: ${node} was in cluster ${oldId} and is in ${clusterId}; it should have been ${expectedIdState}`],
       );
       if (mismatches.length > 0) return failed("The cluster id is not what the runbook promises.", mismatches);
       if (evidence.timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
       if (oldId === null) return inconclusive("The cluster id before the fault is not known.");
-      return passIfReported(evidence, "clusterId", `The cluster id was ${expectedChange}, as every member reports.`);
+      return passIfReported(evidence, "clusterId", `The cluster id was ${expectedIdState}, as every member reports.`);
     },
   },
 
-  /** No membership change is in progress after the recovery, so a single probe with differing member lists is a failure. */
+  /** Fails if member lists differ in even one probe, since no membership change is in progress after the recovery. */
   "same-list-from-every-member": {
     proves:
       "In every probe between convergence and the end of the drill all members reported the same ids, names and peer addresses.",
@@ -107,7 +107,7 @@ export const MEMBERS = {
     judge: (evidence) => {
       const mismatches = findInQuietPeriods(evidence, (statuses) => {
         const replies = statuses.filter((status) => status.members !== null);
-        const lists = Map.groupBy(replies, listText);
+        const lists = Map.groupBy(replies, memberListText);
         const listTexts = [...lists].map(
           ([list, reporters]) => `${reporters.map(({ node }) => node).join(", ")}: ${list}`,
         );
@@ -135,7 +135,7 @@ export const MEMBERS = {
       const duplicates = unique(names.filter((name, index) => names.indexOf(name) !== index));
       if (names.length > 0 && duplicates.length === 0) return passed(`All ${names.length} member names are unique.`);
       // If the cluster never recovered, the list may still have both a lost member and its replacement.
-      if (duplicates.length === 0 || timeline.steadyAgainSinceMs === null) return neverSteadyAgain();
+      if (duplicates.length === 0 || timeline.steadyAgainSinceMs === null) return notRecoveredResult();
       return failed(`Several members are named ${duplicates.join(", ")}. Give each member its own --name.`);
     },
   },
@@ -147,18 +147,18 @@ export const MEMBERS = {
     source: "https://etcd.io/docs/v3.6/op-guide/runtime-configuration/",
     appliesTo: FULL_RUNS,
     judge: (evidence) => {
-      const learnersOf = ({ node, members }: MemberStatus): string[] =>
+      const describeLearners = ({ node, members }: MemberStatus): string[] =>
         (members ?? []).flatMap((member) =>
           member.isLearner ? `${node} lists ${member.name || member.memberId} as a learner` : [],
         );
-      const learners = findInQuietPeriods(evidence, (statuses) => statuses.flatMap(learnersOf));
+      const learners = findInQuietPeriods(evidence, (statuses) => statuses.flatMap(describeLearners));
       if (learners.length > 0)
         return failed("A member is still a learner: it has no vote until somebody promotes it.", learners);
       return passIfReported(evidence, "members", "No member listed a learner after the recovery or after the restart.");
     },
   },
 
-  /** Alarms have upper-case names. Other status errors, such as a brief loss of the leader, do not count. */
+  /** Counts only real alarms (upper-case, like NOSPACE), not other status errors such as a brief leader loss. */
   "no-alarm": {
     proves: "Between convergence and the end of the drill no member reported an alarm, and every member was asked.",
     reason:
@@ -167,15 +167,15 @@ export const MEMBERS = {
     appliesTo: FULL_RUNS,
     needs: "alarms",
     judge: (evidence) => {
-      const alarmsOf = ({ node, alarms }: MemberStatus): string[] =>
+      const describeAlarms = ({ node, alarms }: MemberStatus): string[] =>
         (alarms ?? []).filter((alarm) => /^[A-Z][A-Z_]*$/.test(alarm)).map((alarm) => `${node} reports ${alarm}`);
-      const alarms = findInQuietPeriods(evidence, (statuses) => statuses.flatMap(alarmsOf));
+      const alarms = findInQuietPeriods(evidence, (statuses) => statuses.flatMap(describeAlarms));
       if (alarms.length > 0) return failed("The recovered cluster has an alarm.", alarms);
       return passIfReported(evidence, "alarms", "No member reported an alarm after the recovery or after the restart.");
     },
   },
 
-  /** Compares each node's quota before and after. A member on a new node must have the quota that all others had. */
+  /** Compares each node's quota with its pre-fault value. For a new node, the original members' quota is used. */
   "quota-as-promised": {
     proves:
       "After the recovery and after the restart every node's member reports the database quota from before the fault, or a higher one where the runbook raises it.",
@@ -202,13 +202,13 @@ export const MEMBERS = {
           return [`${when}: ${node} had ${oldQuota} bytes and has ${newQuota}`];
         }),
       );
-      const problem =
+      const failureSummary =
         quota === "kept" ? "A member has a different quota than before the fault." : "A member's quota was not raised.";
-      if (mismatches.length > 0) return failed(problem, mismatches);
+      if (mismatches.length > 0) return failed(failureSummary, mismatches);
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
-      const unknownNodes = nodes.filter((node) => baselineQuota(node) === null);
-      if (unknownNodes.length > 0)
-        return inconclusive(`The quota of ${unknownNodes.join(", ")} before the fault is not known.`);
+      const nodesWithoutBaseline = nodes.filter((node) => baselineQuota(node) === null);
+      if (nodesWithoutBaseline.length > 0)
+        return inconclusive(`The quota of ${nodesWithoutBaseline.join(", ")} before the fault is not known.`);
       const text = quota === "kept" ? "the quota that they had" : "a higher quota than they had";
       return passIfReported(evidence, "quotaBytes", `All ${nodes.length} members have ${text} before the fault.`);
     },
@@ -221,7 +221,7 @@ function statusBeforeFault({ all, timeline }: Evidence, node: string): MemberSta
   return statusOf(probe, node);
 }
 
-/** The common value; null if the values differ or one is missing. */
+/** Returns the value if all values are equal. Null if they differ or one is missing. */
 function commonValue(values: readonly (string | null)[]): string | null {
   return new Set(values).size === 1 ? (values[0] ?? null) : null;
 }
@@ -261,13 +261,14 @@ function* addressProblems(
   const seenPeerUrls = new Set<string>();
   for (const { clientUrls, name, peerUrls } of members ?? []) {
     const [peerUrl, clientUrl] = [peerUrls.join(" "), clientUrls.join(" ")];
-    const host = all("node").find((entry) => entry.peerUrl === peerUrl);
-    if (host === undefined) yield `${node} lists member ${name} at "${peerUrl}", which is the peer address of no node`;
+    const nodeEntry = all("node").find((entry) => entry.peerUrl === peerUrl);
+    if (nodeEntry === undefined)
+      yield `${node} lists member ${name} at "${peerUrl}", which is the peer address of no node`;
     else if (seenPeerUrls.has(peerUrl)) yield `${node} lists two members at ${peerUrl}`;
     seenPeerUrls.add(peerUrl);
     // A wrong client URL breaks clients that take their endpoints from the list, such as `etcdctl --cluster`.
-    if (host !== undefined && unsupported["member-names"] === undefined && clientUrl !== host.clientUrl)
-      yield `${node} lists ${host.node} with the client URLs "${clientUrl}", not ${host.clientUrl}`;
+    if (nodeEntry !== undefined && unsupported["member-names"] === undefined && clientUrl !== nodeEntry.clientUrl)
+      yield `${node} lists ${nodeEntry.node} with the client URLs "${clientUrl}", not ${nodeEntry.clientUrl}`;
   }
   const ownEntry = members?.find((member) => member.memberId === memberId);
   const ownUrl = all("node").find((entry) => entry.node === node)?.peerUrl;
@@ -275,7 +276,7 @@ function* addressProblems(
     yield `${node} is not listed at its own address`;
 }
 
-function listText({ members }: MemberStatus): string {
+function memberListText({ members }: MemberStatus): string {
   return (members ?? [])
     .map(({ memberId, name, peerUrls }) => `${memberId} ${name} at ${peerUrls.toSorted().join(" ")}`)
     .sort()

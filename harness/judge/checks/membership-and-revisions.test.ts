@@ -1,7 +1,7 @@
 /** What the runbook promises of the members and of the revisions of the store. */
-import { AT, changed, cutAt, entriesOf, healthyLedger, without, withPlan } from "../../../fixtures/ledgers/build.ts";
+import { AT, mapEntries, cutAt, entriesOf, healthyLedger, without, withPlan } from "../../../fixtures/ledgers/build.ts";
 import { patchStatuses } from "../../../fixtures/ledgers/edit.ts";
-import { describePlanted, type Planted } from "../../../fixtures/ledgers/planted.ts";
+import { registerPlantedBugTests, type PlantedBugCase } from "../../../fixtures/ledgers/planted.ts";
 import type { OperationEntry } from "../../ledger/index.ts";
 
 const healthy = healthyLedger();
@@ -18,7 +18,7 @@ const highestBefore = acknowledged
 
 const firstWriteAfterRunbook = acknowledged.find((one) => one.sentAtMs >= AT.runbookStarted) as OperationEntry;
 
-const planted: readonly Planted[] = [
+const planted: readonly PlantedBugCase[] = [
   [
     "membership-as-promised",
     "no node is recorded",
@@ -82,8 +82,8 @@ const planted: readonly Planted[] = [
   [
     "revision-not-back",
     "the revision starts again",
-    changed(
-      changed(healthy, "operation", (one) =>
+    mapEntries(
+      mapEntries(healthy, "operation", (one) =>
         one.sentAtMs > AT.runbookStarted && one.revision !== null && one.op !== "get"
           ? { ...one, revision: String(one.id) }
           : one,
@@ -97,14 +97,14 @@ const planted: readonly Planted[] = [
   [
     "revision-not-back",
     "the marker is below what was acknowledged",
-    changed(healthy, "marker", (one) => ({ ...one, revision: "5" })),
+    mapEntries(healthy, "marker", (one) => ({ ...one, revision: "5" })),
     "failed",
     /marker write/,
   ],
   [
     "revision-not-back",
     "an absent key is deleted first of all, which changes nothing and so leaves the revision as it was",
-    changed(healthy, "operation", (one) =>
+    mapEntries(healthy, "operation", (one) =>
       one.id === firstWriteAfterRunbook.id ? { ...one, op: "delete", valueHash: null, revision: highestBefore } : one,
     ),
     "passed",
@@ -113,7 +113,7 @@ const planted: readonly Planted[] = [
   [
     "revision-not-back",
     "a delete is told a revision from before",
-    changed(healthy, "operation", (one) =>
+    mapEntries(healthy, "operation", (one) =>
       one.id === firstWriteAfterRunbook.id
         ? { ...one, op: "delete", valueHash: null, revision: String(BigInt(highestBefore) - 1n) }
         : one,
@@ -125,8 +125,8 @@ const planted: readonly Planted[] = [
     "revision-not-back",
     "the revision goes back as expected",
     withPlan(
-      changed(
-        changed(healthy, "operation", (one) =>
+      mapEntries(
+        mapEntries(healthy, "operation", (one) =>
           one.op === "get" || one.revision === null || one.sentAtMs < AT.runbookStarted
             ? one
             : { ...one, revision: String(BigInt(one.revision) - 9_007_199_254_740_000n) },
@@ -141,4 +141,4 @@ const planted: readonly Planted[] = [
   ],
 ];
 
-describePlanted(planted);
+registerPlantedBugTests(planted);

@@ -1,6 +1,6 @@
 /** The old data of a lost member: what proves that it came back, that it was refused, and what proves neither. */
 import { expect, test } from "vitest";
-import { AT, changed, entriesOf, healthyLedger, without, withEntries } from "../../../fixtures/ledgers/build.ts";
+import { AT, mapEntries, entriesOf, healthyLedger, without, withEntries } from "../../../fixtures/ledgers/build.ts";
 import {
   returningMembersLedger,
   LOST_NODES,
@@ -13,23 +13,23 @@ import { judge } from "../index.ts";
 const healthy = healthyLedger();
 
 const seen = (node: string, change: (status: MemberStatus) => MemberStatus): Ledger =>
-  changed(healthy, "old-data-probe", (look) => ({
+  mapEntries(healthy, "old-data-probe", (look) => ({
     ...look,
     statuses: look.statuses.map((status) => (status.node === node ? change(status) : status)),
   }));
 const attempts = (ledger: Ledger, change: Partial<OldDataAttempt>): Ledger =>
-  changed(ledger, "old-data-probe", (look) => ({
+  mapEntries(ledger, "old-data-probe", (look) => ({
     ...look,
     attempts: look.attempts.map((one) => ({ ...one, ...change })),
   }));
 const ended = (change: Partial<OldDataEntry>, ledger = healthy): Ledger =>
-  changed(ledger, "old-data", (one) => (one.event === "ended" ? { ...one, ...change } : one));
+  mapEntries(ledger, "old-data", (one) => (one.event === "ended" ? { ...one, ...change } : one));
 const answering = seen("n2", (status) => ({ ...status, answered: true, reason: null, memberId: "12" }));
 
 const unknownWrite = (ledger: Ledger): Ledger => attempts(ledger, { write: "unknown", writeReason: "deadline" });
 /** Its own view as that of the recovered member whose place it took. */
 const asListed = (change: Partial<MemberStatus>): Ledger =>
-  changed(healthy, "old-data-probe", (look) => ({
+  mapEntries(healthy, "old-data-probe", (look) => ({
     ...look,
     statuses: look.statuses.map((status) =>
       status.node === "n2"
@@ -125,13 +125,13 @@ test.each<readonly [string, Ledger, string, RegExp]>([
   ],
   [
     "it could not be started",
-    changed(healthy, "old-data", (one) => ({ ...one, event: "failed", detail: "no room" })),
+    mapEntries(healthy, "old-data", (one) => ({ ...one, event: "failed", detail: "no room" })),
     "inconclusive",
     /no room/,
   ],
   [
     "there was none",
-    changed(healthy, "old-data", (one) => ({ ...one, event: "none", detail: "nothing was lost" })),
+    mapEntries(healthy, "old-data", (one) => ({ ...one, event: "none", detail: "nothing was lost" })),
     "skipped",
     /nothing was lost/,
   ],
@@ -141,11 +141,11 @@ const comingBack = returningMembersLedger();
 const fenced = fencedLedger();
 const [survivorOfBoth] = LOST_NODES;
 const endedOn = (node: string | undefined, change: Partial<OldDataEntry>, ledger: Ledger): Ledger =>
-  changed(ledger, "old-data", (one) =>
+  mapEntries(ledger, "old-data", (one) =>
     one.event === "ended" && (node === undefined || one.node === node) ? { ...one, ...change } : one,
   );
 const inUse = (node: string): Ledger =>
-  changed(fenced, "old-data", (one) => (one.node === LOST_NODES[0] ? { ...one, node, event: "in-use" } : one));
+  mapEntries(fenced, "old-data", (one) => (one.node === LOST_NODES[0] ? { ...one, node, event: "in-use" } : one));
 
 test.each<readonly [string, Ledger, string, RegExp]>([
   ["both are refused", comingBack, "passed", /data of n4 was refused.*data of n5 was refused/],
@@ -201,7 +201,7 @@ test.each<readonly [string, Ledger, string, RegExp]>([
   ],
   [
     "one was started before, and not now",
-    changed(comingBack, "process", (one) => (one.node === "n5" ? { ...one, atMs: 10 } : one)),
+    mapEntries(comingBack, "process", (one) => (one.node === "n5" ? { ...one, atMs: 10 } : one)),
     "inconclusive",
     /does not show that a process/,
   ],

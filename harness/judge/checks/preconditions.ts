@@ -2,30 +2,30 @@
 import { formatMs, plural } from "../../core/index.ts";
 import { isFirstOfRequest, type LedgerEntry, type ProcessEntry } from "../../ledger/index.ts";
 import { loopLag, steadyBeforeFault } from "../../measure/index.ts";
-import { justBeforeFault, proveFault } from "../blame.ts";
-import { broken, EVERY_RUN, inconclusive, passed, skipped, type Checks, type CheckResult } from "../check.ts";
+import { spanBeforeFault, proveFault } from "../blame.ts";
+import { broken, ALL_RUN_KINDS, inconclusive, passed, skipped, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
-import { missingOperations } from "../key-histories.ts";
+import { describeMissingOperations } from "../key-histories.ts";
 
-const VERDICT_RULES_DOC = "docs/architecture.md#the-laws-that-keep-a-verdict-true";
+const VERDICT_RULES_URL = "docs/architecture.md#the-laws-that-keep-a-verdict-true";
 
-export const PRECONDITIONS = {
+export const PRECONDITION_CHECKS = {
   "steady-before-fault": {
     proves: "The cluster was whole and served writes through every member when the fault was injected.",
     reason:
       "An experiment begins with a measurable steady state: without one there is nothing that the fault can be seen to have broken.",
     source: "https://principlesofchaos.org/",
-    appliesTo: EVERY_RUN,
+    appliesTo: ALL_RUN_KINDS,
     judge: (evidence) => {
       const { ledger, timeline, plan } = evidence;
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
       const { status, wasSteady } = steadyBeforeFault(ledger);
       if (!status.steady)
-        return status.sawError
+        return status.sawFailedProbe
           ? broken(
               "The cluster was not steady when the fault was injected.",
               status.problems,
-              justBeforeFault(evidence),
+              spanBeforeFault(evidence),
             )
           : inconclusive(
               "It is not known whether the cluster was steady when the fault was injected.",
@@ -43,16 +43,16 @@ export const PRECONDITIONS = {
       "Until the injection the workload wrote as planned and was acknowledged, every operation is recorded, and none was acknowledged after its own deadline.",
     reason:
       "Zero data loss proves nothing with too few writes, so the workload must have been acknowledged as planned.",
-    source: VERDICT_RULES_DOC,
-    appliesTo: EVERY_RUN,
-    judge: (evidence) => checkWorkloadRecord(evidence) ?? checkLateReplies(evidence) ?? workloadShortfalls(evidence),
+    source: VERDICT_RULES_URL,
+    appliesTo: ALL_RUN_KINDS,
+    judge: (evidence) => checkWorkloadRecord(evidence) ?? checkLateReplies(evidence) ?? checkWorkloadVolume(evidence),
   },
 
   "fault-confirmed": {
     proves:
       "Every symptom of the fault was absent before the injection and seen after it, before the runbook began to act.",
     reason: "An injector's own exit code is no proof; an independent probe must confirm the fault.",
-    source: VERDICT_RULES_DOC,
+    source: VERDICT_RULES_URL,
     appliesTo: ["none", "no-recovery", "restart-only"],
     parameters: ({ symptoms }) => ({ symptoms }),
     judge: (evidence, { symptoms }) => {
@@ -64,7 +64,7 @@ export const PRECONDITIONS = {
       if (proof === "inconclusive")
         return inconclusive("The probes did not see enough to confirm the fault.", problems);
       const summary = "The probes contradict the injector: the fault did not have its declared effect.";
-      return broken(summary, problems, justBeforeFault(evidence));
+      return broken(summary, problems, spanBeforeFault(evidence));
     },
   },
 
@@ -74,15 +74,15 @@ export const PRECONDITIONS = {
       "From the injection until convergence was decided, the harness started and stopped no process of the cluster, the fault none but while it was injected or ended, and nobody else any but while the runbook was followed; automatic container restarts are reported.",
     reason:
       "A harness that starts a member while the runbook is being followed would take the credit from the runbook, or hide what it lacks.",
-    source: VERDICT_RULES_DOC,
-    appliesTo: EVERY_RUN,
+    source: VERDICT_RULES_URL,
+    appliesTo: ALL_RUN_KINDS,
     judge: ({ all, inRecovery, plan, recovery, timeline }) => {
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
       if (all("process").length === 0) return inconclusive("No process is recorded.");
       const processEvents = inRecovery("process").filter(({ event }) => event !== "exited");
       const autoRestarts = processEvents.filter(({ actor, event }) => event === "started" && actor === null);
       const actions = processEvents.filter((entry) => !autoRestarts.includes(entry));
-      // The control run that only restarts the members is the one case in which the harness may start them.
+      // The harness (actor `control`) may start members only in the restart-only control run.
       const allowedActors = new Set(["runbook", "fault", ...(plan.control.kind === "restart-only" ? ["control"] : [])]);
       const harnessActions = actions.filter(({ actor }) => !allowedActors.has(actor ?? ""));
       const interference = [...harnessActions, ...strayFaultActions(recovery.windowEntries)].map(describeAction);
@@ -92,25 +92,25 @@ export const PRECONDITIONS = {
           interference,
         );
       const fromMs = timeline.runbookStartedAtMs ?? Infinity;
-      const untilMs = (timeline.runbookEndedAtMs ?? Infinity) + EVENT_DELAY_MS;
+      const untilMs = (timeline.runbookEndedAtMs ?? Infinity) + DOCKER_EVENT_DELAY_MS;
       // Find actions that are attributed to the runbook although it was not running. Their real cause is unknown.
-      const strayActions = actions.filter(
+      const actionsOutsideRunbook = actions.filter(
         ({ actor, atMs }) => actor === "runbook" && (atMs < fromMs || atMs > untilMs),
       );
       const unexplainedChanges = [
-        ...strayActions.map((action) => `${describeAction(action)}, while no runbook was being followed`),
-        ...answeredWithoutProcess(recovery.windowEntries),
+        ...actionsOutsideRunbook.map((action) => `${describeAction(action)}, while no runbook was being followed`),
+        ...findRepliesWithoutProcess(recovery.windowEntries),
       ];
       if (unexplainedChanges.length > 0)
         return inconclusive("The cluster changed in a way that no recorded action explains.", unexplainedChanges);
       if (!recovery.waitEnded) return inconclusive("The ledger ends before the recovery was decided.");
-      const actionCount = actions.filter((entry) => entry.actor === "runbook").length;
+      const runbookActionCount = actions.filter((entry) => entry.actor === "runbook").length;
       const autoRestartNote =
         autoRestarts.length === 0
           ? ""
           : `, and an engine restarted one by itself ${plural(autoRestarts.length, "time")}`;
       return passed(
-        `The runbook started or stopped processes ${plural(actionCount, "time")} during the recovery, the harness never${autoRestartNote}.`,
+        `The runbook started or stopped processes ${plural(runbookActionCount, "time")} during the recovery, the harness never${autoRestartNote}.`,
       );
     },
   },
@@ -118,13 +118,13 @@ export const PRECONDITIONS = {
   "nothing-left-behind": {
     proves: "An audit after the end found no process, folder, control group or container of the run.",
     reason: "A process or folder that outlives its run can change the result of the next run.",
-    source: VERDICT_RULES_DOC,
-    appliesTo: EVERY_RUN,
+    source: VERDICT_RULES_URL,
+    appliesTo: ALL_RUN_KINDS,
     judge: ({ all }) => {
-      const audits = all("residue");
-      const leftovers = audits.flatMap((entry) => [...entry.processes, ...entry.folders]);
-      if (audits.length === 0) return inconclusive("The audit for leftovers did not run.");
-      if (audits.some((entry) => !entry.audited))
+      const leftoverAudits = all("residue");
+      const leftovers = leftoverAudits.flatMap((entry) => [...entry.processes, ...entry.folders]);
+      if (leftoverAudits.length === 0) return inconclusive("The audit for leftovers did not run.");
+      if (leftoverAudits.some((entry) => !entry.audited))
         return skipped("The cluster was kept on request, so leftovers were not audited.", leftovers);
       return leftovers.length > 0
         ? broken(`${plural(leftovers.length, "resource")} of the run left behind.`, leftovers)
@@ -133,11 +133,11 @@ export const PRECONDITIONS = {
   },
 } satisfies Partial<Checks>;
 
-/** How long after its timeout a reply may still arrive, in addition to event-loop lag. A later one suggests a retry. */
+/** How long after its timeout a reply may still arrive, on top of event-loop lag. A later reply suggests a retry. */
 const DEADLINE_TOLERANCE_MS = 100;
 
 function checkWorkloadRecord({ audit, ledger }: Evidence): CheckResult | null {
-  const [countMismatch] = missingOperations(ledger);
+  const [countMismatch] = describeMissingOperations(ledger);
   if (countMismatch !== undefined) return broken(countMismatch);
   return audit.violations.length > 0
     ? broken(`The workload broke its own rules ${plural(audit.violations.length, "time")}.`, audit.violations)
@@ -161,7 +161,7 @@ function checkLateReplies({ all, plan }: Evidence): CheckResult | null {
   return null;
 }
 
-function workloadShortfalls({ audit, all, plan, timeline }: Evidence): CheckResult {
+function checkWorkloadVolume({ audit, all, plan, timeline }: Evidence): CheckResult {
   const { injectedAtMs } = timeline;
   const { windowMs, acknowledgedShare, lastWriteWithinMs } = plan.workload.minimum;
   const [workloadEnd] = all("workload-stopped");
@@ -198,7 +198,7 @@ function workloadShortfalls({ audit, all, plan, timeline }: Evidence): CheckResu
   return passed(`${countText} were acknowledged, the last one ${formatMs(injectedAtMs - lastAckMs)} before it.`);
 }
 
-/** Finds process actions by the fault outside its injection and its end. They could have repaired the cluster. */
+/** Finds starts and signals that the fault issued while it was being neither injected nor lifted. */
 function strayFaultActions(entries: readonly LedgerEntry[]): readonly ProcessEntry[] {
   let isActionAllowed = true;
   return entries.flatMap((entry) => {
@@ -209,16 +209,16 @@ function strayFaultActions(entries: readonly LedgerEntry[]): readonly ProcessEnt
 }
 
 /** How long after a step has ended Docker may still report a container start that the step caused. */
-const EVENT_DELAY_MS = 5000;
+const DOCKER_EVENT_DELAY_MS = 5000;
 
 function describeAction({ atMs, event, node, process }: ProcessEntry): string {
   return `${node}: ${process} ${event} at ${atMs.toFixed(0)} ms`;
 }
 
 /** Finds nodes that answered a probe while the ledger shows no running process there. */
-export function answeredWithoutProcess(entries: readonly LedgerEntry[]): readonly string[] {
+export function findRepliesWithoutProcess(entries: readonly LedgerEntry[]): readonly string[] {
   const pidsByNode = new Map<string, Set<number>>();
-  const endedAtMs = new Map<string, number>();
+  const exitMsByNode = new Map<string, number>();
   const messages = new Map<string, string>();
   for (const entry of entries) {
     if (entry.kind === "process") {
@@ -226,12 +226,12 @@ export function answeredWithoutProcess(entries: readonly LedgerEntry[]): readonl
       pidsByNode.set(entry.node, pids);
       if (entry.event === "started") pids.add(entry.pid);
       if (entry.event === "exited") pids.delete(entry.pid);
-      if (pids.size > 0) endedAtMs.delete(entry.node);
-      else if (entry.event === "exited") endedAtMs.set(entry.node, entry.atMs);
+      if (pids.size > 0) exitMsByNode.delete(entry.node);
+      else if (entry.event === "exited") exitMsByNode.set(entry.node, entry.atMs);
     }
     if (entry.kind !== "cluster-probe") continue;
     for (const { node, answered } of entry.statuses) {
-      const exitMs = endedAtMs.get(node);
+      const exitMs = exitMsByNode.get(node);
       if (!answered || exitMs === undefined || entry.sentAtMs <= exitMs || messages.has(node)) continue;
       const [exit, answer] = [exitMs, entry.atMs].map((atMs) => formatMs(atMs));
       messages.set(node, `${node} exited ${exit} into the run, yet answered at ${answer} with no restart recorded`);

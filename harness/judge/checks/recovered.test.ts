@@ -1,15 +1,23 @@
 /** The recovery: that it converged, when, whether that time can be trusted, and whether it lasts. */
-import { AT, changed, cutAt, healthyLedger, withEntries, without, withPlan } from "../../../fixtures/ledgers/build.ts";
-import { badProbe, patchStatuses } from "../../../fixtures/ledgers/edit.ts";
-import { describePlanted, type Planted } from "../../../fixtures/ledgers/planted.ts";
+import {
+  AT,
+  mapEntries,
+  cutAt,
+  healthyLedger,
+  withEntries,
+  without,
+  withPlan,
+} from "../../../fixtures/ledgers/build.ts";
+import { withFailedProbes, patchStatuses } from "../../../fixtures/ledgers/edit.ts";
+import { registerPlantedBugTests, type PlantedBugCase } from "../../../fixtures/ledgers/planted.ts";
 
 const healthy = healthyLedger();
 
-const planted: readonly Planted[] = [
+const planted: readonly PlantedBugCase[] = [
   [
     "converged",
     "a member never comes back",
-    changed(healthy, "service-probe", (one) =>
+    mapEntries(healthy, "service-probe", (one) =>
       one.node === "n3" && one.sentAtMs > 17_000 ? { ...one, ok: false, reason: "deadline" } : one,
     ),
     "failed",
@@ -29,7 +37,7 @@ const planted: readonly Planted[] = [
   [
     "converged",
     "a relapse just before the read-back",
-    badProbe(healthy, "n1", 21_300),
+    withFailedProbes(healthy, "n1", 21_300),
     "failed",
     /not steady for 2.00 s/,
   ],
@@ -37,7 +45,7 @@ const planted: readonly Planted[] = [
     "converged",
     "a member is in another cluster",
     withEntries(
-      changed(healthy, "service-probe", (one) =>
+      mapEntries(healthy, "service-probe", (one) =>
         one.node === "n3" && one.sentAtMs > 17_000 ? { ...one, ok: false, reason: "deadline" } : one,
       ),
       ["n1", "n2", "n3"].map((node) => ({
@@ -68,7 +76,7 @@ const planted: readonly Planted[] = [
   [
     "time-trustworthy",
     "the event loop lagged",
-    changed(healthy, "loop-lag", (one) =>
+    mapEntries(healthy, "loop-lag", (one) =>
       one.atMs === 15_000 && one.loop === "drill" ? { ...one, maxLagMs: 280 } : one,
     ),
     "inconclusive",
@@ -91,14 +99,14 @@ const planted: readonly Planted[] = [
   [
     "time-trustworthy",
     "the runbook began before detection",
-    changed(healthy, "detection", (one) => ({ ...one, atMs: 12_200 })),
+    mapEntries(healthy, "detection", (one) => ({ ...one, atMs: 12_200 })),
     "inconclusive",
     /before the fault was detected/,
   ],
   [
     "time-trustworthy",
     "every probe between the fault and the alert proves nothing",
-    changed(healthy, "service-probe", (one) =>
+    mapEntries(healthy, "service-probe", (one) =>
       one.sentAtMs > 9900 && one.sentAtMs < 11_050 ? { ...one, ok: null, reason: "harness-stood-still" } : one,
     ),
     "inconclusive",
@@ -114,7 +122,7 @@ const planted: readonly Planted[] = [
   [
     "survives-rolling-restart",
     "a member does not come back",
-    changed(
+    mapEntries(
       patchStatuses(
         healthy,
         (status) => (status.node === "n2" ? { ...status, answered: false } : status),
@@ -129,7 +137,7 @@ const planted: readonly Planted[] = [
   [
     "survives-rolling-restart",
     "a restart fails",
-    changed(healthy, "restart", (one, index) => (index === 0 ? { ...one, event: "failed" } : one)),
+    mapEntries(healthy, "restart", (one, index) => (index === 0 ? { ...one, event: "failed" } : one)),
     "failed",
     /n1: failed/,
   ],
@@ -150,7 +158,7 @@ const planted: readonly Planted[] = [
   [
     "survives-rolling-restart",
     "the probes say otherwise",
-    badProbe(healthy, "n1", 27_000),
+    withFailedProbes(healthy, "n1", 27_000),
     "broken",
     /do not confirm it/,
   ],
@@ -187,7 +195,7 @@ const planted: readonly Planted[] = [
   [
     "recovery-time-within-objective",
     "it never converged, beyond the limit",
-    withPlan(badProbe(healthy, "n1", 21_300), {
+    withPlan(withFailedProbes(healthy, "n1", 21_300), {
       objectives: { ...healthy.header.plan.objectives, rtoMs: 5000 },
     }),
     "failed",
@@ -203,10 +211,10 @@ const planted: readonly Planted[] = [
   [
     "recovery-time-within-objective",
     "the time cannot be trusted",
-    changed(healthy, "loop-lag", (one) => ({ ...one, maxLagMs: 5000 })),
+    mapEntries(healthy, "loop-lag", (one) => ({ ...one, maxLagMs: 5000 })),
     "inconclusive",
     /cannot be trusted/,
   ],
 ];
 
-describePlanted(planted);
+registerPlantedBugTests(planted);

@@ -1,6 +1,6 @@
 /** Planted ledgers: what the members held after convergence, and no more after the rolling restart. */
 import { describe, expect, test } from "vitest";
-import { changed, entriesOf, healthyLedger, without, withPlan } from "../../../fixtures/ledgers/build.ts";
+import { mapEntries, entriesOf, healthyLedger, without, withPlan } from "../../../fixtures/ledgers/build.ts";
 import type { CheckId, StoredKey, Ledger, OperationEntry } from "../../ledger/index.ts";
 import { judge, type Finding } from "../index.ts";
 
@@ -12,12 +12,12 @@ const held = new Map(entriesOf(healthy, "read-back").flatMap((one) => one.items.
 /** The second pass changed on every member, with its counts in step. */
 function afterRestart(ledger: Ledger, change: (items: readonly StoredKey[]) => readonly StoredKey[]): Ledger {
   const counts = new Map<string, number>();
-  const parts = changed(ledger, "read-back", (part) => {
+  const parts = mapEntries(ledger, "read-back", (part) => {
     const items = part.pass === "after-restart" ? change(part.items) : part.items;
     counts.set(`${part.node} ${part.pass}`, (counts.get(`${part.node} ${part.pass}`) ?? 0) + items.length);
     return { ...part, items };
   });
-  return changed(parts, "read-back-end", (end) => ({ ...end, keys: counts.get(`${end.node} ${end.pass}`) ?? 0 }));
+  return mapEntries(parts, "read-back-end", (end) => ({ ...end, keys: counts.get(`${end.node} ${end.pass}`) ?? 0 }));
 }
 
 function find(ledger: Ledger, id: CheckId = "restart-keeps-data"): Finding {
@@ -87,7 +87,7 @@ describe("gone since the restart", () => {
         one.sentAtMs < 10_000 &&
         byKey.get(one.key)?.length === 1,
     );
-    const beyond = changed(healthy, "recovery-point", (one) => ({
+    const beyond = mapEntries(healthy, "recovery-point", (one) => ({
       ...one,
       revision: String(BigInt(last?.revision ?? 0) - 1n),
     }));
@@ -119,13 +119,13 @@ describe("what proves nothing", () => {
   test.each<readonly [string, Ledger, RegExp]>([
     [
       "a member was read in part only",
-      changed(healthy, "read-back-end", (one) => (one.node === "n2" ? { ...one, complete: false } : one)),
+      mapEntries(healthy, "read-back-end", (one) => (one.node === "n2" ? { ...one, complete: false } : one)),
       /not known/,
     ],
     ["there was no second pass", without(healthy, "read-back-end", (one) => one.pass === "after-restart"), /not known/],
     [
       "the record is not sound",
-      changed(vanished, "workload-stopped", (one) => ({ ...one, sent: one.sent + 1 })),
+      mapEntries(vanished, "workload-stopped", (one) => ({ ...one, sent: one.sent + 1 })),
       /ledger is inconsistent/,
     ],
   ])("%s: inconclusive", (_what, ledger, says) => {

@@ -1,13 +1,13 @@
-/** Checks for problems that show only at a member's next start: a leftover flag, or data that contradicts its log. */
+/** Checks for problems that show only at a member's next start: a leftover flag, or data at odds with its Raft log. */
 import { parse } from "yaml";
 import { declaredChanges, type EntryOf, type MemberStatus, type ProcessEntry } from "../../ledger/index.ts";
 import { steadyAfterRestart, statusOf } from "../../measure/index.ts";
 import { broken, failed, inconclusive, passed, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { gapOfRestart } from "../gaps.ts";
-import { endMs, phaseAtMs } from "./quiet-periods.ts";
+import { quietPeriodsEndMs, phaseAtMs } from "./quiet-periods.ts";
 
-export const RESTART = {
+export const RESTART_CHECKS = {
   /** Checks each member's settings twice: as the runbook left them, and as loaded from disk at the next restart. */
   "configuration-kept": {
     proves:
@@ -21,28 +21,31 @@ export const RESTART = {
       const { all, ledger, nodes } = evidence;
       const readBackMs = phaseAtMs(evidence, "read-back");
       // Compare nothing if the run was interrupted: the runbook may have been about to undo its changes.
-      const starts = (readBackMs === null ? [] : [readBackMs, endMs(evidence)])
+      const starts = (readBackMs === null ? [] : [readBackMs, quietPeriodsEndMs(evidence)])
         .flatMap((untilMs) => lastStarts(evidence, untilMs))
         .filter(({ node }) => nodes.includes(node));
-      const comparisons = starts.map((start) => changesOf(start, evidence));
+      const comparisons = starts.map((start) => changedSettings(start, evidence));
       const changes = [
         ...comparisons.flatMap((comparison) => (typeof comparison === "string" ? [] : comparison)),
         ...all("left-running").flatMap(({ processes }) => processes.map(strayProcessChange)),
       ];
       const { runbook } = ledger.header;
-      const announcedNames = new Set([...(declaredChanges(runbook?.text ?? "") ?? []), ...(runbook?.changes ?? [])]);
-      const isAnnounced = ({ setting }: Change): boolean => announcedNames.has(setting);
+      const announcedSettings = new Set([...(declaredChanges(runbook?.text ?? "") ?? []), ...(runbook?.changes ?? [])]);
+      const isAnnounced = ({ setting }: SettingChange): boolean => announcedSettings.has(setting);
       const details = [
         ...new Set(changes.map((change) => (isAnnounced(change) ? `announced: ${change.text}` : change.text))),
       ];
       const unannouncedChanges = changes.filter((change) => !isAnnounced(change));
-      const cause = unannouncedChanges.find(({ isHarmful }) => isHarmful) ?? unannouncedChanges[0];
-      if (cause !== undefined) {
+      const mainChange = unannouncedChanges.find(({ isHarmful }) => isHarmful) ?? unannouncedChanges[0];
+      if (mainChange !== undefined) {
         const otherSettings = new Set(unannouncedChanges.map(({ setting }) => setting));
-        otherSettings.delete(cause.setting);
-        const othersText = otherSettings.size === 0 ? "" : `, nor ${[...otherSettings].join(", ")}`;
-        const isForceOnly = cause.setting === "force-new-cluster" && othersText === "";
-        return failed(`${cause.text}.${isForceOnly ? "" : ` The runbook does not announce it${othersText}.`}`, details);
+        otherSettings.delete(mainChange.setting);
+        const otherSettingsClause = otherSettings.size === 0 ? "" : `, nor ${[...otherSettings].join(", ")}`;
+        const isOnlyForceNewCluster = mainChange.setting === "force-new-cluster" && otherSettingsClause === "";
+        return failed(
+          `${mainChange.text}.${isOnlyForceNewCluster ? "" : ` The runbook does not announce it${otherSettingsClause}.`}`,
+          details,
+        );
       }
       const unrecordedNodes = nodes.filter((node) => starts.every((start) => start.node !== node));
       if (unrecordedNodes.length > 0 || nodes.length === 0)
@@ -51,11 +54,11 @@ export const RESTART = {
       if (errors.length > 0) return inconclusive("The settings of a member are not known.", [...new Set(errors)]);
       if (all("left-running").length === 0)
         return inconclusive("The scan for processes that steps left running is missing.");
-      const skippedNodes = notRestartedNodes(evidence).join(", ");
-      const summary = `The configuration on disk is not known: the drill did not restart ${skippedNodes}.`;
-      if (skippedNodes !== "") return inconclusive(summary, [], [gapOfRestart(ledger)]);
-      const exceptionText = details.length === 0 ? "" : ", but for what the runbook announces";
-      return passed(`Every member has the settings from before the fault${exceptionText}.`, details);
+      const unrestartedNodes = findUnrestartedNodes(evidence).join(", ");
+      const summary = `The configuration on disk is not known: the drill did not restart ${unrestartedNodes}.`;
+      if (unrestartedNodes !== "") return inconclusive(summary, [], [gapOfRestart(ledger)]);
+      const exceptClause = details.length === 0 ? "" : ", but for what the runbook announces";
+      return passed(`Every member has the settings from before the fault${exceptClause}.`, details);
     },
   },
 
@@ -81,40 +84,40 @@ export const RESTART = {
           untilMs: restarts.at(-1)?.atMs ?? 0,
         });
       if (nodesWithEvent("failed").length > 0) return restartFailure(nodesWithEvent("failed"));
-      const window = steadyAfterRestart(ledger);
+      const afterRestart = steadyAfterRestart(ledger);
       const unsteadyEntry = restarts.findLast((entry) => entry.event === "not-steady");
       if (unsteadyEntry !== undefined) {
-        const ongoingProblems = window?.endProblems.ongoing ?? [];
-        const knownIds = (identities(evidence, unsteadyEntry.atMs) ?? []).filter(
+        const ongoingProblems = afterRestart?.endProblems.ongoing ?? [];
+        const knownIdentities = (identitiesAroundRestart(evidence, unsteadyEntry.atMs) ?? []).filter(
           ({ newId, oldId }) => oldId !== null && newId !== null,
         );
-        const idFailure = identityFailure(knownIds, [...ongoingProblems, ...nodesWithEvent("not-steady")]);
+        const idFailure = failIfIdentityChanged(knownIdentities, [...ongoingProblems, ...nodesWithEvent("not-steady")]);
         if (idFailure !== null) return idFailure;
         if (ongoingProblems.length > 0) return restartFailure([...ongoingProblems, ...nodesWithEvent("not-steady")]);
         return inconclusive("It is not known whether steady state returned after the restart: no probe was failing.", [
           ...nodesWithEvent("not-steady"),
-          ...(window?.status.problems ?? ["the ledger does not show that a member was restarted"]),
+          ...(afterRestart?.status.problems ?? ["the ledger does not show that a member was restarted"]),
         ]);
       }
       if (nodes.length === 0) return inconclusive("No node is recorded.");
       if (restarts.length === 0) return inconclusive("No member was restarted.", [], [gapOfRestart(ledger)]);
-      const skippedNodes = notRestartedNodes(evidence);
-      if (skippedNodes.length > 0)
-        return inconclusive(`The ledger does not show that ${skippedNodes.join(", ")} was restarted.`);
+      const unrestartedNodes = findUnrestartedNodes(evidence);
+      if (unrestartedNodes.length > 0)
+        return inconclusive(`The ledger does not show that ${unrestartedNodes.join(", ")} was restarted.`);
       const steadyMs = restarts.findLast((entry) => entry.event === "steady-again")?.atMs;
-      if (steadyMs === undefined || window === null)
+      if (steadyMs === undefined || afterRestart === null)
         return inconclusive("The ledger does not show whether steady state returned after the restart.");
-      const { holdComplete, steady, problems } = window.status;
-      if (!holdComplete)
+      const { isSteadyLongEnough, steady, problems } = afterRestart.status;
+      if (!isSteadyLongEnough)
         return (steady ? inconclusive : broken)(
           "The drill says that steady state returned after the restart, and the probes do not confirm it.",
           problems,
         );
-      const memberIds = identities(evidence, steadyMs);
-      if (memberIds === null || memberIds.some(({ oldId }) => oldId === null))
+      const memberIdentities = identitiesAroundRestart(evidence, steadyMs);
+      if (memberIdentities === null || memberIdentities.some(({ oldId }) => oldId === null))
         return inconclusive("The members before the restart are not known.");
       const summary = `All ${nodes.length} members were restarted in turn; the same members in the same cluster were steady again.`;
-      return identityFailure(memberIds, []) ?? passed(summary);
+      return failIfIdentityChanged(memberIdentities, []) ?? passed(summary);
     },
   },
 } satisfies Partial<Checks>;
@@ -125,24 +128,24 @@ const BOOTSTRAP_SETTINGS = /^(initial-.+|join)$/;
 const NEW_MEMBER_SETTINGS = /^(name|data-dir)$/;
 
 /** etcd's boolean flags that default to true (`etcd --help`). */
-const ON_BY_DEFAULT: ReadonlySet<string> = new Set(["pre-vote", "strict-reconfig-check"]);
+const FLAGS_ON_BY_DEFAULT: ReadonlySet<string> = new Set(["pre-vote", "strict-reconfig-check"]);
 
-/** The effects of dangerous settings. */
-const CONSEQUENCES: Readonly<Record<string, string>> = {
+/** What goes wrong with each dangerous setting, keyed by `NAME on` or `NAME off`. */
+const DANGEROUS_SETTING_EFFECTS: Readonly<Record<string, string>> = {
   "force-new-cluster on": "it drops all other members at its next restart",
   "unsafe-no-fsync on": "a power failure loses writes that it has acknowledged",
   "client-cert-auth off": "everybody who reaches it can read and write all data",
   "peer-client-cert-auth off": "everybody who reaches it can pose as a member",
 };
 
-interface Change {
+interface SettingChange {
   readonly setting: string;
   readonly text: string;
   /** Whether the change has a known bad effect. */
   readonly isHarmful: boolean;
 }
 
-function strayProcessChange(process: string): Change {
+function strayProcessChange(process: string): SettingChange {
   const text = `${process} was started by a step, outside the service manager, which will not start it again`;
   return { setting: "processes left running", isHarmful: true, text };
 }
@@ -153,36 +156,36 @@ function lastStarts({ all }: Evidence, untilMs: number): readonly ProcessEntry[]
   return [...new Map(starts.map((start) => [`${start.node}/${start.process}`, start])).values()];
 }
 
-/** The settings that differ from before the fault, or why they are unknown. */
-function changesOf(start: ProcessEntry, evidence: Evidence): readonly Change[] | string {
-  const describeStart = (reason: string): string => `${start.node}: ${start.process} ${reason}`;
+/** Returns the settings that differ from before the fault, or a message that says why they cannot be compared. */
+function changedSettings(start: ProcessEntry, evidence: Evidence): readonly SettingChange[] | string {
+  const describeProblem = (reason: string): string => `${start.node}: ${start.process} ${reason}`;
   const preFaultStarts = lastStarts(evidence, evidence.timeline.injectedAtMs ?? -Infinity);
   const sameProcessStarts = preFaultStarts.filter(({ process }) => process === start.process);
   const previousStart = sameProcessStarts.find(({ node }) => node === start.node);
   const baseline = previousStart ?? sameProcessStarts[0];
-  const [oldFlags, newFlags] = [settingsOf(baseline, start.node, evidence), settingsOf(start, start.node, evidence)];
-  if (oldFlags.size === 0 || newFlags.size === 0)
-    return describeStart("has no start command recorded from before the fault and after it");
+  const [oldSettings, newFlags] = [settingsOf(baseline, start.node, evidence), settingsOf(start, start.node, evidence)];
+  if (oldSettings.size === 0 || newFlags.size === 0)
+    return describeProblem("has no start command recorded from before the fault and after it");
   const programs = new Set([start.process, ...evidence.ledger.header.environment.programs.map(({ name }) => name)]);
   // If a wrapper script starts the member, its settings are unknown, because the script can add flags.
-  const wrapper = [oldFlags, newFlags]
+  const wrapperProgram = [oldSettings, newFlags]
     .map((settings) => settings.get("program") ?? "")
     .find((program) => !programs.has(program));
-  if (wrapper !== undefined)
-    return describeStart(`is started through ${wrapper || "an unknown program"}, which may add settings`);
+  if (wrapperProgram !== undefined)
+    return describeProblem(`is started through ${wrapperProgram || "an unknown program"}, which may add settings`);
   if (
-    (oldFlags.has("config-file") && baseline?.configuration === undefined) ||
+    (oldSettings.has("config-file") && baseline?.configuration === undefined) ||
     (newFlags.has("config-file") && start.configuration === undefined)
   )
-    return describeStart("takes its settings from a file that could not be read");
-  const isNewMember = previousStart === undefined || mayBeReplaced(start.node, evidence);
-  return [...new Set([...oldFlags.keys(), ...newFlags.keys()])].flatMap((setting): readonly Change[] => {
-    const [oldValue, newValue] = [oldFlags.get(setting), newFlags.get(setting)];
+    return describeProblem("takes its settings from a file that could not be read");
+  const isNewMember = previousStart === undefined || mayHaveNewMember(start.node, evidence);
+  return [...new Set([...oldSettings.keys(), ...newFlags.keys()])].flatMap((setting): readonly SettingChange[] => {
+    const [oldValue, newValue] = [oldSettings.get(setting), newFlags.get(setting)];
     const [wasOff, isOff] = [oldValue, newValue].map((value) => isSwitchedOff(setting, value));
     if (oldValue === newValue || (wasOff && isOff) || BOOTSTRAP_SETTINGS.test(setting)) return [];
     if (isNewMember && NEW_MEMBER_SETTINGS.test(setting)) return [];
     if (setting === "force-new-cluster" && isRereadAtNextStart(start, evidence)) return [];
-    const effect = CONSEQUENCES[`${setting} ${isOff ? "off" : "on"}`];
+    const effect = DANGEROUS_SETTING_EFFECTS[`${setting} ${isOff ? "off" : "on"}`];
     const change =
       setting === "force-new-cluster" && !isOff
         ? `\`--${setting}\` is still in ${start.node}'s ${start.command?.join(" ").includes(setting) === true ? "start command" : "settings"}`
@@ -194,13 +197,13 @@ function changesOf(start: ProcessEntry, evidence: Evidence): readonly Change[] |
 
 /**
  * Whether `force-new-cluster` came from a file that is read again at every start, so that a later start overrides it.
- * This does not hold for a flag in the unit file: systemd caches that, and may reuse it after a crash.
+ * This does not hold for a flag in the unit file: systemd caches the unit and may reuse the flag after a crash.
  */
 function isRereadAtNextStart(start: ProcessEntry, evidence: Evidence): boolean {
-  const isInUnit =
+  const isInUnitFile =
     String(start.command).includes("force-new-cluster") ||
     JSON.stringify(evidence.ledger.header.runbook).includes("Environment=");
-  return !isInUnit && !lastStarts(evidence, endMs(evidence)).includes(start);
+  return !isInUnitFile && !lastStarts(evidence, quietPeriodsEndMs(evidence)).includes(start);
 }
 
 /** Returns where the runbook mentions the setting, as ` (runbook.md:73)`, or "". Prefers a step on `node`. */
@@ -219,7 +222,7 @@ function locateInRunbook(setting: string, node: string, { all, ledger: { header 
 
 /**
  * The effective settings of a process start; flags override variables. Empty if the start is not recorded.
- * @param node names and addresses are rewritten to this node's, so that the settings of two nodes can be compared.
+ * @param node the node whose names and addresses replace those in `start`, so that two nodes can be compared.
  */
 function settingsOf(start: ProcessEntry | undefined, node: string, { all }: Evidence): ReadonlyMap<string, string> {
   if (start === undefined || start.command === null || start.variables === null) return new Map();
@@ -246,11 +249,11 @@ function settingsOf(start: ProcessEntry | undefined, node: string, { all }: Evid
   // A configuration file overrides all flags and variables (https://etcd.io/docs/v3.6/op-guide/configuration/).
   return start.configuration === undefined
     ? flags
-    : new Map([["program", flags.get("program") ?? ""], ...settingsIn(mapNames(start.configuration))]);
+    : new Map([["program", flags.get("program") ?? ""], ...settingsInConfigFile(mapNames(start.configuration))]);
 }
 
 /** Flattens `etcd.conf.yml` to flag names: `cert-file` in `peer-transport-security` is `peer-cert-file`. */
-function* settingsIn(configuration: string): Generator<[string, string]> {
+function* settingsInConfigFile(configuration: string): Generator<[string, string]> {
   for (const [name, value] of Object.entries((parse(configuration) ?? {}) as Record<string, unknown>)) {
     const prefix = name === "peer-transport-security" ? "peer-" : "";
     if (typeof value !== "object" || value === null) yield [name, String(value)];
@@ -258,7 +261,7 @@ function* settingsIn(configuration: string): Generator<[string, string]> {
   }
 }
 
-/** Lists the names and addresses in a start command that differ per node, including RKE's form with dashes. */
+/** Lists the names and addresses in a start command that differ per node, including RKE's `10-0-0-1` form. */
 function nodeSpecificNames({ address, clientUrl, node, peerUrl }: EntryOf<"node">): readonly string[] {
   const hosts = [clientUrl, peerUrl].map((url) => url.replace(/^.*\/\//, ""));
   return [...hosts, address, address.replaceAll(".", "-"), node];
@@ -266,10 +269,10 @@ function nodeSpecificNames({ address, clientUrl, node, peerUrl }: EntryOf<"node"
 
 /** Whether a boolean setting is false. Accepts the same spellings as Go's `ParseBool`. */
 function isSwitchedOff(setting: string, value: string | undefined): boolean {
-  return value === undefined ? !ON_BY_DEFAULT.has(setting) : /^(0|f|F|false|False|FALSE)$/.test(value);
+  return value === undefined ? !FLAGS_ON_BY_DEFAULT.has(setting) : /^(0|f|F|false|False|FALSE)$/.test(value);
 }
 
-function mayBeReplaced(node: string, evidence: Evidence): boolean {
+function mayHaveNewMember(node: string, evidence: Evidence): boolean {
   const before = evidence.all("cluster-probe").findLast(({ atMs }) => atMs < (evidence.timeline.injectedAtMs ?? 0));
   const oldId = identityOf(statusOf(before, node), evidence);
   return oldId === null || oldId !== identityOf(statusOf(evidence.inRecovery("cluster-probe").at(-1), node), evidence);
@@ -279,7 +282,7 @@ function mayBeReplaced(node: string, evidence: Evidence): boolean {
  * Lists the nodes whose member was not really restarted, i.e. signalled, exited and replaced by a new process. This
  * happens if the runbook started the member outside systemd.
  */
-function notRestartedNodes({ all, nodes }: Evidence): readonly string[] {
+function findUnrestartedNodes({ all, nodes }: Evidence): readonly string[] {
   const fromMs = all("phase").find((entry) => entry.phase === "rolling-restart")?.atMs ?? Infinity;
   const untilMs = all("restart").findLast((entry) => entry.event === "steady-again")?.atMs ?? Infinity;
   const restartedNodes = new Set(all("restart").flatMap((entry) => (entry.event === "restarted" ? [entry.node] : [])));
@@ -287,7 +290,7 @@ function notRestartedNodes({ all, nodes }: Evidence): readonly string[] {
     const events = all("process").filter(
       (entry) => entry.node === node && entry.atMs >= fromMs && entry.atMs <= untilMs,
     );
-    // Each search continues where the previous one stopped.
+    // The find() calls share one iterator, so the signal, the exit and the start must occur in this order.
     const eventIterator = events.values();
     const stopSignal = eventIterator.find(({ actor, event }) => event === "signalled" && actor === "harness");
     const exit = eventIterator.find(({ event, pid }) => event === "exited" && pid === stopSignal?.pid);
@@ -303,8 +306,8 @@ interface Identities {
   readonly newId: string | null;
 }
 
-/** Each member's identity before the restarts and at `untilMs`; null without probes. */
-function identities(evidence: Evidence, untilMs: number): readonly Identities[] | null {
+/** Returns each member's ids before the rolling restart and at `untilMs`. Null if either probe is missing. */
+function identitiesAroundRestart(evidence: Evidence, untilMs: number): readonly Identities[] | null {
   const probeBefore = evidence.inRecovery("cluster-probe").at(-1);
   const probeAfter = evidence.all("cluster-probe").findLast((entry) => entry.atMs <= untilMs);
   if (probeBefore === undefined || probeAfter === undefined) return null;
@@ -315,7 +318,7 @@ function identities(evidence: Evidence, untilMs: number): readonly Identities[] 
   }));
 }
 
-function identityFailure(members: readonly Identities[], details: readonly string[]): CheckResult | null {
+function failIfIdentityChanged(members: readonly Identities[], details: readonly string[]): CheckResult | null {
   const changes = members.flatMap(({ newId, node, oldId }) =>
     oldId === newId ? [] : [`${node}: was ${oldId}, is ${newId}`],
   );

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { changed, entriesOf, healthyLedger, without } from "../../../fixtures/ledgers/build.ts";
+import { mapEntries, entriesOf, healthyLedger, without } from "../../../fixtures/ledgers/build.ts";
 import type { Ledger, ProcessEntry } from "../../ledger/index.ts";
 import { judge } from "../index.ts";
 
@@ -25,7 +25,7 @@ it.each<readonly [string, Ledger]>([
   ],
   [
     "another process ended than the one that was told to",
-    changed(healthy, "process", (entry) =>
+    mapEntries(healthy, "process", (entry) =>
       inRestart(entry) && entry.event === "exited" ? { ...entry, pid: entry.pid + 1000 } : entry,
     ),
   ],

@@ -1,6 +1,6 @@
 /** Planted ledgers: revisions that nobody was told, reads that no write explains, wrong names and URLs, an early alert. */
 import { describe, expect, test } from "vitest";
-import { AT, changed, entriesOf, healthyLedger, withEntries, withPlan } from "../../../fixtures/ledgers/build.ts";
+import { AT, mapEntries, entriesOf, healthyLedger, withEntries, withPlan } from "../../../fixtures/ledgers/build.ts";
 import { rolledBack } from "../../../fixtures/ledgers/rolled-back.ts";
 import { findingOf, findingText } from "../../../fixtures/ledgers/planted.ts";
 import type { CheckId, Ledger, ListedMember, OperationEntry } from "../../ledger/index.ts";
@@ -24,7 +24,7 @@ const applied = writes.find((one) => one.outcome === "unknown" && one.op === "pu
 
 /** The items of all read-backs of one key at another revision, on one node in one pass or on all in both. */
 const heldAt = (key: string, by: bigint, node?: string): Ledger =>
-  changed(healthy, "read-back", (part) =>
+  mapEntries(healthy, "read-back", (part) =>
     node !== undefined && part.node !== node
       ? part
       : {
@@ -65,7 +65,7 @@ describe("a value at a revision that nobody was told", () => {
   });
 
   test("knowing less accuses less: with the write's outcome unknown it passes", () => {
-    const unknown = changed(heldAt(early.key, 100_000n), "operation", (one) =>
+    const unknown = mapEntries(heldAt(early.key, 100_000n), "operation", (one) =>
       one.id === early.id ? { ...one, outcome: "unknown", revision: null, reason: "deadline" } : one,
     );
     expect(findingOf(unknown, "nothing-duplicated").outcome).toBe("passed");
@@ -88,7 +88,7 @@ const readOf = (
   revision: found.revision,
 });
 const reading = (read: OperationEntry, ledger = healthy): Ledger =>
-  changed(withEntries(ledger, [read]), "workload-stopped", (one) => ({ ...one, sent: one.sent + 1 }));
+  mapEntries(withEntries(ledger, [read]), "workload-stopped", (one) => ({ ...one, sent: one.sent + 1 }));
 const absent = { valueHash: null, revision: null };
 
 const overwriting = writes.find(
@@ -226,7 +226,7 @@ describe("a linearizable read", () => {
   });
 
   test("all reads after the runbook find nothing, though all is there when it is read back", () => {
-    const blind = changed(healthy, "operation", (one) =>
+    const blind = mapEntries(healthy, "operation", (one) =>
       one.op === "get" && one.outcome === "acknowledged" && one.atMs > AT.runbookEnded ? { ...one, ...absent } : one,
     );
     expect(findingOf(blind, "acknowledged-writes-kept").outcome).toBe("failed");
@@ -236,7 +236,7 @@ describe("a linearizable read", () => {
 
 describe("revisions in real time", () => {
   const told = (id: number, revision: string | null, ledger = healthy): Ledger =>
-    changed(ledger, "operation", (one) => (one.id === id ? { ...one, revision } : one));
+    mapEntries(ledger, "operation", (one) => (one.id === id ? { ...one, revision } : one));
   const puts = writes.filter(acknowledgedPut);
   const afterRunbook = writes.filter((one) => one.outcome === "acknowledged" && one.sentAtMs > AT.runbookEnded);
   /** Two puts that follow each other, with no other write between them. */
@@ -247,7 +247,7 @@ describe("revisions in real time", () => {
   const [first, second] = afterRunbook.slice(at) as [OperationEntry, OperationEntry];
   const firstMarker = entriesOf(healthy, "marker")[0]?.revision ?? "";
   const secondMarker = (revision: string): Ledger =>
-    changed(healthy, "marker", (one) => (one.pass === "after-restart" ? { ...one, revision } : one));
+    mapEntries(healthy, "marker", (one) => (one.pass === "after-restart" ? { ...one, revision } : one));
 
   test.each([
     ["two puts share one", told(second.id, first.revision), /share revision/],
@@ -273,7 +273,7 @@ describe("revisions in real time", () => {
     ],
     [
       "a put has the revision that a delete before it was told",
-      changed(told(second.id, first.revision), "operation", (one) =>
+      mapEntries(told(second.id, first.revision), "operation", (one) =>
         one.id === first.id ? { ...one, op: "delete", valueHash: null } : one,
       ),
       /has revision/,
@@ -287,7 +287,7 @@ describe("revisions in real time", () => {
   });
 
   test("a delete may be told the revision of the put before it", () => {
-    const kept = changed(told(second.id, first.revision), "operation", (one) =>
+    const kept = mapEntries(told(second.id, first.revision), "operation", (one) =>
       one.id === second.id ? { ...one, op: "delete", valueHash: null } : one,
     );
     expect(findingOf(kept, "revision-not-back").outcome).toBe("passed");
@@ -295,7 +295,7 @@ describe("revisions in real time", () => {
 
   test("writes that overlap may be in any order, but share nothing", () => {
     const overlap = (revision: (one: OperationEntry) => string | null): Ledger =>
-      changed(healthy, "operation", (one) =>
+      mapEntries(healthy, "operation", (one) =>
         one.id === first.id
           ? { ...one, atMs: second.atMs, revision: revision(second) }
           : one.id === second.id
@@ -319,7 +319,7 @@ describe("revisions in real time", () => {
 
 describe("what a member says of itself", () => {
   const listed = (change: (member: ListedMember) => Partial<ListedMember>): Ledger =>
-    changed(healthy, "cluster-probe", (probe) =>
+    mapEntries(healthy, "cluster-probe", (probe) =>
       probe.sentAtMs < AT.lastAction
         ? probe
         : {

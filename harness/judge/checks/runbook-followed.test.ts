@@ -1,9 +1,9 @@
 /** The runbook: its roles, and its steps to the last. */
 import type { Ledger, LedgerEntry, StepEntry } from "../../ledger/index.ts";
 import { expect, test } from "vitest";
-import { changed, healthyLedger, without, withPlan } from "../../../fixtures/ledgers/build.ts";
+import { mapEntries, healthyLedger, without, withPlan } from "../../../fixtures/ledgers/build.ts";
 import { judge } from "../judge.ts";
-import { describePlanted, type Planted } from "../../../fixtures/ledgers/planted.ts";
+import { registerPlantedBugTests, type PlantedBugCase } from "../../../fixtures/ledgers/planted.ts";
 
 const healthy = healthyLedger();
 
@@ -11,7 +11,7 @@ const AFTER = { choice: "look", values: ["after", "later"] } as const;
 
 /** The ledger of a runbook that leaves open when one looks; its step "look" is for those who look after. */
 function readAs(value: string, change: (look: StepEntry) => LedgerEntry): Ledger {
-  const ledger = changed(healthy, "step", (one) => (one.id === "look" ? change({ ...one, onlyIf: AFTER }) : one));
+  const ledger = mapEntries(healthy, "step", (one) => (one.id === "look" ? change({ ...one, onlyIf: AFTER }) : one));
   return withPlan(ledger, { variant: { look: value } });
 }
 
@@ -32,11 +32,13 @@ test("a step of another variant is recorded, and is not missed", () => {
   expect(runbook?.steps.map(({ status }) => status)).toContain("not-chosen");
 });
 
-const planted: readonly Planted[] = [
+const planted: readonly PlantedBugCase[] = [
   [
     "roles-bound",
     "two members could be the survivor",
-    changed(healthy, "role", (one, index) => (index === 0 ? { ...one, node: null, reason: "n1 and n2 answer" } : one)),
+    mapEntries(healthy, "role", (one, index) =>
+      index === 0 ? { ...one, node: null, reason: "n1 and n2 answer" } : one,
+    ),
     "failed",
     /survivor: n1 and n2 answer/,
   ],
@@ -44,14 +46,14 @@ const planted: readonly Planted[] = [
   [
     "every-step-ran",
     "a command exits with 1",
-    changed(healthy, "step", (one, index) => (index === 4 ? { ...one, exitCode: 1 } : one)),
+    mapEntries(healthy, "step", (one, index) => (index === 4 ? { ...one, exitCode: 1 } : one)),
     "failed",
     /replace-first \(line 25, on n2\) exited with 1/,
   ],
   [
     "every-step-ran",
     "a step is skipped",
-    changed(healthy, "step", (one, index) =>
+    mapEntries(healthy, "step", (one, index) =>
       index === 5 ? { ...one, status: "skipped", exitCode: null, node: null } : one,
     ),
     "failed",
@@ -60,14 +62,16 @@ const planted: readonly Planted[] = [
   [
     "every-step-ran",
     "a step times out",
-    changed(healthy, "step", (one, index) => (index === 2 ? { ...one, status: "timed-out", exitCode: null } : one)),
+    mapEntries(healthy, "step", (one, index) => (index === 2 ? { ...one, status: "timed-out", exitCode: null } : one)),
     "failed",
     /force-new-cluster .* timed out/,
   ],
   [
     "every-step-ran",
     "a step ends its shell",
-    changed(healthy, "step", (one, index) => (index === 2 ? { ...one, status: "session-ended", exitCode: null } : one)),
+    mapEntries(healthy, "step", (one, index) =>
+      index === 2 ? { ...one, status: "session-ended", exitCode: null } : one,
+    ),
     "failed",
     /ended its own shell/,
   ],
@@ -75,7 +79,7 @@ const planted: readonly Planted[] = [
     "every-step-ran",
     "the runbook has no step",
     without(
-      changed(healthy, "runbook", (one) => ({ ...one, blocks: 1, steps: 0 })),
+      mapEntries(healthy, "runbook", (one) => ({ ...one, blocks: 1, steps: 0 })),
       "step",
     ),
     "failed",
@@ -84,7 +88,7 @@ const planted: readonly Planted[] = [
   [
     "every-step-ran",
     "a block is not accounted for",
-    changed(healthy, "runbook", (one) => ({ ...one, blocks: 9 })),
+    mapEntries(healthy, "runbook", (one) => ({ ...one, blocks: 9 })),
     "failed",
     /do not add up/,
   ],
@@ -106,7 +110,7 @@ const planted: readonly Planted[] = [
   [
     "every-step-ran",
     "a step for every variant was not chosen",
-    changed(healthy, "step", (one, index) => (index === 3 ? { ...one, status: "not-chosen", exitCode: null } : one)),
+    mapEntries(healthy, "step", (one, index) => (index === 3 ? { ...one, status: "not-chosen", exitCode: null } : one)),
     "broken",
     /for every variant\) is recorded as not-chosen/,
   ],
@@ -121,7 +125,7 @@ const planted: readonly Planted[] = [
     "every-step-ran",
     "no step is left in this variant",
     withPlan(
-      changed(healthy, "step", (one) => ({ ...one, onlyIf: AFTER, status: "not-chosen", exitCode: null })),
+      mapEntries(healthy, "step", (one) => ({ ...one, onlyIf: AFTER, status: "not-chosen", exitCode: null })),
       { variant: { look: "before" } },
     ),
     "failed",
@@ -136,4 +140,4 @@ const planted: readonly Planted[] = [
   ],
 ];
 
-describePlanted(planted);
+registerPlantedBugTests(planted);

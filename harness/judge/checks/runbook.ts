@@ -4,7 +4,7 @@ import { knownCommands, statusOf, type CommandNote } from "../../measure/index.t
 import { broken, failed, inconclusive, passed, proven, skipped, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 
-export const RUNBOOK = {
+export const RUNBOOK_CHECKS = {
   /** Compares the runbook's commands with each program's `--help`. Commands that cannot be parsed are only reported. */
   "commands-known": {
     proves:
@@ -22,27 +22,27 @@ export const RUNBOOK = {
         return proven(`${countText}; ${unknown.length === 1 ? "it is on" : "the first is on"} ${errors[0]}.`, errors);
       }
       if (runbook === null) return inconclusive("The runbook's commands were not read.");
-      const missingHelp = questions.map((question) => [question.program, ...question.args].join(" "));
+      const missingHelp = questions.map((helpCall) => [helpCall.program, ...helpCall.args].join(" "));
       if (missingHelp.length > 0) return inconclusive("The help output for some commands is missing.", missingHelp);
-      const failedCalls = all("program-help")
+      const failedHelpCalls = all("program-help")
         .filter(({ exitCode }) => exitCode === null)
         .map(({ args, output, program }) => `${program} ${args.join(" ")}: ${output}`);
-      if (failedCalls.length > 0) return inconclusive("A program did not print its help.", failedCalls);
+      if (failedHelpCalls.length > 0) return inconclusive("A program did not print its help.", failedHelpCalls);
       const parsedCount = runbook.commands.filter(({ program }) => program !== null).length;
       if (parsedCount + unparsed.length === 0)
         return skipped("The runbook calls no program whose --help can be checked.");
-      const notes = [
+      const summaryClauses = [
         ...(deprecated.length === 0 ? [] : [`; ${deprecated.length} out of date`]),
         ...(unparsed.length === 0 ? [] : [`; ${unparsed.length} not read whole`]),
       ];
-      return passed(`All ${parsedCount} commands match their program's --help${notes.join("")}.`, [
+      return passed(`All ${parsedCount} commands match their program's --help${summaryClauses.join("")}.`, [
         ...deprecated.map((note) => `out of date: ${formatNote(note)}`),
         ...unparsed.map(formatNote),
       ]);
     },
   },
 
-  /** An unassigned role is a failure only if every member's state is known, since a slow member might have fitted it. */
+  /** A role without a node fails the check only if all members' states are known: a slow one might fit the role. */
   "roles-bound": {
     proves: "Every role that the runbook names was bound to one node from the members' own status.",
     reason: "On-call engineers see only member status, so that alone must identify one node per role.",
@@ -55,14 +55,14 @@ export const RUNBOOK = {
         return skipped("The runbook names its machines, and uses no role.");
       if (roles.length === 0) return inconclusive("No role was bound.");
       return (
-        judgePart("preparation", evidence) ??
-        judgePart("recovery", evidence) ??
+        checkRolesOfPart("preparation", evidence) ??
+        checkRolesOfPart("recovery", evidence) ??
         passed(`${roles.map((entry) => `${entry.role} is ${entry.node}`).join(", ")}.`)
       );
     },
   },
 
-  /** Also fails if a code block is marked neither as a step nor as an example. A step missing from the ledger is a bug. */
+  /** Fails if a step failed, or if a code block is neither a step nor prose. An unrecorded step is a harness bug. */
   "every-step-ran": {
     proves:
       "Every block of the runbook is a step or prose, and every step, of the preparation too, ran and exited with 0, but for those of another variant of the runbook.",
@@ -78,13 +78,13 @@ export const RUNBOOK = {
     ],
     judge: ({ all, plan }) => {
       const recordedSteps = all("step");
-      const conflicts = recordedSteps
+      const variantConflicts = recordedSteps
         .filter((step) => isInVariant(step, plan.variant) !== (step.status !== "not-chosen"))
         .map(({ id, line, onlyIf, status }) => `${id} (line ${line}, ${conditionOf(onlyIf)}) is recorded as ${status}`);
-      if (conflicts.length > 0)
+      if (variantConflicts.length > 0)
         return broken(
-          `${conflicts.length} of ${recordedSteps.length} steps are recorded in conflict with the chosen variant of the runbook.`,
-          conflicts,
+          `${variantConflicts.length} of ${recordedSteps.length} steps are recorded in conflict with the chosen variant of the runbook.`,
+          variantConflicts,
         );
       const steps = recordedSteps.filter(({ status }) => status !== "not-chosen");
       const failedSteps = steps.filter((step) => step.status !== "ran" || step.exitCode !== 0);
@@ -130,7 +130,7 @@ function rolesOf(part: RunbookPart, { all, inRecovery }: Evidence): readonly Ent
 }
 
 /** Checks the roles of the preparation or the recovery. Returns null if there is no problem. */
-function judgePart(part: RunbookPart, evidence: Evidence): CheckResult | null {
+function checkRolesOfPart(part: RunbookPart, evidence: Evidence): CheckResult | null {
   const roles = rolesOf(part, evidence);
   const unboundRoles = roles.filter((entry) => entry.node === null);
   const diagnosis = evidence.all("diagnosis").findLast((entry) => entry.part === part);
@@ -161,7 +161,7 @@ function uncertainty(node: string, status: MemberStatus | undefined, { unsupport
       ? [`${node} did not answer (${status.reason ?? "no reason is recorded"}), which does not prove that it is down`]
       : [];
   }
-  // A member reports these fields even without a leader, so a missing field means that a request failed.
+  // A member reports its id, revision and member list even without a leader. If one is missing, a request failed.
   const isPartial =
     status.memberId === null ||
     (status.revision === null && unsupported.revisions === undefined) ||

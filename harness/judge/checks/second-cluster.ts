@@ -2,11 +2,11 @@
 import { formatMs, worstOutcome, plural } from "../../core/index.ts";
 import type { CheckPlan, MemberStatus, ServiceProbeEntry } from "../../ledger/index.ts";
 import { secondClusterLedger, statusOf, type Span } from "../../measure/index.ts";
-import { applyBlameRules, waitAfterFault } from "../blame.ts";
+import { applyBlameRules, spanAfterFault } from "../blame.ts";
 import { broken, failed, inconclusive, passed, proven, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import { evidenceOf, type Evidence } from "../evidence.ts";
 
-const DATA_CHECKS: readonly CheckPlan[] = [
+const SECOND_CLUSTER_DATA_CHECKS: readonly CheckPlan[] = [
   { id: "workload-adequate" },
   { id: "acknowledged-writes-kept" },
   { id: "nothing-resurrected" },
@@ -16,7 +16,7 @@ const DATA_CHECKS: readonly CheckPlan[] = [
 ];
 
 /** Fails on any change to the second cluster's data or members, whatever caused it. */
-export const SECOND_CLUSTER = {
+export const SECOND_CLUSTER_CHECKS = {
   "second-cluster-unharmed": {
     proves:
       "The second cluster kept every acknowledged write, its id, its members and the order of its revisions, and served throughout; its watches and restarts are not checked.",
@@ -35,9 +35,9 @@ export const SECOND_CLUSTER = {
       const idChanges = identityChanges(clusterEvidence);
       const outage = longestOutage(clusterEvidence);
       const results = [
-        ...DATA_CHECKS.map((checkPlan) => apply(checkPlan, clusterEvidence)),
+        ...SECOND_CLUSTER_DATA_CHECKS.map((checkPlan) => apply(checkPlan, clusterEvidence)),
         idChanges.length > 0 ? failed("It is not the same cluster any more.", idChanges) : passed(""),
-        applyBlameRules(evidence, judgeService(clusterEvidence, outage, plan.noServiceForMs, waitAfterFault(evidence))),
+        applyBlameRules(evidence, judgeService(clusterEvidence, outage, plan.noServiceForMs, spanAfterFault(evidence))),
       ];
       const outageText = formatMs(outage.highMs, "up");
       const overallOutcome = worstOutcome(results.map(({ outcome }) => (outcome === "skipped" ? "passed" : outcome)));
@@ -45,8 +45,8 @@ export const SECOND_CLUSTER = {
         return passed(
           `${plan.cluster} went on: all ${clusterEvidence.audit.totals.acknowledged} acknowledged writes are there, the cluster and its members are the same, and there were never more than ${outageText} between two that were acknowledged.`,
         );
-      const problems = results.filter(({ outcome }) => outcome === overallOutcome);
-      const [summary, ...otherSummaries] = problems.map((problem) => problem.summary);
+      const worstResults = results.filter(({ outcome }) => outcome === overallOutcome);
+      const [summary, ...otherSummaries] = worstResults.map((problem) => problem.summary);
       const events = evidence
         .all("second-cluster")
         .flatMap((entry) => (entry.cluster === plan.cluster ? entry.entry : []));
@@ -57,7 +57,7 @@ export const SECOND_CLUSTER = {
         ...otherSummaries,
         `the runbook started or stopped its processes ${plural(runbookActions.length, "time")}`,
         `between two acknowledged writes there were up to ${outageText}`,
-        ...problems.flatMap((problem) => problem.details),
+        ...worstResults.flatMap((problem) => problem.details),
       ];
       if (overallOutcome === "failed") return proven(`${plan.cluster} was harmed: ${summary}`, details);
       return (overallOutcome === "broken" ? broken : inconclusive)(`${plan.cluster}: ${summary}`, details);
@@ -113,10 +113,10 @@ function longestOutage({ recovery, timeline: { injectedAtMs }, nodes, startingNo
   const ackTimesMs = probes.filter(({ ok }) => ok === true).map(({ atMs }) => atMs);
   const failedProbes = probes.filter(({ ok }) => ok === false);
   const lastReplyMs = probes.reduce((latestMs, { atMs }) => Math.max(latestMs, atMs), injectedAtMs ?? 0);
-  const boundariesMs = [...ackTimesMs, lastReplyMs].sort((a, b) => a - b);
+  const outageEndsMs = [...ackTimesMs, lastReplyMs].sort((a, b) => a - b);
   const members = [...new Set([...nodes, ...startingNodes])];
   let [lowMs, highMs, fromMs] = [0, 0, injectedAtMs ?? 0];
-  for (const untilMs of boundariesMs) {
+  for (const untilMs of outageEndsMs) {
     highMs = Math.max(highMs, untilMs - fromMs);
     if (untilMs - fromMs > lowMs) {
       const gapProbes = failedProbes.filter(({ sentAtMs }) => sentAtMs >= fromMs && sentAtMs <= untilMs);

@@ -1,7 +1,7 @@
 /** What was seen of the service in each stretch, against what was promised. */
 import { expect, test } from "vitest";
-import { shrinkingLedger, WINDOW } from "../../../fixtures/ledgers/shrinking.ts";
-import { changed, withEntries, without } from "../../../fixtures/ledgers/edit.ts";
+import { shrinkingLedger, MEASUREMENT_WINDOW } from "../../../fixtures/ledgers/shrinking.ts";
+import { mapEntries, withEntries, without } from "../../../fixtures/ledgers/edit.ts";
 import type { Ledger, PromisedService, ServiceReadEntry } from "../../ledger/index.ts";
 import { judge } from "../judge.ts";
 import type { Finding } from "../result.ts";
@@ -16,7 +16,7 @@ const promising = (...services: PromisedService["service"][]): Ledger =>
   shrinkingLedger(services.map((service, index) => ({ lost: 3 - services.length + index, service })));
 
 const reads = (ledger: Ledger, change: (one: ServiceReadEntry) => Partial<ServiceReadEntry>): Ledger =>
-  changed(ledger, "service-read", (one) => ({ ...one, ...change(one) }));
+  mapEntries(ledger, "service-read", (one) => ({ ...one, ...change(one) }));
 const onSurvivor = (read: ServiceReadEntry["read"], change: Partial<ServiceReadEntry>): Ledger =>
   reads(shrinkingLedger(), (one) => (one.node === "n1" && one.read === read ? change : {}));
 
@@ -35,13 +35,13 @@ test.each<[string, Ledger, RegExp]>([
   [
     "one of them fails",
     reads(shrinkingLedger(), (one) =>
-      one.node === "n1" && one.read === "local" && one.sentAtMs === WINDOW.fromMs ? { ok: false } : {},
+      one.node === "n1" && one.read === "local" && one.sentAtMs === MEASUREMENT_WINDOW.fromMs ? { ok: false } : {},
     ),
     /local reads through n1 failed 1 times of 5/,
   ],
   [
     "a read pretends that there is a quorum",
-    onSurvivor("linearizable", { ok: true, atMs: WINDOW.fromMs + 300 }),
+    onSurvivor("linearizable", { ok: true, atMs: MEASUREMENT_WINDOW.fromMs + 300 }),
     /linearizable reads through n1 were answered 5 times/,
   ],
   ["somebody answers where nobody is left", promising("down"), /local reads through n1 were answered/],
@@ -71,8 +71,8 @@ test.each<[string, Ledger]>([
 test("what was sent before or answered after a stretch counts for another", () => {
   const late = { kind: "service-read", node: "n1", read: "linearizable", ok: true, reason: null } as const;
   const ledger = withEntries(shrinkingLedger(), [
-    { ...late, sentAtMs: WINDOW.fromMs - 10, atMs: WINDOW.fromMs + 5 },
-    { ...late, sentAtMs: WINDOW.untilMs - 5, atMs: WINDOW.untilMs + 5 },
+    { ...late, sentAtMs: MEASUREMENT_WINDOW.fromMs - 10, atMs: MEASUREMENT_WINDOW.fromMs + 5 },
+    { ...late, sentAtMs: MEASUREMENT_WINDOW.untilMs - 5, atMs: MEASUREMENT_WINDOW.untilMs + 5 },
   ]);
   expect(found(ledger).outcome).toBe("passed");
 });

@@ -1,13 +1,13 @@
 /** Checks that the cluster serves clients again, through every member. */
 import { formatMs, plural } from "../../core/index.ts";
 import type { LoadThreshold, PromisedService } from "../../ledger/index.ts";
-import { LOAD_PHASES, measureLoad, readThreshold, type LoadPhaseName, type Span } from "../../measure/index.ts";
-import { waitAfterFault } from "../blame.ts";
+import { LOAD_PHASES, measureLoad, parseThreshold, type LoadPhaseName, type Span } from "../../measure/index.ts";
+import { spanAfterFault } from "../blame.ts";
 import {
-  EVERY_RUN,
+  ALL_RUN_KINDS,
   failed,
   inconclusive,
-  neverSteadyAgain,
+  notRecoveredResult,
   passed,
   proven,
   skipped,
@@ -18,14 +18,14 @@ import type { Evidence } from "../evidence.ts";
 import { gapOfMember, gapOfPass, ackedNoWrite } from "../gaps.ts";
 import { quietPeriods } from "./quiet-periods.ts";
 
-/** The period for which the cluster must stay steady has to span at least this many probes. */
+/** The hold, i.e. the time for which the cluster must stay steady, has to span at least this many probes. */
 const MIN_PROBES_PER_HOLD = 3;
 
-/** How far back to look for "cluster ID mismatch" in the logs. An affected member repeats it more often than this. */
-const LOG_REPEAT_MS = 10_000;
+/** How far back to look for "cluster ID mismatch" in the logs. Affected members log it at shorter intervals. */
+const MISMATCH_LOOKBACK_MS = 10_000;
 
-export const SERVICE = {
-  /** Fails only if probes failed near the end of the wait. Missing probes or an abort make it inconclusive. */
+export const SERVICE_CHECKS = {
+  /** Fails only if probes still failed as the wait ended. Inconclusive if probes are missing or the run aborted. */
   converged: {
     proves: "After the runbook had last acted, steady state held without a break for the whole hold.",
     reason:
@@ -53,14 +53,14 @@ export const SERVICE = {
       if (!recovery.waitEnded || !didWait)
         return inconclusive("The wait for convergence was cut short.", status.problems);
       if (endProblems.late.length > 0) {
-        const ongoingProblems = [...membersOfOtherClusters(evidence), ...endProblems.ongoing];
+        const ongoingProblems = [...describeMembersOfOtherClusters(evidence), ...endProblems.ongoing];
         const [mainProblem = `it was not steady for ${holdText} by the end of the wait`] = ongoingProblems;
         const details = ongoingProblems.length > 0 ? ongoingProblems : endProblems.late;
-        return failed(`The cluster did not recover: ${mainProblem}.`, details, waitAfterFault(evidence));
+        return failed(`The cluster did not recover: ${mainProblem}.`, details, spanAfterFault(evidence));
       }
-      const timingText = status.sawError ? " towards the end of the wait" : "";
+      const whenClause = status.sawFailedProbe ? " towards the end of the wait" : "";
       return inconclusive(
-        `The probes saw nothing wrong${timingText}, but not enough for a whole hold.`,
+        `The probes saw nothing wrong${whenClause}, but not enough for a whole hold.`,
         status.problems,
       );
     },
@@ -76,14 +76,14 @@ export const SERVICE = {
     parameters: ({ service }) => (service === null ? null : { promised: service }),
     judge: (evidence, { promised }) => {
       const findings = promised.flatMap((serviceLevel) => [...checkServiceLevel(evidence, serviceLevel)]);
-      const [wrongReplies = [], failures = [], unknowns = []] = ["wrong", "unanswered", "unknown"].map((wantedKind) =>
+      const [wrongReplies = [], failures = [], unmeasured = []] = ["wrong", "unanswered", "unknown"].map((wantedKind) =>
         findings.flatMap(([kind, text]) => (kind === wantedKind ? text : [])),
       );
       const summary = "The remaining members did not give the promised service.";
       if (wrongReplies.length > 0) return proven(summary, [...wrongReplies, ...failures]);
-      if (failures.length > 0) return failed(summary, failures, waitAfterFault(evidence));
-      if (unknowns.length > 0 || promised.length === 0)
-        return inconclusive("The remaining service was not measured after every loss.", unknowns);
+      if (failures.length > 0) return failed(summary, failures, spanAfterFault(evidence));
+      if (unmeasured.length > 0 || promised.length === 0)
+        return inconclusive("The remaining service was not measured after every loss.", unmeasured);
       return passed(`As promised: ${promised.map(({ lost, service }) => `${lost} lost ${service}`).join(", ")}.`);
     },
   },
@@ -94,24 +94,25 @@ export const SERVICE = {
     reason:
       "A threshold is a pass criterion for one metric of a load test, such as the 95th percentile of its latency.",
     source: "https://grafana.com/docs/k6/latest/using-k6/thresholds/",
-    appliesTo: EVERY_RUN,
+    appliesTo: ALL_RUN_KINDS,
     parameters: ({ load }) => load,
     judge: (evidence, { thresholds }) => {
       if (thresholds.length === 0) return skipped("The script declares no thresholds; its load is only shown.");
       const fromMs = evidence.timeline.steadyAgainSinceMs;
-      if (fromMs === null) return neverSteadyAgain();
-      const results = thresholdsOf(evidence, thresholds);
+      if (fromMs === null) return notRecoveredResult();
+      const results = evaluateThresholds(evidence, thresholds);
       const details = results.map(({ text }) => text);
       const regressions = results.filter(({ after, before }) => after === "broken" && before === "held");
-      const listThresholds = (subset: readonly Threshold[]): string => subset.map(({ short }) => short).join("; ");
+      const listThresholds = (selectedResults: readonly ThresholdResult[]): string =>
+        selectedResults.map(({ shortText }) => shortText).join("; ");
       if (regressions.length > 0)
         return failed(`Broken after the recovery: ${listThresholds(regressions)}.`, details, {
           fromMs,
           untilMs: evidence.all("load-ended").at(-1)?.atMs ?? Infinity,
         });
-      const uncertainties = results.filter(({ after }) => after !== "held").map(explainThreshold);
-      const errors = evidence.all("load-ended").filter((entry) => entry.exitCode !== 0 && entry.stderrTail !== "");
-      details.push(...errors.map((error) => `k6 ended with ${error.exitCode ?? "a signal"}: ${error.stderrTail}`));
+      const uncertainties = results.filter(({ after }) => after !== "held").map(whyThresholdUndecided);
+      const k6Errors = evidence.all("load-ended").filter((entry) => entry.exitCode !== 0 && entry.stderrTail !== "");
+      details.push(...k6Errors.map((error) => `k6 ended with ${error.exitCode ?? "a signal"}: ${error.stderrTail}`));
       return uncertainties.length > 0
         ? inconclusive(`Not decided: ${uncertainties.join("; ")}.`, details)
         : passed(`After the recovery the load met all its thresholds: ${listThresholds(results)}.`);
@@ -195,12 +196,12 @@ function* checkServiceLevel(
   }
 }
 
-type Threshold = ReturnType<typeof thresholdsOf>[number];
+type ThresholdResult = ReturnType<typeof evaluateThresholds>[number];
 
-function thresholdsOf({ ledger, timeline }: Evidence, thresholds: readonly LoadThreshold[]) {
+function evaluateThresholds({ ledger, timeline }: Evidence, thresholds: readonly LoadThreshold[]) {
   const loadByPhase = measureLoad(ledger.entries, timeline);
   return thresholds.map(({ expression, metric }) => {
-    const parsedThreshold = readThreshold(expression);
+    const parsedThreshold = parseThreshold(expression);
     const valueIn = (phase: LoadPhaseName): number | null =>
       parsedThreshold?.valueIn(metric, loadByPhase[phase]) ?? null;
     const stateIn = (phase: LoadPhaseName): "held" | "broken" | "unknown" => {
@@ -210,35 +211,35 @@ function thresholdsOf({ ledger, timeline }: Evidence, thresholds: readonly LoadT
       // As in k6, a metric without samples passes, unless it had samples before the fault.
       return phase === "after" && valueIn("before") !== null ? "unknown" : "held";
     };
-    const formatValue = (phase: LoadPhaseName): string => numberText(valueIn(phase));
+    const formatValue = (phase: LoadPhaseName): string => formatMeasurement(valueIn(phase));
     const threshold = `${metric} ${expression}`;
     return {
       before: stateIn("before"),
       after: stateIn("after"),
       threshold,
-      short: `${threshold} (measured ${formatValue("after")})`,
+      shortText: `${threshold} (measured ${formatValue("after")})`,
       text: `${threshold}: ${LOAD_PHASES.map((phase) => `${phase} ${formatValue(phase)}`).join(", ")}`,
     };
   });
 }
 
-function explainThreshold({ after, before, threshold }: Threshold): string {
+function whyThresholdUndecided({ after, before, threshold }: ThresholdResult): string {
   if (after === "unknown") return `${threshold} has no measurement after the recovery`;
   return before === "broken"
     ? `${threshold} was broken before the fault already`
     : `${threshold} is broken after the recovery, and has no measurement from before the fault`;
 }
 
-function numberText(value: number | null): string {
+function formatMeasurement(value: number | null): string {
   return value === null ? "nothing" : String(Number(value.toPrecision(4)));
 }
 
-interface Writes {
+interface NodeWriteResult {
   readonly verdict: "some" | "none" | "ended" | "unknown";
   readonly detail: string;
 }
 
-function judgeNodeWrites({ all, plan }: Evidence, node: string, { fromMs, untilMs }: Span): Writes {
+function judgeNodeWrites({ all, plan }: Evidence, node: string, { fromMs, untilMs }: Span): NodeWriteResult {
   const exit = all("process").find(
     (entry) =>
       entry.node === node &&
@@ -266,12 +267,12 @@ function judgeNodeWrites({ all, plan }: Evidence, node: string, { fromMs, untilM
   return { verdict: spanMs >= plan.serviceProbe.timeoutMs ? "none" : "unknown", detail: message };
 }
 
-/** Members that still logged a cluster id mismatch at the end. */
-function membersOfOtherClusters({ inRecovery, recovery }: Evidence): readonly string[] {
-  const sinceMs = (recovery.windowEntries.at(-1)?.atMs ?? 0) - LOG_REPEAT_MS;
+/** Describes the members that belong to another cluster, judging by the cluster id mismatches logged most recently. */
+function describeMembersOfOtherClusters({ inRecovery, recovery }: Evidence): readonly string[] {
+  const sinceMs = (recovery.windowEntries.at(-1)?.atMs ?? 0) - MISMATCH_LOOKBACK_MS;
   const mismatches = inRecovery("cluster-id-mismatch").filter(({ atMs }) => atMs >= sinceMs);
-  const clusterOf = new Map(mismatches.map(({ clusterId, node }) => [node, clusterId]));
-  const clusters = [...Map.groupBy(clusterOf.keys(), (node) => clusterOf.get(node)).values()];
+  const clusterIdByNode = new Map(mismatches.map(({ clusterId, node }) => [node, clusterId]));
+  const clusters = [...Map.groupBy(clusterIdByNode.keys(), (node) => clusterIdByNode.get(node)).values()];
   const [mainCluster = [], ...strays] = clusters.map((nodes) => nodes.sort()).sort((a, b) => b.length - a.length);
   return strays.map((nodes) => `${nodes.join(" and ")} belongs to another cluster than ${mainCluster.join(" and ")}`);
 }

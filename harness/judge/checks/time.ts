@@ -1,27 +1,27 @@
 /** Checks whether the recovery time is reliable and meets the RTO. */
 import { formatMs } from "../../core/index.ts";
 import { alertRule, longestProbeGap, loopLag, type Span } from "../../measure/index.ts";
-import { overload, MAX_CPU_WAIT_MS } from "../blame.ts";
+import { describeOverload, MAX_CPU_WAIT_MS } from "../blame.ts";
 import { failed, inconclusive, passed, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 
 /** The most that the harness's own stalls may add to the recovery time. Measured: 10 to 120 ms, depending on load. */
-const MAX_DRILL_LAG_MS = 250;
+const MAX_MAIN_THREAD_LAG_MS = 250;
 
 /** The longest tolerated gap between probes. The shortest real outage, an election, lasts five times as long. */
 const MAX_PROBE_GAP_MS = 200;
 
-/** The checks of the recovery time. If its measurement is unreliable, the RTO check is inconclusive. */
-export const TIME = {
+/** The recovery time checks. If `time-trustworthy` does not pass, the RTO check is inconclusive. */
+export const TIME_CHECKS = {
   "time-trustworthy": {
-    proves: `The members got a CPU within ${MAX_CPU_WAIT_MS} ms on average, the harness itself did not delay the recovery by more than ${MAX_DRILL_LAG_MS} ms at a time, its probes paused for no more than ${MAX_PROBE_GAP_MS} ms from the last failure to the end of the hold, and the runbook started after a real alert.`,
+    proves: `The members got a CPU within ${MAX_CPU_WAIT_MS} ms on average, the harness itself did not delay the recovery by more than ${MAX_MAIN_THREAD_LAG_MS} ms at a time, its probes paused for no more than ${MAX_PROBE_GAP_MS} ms from the last failure to the end of the hold, and the runbook started after a real alert.`,
     reason:
       "While the event loop of Node.js is blocked, timers and replies are delayed, so the measurement would include the harness.",
     source: "https://nodejs.org/en/docs/guides/dont-block-the-event-loop",
-    judge: judgeTime,
+    judge: judgeTimeReliability,
   },
 
-  /** The recovery time is a range. Passes if all of it is within the RTO, and fails if all of it is above. */
+  /** The recovery time is a range. Passes if its upper bound meets the RTO; fails if its lower bound misses it. */
   "recovery-time-within-objective": {
     proves: "The whole interval that holds the recovery time is within the objective.",
     reason:
@@ -30,38 +30,38 @@ export const TIME = {
     judge: (evidence) => {
       const { low, high, censored } = evidence.recovery.recoveryTimeMs;
       const limitMs = evidence.plan.objectives.rtoMs;
-      const objective = `the objective is ${formatMs(limitMs)}`;
-      if (low === null) return inconclusive(`No recovery time was measured; ${objective}.`);
-      const reliability = judgeTime(evidence);
+      const objectiveText = `the objective is ${formatMs(limitMs)}`;
+      if (low === null) return inconclusive(`No recovery time was measured; ${objectiveText}.`);
+      const reliability = judgeTimeReliability(evidence);
       if (reliability.outcome !== "passed")
-        return inconclusive(`The recovery time cannot be trusted; ${objective}.`, [reliability.summary]);
+        return inconclusive(`The recovery time cannot be trusted; ${objectiveText}.`, [reliability.summary]);
       const minText = formatMs(low, "down");
       const durationText = high === null ? `more than ${minText}` : `between ${minText} and ${formatMs(high, "up")}`;
-      const sentence = `The recovery took ${durationText}; ${objective}.`;
-      if (low > limitMs) return failed(sentence);
-      if (censored) return inconclusive(sentence, [], ["never-steady-again"]);
-      return high === null || high > limitMs ? inconclusive(sentence) : passed(sentence);
+      const summary = `The recovery took ${durationText}; ${objectiveText}.`;
+      if (low > limitMs) return failed(summary);
+      if (censored) return inconclusive(summary, [], ["never-steady-again"]);
+      return high === null || high > limitMs ? inconclusive(summary) : passed(summary);
     },
   },
 } satisfies Partial<Checks>;
 
-function judgeTime(evidence: Evidence): CheckResult {
+function judgeTimeReliability(evidence: Evidence): CheckResult {
   const { all, ledger, nodes, plan, recovery, timeline } = evidence;
   const fromMs = timeline.injectedAtMs;
   if (fromMs === null) return inconclusive("No fault was injected, so no time was measured.");
   const { high, low } = recovery.recoveryTimeMs;
   // If the cluster never recovered, the period ends when it was last seen down.
   const span = { fromMs, untilMs: fromMs + (high ?? low ?? 0) };
-  const overloadReason = overload(evidence, span);
+  const overloadReason = describeOverload(evidence, span);
   if (overloadReason !== null) return inconclusive(`The recovery time is unreliable: ${overloadReason}.`);
 
   const { maxMs, uncoveredMs } = loopLag(all("loop-lag"), "drill", span);
   if (maxMs === null) return inconclusive("The harness's event loop was not watched.");
-  if (uncoveredMs > MAX_DRILL_LAG_MS)
+  if (uncoveredMs > MAX_MAIN_THREAD_LAG_MS)
     return inconclusive(`The harness's event loop was not watched for ${formatMs(uncoveredMs)} of the recovery.`);
-  if (maxMs > MAX_DRILL_LAG_MS)
+  if (maxMs > MAX_MAIN_THREAD_LAG_MS)
     return inconclusive(
-      `The harness's event loop stalled for ${formatMs(maxMs)}, more than the ${formatMs(MAX_DRILL_LAG_MS)} by which it may delay the runbook.`,
+      `The harness's event loop stalled for ${formatMs(maxMs)}, more than the ${formatMs(MAX_MAIN_THREAD_LAG_MS)} by which it may delay the runbook.`,
     );
 
   const holdSpan = { nodes, fromMs: fromMs + (low ?? 0), untilMs: span.untilMs + plan.holdForMs };
@@ -73,14 +73,14 @@ function judgeTime(evidence: Evidence): CheckResult {
     );
   }
 
-  const problem = describeLateProbe(evidence, span) ?? prematureAlert(evidence);
+  const problem = describeLateProbe(evidence, span) ?? describePrematureAlert(evidence);
   if (problem !== null) return inconclusive(problem);
   const gapNote = probeGap && ` The probes paused for at most ${formatMs(probeGap.longestMs)} beyond their period.`;
   return passed(`The harness's event loop stalled for at most ${formatMs(maxMs)}.${gapNote ?? ""}`);
 }
 
-/** Checks that the alert and the runbook did not start too early, which would make the recovery time look shorter. */
-function prematureAlert({ all, nodeInfos, plan, recovery, startingNodes, timeline }: Evidence): string | null {
+/** Describes an alert or runbook start that came too early and so shortened the recovery time. Null if none did. */
+function describePrematureAlert({ all, nodeInfos, plan, recovery, startingNodes, timeline }: Evidence): string | null {
   const { detectedAtMs, injectedAtMs, runbookStartedAtMs } = timeline;
   const { detection } = plan;
   if (detection.kind === "none")
@@ -104,9 +104,9 @@ function prematureAlert({ all, nodeInfos, plan, recovery, startingNodes, timelin
     return `A service probe was acknowledged ${formatMs(detectedAtMs - lastSuccess.atMs)} before the alert, which says that none was for ${formatMs(detection.unavailableForMs)}: an early alert makes the recovery time too short.`;
   // The alert was justified only if every member had failed a probe before it fired.
   const failedProbes = probes.filter(({ ok, sentAtMs }) => ok === false && sentAtMs <= detectedAtMs);
-  const unprobedNodes = startingNodes.filter((node) => !failedProbes.some((probe) => probe.node === node));
-  if (unprobedNodes.length === 0) return null;
-  return `The alert is not confirmed: no probe through ${unprobedNodes.join(", ")} proved anything while none was acknowledged.`;
+  const nodesWithoutFailedProbe = startingNodes.filter((node) => !failedProbes.some((probe) => probe.node === node));
+  if (nodesWithoutFailedProbe.length === 0) return null;
+  return `The alert is not confirmed: no probe through ${nodesWithoutFailedProbe.join(", ")} proved anything while none was acknowledged.`;
 }
 
 /**

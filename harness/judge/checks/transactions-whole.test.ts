@@ -1,6 +1,6 @@
 /** Planted ledgers: transactions of which a member holds a part. */
 import { describe, expect, test } from "vitest";
-import { changed, entriesOf, healthyLedger, withoutItems } from "../../../fixtures/ledgers/build.ts";
+import { mapEntries, entriesOf, healthyLedger, withoutReadBackKeys } from "../../../fixtures/ledgers/build.ts";
 import type { CheckId, Ledger, OperationEntry } from "../../ledger/index.ts";
 import { judge, type Finding } from "../index.ts";
 
@@ -32,12 +32,12 @@ function find(ledger: Ledger, id: CheckId = "transactions-whole"): Finding {
 const keyOf = (parts: readonly OperationEntry[], index: number): string => parts.at(index)?.key ?? "";
 /** Turns a whole transaction unknown, as it would be without its answer. */
 const unanswered = (ledger: Ledger, transaction: number | null | undefined): Ledger =>
-  changed(ledger, "operation", (one) =>
+  mapEntries(ledger, "operation", (one) =>
     one.transaction === transaction ? { ...one, outcome: "unknown", revision: null, reason: "deadline" } : one,
   );
 /** The recovery point lies before everything: whatever was acknowledged before the runbook may be lost by design. */
 const nothingPromised = (ledger: Ledger): Ledger =>
-  changed(ledger, "recovery-point", (one) => ({ ...one, revision: "1" }));
+  mapEntries(ledger, "recovery-point", (one) => ({ ...one, revision: "1" }));
 
 test("the synthetic drill has what is to be broken here", () => {
   expect(acknowledged).toHaveLength(2);
@@ -47,7 +47,7 @@ test("the synthetic drill has what is to be broken here", () => {
 
 describe("half a transaction", () => {
   test("on one member, in one pass: failed, with both halves by name", () => {
-    const finding = find(withoutItems(healthy, (one) => one.key === keyOf(acknowledged, 1), { node: "n2" }));
+    const finding = find(withoutReadBackKeys(healthy, (one) => one.key === keyOf(acknowledged, 1), { node: "n2" }));
     const [there, missing] = acknowledged;
     expect(finding).toMatchObject({ outcome: "failed", summary: expect.stringMatching(/^1 of \d+ transactions/) });
     expect(finding.details).toEqual(
@@ -59,25 +59,25 @@ describe("half a transaction", () => {
   });
 
   test("is no matter of the recovery point: both halves have one revision", () => {
-    const torn = withoutItems(healthy, (one) => one.key === keyOf(acknowledged, 0));
+    const torn = withoutReadBackKeys(healthy, (one) => one.key === keyOf(acknowledged, 0));
     expect(find(nothingPromised(torn)).outcome).toBe("failed");
   });
 
   test("of unknown outcome is half a transaction too", () => {
     const put = applied.find((one) => one.op === "put");
-    expect(find(withoutItems(healthy, (one) => one.key === put?.key)).outcome).toBe("failed");
+    expect(find(withoutReadBackKeys(healthy, (one) => one.key === put?.key)).outcome).toBe("failed");
   });
 
   test("that is whole but lost is a loss, and not half", () => {
     const keys = new Set(acknowledged.map((one) => one.key));
-    const lost = withoutItems(healthy, (one) => keys.has(one.key));
+    const lost = withoutReadBackKeys(healthy, (one) => keys.has(one.key));
     expect(find(lost).outcome).toBe("passed");
     expect(find(lost, "acknowledged-writes-kept").outcome).toBe("failed");
   });
 
   test("held at two revisions was not applied as one", () => {
     const put = applied.find((one) => one.op === "put");
-    const apart = changed(healthy, "read-back", (part) => ({
+    const apart = mapEntries(healthy, "read-back", (part) => ({
       ...part,
       items: part.items.map((item) =>
         item.key === put?.key ? { ...item, revision: String(BigInt(item.revision ?? "") + 1n) } : item,
@@ -111,12 +111,12 @@ describe("what proves nothing", () => {
   test.each<readonly [string, Ledger, RegExp]>([
     [
       "no transaction was acknowledged",
-      changed(healthy, "operation", (one) => ({ ...one, transaction: null })),
+      mapEntries(healthy, "operation", (one) => ({ ...one, transaction: null })),
       /No transaction/,
     ],
     [
       "a member was not read",
-      changed(healthy, "read-back-end", (one) => (one.node === "n2" ? { ...one, complete: false } : one)),
+      mapEntries(healthy, "read-back-end", (one) => (one.node === "n2" ? { ...one, complete: false } : one)),
       /Not every member/,
     ],
   ])("%s: inconclusive", (_what, ledger, says) => {
@@ -125,7 +125,7 @@ describe("what proves nothing", () => {
 });
 
 test("parts of one transaction with two answers are a defect of the harness", () => {
-  const torn = changed(healthy, "operation", (one) =>
+  const torn = mapEntries(healthy, "operation", (one) =>
     one.id === acknowledged[1]?.id ? { ...one, outcome: "unknown", revision: null, reason: "deadline" } : one,
   );
   const finding = find(torn, "workload-adequate");

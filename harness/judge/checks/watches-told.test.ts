@@ -2,14 +2,14 @@
 import { describe, expect, test } from "vitest";
 import {
   AT,
-  changed,
+  mapEntries,
   entriesOf,
   healthyLedger,
   without,
   withEntries,
   type EntryOf,
 } from "../../../fixtures/ledgers/build.ts";
-import { describePlanted, findingOf, findingText } from "../../../fixtures/ledgers/planted.ts";
+import { registerPlantedBugTests, findingOf, findingText } from "../../../fixtures/ledgers/planted.ts";
 import type { JudgementPlan, Ledger, WatchEvent } from "../../ledger/index.ts";
 import type { Finding } from "../index.ts";
 
@@ -24,13 +24,13 @@ function told(
   ledger = healthy,
 ): Ledger {
   let index = 0;
-  const now = changed(ledger, "watch-events", (entry) =>
+  const now = mapEntries(ledger, "watch-events", (entry) =>
     entry.watcher === watcher ? { ...entry, events: change(entry, index++) } : entry,
   );
   const events = entriesOf(now, "watch-events")
     .filter((one) => one.watcher === watcher)
     .reduce((sum, one) => sum + one.events.length, 0);
-  return changed(now, "watcher-stopped", (one) => (one.watcher === watcher ? { ...one, events } : one));
+  return mapEntries(now, "watcher-stopped", (one) => (one.watcher === watcher ? { ...one, events } : one));
 }
 
 const own = (watcher: string): readonly EntryOf<"watch-events">[] =>
@@ -52,7 +52,7 @@ const putThenDeleted = eventsOfN1.find(
 function turnedAway(node: string | null = null): Ledger {
   const first = (one: { readonly attempt: number; readonly watcher: string }): boolean =>
     one.attempt === 1 || (node !== null && one.watcher !== `watcher-${node}`);
-  const refused = changed(healthy, "watch-open", (one) =>
+  const refused = mapEntries(healthy, "watch-open", (one) =>
     first(one) ? one : { ...one, opened: false, revision: null, reason: "permission denied" },
   );
   const unheard = without(
@@ -60,7 +60,7 @@ function turnedAway(node: string | null = null): Ledger {
     "watch-end",
     (one) => !first(one),
   );
-  return changed(unheard, "watcher-stopped", (one) => ({
+  return mapEntries(unheard, "watcher-stopped", (one) => ({
     ...one,
     events: entriesOf(unheard, "watch-events")
       .filter((entry) => entry.watcher === one.watcher)
@@ -163,7 +163,7 @@ describe("a planted bug: failed", () => {
   test("a store whose revisions went back takes a watch from a revision to come, and is silent", () => {
     // As after a restore to an older snapshot: all that is written after the runbook has revisions that n2's watcher has passed.
     const low = 1000n;
-    const rewound = changed(healthy, "operation", (one) =>
+    const rewound = mapEntries(healthy, "operation", (one) =>
       one.revision !== null && one.sentAtMs >= AT.runbookStarted
         ? { ...one, revision: String((BigInt(one.revision) % 100_000n) + low) }
         : one,
@@ -191,8 +191,8 @@ describe("told is not lost: passed", () => {
     const missed = afterReopening((index) => index > 0);
     const open = { ...reopenedN2, attempt: reopenedN2.attempt + 1, atMs: reopenedN2.atMs + 300, fromRevision: null };
     const skipped = ofN2[firstAfter + 1]?.atMs ?? 0;
-    const moved = changed(
-      changed(missed, "watch-events", (one) =>
+    const moved = mapEntries(
+      mapEntries(missed, "watch-events", (one) =>
         one.watcher === "watcher-n2" && one.attempt === reopenedN2.attempt
           ? { ...one, attempt: open.attempt, events: one.atMs <= skipped ? [] : one.events }
           : one,
@@ -201,7 +201,7 @@ describe("told is not lost: passed", () => {
       (one) => (one.watcher === "watcher-n2" && one.how === "ended" ? { ...one, attempt: open.attempt } : one),
     );
     const ledger = withEntries(
-      changed(moved, "watcher-stopped", (one) =>
+      mapEntries(moved, "watcher-stopped", (one) =>
         one.watcher === "watcher-n2"
           ? {
               ...one,
@@ -237,10 +237,10 @@ describe("told is not lost: passed", () => {
     const cut = new Set(before.slice(-3));
     const asked = String(BigInt(before.at(-4)?.revision ?? 0) + 1n);
     const lower = (revision: string): string => String(BigInt(revision) - 60n);
-    const anew = changed(healthy, "operation", (one) =>
+    const anew = mapEntries(healthy, "operation", (one) =>
       one.revision !== null && one.sentAtMs >= AT.runbookStarted ? { ...one, revision: lower(one.revision) } : one,
     );
-    const resumed = changed(anew, "watch-open", (one) =>
+    const resumed = mapEntries(anew, "watch-open", (one) =>
       one.node === "n2" && one.attempt > 1 ? { ...one, fromRevision: asked } : one,
     );
     const cutShort = told(
@@ -271,7 +271,7 @@ describe("told is not lost: passed", () => {
           one.atMs < AT.runbookStarted === isBefore && keys.get(one.key)?.length === 1 && one.id < (after?.id ?? 0),
       )?.key;
       expect(key).toBeDefined();
-      const ledger = changed(healthy, "operation", (one) =>
+      const ledger = mapEntries(healthy, "operation", (one) =>
         one.id === after?.id ? { ...one, op: "delete", key: key ?? "", valueHash: null } : one,
       );
       return ["watcher-n1", "watcher-n2", "watcher-n3"].reduce(
@@ -288,25 +288,25 @@ describe("told is not lost: passed", () => {
     const last = own("watcher-n3")
       .findLast((one) => one.atMs < AT.injecting)
       ?.events.at(-1);
-    const lost = changed(healthy, "recovery-point", (one) => ({
+    const lost = mapEntries(healthy, "recovery-point", (one) => ({
       ...one,
       revision: String(BigInt(last?.revision ?? 0) - 1n),
     }));
     const n3 = entriesOf(healthy, "watch-open").findLast((one) => one.node === "n3")?.attempt;
-    const ledger = changed(
+    const ledger = mapEntries(
       told("watcher-n3", ({ events }) => events.filter((one) => one !== last), lost),
       "watch-open",
       (one) => (one.node === "n3" && one.attempt === n3 ? { ...one, fromRevision: last?.revision ?? null } : one),
     );
     expect(find(ledger).outcome).toBe("passed");
-    const promised = changed(ledger, "recovery-point", (one) => ({ ...one, revision: last?.revision ?? null }));
+    const promised = mapEntries(ledger, "recovery-point", (one) => ({ ...one, revision: last?.revision ?? null }));
     expect(find(promised).outcome).toBe("failed");
   });
 });
 
 test("who watched at a machine that has no member any more need not be open in the end; the others must", () => {
   const gone = (ledger: Ledger, node: string): Ledger =>
-    changed(ledger, "cluster-probe", (look) => ({
+    mapEntries(ledger, "cluster-probe", (look) => ({
       ...look,
       statuses: look.statuses.map((status) => ({
         ...status,
@@ -322,7 +322,7 @@ test("who watched at a machine that has no member any more need not be open in t
 
 describe("what is not known accuses nobody: inconclusive", () => {
   const lagging = (ledger: Ledger): Ledger =>
-    changed(ledger, "loop-lag", (one) => ({ ...one, maxLagMs: deliverWithinMs }));
+    mapEntries(ledger, "loop-lag", (one) => ({ ...one, maxLagMs: deliverWithinMs }));
 
   test.each<readonly [string, Ledger, RegExp]>([
     ["no watch is taken after the fault", turnedAway(), /watcher-n1 could not watch again once the runbook was over/],
@@ -338,7 +338,7 @@ describe("what is not known accuses nobody: inconclusive", () => {
     ],
     [
       "a watcher was opened only after the fault",
-      changed(healthy, "watch-open", (one) =>
+      mapEntries(healthy, "watch-open", (one) =>
         one.attempt === 1 ? { ...one, opened: false, revision: null, reason: "deadline" } : one,
       ),
       /belong to no watch/,
@@ -373,8 +373,8 @@ describe("what is not known accuses nobody: inconclusive", () => {
       (one) => one.attempt === 1,
     );
     const finding = find(
-      changed(
-        changed(late, "watch-open", (one) =>
+      mapEntries(
+        mapEntries(late, "watch-open", (one) =>
           one.attempt === 1 ? { ...one, opened: false, revision: null, reason: "deadline" } : one,
         ),
         "watcher-stopped",
@@ -402,7 +402,7 @@ describe("what is not known accuses nobody: inconclusive", () => {
   test("an acknowledged write turned into an unknown one accuses no watcher", () => {
     const writes = entriesOf(healthy, "operation").filter((one) => one.op !== "get" && one.outcome === "acknowledged");
     for (const write of writes.filter((_one, index) => index % 25 === 0)) {
-      const ledger = changed(healthy, "operation", (one) =>
+      const ledger = mapEntries(healthy, "operation", (one) =>
         one.id === write.id ? { ...one, outcome: "unknown", revision: null, reason: "deadline" } : one,
       );
       expect(find(ledger).outcome).not.toBe("failed");
@@ -431,7 +431,7 @@ function withoutWatcher(watcher: string, ledger = healthy): Ledger {
 
 test("a watch that was taken just before we ended it owes nothing yet", () => {
   // As when a run is ended while a member that has just joined is still sending what was made meanwhile.
-  const late = changed(
+  const late = mapEntries(
     afterReopening(() => false),
     "watch-open",
     (open) => {
@@ -443,13 +443,13 @@ test("a watch that was taken just before we ended it owes nothing yet", () => {
 });
 
 /** The healthy ledger with a watch of n1 that leaves out one change, its own count kept in step. */
-const untold = changed(
-  changed(healthy, "watch-events", (one, index) => (index === 20 ? { ...one, events: one.events.slice(1) } : one)),
+const untold = mapEntries(
+  mapEntries(healthy, "watch-events", (one, index) => (index === 20 ? { ...one, events: one.events.slice(1) } : one)),
   "watcher-stopped",
   (one) => (one.watcher === entriesOf(healthy, "watch-events")[20]?.watcher ? { ...one, events: one.events - 1 } : one),
 );
 
-describePlanted([
+registerPlantedBugTests([
   ["watches-told", "a change is left out", untold, "failed", /has a gap: 1 acknowledged/],
   [
     "watches-told",

@@ -1,15 +1,15 @@
 /** Finds missing, repeated and reordered watch events. */
 import { formatMs, memoize, plural } from "../../core/index.ts";
 import type { EntryOf, OperationEntry, WatchEvent } from "../../ledger/index.ts";
-import { waitAfterFault } from "../blame.ts";
+import { spanAfterFault } from "../blame.ts";
 import { broken, failed, inconclusive, inconclusiveAt, passed, skipped, FULL_RUNS, type Checks } from "../check.ts";
 import { printable, type Evidence } from "../evidence.ts";
 import { gapOfMember, ackedNoWrite, type DataGap } from "../gaps.ts";
 import type { KeyHistory, WriteEntry } from "../key-histories.ts";
-import { keysByRevision, revisionOf, type Revision } from "../revision.ts";
+import { createRevisionKeySet, revisionOf, type Revision } from "../revision.ts";
 
-/** The watch check. It accepts a watch that breaks or is cancelled, but not one that silently skips events. */
-export const WATCHES = {
+/** A watch may disconnect or be cancelled without failing this check, but it must not silently skip events. */
+export const WATCH_CHECKS = {
   "watches-told": {
     proves:
       "A watcher on each member, open since before the fault, received every acknowledged change in order and once, or was notified that its watch had ended.",
@@ -19,19 +19,19 @@ export const WATCHES = {
     appliesTo: FULL_RUNS,
     parameters: ({ deliverWithinMs, membership }) => ({ deliverWithinMs, mayGoBack: membership.revisionMayGoBack }),
     needs: "watches",
-    acknowledgedOnly: true,
+    ignoresUnansweredWrites: true,
     judge: (evidence, { deliverWithinMs, mayGoBack }) => {
       const [noWatches] = evidence.all("no-watches");
       const records = watchRecords(evidence);
       if (records.length === 0 && noWatches !== undefined) return skipped(`There are no watches: ${noWatches.reason}.`);
-      const contradictions = records.flatMap((record) => contradictionOf(record) ?? []);
+      const contradictions = records.flatMap((record) => describeCountMismatch(record) ?? []);
       if (contradictions.length > 0) return broken("The record of a watcher contradicts itself.", contradictions);
       if (evidence.audit.violations.length > 0)
         return inconclusive("It is not known what the watchers had to receive.");
       const requiredEvents = expectedEvents(evidence);
       const resetAtMs = mayGoBack ? (evidence.timeline.runbookStartedAtMs ?? Infinity) : Infinity;
       const results = records.map((record) => judgeWatcher(record, requiredEvents, deliverWithinMs, resetAtMs));
-      const strays = foreignEvents(evidence, records, mayGoBack);
+      const strays = describeForeignEvents(evidence, records, mayGoBack);
       const staleNotes = results.flatMap(({ watcher, belowStart }) =>
         belowStart.length === 0
           ? []
@@ -39,9 +39,9 @@ export const WATCHES = {
       );
       const faults = [...strays, ...results.flatMap((finding) => finding.faults), ...(mayGoBack ? [] : staleNotes)];
       const silences = results.flatMap((finding) => finding.silences);
-      const listenerGap = silences.length === 0 ? null : findListenerStall(evidence, deliverWithinMs);
+      const listenerGap = silences.length === 0 ? null : describeHarnessStall(evidence, deliverWithinMs);
       const provenFaults = listenerGap === null ? [...faults, ...silences] : faults;
-      const waitSpan = faults.length === 0 ? waitAfterFault(evidence) : undefined;
+      const waitSpan = faults.length === 0 ? spanAfterFault(evidence) : undefined;
       if (provenFaults.length > 0)
         return failed(
           `Watchers missed events or received wrong ones in ${plural(provenFaults.length, "case")}.`,
@@ -53,8 +53,8 @@ export const WATCHES = {
       if (dataGaps.length > 0)
         return inconclusiveAt("It is not known whether every watcher received every event.", dataGaps);
       const eventCount = records.reduce((sum, record) => sum + record.events, 0);
-      const exception = ` but for ${plural(staleNotes.length, "watcher")} stranded by the revision reset, as the drill declares: clients must restart their watches`;
-      const summary = `${records.length} watchers received ${eventCount} changes in order, each once and none left out${staleNotes.length > 0 ? exception : ""}.`;
+      const exceptClause = ` but for ${plural(staleNotes.length, "watcher")} stranded by the revision reset, as the drill declares: clients must restart their watches`;
+      const summary = `${records.length} watchers received ${eventCount} changes in order, each once and none left out${staleNotes.length > 0 ? exceptClause : ""}.`;
       return passed([summary, ...records.map(describeWatcher), ...staleNotes.map((note) => `${note}.`)].join(" "));
     },
   },
@@ -85,7 +85,7 @@ function countEvents(batches: readonly EntryOf<"watch-events">[]): number {
 }
 
 /** Describes a mismatch between the ledger and the watcher's own counts, or returns null. */
-function contradictionOf({ attempts, events, sessions, stopped, watcher }: WatchRecord): string | null {
+function describeCountMismatch({ attempts, events, sessions, stopped, watcher }: WatchRecord): string | null {
   const orphanCount = events - countEvents(sessions.flatMap(({ batches }) => batches));
   if (orphanCount !== 0) return `${watcher}: ${orphanCount} events belong to no watch that was opened`;
   if (stopped === null) return null;
@@ -106,13 +106,13 @@ function evidenceGaps(evidence: Evidence, watchers: readonly JudgedWatcher[]): r
   const gaps: DataGap[] = [];
   const addGap = (description: string, isUnhealthy = false): number =>
     gaps.push({ description, gap: gapOfMember(ledger, "after-convergence", isUnhealthy) });
-  const servedNothing = (node: string, untilMs: number): boolean =>
+  const ackedNoWriteAt = (node: string, untilMs: number): boolean =>
     ackedNoWrite(ledger, node, { fromMs: untilMs, untilMs });
   if (startingNodes.length === 0) addGap("no member is recorded");
   for (const node of startingNodes)
     if (!watchers.some((finding) => finding.node === node)) addGap(`${node} was not watched`);
   const [workloadEnd] = evidence.all("workload-stopped");
-  for (const { watcher, sessions, stopped, pendingAtEnd, ...record } of watchers) {
+  for (const { watcher, sessions, stopped, dueCountOfLastWatch, ...record } of watchers) {
     const [firstWatch] = sessions;
     const lastWatch = sessions.at(-1);
     if (firstWatch === undefined || firstWatch.open.atMs > openBeforeMs)
@@ -121,18 +121,18 @@ function evidenceGaps(evidence: Evidence, watchers: readonly JudgedWatcher[]): r
     // Skip nodes that no longer host a member: their watchers got a connection error.
     else if (!nodes.includes(record.node)) continue;
     else if (lastWatch !== undefined && lastWatch.end?.how !== "ended" && (lastWatch.end?.atMs ?? Infinity) < endedAtMs)
-      addGap(`${watcher} could not watch again once the runbook was over`, servedNothing(record.node, stopped.atMs));
-    else if (lastWatch?.end?.how === "ended" && pendingAtEnd === 0)
+      addGap(`${watcher} could not watch again once the runbook was over`, ackedNoWriteAt(record.node, stopped.atMs));
+    else if (lastWatch?.end?.how === "ended" && dueCountOfLastWatch === 0)
       addGap(
         `${watcher} was open in the end, but nothing was acknowledged that it had to receive`,
-        workloadEnd !== undefined && nodes.every((node) => servedNothing(node, workloadEnd.atMs)),
+        workloadEnd !== undefined && nodes.every((node) => ackedNoWriteAt(node, workloadEnd.atMs)),
       );
   }
   return gaps;
 }
 
 /** Returns why the harness itself may have been unable to receive watch events in time, or null if it was able to. */
-function findListenerStall({ all }: Evidence, deadlineMs: number): string | null {
+function describeHarnessStall({ all }: Evidence, deadlineMs: number): string | null {
   const lags = all("loop-lag").map((entry) => entry.maxLagMs);
   if (lags.length === 0) return "the harness's event loop was not watched";
   const maxLagMs = lags.reduce((a, b) => Math.max(a, b));
@@ -151,14 +151,14 @@ function describeWatcher({ watcher, sessions, attempts }: WatchRecord): string {
     ...(compactions > 0 ? [`hit a compacted revision ${plural(compactions, "time")}`] : []),
     ...(refusals > 0 ? [`was refused ${plural(refusals, "time")}`] : []),
   ];
-  const wasOpen = ends.at(-1)?.how === "ended";
+  const wasOpenAtEnd = ends.at(-1)?.how === "ended";
   if (parts.length === 0) return `${watcher} stayed open.`;
-  return `${watcher} ${parts.join(", ")} and ${wasOpen ? "went on" : "was not open in the end"}.`;
+  return `${watcher} ${parts.join(", ")} and ${wasOpenAtEnd ? "went on" : "was not open in the end"}.`;
 }
 
 /**
  * Checks one watcher's events. A watch must deliver every change from its start revision on, and every change made
- * while it is open. `resetAtMs` is the time from which revisions may go back, or Infinity if they never may.
+ * while it is open. `resetAtMs` is the time from which revisions are allowed to go back, or else Infinity.
  */
 function judgeWatcher(record: WatchRecord, expected: readonly ExpectedEvent[], withinMs: number, resetAtMs: number) {
   /** Duplicates, gaps and wrong order among the delivered events. */
@@ -166,14 +166,14 @@ function judgeWatcher(record: WatchRecord, expected: readonly ExpectedEvent[], w
   /** Open watches that stopped delivering events. They count as failures only if the harness itself did not stall. */
   const silences: string[] = [];
   /** Writes that the watch missed because revisions went back below its start revision. */
-  const eventsBelowStart: ExpectedEvent[] = [];
+  const eventsBeforeWatchStart: ExpectedEvent[] = [];
   /** How many writes the watcher's last watch had to deliver. 0 if no watch was open at the end. */
   let finalDueCount = 0;
-  let seenEvents = keysByRevision();
-  for (const { open: opening, batches, end } of record.sessions) {
-    const startRevision = opening.fromRevision === null ? null : revisionOf(opening.fromRevision);
+  let seenEvents = createRevisionKeySet();
+  for (const { open: openEntry, batches, end } of record.sessions) {
+    const startRevision = openEntry.fromRevision === null ? null : revisionOf(openEntry.fromRevision);
     // A watch without a start revision does not resume the previous watch.
-    if (startRevision === null) seenEvents = keysByRevision();
+    if (startRevision === null) seenEvents = createRevisionKeySet();
     let maxRevision: Revision = -1;
     const addFault = (event: WatchEvent, problem: string): number =>
       faults.push(`${describeEvent(record, event)} came ${problem}`);
@@ -189,9 +189,9 @@ function judgeWatcher(record: WatchRecord, expected: readonly ExpectedEvent[], w
     }
 
     // A watch must deliver every write up to its last delivered revision and, if it stayed open, every overdue write.
-    const deadlineMs = end?.how === "ended" && opening.atMs <= end.atMs - withinMs ? end.atMs - withinMs : -Infinity;
+    const deadlineMs = end?.how === "ended" && openEntry.atMs <= end.atMs - withinMs ? end.atMs - withinMs : -Infinity;
     const dueEvents = expected.filter(({ write, revision }) => {
-      const isRequested = write.sentAtMs > opening.atMs || (startRevision !== null && revision >= startRevision);
+      const isRequested = write.sentAtMs > openEntry.atMs || (startRevision !== null && revision >= startRevision);
       // Ignore writes sent after the watch ended. After a restore they can reuse revisions that the watch had passed.
       const isAfterWatch = end !== null && write.sentAtMs >= end.atMs;
       return isRequested && !isAfterWatch && (revision <= maxRevision || write.atMs <= deadlineMs);
@@ -199,17 +199,18 @@ function judgeWatcher(record: WatchRecord, expected: readonly ExpectedEvent[], w
     if (end?.how === "ended") finalDueCount = dueEvents.length;
     const unseenEvents = dueEvents.filter(({ revision, write }) => !seenEvents.has(revision, write.key));
     // A write precedes the watch's start if its revision is lower, or if a restore reset the revisions in between.
-    const isBelowStart = ({ revision, write }: ExpectedEvent): boolean =>
-      startRevision !== null && (revision < startRevision || (opening.atMs >= resetAtMs && write.sentAtMs < resetAtMs));
-    eventsBelowStart.push(...unseenEvents.filter(isBelowStart));
-    const missedEvents = unseenEvents.filter((expectedEvent) => !isBelowStart(expectedEvent));
+    const isBeforeWatchStart = ({ revision, write }: ExpectedEvent): boolean =>
+      startRevision !== null &&
+      (revision < startRevision || (openEntry.atMs >= resetAtMs && write.sentAtMs < resetAtMs));
+    eventsBeforeWatchStart.push(...unseenEvents.filter(isBeforeWatchStart));
+    const missedEvents = unseenEvents.filter((expectedEvent) => !isBeforeWatchStart(expectedEvent));
     const skippedEvents = missedEvents.filter(({ revision }) => revision <= maxRevision);
-    const watchLabel = `${record.watcher}: the watch of attempt ${opening.attempt}, from ${startRevision === null ? "now" : `revision ${startRevision}`} on,`;
-    const silence = maxRevision < 0 ? "was accepted and then silent" : `fell silent after revision ${maxRevision}`;
+    const watchLabel = `${record.watcher}: the watch of attempt ${openEntry.attempt}, from ${startRevision === null ? "now" : `revision ${startRevision}`} on,`;
+    const silenceText = maxRevision < 0 ? "was accepted and then silent" : `fell silent after revision ${maxRevision}`;
     if (skippedEvents.length > 0) faults.push(`${watchLabel} has a gap: ${describeMissing(skippedEvents)}`);
-    else if (missedEvents.length > 0) silences.push(`${watchLabel} ${silence}: ${describeMissing(missedEvents)}`);
+    else if (missedEvents.length > 0) silences.push(`${watchLabel} ${silenceText}: ${describeMissing(missedEvents)}`);
   }
-  return { ...record, faults, silences, belowStart: eventsBelowStart, pendingAtEnd: finalDueCount };
+  return { ...record, faults, silences, belowStart: eventsBeforeWatchStart, dueCountOfLastWatch: finalDueCount };
 }
 
 function describeEvent({ watcher }: WatchRecord, { key, op, revision }: WatchEvent): string {
@@ -217,7 +218,7 @@ function describeEvent({ watcher }: WatchRecord, { key, op, revision }: WatchEve
 }
 
 /** Finds events that match no recorded write. Refused writes are left to the nothing-resurrected check. */
-function* foreignEvents({ audit, all }: Evidence, records: readonly WatchRecord[], mayGoBack: boolean) {
+function* describeForeignEvents({ audit, all }: Evidence, records: readonly WatchRecord[], mayGoBack: boolean) {
   // Skip this if the workload never stopped cleanly, because the ledger may then lack some writes.
   if (all("workload-stopped").length === 0) return;
   const explainEvent = (event: WatchEvent): string | null =>
@@ -247,7 +248,7 @@ interface ExpectedEvent {
 
 /** Lists the events that watches must deliver: all puts, and deletes of existing keys, except writes that may be lost. */
 function expectedEvents({ audit, all, plan, timeline }: Evidence): readonly ExpectedEvent[] {
-  const runbookMs = timeline.runbookStartedAtMs ?? -Infinity;
+  const runbookStartMs = timeline.runbookStartedAtMs ?? -Infinity;
   const lastKeptRevision =
     plan.recoveryPoint.kind === "everything" ? Infinity : revisionOf(audit.recoveryPointRevision ?? "-1");
   const isAckedWrite = (operation: OperationEntry): operation is WriteEntry & { readonly revision: string } =>
@@ -258,18 +259,18 @@ function expectedEvents({ audit, all, plan, timeline }: Evidence): readonly Expe
       const writes = audit.histories.byKey.get(write.key)?.writes ?? [];
       const put = writes.slice(0, writes.indexOf(write)).findLast(isAckedWrite);
       // Expect no delete event if the recovery may have lost the key. Other checks report that loss.
-      if (put?.op !== "put" || (put.sentAtMs < runbookMs && write.atMs >= runbookMs)) continue;
-      if (put.atMs < runbookMs && revisionOf(put.revision) > lastKeptRevision) continue;
+      if (put?.op !== "put" || (put.sentAtMs < runbookStartMs && write.atMs >= runbookStartMs)) continue;
+      if (put.atMs < runbookStartMs && revisionOf(put.revision) > lastKeptRevision) continue;
     }
     const revision = revisionOf(write.revision);
-    if (write.atMs >= runbookMs || revision <= lastKeptRevision) events.push({ write, revision });
+    if (write.atMs >= runbookStartMs || revision <= lastKeptRevision) events.push({ write, revision });
   }
   return events;
 }
 
 function describeMissing(events: readonly ExpectedEvent[]): string {
   const [event] = events;
-  const firstText =
+  const firstEventClause =
     event === undefined ? "" : `, the first is ${printable(event.write.key)} at revision ${event.revision}`;
-  return `${plural(events.length, "acknowledged write")} never arrived${firstText}`;
+  return `${plural(events.length, "acknowledged write")} never arrived${firstEventClause}`;
 }

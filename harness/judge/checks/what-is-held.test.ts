@@ -1,16 +1,16 @@
 /** What members hold: whole, kept, not back from the dead, and the same on all. */
 import { expect, test } from "vitest";
 import {
-  changed,
+  mapEntries,
   entriesOf,
   healthyLedger,
   NODES,
-  withItems,
+  withReadBackKeys,
   without,
-  withoutItems,
+  withoutReadBackKeys,
 } from "../../../fixtures/ledgers/build.ts";
 import { withStoredKeys, omitKey, withValue, type KeysTransform } from "../../../fixtures/ledgers/edit.ts";
-import { describePlanted, type Planted } from "../../../fixtures/ledgers/planted.ts";
+import { registerPlantedBugTests, type PlantedBugCase } from "../../../fixtures/ledgers/planted.ts";
 import { MUTANTS } from "../../../fixtures/mutants/index.ts";
 import { MARKER_MISSING, type StoredKey, type Ledger, type OperationEntry } from "../../ledger/index.ts";
 import { judge } from "../index.ts";
@@ -72,11 +72,11 @@ const halved = finalPuts.find(
 const everywhere = (change: KeysTransform): Ledger =>
   NODES.reduce((ledger, node) => withStoredKeys(ledger, node, change), healthy);
 
-const planted: readonly Planted[] = [
+const planted: readonly PlantedBugCase[] = [
   [
     "read-back-complete",
     "one member was read in part",
-    changed(healthy, "read-back-end", (one, index) =>
+    mapEntries(healthy, "read-back-end", (one, index) =>
       index === 1 ? { ...one, complete: false, reason: "deadline" } : one,
     ),
     "inconclusive",
@@ -92,28 +92,28 @@ const planted: readonly Planted[] = [
   [
     "read-back-complete",
     "items are missing",
-    changed(healthy, "read-back-end", (one, index) => (index === 0 ? { ...one, keys: one.keys + 1 } : one)),
+    mapEntries(healthy, "read-back-end", (one, index) => (index === 0 ? { ...one, keys: one.keys + 1 } : one)),
     "broken",
     /own count/,
   ],
   [
     "read-back-complete",
     "a member was read that did not hold the marker",
-    changed(healthy, "read-back-end", (one, index) => (index === 0 ? { ...one, markerValueHash: null } : one)),
+    mapEntries(healthy, "read-back-end", (one, index) => (index === 0 ? { ...one, markerValueHash: null } : one)),
     "inconclusive",
     /n1 after-convergence: it does not hold the marker write/,
   ],
   [
     "read-back-complete",
     "a member was read at no revision",
-    changed(healthy, "read-back-end", (one, index) => (index === 0 ? { ...one, revision: null } : one)),
+    mapEntries(healthy, "read-back-end", (one, index) => (index === 0 ? { ...one, revision: null } : one)),
     "broken",
     /marker write/,
   ],
   [
     "members-agree",
     "a member holds the marker, and numbers it otherwise",
-    changed(healthy, "read-back-end", (one, index) => (index === 0 ? { ...one, revision: "1" } : one)),
+    mapEntries(healthy, "read-back-end", (one, index) => (index === 0 ? { ...one, revision: "1" } : one)),
     "failed",
     /the marker write after-convergence: acknowledged at revision \d+, held at 1 on n1/,
   ],
@@ -127,7 +127,7 @@ const planted: readonly Planted[] = [
   [
     "read-back-complete",
     "there was no marker",
-    changed(healthy, "marker", (one) => ({ ...one, revision: null, reason: "deadline" })),
+    mapEntries(healthy, "marker", (one) => ({ ...one, revision: null, reason: "deadline" })),
     "broken",
     /marker write/,
   ],
@@ -149,7 +149,7 @@ const planted: readonly Planted[] = [
   [
     "transactions-whole",
     "half of one is gone",
-    withoutItems(healthy, (one) => one.key === halved.key),
+    withoutReadBackKeys(healthy, (one) => one.key === halved.key),
     "failed",
     /partly applied/,
   ],
@@ -157,7 +157,7 @@ const planted: readonly Planted[] = [
   [
     "acknowledged-writes-kept",
     "one member proves a loss, the others were not read",
-    changed(withStoredKeys(healthy, "n2", omitKey(victim.key)), "read-back-end", (one) =>
+    mapEntries(withStoredKeys(healthy, "n2", omitKey(victim.key)), "read-back-end", (one) =>
       one.node === "n2" ? one : { ...one, complete: false },
     ),
     "failed",
@@ -222,7 +222,7 @@ const planted: readonly Planted[] = [
   [
     "members-agree",
     "the hashes differ",
-    changed(healthy, "read-back-end", (one, index) =>
+    mapEntries(healthy, "read-back-end", (one, index) =>
       index === 1 && one.stateHash !== null ? { ...one, stateHash: { ...one.stateHash, hash: "other" } } : one,
     ),
     "failed",
@@ -231,7 +231,7 @@ const planted: readonly Planted[] = [
   [
     "members-agree",
     "the hashes cannot be compared",
-    changed(healthy, "read-back-end", (one, index) =>
+    mapEntries(healthy, "read-back-end", (one, index) =>
       index === 1 && one.stateHash !== null ? { ...one, stateHash: { ...one.stateHash, compactRevision: "7" } } : one,
     ),
     "inconclusive",
@@ -240,13 +240,13 @@ const planted: readonly Planted[] = [
   [
     "members-agree",
     "a hash is missing",
-    changed(healthy, "read-back-end", (one, index) => (index === 1 ? { ...one, stateHash: null } : one)),
+    mapEntries(healthy, "read-back-end", (one, index) => (index === 1 ? { ...one, stateHash: null } : one)),
     "inconclusive",
     /not comparable/,
   ],
 ];
 
-describePlanted(planted);
+registerPlantedBugTests(planted);
 
 test("members that answer differently are a finding, although every probe is good and steady state holds", () => {
   // A write that nobody was told of: to lack it is no loss, and to have it is no phantom. Only that they differ is wrong.
@@ -260,7 +260,9 @@ test("members that answer differently are a finding, although every probe is goo
   ) as OperationEntry;
   const first = entriesOf(healthy, "read-back")[0]?.items[0] as StoredKey;
   const extra: StoredKey = { ...first, key: unanswered.key, valueHash: unanswered.valueHash ?? "", version: "1" };
-  const differing = withItems(healthy, (items) => (items.includes(first) ? [...items, extra] : items), { node: "n2" });
+  const differing = withReadBackKeys(healthy, (items) => (items.includes(first) ? [...items, extra] : items), {
+    node: "n2",
+  });
   const result = judge(differing);
   expect(result.findings.filter((one) => one.outcome !== "passed").map((one) => [one.checkId, one.outcome])).toEqual([
     ["members-agree", "failed"],

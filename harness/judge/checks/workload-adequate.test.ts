@@ -1,7 +1,7 @@
 /** A workload that says too little, or whose record is not whole. */
 import { expect, test } from "vitest";
-import { AT, changed, entriesOf, healthyLedger, without, withEntries } from "../../../fixtures/ledgers/build.ts";
-import { describePlanted, type Planted } from "../../../fixtures/ledgers/planted.ts";
+import { AT, mapEntries, entriesOf, healthyLedger, without, withEntries } from "../../../fixtures/ledgers/build.ts";
+import { registerPlantedBugTests, type PlantedBugCase } from "../../../fixtures/ledgers/planted.ts";
 import type { OperationEntry } from "../../ledger/index.ts";
 import { judge } from "../judge.ts";
 
@@ -24,7 +24,7 @@ const putBeforeDelete = entriesOf(healthy, "operation").findLast(
   (one) => one.key === deleted.key && one.op === "put" && one.outcome === "acknowledged" && one.id < deleted.id,
 ) as OperationEntry;
 
-const planted: readonly Planted[] = [
+const planted: readonly PlantedBugCase[] = [
   [
     "workload-adequate",
     "an operation is missing",
@@ -42,14 +42,14 @@ const planted: readonly Planted[] = [
   [
     "workload-adequate",
     "two clients write one key",
-    changed(healthy, "operation", (one) => (one.id === deleted.id ? { ...one, client: "c9" } : one)),
+    mapEntries(healthy, "operation", (one) => (one.id === deleted.id ? { ...one, client: "c9" } : one)),
     "broken",
     /two clients/,
   ],
   [
     "workload-adequate",
     "a key is used after an unknown outcome",
-    changed(healthy, "operation", (one) =>
+    mapEntries(healthy, "operation", (one) =>
       one.id === putBeforeDelete.id ? { ...one, outcome: "unknown", revision: null } : one,
     ),
     "broken",
@@ -58,7 +58,7 @@ const planted: readonly Planted[] = [
   [
     "workload-adequate",
     "two writes of one key overlap",
-    changed(healthy, "operation", (one) =>
+    mapEntries(healthy, "operation", (one) =>
       one.id === deleted.id ? { ...one, sentAtMs: putBeforeDelete.sentAtMs } : one,
     ),
     "broken",
@@ -67,14 +67,14 @@ const planted: readonly Planted[] = [
   [
     "workload-adequate",
     "a write is acknowledged after the marker",
-    changed(healthy, "operation", (one) => (one.id === victim.id ? { ...one, atMs: AT.marker + 1 } : one)),
+    mapEntries(healthy, "operation", (one) => (one.id === victim.id ? { ...one, atMs: AT.marker + 1 } : one)),
     "broken",
     /after the marker write/,
   ],
   [
     "workload-adequate",
     "too little is acknowledged",
-    changed(healthy, "operation", (one) =>
+    mapEntries(healthy, "operation", (one) =>
       one.scheduledAtMs > 8000 && one.scheduledAtMs < 9000 ? { ...one, outcome: "refused", revision: null } : one,
     ),
     "inconclusive",
@@ -83,7 +83,7 @@ const planted: readonly Planted[] = [
   [
     "workload-adequate",
     "the last write is long ago",
-    changed(healthy, "operation", (one) =>
+    mapEntries(healthy, "operation", (one) =>
       one.atMs > 9900 && one.atMs < AT.injecting ? { ...one, outcome: "refused", revision: null } : one,
     ),
     "inconclusive",
@@ -92,7 +92,7 @@ const planted: readonly Planted[] = [
   [
     "workload-adequate",
     "a write is acknowledged long after its own deadline, though the loop was awake",
-    changed(healthy, "operation", (one) =>
+    mapEntries(healthy, "operation", (one) =>
       one.id === victim.id ? { ...one, sentAtMs: one.atMs - healthy.header.plan.workload.timeoutMs - 300 } : one,
     ),
     "inconclusive",
@@ -101,21 +101,21 @@ const planted: readonly Planted[] = [
   [
     "workload-adequate",
     "the schedule was not kept",
-    changed(healthy, "workload-stopped", (one) => ({ ...one, skippedTicks: 3 })),
+    mapEntries(healthy, "workload-stopped", (one) => ({ ...one, skippedTicks: 3 })),
     "inconclusive",
     /3 ticks/,
   ],
 ];
 
-describePlanted(planted);
+registerPlantedBugTests(planted);
 
 test.each([
   [110, "passed"],
   [90, "inconclusive"],
 ])("a write acknowledged 300 ms late, while the loop stalled for %i ms at a time: %s", (maxLagMs, outcome) => {
-  const late = changed(healthy, "operation", (one) =>
+  const late = mapEntries(healthy, "operation", (one) =>
     one.id === victim.id ? { ...one, sentAtMs: one.atMs - healthy.header.plan.workload.timeoutMs - 300 } : one,
   );
-  const still = changed(late, "loop-lag", (one) => (one.loop === "drill" ? { ...one, maxLagMs } : one));
+  const still = mapEntries(late, "loop-lag", (one) => (one.loop === "drill" ? { ...one, maxLagMs } : one));
   expect(judge(still).findings.find(({ checkId }) => checkId === "workload-adequate")?.outcome).toBe(outcome);
 });

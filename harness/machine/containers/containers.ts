@@ -14,7 +14,7 @@ import type { Substrate } from "../substrate.ts";
 import {
   makeRunNetwork,
   removeContainer,
-  removeFromEngine,
+  removeRunResources,
   RUN_LABEL,
   runDocker,
   type EngineAddress,
@@ -34,7 +34,7 @@ export async function openDockerSubstrate(options: DockerSubstrateOptions): Prom
     let machineCount = 0;
     return {
       newSlot: () => containerSlot(options, network, network.address(++machineCount)),
-      [Symbol.asyncDispose]: async () => void (await removeFromEngine(engine, run.runId)),
+      [Symbol.asyncDispose]: async () => void (await removeRunResources(engine, run.runId)),
     };
   });
 }
@@ -46,8 +46,8 @@ function containerSlot({ engine, image, run }: DockerSubstrateOptions, network: 
     const container = new MachineContainer(image, network.name, address, [dirname(options.disk), ...options.libraries]);
     const pid = await startContainer(engine, name, container.withLabels({ [RUN_LABEL]: run.runId }));
     for (const folder of mounted)
-      await runOnHost(`cannot mount ${folder} in a container`, ["perl", "-e", SHARE_MOUNT, folder, String(pid)]);
-    if (hasDocker) await installEngine(options.disk);
+      await runOnHost(`cannot mount ${folder} in a container`, ["perl", "-e", SHARE_MOUNT_SCRIPT, folder, String(pid)]);
+    if (hasDocker) await installDockerUnit(options.disk);
     const machine = await bootMachine({
       ...options,
       isPrivileged: hasDocker,
@@ -71,7 +71,7 @@ function containerSlot({ engine, image, run }: DockerSubstrateOptions, network: 
 
 /** Starts a container and returns the host pid of its init process. testcontainers' reaper is not used. */
 async function startContainer(engine: EngineAddress, name: string, container: GenericContainer): Promise<number> {
-  // testcontainers selects its engine only through DOCKER_HOST. A worker never uses more than one engine.
+  // testcontainers selects its engine only through DOCKER_HOST. Setting it is safe: a worker uses only one engine.
   if (engine.host !== null) process.env["DOCKER_HOST"] = engine.host;
   try {
     const startedContainer = await container
@@ -102,7 +102,7 @@ class MachineContainer extends GenericContainer {
  * A Perl script that copies a mount from the worker's namespace, which Docker cannot see, into a container. It calls
  * open_tree(2) and move_mount(2) by number (Linux 5.2 or later; the same on all architectures).
  */
-const SHARE_MOUNT = String.raw`
+const SHARE_MOUNT_SCRIPT = String.raw`
 my ($folder, $holder) = @ARGV;
 my $tree = syscall(428, -100, $folder, 1); # open_tree, AT_FDCWD, OPEN_TREE_CLONE
 die "open_tree: $!\n" if $tree < 0;
@@ -129,10 +129,10 @@ WantedBy=multi-user.target
 `;
 
 /** How long to wait for dockerd, which usually starts in 2 s. */
-const REPLY_TIMEOUT_MS = 60_000;
+const ENGINE_START_TIMEOUT_MS = 60_000;
 const POLL_INTERVAL_MS = 100;
 
-async function installEngine(disk: string): Promise<void> {
+async function installDockerUnit(disk: string): Promise<void> {
   const unitFolder = join(disk, "etc/systemd/system");
   await writeFile(join(unitFolder, "docker.service"), DOCKER_UNIT);
   await symlink("/etc/systemd/system/docker.service", join(unitFolder, "multi-user.target.wants/docker.service"));
@@ -141,7 +141,7 @@ async function installEngine(disk: string): Promise<void> {
 /** Waits for the machine's Docker engine and returns its address on the host. */
 async function waitForEngine(initPid: number, { client }: EngineAddress): Promise<EngineAddress> {
   const engine = { client, host: `unix:///proc/${initPid}/root/run/docker.sock` };
-  const deadlineMs = performance.now() + REPLY_TIMEOUT_MS;
+  const deadlineMs = performance.now() + ENGINE_START_TIMEOUT_MS;
   for (;;) {
     try {
       await runDocker(engine, ["version"]);

@@ -1,9 +1,9 @@
 /** The contract of every substrate, and what containers add to it, on the engine that answers here. */
 import { describe, expect, it } from "vitest";
-import { describeSubstrate } from "../../../fixtures/machine/contract.ts";
+import { registerSubstrateTests } from "../../../fixtures/machine/contract.ts";
 import { withNode, type SubstrateUnderTest } from "../../../fixtures/machine/contract/under-test.ts";
 import { messageOf } from "../../core/index.ts";
-import { labelledProcesses, showProcess } from "../process/labelled-processes.ts";
+import { labelledProcesses, formatProcess } from "../process/labelled-processes.ts";
 import { SUBSTRATES } from "../kinds.ts";
 import { listRunResources, type DockerResources } from "./engine.ts";
 
@@ -23,13 +23,13 @@ async function inDocker(runId: string): Promise<DockerResources> {
 const under: SubstrateUnderTest = {
   name: "containers",
   open: ({ run: context, recorder }) => SUBSTRATES.docker.open({ engine: here, image, run: context, recorder }),
-  processesOf: (runId) => labelledProcesses(runId).map(showProcess),
+  listRunProcesses: (runId) => labelledProcesses(runId).map(formatProcess),
 };
 
 describe.skipIf(typeof hostSupport === "string")(
   `containers${typeof hostSupport === "string" ? ` (${hostSupport})` : ""}`,
   () => {
-    describeSubstrate(under);
+    registerSubstrateTests(under);
 
     it("leave nothing in the engine, and nothing of another run is touched", async () => {
       await withNode(under, async (_node, other) => {

@@ -47,7 +47,7 @@ export async function runDocker(
   }
 }
 
-// A run's Docker containers and networks. Nothing without the run's label is touched.
+// The code below manages a run's Docker containers and networks. It touches only those with the run's label.
 
 export const RUN_LABEL = "drillbook.run";
 
@@ -69,8 +69,8 @@ export async function listRunResources(engine: EngineAddress, runId: string): Pr
   return { containers: containers.match(/.+/g) ?? [], networks: networks.match(/.+/g) ?? [] };
 }
 
-/** Removes the run's containers and networks and returns one line for each. Throws if any remain. */
-export async function removeFromEngine(engine: EngineAddress, runId: string): Promise<readonly string[]> {
+/** Removes the run's containers and networks, and returns a description of each. Throws if any remain. */
+export async function removeRunResources(engine: EngineAddress, runId: string): Promise<readonly string[]> {
   const removedItems = new Set<string>();
   const deadlineMs = performance.now() + REMOVE_TIMEOUT_MS;
   for (;;) {

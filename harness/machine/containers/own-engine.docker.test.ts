@@ -1,9 +1,14 @@
 /** Machines with a Docker engine of their own, on the engine that answers here. */
 import { describe, expect, it } from "vitest";
-import { PROGRAMS, run, withNode, type SubstrateUnderTest } from "../../../fixtures/machine/contract/under-test.ts";
+import {
+  PROGRAMS,
+  runBlock,
+  withNode,
+  type SubstrateUnderTest,
+} from "../../../fixtures/machine/contract/under-test.ts";
 import { messageOf } from "../../core/index.ts";
 import { SUBSTRATES } from "../kinds.ts";
-import { labelledProcesses, showProcess } from "../process/labelled-processes.ts";
+import { labelledProcesses, formatProcess } from "../process/labelled-processes.ts";
 import { runDocker } from "./engine.ts";
 
 const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
@@ -14,7 +19,7 @@ const image = typeof hostSupport === "string" ? null : (await hostSupport.prepar
 const under: SubstrateUnderTest = {
   name: "machines with engines",
   open: ({ run: context, recorder }) => SUBSTRATES.docker.open({ engine: here, image, run: context, recorder }),
-  processesOf: (runId) => labelledProcesses(runId).map(showProcess),
+  listRunProcesses: (runId) => labelledProcesses(runId).map(formatProcess),
 };
 
 /** On the machine: an image without a base, and a container of it that writes into a folder of the machine, and serves on its network. */
@@ -36,7 +41,7 @@ describe.skipIf(typeof hostSupport === "string")(
         expect(plain.engine()).toBeNull();
         const node = await substrate.createNode({ name: "vm1", programs: PROGRAMS, hasDocker: true });
         const shell = await node.openSession({});
-        expect((await run(shell, START_OWN)).output).toBe("answered\nkept\nown\n");
+        expect((await runBlock(shell, START_OWN)).output).toBe("answered\nkept\nown\n");
         const page = await fetch(`http://${node.address}:8080/page`);
         expect(await page.text()).toBe("answered\n");
         const own = node.engine();
@@ -49,9 +54,9 @@ describe.skipIf(typeof hostSupport === "string")(
 
         await node.installMachine();
         await using fresh = await node.openSession({});
-        expect((await run(fresh, "docker ps --all --quiet; docker image ls --quiet; ls /var/lib/own")).output).toMatch(
-          /^ls: cannot access/,
-        );
+        expect(
+          (await runBlock(fresh, "docker ps --all --quiet; docker image ls --quiet; ls /var/lib/own")).output,
+        ).toMatch(/^ls: cannot access/);
       }));
   },
 );

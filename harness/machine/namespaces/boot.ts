@@ -1,4 +1,4 @@
-/** Boots systemd in its own mount, PID, network, UTS and user namespaces. The machine's root cannot affect the host. */
+/** Boots systemd in new mount, PID, network, UTS and user namespaces, so its root user cannot affect the host. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
@@ -14,14 +14,14 @@ export interface BootOptions {
   readonly runId: string;
   /** Absolute path of the machine's root folder on the host (disk.ts). */
   readonly disk: string;
-  /** The host folder to mount at /usr/local. Writes go to an overlay in `local`. */
+  /** The host folder to mount at /usr/local. The machine's changes to it go to an overlay in the folder `local`. */
   readonly programs: string;
   readonly local: string;
   /** Host folders with shared libraries, mounted at the same paths. */
   readonly libraries: readonly string[];
   /** The machine's cgroup. */
   readonly group: string;
-  /** Command prefix that provides the machine's /usr. Default: the host's /usr. */
+  /** A command prefix that enters the container whose /usr the machine uses. Default: none, for the host's /usr. */
   readonly prefix?: readonly string[];
   /** Grants host root privileges, which a nested Docker engine needs. Default: false. */
   readonly isPrivileged?: boolean;
@@ -30,10 +30,10 @@ export interface BootOptions {
 }
 
 /**
- * This script mounts the file systems before it enters the user namespace, so that the machine's root cannot unmount or
+ * This script mounts the file systems before it enters the user namespace, so the machine's root user cannot unmount or
  * remount them. It then starts systemd as PID 1, with uids and gids mapped one to one.
  */
-const BOOT = String.raw`
+const BOOT_SCRIPT = String.raw`
 set -eu
 disk=$1 name=$2 programs=$3 local=$4 label=$5 privileged=$6
 shift 6
@@ -114,13 +114,13 @@ fi
 exec unshare --user --mount --uts --ipc --net bash --noprofile --norc -c "until read -r _ </proc/1/uid_map; do :; done$start" init "$name" "$label" "$only_root"
 `;
 
-const POLL_EVERY_MS = 5;
+const POLL_INTERVAL_MS = 5;
 
 /** A running machine. Disposing kills all its processes. */
 export interface BootedMachine extends AsyncDisposable {
-  /** The pid of the machine's init, in the worker's namespace. */
+  /** The pid of the machine's init process (systemd), as the worker sees it. */
   readonly init: number;
-  /** Resolves when init exits. */
+  /** Resolves when the machine's init process exits. */
   readonly ended: Promise<void>;
   /** The machine's Docker engine, if any. */
   readonly engine?: EngineAddress;
@@ -129,17 +129,33 @@ export interface BootedMachine extends AsyncDisposable {
 /** Boots a machine. @throws DrillError `environment` if a mount or namespace cannot be created. */
 export async function bootMachine(options: BootOptions): Promise<BootedMachine> {
   const { disk, group, prefix = [], isPrivileged = false, libraries, local, name, attach, programs, runId } = options;
-  const script = 'echo 0 >"$1/cgroup.procs"; shift; exec "$@"';
+  const joinCgroupScript = 'echo 0 >"$1/cgroup.procs"; shift; exec "$@"';
   const unshare = ["unshare", "--cgroup", "--mount-proc", "--pid", "--propagation=private", "--fork", "--kill-child"];
   // Pass --norc, because with a socket as stdin bash assumes an ssh session and reads ~/.bashrc.
-  const opts = ["--norc", "-c"];
-  const label = `${RUN_LABEL_VARIABLE}=${runId}`;
-  const args = [disk, name, programs, local, label, isPrivileged ? "yes" : "", ...libraries];
+  const bashFlags = ["--norc", "-c"];
+  const runLabelAssignment = `${RUN_LABEL_VARIABLE}=${runId}`;
+  const args = [disk, name, programs, local, runLabelAssignment, isPrivileged ? "yes" : "", ...libraries];
   const child = atNormalPriority(() =>
-    spawn("bash", [...opts, script, "boot", group, ...prefix, ...unshare, "bash", ...opts, BOOT, "boot", ...args], {
-      env: { PATH, [RUN_LABEL_VARIABLE]: runId },
-      stdio: ["pipe", "pipe", "pipe"],
-    }),
+    spawn(
+      "bash",
+      [
+        ...bashFlags,
+        joinCgroupScript,
+        "boot",
+        group,
+        ...prefix,
+        ...unshare,
+        "bash",
+        ...bashFlags,
+        BOOT_SCRIPT,
+        "boot",
+        ...args,
+      ],
+      {
+        env: { PATH, [RUN_LABEL_VARIABLE]: runId },
+        stdio: ["pipe", "pipe", "pipe"],
+      },
+    ),
   );
   const ended = once(child, "exit").then(() => {});
   let stderr = "";
@@ -157,14 +173,14 @@ export async function bootMachine(options: BootOptions): Promise<BootedMachine> 
   }
   child.stdin.end("\n");
   // systemd accepts commands once this socket exists.
-  while (!existsSync(`/proc/${init}/root/run/systemd/private`)) await delay(POLL_EVERY_MS);
-  const identity = identityOf(init) ?? { pid: init, startTime: "" };
+  while (!existsSync(`/proc/${init}/root/run/systemd/private`)) await delay(POLL_INTERVAL_MS);
+  const initIdentity = identityOf(init) ?? { pid: init, startTime: "" };
   return {
     init,
     ended,
     [Symbol.asyncDispose]: async () => {
       // Kill the machine's init explicitly. It has entered a user namespace, so it does not die with its parent.
-      if (isAlive(identity)) process.kill(init, "SIGKILL");
+      if (isAlive(initIdentity)) process.kill(init, "SIGKILL");
       await ended;
     },
   };

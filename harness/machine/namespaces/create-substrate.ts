@@ -8,7 +8,7 @@ import { absentInNamespaces } from "../capabilities.ts";
 import { removeTree } from "../process/paths.ts";
 import type { Substrate } from "../substrate.ts";
 import { bootMachine } from "./boot.ts";
-import { openGroup, removeGroup } from "./group.ts";
+import { openRunCgroup, removeCgroup } from "./group.ts";
 import { openMachines, type Slot, type MachineHost } from "./machines.ts";
 import { openBridge } from "./network.ts";
 
@@ -25,7 +25,7 @@ export async function createSubstrate(
 ): Promise<Substrate> {
   await using cleanup = new AsyncDisposableStack();
   cleanup.defer(await claimWorkFolder(run));
-  const group = cleanup.adopt(await openGroup(run.runId, run.workDir), removeGroup);
+  const group = cleanup.adopt(await openRunCgroup(run.runId, run.workDir), removeCgroup);
   const host = cleanup.use(await createHost());
   const machines = cleanup.use(await openMachines({ run, recorder, host, group }));
   const resources = cleanup.move();
@@ -33,16 +33,16 @@ export async function createSubstrate(
   return { ...properties, ...machines, [Symbol.asyncDispose]: () => (disposal ??= resources.disposeAsync()) };
 }
 
-/** Creates the work folder with a random marker. Returns a function that removes the folder if the marker is unchanged. */
+/** Creates the work folder with a marker file. The returned function removes the folder if the marker is intact. */
 async function claimWorkFolder({ runId, workDir }: RunContext): Promise<() => Promise<void>> {
   await mkdir(workDir, { recursive: true, mode: 0o700 });
   if ((await readdir(workDir)).length > 0)
     throw new DrillError("harness", "provision", `the work folder ${workDir} is not empty, and would be removed`);
-  const file = join(workDir, ".drillbook-run");
+  const markerFile = join(workDir, ".drillbook-run");
   const nonce = `${runId}:${randomBytes(16).toString("hex")}`;
-  await writeFile(file, nonce, { mode: 0o600 });
+  await writeFile(markerFile, nonce, { mode: 0o600 });
   return async () => {
-    if ((await readFile(file, "utf8").catch(() => null)) === nonce) await removeTree(workDir);
+    if ((await readFile(markerFile, "utf8").catch(() => null)) === nonce) await removeTree(workDir);
   };
 }
 

@@ -4,7 +4,7 @@ import { chmod, lstat, mkdir, readFile, rename, symlink, writeFile } from "node:
 import { dirname, join, normalize } from "node:path";
 import { DrillError, RUN_LABEL_VARIABLE } from "../../core/index.ts";
 import { removeTree, SYSTEM_PATH } from "../process/paths.ts";
-import { UNSET_VARIABLE } from "../shell-driver.ts";
+import { UNSET_LIST_VARIABLE } from "../shell-driver.ts";
 import type { Node } from "../substrate.ts";
 
 export const PATH = SYSTEM_PATH;
@@ -15,7 +15,7 @@ export interface SshKey {
   readonly public: string;
 }
 
-const FOLDERS = [
+const FOLDER_LISTS = [
   "etc/pam.d etc/ssh etc/ssl/certs etc/systemd/journald.conf.d etc/systemd/system.conf.d etc/systemd/system/multi-user.target.wants",
   "etc/systemd/system/sysinit.target.wants var/backups var/cache var/lib var/log/journal var/spool",
   "usr run proc sys dev home srv opt mnt media root tmp var/tmp",
@@ -24,8 +24,8 @@ const FOLDERS = [
 /** Symlinks for a merged /usr, standard on Debian and Ubuntu since 2022. */
 const LINKS_TO_USR = ["bin", "sbin", "lib", "lib32", "lib64"];
 
-/** The systemd units that start at boot. The distribution's own list (its `.wants` folders) is not mounted. */
-const BOOT_UNITS = {
+/** The systemd units that start at boot. They replace the distribution's own `.wants` folders. */
+const BOOT_UNITS_BY_TARGET = {
   "sysinit.target": ["systemd-journald.service", "systemd-journal-flush.service", "systemd-tmpfiles-setup.service"],
   "multi-user.target": ["ssh.service", "sessions.service"],
 };
@@ -35,8 +35,8 @@ export function isSystemService(service: string): boolean {
   return /^(systemd-.*|ssh|sessions|docker)$/.test(service);
 }
 
-/** The machine's child cgroup for shell sessions. */
-export const SESSIONS = "sessions";
+/** The name of the cgroup, below the machine's own cgroup, that holds the shell sessions. */
+export const SESSIONS_CGROUP = "sessions";
 
 /**
  * A systemd unit that kills the shell sessions at shutdown, as logind would. Without it the shutdown hangs, because
@@ -45,7 +45,7 @@ export const SESSIONS = "sessions";
 const SESSIONS_UNIT = `[Service]
 Type=oneshot
 RemainAfterExit=yes
-ExecStop=/bin/sh -c 'echo 1 >/sys/fs/cgroup/${SESSIONS}/cgroup.kill'
+ExecStop=/bin/sh -c 'echo 1 >/sys/fs/cgroup/${SESSIONS_CGROUP}/cgroup.kill'
 `;
 
 const SSH_UNIT = `[Unit]
@@ -60,7 +60,7 @@ Restart=on-failure
 WantedBy=multi-user.target
 `;
 
-const SSHD_CONFIG = `AcceptEnv ${UNSET_VARIABLE}
+const SSHD_CONFIG = `AcceptEnv ${UNSET_LIST_VARIABLE}
 HostKey /etc/ssh/ssh_host_ed25519_key
 PermitRootLogin yes
 PrintMotd no
@@ -75,19 +75,19 @@ const SSH_CONFIG = `Host *
   BatchMode yes
   ConnectTimeout 10
   KexAlgorithms curve25519-sha256
-  SendEnv ${UNSET_VARIABLE}
+  SendEnv ${UNSET_LIST_VARIABLE}
 `;
 
-/** The sudoers file. It keeps the `ETCDCTL_*` variables, which replace a system-wide etcdctl configuration here. */
-const SUDOERS = `Defaults env_keep += "ETCDCTL_* ${UNSET_VARIABLE} ${RUN_LABEL_VARIABLE}", secure_path="${PATH}", preserve_groups
+/** The sudoers file. It preserves the `ETCDCTL_*` variables, so that `sudo etcdctl` finds its credentials. */
+const SUDOERS = `Defaults env_keep += "ETCDCTL_* ${UNSET_LIST_VARIABLE} ${RUN_LABEL_VARIABLE}", secure_path="${PATH}", preserve_groups
 root ALL=(ALL:ALL) NOPASSWD: ALL
 `;
 
-const USERS = `root:x:0:0:root:/root:/bin/bash
+const PASSWD_ENTRIES = `root:x:0:0:root:/root:/bin/bash
 sshd:x:990:65534::/run/sshd:/usr/sbin/nologin
 etcd:x:991:991::/var/lib/etcd:/usr/sbin/nologin
 `;
-const PAM = ["auth", "account", "password", "session"].map((kind) => `${kind} sufficient pam_permit.so\n`);
+const PAM_RULES = ["auth", "account", "password", "session"].map((kind) => `${kind} sufficient pam_permit.so\n`);
 
 /** Creates a root file system in an empty folder. */
 export async function populateDisk(disk: string, name: string, runId: string, key: SshKey): Promise<void> {
@@ -99,7 +99,7 @@ export async function populateDisk(disk: string, name: string, runId: string, ke
       .filter((line) => Number(line.split(":")[2]) < 1000 && !/^(root|sshd|etcd):/.test(line));
     await writeToDisk(`etc/${file}`, `${entries}${systemEntries.join("\n")}\n`);
   };
-  for (const folder of FOLDERS.flatMap((folderList) => folderList.split(" ")))
+  for (const folder of FOLDER_LISTS.flatMap((folderList) => folderList.split(" ")))
     await mkdir(join(disk, folder), { recursive: true });
   await Promise.all(["tmp", "var/tmp"].map(async (folder) => chmod(join(disk, folder), 0o1777)));
   await mkdir(join(disk, "root/.ssh"), { mode: 0o700 });
@@ -108,11 +108,11 @@ export async function populateDisk(disk: string, name: string, runId: string, ke
       await symlink(readlinkSync(`/${link}`), join(disk, link));
   }
   await symlink("/run", join(disk, "var/run"));
-  for (const [target, units] of Object.entries(BOOT_UNITS))
+  for (const [target, units] of Object.entries(BOOT_UNITS_BY_TARGET))
     for (const unit of units)
       await symlink(`/lib/systemd/system/${unit}`, join(disk, `etc/systemd/system/${target}.wants`, unit));
   await Promise.all([
-    writeAccounts("passwd", USERS),
+    writeAccounts("passwd", PASSWD_ENTRIES),
     writeAccounts("group", "root:x:0:\netcd:x:991:\n"),
     writeToDisk("etc/shadow", "root:*:19000:0:99999:7:::\n", 0o600),
     writeToDisk("etc/sudoers", SUDOERS, 0o400),
@@ -120,7 +120,7 @@ export async function populateDisk(disk: string, name: string, runId: string, ke
     writeToDisk("etc/hostname", `${name}\n`),
     writeToDisk("etc/fstab", ""),
     writeToDisk("etc/machine-id", `${crypto.randomUUID().replaceAll("-", "")}\n`),
-    writeToDisk("etc/pam.d/other", PAM.join("")),
+    writeToDisk("etc/pam.d/other", PAM_RULES.join("")),
     writeToDisk("etc/systemd/system/ssh.service", SSH_UNIT),
     writeToDisk("etc/systemd/system/sessions.service", SESSIONS_UNIT),
     // Turn off the journal's rate limit, which would drop log lines.
@@ -136,13 +136,13 @@ export async function populateDisk(disk: string, name: string, runId: string, ke
   ]);
 }
 
-// Host access to a machine's files. Symlinks must never escape its disk.
+// The functions below access a machine's files from the host. They must not follow symlinks out of its disk.
 
 /**
  * File operations on a machine's disk. Paths are relative to the machine's root. `stashDir` must be on the same file
  * system, but outside the disk.
  */
-export function filesOf(
+export function diskFileOperations(
   disk: string,
   stashDir: string,
 ): Pick<Node, "moveBack" | "exists" | "readFile" | "remove" | "setAside" | "writeFile"> {
@@ -154,13 +154,13 @@ export function filesOf(
       await writeFile(file, content, { mode });
     },
     exists: async (path) => existsSync(join(disk, path)),
-    remove: async (path) => removeTree(await hostPath(disk, path)),
+    remove: async (path) => removeTree(await toHostPath(disk, path)),
     setAside: async (path, stashName) => {
       await mkdir(stashDir, { recursive: true });
-      await rename(await hostPath(disk, path), join(stashDir, stashName));
+      await rename(await toHostPath(disk, path), join(stashDir, stashName));
     },
     moveBack: async (stashName, path) => {
-      const destination = await hostPath(disk, path);
+      const destination = await toHostPath(disk, path);
       await mkdir(dirname(destination), { recursive: true });
       await rename(join(stashDir, stashName), destination);
     },
@@ -168,21 +168,21 @@ export function filesOf(
 }
 
 /** Converts a machine path to a host path. Throws if a parent folder is a symlink. */
-async function hostPath(disk: string, path: string): Promise<string> {
+async function toHostPath(disk: string, path: string): Promise<string> {
   const file = join(disk, normalize(`/${path}`));
   for (let parent = dirname(file); parent !== disk && parent.startsWith(disk); parent = dirname(parent))
-    if (await isLink(parent)) throw accessError(path, `${parent.slice(disk.length)} is a link`);
+    if (await isSymlink(parent)) throw accessError(path, `${parent.slice(disk.length)} is a link`);
   if (file === `${disk}/`) throw accessError(path, "it is the whole disk");
   return file;
 }
 
 async function symlinkFreePath(disk: string, path: string): Promise<string> {
-  const file = await hostPath(disk, path);
-  if (await isLink(file)) throw accessError(path, "it is a link");
+  const file = await toHostPath(disk, path);
+  if (await isSymlink(file)) throw accessError(path, "it is a link");
   return file;
 }
 
-async function isLink(path: string): Promise<boolean> {
+async function isSymlink(path: string): Promise<boolean> {
   return (await lstat(path).catch(() => null))?.isSymbolicLink() === true;
 }
 

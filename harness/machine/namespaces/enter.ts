@@ -12,19 +12,19 @@ import { SHELL_DRIVER } from "../shell-driver.ts";
 import type { ShellConnection } from "../shell-session.ts";
 
 /** The nsenter prefix that runs a command as root in the machine's namespaces. */
-export function onMachine(initPid: number): readonly [string, ...string[]] {
+export function enterMachinePrefix(initPid: number): readonly [string, ...string[]] {
   return [...nsenterPrefix(initPid), ..."-m -u -i -n -p -w".split(" "), "--"];
 }
 
-/** Enters only the network namespace, to run the host's programs there. */
+/** The nsenter prefix that runs a host program in the machine's network namespace. */
 export function inNetworkOf(initPid: number): readonly [string, ...string[]] {
   return [...nsenterPrefix(initPid), "-n", "--"];
 }
 
 function nsenterPrefix(initPid: number): readonly [string, ...string[]] {
-  const [ourNs, targetNs] = ["self", initPid].map((pid) => readlinkSync(`/proc/${pid}/ns/user`));
-  // Enter the user namespace only if it differs from ours (it does not with Docker), or nsenter would fail.
-  return ["nsenter", "--preserve-credentials", `--target=${initPid}`, ...(ourNs === targetNs ? [] : ["-U"])];
+  const [ownUserNamespace, targetNs] = ["self", initPid].map((pid) => readlinkSync(`/proc/${pid}/ns/user`));
+  // nsenter fails if asked to enter the user namespace that it is already in, as happens with Docker.
+  return ["nsenter", "--preserve-credentials", `--target=${initPid}`, ...(ownUserNamespace === targetNs ? [] : ["-U"])];
 }
 
 interface ShellTarget {
@@ -50,14 +50,14 @@ export async function connectShell(
   const output = new Socket({ fd: readFd, readable: true, writable: false });
   const writeFd = openSync(fifo, constants.O_WRONLY);
   await rm(fifo);
-  const joinCgroup = '[ -z "$0" ] || echo 0 >"$0/cgroup.procs"; exec "$@"';
+  const joinCgroupScript = '[ -z "$0" ] || echo 0 >"$0/cgroup.procs"; exec "$@"';
   const bash = ["env", "--chdir=/root", "bash", "--noprofile", "--norc", "-c", SHELL_DRIVER, "bash"];
   const command = inNewSession("bash", [
     "--norc",
     "-c",
-    joinCgroup,
+    joinCgroupScript,
     target.group ?? "",
-    ...onMachine(target.init),
+    ...enterMachinePrefix(target.init),
     ...bash,
   ]);
   const child = atNormalPriority(() => spawn(...command, { env: environment, stdio: ["pipe", writeFd, writeFd] }));

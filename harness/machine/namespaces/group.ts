@@ -1,4 +1,4 @@
-/** Manages a run's cgroups. systemd needs a writable one, and they show which service owns a process. */
+/** Manages a run's cgroups. Each machine's systemd needs a writable cgroup. They also map processes to services. */
 import { randomUUID } from "node:crypto";
 import { globSync, mkdirSync, rmdirSync } from "node:fs";
 import { readdir, rmdir } from "node:fs/promises";
@@ -11,43 +11,43 @@ import { runOnHost } from "../process/paths.ts";
 export const CGROUP_REMEDY = "run Drillbook as root or under `systemd-run --user --scope --property=Delegate=yes`";
 
 /**
- * Creates the run's cgroup below this process's own and returns its path.
+ * Creates the run's cgroup below this process's cgroup and returns its path.
  * @param workDir where to mount the hierarchy if the host has not mounted it.
  */
-export async function openGroup(runId: string, workDir: string): Promise<string> {
-  let root = mountPoint();
+export async function openRunCgroup(runId: string, workDir: string): Promise<string> {
+  let root = cgroupMountPoint();
   if (root === undefined) {
     root = join(workDir, "cgroup");
     mkdirSync(root, { recursive: true });
     await runOnHost("cannot mount cgroup v2", ["mount", "-t", "cgroup2", "none", root]);
   }
   try {
-    return createGroup(root, runId);
+    return createRunCgroup(root, runId);
   } catch (error) {
     throw new DrillError("environment", "provision", `cannot create a cgroup: ${messageOf(error)}; ${CGROUP_REMEDY}`);
   }
 }
 
-function createGroup(root: string, runId: string): string {
-  const parent = /^0::(.*)$/m.exec(readProc("self", "cgroup"))?.[1] ?? "/";
+function createRunCgroup(root: string, runId: string): string {
+  const ownCgroup = /^0::(.*)$/m.exec(readProc("self", "cgroup"))?.[1] ?? "/";
   // Include the run id in the name, because reusing an old cgroup makes systemd fail silently.
-  const folder = join(root, parent, cgroupName(runId));
+  const folder = join(root, ownCgroup, cgroupName(runId));
   mkdirSync(folder);
   return folder;
 }
 
 /** The cgroup v2 mount point, in unified or hybrid mode. */
-function mountPoint(): string | undefined {
+function cgroupMountPoint(): string | undefined {
   return /^\S+ \S+ \S+ \/ (\S+) rw\b.* - cgroup2 /m.exec(readProc("self", "mountinfo"))?.[1];
 }
 
 /** Why this process cannot create cgroups, or null if it can. */
 export function whyNoCgroup(): string | null {
-  const root = mountPoint();
+  const root = cgroupMountPoint();
   // Mounting the hierarchy requires root.
   if (root === undefined) return process.getuid?.() === 0 ? null : "cgroup v2 is not mounted";
   try {
-    rmdirSync(createGroup(root, randomUUID()));
+    rmdirSync(createRunCgroup(root, randomUUID()));
     return null;
   } catch (error) {
     return messageOf(error);
@@ -55,7 +55,7 @@ export function whyNoCgroup(): string | null {
 }
 
 /** Returns the end of a service's cgroup path, which is unique to the run, machine and service. */
-export function controlGroup(runId: string, machine: string, service: string): string {
+export function serviceCgroupSuffix(runId: string, machine: string, service: string): string {
   return `/${cgroupName(runId)}/${machine}/system.slice/${service}.service`;
 }
 
@@ -64,8 +64,8 @@ function cgroupName(runId: string): string {
 }
 
 /** Finds a run's leftover cgroups anywhere in the hierarchy, since its worker may have run in another cgroup. */
-export function groupsOfRun(runId: string): readonly string[] {
-  const root = mountPoint();
+export function cgroupsOfRun(runId: string): readonly string[] {
+  const root = cgroupMountPoint();
   return root === undefined ? [] : globSync(join(root, "**", cgroupName(runId)));
 }
 
@@ -74,9 +74,9 @@ const REMOVE_TIMEOUT_MS = 5000;
 const RETRY_INTERVAL_MS = 10;
 
 /** Removes a cgroup and its children. Throws if their processes do not exit. */
-export async function removeGroup(folder: string): Promise<void> {
+export async function removeCgroup(folder: string): Promise<void> {
   const entries = await readdir(folder, { withFileTypes: true });
-  for (const entry of entries) if (entry.isDirectory()) await removeGroup(join(folder, entry.name));
+  for (const entry of entries) if (entry.isDirectory()) await removeCgroup(join(folder, entry.name));
   for (const deadlineMs = performance.now() + REMOVE_TIMEOUT_MS; ;) {
     try {
       return await rmdir(folder);

@@ -17,17 +17,17 @@ import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { DrillError, messageOf, RUN_LABEL_VARIABLE, secretFinder, type RunContext } from "../../core/index.ts";
 import type { Actor, Recorder } from "../../ledger/index.ts";
-import { untilStopped } from "../process/labelled-processes.ts";
+import { waitUntilSuspended } from "../process/labelled-processes.ts";
 import { SYSTEM_PATH } from "../process/paths.ts";
-import { cleanLogs, readLogFrom, serviceLog } from "../process/process-log.ts";
-import { SHELL_DRIVER, UNSET_VARIABLE } from "../shell-driver.ts";
+import { redactLogs, readLogFrom, serviceLogPath } from "../process/process-log.ts";
+import { SHELL_DRIVER, UNSET_LIST_VARIABLE } from "../shell-driver.ts";
 import { shellSession, type ShellConnection } from "../shell-session.ts";
 import type { Machine, MachineOptions, Node, NodeDisk, NodeOptions } from "../substrate.ts";
 import type { BootedMachine, BootOptions } from "./boot.ts";
-import { filesOf, PATH, populateDisk, SESSIONS, type SshKey } from "./disk.ts";
-import { connectShell, onMachine } from "./enter.ts";
+import { diskFileOperations, PATH, populateDisk, SESSIONS_CGROUP, type SshKey } from "./disk.ts";
+import { connectShell, enterMachinePrefix } from "./enter.ts";
 import type { NetworkPort } from "./network.ts";
-import { pidsOf, rebootRequested, watchServices, type Services } from "./services.ts";
+import { pidsInCgroup, rebootRequested, watchServices, type Services } from "./services.ts";
 
 /** The backend that runs the machines, in either Linux namespaces or containers. */
 export interface MachineHost extends AsyncDisposable {
@@ -62,21 +62,21 @@ interface RunningMachine extends BootedMachine {
   readonly services: Services;
 }
 
-/** Creates an empty set of machines. */
+/** Prepares the SSH key and folders that a run's machines share. No machine is created yet. */
 export async function openMachines({ group, recorder, run, host }: MachinesOptions): Promise<Machines> {
   const key = await generateSshKey(run.workDir);
   const folder = join(run.workDir, "machines");
   const controlDir = join(run.workDir, "control");
   await mkdir(controlDir, { recursive: true });
   const hosts = new Map<string, string>();
-  const handles: Handle[] = [];
-  const nodes: Handle[] = [];
+  const machineHandles: Handle[] = [];
+  const nodeHandles: Handle[] = [];
   let isClosed = false;
 
   const createMachine = async (options: NodeOptions): Promise<Handle> => {
     const { name } = options;
     if (isClosed) throw new DrillError("harness", "provision", "the run is being ended");
-    if (!NAME_PATTERN.test(name) || hosts.has(name))
+    if (!SAFE_NAME_PATTERN.test(name) || hosts.has(name))
       throw new DrillError(
         "harness",
         "provision",
@@ -86,7 +86,7 @@ export async function openMachines({ group, recorder, run, host }: MachinesOptio
     hosts.set(name, slot.address);
     // Add the new machine to /etc/hosts on every existing machine.
     await Promise.all(
-      handles.map(async ({ disk }) => appendFile(join(disk, "etc/hosts"), `${slot.address} ${name}\n`)),
+      machineHandles.map(async ({ disk }) => appendFile(join(disk, "etc/hosts"), `${slot.address} ${name}\n`)),
     );
     const machine = openMachine({
       options,
@@ -99,21 +99,21 @@ export async function openMachines({ group, recorder, run, host }: MachinesOptio
       controlDir,
       recorder,
     });
-    handles.push(machine);
+    machineHandles.push(machine);
     await machine.install();
     return machine;
   };
   return {
     createNode: async (options) => {
       const machine = await createMachine(options);
-      nodes.push(machine);
+      nodeHandles.push(machine);
       return machine.node;
     },
     createWorkstation: async (options) => (await createMachine(options)).node,
-    leftRunning: () => nodes.flatMap(({ leftRunning }) => leftRunning()),
+    leftRunning: () => nodeHandles.flatMap(({ leftRunning }) => leftRunning()),
     [Symbol.asyncDispose]: async () => {
       isClosed = true;
-      await Promise.all(handles.map(async (machine) => machine[Symbol.asyncDispose]()));
+      await Promise.all(machineHandles.map(async (machine) => machine[Symbol.asyncDispose]()));
     },
   };
 }
@@ -139,7 +139,7 @@ function openMachine({ controlDir, folder, group, hosts, key, options, slot, rec
   const disk = join(folder, "disk");
   const cgroup = join(group, name);
   const shells = new Set<ShellConnection>();
-  const disks = new AsyncDisposableStack();
+  const mountedDisks = new AsyncDisposableStack();
   const environment: Record<string, string> = {};
   const secrets: Readonly<Record<string, string>>[] = [];
   let liveMachine: RunningMachine | null = null;
@@ -147,12 +147,12 @@ function openMachine({ controlDir, folder, group, hosts, key, options, slot, rec
     if (liveMachine === null) throw new DrillError("harness", "machine", `${name} is switched off`);
     return liveMachine;
   };
-  const writeProfile = async (): Promise<void> =>
+  const writeBashrc = async (): Promise<void> =>
     writeFile(
       join(disk, "root/.bashrc"),
       Object.entries(environment)
         .map(([variable, value]) => `export ${variable}='${value}'\n`)
-        .join("") + `unset $${UNSET_VARIABLE}\n`,
+        .join("") + `unset $${UNSET_LIST_VARIABLE}\n`,
     );
 
   const programsDir = join(folder, "programs");
@@ -163,11 +163,11 @@ function openMachine({ controlDir, folder, group, hosts, key, options, slot, rec
 
   const boot = async (): Promise<void> => {
     // Recreate the sessions cgroup on each boot: systemd removes empty cgroups at shutdown.
-    await mkdir(join(cgroup, SESSIONS), { recursive: true });
+    await mkdir(join(cgroup, SESSIONS_CGROUP), { recursive: true });
     const bootOptions = { name, runId: run.runId, disk, group: cgroup, libraries, local, programs: programsDir };
     const bootedMachine = await slot.boot(bootOptions, { mounted: mountPoints, hasDocker: options.hasDocker === true });
     const exec = async (command: readonly string[]): Promise<string> => {
-      const [nsenter, ...nsenterArgs] = onMachine(bootedMachine.init);
+      const [nsenter, ...nsenterArgs] = enterMachinePrefix(bootedMachine.init);
       return (await promisify(execFile)(nsenter, [...nsenterArgs, ...command], { env: { PATH } })).stdout;
     };
     const watchOptions = { node: name, run, recorder: options.recorder ?? recorder, group: cgroup, disk, exec };
@@ -187,13 +187,13 @@ function openMachine({ controlDir, folder, group, hosts, key, options, slot, rec
     await populateDisk(disk, name, run.runId, key);
     const hostLines = [...hosts].map(([host, address]) => `${address} ${host}\n`);
     await writeFile(join(disk, "etc/hosts"), `127.0.0.1 localhost\n${hostLines.join("")}`);
-    await writeProfile();
-    if (options.disk !== undefined) mountPoints = [disks.use(await mountDisk(disk, options.disk)).folder];
+    await writeBashrc();
+    if (options.disk !== undefined) mountPoints = [mountedDisks.use(await mountDisk(disk, options.disk)).folder];
     libraries = await linkPrograms(programsDir, programs);
     const plugin = libraries.map((library) => join(library, "libraries/sudoers.so")).find(existsSync) ?? "sudoers.so";
-    // Expect sudoers with mode 0400. With 0440, sudo would read it as uid 1, which a rootless machine does not have.
-    const plugins = ["policy", "io", "audit"].map((kind) => `Plugin sudoers_${kind} ${plugin} sudoers_mode=0400\n`);
-    await writeFile(join(disk, "etc/sudo.conf"), plugins.join(""), { mode: 0o644 });
+    // Tell sudo that sudoers has mode 0400. With 0440, sudo reads it as uid 1, which a rootless machine lacks.
+    const pluginLines = ["policy", "io", "audit"].map((kind) => `Plugin sudoers_${kind} ${plugin} sudoers_mode=0400\n`);
+    await writeFile(join(disk, "etc/sudo.conf"), pluginLines.join(""), { mode: 0o644 });
     await boot();
   };
   const switchOff = async (actor: Actor): Promise<void> => {
@@ -215,12 +215,12 @@ function openMachine({ controlDir, folder, group, hosts, key, options, slot, rec
     address: slot.address,
     network: slot.network,
     engine: () => liveMachine?.engine ?? null,
-    ...filesOf(disk, join(run.workDir, "set-aside", name)),
+    ...diskFileOperations(disk, join(run.workDir, "set-aside", name)),
     environment,
-    enter: () => onMachine(requireRunning().init),
+    enter: () => enterMachinePrefix(requireRunning().init),
     export: async (variables) => {
       Object.assign(environment, variables);
-      await writeProfile();
+      await writeBashrc();
     },
     openSession: async (extraEnv) => {
       const baseEnv = {
@@ -232,7 +232,7 @@ function openMachine({ controlDir, folder, group, hosts, key, options, slot, rec
         [RUN_LABEL_VARIABLE]: run.runId,
       };
       const shell = await connectShell(
-        { init: requireRunning().init, group: join(cgroup, SESSIONS), controlDir },
+        { init: requireRunning().init, group: join(cgroup, SESSIONS_CGROUP), controlDir },
         { ...baseEnv, ...environment, ...extraEnv },
       );
       shells.add(shell);
@@ -249,13 +249,13 @@ function openMachine({ controlDir, folder, group, hosts, key, options, slot, rec
       const { services } = requireRunning();
       services.signal(service, signal, actor);
       const pid = services.pidOf(service);
-      if (signal === "SIGSTOP" && pid !== null) await untilStopped(pid);
+      if (signal === "SIGSTOP" && pid !== null) await waitUntilSuspended(pid);
     },
     attributeShellsTo: (actor) => requireRunning().services.attributeShellsTo(actor),
     isRunning: (service) => liveMachine !== null && liveMachine.services.pidOf(service) !== null,
     exited: async (service) => liveMachine?.services.exited(service),
     readLog: async (service, fromByte) =>
-      liveMachine?.services.readLog(service, fromByte) ?? readLogFrom(serviceLog(run, name, service), fromByte),
+      liveMachine?.services.readLog(service, fromByte) ?? readLogFrom(serviceLogPath(run, name, service), fromByte),
   };
   return {
     disk,
@@ -263,14 +263,14 @@ function openMachine({ controlDir, folder, group, hosts, key, options, slot, rec
     install,
     // Also look in ssh.service's cgroup, which holds the processes that were started over ssh.
     leftRunning: () =>
-      [join(cgroup, SESSIONS), join(cgroup, "system.slice/ssh.service")]
-        .flatMap(programsIn)
+      [join(cgroup, SESSIONS_CGROUP), join(cgroup, "system.slice/ssh.service")]
+        .flatMap(listNonSshdProcesses)
         .map((program) => `${name}: ${program}`),
     [Symbol.asyncDispose]: async () => {
       isClosed = true;
       await switchOff("harness");
-      await disks.disposeAsync();
-      await cleanLogs(join(run.evidenceDir, "nodes", name), secretFinder(process.env, environment, ...secrets));
+      await mountedDisks.disposeAsync();
+      await redactLogs(join(run.evidenceDir, "nodes", name), secretFinder(process.env, environment, ...secrets));
       await removeFolder();
     },
   };
@@ -283,8 +283,8 @@ async function generateSshKey(workDir: string): Promise<SshKey> {
   return { secret: await readFile(file, "utf8"), public: await readFile(`${file}.pub`, "utf8") };
 }
 
-function programsIn(group: string): readonly string[] {
-  return pidsOf(group).flatMap((pid) => {
+function listNonSshdProcesses(group: string): readonly string[] {
+  return pidsInCgroup(group).flatMap((pid) => {
     const command = readFileSync(`/proc/${pid}/cmdline`, "latin1")
       .replaceAll("\0", " ")
       .trim()
@@ -294,7 +294,7 @@ function programsIn(group: string): readonly string[] {
 }
 
 /** Matches names that are safe as a file name and as a shell argument. */
-const NAME_PATTERN: RegExp = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
+const SAFE_NAME_PATTERN: RegExp = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 
 /**
  * Links the programs into `folder`.
@@ -305,7 +305,7 @@ async function linkPrograms(folder: string, programs: Readonly<Record<string, st
   const libraryFolders = new Set<string>();
   await mkdir(join(folder, "bin"), { recursive: true });
   for (const [name, path] of Object.entries(programs)) {
-    if (!NAME_PATTERN.test(name))
+    if (!SAFE_NAME_PATTERN.test(name))
       throw new DrillError("harness", "provision", `"${name}" cannot be the name of a command`);
     await access(path, constants.X_OK).catch(() => {
       throw new DrillError(
@@ -333,8 +333,8 @@ interface MountedDisk extends AsyncDisposable {
 }
 
 /** Mounts a tmpfs as a separate disk. @throws DrillError `environment` if mounting is not permitted. */
-async function mountDisk(homeDir: string, { path, sizeBytes }: NodeDisk): Promise<MountedDisk> {
-  const folder = join(homeDir, path);
+async function mountDisk(machineRoot: string, { path, sizeBytes }: NodeDisk): Promise<MountedDisk> {
+  const folder = join(machineRoot, path);
   await mkdir(folder, { recursive: true });
   try {
     await execFileAsync("mount", ["-t", "tmpfs", "-o", `size=${sizeBytes},mode=755`, "tmpfs", folder]);

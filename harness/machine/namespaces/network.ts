@@ -8,21 +8,21 @@ import { inNetworkOf } from "./enter.ts";
 export interface NetworkPort {
   readonly address: string;
   readonly network: NodeNetwork;
-  /** Plugs in a machine that is about to boot. */
+  /** Connects a machine to the network just before it boots. */
   attach(initPid: number): Promise<void>;
 }
 
 /** The bridge's name, also the prefix of the veth names. */
-const BRIDGE = "drillbook";
+const BRIDGE_NAME = "drillbook";
 
 /** The machines' subnet, from the range that RFC 2544 reserves for benchmarks. */
-const NETWORK = "198.18.50";
-const HARNESS_ADDRESS = `${NETWORK}.254`;
+const SUBNET_PREFIX = "198.18.50";
+const HARNESS_ADDRESS = `${SUBNET_PREFIX}.254`;
 
 /** Creates the bridge in the worker's network namespace, so it is invisible to the host and goes away with the worker. */
-export const CREATE_BRIDGE: string = `link add ${BRIDGE} type bridge
-addr add ${HARNESS_ADDRESS}/24 dev ${BRIDGE}
-link set ${BRIDGE} up
+export const CREATE_BRIDGE: string = `link add ${BRIDGE_NAME} type bridge
+addr add ${HARNESS_ADDRESS}/24 dev ${BRIDGE_NAME}
+link set ${BRIDGE_NAME} up
 `;
 
 let vethCount = 0;
@@ -32,19 +32,19 @@ export async function openBridge(): Promise<AsyncDisposable & { newPort(): Netwo
   await ip([], CREATE_BRIDGE);
   let machineCount = 0;
   const newPort = (): NetworkPort => {
-    const port = networkPort(`${NETWORK}.${++machineCount}`, HARNESS_ADDRESS, { canImpair: false });
+    const port = networkPort(`${SUBNET_PREFIX}.${++machineCount}`, HARNESS_ADDRESS, { canImpair: false });
     // A replacement machine keeps the MAC address, because the other machines cache it for 30 s.
     const mac = `02:00:00:00:00:${machineCount.toString(16).padStart(2, "0")}`;
     const attach = async (initPid: number): Promise<void> => {
       // Use a new interface name each time, because the previous machine's interface lingers briefly.
-      const hostVeth = `${BRIDGE}${++vethCount}`;
+      const hostVeth = `${BRIDGE_NAME}${++vethCount}`;
       const addVethCommand = `link add ${hostVeth} type veth peer name eth0 address ${mac} netns ${initPid}`;
-      await ip([], addVethCommand, `link set ${hostVeth} master ${BRIDGE} up`);
+      await ip([], addVethCommand, `link set ${hostVeth} master ${BRIDGE_NAME} up`);
       await port.attach(initPid);
     };
     return { ...port, attach };
   };
-  return { newPort, [Symbol.asyncDispose]: async () => ip([], `link del ${BRIDGE}`) };
+  return { newPort, [Symbol.asyncDispose]: async () => ip([], `link del ${BRIDGE_NAME}`) };
 }
 
 /** An unused MAC address: packets sent to it vanish silently. */
@@ -66,7 +66,7 @@ export function networkPort(
     if (change === null) return;
     if (!canImpair) throw new DrillError("environment", "network", "packet-loss and bandwidth are absent here");
     const enter = ["nsenter", `--net=/proc/${initPid}/ns/net`, `--mount=/proc/${initPid}/ns/mnt`];
-    await runOnHost("cannot change a node's network", [...enter, ...commandOf(change, action)]);
+    await runOnHost("cannot change a node's network", [...enter, ...impairmentCommand(change, action)]);
   };
   const setPartition = async (peer: string, mode?: PartitionMode): Promise<void> => {
     const previousMode = partitions.get(peer);
@@ -107,18 +107,18 @@ function cutCommands(peer: string, mode: PartitionMode): { readonly cut: string;
     : { cut: `route add unreachable ${peer}/32`, heal: `route del unreachable ${peer}/32` };
 }
 
-/** Runs ip(8) commands in the namespace that the `enter` prefix selects. */
+/** Runs ip(8) commands in the network namespace that the given command prefix enters. */
 export async function ip(enter: readonly string[], ...commands: readonly string[]): Promise<void> {
   await runOnHost("cannot change a node's network", [...enter, "ip", "-batch", "-"], `${commands.join("\n")}\n`);
 }
 
-/** The token bucket holds only a few full packets, so that bursts cannot bypass the rate limit (tc-tbf(8)). */
+/** The size of the rate limiter's token bucket: only a few packets, so bursts cannot bypass the limit (tc-tbf(8)). */
 const BURST = "16kb";
 /** How long a packet may wait in the rate limiter's queue before it is dropped. */
 const MAX_QUEUE_DELAY = "400ms";
 
-/** Builds the tc or iptables command. It drops incoming packets, because a sender is told about outgoing drops. */
-export function commandOf(impairment: Impairment, action: "start" | "end"): readonly [string, ...string[]] {
+/** Builds the tc or iptables command. Loss applies to incoming packets, since a sender would notice outgoing drops. */
+export function impairmentCommand(impairment: Impairment, action: "start" | "end"): readonly [string, ...string[]] {
   if (impairment.kind === "slow") {
     const queue = ["tbf", "rate", `${impairment.bitsPerSecond}bit`, "burst", BURST, "latency", MAX_QUEUE_DELAY];
     const root = ["dev", "eth0", "root"];

@@ -16,9 +16,9 @@ import {
   type ProcessIdentity,
 } from "../process/labelled-processes.ts";
 import {
-  logStart,
+  openLogWithStartLine,
   readLogFrom,
-  serviceLog,
+  serviceLogPath,
   trackProcess,
   type NodeContext,
   type TrackedProcess,
@@ -34,9 +34,9 @@ interface ServicesOptions extends NodeContext {
   readonly exec: (command: readonly string[]) => Promise<string>;
 }
 
-/** A machine's systemd services. Dispose after poweroff: this stops polling and rethrows any ledger error. */
+/** A machine's systemd services. Dispose after poweroff, to stop polling and rethrow any ledger error. */
 export interface Services extends AsyncDisposable {
-  /** Each service's environment, for redacting its log. */
+  /** The environment variables of each started service, used to find secrets to redact from the logs. */
   readonly environments: readonly Readonly<Record<string, string>>[];
   /** Starts a service. @throws DrillError `harness` if the service is already running or fails to start. */
   start(name: string, actor: Actor): Promise<void>;
@@ -46,23 +46,23 @@ export interface Services extends AsyncDisposable {
   pidOf(name: string): number | null;
   exited(name: string): Promise<void>;
   readLog(name: string, fromByte: number): Promise<Uint8Array>;
-  /** See `Node.attributeShellsTo`. */
+  /** Until disposed, service starts and stops from a shell are recorded as caused by `actor`, not by the runbook. */
   attributeShellsTo(actor: Actor): AsyncDisposable;
   /** Notes who powered the machine off, so that the resulting service exits are attributed to them. */
   markPoweredOff(actor: Actor): void;
 }
 
 /** How often to poll the services. It must be short, because a member with bad flags exits after about 20 ms. */
-const POLL_EVERY_MS = 10;
+const POLL_INTERVAL_MS = 10;
 const START_TIMEOUT_MS = 10_000;
 /** How long to wait for log lines after an exit. journald notifies readers about 250 ms late (journal-file.c). */
 const JOURNAL_DELAY_MS = 2000;
-/** Matches the last message that systemd logs for each run of a service. */
-const EXIT_MESSAGE = /: (Deactivated successfully|Failed with result)/g;
+/** Matches the message that systemd logs after a service has exited. */
+const EXIT_MESSAGE_PATTERN = /: (Deactivated successfully|Failed with result)/g;
 
 interface RunningService extends TrackedProcess {
   readonly main: ProcessIdentity;
-  /** systemd's INVOCATION_ID. */
+  /** systemd's INVOCATION_ID, which identifies one run of the service in the journal. */
   readonly invocation: string;
 }
 
@@ -72,49 +72,49 @@ export function watchServices(options: ServicesOptions): Services {
   const runningServices = new Map<string, RunningService>();
   const pendingStarts = new Map<string, PromiseWithResolvers<Actor> & { readonly actor: Actor }>();
   const logFollowers = new Map<string, ChildProcess>();
-  const lastInvocation = new Map<string, string>();
+  const lastInvocationByService = new Map<string, string>();
   const environments: Readonly<Record<string, string>>[] = [];
-  /** Per service: the observed exits, and how many of them have reached the log. */
+  /** How often each service has exited, and how many of those exits already appear in its log file. */
   const exits = new Map<string, { readonly atMs: number; readonly count: number }>();
-  const loggedExits = new Map<string, { readonly toByte: number; readonly count: number }>();
+  const loggedExitsByService = new Map<string, { readonly toByte: number; readonly count: number }>();
   let shellActor: Actor = "runbook";
   let poweredOffBy: Actor | null = null;
-  const logFileOf = (name: string): string => serviceLog(run, node, name);
+  const logFileOf = (name: string): string => serviceLogPath(run, node, name);
 
   /** Records events one at a time, so that the ledger keeps their order. */
   let queue = Promise.resolve();
   let recorderError: Error | undefined;
-  const enqueue = (event: () => Promise<void>): void =>
-    void (queue = queue.then(event).catch((error: unknown) => void (recorderError ??= error as Error)));
+  const enqueue = (recordEvent: () => Promise<void>): void =>
+    void (queue = queue.then(recordEvent).catch((error: unknown) => void (recorderError ??= error as Error)));
 
-  const isRestarted = async (invocation: string): Promise<boolean> => {
+  const wasRestartedBySystemd = async (invocation: string): Promise<boolean> => {
     // Wait until pending journal messages are written.
     await exec(["journalctl", "--sync"]).catch(() => {});
     return (await awaitServiceExit(disk, invocation))?.isRestarted === true;
   };
   const onStart = (name: string, main: ProcessIdentity): void => {
-    const command = commandOf(main.pid);
+    const command = commandLineOf(main.pid);
     // The command line is empty while a wrapper script calls exec. The next poll will see the program.
     if (command.length === 0) return;
     const variables = readProcList(main.pid, "environ");
     environments.push(Object.fromEntries(variables.map((variable) => variable.split("=", 2))));
     const pendingStart = pendingStarts.get(name);
     pendingStarts.delete(name);
-    const configuration = configurationOf(command, disk);
-    const previousInvocation = lastInvocation.get(name);
+    const configuration = readConfigFileOf(command, disk);
+    const previousInvocation = lastInvocationByService.get(name);
     const invocation =
       variables.find((variable) => variable.startsWith("INVOCATION_ID="))?.slice("INVOCATION_ID=".length) ?? "";
-    lastInvocation.set(name, invocation);
+    lastInvocationByService.set(name, invocation);
     const trackedProcess = trackProcess(options, name, main.pid);
     runningServices.set(name, { ...trackedProcess, main, invocation });
-    using log = logStart(options, name, command);
+    using log = openLogWithStartLine(options, name, command);
     const journalArgs = [journalFlag(disk), "--follow", "--lines=all", "--output=cat", `--unit=${name}.service`];
     if (!logFollowers.has(name))
       logFollowers.set(name, spawn("journalctl", journalArgs, { stdio: ["ignore", log.fd, "ignore"] }));
     enqueue(async () => {
       const actor =
         pendingStart?.actor ??
-        (previousInvocation !== undefined && (await isRestarted(previousInvocation)) ? null : shellActor);
+        (previousInvocation !== undefined && (await wasRestartedBySystemd(previousInvocation)) ? null : shellActor);
       const configField = configuration === null ? {} : { configuration };
       trackedProcess.record("started", { actor, command, variables: variables.map(recordedVariable), ...configField });
       pendingStart?.resolve(pendingStart.actor);
@@ -135,22 +135,22 @@ export function watchServices(options: ServicesOptions): Services {
   };
   const poll = (): void => {
     for (const [name, service] of runningServices) if (!isAlive(service.main)) onExit(name, service);
-    for (const name of servicesIn(group)) {
+    for (const name of nonSystemServicesIn(group)) {
       const main = runningServices.has(name) ? null : mainProcess(group, name);
       if (main !== null) onStart(name, main);
     }
   };
 
   const countLoggedExits = async (name: string): Promise<number> => {
-    const { count, toByte } = loggedExits.get(name) ?? { count: 0, toByte: 0 };
+    const { count, toByte } = loggedExitsByService.get(name) ?? { count: 0, toByte: 0 };
     const text = Buffer.from(await readLogFrom(logFileOf(name), toByte)).toString("latin1");
     const lines = text.slice(0, text.lastIndexOf("\n") + 1);
-    const progress = { toByte: toByte + lines.length, count: count + (lines.match(EXIT_MESSAGE)?.length ?? 0) };
-    loggedExits.set(name, progress);
+    const progress = { toByte: toByte + lines.length, count: count + (lines.match(EXIT_MESSAGE_PATTERN)?.length ?? 0) };
+    loggedExitsByService.set(name, progress);
     return progress.count;
   };
 
-  const timer = setInterval(poll, POLL_EVERY_MS);
+  const timer = setInterval(poll, POLL_INTERVAL_MS);
   return {
     start: async (name, actor) => {
       const startError = (reason: string): DrillError =>
@@ -162,7 +162,7 @@ export function watchServices(options: ServicesOptions): Services {
       using _deadline = setTimeout(giveUp, START_TIMEOUT_MS);
       try {
         // Reload the unit in case the runbook changed it. The first start does not need that.
-        if (lastInvocation.has(name)) await exec(["systemctl", "daemon-reload"]);
+        if (lastInvocationByService.has(name)) await exec(["systemctl", "daemon-reload"]);
         await exec(["systemctl", "start", "--no-block", name]);
         await pendingStart.promise;
       } catch (error) {
@@ -175,7 +175,7 @@ export function watchServices(options: ServicesOptions): Services {
       const service = runningServices.get(name);
       if (service === undefined) return;
       service.record("signalled", { actor, signal });
-      for (const pid of pidsIn(group, name)) sendSignal(pid, signal);
+      for (const pid of pidsOfService(group, name)) sendSignal(pid, signal);
     },
     pidOf: (name) => runningServices.get(name)?.main.pid ?? null,
     exited: async (name) => {
@@ -213,7 +213,7 @@ export function watchServices(options: ServicesOptions): Services {
 }
 
 /** The contents of the command's `--config-file`, or null if there is none. */
-function configurationOf(command: readonly string[], disk: string): string | null {
+function readConfigFileOf(command: readonly string[], disk: string): string | null {
   const [, path] = /(?:^| )--?config-file[= ](\S+)/.exec(command.join(" ")) ?? [];
   try {
     const file = realpathSync(join(disk, path ?? ""));
@@ -224,7 +224,7 @@ function configurationOf(command: readonly string[], disk: string): string | nul
   }
 }
 
-function servicesIn(group: string): readonly string[] {
+function nonSystemServicesIn(group: string): readonly string[] {
   return tryOr(() => readdirSync(join(group, "system.slice")), []).flatMap((entry) => {
     const [, name] = /^(.+)\.service$/.exec(entry) ?? [];
     return name === undefined || isSystemService(name) ? [] : [name];
@@ -233,28 +233,28 @@ function servicesIn(group: string): readonly string[] {
 
 /** Returns the service's first process, or null while systemd has forked it but not yet run the program. */
 function mainProcess(group: string, name: string): ProcessIdentity | null {
-  const [pid] = pidsIn(group, name);
+  const [pid] = pidsOfService(group, name);
   if (pid === undefined || readProc(pid, "comm").startsWith("(")) return null;
   const [program = ""] = readProcList(pid, "cmdline");
   return /^$|^\(|\/systemd(-executor)?$/.test(program) ? null : identityOf(pid);
 }
 
-function pidsIn(group: string, name: string): readonly number[] {
-  return pidsOf(join(group, "system.slice", `${name}.service`));
+function pidsOfService(group: string, name: string): readonly number[] {
+  return pidsInCgroup(join(group, "system.slice", `${name}.service`));
 }
 
 /** The pids in a cgroup. Empty if the cgroup is gone. */
-export function pidsOf(group: string): readonly number[] {
+export function pidsInCgroup(group: string): readonly number[] {
   return tryOr(() => readFileSync(join(group, "cgroup.procs"), "latin1").split("\n").filter(Boolean).map(Number), []);
 }
 
 /** Returns a process's command line, without the interpreter (e.g. `/bin/sh`) that the kernel prepends to a script. */
-function commandOf(pid: number): readonly string[] {
+function commandLineOf(pid: number): readonly string[] {
   const argv = readProcList(pid, "cmdline");
   return argv[1]?.startsWith("/") === true && /\/(ba|da)?sh$/.test(argv[0] ?? "") ? argv.slice(1) : argv;
 }
 
-/** How one service invocation ended. */
+/** How one run of a service ended, according to systemd's journal. */
 interface ServiceExit {
   /** Whether systemd was asked to stop the service. */
   readonly isStopped: boolean;
@@ -267,11 +267,11 @@ interface ServiceExit {
 }
 
 /** Message ids from systemd's sd-messages.h. */
-const UNIT_STOPPING = "de5b426a63be47a7b6ac3eaac82e2f6f";
+const UNIT_STOPPING_ID = "de5b426a63be47a7b6ac3eaac82e2f6f";
 /** The message for a process exit. systemd does not log it for a clean exit. */
-const PROCESS_EXITED = "98e322203f7a4ed290d09fe03c09fe15";
-const UNIT_SUCCEEDED = "7ad2d189f7e94e70a38c781354912448";
-const RESTART_SCHEDULED = "5eb03494b6584870a536b337290809b3";
+const PROCESS_EXITED_ID = "98e322203f7a4ed290d09fe03c09fe15";
+const UNIT_SUCCEEDED_ID = "7ad2d189f7e94e70a38c781354912448";
+const RESTART_SCHEDULED_ID = "5eb03494b6584870a536b337290809b3";
 
 interface JournalMessage {
   readonly MESSAGE_ID: string;
@@ -304,12 +304,12 @@ async function readServiceExit(disk: string, invocation: string): Promise<Servic
   const stdout = await readJournal(disk, "--output=json", fields, `INVOCATION_ID=${invocation}`).catch(() => "");
   const messages = stdout.split("\n").flatMap((line) => (line === "" ? [] : [JSON.parse(line) as JournalMessage]));
   const hasMessage = (id: string): boolean => messages.some(({ MESSAGE_ID }) => MESSAGE_ID === id);
-  if (!hasMessage(PROCESS_EXITED) && !hasMessage(UNIT_SUCCEEDED)) return null;
-  const { EXIT_CODE, EXIT_STATUS = "" } = messages.find(({ MESSAGE_ID }) => MESSAGE_ID === PROCESS_EXITED) ?? {};
+  if (!hasMessage(PROCESS_EXITED_ID) && !hasMessage(UNIT_SUCCEEDED_ID)) return null;
+  const { EXIT_CODE, EXIT_STATUS = "" } = messages.find(({ MESSAGE_ID }) => MESSAGE_ID === PROCESS_EXITED_ID) ?? {};
   const [signal = null] = Object.entries(constants.signals).find(([, number]) => number === Number(EXIT_STATUS)) ?? [];
   return {
-    isStopped: hasMessage(UNIT_STOPPING),
-    isRestarted: hasMessage(RESTART_SCHEDULED),
+    isStopped: hasMessage(UNIT_STOPPING_ID),
+    isRestarted: hasMessage(RESTART_SCHEDULED_ID),
     exitCode: EXIT_CODE === "exited" ? Number(EXIT_STATUS) : null,
     signal: EXIT_CODE === "killed" || EXIT_CODE === "dumped" ? signal : null,
   };
@@ -317,8 +317,8 @@ async function readServiceExit(disk: string, invocation: string): Promise<Servic
 
 /** Distinguishes reboot from poweroff by the last target that systemd reached. */
 export async function rebootRequested(disk: string): Promise<boolean> {
-  const targets = ["UNIT=reboot.target", "+", "UNIT=poweroff.target", "+", "UNIT=halt.target"];
-  return (await readJournal(disk, "--output=cat", "--lines=1", ...targets)).includes("reboot.target");
+  const targetMatches = ["UNIT=reboot.target", "+", "UNIT=poweroff.target", "+", "UNIT=halt.target"];
+  return (await readJournal(disk, "--output=cat", "--lines=1", ...targetMatches)).includes("reboot.target");
 }
 
 async function readJournal(disk: string, ...args: readonly string[]): Promise<string> {

@@ -8,7 +8,7 @@ import { CREATE_BRIDGE } from "../namespaces/network.ts";
 import { isOnSystemPath, STATE_FOLDER_VARIABLE, stateFolder } from "./paths.ts";
 
 export type WorkerIsolation =
-  /** pid, mount and network namespaces. Non-root users also need a user namespace. */
+  /** The worker gets its own PID, mount and network namespaces. Non-root users also need a user namespace. */
   | { readonly kind: "namespaces"; readonly userNamespace: boolean }
   /** Only a mount namespace, for workers that need the host's network. */
   | { readonly kind: "mounts" };
@@ -22,8 +22,8 @@ wait $!`;
 
 const CHECK_TIMEOUT_MS = 5_000;
 
-/** Required commands and their Debian packages. */
-const REQUIRED_COMMANDS: Readonly<Record<string, string>> = {
+/** The commands that the host must have, each with the Debian package that provides it. */
+const PACKAGE_BY_REQUIRED_COMMAND: Readonly<Record<string, string>> = {
   ip: "iproute2",
   nsenter: "util-linux",
   unshare: "util-linux",
@@ -31,20 +31,21 @@ const REQUIRED_COMMANDS: Readonly<Record<string, string>> = {
   "ssh-keygen": "openssh-client",
 };
 
-/** Tries to create namespaces (about 30 ms). Throws `skipped` with a remedy if that fails. */
+/** Finds a way to isolate workers by trying to create namespaces. Throws `skippedError`, with a remedy, if none works. */
 export async function findNamespaces(): Promise<WorkerIsolation> {
   const dockerHint = `\`${PROGRAM} run --substrate docker\``;
-  if (process.platform !== "linux") throw skipped(`namespaces need Linux, not ${process.platform}; use ${dockerHint}`);
-  const missingPackages = Object.entries(REQUIRED_COMMANDS).flatMap(([command, packageName]) =>
+  if (process.platform !== "linux")
+    throw skippedError(`namespaces need Linux, not ${process.platform}; use ${dockerHint}`);
+  const missingPackages = Object.entries(PACKAGE_BY_REQUIRED_COMMAND).flatMap(([command, packageName]) =>
     isOnSystemPath(command) ? [] : [packageName],
   );
   const installHint = `apt-get install ${[...new Set([...missingPackages, "systemd"])].join(" ")}`;
   if (missingPackages.length > 0 || !existsSync("/lib/systemd/systemd"))
-    throw skipped(`machines need the host's systemd and OpenSSH; ${installHint}, or ${dockerHint}`);
-  const problem = whyNoCgroup();
-  if (problem !== null)
-    throw skipped(`systemd needs a writable cgroup (${problem}); ${CGROUP_REMEDY}, or ${dockerHint}`);
-  const reasons: string[] = [];
+    throw skippedError(`machines need the host's systemd and OpenSSH; ${installHint}, or ${dockerHint}`);
+  const cgroupProblem = whyNoCgroup();
+  if (cgroupProblem !== null)
+    throw skippedError(`systemd needs a writable cgroup (${cgroupProblem}); ${CGROUP_REMEDY}, or ${dockerHint}`);
+  const failureReasons: string[] = [];
   for (const userNamespace of process.getuid?.() === 0 ? [false, true] : [true]) {
     const isolation = { kind: "namespaces", userNamespace } as const;
     const [program, ...args] = isolationCommand(isolation, ["sh", "-c", `ip -batch - <<'.'\n${CREATE_BRIDGE}.`]);
@@ -52,11 +53,11 @@ export async function findNamespaces(): Promise<WorkerIsolation> {
       await promisify(execFile)(program, args, { timeout: CHECK_TIMEOUT_MS, killSignal: "SIGKILL" });
       return isolation;
     } catch (error) {
-      reasons.push((error as ExecFileException).stderr?.trim().replaceAll("\n", " ") || messageOf(error));
+      failureReasons.push((error as ExecFileException).stderr?.trim().replaceAll("\n", " ") || messageOf(error));
     }
   }
   const remedy = `run ${PROGRAM} as root, in a container with --privileged, or ${dockerHint}`;
-  throw skipped(`the kernel refuses namespaces (${reasons.join("; ")}); ${remedy}`);
+  throw skippedError(`the kernel refuses namespaces (${failureReasons.join("; ")}); ${remedy}`);
 }
 
 /**
@@ -74,6 +75,6 @@ export function isolationCommand(
   return ["unshare", ...userFlags, ...namespaces, "--", "sh", "-c", INIT, "drillbook-init", stateFolder(), ...command];
 }
 
-export function skipped(reason: string): DrillError {
+export function skippedError(reason: string): DrillError {
   return new DrillError("skipped", "prepare", reason);
 }

@@ -6,7 +6,7 @@ import { RUN_LABEL_VARIABLE, tryOr } from "../../core/index.ts";
 /** Identifies a process by pid and start time, because pids are reused. */
 export interface ProcessIdentity {
   readonly pid: number;
-  /** Field 22 of /proc/PID/stat: clock ticks since boot. */
+  /** When the process started, in clock ticks since boot (field 22 of /proc/PID/stat). */
   readonly startTime: string;
 }
 
@@ -17,12 +17,12 @@ export interface LabelledProcess extends ProcessIdentity {
 /** Lists the processes with this run id in their environment, except zombies. */
 export function labelledProcesses(runId: string): readonly LabelledProcess[] {
   return processIds().flatMap((pid) => {
-    const identity = hasLabel(pid, runId) ? identityOf(pid) : null;
+    const identity = hasRunLabel(pid, runId) ? identityOf(pid) : null;
     return identity === null ? [] : [{ ...identity, command: readProc(pid, "cmdline").replaceAll("\0", " ").trim() }];
   });
 }
 
-function hasLabel(pid: number, runId: string): boolean {
+function hasRunLabel(pid: number, runId: string): boolean {
   return readProcList(pid, "environ").includes(`${RUN_LABEL_VARIABLE}=${runId}`);
 }
 
@@ -36,20 +36,20 @@ export function isAlive(identity: ProcessIdentity): boolean {
   return identityOf(identity.pid)?.startTime === identity.startTime;
 }
 
-/** Kills the run's processes, except this one and its ancestors. Repeats to catch forks. Returns the survivors. */
+/** Kills the run's processes, including new forks, but not this process or its ancestors. Returns any survivors. */
 export async function killLabelled(runId: string, timeoutMs: number): Promise<readonly LabelledProcess[]> {
-  const ancestorPids = new Set(ancestors());
+  const ancestorPids = new Set(selfAndAncestorPids());
   const deadlineMs = performance.now() + timeoutMs;
   for (;;) {
     const survivors = labelledProcesses(runId).filter(({ pid }) => !ancestorPids.has(pid));
     if (survivors.length === 0 || performance.now() > deadlineMs) return survivors;
     // Check again, because the pid may have been reused.
-    for (const proc of survivors) if (isAlive(proc) && hasLabel(proc.pid, runId)) sendSignal(proc.pid, "SIGKILL");
+    for (const proc of survivors) if (isAlive(proc) && hasRunLabel(proc.pid, runId)) sendSignal(proc.pid, "SIGKILL");
     await delay(5);
   }
 }
 
-export function showProcess({ pid, command }: LabelledProcess): string {
+export function formatProcess({ pid, command }: LabelledProcess): string {
   return `${pid} ${command.slice(0, 200)}`.trimEnd();
 }
 
@@ -57,14 +57,14 @@ export function childrenOf(pid: number): readonly number[] {
   return processIds().filter((child) => statFields(child)[1] === String(pid) && identityOf(child) !== null);
 }
 
-export function groupOf(pid: number): number | null {
+export function processGroupOf(pid: number): number | null {
   const group = statFields(pid)[2];
   return group === undefined ? null : Number(group);
 }
 
 export function statesOfGroup(pgid: number): readonly string[] {
-  const members = processIds().filter((pid) => groupOf(pid) === pgid);
-  return members.flatMap((pid) =>
+  const groupPids = processIds().filter((pid) => processGroupOf(pid) === pgid);
+  return groupPids.flatMap((pid) =>
     processIds(`/proc/${pid}/task`).flatMap((id) => statFields(`${pid}/task/${id}`)[0] ?? []),
   );
 }
@@ -72,15 +72,15 @@ export function statesOfGroup(pgid: number): readonly string[] {
 /** The timeout for SIGSTOP to take effect. A thread first finishes any disk write in progress. */
 const STOP_TIMEOUT_MS = 2000;
 
-/** Waits until a process group has stopped. SIGSTOP is asynchronous, so a member can still reply after it. */
-export async function untilStopped(pgid: number): Promise<void> {
+/** Waits until SIGSTOP has suspended a whole process group. Until then, a member can still answer requests. */
+export async function waitUntilSuspended(pgid: number): Promise<void> {
   const deadlineMs = performance.now() + STOP_TIMEOUT_MS;
   // Wait until each thread is stopped (T, t) or dead (Z, X); see proc_pid_stat(5).
   while (statesOfGroup(pgid).some((state) => !["T", "t", "Z", "X"].includes(state)) && performance.now() < deadlineMs)
     await delay(1);
 }
 
-function ancestors(): number[] {
+function selfAndAncestorPids(): number[] {
   const pids: number[] = [];
   for (let pid = process.pid; pid > 0 && !pids.includes(pid); pid = Number(statFields(pid)[1] ?? 0)) pids.push(pid);
   return pids;

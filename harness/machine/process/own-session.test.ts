@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { describe, expect, test } from "vitest";
-import { groupOf } from "./labelled-processes.ts";
+import { processGroupOf } from "./labelled-processes.ts";
 import { inNewSession, waitForSetsid } from "./own-session.ts";
 import { isOnSystemPath } from "./paths.ts";
 
@@ -10,7 +10,7 @@ describe("a program in a session of its own", () => {
     const child = spawn(...inNewSession("sleep", ["60"]), { stdio: "ignore" });
     const ended = once(child, "exit");
     await waitForSetsid(child.pid ?? 0);
-    expect(groupOf(child.pid ?? 0)).toBe(child.pid);
+    expect(processGroupOf(child.pid ?? 0)).toBe(child.pid);
     expect(process.kill(-(child.pid ?? 0), "SIGKILL")).toBe(true);
     expect(await ended).toEqual([null, "SIGKILL"]);
   });
@@ -24,7 +24,7 @@ describe("a program in a session of its own", () => {
     const child = spawn(...inNewSession("true", []), { stdio: "ignore" });
     await once(child, "exit");
     await waitForSetsid(child.pid ?? 0);
-    expect(groupOf(child.pid ?? 0)).toBeNull();
+    expect(processGroupOf(child.pid ?? 0)).toBeNull();
   });
 
   // What `spawn` waits for is the child until it has become a program: that must not be in a session that is new and far back.

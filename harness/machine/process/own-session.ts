@@ -3,22 +3,22 @@ import { writeFileSync } from "node:fs";
 import { getPriority, setPriority } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import { tryOr } from "../../core/index.ts";
-import { groupOf } from "./labelled-processes.ts";
-import { onSystemPath } from "./paths.ts";
+import { processGroupOf } from "./labelled-processes.ts";
+import { findOnSystemPath } from "./paths.ts";
 
 /**
  * Returns `spawn` arguments that start a program in a new session. It uses setsid(1), because Node's `detached` blocks
  * the event loop four times as long on a busy host. Await `waitForSetsid` before signalling the group.
  */
 export function inNewSession(program: string, args: readonly string[]): readonly [string, readonly string[]] {
-  return [onSystemPath("setsid") ?? "setsid", [program, ...args]];
+  return [findOnSystemPath("setsid") ?? "setsid", [program, ...args]];
 }
 
 export async function waitForSetsid(pid: number): Promise<void> {
-  while (![pid, null].includes(groupOf(pid))) await delay(1);
+  while (![pid, null].includes(processGroupOf(pid))) await delay(1);
 }
 
-/** The harness's nice value, low enough that busy members do not delay its measurements. */
+/** The harness's nice value. It raises the CPU priority, so that busy members do not delay measurements. */
 const HARNESS_PRIORITY = -10;
 const NORMAL_PRIORITY = 0;
 
@@ -43,7 +43,7 @@ export function atNormalPriority<T>(start: () => T): T {
   }
 }
 
-/** Ignores errors, because only root may raise the priority. */
+/** Sets this process's nice value. Ignores errors, because only root may raise the priority. */
 function trySetPriority(priority: number): void {
   tryOr(() => setPriority(priority), null);
 }

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { DrillError, messageOf, ownFolder, tryOr } from "../../core/index.ts";
 
-/** The variable that passes the state folder to the worker, which cannot verify it from inside a user namespace. */
+/** Passes the state folder to the worker, which cannot check the folder's owner from inside a user namespace. */
 export const STATE_FOLDER_VARIABLE = "DRILLBOOK_STATE_DIR";
 
 export function stateFolder(): string {
@@ -30,15 +30,15 @@ export function workDirOf(runId: string): string {
   return join(runFolder(runId), "work");
 }
 
-// The machines' PATH, independent of the harness's.
+// The PATH on a drill's machines. It does not depend on the harness's own PATH.
 
 export const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 export function isOnSystemPath(command: string): boolean {
-  return onSystemPath(command) !== null;
+  return findOnSystemPath(command) !== null;
 }
 
-export function onSystemPath(command: string): string | null {
+export function findOnSystemPath(command: string): string | null {
   const files = SYSTEM_PATH.split(":").map((folder) => join(folder, command));
   return files.find((file) => tryOr(() => accessSync(file, constants.X_OK), "denied") !== "denied") ?? null;
 }

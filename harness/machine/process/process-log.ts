@@ -35,17 +35,17 @@ export interface NodeContext {
 }
 
 /** Host path of a service's log, available even while the machine is off. */
-export function serviceLog({ evidenceDir }: RunContext, node: string, service: string): string {
+export function serviceLogPath({ evidenceDir }: RunContext, node: string, service: string): string {
   return join(evidenceDir, "nodes", node, `${service}.log`);
 }
 
-/** Marks a start in the service's log. Returns the open file, for a child process to append to. */
-export function logStart(
+/** Appends a `=== started` line to the service's log. Returns the open file, for a child process to append to. */
+export function openLogWithStartLine(
   { node, run }: NodeContext,
   service: string,
   command?: readonly string[],
 ): Disposable & { fd: number } {
-  const file = serviceLog(run, node, service);
+  const file = serviceLogPath(run, node, service);
   mkdirSync(dirname(file), { recursive: true });
   const fd = openSync(file, "a", 0o600);
   writeSync(fd, `=== started at ${run.clock.nowMs().toFixed(3)} ms${command ? `: ${JSON.stringify(command)}` : ""}\n`);
@@ -71,23 +71,23 @@ export async function readLogFrom(file: string, fromByte: number): Promise<Uint8
 }
 
 /** Redacts secrets in the logs under `dir`. Call after their writers have exited. Throws if a secret remains. */
-export async function cleanLogs(dir: string, secrets: SecretFinder): Promise<void> {
+export async function redactLogs(dir: string, secretFinder: SecretFinder): Promise<void> {
   const entries = await readdir(dir, { withFileTypes: true, recursive: true }).catch((error: unknown) => {
     if (codeOf(error) === "ENOENT") return [];
     throw error;
   });
-  for (const entry of entries) if (entry.isFile()) await redactFile(join(entry.parentPath, entry.name), secrets);
+  for (const entry of entries) if (entry.isFile()) await redactFile(join(entry.parentPath, entry.name), secretFinder);
 }
 
-async function redactFile(file: string, secrets: SecretFinder): Promise<void> {
+async function redactFile(file: string, secretFinder: SecretFinder): Promise<void> {
   // Scan before copying, because most logs have no secret and a full disk has no room for a copy.
   let secretCount = 0;
-  await streamRedacted(file, secrets, async (_bytes, redactionCount) => void (secretCount = redactionCount));
+  await streamRedacted(file, secretFinder, async (_bytes, redactionCount) => void (secretCount = redactionCount));
   if (secretCount === 0) return;
   const tempFile = `${file}.${process.pid}.part`;
   try {
     await using output = await open(tempFile, "wx", 0o600);
-    await streamRedacted(file, secrets, async (bytes) => void (await output.write(bytes)));
+    await streamRedacted(file, secretFinder, async (bytes) => void (await output.write(bytes)));
     await rename(tempFile, file);
   } catch (error) {
     await rm(tempFile, { force: true });
@@ -98,10 +98,10 @@ async function redactFile(file: string, secrets: SecretFinder): Promise<void> {
 
 async function streamRedacted(
   file: string,
-  secrets: SecretFinder,
+  secretFinder: SecretFinder,
   onChunk: (bytes: Buffer, redactionCount: number) => Promise<void>,
 ): Promise<void> {
-  const stream = secretStream(secrets);
+  const stream = secretStream(secretFinder);
   for await (const chunk of createReadStream(file))
     await onChunk(stream.write(chunk as Buffer), stream.redactionCount());
   await onChunk(stream.end(), stream.redactionCount());

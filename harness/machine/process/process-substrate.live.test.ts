@@ -1,9 +1,9 @@
-import { describeSubstrate } from "../../../fixtures/machine/contract.ts";
+import { registerSubstrateTests } from "../../../fixtures/machine/contract.ts";
 import { openProcessSubstrate } from "../kinds.ts";
-import { labelledProcesses, showProcess } from "./labelled-processes.ts";
+import { labelledProcesses, formatProcess } from "./labelled-processes.ts";
 
-describeSubstrate({
+registerSubstrateTests({
   name: "machines of namespaces",
   open: ({ run, recorder }) => openProcessSubstrate({ run, recorder }),
-  processesOf: (runId) => labelledProcesses(runId).map(showProcess),
+  listRunProcesses: (runId) => labelledProcesses(runId).map(formatProcess),
 });

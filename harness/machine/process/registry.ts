@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { z } from "zod";
 import { DrillError, messageOf, tryOr } from "../../core/index.ts";
 import type { ResidueEntry } from "../../ledger/index.ts";
-import { listRunResources, removeFromEngine, type EngineAddress } from "../containers/engine.ts";
-import { groupsOfRun, removeGroup } from "../namespaces/group.ts";
+import { listRunResources, removeRunResources, type EngineAddress } from "../containers/engine.ts";
+import { cgroupsOfRun, removeCgroup } from "../namespaces/group.ts";
 import {
   childrenOf,
   identityOf,
@@ -15,32 +15,32 @@ import {
   killLabelled,
   labelledProcesses,
   readProcList,
-  showProcess,
+  formatProcess,
 } from "./labelled-processes.ts";
 import { isRunId, removeTree, runFolder, runsFolder, workDirOf } from "./paths.ts";
 
-const ENTRY_FILE = "run.json";
+const RUN_ENTRY_FILE = "run.json";
 const KILL_TIMEOUT_MS = 5_000;
 
-const IDENTITY = z.object({ pid: z.int().positive(), startTime: z.string() });
+const PROCESS_IDENTITY_SCHEMA = z.object({ pid: z.int().positive(), startTime: z.string() });
 
 /** The schema of run.json. The file is validated on reading, because a crash can corrupt it. */
-const RUN_ENTRY = z.object({
+const RUN_ENTRY_SCHEMA = z.object({
   runId: z.string(),
   machine: z.string(),
-  /** The supervisor process. */
-  owner: IDENTITY,
+  /** The supervisor: the CLI process that started the run. */
+  owner: PROCESS_IDENTITY_SCHEMA,
   /** The worker process, or null if it exited before the run was registered. */
-  worker: IDENTITY.nullable(),
+  worker: PROCESS_IDENTITY_SCHEMA.nullable(),
   kept: z.boolean(),
   /** The Docker engine, with `host` in the format of DOCKER_HOST. Null without Docker. */
   engine: z.object({ host: z.string().nullable() }).nullable(),
 });
-type RunEntry = z.infer<typeof RUN_ENTRY>;
+type RunEntry = z.infer<typeof RUN_ENTRY_SCHEMA>;
 
 export interface Leftover {
   readonly runId: string;
-  /** `kept`: left running by `--keep`. `damaged` (bad run.json) and `elsewhere` (another host) may still be active. */
+  /** `kept`: left running by `--keep`. A `damaged` run (bad run.json) or one `elsewhere` (other host) may be live. */
   readonly state: "crashed" | "kept" | "damaged" | "elsewhere";
   /** The run's processes that are still alive, each as `PID COMMAND`. */
   readonly processes: readonly string[];
@@ -72,7 +72,7 @@ export async function unregisterRun(runId: string): Promise<void> {
   const folder = runFolder(runId);
   // Remove run.json last, so that `clean` can retry after a failure.
   for (const name of existsSync(folder) ? await readdir(folder) : [])
-    if (name !== ENTRY_FILE) await removeTree(join(folder, name));
+    if (name !== RUN_ENTRY_FILE) await removeTree(join(folder, name));
   await removeTree(folder);
 }
 
@@ -83,8 +83,8 @@ export async function markKept(runId: string): Promise<void> {
 
 export async function readEntry(runId: string): Promise<RunEntry | null> {
   try {
-    const text = await readFile(join(runFolder(runId), ENTRY_FILE), "utf8");
-    const entry = RUN_ENTRY.parse(JSON.parse(text));
+    const text = await readFile(join(runFolder(runId), RUN_ENTRY_FILE), "utf8");
+    const entry = RUN_ENTRY_SCHEMA.parse(JSON.parse(text));
     return entry.runId === runId ? entry : null;
   } catch {
     return null;
@@ -98,7 +98,7 @@ export async function leftovers(): Promise<readonly Leftover[]> {
     const state = stateOf(await readEntry(runId));
     if (state === "going on") continue;
     const folder = runFolder(runId);
-    const processes = labelledProcesses(runId).map(showProcess);
+    const processes = labelledProcesses(runId).map(formatProcess);
     runs.push({ runId, state, processes, folder, bytes: await diskUsage(folder), inDocker: await inDocker(runId) });
   }
   return runs;
@@ -116,7 +116,7 @@ function hostIdentity(): string {
   return [hostname(), process.platform === "linux" ? readlinkSync("/proc/self/ns/pid") : ""].join(" ");
 }
 
-/** Removes everything but the run's reports and returns one line per item. On failure the run stays registered. */
+/** Removes all that a run left, except reports, and returns the removed items. After an error, it can be retried. */
 export async function cleanRun(runId: string): Promise<readonly string[]> {
   const folder = runFolder(runId);
   if (!existsSync(folder)) throw new DrillError("usage", "clean", `there is no run ${runId} on record`);
@@ -125,24 +125,24 @@ export async function cleanRun(runId: string): Promise<readonly string[]> {
     throw new DrillError("usage", "clean", `run ${runId} is still going on; end its process ${entry.owner.pid}`);
   }
   const processes = labelledProcesses(runId);
-  const survivors = (await killLabelled(runId, KILL_TIMEOUT_MS)).map(showProcess).join(", ");
-  if (survivors !== "")
-    throw new DrillError("environment", "clean", `cannot kill processes of run ${runId}: ${survivors}`);
-  const removedItems = processes.map((process) => `process ${showProcess(process)}`);
-  for (const group of groupsOfRun(runId)) {
-    await removeGroup(group);
+  const survivorList = (await killLabelled(runId, KILL_TIMEOUT_MS)).map(formatProcess).join(", ");
+  if (survivorList !== "")
+    throw new DrillError("environment", "clean", `cannot kill processes of run ${runId}: ${survivorList}`);
+  const removedItems = processes.map((process) => `process ${formatProcess(process)}`);
+  for (const group of cgroupsOfRun(runId)) {
+    await removeCgroup(group);
     removedItems.push(`control group ${group}`);
   }
   const engine = await engineOf(runId);
-  if (engine !== null) removedItems.push(...(await removeFromEngine(engine, runId)));
+  if (engine !== null) removedItems.push(...(await removeRunResources(engine, runId)));
   await unregisterRun(runId).catch((cause: unknown) => {
     throw new DrillError("environment", "clean", `${folder} cannot be removed: ${messageOf(cause)}`, { cause });
   });
   return [...removedItems, `folder ${folder}`];
 }
 
-/** The nsenter command to enter a run left by `--keep`. Empty if none is needed; null if the run is gone. */
-export async function howToEnter(runId: string): Promise<readonly string[] | null> {
+/** The nsenter command that enters a run kept by `--keep`. Empty if none is needed; null if the run is gone. */
+export async function commandToEnterRun(runId: string): Promise<readonly string[] | null> {
   const entry = await readEntry(runId);
   const worker = entry?.worker ?? null;
   if (worker === null || !isAlive(worker)) return null;
@@ -164,7 +164,7 @@ async function inDocker(runId: string): Promise<readonly string[]> {
   }
 }
 
-/** Returns the run's Docker engine. The client comes from PATH, so that a modified state file cannot run a program. */
+/** Returns the run's Docker engine. `docker` is looked up on PATH, so a tampered run.json cannot name a program. */
 async function engineOf(runId: string): Promise<EngineAddress | null> {
   const entry = await readEntry(runId);
   if (entry?.engine === null || !existsSync(runFolder(runId))) return null;
@@ -175,7 +175,7 @@ async function engineOf(runId: string): Promise<EngineAddress | null> {
 }
 
 async function writeEntry(entry: RunEntry): Promise<void> {
-  const file = join(runFolder(entry.runId), ENTRY_FILE);
+  const file = join(runFolder(entry.runId), RUN_ENTRY_FILE);
   const tempFile = `${file}.${process.pid}`;
   await writeFile(tempFile, `${JSON.stringify(entry, null, 2)}\n`, { mode: 0o600 });
   await rename(tempFile, file);
@@ -192,7 +192,7 @@ async function diskUsage(folder: string): Promise<number> {
 export async function auditResidue(runId: string): Promise<Omit<ResidueEntry, "kind" | "atMs">> {
   return {
     audited: true,
-    processes: [...labelledProcesses(runId).map(showProcess), ...(await inDocker(runId))],
-    folders: [workDirOf(runId), ...groupsOfRun(runId)].filter((path) => existsSync(path)),
+    processes: [...labelledProcesses(runId).map(formatProcess), ...(await inDocker(runId))],
+    folders: [workDirOf(runId), ...cgroupsOfRun(runId)].filter((path) => existsSync(path)),
   };
 }

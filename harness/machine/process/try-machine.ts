@@ -10,8 +10,8 @@ import { findNamespaces, isolationCommand } from "./isolation.ts";
 
 const BOOT_TIMEOUT_MS = 30_000;
 
-/** Returns the boot time in milliseconds. Throws `skipped` if this user cannot create machines. */
-export async function tryMachine(): Promise<number> {
+/** Boots a machine and returns how many milliseconds that took. Throws `skipped` if this user cannot create one. */
+export async function bootTestMachine(): Promise<number> {
   const file = fileURLToPath(import.meta.url);
   const [program, ...args] = isolationCommand(await findNamespaces(), [process.execPath, file, "boot"]);
   const { stdout } = await promisify(execFile)(program, args, { timeout: BOOT_TIMEOUT_MS, killSignal: "SIGKILL" });

@@ -10,7 +10,7 @@ import { PROGRAMS } from "../../../fixtures/machine/contract/under-test.ts";
 import { RUN_LABEL_VARIABLE } from "../../core/index.ts";
 import { findNamespaces, isolationCommand } from "./isolation.ts";
 import { labelledProcesses } from "./labelled-processes.ts";
-import { auditResidue, cleanRun, howToEnter, leftovers, markKept, readEntry, registerRun } from "./registry.ts";
+import { auditResidue, cleanRun, commandToEnterRun, leftovers, markKept, readEntry, registerRun } from "./registry.ts";
 import { runFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./paths.ts";
 
 const WORKER = join(import.meta.dirname, "../../../fixtures/machine/worker.ts");
@@ -77,11 +77,11 @@ test("that is kept can be entered, and is taken down by its name", async () => {
   await markKept(runId);
   await frontHasCrashed();
   expect(await leftovers()).toMatchObject([{ runId, state: "kept" }]);
-  const [program = "", ...args] = (await howToEnter(runId)) ?? [];
+  const [program = "", ...args] = (await commandToEnterRun(runId)) ?? [];
   const inside = spawn(program, [...args, "bash", "-c", "exec 3<>/dev/tcp/198.18.50.1/22 && echo connected"]);
   const [[said]] = await Promise.all([once(inside.stdout, "data"), once(inside, "exit")]);
   expect(String(said)).toBe("connected\n");
   await cleanRun(runId);
-  expect(await howToEnter(runId)).toBeNull();
+  expect(await commandToEnterRun(runId)).toBeNull();
   expect(labelledProcesses(runId)).toEqual([]);
 });

@@ -13,7 +13,7 @@ interface DocumentParts {
   readonly footer: string;
 }
 
-/** Renders the HTML document deterministically. */
+/** Renders a complete HTML page. The same input always gives the same bytes. */
 export function renderDocument({ title, main, footer }: DocumentParts): string {
   const root: Root = {
     type: "root",
@@ -26,18 +26,18 @@ export function renderDocument({ title, main, footer }: DocumentParts): string {
           h("meta", { name: "viewport", content: "width=device-width, initial-scale=1" }),
           h("meta", { name: "color-scheme", content: "light dark" }),
           h("title", title),
-          h("style", STYLE),
+          h("style", STYLE_SHEET),
         ]),
         h("body", [h("main", [...main]), h("footer", [footer])]),
       ]),
     ],
   };
-  escapeControlChars(root);
+  escapeControlsInTree(root);
   return `${toHtml(root)}\n`;
 }
 
 /** Escapes control and bidirectional characters in all text and attributes of the finished HTML tree. */
-function escapeControlChars(node: Root | Element | ElementContent): void {
+function escapeControlsInTree(node: Root | Element | ElementContent): void {
   if (node.type === "text") node.value = escapeControls(node.value);
   if (node.type === "element") {
     for (const [name, value] of Object.entries(node.properties)) {
@@ -45,11 +45,11 @@ function escapeControlChars(node: Root | Element | ElementContent): void {
     }
   }
   if (!("children" in node)) return;
-  for (const child of node.children) if (child.type !== "doctype") escapeControlChars(child);
+  for (const child of node.children) if (child.type !== "doctype") escapeControlsInTree(child);
 }
 
 /** The style sheet, with light, dark, phone and print variants. No information is shown by colour alone. */
-const STYLE: string = `
+const STYLE_SHEET: string = `
 :root {
   color-scheme: light dark;
   --ink: #1c2430; --soft: #566173; --paper: #ffffff; --card: #f5f7fa; --line: #d5dce5; --code: #eef1f5;

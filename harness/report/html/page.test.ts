@@ -2,12 +2,12 @@ import fc from "fast-check";
 import type { Element, Nodes } from "hast";
 import { fromHtml } from "hast-util-from-html";
 import { describe, expect, test } from "vitest";
-import { AT, changed, cutAt, healthyLedger, RUNBOOK_RECORD, without } from "../../../fixtures/ledgers/build.ts";
+import { AT, mapEntries, cutAt, healthyLedger, RUNBOOK_RECORD, without } from "../../../fixtures/ledgers/build.ts";
 import { ledgerWithLoad } from "../../../fixtures/ledgers/with-load.ts";
 import { judge } from "../../judge/index.ts";
 import type { Ledger, StepEntry } from "../../ledger/index.ts";
 import { sampleResult } from "../../../fixtures/reports/hand-made-result.ts";
-import { HOSTILE, withHostileText } from "../../../fixtures/reports/hostile.ts";
+import { HOSTILE_STRINGS, withHostileText } from "../../../fixtures/reports/hostile.ts";
 import { renderPage } from "./page.ts";
 
 const LEDGER = healthyLedger();
@@ -98,7 +98,7 @@ test("the numbers are those of the result", () => {
 });
 
 test("a failed step opens the page with its source lines and its output, and each step has its result in the runbook", () => {
-  const ledger = changed(LEDGER, "step", (one) =>
+  const ledger = mapEntries(LEDGER, "step", (one) =>
     one.id === "replace-first" ? { ...one, exitCode: 7, outputTail: "\u001b[31mit failed\u001b[0m" } : one,
   );
   const html = renderPage(ledger, judge(ledger));
@@ -159,7 +159,7 @@ describe("text from outside", () => {
   const namesOf = (html: string): readonly string[] => elements(parsed(html)).map((one) => one.tagName);
   const plain = namesOf(spoil("x"));
 
-  test.each(HOSTILE)("%j everywhere stays text", (text) => {
+  test.each(HOSTILE_STRINGS)("%j everywhere stays text", (text) => {
     const html = spoil(text);
     expectInert(html);
     expect(namesOf(html)).toEqual(plain);
@@ -169,7 +169,7 @@ describe("text from outside", () => {
 });
 
 test("output of a megabyte and ten thousand details are cut, and say so", () => {
-  const ledger = changed(LEDGER, "step", (one) => ({ ...one, outputTail: `${"x".repeat(1_000_000)} the end` }));
+  const ledger = mapEntries(LEDGER, "step", (one) => ({ ...one, outputTail: `${"x".repeat(1_000_000)} the end` }));
   const [first] = sampleResult().findings;
   if (first === undefined) throw new Error("the hand-made result has findings");
   const details = Array.from({ length: 10_000 }, (_, index) => `key-${index}`);

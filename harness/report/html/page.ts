@@ -3,9 +3,9 @@ import type { Element } from "hast";
 import { h } from "hastscript";
 import type { DrillResult, Finding } from "../../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
-import { memberEvent, runReport, type RunReport } from "../run-report.ts";
-import { firstItems } from "../escape.ts";
-import { offset, timeSpentOn } from "../format.ts";
+import { toMemberEvent, runReport, type RunReport } from "../run-report.ts";
+import { keepFirstItems } from "../escape.ts";
+import { offset, formatTimeSpent } from "../format.ts";
 import { renderDocument } from "./document.ts";
 import {
   banner,
@@ -22,12 +22,12 @@ import {
 import { runbookSection } from "./runbook.ts";
 import { timelineSection } from "./timeline.ts";
 
-/** The most items shown in one list. result.json and lost-keys.txt have the full lists. */
-const MAX_DETAILS = 200;
+/** The maximum number of items shown in one list. result.json and lost-keys.txt have the full lists. */
+const MAX_LIST_ITEMS = 200;
 /** Lists with more items than this are collapsed. */
 const MAX_UNFOLDED_DETAILS = 4;
 
-/** Renders the HTML document deterministically. */
+/** Renders the report.html of one run. */
 export function renderPage(ledger: Ledger, result: DrillResult): string {
   const report = runReport(ledger, result);
   return renderDocument({
@@ -41,7 +41,7 @@ export function renderPage(ledger: Ledger, result: DrillResult): string {
       failureSection(report),
       timelineSection(ledger, result),
       section("measurements", "Measurements", [terms(report.facts)]),
-      otherChecks(report),
+      otherChecksSection(report),
       runbookSection(ledger),
       logSection(ledger, result),
       faultSection(ledger, result),
@@ -62,17 +62,17 @@ function failureSection({ failedStep, logs, problems, source }: RunReport): Elem
   return parts.length === 0 ? null : h("section#failure", { ariaLabel: "What went wrong" }, parts);
 }
 
-function otherChecks({ consequences, result, skipped, undecided }: RunReport): Element {
+function otherChecksSection({ consequences, result, skipped, undecided }: RunReport): Element {
   const passed = result.findings.filter(({ outcome }) => outcome === "passed");
-  const groups = { "failed as a result": consequences, "could not be decided": undecided, skipped, passed };
-  const lists = Object.entries(groups).map(([label, findings]) =>
+  const findingsByLabel = { "failed as a result": consequences, "could not be decided": undecided, skipped, passed };
+  const lists = Object.entries(findingsByLabel).map(([label, findings]) =>
     findings.length === 0 ? null : folded(`${findings.length} ${label}`, findings.map(renderFinding)),
   );
   return section("findings", "Checks", lists);
 }
 
 function renderFinding({ checkId, details, outcome, summary }: Finding): Element {
-  const items = list("details", firstItems(details, MAX_DETAILS));
+  const items = list("details", keepFirstItems(details, MAX_LIST_ITEMS));
   return h(`.finding.${outcome}`, [
     h("p", [outcomeChip(outcome), " ", h("strong", checkId), " ", h("span", summary)]),
     details.length <= MAX_UNFOLDED_DETAILS ? items : folded(`${details.length} details`, [items]),
@@ -80,11 +80,11 @@ function renderFinding({ checkId, details, outcome, summary }: Finding): Element
 }
 
 function logSection({ entries }: Ledger, { timeline }: DrillResult): Element {
-  const events = entries.flatMap((entry) => memberEvent(entry) ?? []);
+  const events = entries.flatMap((entry) => toMemberEvent(entry) ?? []);
   const lines = events.map(({ atMs, text }) => `${offset(atMs, timeline).padStart(10)}  ${text}`);
   return foldedSection("logs", "Logs", false, [
     note("Starts, exits, fatal errors and cluster ID mismatches. The full logs are in evidence/nodes/."),
-    preformatted(firstItems(lines, MAX_DETAILS).join("\n")),
+    preformatted(keepFirstItems(lines, MAX_LIST_ITEMS).join("\n")),
   ]);
 }
 
@@ -125,7 +125,7 @@ function environmentSection({ environment: env, measurements, runId, seed, subst
       ["system", `${system} on ${substrate} (${env.isolation})`],
       ["computer", `${env.os}, kernel ${env.kernel}, ${env.arch}, ${env.cpus} CPUs, ${memoryGiB} GiB`],
       ["Drillbook", `${env.drillbook}, Node ${env.node}`],
-      ["time spent on", timeSpentOn(measurements.timeSpentMs)],
+      ["time spent on", formatTimeSpent(measurements.timeSpentMs)],
       ...env.programs.map(({ name, source, version }) => [name, `${version} (${source})`] as const),
       ...env.absentCapabilities.map(({ capability, reason }) => [`no ${capability}`, reason] as const),
     ]),

@@ -33,37 +33,37 @@ export function table(
 ): Element {
   const className = (column: number): string[] => (numericColumns.includes(column) ? ["number"] : []);
   const headings = columnTitles.map((text, column) => h("th", { scope: "col", className: className(column) }, text));
-  const cell = (content: Cell, column: number): Element => h("td", { className: className(column) }, [content]);
-  const body = rows.map((row) => h("tr", row.map(cell)));
+  const renderCell = (content: Cell, column: number): Element => h("td", { className: className(column) }, [content]);
+  const body = rows.map((row) => h("tr", row.map(renderCell)));
   return h(".scroll", { tabIndex: 0, role: "group" }, h("table", [h("thead", h("tr", headings)), h("tbody", body)]));
 }
 
-/** A definition list. */
+/** Renders pairs of a term and its value as a definition list (`<dl>`). */
 export function terms(pairs: readonly (readonly [term: string, value: Cell])[]): Element {
   return h("dl.terms", ...pairs.map(([term, value]) => [h("dt", term), h("dd", [value])]));
 }
 
-/** A bulleted list; null without items. */
+/** Renders a bulleted list, or returns null if there are no items. */
 export function list(className: string, items: readonly Cell[]): Element | null {
   return items.length === 0 ? null : h("ul", { className }, ...items.map((item) => h("li", [item])));
 }
 
-/** Preformatted text. */
+/** Renders text, such as command output, in a monospaced block. */
 export function preformatted(text: string): Element {
   return h("pre.output", h("code", text));
 }
 
-/** The top of a page, in the colour of its outcome. */
+/** Renders the page's header with the verdict and the title, coloured by outcome. */
 export function banner(outcome: Outcome, verdict: string, title: string, children: Children): Element {
   return h(`header.verdict.${outcome}`, [h("h1", [h("span.outcome", verdict), " ", title]), ...children]);
 }
 
-/** Collapsed content. It is printed only when open. */
+/** Renders collapsed content (`<details>`). A browser prints the content only after the reader expands it. */
 export function folded(summary: string, children: Children): Element {
   return h("details", [h("summary", summary), ...children]);
 }
 
-/** A remark below a heading or a chart. */
+/** Renders a paragraph of small grey text, such as a remark below a heading or a chart. */
 export function note(text: string): Element {
   return h("p", { className: ["note"] }, text);
 }

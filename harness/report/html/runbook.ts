@@ -9,13 +9,13 @@ import type { Code, Html, Image, ImageReference } from "mdast";
 import { fromMarkdown } from "mdast-util-from-markdown";
 import { type State, toHast } from "mdast-util-to-hast";
 import { FRONT_MATTER, type Ledger, type StepEntry } from "../../ledger/index.ts";
-import { secondsOr } from "../format.ts";
+import { formatSecondsOr } from "../format.ts";
 import { stepDurationMs, stepOutcome } from "../run-report.ts";
-import { lastPart, escapeOutput } from "../escape.ts";
+import { keepLastChars, escapeOutput } from "../escape.ts";
 import { folded, foldedSection, note, preformatted } from "./parts.ts";
 
 /** The HTML elements allowed in a rendered runbook. `img` is left out, so that the report fetches nothing. */
-const SCHEMA: Schema = {
+const SANITIZER_SCHEMA: Schema = {
   tagNames: "a blockquote br code del em h1 h2 h3 h4 h5 h6 hr li ol p pre strong ul".split(" "),
   // Allow only absolute links, because relative ones would be broken in the report.
   attributes: { a: [["href", /^(https?|mailto):/i]], ol: ["start"] },
@@ -26,7 +26,7 @@ const SCHEMA: Schema = {
 /** How much of a step's output the report shows. The evidence folder has the rest. */
 const MAX_OUTPUT_CHARS = 4000;
 
-/** The runbook with its results. */
+/** Renders the runbook with the result of each step. Returns null if the drill has no runbook. */
 export function runbookSection({ entries, header: { runbook } }: Ledger): Element | null {
   if (runbook === null) return null;
   const { binding, file, sha256, text } = runbook;
@@ -34,7 +34,7 @@ export function runbookSection({ entries, header: { runbook } }: Ledger): Elemen
   if (binding !== undefined) {
     const lines = text.split("\n");
     const blocks = steps.map((step) =>
-      renderBlock(`line ${step.line}`, step.command ?? lines[step.line - 1]?.trim() ?? "", [renderResult(step)]),
+      renderBlock(`line ${step.line}`, step.command ?? lines[step.line - 1]?.trim() ?? "", [renderStepResult(step)]),
     );
     return foldedSection("runbook", "Runbook", binding.exceptions.length > 0, [
       note(`${file}, sha256 ${sha256}${binding.file === null ? "" : `, bound by ${binding.file}`}`),
@@ -47,7 +47,7 @@ export function runbookSection({ entries, header: { runbook } }: Ledger): Elemen
   }
   const article = renderMarkdown(text, ({ lang, meta, position, value }) => {
     const line = position?.start.line ?? 0;
-    const results = steps.filter((step) => step.line === line).map(renderResult);
+    const results = steps.filter((step) => step.line === line).map(renderStepResult);
     if (results.length === 0) results.push(note(/(^|\s)step=/.test(meta ?? "") ? "Not run." : "Not a step."));
     return renderBlock(`line ${line} · ${lang ?? ""} ${meta ?? ""}`, value, results);
   });
@@ -61,11 +61,11 @@ function renderBlock(caption: string, commands: string, results: Element[]): Ele
   return h(".block", [h(".commands", [h("p.fence", caption), h("pre", h("code", commands))]), h(".result", results)]);
 }
 
-function renderResult(step: StepEntry): Element {
+function renderStepResult(step: StepEntry): Element {
   const { ok, text } = stepOutcome(step);
-  const output = lastPart(escapeOutput(step.outputTail), MAX_OUTPUT_CHARS).trimEnd();
+  const output = keepLastChars(escapeOutput(step.outputTail), MAX_OUTPUT_CHARS).trimEnd();
   const outputBlock = preformatted(output);
-  const caption = [step.node ?? step.role, secondsOr(stepDurationMs(step), "not run")].join(", ");
+  const caption = [step.node ?? step.role, formatSecondsOr(stepDurationMs(step), "not run")].join(", ");
   const tone = step.status === "not-chosen" || step.status === "skipped" ? "skipped" : ok ? "passed" : "failed";
   return h("div", { className: ["step"] }, [
     h("p", [h("span", { className: ["chip", tone] }, text), " ", h("strong", step.id), ` ${caption}`]),
@@ -74,10 +74,10 @@ function renderResult(step: StepEntry): Element {
   ]);
 }
 
-/** Converts the runbook to HTML elements, using `renderCode` for code blocks. */
+/** Converts the runbook to HTML elements, and calls `renderCode` to render each code block. */
 function renderMarkdown(markdown: string, renderCode: (code: Code) => Element): readonly ElementContent[] {
   const blocks = new Map<number, Code>();
-  // Blank out the front matter, which would render as a heading. Keep its lines, since blocks are found by line.
+  // Blank out the front matter, which would render as a heading. Keep its newlines to preserve line numbers.
   const text = markdown.replace(FRONT_MATTER, (frontMatter) => frontMatter.replaceAll(/.+/g, ""));
   const tree = toHast(fromMarkdown(text), {
     handlers: {
@@ -96,7 +96,7 @@ function renderMarkdown(markdown: string, renderCode: (code: Code) => Element): 
     const code = node.tagName === "pre" ? blocks.get(node.position?.start.line ?? 0) : undefined;
     return code === undefined ? { ...node, children: node.children.map(replaceCodeBlocks) } : renderCode(code);
   };
-  const sanitizedTree = sanitize(tree, SCHEMA);
+  const sanitizedTree = sanitize(tree, SANITIZER_SCHEMA);
   const children = sanitizedTree.type === "root" ? sanitizedTree.children : [sanitizedTree];
   return children.flatMap((child) => (child.type === "doctype" ? [] : [replaceCodeBlocks(child)]));
 }

@@ -1,19 +1,19 @@
-/** One picture of the outage: service, throughput, logs and steps on one time axis. */
+/** The timeline chart of the outage: service, throughput, logs and steps on one time axis. */
 import type { Element } from "hast";
 import { h, s } from "hastscript";
 import type { DrillResult } from "../../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
-import { memberEvent, stepOutcome } from "../run-report.ts";
-import { requestBuckets, serviceSpans, writeBuckets, type Span, type WriteBucket } from "../series.ts";
+import { toMemberEvent, stepOutcome } from "../run-report.ts";
+import { bucketLoadRequests, serviceSpans, bucketWrites, type Span, type WriteBucket } from "../series.ts";
 import { count, offset, seconds } from "../format.ts";
 import { section } from "./parts.ts";
 
-interface Axis extends Span {
+interface TimeAxis extends Span {
   /** The origin of the axis: the time of the fault, or the start of the run if there was no fault. */
   readonly zeroMs: number;
 }
 
-/** A colour of the style sheet. */
+/** The CSS class of a colour, as defined in the style sheet in document.ts. */
 type Tone = "good" | "bad" | "warn" | "info" | "pale" | "none";
 
 /** A bar in the chart, aligned to the bottom of its row. */
@@ -31,7 +31,7 @@ interface Row {
   readonly style?: "chart" | "marks";
 }
 
-interface Group {
+interface RowGroup {
   readonly title: string;
   readonly legend: Partial<Record<Tone, string>>;
   readonly rows: readonly Row[];
@@ -57,40 +57,40 @@ export function timelineSection(ledger: Ledger, result: DrillResult): Element {
   const { writesPerSecond } = ledger.header.plan.workload;
   const groups = [
     serviceGroup(ledger, result, axis),
-    ...trafficGroups("writes", writeBuckets(ledger.entries, { ...axis, writesPerSecond })),
-    ...trafficGroups("k6 requests", requestBuckets(ledger.entries, axis)),
+    ...trafficGroups("writes", bucketWrites(ledger.entries, { ...axis, writesPerSecond })),
+    ...trafficGroups("k6 requests", bucketLoadRequests(ledger.entries, axis)),
     logGroup(ledger, axis),
     stepGroup(result, axis),
   ];
   const originLabel = result.timeline.injectedAtMs === null ? "start" : "fault";
-  const scale = ticks(axis).map((ms) =>
+  const tickLabels = tickOffsetsMs(axis).map((ms) =>
     h("span", { style: `left:${percentAlong(axis, axis.zeroMs + ms)}%` }, ms === 0 ? originLabel : `${ms / 1000} s`),
   );
   return section("timeline", "Timeline", [
-    h(".tracks", [h(".scale", scale), ...groups.flatMap((group) => drawGroup(group, axis))]),
+    h(".tracks", [h(".scale", tickLabels), ...groups.flatMap((group) => drawGroup(group, axis))]),
   ]);
 }
 
 /** The axis ends when the workload stops, or when the cluster has been healthy for `holdForMs`, whichever is later. */
-function timeAxis({ entries, header }: Ledger, { timeline }: DrillResult): Axis {
+function timeAxis({ entries, header }: Ledger, { timeline }: DrillResult): TimeAxis {
   const { injectedAtMs, steadyAgainSinceMs } = timeline;
-  const workload = entries.filter(({ kind }) => kind === "operation" || kind === "workload-stopped");
+  const workloadEntries = entries.filter(({ kind }) => kind === "operation" || kind === "workload-stopped");
   const holdEndMs = steadyAgainSinceMs === null ? 0 : steadyAgainSinceMs + header.plan.holdForMs;
-  const endMs = Math.max(workload.at(-1)?.atMs ?? 0, holdEndMs) || (entries.at(-1)?.atMs ?? 0);
+  const endMs = Math.max(workloadEntries.at(-1)?.atMs ?? 0, holdEndMs) || (entries.at(-1)?.atMs ?? 0);
   const zeroMs = injectedAtMs ?? 0;
-  const fromMs = Math.min(zeroMs, Math.max(workload[0]?.atMs ?? 0, zeroMs - (endMs - zeroMs) * LEAD_IN_SHARE));
+  const fromMs = Math.min(zeroMs, Math.max(workloadEntries[0]?.atMs ?? 0, zeroMs - (endMs - zeroMs) * LEAD_IN_SHARE));
   return { fromMs, toMs: Math.max(endMs, fromMs + 1000), zeroMs };
 }
 
-function serviceGroup({ entries, header }: Ledger, { measurements }: DrillResult, axis: Axis): Group {
-  const spares = new Set(
+function serviceGroup({ entries, header }: Ledger, { measurements }: DrillResult, axis: TimeAxis): RowGroup {
+  const spareNodes = new Set(
     entries.flatMap((entry) => (entry.kind === "node" && entry.initialRole === "spare" ? entry.node : [])),
   );
   const probes = entries
     .filter((entry) => entry.kind === "service-probe")
     .filter((entry) => spanContains(axis, entry.sentAtMs));
   const rows = groupByNode(probes)
-    .filter(([node, nodeProbes]) => !spares.has(node) || nodeProbes.some(({ ok }) => ok))
+    .filter(([node, nodeProbes]) => !spareNodes.has(node) || nodeProbes.some(({ ok }) => ok))
     .map(([node, nodeProbes]): Row => {
       const spans = serviceSpans(nodeProbes, header.plan.serviceProbe, axis);
       const downMs = spans.reduce((sum, span) => sum + (span.state === "down" ? span.toMs - span.fromMs : 0), 0);
@@ -108,9 +108,9 @@ function serviceGroup({ entries, header }: Ledger, { measurements }: DrillResult
   return { title: "Service", legend: { good: "accepts writes", bad: "down", none: "not probed" }, rows };
 }
 
-function trafficGroups(label: string, buckets: readonly WriteBucket[]): readonly Group[] {
+function trafficGroups(label: string, buckets: readonly WriteBucket[]): readonly RowGroup[] {
   /** Overlays the series in one row, scaled to the highest value. Returns no row if all values are zero. */
-  const chart = (unit: string, series: readonly [Tone, (bucket: WriteBucket) => number][]): readonly Row[] => {
+  const chartRows = (unit: string, series: readonly [Tone, (bucket: WriteBucket) => number][]): readonly Row[] => {
     const points = series.flatMap(([tone, readValue]) =>
       buckets.map((bucket) => ({ ...bucket, tone, value: readValue(bucket) })),
     );
@@ -121,13 +121,13 @@ function trafficGroups(label: string, buckets: readonly WriteBucket[]): readonly
       .map((point) => ({ ...point, height: scaleValue(point.value) / scaleValue(peak) }));
     return peak > 0 ? [{ label, value: `peak ${count(Math.ceil(peak))} ${unit}`, bars, style: "chart" }] : [];
   };
-  const rate = ({ fromMs, toMs }: Span, writes: number): number => (1000 * writes) / (toMs - fromMs);
-  const throughput = chart("per s", [
-    ["warn", (bucket) => rate(bucket, bucket.acknowledged + bucket.refused + bucket.unknown)],
-    ["bad", (bucket) => rate(bucket, bucket.acknowledged + bucket.refused)],
-    ["good", (bucket) => rate(bucket, bucket.acknowledged)],
+  const ratePerSecond = ({ fromMs, toMs }: Span, writes: number): number => (1000 * writes) / (toMs - fromMs);
+  const throughput = chartRows("per s", [
+    ["warn", (bucket) => ratePerSecond(bucket, bucket.acknowledged + bucket.refused + bucket.unknown)],
+    ["bad", (bucket) => ratePerSecond(bucket, bucket.acknowledged + bucket.refused)],
+    ["good", (bucket) => ratePerSecond(bucket, bucket.acknowledged)],
   ]);
-  const latency = chart("ms", [
+  const latency = chartRows("ms", [
     ["none", (bucket) => bucket.latencyMs?.max ?? 0],
     ["pale", (bucket) => bucket.latencyMs?.p99 ?? 0],
     ["info", (bucket) => bucket.latencyMs?.p50 ?? 0],
@@ -138,8 +138,8 @@ function trafficGroups(label: string, buckets: readonly WriteBucket[]): readonly
   ];
 }
 
-function logGroup({ entries }: Ledger, axis: Axis): Group {
-  const events = entries.flatMap((entry) => memberEvent(entry) ?? []).filter(({ atMs }) => spanContains(axis, atMs));
+function logGroup({ entries }: Ledger, axis: TimeAxis): RowGroup {
+  const events = entries.flatMap((entry) => toMemberEvent(entry) ?? []).filter(({ atMs }) => spanContains(axis, atMs));
   const rows = groupByNode(events).map(([node, nodeEvents]): Row => ({
     label: node,
     value: `errors: ${count(nodeEvents.filter(({ type }) => type === "error").length)}`,
@@ -149,8 +149,8 @@ function logGroup({ entries }: Ledger, axis: Axis): Group {
   return { title: "Logs", legend: { good: "started", none: "stopped", bad: "crash or cluster ID mismatch" }, rows };
 }
 
-function stepGroup({ runbook, timeline }: DrillResult, axis: Axis): Group {
-  const eventRow = (label: string, atMs: number | null): readonly Row[] =>
+function stepGroup({ runbook, timeline }: DrillResult, axis: TimeAxis): RowGroup {
+  const eventRows = (label: string, atMs: number | null): readonly Row[] =>
     atMs === null
       ? []
       : [{ label, value: `at ${offset(atMs, timeline)}`, bars: [{ fromMs: atMs, toMs: atMs, tone: "warn" }] }];
@@ -162,10 +162,10 @@ function stepGroup({ runbook, timeline }: DrillResult, axis: Axis): Group {
     return [{ label: `${id} · ${node}`, value, bars: [{ fromMs, toMs, tone: ok ? "info" : "bad" }] }];
   });
   const rows = [
-    ...eventRow("alert fired", timeline.detectedAtMs),
-    ...eventRow("fault ended", timeline.faultEndedAtMs),
+    ...eventRows("alert fired", timeline.detectedAtMs),
+    ...eventRows("fault ended", timeline.faultEndedAtMs),
     ...stepRows,
-    ...eventRow("writes possible again", timeline.firstServiceAtMs),
+    ...eventRows("writes possible again", timeline.firstServiceAtMs),
   ].toSorted((a, b) => (a.bars[0]?.fromMs ?? 0) - (b.bars[0]?.fromMs ?? 0));
   return { title: "Steps", legend: { info: "succeeded", bad: "failed", warn: "event" }, rows };
 }
@@ -174,34 +174,34 @@ function groupByNode<T extends { readonly node: string }>(items: readonly T[]): 
   return [...Map.groupBy(items, ({ node }) => node)].toSorted(([a], [b]) => (a < b ? -1 : 1));
 }
 
-function drawGroup({ legend, rows, title }: Group, axis: Axis): readonly Element[] {
+function drawGroup({ legend, rows, title }: RowGroup, axis: TimeAxis): readonly Element[] {
   if (rows.length === 0) return [];
-  const keys = Object.entries(legend).map(([tone, text]) => h("span", [h(`span.key.${tone}`), ` ${text}`]));
-  return [h(".legend", [h("h3", title), ...keys]), ...rows.map((row) => drawRow(row, axis))];
+  const legendItems = Object.entries(legend).map(([tone, text]) => h("span", [h(`span.key.${tone}`), ` ${text}`]));
+  return [h(".legend", [h("h3", title), ...legendItems]), ...rows.map((row) => drawRow(row, axis))];
 }
 
 /** Draws one SVG path per colour. Bars that round to the same position are drawn once, which limits the file size. */
-function drawRow({ bars, label, style, value }: Row, axis: Axis): Element {
-  const outline = ({ fromMs, height = 1, toMs }: Bar): string =>
+function drawRow({ bars, label, style, value }: Row, axis: TimeAxis): Element {
+  const barPathData = ({ fromMs, height = 1, toMs }: Bar): string =>
     `M${percentAlong(axis, fromMs)} 100v${-Math.round(100 * height)}H${percentAlong(axis, toMs)}V100z`;
   const paths = [...Map.groupBy(bars, ({ tone }) => tone)].map(([tone, toneBars]) =>
-    s(`path.${tone}`, { d: [...new Set(toneBars.map(outline))].join("") }),
+    s(`path.${tone}`, { d: [...new Set(toneBars.map(barPathData))].join("") }),
   );
-  const lane = s("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none", ariaHidden: "true" }, paths);
-  return h(".track", { className: style }, [h("span.label", label), lane, h("span.value", value)]);
+  const barsSvg = s("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none", ariaHidden: "true" }, paths);
+  return h(".track", { className: style }, [h("span.label", label), barsSvg, h("span.value", value)]);
 }
 
 function spanContains({ fromMs, toMs }: Span, atMs: number): boolean {
   return atMs >= fromMs && atMs <= toMs;
 }
 
-/** The position of an instant, clamped to the axis. */
+/** Returns the position of a time on the axis, in percent, clamped to the range 0 to 100. */
 function percentAlong({ fromMs, toMs }: Span, atMs: number): number {
   return Number((100 * Math.min(1, Math.max(0, (atMs - fromMs) / (toMs - fromMs)))).toFixed(1));
 }
 
 /** Returns the axis ticks as round offsets from the origin, few enough to fit a phone screen. */
-function ticks({ fromMs, toMs, zeroMs }: Axis): readonly number[] {
+function tickOffsetsMs({ fromMs, toMs, zeroMs }: TimeAxis): readonly number[] {
   const minStepMs = (toMs - fromMs) / 8;
   const magnitude = 10 ** Math.floor(Math.log10(minStepMs));
   const stepMs = magnitude * ([1, 2, 5].find((factor) => factor * magnitude >= minStepMs) ?? 10);

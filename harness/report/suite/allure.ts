@@ -1,10 +1,10 @@
-/** Writes a suite's Allure results, one test per drill. It moves the runs' results, or Allure would count them twice. */
+/** Writes a suite's Allure results, one test per drill. Removes the runs' own results, so none is counted twice. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { TestResult } from "allure-js-commons";
 import { md5 } from "allure-js-commons/sdk/reporter";
 import type { SuiteDrill, SuiteResult } from "../../judge/index.ts";
-import { ALLURE_FOLDER, allureVerdict, writeAllure } from "../allure.ts";
+import { ALLURE_FOLDER, allureTestWithOutcome, writeAllure } from "../allure.ts";
 import { OUTCOME_MEANING } from "../format.ts";
 import { nameOf, outcomeReasons } from "./suite.ts";
 
@@ -15,13 +15,13 @@ import { nameOf, outcomeReasons } from "./suite.ts";
 export function writeSuiteAllure({ drills }: SuiteResult, dir: string, shardFolders: readonly string[]): void {
   const names = [...shardFolders, ...drills.flatMap(({ runs }) => runs.flatMap(({ runId }) => runId ?? []))];
   writeAllure(dir, (writer) => {
-    const runTests = names.flatMap((name) => moveResults(join(dirname(dir), name), dir));
-    for (const drill of drills) writer.writeResult(drillTest(drill, runTests));
+    const runTests = names.flatMap((name) => takeAllureResults(join(dirname(dir), name), dir));
+    for (const drill of drills) writer.writeResult(allureTestOfDrill(drill, runTests));
   });
 }
 
-/** Moves the Allure attachments of a run or shard to the suite's folder, and returns its test results. */
-function moveResults(fromDir: string, toDir: string): readonly TestResult[] {
+/** Returns the Allure tests of a run or shard, moves their attachments to the suite, and deletes the source. */
+function takeAllureResults(fromDir: string, toDir: string): readonly TestResult[] {
   const [sourceDir, targetDir] = [join(fromDir, ALLURE_FOLDER), join(toDir, ALLURE_FOLDER)];
   if (!existsSync(sourceDir)) return [];
   mkdirSync(targetDir, { recursive: true });
@@ -35,15 +35,15 @@ function moveResults(fromDir: string, toDir: string): readonly TestResult[] {
   return tests;
 }
 
-/** A drill's Allure test. With several runs, each run is a step. */
-function drillTest(drill: SuiteDrill, runTests: readonly TestResult[]): TestResult {
+/** Builds a drill's Allure test. If the drill has several runs, each run becomes a step of that test. */
+function allureTestOfDrill(drill: SuiteDrill, runTests: readonly TestResult[]): TestResult {
   const { outcome, runs } = drill;
   const tests = runs.flatMap(({ runId }) => runTests.filter(({ uuid }) => runId !== null && uuid === md5(runId)));
   const [firstTest] = tests;
   const isSingleRun = tests.length === 1;
   if (isSingleRun && firstTest?.statusDetails.message?.startsWith(`${outcome}:`) === true) return firstTest;
   const name = nameOf(drill);
-  const verdict = allureVerdict({ id: runs[0]?.runId ?? name, name }, outcome, [
+  const verdict = allureTestWithOutcome({ id: runs[0]?.runId ?? name, name }, outcome, [
     OUTCOME_MEANING[outcome],
     ...outcomeReasons(drill),
   ]);

@@ -4,20 +4,29 @@ import { h } from "hastscript";
 import type { SuiteDrill, SuiteResult } from "../../judge/index.ts";
 import { renderDocument } from "../html/document.ts";
 import { banner, foldedSection, list, note, outcomeChip } from "../html/parts.ts";
-import { countRange, RECOVERY_TIME_CAVEAT } from "../format.ts";
-import { headline, lostOf, nameOf, needsAttention, runLine, outcomeReasons, timeOf, worstFirst } from "./suite.ts";
+import { formatCountRange, RECOVERY_TIME_CAVEAT } from "../format.ts";
+import {
+  suiteHeadline,
+  lostOf,
+  nameOf,
+  needsAttention,
+  runLine,
+  outcomeReasons,
+  describeRecoveryTime,
+  sortWorstFirst,
+} from "./suite.ts";
 
-/** Renders the HTML document deterministically. */
+/** Renders the report.html of a suite. */
 export function renderSuitePage(suite: SuiteResult): string {
-  const drills = worstFirst(suite.drills);
+  const drills = sortWorstFirst(suite.drills);
   const sections = [...Map.groupBy(drills, ({ outcome }) => outcome)].map(([outcome, group]) => {
     const isOpen = group.some(needsAttention) || !drills.some(needsAttention);
     return foldedSection(outcome, `${group.length} ${outcome}`, isOpen, group.map(renderDrillCard));
   });
   return renderDocument({
-    title: `${suite.outcome.toUpperCase()}: ${headline(suite)} (Drillbook)`,
+    title: `${suite.outcome.toUpperCase()}: ${suiteHeadline(suite)} (Drillbook)`,
     main: [
-      banner(suite.outcome, suite.outcome, headline(suite), [note(`Drillbook · ${suite.startedAt}`)]),
+      banner(suite.outcome, suite.outcome, suiteHeadline(suite), [note(`Drillbook · ${suite.startedAt}`)]),
       ...sections,
     ],
     footer: `${RECOVERY_TIME_CAVEAT} All numbers come from suite.json.`,
@@ -25,18 +34,18 @@ export function renderSuitePage(suite: SuiteResult): string {
 }
 
 function renderDrillCard(drill: SuiteDrill): Element {
-  const runs = drill.runs.map((run) =>
+  const runItems = drill.runs.map((run) =>
     run.runId === null
       ? runLine(run)
       : h("a", { href: `../${encodeURIComponent(run.runId)}/report.html` }, runLine(run)),
   );
   const { lostWrites: lost } = drill;
-  const inFlightNote = lost?.low === lost?.high ? "" : ` (${countRange(lost)} if writes without a reply counted)`;
+  const inFlightNote = lost?.low === lost?.high ? "" : ` (${formatCountRange(lost)} if writes without a reply counted)`;
   const proves = drill.runs[0]?.proves ?? null;
   return h(`.finding.${drill.outcome}`, [
     h("p", [outcomeChip(drill.outcome), " ", h("strong", nameOf(drill))]),
-    list("details", [...outcomeReasons(drill), ...runs]),
-    note(`Recovery time: ${timeOf(drill)}. Acknowledged writes lost: ${lostOf(drill)}${inFlightNote}.`),
+    list("details", [...outcomeReasons(drill), ...runItems]),
+    note(`Recovery time: ${describeRecoveryTime(drill)}. Acknowledged writes lost: ${lostOf(drill)}${inFlightNote}.`),
     proves === null ? null : note(`A pass proves ${proves}.`),
   ]);
 }

@@ -1,14 +1,14 @@
 /** Renders the combined report of several runs as terminal text, Markdown and JUnit XML. All numbers come from suite.json. */
 import { OUTCOMES_WORST_FIRST } from "../../core/index.ts";
 import type { SuiteDrill, SuiteResult, SuiteRun } from "../../judge/index.ts";
-import { addCase, newReport } from "../junit.ts";
-import { count, UNKNOWN_TEXT, recoveryTime, seconds } from "../format.ts";
-import { blocks, escaped, table } from "../summary.ts";
+import { addTestCase, newJunitReport } from "../junit.ts";
+import { count, UNKNOWN_TEXT, formatRecoveryTime, seconds } from "../format.ts";
+import { joinMarkdownBlocks, escaped, table } from "../summary.ts";
 import { escapeLine } from "../escape.ts";
 import { writeReport } from "../write.ts";
 
 /** Sorts drills by outcome: failures first, skipped drills last. */
-export function worstFirst(drills: readonly SuiteDrill[]): readonly SuiteDrill[] {
+export function sortWorstFirst(drills: readonly SuiteDrill[]): readonly SuiteDrill[] {
   return [...OUTCOMES_WORST_FIRST, "skipped"].flatMap((outcome) => drills.filter((drill) => drill.outcome === outcome));
 }
 
@@ -18,9 +18,9 @@ export function needsAttention({ outcome }: SuiteDrill): boolean {
 }
 
 /** Returns the suite's headline, e.g. "3 drills: 1 failed, 2 passed, shard 1/2". */
-export function headline({ request: { shard }, drills }: SuiteResult): string {
-  const counts = Map.groupBy(worstFirst(drills), ({ outcome }) => outcome);
-  const tally = [...counts].map(([outcome, group]) => `${group.length} ${outcome}`).join(", ");
+export function suiteHeadline({ request: { shard }, drills }: SuiteResult): string {
+  const drillsByOutcome = Map.groupBy(sortWorstFirst(drills), ({ outcome }) => outcome);
+  const tally = [...drillsByOutcome].map(([outcome, group]) => `${group.length} ${outcome}`).join(", ");
   const shardSuffix = shard === null ? "" : `, shard ${shard.index}/${shard.of}`;
   return `${drills.length} ${drills.length === 1 ? "drill" : "drills"}: ${tally}${shardSuffix}`;
 }
@@ -30,7 +30,7 @@ export function nameOf({ drillId, version }: Pick<SuiteDrill, "drillId" | "versi
   return version === null ? drillId : `${drillId}, ${version}`;
 }
 
-/** A run and its outcome, e.g. "seed 7, control no-fault: passed". */
+/** Describes a run and its outcome in one line, e.g. "seed 7, control no-fault: passed". */
 export function runLine({ control, expectsFailure, outcome, runbook, seed }: SuiteRun): string {
   const labels = [
     `seed ${seed}`,
@@ -40,7 +40,7 @@ export function runLine({ control, expectsFailure, outcome, runbook, seed }: Sui
   return `${labels.join(", ")}: ${expectsFailure && outcome === "passed" ? "failed as expected" : outcome}`;
 }
 
-/** The reasons for a drill's outcome. */
+/** Lists the reasons for a drill's outcome: the drill's own, then the messages and problems of each run. */
 export function outcomeReasons({ reasons, runs }: SuiteDrill): readonly string[] {
   const runReasons = runs.flatMap((run) =>
     [...run.messages, ...run.problems].map((reason) => (runs.length === 1 ? reason : `${runLine(run)}: ${reason}`)),
@@ -48,9 +48,9 @@ export function outcomeReasons({ reasons, runs }: SuiteDrill): readonly string[]
   return [...reasons, ...runReasons];
 }
 
-/** The recovery time. For several runs, the median and an upper bound. */
-export function timeOf({ recovery: { bound, medianMs, runs } }: SuiteDrill): string {
-  const median = medianMs === null ? UNKNOWN_TEXT : recoveryTime(medianMs);
+/** Formats a drill's recovery time. For several runs, gives the median and an upper bound. */
+export function describeRecoveryTime({ recovery: { bound, medianMs, runs } }: SuiteDrill): string {
+  const median = medianMs === null ? UNKNOWN_TEXT : formatRecoveryTime(medianMs);
   if (runs <= 1) return median;
   const boundText =
     bound === null
@@ -68,40 +68,40 @@ export function lostOf({ lostWrites }: SuiteDrill): string {
 export function renderSuiteVerdict(suite: SuiteResult): string {
   const width = Math.max(...suite.drills.map((drill) => nameOf(drill).length));
   return [
-    `${suite.outcome.toUpperCase()}  ${headline(suite)}`,
-    ...worstFirst(suite.drills).flatMap((drill) => [
-      `  ${nameOf(drill).padEnd(width)}  ${drill.outcome.padEnd(12)}  ${drill.outcome === "skipped" ? "" : timeOf(drill)}`.trimEnd(),
+    `${suite.outcome.toUpperCase()}  ${suiteHeadline(suite)}`,
+    ...sortWorstFirst(suite.drills).flatMap((drill) => [
+      `  ${nameOf(drill).padEnd(width)}  ${drill.outcome.padEnd(12)}  ${drill.outcome === "skipped" ? "" : describeRecoveryTime(drill)}`.trimEnd(),
       ...outcomeReasons(drill).map((reason) => `    ${reason}`),
     ]),
     "",
   ].join("\n");
 }
 
-/** The summary in GitHub-flavoured Markdown. */
+/** Renders the suite's summary.md in GitHub-flavoured Markdown. */
 export function renderSuiteSummary(suite: SuiteResult): string {
-  const drills = worstFirst(suite.drills);
-  const rows = drills.map((drill) => [nameOf(drill), drill.outcome, timeOf(drill), lostOf(drill)]);
+  const drills = sortWorstFirst(suite.drills);
+  const rows = drills.map((drill) => [nameOf(drill), drill.outcome, describeRecoveryTime(drill), lostOf(drill)]);
   const formatReasons = (drill: SuiteDrill): string => {
     const reasons = outcomeReasons(drill).map((text) => `\n  - ${escaped(text)}`);
     return reasons.length === 0 ? "" : `- **${drill.outcome}** ${escaped(nameOf(drill))}${reasons.join("")}`;
   };
-  return blocks([
-    `## ${suite.outcome.toUpperCase()}: ${escaped(headline(suite))}`,
+  return joinMarkdownBlocks([
+    `## ${suite.outcome.toUpperCase()}: ${escaped(suiteHeadline(suite))}`,
     ...drills.filter(needsAttention).map(formatReasons),
     table(["drill", "outcome", "recovery time", "lost writes"], rows).join("\n"),
     ...drills.filter((drill) => !needsAttention(drill)).map(formatReasons),
   ]);
 }
 
-/** JUnit XML with one test case per drill. Only `passed` is green. */
+/** Renders JUnit XML with one test case per drill. Only a drill whose outcome is `passed` becomes a passing case. */
 export function renderSuiteJunit({ drills, suiteId }: SuiteResult): string {
-  const report = newReport();
+  const report = newJunitReport();
   const suite = report.testSuite().name("drillbook").property("suite", escapeLine(suiteId));
   for (const drill of drills) {
-    const numbers = `recovery time ${timeOf(drill)}; lost writes ${lostOf(drill)}`;
+    const numbers = `recovery time ${describeRecoveryTime(drill)}; lost writes ${lostOf(drill)}`;
     const [summary = numbers, ...details] = [...outcomeReasons(drill), numbers, ...drill.runs.map(runLine)];
     const verdict = { name: nameOf(drill), outcome: drill.outcome, summary, details };
-    addCase(suite, "drillbook", verdict, drill.recovery.medianMs?.high ?? null);
+    addTestCase(suite, "drillbook", verdict, drill.recovery.medianMs?.high ?? null);
   }
   return report.build();
 }

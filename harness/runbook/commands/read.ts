@@ -1,4 +1,4 @@
-/** Extracts a runbook's calls to the system's programs. Unparsable commands are reported, never dropped. */
+/** Extracts a runbook's calls to programs such as etcdctl. Unparsable commands are reported, never dropped. */
 import { posix } from "node:path";
 import { forEachChild, parse, type Command, type SyntaxNode } from "unbash";
 import type { RunbookCommand } from "../../ledger/index.ts";
@@ -11,7 +11,7 @@ import { syntaxOf } from "./split.ts";
 const MAX_TEXT_LENGTH = 200;
 
 /** Programs that run their arguments as another command. That inner command is not checked. */
-const INTERPRETERS: ReadonlySet<string> = new Set(
+const COMMAND_RUNNERS: ReadonlySet<string> = new Set(
   "bash sh dash eval su runuser ssh docker podman nerdctl crictl ctr kubectl nsenter unshare chroot find parallel watch trap systemd-run".split(
     " ",
   ),
@@ -24,7 +24,7 @@ export function readRunbookCommands(runbook: Pick<Runbook, "blocks">, syntax: Co
   );
 }
 
-/** The programs that a command calls by their bare names. */
+/** Lists the programs that a shell command calls by name, leaving out those called by path. */
 export function programsIn(text: string): readonly string[] {
   const programWords = syntaxOf(text).flatMap((node) => (node.type === "Command" ? wordsOf(node).slice(0, 1) : []));
   return programWords.map((word) => word.text).filter((name) => /^[\w.-]+$/.test(name));
@@ -41,7 +41,7 @@ export function readCommands(
     text: string,
     fields: Pick<RunbookCommand, "program" | "words" | "parseError">,
   ): void => {
-    const line = step.line + countLines(step.text.slice(0, pos));
+    const line = step.line + countNewlines(step.text.slice(0, pos));
     commands.push({ step: step.id, line, text: truncateCommand(text), ...fields });
   };
   const visit = (node: SyntaxNode, source: string, outerPos: number | null): void => {
@@ -74,7 +74,7 @@ type ParsedCommand = Pick<RunbookCommand, "program" | "words" | "parseError">;
 function wordsOf(command: Command): readonly ParsedWord[] {
   const words = [command.name, ...command.args].flatMap((word): readonly ParsedWord[] => {
     if (word === undefined) return [];
-    return [word.type === "Word" ? readWord(word) : { text: word.text, splits: false }];
+    return [word.type === "Word" ? readWord(word) : { text: word.text, maySplit: false }];
   });
   return withoutWrappers(words);
 }
@@ -88,13 +88,13 @@ function readCommand(command: Command, { programs }: CommandLines): ParsedComman
   if (Object.hasOwn(programs, program))
     return { program, words: fields.map(({ text }) => text), parseError: wordSplittingNote(fields) };
   if (program.includes(ELLIPSIS)) return unparsableCommand("which program it is only the shell will know");
-  if (!INTERPRETERS.has(program)) return null;
+  if (!COMMAND_RUNNERS.has(program)) return null;
   const mentionedProgram = Object.keys(programs).find((name) => fields.some(({ text }) => mentionsProgram(text, name)));
   return mentionedProgram === undefined ? null : unparsableCommand(`${mentionedProgram} is run through ${program}`);
 }
 
 function wordSplittingNote(words: readonly ParsedWord[]): string | null {
-  const unquotedWords = words.filter(({ splits }) => splits).map(({ text }) => text);
+  const unquotedWords = words.filter(({ maySplit }) => maySplit).map(({ text }) => text);
   return unquotedWords.length === 0 ? null : `what stands outside of quotes may be flags (${unquotedWords.join(" ")})`;
 }
 
@@ -106,7 +106,7 @@ function mentionsProgram(text: string, program: string): boolean {
   return new RegExp(`(?<![\\w./-])(?:[\\w./-]*/)?${RegExp.escape(program)}(?![\\w./-])`).test(text);
 }
 
-function countLines(text: string): number {
+function countNewlines(text: string): number {
   return text.split("\n").length - 1;
 }
 

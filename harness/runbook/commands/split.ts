@@ -24,11 +24,11 @@ export const STARTS_WITH_PROGRAM: RegExp = new RegExp(
 export const PLACEHOLDER: RegExp = /(?<!<)<[A-Za-z/](?:[\w ./:@'-]*[\w/])?>|\{\{ ?(?!end|else)[A-Za-z][\w-]* ?\}\}/g;
 
 /** Matches shell prompts: `$ `, `host$ `, `host $ `, `user@host:~# `, `[user@host dir]# `, `sh-4.4# `. */
-const PROMPT =
+const SHELL_PROMPT =
   /^\s*(?:\[(?:[\w.-]+@)?([\w.-]+)[^\]]*\][$#]|(?:ba)?sh-[\d.]+[$#]|(?:[\w.-]+@)?([\w.-]+)(?::\S*?)?(?: ?\$|#)|[$%])\s+(?=\S)/;
 /** Matches a command that has no prompt, ignoring case. Does not match output such as `etcdctl version: 3.5`. */
 const COMMAND = new RegExp(String.raw`^\s*(?:${PROGRAMS}|service(?= \S+ (?:re)?st(?:art|op)$)) (?!\S+: )`, "i");
-const TABLE_HEAD = /^\s*(?:[A-Z][A-Z-]+(?:\s+|$)){2,}$/;
+const OUTPUT_TABLE_HEADER = /^\s*(?:[A-Z][A-Z-]+(?:\s+|$)){2,}$/;
 /** Matches sample output: `Snapshot saved`, `key: value`, `+---+`, `8e9e05c5, started`, `INFO[0000]`, `--flag`. */
 const OUTPUT =
   /^\s*(?:[A-Z][a-z]+\b(?!=)|[\w.-]+(?: [Vv]ersion)?[:,](?:\s|$)|[|+●-]|\{"|\.{3}|https?:|[A-Z]+\[\d|\d+[\s.:/-]|\w+-[\w-]*=|\[\w+\]\s*$)/;
@@ -38,15 +38,17 @@ const OUTPUT =
  * @param isShell whether the fence names a shell. If not, a block that begins with sample output has no commands.
  */
 export function commandsOf(block: string, firstLine: number, isShell = true): readonly Command[] {
-  const lines = withRootPrompts(block.split("\n"), isShell);
-  const hasPrompts = PROMPT.test(lines.find((line) => PROMPT.test(line) || line.includes("<<")) ?? "");
+  const lines = normalizeRootPrompts(block.split("\n"), isShell);
+  const hasPrompts = SHELL_PROMPT.test(lines.find((line) => SHELL_PROMPT.test(line) || line.includes("<<")) ?? "");
   const commands: Command[] = [];
   let comment = "";
-  let inTable = false;
+  let isInOutputTable = false;
   for (let row = 0; row < lines.length; row++) {
     const lineText = lines[row] ?? "";
-    const prompt = PROMPT.exec(lineText);
-    inTable = TABLE_HEAD.test(lineText) || (inTable && lineText.trim() !== "" && !STARTS_WITH_PROGRAM.test(lineText));
+    const prompt = SHELL_PROMPT.exec(lineText);
+    isInOutputTable =
+      OUTPUT_TABLE_HEADER.test(lineText) ||
+      (isInOutputTable && lineText.trim() !== "" && !STARTS_WITH_PROGRAM.test(lineText));
     if (/^\s*(?:#|$)/.test(lineText)) {
       comment += lineText.replace(/^\s*#*/, "");
       continue;
@@ -54,12 +56,12 @@ export function commandsOf(block: string, firstLine: number, isShell = true): re
     if (
       prompt === null &&
       !COMMAND.test(lineText) &&
-      ((hasPrompts && lines.slice(0, row).some((earlierLine) => PROMPT.test(earlierLine))) ||
-        inTable ||
+      ((hasPrompts && lines.slice(0, row).some((earlierLine) => SHELL_PROMPT.test(earlierLine))) ||
+        isInOutputTable ||
         OUTPUT.test(lineText))
     ) {
-      const isAllOutput = !isShell && !hasPrompts && commands.length === 0;
-      if (isAllOutput && !lines.some((line) => COMMAND.test(line))) break;
+      const startsWithSampleOutput = !isShell && !hasPrompts && commands.length === 0;
+      if (startsWithSampleOutput && !lines.some((line) => COMMAND.test(line))) break;
       continue;
     }
     const line = firstLine + row;
@@ -74,16 +76,16 @@ export function commandsOf(block: string, firstLine: number, isShell = true): re
 }
 
 /** Treats `# ` as root's prompt instead of a comment if every command in the block starts with `# `. */
-function withRootPrompts(lines: readonly string[], isShell: boolean): readonly string[] {
+function normalizeRootPrompts(lines: readonly string[], isShell: boolean): readonly string[] {
   const commands = lines.filter(
     (line) =>
       STARTS_WITH_PROGRAM.test(line) || COMMAND.test(line) || (isShell && /^[a-z./]/.test(line) && !OUTPUT.test(line)),
   );
-  const arePrompts = commands[0] === lines[0] && commands.every((line) => line.startsWith("# "));
-  return arePrompts ? lines.map((line) => line.replace(/^# (?![A-Z][a-z])/, "$ ")) : lines;
+  const areHashesPrompts = commands[0] === lines[0] && commands.every((line) => line.startsWith("# "));
+  return areHashesPrompts ? lines.map((line) => line.replace(/^# (?![A-Z][a-z])/, "$ ")) : lines;
 }
 
-/** Whether the command continues on the next line. */
+/** Whether the command continues on the next line, e.g. after a backslash, an open quote or a here-document. */
 export function isUnfinished(text: string): boolean {
   if (/\\\s*$/.test(text)) return true;
   return syntaxOf(text).some((node) =>

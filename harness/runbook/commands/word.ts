@@ -9,15 +9,15 @@ export interface ParsedWord {
   /** The word's text, with an ellipsis in place of each expansion. */
   readonly text: string;
   /** Whether the shell may split the word into several, e.g. because of an unquoted variable. */
-  readonly splits: boolean;
+  readonly maySplit: boolean;
 }
 
 /** Parses a shell word. */
 export function readWord(word: Word): ParsedWord {
-  if (word.parts === undefined) return { text: word.value, splits: false };
+  if (word.parts === undefined) return { text: word.value, maySplit: false };
   return {
     text: word.parts.map(textOf).join(""),
-    splits: word.parts.some((part) => SPLITTABLE_PARTS.has(part.type) || isList(part)),
+    maySplit: word.parts.some((part) => SPLITTABLE_PARTS.has(part.type) || isQuotedArrayExpansion(part)),
   };
 }
 
@@ -30,7 +30,7 @@ const SPLITTABLE_PARTS: ReadonlySet<WordPart["type"]> = new Set([
 ]);
 
 /** Whether this is `"$@"` or `"${list[@]}"`, which expand to several words despite the quotes. */
-function isList(part: WordPart): boolean {
+function isQuotedArrayExpansion(part: WordPart): boolean {
   return part.type === "DoubleQuoted" && part.parts.some(({ text }) => text === "$@" || text.includes("[@]"));
 }
 
