@@ -89,23 +89,23 @@ function fault<Options extends object>(
 export const loseMajority = fault("loseMajority", majorityFaults.loseMajority, {
   survivor: z.enum(["leader", "a-follower", "stalest"]),
 });
-/** Kills the targets and removes their data folders. */
+/** Kills the members that `targets` selects and removes their data folders. */
 export const loseDisks = fault("loseDisks", machineFaults.loseDisks, { targets });
-/** Deletes the targets' machines and replaces each with an empty machine at the same address. */
+/** Deletes the machines that `targets` selects and replaces each with an empty one at the same address. */
 export const loseMachines = fault("loseMachines", machineFaults.loseMachines, { targets });
 /** Kills a member, damages its data, and starts it again. */
 export const damageData = fault("damageData", damage.damageData, { target: targets, how: z.enum(damage.DAMAGE_KINDS) });
-/** Kills the targets (SIGKILL), and starts them again when the fault ends. */
+/** Kills the members that `targets` selects (SIGKILL), and starts them again when the fault ends. */
 export const kill = fault("kill", processFaults.kill, { targets, temporary: temporarySchema });
-/** Freezes the targets (SIGSTOP) until the fault ends. */
+/** Freezes the members that `targets` selects (SIGSTOP) until the fault ends. */
 export const pause = fault("pause", processFaults.pause, { targets, temporary: temporarySchema });
-/** Cuts each target off from all other members until the fault ends. */
+/** Cuts each member that `targets` selects off from all other members until the fault ends. */
 export const partition = fault("partition", networkFaults.partition, {
   targets,
   temporary: temporarySchema,
   mode: z.enum(networkFaults.PARTITION_KINDS),
 });
-/** Runs your own commands on the targets. The `symptom` command confirms that the fault took effect. */
+/** Runs your own command on the members in `targets`. The `symptom` command confirms that the fault took effect. */
 export const commands = fault("commands", commandFaults.commands, {
   targets,
   effect: text,

@@ -25,7 +25,7 @@ export const MICROK8S_DRILL_DEFAULTS: Omit<
     },
   },
   settings: {
-    // All nodes are down, so the alert need not wait for an election.
+    // All nodes are down, so the runbook can start without waiting for a possible election.
     unavailableForMs: 3000,
     // A long warm-up, so that the cluster is steady before the fault even if a write hits dqlite's database lock.
     warmUpMs: 9000,
@@ -34,7 +34,7 @@ export const MICROK8S_DRILL_DEFAULTS: Omit<
 
 type DeclaredDrill = Omit<Drill, "id">;
 
-/** The case `name` of the scenario in `folder`, with kube-apiserver on kine in place of `dqlite-demo`. */
+/** Copies the drill `name` from scenarios/`folder`, but with kube-apiserver on kine in place of `dqlite-demo`. */
 export function withApi(folder: string, drills: readonly DeclaredDrill[], name: string): DeclaredDrill {
   const drill = drills.find((candidate) => candidate.case === name);
   if (drill === undefined) throw new RangeError(`${folder} has no case ${name}`);
@@ -49,7 +49,7 @@ export function withApi(folder: string, drills: readonly DeclaredDrill[], name: 
   };
 }
 
-/** A store that loses its last writes also reuses their revisions, and watchers may miss the new ones (docs/findings.md). */
+/** Adds the checks that also fail with an API server: lost revisions are reused, so watchers may miss events. */
 function failureWithApi(expected: ExpectedFailure, correctedRunbook: string): ExpectedFailure {
   const { mayAlsoFail = [], corrected, findings } = expected;
   const failure = { ...expected, corrected: { ...corrected, runbook: correctedRunbook } };

@@ -12,7 +12,7 @@ const NODE_COMMANDS = Object.fromEntries(
 /** RKE's path prefix on RancherOS and CoreOS. */
 export const RANCHEROS_PREFIX = "/opt/rke";
 
-/** Three hosts with etcd and a control plane, plus four spares: three replacements and a worker. */
+/** An RKE cluster of three etcd and control-plane hosts, plus four spares: three replacements and a worker node. */
 export function rkeHosts(options: Pick<RkeOptions, "workloadKind" | "etcdImage" | "prefix">): System {
   return rke({ ...options, members: 3, spares: 4, nodeCommands: NODE_COMMANDS });
 }

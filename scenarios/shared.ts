@@ -10,13 +10,13 @@ export const SELF_HEALING_DQLITE = {
   membership: { clusterId: "kept" },
 } satisfies Partial<DrillDefinition>;
 
-/** Control run settings for a runbook that needs a failed member. */
+/** Settings for `--controls`: do not try the runbook on a healthy cluster, since it needs a failed member. */
 export const FAILED_MEMBER_CONTROLS: Drill["controls"] = {
   selfHealing: null,
   recoveryOnly: { kind: "not-applicable", reason: "a healthy cluster has no failed member to run the runbook on" },
 };
 
-/** Fields for drills in which every machine is deleted. The runbook can use only roles assigned before the fault. */
+/** Fields for drills that delete every machine. The runbook can use only machine names assigned before the fault. */
 export const ALL_MACHINES_LOST = {
   fault: loseMachines({ targets: "all" }),
   roles: noRoles,
@@ -24,7 +24,7 @@ export const ALL_MACHINES_LOST = {
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-nobody-answers" } },
 } satisfies Partial<DrillDefinition>;
 
-/** Control run settings for a defragmentation. */
+/** Settings for `--controls` in defragmentation drills, where the fault causes no outage. */
 export const DEFRAGMENTATION_CONTROLS: Drill["controls"] = {
   selfHealing: "fragmentation causes no outage; it only makes the database file larger",
   recoveryOnly: {

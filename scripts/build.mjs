@@ -1,4 +1,4 @@
-/** Bundles the CLI, workers and scenarios into dist/. It mirrors the repository, so that relative paths still work. */
+/** Bundles the CLI, its subprocess scripts and the drills into dist/, in the repository's layout so that paths work. */
 import { execFileSync } from "node:child_process";
 import { cpSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";

@@ -1,5 +1,5 @@
 /**
- * `npm run campaign:catalogue`: runs each drill with many seeds, with its control runs, and with an empty runbook.
+ * `npm run campaign:catalogue`: runs each drill with many seeds, with `--controls`, and with an empty runbook.
  * The seed selects the drill's case. Each result is appended to docs/catalogue-runs.ndjson at once, and a recorded run
  * is never repeated, even a bad one. `--write` updates docs/track-record.md. `--reports` keeps the run folders.
  */
@@ -57,7 +57,7 @@ console.log(table);
 if (options.write) await writeTrackRecord("catalogue", table);
 process.exitCode = rows.every(({ asExpected }) => asExpected) ? 0 : 1;
 
-/** Lists the runs to make, ordered by seed, so that an interrupted campaign still covers every drill. */
+/** Lists the runs to make, ordered by seed, so that every drill is covered even if this script is interrupted. */
 async function plannedRuns(): Promise<readonly PlannedRun[]> {
   const isSelected = picomatch(options.drills);
   const entries = listScenariosIn().filter(({ id }) => isSelected(id));

@@ -90,7 +90,7 @@ try {
   await rm(outDir, { recursive: true, force: true });
 }
 
-/** Runs the drill with `count` consecutive seeds. Each run must pass. */
+/** Runs the etcd-quorum-loss drill with `count` consecutive seeds. Each run must pass. */
 async function runSeeds(first: number, count: number): Promise<SummaryRow> {
   const upperBoundsMs: number[] = [];
   let passed = 0;
@@ -117,7 +117,7 @@ async function runSeeds(first: number, count: number): Promise<SummaryRow> {
   };
 }
 
-/** Runs the drill with all its control runs, `rounds` times. Returns one row for each kind of run. */
+/** Runs etcd-quorum-loss with `--controls`, `rounds` times. Returns one summary row for each kind of run. */
 async function runControls(rounds: number): Promise<readonly SummaryRow[]> {
   const rows = new Map<string, { asExpected: number; summary: string }>();
   for (let seed = 1; seed <= rounds; seed++) {
@@ -286,7 +286,7 @@ async function inspectRun(folder: string): Promise<InterruptedRun> {
   const problems = leftovers.length > 0 ? [`left running: ${leftovers.join(", ")}`] : [];
   if (judgeOutput.stdout === "") return { outcome: "not judged", problems: [...problems, judgeOutput.stderr] };
   const { findings, outcome } = JSON.parse(judgeOutput.stdout) as DrillResult;
-  // A `residue` entry means that the drill had finished, so the signal can only have cut the reporting short.
+  // A `residue` entry lists leftovers after teardown. So the drill had finished, and the signal only hit reporting.
   const isFinished = (await readLedger(join(folder, run, "ledger.ndjson"))).entries.some(
     ({ kind }) => kind === "residue",
   );
@@ -298,7 +298,7 @@ async function inspectRun(folder: string): Promise<InterruptedRun> {
   return { outcome, problems };
 }
 
-/** Waits until the run's processes have exited. A worker exits by itself once its CLI process has been killed. */
+/** Waits until the run's processes are gone. The child process that runs a drill exits once the CLI is killed. */
 async function waitForWorkerExit(folder: string): Promise<void> {
   const [run = ""] = await readdir(folder);
   while (labelledProcesses(run).length > 0) await delay(100);

@@ -1,8 +1,8 @@
 /**
  * `npm run docker-engine -- start|stop|status|images|kind-node`: manages a private Docker engine on a Debian host without one, as in CI.
- * Needs root. Packages and images are kept in the cache, and nothing is installed. `startPrivateEngine` prints `DOCKER_HOST=...` unless another engine
+ * Needs root. Everything is cached, nothing is installed. `start` prints `DOCKER_HOST=...` unless another engine
  * is available. `images` builds fixtures/images/, and `kind-node` builds kind's node image (20 minutes the first time). Progress goes to
- * stderr. Exit codes: 0 success; 3 failure; 4 unsupported host (`engineStatus`: not running); 130 interrupted and cleaned up.
+ * stderr. Exit codes: 0 success; 3 failure; 4 unsupported host (`status`: not running); 130 interrupted and cleaned up.
  */
 import { readdirSync } from "node:fs";
 import { messageOf } from "../harness/core/index.ts";

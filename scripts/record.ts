@@ -1,4 +1,4 @@
-/** Regenerates the mutant and planted-bug tables in docs/track-record.md. */
+/** Regenerates the tables in docs/track-record.md that list deliberate bugs and the checks that catch them. */
 import { PLANTED_BUGS } from "../fixtures/defects/planted.ts";
 import { mutantTableMarkdown } from "../fixtures/mutants/matrix.ts";
 import { PLANTED_RUNBOOKS } from "../fixtures/runbooks/etcd-quorum-loss/expected.ts";

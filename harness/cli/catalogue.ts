@@ -1,4 +1,4 @@
-/** Finds the built-in scenarios and the project's own, and selects drills by name, pattern or path. */
+/** Finds scenarios (folders that define one or more drills), and selects drills by name, pattern or path. */
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -9,36 +9,36 @@ import { namesIn } from "./run-folder.ts";
 
 /** A drill's name and location. */
 export interface CatalogueEntry {
-  /** The drill's full name. A scenario's folder name alone selects all drills in that folder. */
+  /** The drill's name: `FOLDER`, or `FOLDER.CASE`. `FOLDER` alone stands for all drills in that folder. */
   readonly id: string;
-  /** Absolute path of the scenario's module. */
+  /** Absolute path of the module that defines the drill (drill.ts or drill.js). */
   readonly file: string;
-  /** The error message, if the scenario failed to load. */
+  /** The error message, if the drill's module failed to load. */
   readonly loadError?: string;
-  /** True if loading failed because the scenario is invalid, false if the scenario crashed. */
+  /** True if loading failed because the drill's definition is invalid, false if its module crashed. */
   readonly isBadInput?: boolean;
 }
 
-/** The folder of the built-in scenarios. It is next to harness/, both in a clone and in the compiled package. */
+/** The folder of the built-in drills. It is next to harness/, both in a clone and in the compiled package. */
 export const SCENARIOS_DIR: string = fileURLToPath(new URL("../../scenarios", import.meta.url));
 
-/** The file name of a scenario's module: drill.ts in a clone, drill.js in the compiled package. */
+/** The name of the file that defines a drill: drill.ts in a clone, drill.js in the compiled package. */
 const DRILL_MODULE_NAMES = ["drill.ts", "drill.js"];
 
-/** Scenario folders and cases have kebab-case names. */
+/** Matches a kebab-case name. Drill folders and their cases (the drills within one folder) must have one. */
 export const NAME: RegExp = /^[a-z0-9]+(-[a-z0-9]+)*$/;
 
 /** The project's config file, which is read from the working directory. */
 export const CONFIG_FILE = "drillbook.config.json";
 
 const CONFIG_SCHEMA = z.strictObject({
-  /** The folder of the project's own scenarios. */
+  /** The folder of the user's own drills, which has one subfolder for each drill.ts. */
   scenarios: z.string().default("drills"),
-  /** Whether names, patterns and `list` include the built-in scenarios. */
+  /** Whether names, patterns and `list` include the built-in drills. */
   builtIn: z.boolean().default(true),
 });
 
-/** Returns the folder of the project's history. Each run is stored there as `DRILL/RUN.json`. */
+/** Returns the folder in which `drillbook history` keeps a record of each run, as `DRILL/RUN.json`. */
 export function historyDir(cwd: string): string {
   return join(cwd, "drill-history");
 }
@@ -53,7 +53,7 @@ export function readProjectConfig(cwd: string): z.infer<typeof CONFIG_SCHEMA> | 
   }
 }
 
-/** Lists the project's own scenarios, then the built-in scenarios whose names the project does not use. */
+/** Lists the user's own drill folders, then the built-in ones whose names the user has not taken. */
 export function knownScenarios(cwd: string, builtInDir?: string): readonly CatalogueEntry[] {
   const config = readProjectConfig(cwd);
   const projectScenarios = config === null ? [] : listScenariosIn(resolve(cwd, config.scenarios));
@@ -64,7 +64,7 @@ export function knownScenarios(cwd: string, builtInDir?: string): readonly Catal
   ];
 }
 
-/** All scenarios in `dir`, named after their folders. Empty if `dir` does not exist. */
+/** Lists the subfolders of `dir` that define drills. Empty if `dir` does not exist. */
 export function listScenariosIn(dir: string = SCENARIOS_DIR): readonly CatalogueEntry[] {
   return namesIn(dir)
     .filter((name) => NAME.test(name))
@@ -76,7 +76,7 @@ export function listScenariosIn(dir: string = SCENARIOS_DIR): readonly Catalogue
 }
 
 /**
- * Resolves a path to a scenario's folder or module.
+ * Resolves a path to a scenario (a folder that defines drills) or to its drill.ts.
  * @throws DrillError `usage` if the scenario does not exist or its folder name is not a valid drill id.
  */
 export function scenarioAtPath(path: string, cwd: string): CatalogueEntry {
@@ -91,7 +91,7 @@ export function scenarioAtPath(path: string, cwd: string): CatalogueEntry {
   return { id, file };
 }
 
-/** Extracts the scenario's folder name from a drill's full name. */
+/** Extracts `FOLDER` from a drill's name, which is `FOLDER` or `FOLDER.CASE`. */
 export function folderOf(drillId: string): string {
   return drillId.split(".", 1)[0] ?? drillId;
 }
@@ -109,10 +109,10 @@ function findDrillModule(dir: string): string | undefined {
   );
 }
 
-/** Thrown if the requested scenario contains several drills (cases). The caller then runs each of them. */
+/** Thrown if one drill was requested, but its folder defines several (cases). The caller then runs each of them. */
 export class MultipleCasesError extends Error {
   override readonly name = "MultipleCasesError";
-  /** The full names of the scenario's drills. */
+  /** The names of all drills in that folder, as `FOLDER.CASE`. */
   readonly drillIds: readonly string[];
 
   constructor(drillIds: readonly string[]) {
@@ -123,17 +123,17 @@ export class MultipleCasesError extends Error {
 
 /** Where `selectDrills` looks for drills, and how it loads them. */
 export interface SelectionContext {
-  /** The scenarios that can be selected by name or pattern. */
+  /** The scenarios (folders that define drills) that can be selected by name or pattern. */
   readonly known: readonly CatalogueEntry[];
   readonly cwd: string;
-  /** Loads the scenarios and lists their drills, which is slow. A scenario that fails to load yields one entry. */
+  /** Imports each folder's drill.ts and lists its drills, which is slow. One that fails to load yields one entry. */
   readonly loadDrills: (scenarios: readonly CatalogueEntry[]) => Promise<readonly CatalogueEntry[]>;
-  /** If false, a single scenario given by name or path is returned without loading it. */
+  /** If false, a single folder given by name or path is returned without importing its drill.ts. */
   readonly expand: boolean;
 }
 
 /**
- * Resolves names, patterns and paths to drills, in order and without duplicates. A scenario yields all its cases.
+ * Resolves names, patterns and paths to drills, in order and without duplicates. A folder yields all its drills.
  * @throws DrillError `usage` if there is no argument or one matches nothing; any error from `loadDrills`.
  */
 export async function selectDrills(

@@ -471,7 +471,7 @@ function parseDuration(text: string): number {
   return durationMs;
 }
 
-/** Parses `--reports-older-than`. The minimum is one day, because newer runs may belong to a suite in progress. */
+/** Parses `--reports-older-than`. The minimum is one day, because newer runs may belong to an unfinished `run`. */
 function parseAge(text: string): number {
   const durationMs = parseDurationMs(text);
   if (!durationMs || durationMs < 86_400_000) throw new InvalidArgumentError("Expected a day or more, such as 30d.");

@@ -14,7 +14,7 @@ const REPORTS_DIR_HINT = "Choose another folder with --out";
 const STATE_DIR_HINT = "Set XDG_STATE_HOME to a folder on another disk";
 
 /**
- * Checks that there is enough free space for the reports folder and for the state folder, which holds the machines.
+ * Checks that there is enough free space for the reports and for the files of the drill's machines.
  * @throws DrillError `environment` naming the folder and the fix.
  */
 export function requireUsableDisks(outDir: string, stage: keyof typeof NEEDED_MB): void {
@@ -33,7 +33,7 @@ function requireSpace(folder: string, neededMb: number, remedy: string): void {
   throw diskError(`The disk of ${folder} is full: ${freeMb} MB are free, and a run needs ${neededMb}. ${remedy}.`);
 }
 
-/** Checks that programs can run from this folder, because the machines' programs are on the same disk. */
+/** Checks that programs can run from this folder, because the drill installs etcd and others on the same disk. */
 function requireExecutableFolder(folder: string): void {
   const testProgramPath = join(folder, `.program-${process.pid}`);
   try {

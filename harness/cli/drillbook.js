@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * The command `drillbook`: finds a Node that is new enough, and the program. Plain JavaScript without dependencies,
+ * The command `drillbook`: finds a Node that is new enough and runs main.ts. Plain JavaScript without dependencies,
  * since it must print a clear error under a Node that is too old.
  */
 import { existsSync, statSync } from "node:fs";
@@ -22,7 +22,7 @@ const scriptDir = dirname(fileURLToPath(import.meta.url));
 if (Number(process.versions.node.split(".")[0]) >= NEEDED_MAJOR) {
   delete process.env[RELAUNCH_VARIABLE];
   // Keep the compile cache next to the code, and use it only if the current user owns the code. In the shared temporary
-  // folder, another user could inject code. The worker process inherits the variable.
+  // folder, another user could inject code. The child process that runs a drill inherits the variable.
   if (statSync(scriptDir).uid === process.getuid?.()) {
     process.env["NODE_COMPILE_CACHE"] ||= join(scriptDir, "../../node_modules/.cache/drillbook");
     module.enableCompileCache();

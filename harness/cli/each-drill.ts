@@ -1,4 +1,4 @@
-/** Expands a `run` command into single runs: one per drill, version, seed, corrected runbook and control. */
+/** Expands `run` into single runs: per drill, version and seed, plus corrected-runbook and `--controls` runs. */
 import { DrillError, messageOf, PROGRAM, type DrillErrorCode } from "../core/index.ts";
 import type { DrillResult, SuiteResult, SuiteRun } from "../judge/index.ts";
 import { CONTROLS, isInShard } from "../ledger/index.ts";
@@ -28,7 +28,7 @@ export interface RunSession {
   readonly documents: string[];
 }
 
-/** Runs the drills (or one shard of them), `--jobs` at a time, and judges them as a suite. */
+/** Runs the drills (or one shard of them), `--jobs` at a time, and combines their results into one verdict. */
 export async function runDrills(drills: readonly CatalogueEntry[], session: RunSession): Promise<SuiteResult> {
   const { options, interrupts, seeds } = session;
   const startedAt = new Date().toISOString();
@@ -56,7 +56,7 @@ export async function runDrills(drills: readonly CatalogueEntry[], session: RunS
   return judgeSuite(suite, runs.flat());
 }
 
-/** One entry of `--matrix`, or null if that option is not set. */
+/** The program versions for one value of `--matrix`, labelled e.g. `etcd 3.5.21`, or null if that option is not set. */
 type MatrixVersion = { readonly label: string; readonly versions: Readonly<Record<string, string>> } | null;
 
 function matrixVersionsOf({ options: { matrix, with: pins } }: RunSession): readonly MatrixVersion[] {
@@ -80,15 +80,15 @@ async function runDrill(session: RunSession, drill: CatalogueEntry, isFirst: boo
 }
 
 /**
- * Runs the drill, then its corrected runbook (if the drill is expected to fail), then its control runs. All use the
- * same seed, so that they get the same fault and timing.
+ * Runs the drill, then its corrected runbook (if the drill is expected to fail), then its control runs, which omit the
+ * fault or the runbook. All use the same seed, so that they get the same fault and timing.
  */
 async function runWithSeed(
   session: RunSession,
   runSpec: Pick<RunRequest, "drill" | "seed"> & { readonly version: MatrixVersion; readonly isFirst: boolean },
 ): Promise<readonly SuiteRun[]> {
   const { options, interrupts } = session;
-  // Leave out the list of seeds, which can be too long for the worker's command line.
+  // Leave out the list of seeds, which can be too long for the command line of the drill's child process.
   const { seeds: _seeds, substrate = "process", ...sharedOptions } = options;
   const { drill, seed, isFirst } = runSpec;
   const version = runSpec.version?.label ?? null;
@@ -116,7 +116,7 @@ async function runWithSeed(
   await recordRun("none", "as-written");
   if (options.keep) return runs;
   if (runs[0]?.expectsFailure === true && !interrupts.graceful.aborted) await recordRun("none", "that-must-pass");
-  // Control runs are needed only if the drill passed.
+  // Control runs (without the fault or the runbook) show that a pass means something, so they only follow a pass.
   if (options.controls !== true || runs.some(({ outcome }) => outcome !== "passed")) return runs;
   const { runWithout } = await import("../judge/index.ts");
   const { findControlSkipReason } = await import("./load-scenario.ts");

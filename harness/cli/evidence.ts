@@ -32,7 +32,7 @@ export interface EvidenceCommand {
 }
 
 /**
- * Judges every run of the period again and copies it into `folder`, whatever its outcome. Leaves out control runs.
+ * Judges every run of the period again and copies it into `folder`, even if it failed. Leaves out `--controls` runs.
  * @throws DrillError if the folder exists, the period has no run, or a ledger was changed. Nothing is written then.
  */
 export async function evidence(
@@ -96,7 +96,7 @@ function formatRunCounts({ missing, runs }: Manifest): string {
   return `Runs: ${counts.join(", ")}${missing.length > 0 ? `, ${missing.length} without a ledger` : ""}.`;
 }
 
-/** Returns the SHA-256 of each file in `dir`, except the manifest, the statement and the statement's signatures. */
+/** Returns the SHA-256 of each file in `dir`, except manifest.json, statement.json and the latter's signatures. */
 async function fileDigestsIn(dir: string): Promise<Record<string, string>> {
   const digests: Record<string, string> = {};
   for (const entry of readdirSync(dir, { recursive: true, withFileTypes: true })) {
@@ -109,7 +109,7 @@ async function fileDigestsIn(dir: string): Promise<Record<string, string>> {
   return digests;
 }
 
-/** Checks an evidence folder. Returns 0 if verified, 1 on a mismatch, or 4 if a verdict needs another release. */
+/** Checks an evidence folder. Returns 0 if verified, 1 on a mismatch, or 4 if it needs another Drillbook release. */
 export async function verify(folder: string, { cwd, stdout }: Terminal, version = drillbookVersion()): Promise<number> {
   const dir = resolve(cwd, folder);
   if (!existsSync(join(dir, MANIFEST_FILE)))

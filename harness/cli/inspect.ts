@@ -23,7 +23,7 @@ interface InspectCommand {
 /**
  * Compares the folders and prints the result.
  * @returns 0 if the freshest folder is known and all folders are intact, 1 for damage, 4 if inconclusive.
- * @throws DrillError `usage` for a duplicate folder or one without a store; `environment` if permission is denied.
+ * @throws DrillError `usage` for a duplicate folder or one without etcd or dqlite data; `environment` if unreadable.
  */
 export async function inspect({ folders, json }: InspectCommand, terminal: Terminal): Promise<number> {
   const paths = folders.map((folder) => resolve(terminal.cwd, folder));
@@ -57,7 +57,7 @@ function inspectFolder(path: string, shownPath: string): StoreReport {
   };
 }
 
-/** Returns a hint for a folder without a store. Looks in subfolders, because go-dqlite creates one per address. */
+/** Returns a hint for a folder without etcd or dqlite data. Looks in subfolders, as go-dqlite makes one per address. */
 function suggestStoreFolder({ path }: OpenedFolder, names: readonly string[]): string {
   const dirs = new Set(names.flatMap((name) => [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index))));
   const stores = [...dirs].filter((folder) => {
@@ -74,7 +74,7 @@ function inspectionExitCode(stores: readonly StoreReport[], { freshest, contradi
   return freshest.length === 0 || isUnclear ? exitCodeOf("inconclusive") : exitCodeOf("passed");
 }
 
-/** How many findings of one kind are printed per store. `--json` lists all findings. */
+/** How many findings of one kind are printed per data folder. `--json` lists all findings. */
 const MAX_FINDINGS = 10;
 
 const LABELS: Readonly<Record<Finding["kind"], string>> = {
@@ -197,7 +197,7 @@ function formatPosition({ term, index }: { readonly term: bigint; readonly index
 const INSPECT_SCHEMA_VERSION = 2;
 
 const text = z.string();
-/** Terms, indexes and ids are 64-bit, too large for JSON numbers. */
+/** Raft terms, indexes and ids are 64-bit, too large for JSON numbers. */
 const decimalString = z.string().regex(/^\d+$/);
 const byteOffset = z.int().nonnegative();
 const position = z.strictObject({ term: decimalString, index: decimalString });
@@ -229,7 +229,7 @@ const INSPECTION_SCHEMA = z.strictObject({
       lastIn: text.nullable(),
       beyond: position.nullable(),
       committedAtLeast: decimalString.nullable(),
-      reconfiguredAt: decimalString.nullable(),
+      forcedReconfigIndex: decimalString.nullable(),
       snapshots: z.array(z.strictObject({ file: text, position })),
       entries: z.array(z.strictObject({ fromIndex: decimalString, toIndex: decimalString })),
       backend: z

@@ -11,7 +11,7 @@ const DEBOUNCE_MS = 300;
 export interface Interrupts extends Disposable {
   /** First interrupt: shut down gracefully and keep the evidence. */
   readonly graceful: AbortSignal;
-  /** Second interrupt: kill the worker. */
+  /** Second interrupt: kill the child process that runs the drill. */
   readonly forced: AbortSignal;
 }
 

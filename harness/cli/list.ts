@@ -14,7 +14,7 @@ export interface ListCommand {
 
 type ListedDrill = ReturnType<typeof toListedDrill>;
 
-/** Prints the list. Returns 0, or 3 if a scenario fails to load. */
+/** Prints the available drills. Returns 0, or 3 if a drill's module fails to load. */
 export async function list(command: ListCommand, terminal: Terminal): Promise<number> {
   const runs = pastRuns(resolve(terminal.cwd, command.out));
   const drills = (await readScenarios(knownScenarios(terminal.cwd, command.scenariosDir))).map((drill) =>
@@ -24,7 +24,7 @@ export async function list(command: ListCommand, terminal: Terminal): Promise<nu
   return drills.some(({ loadError }) => loadError !== null) ? exitCodeOf("broken") : 0;
 }
 
-/** Builds one entry of the list. A scenario that fails to load has no description, and its error is in `loadError`. */
+/** Builds a drill's row for `list`. If its module failed to load, it has no description, only `loadError`. */
 function toListedDrill(drill: KnownDrill, runs: readonly PastRun[]) {
   const drillId = drill.id;
   const drillRuns = runs.filter((run) => run.drillId === drillId && run.control === "none");

@@ -1,4 +1,4 @@
-/** Loads and validates scenarios and runbooks. This module is slow to load, so the supervisor imports it late. */
+/** Loads and validates drill definitions and runbooks. This module is slow to load, so the CLI imports it late. */
 import { statSync } from "node:fs";
 import { registerHooks, type ModuleHooks, type ResolveHookSync } from "node:module";
 import { dirname, join, relative, resolve } from "node:path";
@@ -33,7 +33,7 @@ const resolveScenarioImport: ResolveHookSync = (specifier, context, nextResolve)
 };
 
 /**
- * Imports a scenario and returns its drills in declaration order.
+ * Imports a scenario (the drill.ts in a drill's folder) and returns its drills in declaration order.
  * @throws DrillError `harness`, naming the file, if the import fails or the scenario is invalid.
  */
 export async function loadScenario({ id, file }: CatalogueEntry): Promise<readonly Drill[]> {
@@ -61,7 +61,7 @@ export async function loadScenario({ id, file }: CatalogueEntry): Promise<readon
 
 /**
  * Loads a single drill.
- * @throws MultipleCasesError if the entry has several cases.
+ * @throws MultipleCasesError if `entry` names a folder with several drills (cases) and not one of them.
  * @throws DrillError `usage` for an unknown case, and any error of `loadScenario`.
  */
 export async function loadDrill(entry: CatalogueEntry): Promise<Drill> {
@@ -75,7 +75,7 @@ export async function loadDrill(entry: CatalogueEntry): Promise<Drill> {
   );
 }
 
-/** Returns why a control run does not apply to the drill, or null. `hasCustomRunbook` is true with `--runbook`. */
+/** Returns why this `--control` does not apply to the drill, or null. `hasCustomRunbook` is true with `--runbook`. */
 export async function findControlSkipReason(
   entry: CatalogueEntry,
   control: ControlKind,
@@ -85,7 +85,7 @@ export async function findControlSkipReason(
   return controlSkipReason(drillWithRunbook(drill, runbookKindOf(drill, "that-must-pass", hasCustomRunbook)), control);
 }
 
-/** Checks the rules that involve several fields or cases. The caller puts the file name before each message. */
+/** Yields the errors in a drill.ts that involve several fields or drills. The caller adds the file name. */
 function* scenarioProblems(drills: readonly Drill[], folder: string): Generator<string> {
   if (drills.length === 0) yield "has an empty list as its default export: expected at least one case";
   if (!drills.every((drill) => "system" in drill))
@@ -112,7 +112,7 @@ function* recoveryProblems({ controls, objectives, recoveryPoint, runbook, syste
   if (!parseDurationMs(rto ?? "")) yield `declares the rto "${rto}": expected a duration such as "2m"`;
   if (kind === "nothing" && rpo !== null) yield "has an rpo but keeps no data: expected objectives.rpo to be null";
   if (kind !== "nothing" && !rpo) yield `declares the rpo ${rpo}: expected a duration, "0s" if no write may be lost`;
-  // A store without revisions cannot use a backup as its recovery point, because its writes cannot be ordered.
+  // "Keep all writes up to the backup" needs revisions: without them, writes cannot be ordered against the backup.
   if (kind === "backup" && system.unsupported?.revisions !== undefined)
     yield "declares the recovery point backup of a store without revisions: expected everything, nothing or survivor-commit";
 }
@@ -155,10 +155,10 @@ export interface PreparedRun {
 }
 
 /**
- * Loads the requested drill and binds its runbook.
- * @throws MultipleCasesError if the request names a scenario with several drills.
- * @throws DrillError `harness` if the scenario fails to load; `usage` for an inapplicable control, a missing k6 script or an
- * unusable runbook.
+ * Loads the requested drill and maps its runbook to the drill's machines.
+ * @throws MultipleCasesError if the request names a folder with several drills.
+ * @throws DrillError `harness` if the drill fails to load; `usage` for a `--control` that does not apply, a missing k6
+ * script or an unusable runbook.
  */
 export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
   const declaredDrill = await loadDrill(request.drill);
@@ -181,7 +181,7 @@ export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
   throw badInput(`The runbook cannot be followed as it stands; nothing was started.\n${lines.join("\n")}`);
 }
 
-/** Finds the run's k6 script, if any. Control runs get none, so that only the cluster affects their outcome. */
+/** Finds the run's k6 script, if any. A `--control` run gets none, so that only the cluster affects its outcome. */
 function findLoadScript({ load }: Drill, { control, drill, load: loadFile }: WorkerRequest): LoadScriptFile | null {
   const path = loadFile ?? (load === undefined ? null : join(dirname(drill.file), load.k6));
   if (path === null || control !== "none") return null;

@@ -1,4 +1,4 @@
-/** IPC messages between supervisor and worker. Both run the same code, so the protocol needs no version. */
+/** IPC messages between the CLI process (supervisor) and its child process that runs the drill (worker). */
 import { PROGRAM, type DrillErrorCode } from "../core/index.ts";
 import type { LedgerEntry, RunbookKind } from "../ledger/index.ts";
 import type { Address } from "../runbook/index.ts";
@@ -6,23 +6,23 @@ import type { HostSetup } from "../machine/index.ts";
 import type { ResolvedProgram } from "../tools/index.ts";
 import type { LoadScript } from "../workload/index.ts";
 
-/** Payload of the `start` message. */
+/** What the child process that runs the drill receives with the `start` message. */
 export interface StartPayload extends HostSetup {
   readonly programs: readonly ResolvedProgram[];
   /** The k6 script to run during the drill, or null if there is none. */
   readonly load: LoadScript | null;
 }
 
-/** A message from the supervisor to the worker. */
+/** A message from the CLI process to the worker, its child process that runs the drill. */
 export type ToWorker =
   /** Starts the drill. Carries the programs that the worker requested in its `ready` message. */
   | ({ readonly kind: "start" } & StartPayload)
   /** Asks the worker to shut down gracefully. */
   | { readonly kind: "interrupt" };
 
-/** A message from the worker to the supervisor. */
+/** A message to the CLI process from the worker, its child process that runs the drill. */
 export type FromWorker =
-  /** The scenario and the runbook are valid. Nothing has started yet. */
+  /** The drill's definition and its runbook are valid. Nothing has started yet. */
   | {
       readonly kind: "ready";
       readonly programs: readonly string[];
@@ -47,10 +47,10 @@ export type FromWorker =
       readonly message: string;
       /** True if the drill was skipped but could run in Docker containers. */
       readonly needsContainers?: boolean;
-      /** A runbook that is not cached yet. The supervisor downloads it and starts a new worker. */
+      /** A runbook that is not cached yet. The CLI process downloads it and starts the drill's process again. */
       readonly download?: Address;
     }
-  /** The scenario has several drills, and the request names none of them. Nothing has started. */
+  /** The requested folder defines several drills, and the request names none of them. Nothing has started. */
   | { readonly kind: "cases"; readonly drillIds: readonly string[] }
   /** The ledger is open. `baseInstantNs` is the value of `process.hrtime` at the start of the run. */
   | { readonly kind: "began"; readonly baseInstantNs: string }
@@ -59,7 +59,7 @@ export type FromWorker =
   | { readonly kind: "closed"; readonly ledgerSha256: string }
   /** Sent after `closed` if `--keep` leaves the cluster running. */
   | { readonly kind: "kept"; readonly connectionInfo: ConnectionInfo }
-  /** The worker hit an error that may be missing from the ledger, e.g. because the ledger could not be written. */
+  /** An error in the drill's process that may be missing from the ledger, e.g. because writing the ledger failed. */
   | { readonly kind: "failed"; readonly code: DrillErrorCode; readonly message: string };
 
 /** The location of a k6 script that is known to exist. */
@@ -78,10 +78,10 @@ export interface StepLocation {
 
 const SHOWN_KINDS = ["phase", "fault", "detection", "role", "runbook", "step", "restart", "run-error", "end"] as const;
 
-/** The ledger entries that the worker forwards for the progress display. */
+/** The ledger entries that the drill's child process forwards to the CLI process for the progress display. */
 export type ProgressEntry = Extract<LedgerEntry, { readonly kind: (typeof SHOWN_KINDS)[number] | "service-probe" }>;
 
-/** Whether the worker always forwards this kind of ledger entry. Service probes are forwarded only when they change. */
+/** Whether this kind of ledger entry always goes to the progress display. Service probes go only when they change. */
 export function isAlwaysForwarded(entry: LedgerEntry): entry is ProgressEntry {
   return (SHOWN_KINDS as readonly string[]).includes(entry.kind);
 }
@@ -89,11 +89,11 @@ export function isAlwaysForwarded(entry: LedgerEntry): entry is ProgressEntry {
 /** How to connect to a cluster left running by `--keep`. */
 interface ConnectionInfo {
   readonly nodes: readonly { readonly name: string; readonly clientUrl: string }[];
-  /** The prefix that runs a command on the operator's workstation, when started inside the worker's namespaces. */
+  /** The prefix that runs a command on the operator's machine. It works only inside the drill's Linux namespaces. */
   readonly workstation: readonly string[];
 }
 
-/** Explains how to connect to the cluster. `enterCommand` enters the worker's namespaces, or is null if it exited. */
+/** Explains how to reach a cluster left by `--keep`. `enterCommand` enters its namespaces; null if they are gone. */
 export function connectionLines(
   connection: ConnectionInfo,
   enterCommand: readonly string[] | null,

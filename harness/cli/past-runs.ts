@@ -7,12 +7,12 @@ import type { DrillResult } from "../judge/index.ts";
 import type { RunbookKind } from "../ledger/index.ts";
 import { isRunId, namesIn, RESULT_FILE, SUITE_FILE, suiteTimestamp } from "./run-folder.ts";
 
-/** One earlier run. */
+/** A summary of a finished or skipped run, read from its folder in the reports folder. */
 export interface PastRun {
   readonly runId: string;
   readonly drillId: string;
   readonly outcome: Outcome | "skipped";
-  /** The kind of control run, or `none` for a normal run. */
+  /** Which control experiment this was (e.g. `no-fault`: the drill without its fault), or `none` for a normal run. */
   readonly control: string;
   readonly runbookKind: RunbookKind;
   /** Whether the run failed in the expected way. Null if that is undecided, or if the drill should pass. */
@@ -63,8 +63,8 @@ export function longestRecovery(outDir: string, drillId: string): ObservedRecove
 }
 
 /**
- * Lists the folders of finished runs and suites that started before `stamp`. Leaves out each drill's
- * latest run and latest passing run.
+ * Lists the folders of finished runs and of suites (combined verdicts of several runs) that started before `stamp`.
+ * Leaves out each drill's latest run and latest passing run.
  */
 export function listOldRunFolders(outDir: string, stamp: string): readonly string[] {
   const runs = pastRuns(outDir);

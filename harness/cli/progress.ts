@@ -79,7 +79,7 @@ export function openProgress(stream: OutputStream, { drillId, show, typicalMs }:
       if (entry.kind === "runbook") inRunbook = entry.event === "started";
       if (entry.kind === "step") remainingSteps = remainingSteps.filter(({ id }) => id !== entry.id);
       if (entry.kind === "service-probe" && entry.ok !== null) isUpByNode.set(entry.node, entry.ok);
-      // No probes run in these phases, so the last probe results are stale.
+      // The members are not probed in these phases, so their last up/down state is stale.
       if (phase === "old-data" || phase === "upgrade" || phase === "teardown") isUpByNode.clear();
       if (show !== "notes") for (const line of linesOf(entry)) print(entry.kind === "phase" ? line : `  ${line}`);
     },

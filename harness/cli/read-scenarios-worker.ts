@@ -1,4 +1,4 @@
-/** Worker thread that loads scenarios one at a time. An error ends the thread and reaches the parent. */
+/** Worker thread that imports drill.ts modules one at a time. An error ends the thread and reaches the parent. */
 import { setImmediate } from "node:timers/promises";
 import { parentPort } from "node:worker_threads";
 import { drillName } from "../drill/index.ts";
@@ -17,7 +17,7 @@ async function loadAndReply(scenario: CatalogueEntry): Promise<void> {
     proves: drill.proves,
     expected: drill.expected.kind,
   }));
-  // Yield once, so that an unhandled rejection surfaces now and is not blamed on the next scenario.
+  // Yield once, so that an unhandled rejection surfaces now and is not blamed on the next drill.ts.
   await setImmediate();
   parentPort?.postMessage(drills);
 }

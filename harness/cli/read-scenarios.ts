@@ -1,11 +1,11 @@
-/** Loads scenarios in a thread, so that a scenario that hangs or crashes does not block the other scenarios. */
+/** Imports drill.ts modules (scenarios) in a thread, so that one that hangs or crashes does not block the others. */
 import { once } from "node:events";
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
 import { DrillError, finishesWithin, messageOf, systemClock, type Clock } from "../core/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 
-/** A drill, or a placeholder for a scenario that failed to load (`loadError`). */
+/** A drill, or a placeholder for a drill.ts that failed to load (`loadError`). */
 export interface KnownDrill extends CatalogueEntry {
   readonly title?: string;
   readonly system?: string;
@@ -13,7 +13,7 @@ export interface KnownDrill extends CatalogueEntry {
   readonly expected?: "passed" | "failed";
 }
 
-/** Loading normally takes half a second, but up to 10 s on a heavily loaded host. */
+/** The timeout for importing a drill.ts. That normally takes half a second, but up to 10 s on a heavily loaded host. */
 const LOAD_TIMEOUT_MS = 60_000;
 
 /** A clock that sleeps in 10 ms steps. On an overloaded host each step runs late, which extends the timeout. */
@@ -24,10 +24,10 @@ const LOADING_CLOCK: Clock = {
   },
 };
 
-/** The worker's module has the same extension as this file: .ts in a clone, .js in the package. */
+/** The module of the thread that imports drills. It has this file's extension: .ts in a clone, .js in the package. */
 const WORKER_MODULE_URL = new URL(`./read-scenarios-worker${extname(import.meta.url)}`, import.meta.url);
 
-/** Loads the scenarios and returns all their drills, in order. Only tests pass `clock`. */
+/** Imports the drill.ts of each given folder and returns all their drills, in order. Only tests pass `clock`. */
 export async function readScenarios(
   scenarios: readonly CatalogueEntry[],
   clock?: Clock,
@@ -54,7 +54,7 @@ export async function readScenarios(
 }
 
 /**
- * Awaits the loading of a scenario.
+ * Awaits `promise`, which loads the drill module `file`, with a timeout.
  * @throws DrillError `harness` on timeout, or the load error.
  */
 export async function withLoadTimeout<T>(file: string, promise: Promise<T>, clock: Clock = LOADING_CLOCK): Promise<T> {

@@ -208,7 +208,7 @@ function toSarif({ file }: Source, findings: readonly Lint[]): object {
   return { version: "2.1.0", runs: [{ tool: { driver: { name: "Drillbook", rules } }, results }] };
 }
 
-/** Adds the open questions to the `.drill.yaml`, keeping existing answers and comments. Returns the file's path. */
+/** Adds unanswered questions to the `.drill.yaml`, keeping existing answers and comments. Returns the file's path. */
 function writeBindingDraft(
   { bindingFile, file, text }: Source,
   questions: Plan["questions"],

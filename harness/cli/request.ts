@@ -25,7 +25,7 @@ export interface RunOptions {
   readonly substrate?: SubstrateKind;
   /** Leaves the cluster running after the drill. */
   readonly keep: boolean;
-  /** Runs this control experiment instead of the drill. A control omits the fault or the runbook. */
+  /** Runs only this control experiment: the drill without its fault or without its runbook. */
   readonly control?: ControlKind;
   /** Also runs the drill's control experiments, which omit the fault or the runbook. */
   readonly controls?: boolean;
@@ -36,7 +36,7 @@ export interface RunOptions {
   readonly matrix?: { readonly program: string; readonly versions: readonly string[] };
   /** How many drills run in parallel. Defaults to 1, because competing for CPU can make timings inconclusive. */
   readonly jobs?: number;
-  /** Runs one case per scenario, chosen by the seed. */
+  /** Of a folder that defines several drills (cases), runs only one, chosen by the seed. */
   readonly oneCase?: boolean;
   readonly shard?: Shard;
   readonly json?: boolean;
@@ -50,14 +50,14 @@ export interface RunRequest extends Omit<RunOptions, "control" | "seeds"> {
   readonly drill: CatalogueEntry;
   readonly seed: number;
   readonly substrate: SubstrateKind;
-  /** The kind of control run, or `none` for a normal run. */
+  /** Which control experiment to run (e.g. `no-fault`: the drill without its fault), or `none` for a normal run. */
   readonly control: ControlPlan["kind"];
   readonly runbookKind: WantedRunbook;
-  /** The drill's longest recovery in earlier runs, if any. A control run waits at least this long. */
+  /** The drill's longest recovery in earlier runs, if any. A run that omits the runbook waits at least this long. */
   readonly observed: ObservedRecovery | null;
 }
 
-/** The request that the worker process receives as JSON, in its only command-line argument. */
+/** What the child process that runs the drill receives as JSON, in its only command-line argument. */
 export interface WorkerRequest extends RunRequest, Pick<HostSupport, "engine"> {
   readonly runId: string;
   /** The absolute path of the run's folder. */

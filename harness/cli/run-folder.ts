@@ -8,13 +8,13 @@ export const LEDGER_FILE = "ledger.ndjson";
 export const RESULT_FILE = "result.json";
 export const LOST_KEYS_FILE = "lost-keys.txt";
 export const EVIDENCE_FOLDER = "evidence";
-/** The file with the combined verdict of several runs. The suite's folder is next to the run folders. */
+/** The file with the combined verdict of several runs. Its folder, `suite-...`, is next to the run folders. */
 export const SUITE_FILE = "suite.json";
-/** The file with the worker's stdout and stderr. It exists only if the worker printed something. */
+/** The file with the stdout and stderr of the child process that runs the drill. Absent if that printed nothing. */
 export const WORKER_LOG_FILE = "evidence/worker.log";
 
 /**
- * Creates a run or suite folder, and `outDir` if needed. Only the owner can read it, since it holds runbook output.
+ * Creates a report folder in `outDir`, and `outDir` if needed. Only the owner can read it, as it holds runbook output.
  * @returns the folder's path, and `undo`, which the caller uses to remove the folder if the run never starts.
  * @throws DrillError `environment` if it cannot be created.
  */
@@ -64,7 +64,7 @@ export function newRunId(drillId: string, now: Date = new Date()): string {
   return `${formatTimestamp(now)}-${drillId}-${randomBytes(2).toString("hex")}`;
 }
 
-/** A new suite id, e.g. `suite-20261121T160501Z-a1b2`. It never looks like a run id. */
+/** A new id for a suite (several runs with one verdict), e.g. `suite-20261121T160501Z-a1b2`. Never like a run id. */
 export function newSuiteId(): string {
   return `suite-${formatTimestamp(new Date())}-${randomBytes(2).toString("hex")}`;
 }
@@ -78,7 +78,7 @@ export function isRunId(name: string): boolean {
   return /^\d{8}T\d{6}Z-[a-z0-9]+([.-][a-z0-9]+)*-[0-9a-f]{4}$/.test(name);
 }
 
-/** The timestamp in a suite folder's name, or undefined for other names. */
+/** The timestamp in a folder name such as `suite-20261121T160501Z-a1b2`, or undefined for other names. */
 export function suiteTimestamp(name: string): string | undefined {
   return /^suite-(\d{8}T\d{6}Z)-[0-9a-f]{4}$/.exec(name)?.[1];
 }

@@ -31,7 +31,7 @@ export async function run(selectors: readonly string[], options: RunOptions, ter
   const suite = await runDrills(drills, session);
   const runs = suite.drills.flatMap((drill) => drill.runs);
   if (runs.length > 0 && runs.every(({ outcome }) => outcome === "refused")) return EXIT_USAGE;
-  // A single run needs no suite report.
+  // A single run needs no combined report in addition to its own.
   const isSingleRun = runs.length <= 1 && suite.request.drills.length === 1 && options.shard === undefined;
   let [jsonOutput = ""] = session.documents;
   if (!isSingleRun) {
@@ -91,7 +91,7 @@ async function drillsOf(
   });
 }
 
-/** With `--one-case`, picks one case of each scenario. Consecutive seeds cycle through all cases. */
+/** With `--one-case`, picks one of the drills (cases) in each folder. Consecutive seeds cycle through all of them. */
 function pickOneCasePerScenario(
   drills: readonly CatalogueEntry[],
   { oneCase }: RunOptions,

@@ -10,7 +10,7 @@ import { makeRunFolder, newRunId, writeAtomically } from "./run-folder.ts";
 /** A drill that was not run, and why. */
 export interface SkippedRun {
   readonly drillId: string;
-  /** The kind of control run, or `none` for a normal run. */
+  /** Which control experiment this was (e.g. `no-fault`: the drill without its fault), or `none` for a normal run. */
   readonly control: ControlPlan["kind"];
   readonly seed: number;
   readonly reason: string;

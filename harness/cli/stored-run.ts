@@ -1,4 +1,4 @@
-/** `judge`, `report` and `merge`: judge stored runs and suites from their ledgers, and write their reports. */
+/** `judge`, `report` and `merge`: judge stored runs and suites (groups of runs) by their ledgers; write reports. */
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { badInput, didYouMean, DrillError, exitCodeOf, messageOf } from "../core/index.ts";
@@ -30,7 +30,7 @@ import {
 import { printableLines, pathForDisplay, wantsColor, writeText, type Terminal } from "./terminal.ts";
 
 /**
- * Judges a stored run or suite, writes result.json and prints the verdict. A read-only folder only causes a warning.
+ * Judges a stored run or group of runs, writes result.json and prints the verdict. If read-only, it only warns.
  * @returns the verdict's exit code.
  * @throws DrillError if the ledger is missing or unreadable.
  */
@@ -52,7 +52,7 @@ export async function judgeCommand(path: string, { json }: { json: boolean }, te
 }
 
 /**
- * Writes the result and all reports of a stored run or suite again.
+ * Writes the result and all reports of a stored run or suite (several runs with one verdict) again.
  * @returns 0 when they are written, whatever the verdict.
  * @throws DrillError when there is no ledger, it cannot be read, or the reports cannot be written.
  */
@@ -72,7 +72,7 @@ export async function reportCommand(path: string, terminal: Terminal): Promise<n
 }
 
 /**
- * Finds a stored run or suite by the path of its folder, ledger or suite.json.
+ * Finds a stored run or suite (several runs with one verdict) by the path of its folder, ledger or suite.json.
  * @throws DrillError `usage` if there is none; `environment` if the folder is unreadable.
  */
 export function findStored(path: string, cwd: string): { readonly folder: string; readonly isSuite: boolean } {
@@ -109,7 +109,7 @@ export async function showVerdict(
   await writeText(stream, text.endsWith("\n") ? text : `${text}\n`);
 }
 
-/** A run's ledger, and the result that the judge computed from it. */
+/** A run's ledger, and the result (verdict and measurements) computed from it. */
 export interface JudgedRun {
   readonly ledger: Ledger;
   readonly result: DrillResult;
@@ -179,7 +179,7 @@ function writeIfChanged(file: string, text: string): void {
 }
 
 /**
- * Prints a suite's verdict and writes its files next to its runs. A write error only causes a warning.
+ * Prints the combined verdict of several runs (a suite) and writes its files next to them. A write error only warns.
  * @param shardSuiteIds the suite ids of the shards that were merged into this suite.
  * @returns the content of suite.json.
  */
@@ -207,7 +207,7 @@ function suiteVerdictText(suite: SuiteResult): string {
   return `\n${printableLines(renderSuiteVerdict(suite))}\n`;
 }
 
-/** Judges a stored suite again from the ledgers of its runs. */
+/** Judges a stored suite (several runs with one verdict) again from the ledgers of its runs. */
 async function judgeStoredSuite(suiteDir: string, onRunJudged?: typeof writeRunFiles): Promise<SuiteResult> {
   const storedSuite = readSuite(join(suiteDir, SUITE_FILE));
   const runs: SuiteRun[] = [];

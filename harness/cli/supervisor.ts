@@ -1,4 +1,4 @@
-/** Supervises one run: creates its folder, starts the worker, resolves programs, shows progress and forwards interrupts. */
+/** Supervises the child process that runs one drill (the worker): provides its programs, shows progress, stops it. */
 import { addAbortListener } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -40,21 +40,21 @@ import { NeedsContainersError } from "./skipped-run.ts";
 import type { JudgedRun } from "./stored-run.ts";
 import { WorkerProcess } from "./worker-process.ts";
 
-/** What the supervisor needs besides the request. The supervisor is the parent process of the worker. */
+/** What the CLI process needs, besides the request, to start and watch the child process that runs a drill. */
 export interface SupervisorDependencies {
   readonly hostSupport: Promise<HostSupport>;
   readonly progress: Progress;
   readonly interrupts: Interrupts;
-  /** The clock for the scenario's load timeout. Only tests set this. */
+  /** The clock for the timeout on importing the drill's module. Only tests set this. */
   readonly clock?: Clock;
 }
 
-/** How long an interrupted worker may take to stop before it is killed. Teardown normally takes about a second. */
+/** How long the drill's child process may take to stop after an interrupt before it is killed. Normally about 1 s. */
 const SHUTDOWN_TIMEOUT_MS = 60_000;
 
 /**
- * Runs one drill in a new worker and judges it.
- * @throws MultipleCasesError, before starting, if the scenario has several drills.
+ * Runs one drill in a new child process (the worker) and judges it.
+ * @throws MultipleCasesError, before starting, if the requested folder defines several drills.
  * @throws DrillError if the run cannot start (its folder is removed) or its ledger cannot be judged.
  */
 export async function runInWorker(request: RunRequest, dependencies: SupervisorDependencies): Promise<FinishedRun> {
@@ -76,7 +76,7 @@ export async function runInWorker(request: RunRequest, dependencies: SupervisorD
     if (refused?.download !== undefined) {
       progress.note(`downloading ${refused.download.url}`);
       await (await import("../runbook/index.ts")).download(refused.download).catch((error: unknown) => {
-        // A drill's own runbook is a prerequisite like any other. One that the user named is not.
+        // Skip the drill if its own runbook cannot be downloaded. For one given with `--runbook`, that is an error.
         const isMissing = request.runbook === undefined && error instanceof DrillError && error.code === "environment";
         throw isMissing ? new DrillError("skipped", "prepare", error.message) : error;
       });
@@ -96,7 +96,7 @@ export async function runInWorker(request: RunRequest, dependencies: SupervisorD
     const stopGracefully = (): void => {
       progress.note("Stopping gracefully. Interrupt again to kill the run.");
       worker.send({ kind: "interrupt" });
-      // Kill a hung worker after a timeout, because CI may never send a second interrupt.
+      // Kill the drill's child process if it hangs, because CI may never send a second interrupt.
       const reason = `The run was killed because it did not stop within ${formatMs(SHUTDOWN_TIMEOUT_MS)}`;
       handlers.use(setTimeout(() => worker.kill(reason), SHUTDOWN_TIMEOUT_MS));
     };
@@ -154,7 +154,7 @@ export interface FinishedRun extends JudgedRun {
 }
 
 /**
- * Cleans up if the worker crashed, looks for leftover processes and files, judges the run and writes the reports.
+ * Cleans up if the drill's child process crashed, looks for leftovers, judges the run and writes the reports.
  * @throws DrillError if the ledger is missing or unreadable.
  */
 async function finishRun(
@@ -177,13 +177,13 @@ async function finishRun(
     let removedItems: readonly string[] = [];
     await tryAction(async () => (removedItems = await cleanRun(runId)));
     progress.note(`${crash.message}. Leftovers removed: ${removedItems.join(", ") || "none"}.`);
-    // The worker crashed before it could redact the secrets in the node logs, so redact them here.
+    // The drill's child process crashed before it could redact the secrets in the node logs, so redact them here.
     await tryAction(() => redactLogs(join(runDir, EVIDENCE_FOLDER, "nodes"), secrets));
   }
   const residue = kept ? { audited: false, processes: [], folders: [] } : await auditResidue(runId);
   if (worker.output !== "")
     await tryAction(() => writeAtomically(join(runDir, WORKER_LOG_FILE), secrets.redact(worker.output).text));
-  // A run with leftovers stays registered so that `clean` finds it.
+  // A run that left processes or folders behind stays registered, so that `drillbook clean` finds it.
   if (!kept && residue.processes.length + residue.folders.length === 0) await tryAction(() => unregisterRun(runId));
 
   const ledgerFile = join(runDir, LEDGER_FILE);
@@ -216,7 +216,7 @@ async function finishRun(
   return { ...judgedRun, runDir, connectionInfo: connection, problems };
 }
 
-/** Describes why the worker ended abnormally, or returns null if it finished normally. */
+/** Describes why the child process that ran the drill ended abnormally, or returns null if it finished normally. */
 function crashOf({
   exitStatus,
   killReason,
@@ -225,7 +225,7 @@ function crashOf({
   if (killReason !== null) return { outcome: "interrupted", message: killReason };
   if (received.failed) return { outcome: "broken", message: received.failed.message };
   if (received.kept || exitStatus === "exit 0") return null;
-  // A worker in namespaces runs under a shell, which reports a fatal signal as exit code 128 + the signal number.
+  // In namespaces, the drill's process runs under a shell, which reports a fatal signal as exit code 128 + its number.
   const outcome = ["SIGKILL", "SIGTERM", "exit 137", "exit 143"].includes(exitStatus) ? "interrupted" : "broken";
   return { outcome, message: `The drill's worker process ended unexpectedly (${exitStatus})` };
 }

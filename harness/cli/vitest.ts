@@ -19,8 +19,8 @@ const REPORTS_DIR = "reports";
 export type DrillTestOptions = Pick<RunOptions, "workerModule">;
 
 /**
- * Generates a test file for a scenario. Test names are literals, because IDEs and `vitest list` find tests statically.
- * @param file absolute path of the scenario's module
+ * Generates the tests for a drill.ts. Test names are literals, because IDEs and `vitest list` find tests statically.
+ * @param file absolute path of the drill.ts
  */
 export async function testFileOf(file: string, options: DrillTestOptions = {}): Promise<string> {
   const drills = await readScenarios([{ id: basename(dirname(file)), file }]);

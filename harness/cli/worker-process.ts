@@ -1,4 +1,4 @@
-/** Spawns the isolated worker process. It gets its own session (setsid), so that Ctrl-C reaches only the supervisor. */
+/** Spawns the child process that runs a drill (the worker), in its own session, out of reach of Ctrl-C. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -7,23 +7,23 @@ import { isolationCommand, type WorkerIsolation } from "../machine/index.ts";
 import type { FromWorker, ProgressEntry, ToWorker } from "./messages.ts";
 import type { WorkerRequest } from "./request.ts";
 
-/** The worker's module has the same extension as this file: .ts in a clone, .js in the package. */
+/** The module of the child process that runs a drill. It has this file's extension: .ts in a clone, .js if packaged. */
 const WORKER_MODULE_PATH = fileURLToPath(new URL(`./worker${extname(import.meta.url)}`, import.meta.url));
 const OUTPUT_LIMIT_CHARS = 64 * 1024;
 const OUTPUT_DRAIN_TIMEOUT_MS = 500;
 
-/** A worker process, which waits for the `start` message. Disposing kills it, unless `--keep` left its cluster running. */
+/** The child process that runs a drill once it gets `start`. Disposing kills it, unless `--keep` keeps its cluster. */
 export class WorkerProcess implements Disposable {
   readonly child: ChildProcess;
-  /** The latest message of each kind. */
+  /** The latest message of each kind that the child process has sent. */
   readonly received: { [Message in FromWorker as Message["kind"]]?: Message } = {};
-  /** Resolves when the first message arrives. Rejects with a DrillError if the worker cannot start or exits first. */
+  /** Resolves when the first message arrives. Rejects with a DrillError if the child cannot start or exits first. */
   readonly loaded: Promise<void>;
-  /** Resolves when the worker leaves its cluster running (`--keep`), or has exited and delivered all messages. */
+  /** Resolves when the child leaves its cluster running (`--keep`), or has exited and delivered all messages. */
   readonly finished: Promise<void>;
-  /** The end of the worker's stdout and stderr, which is normally empty. */
+  /** The end of the child process's stdout and stderr, which is normally empty. */
   output = "";
-  /** Why the supervisor killed the worker, if it did. */
+  /** Why `kill` was called on the child process, or null if it was not. */
   killReason: string | null = null;
 
   constructor(request: WorkerRequest, isolation: WorkerIsolation, onEntry: (entry: ProgressEntry) => void) {
@@ -41,7 +41,7 @@ export class WorkerProcess implements Disposable {
         if (message.kind === "kept") resolve();
       });
       child.on("close", () => resolve());
-      // The worker's children may keep its pipes open, so do not rely on the `close` event alone.
+      // The child's own children may keep its pipes open, so do not rely on the `close` event alone.
       child.on("exit", () => setTimeout(resolve, OUTPUT_DRAIN_TIMEOUT_MS).unref());
     });
     this.loaded = new Promise((resolve, reject) => {
@@ -53,23 +53,23 @@ export class WorkerProcess implements Disposable {
     });
   }
 
-  /** How the worker exited, e.g. `SIGKILL` or `exit 1`. */
+  /** How the child process exited, e.g. `SIGKILL` or `exit 1`. */
   get exitStatus(): string {
     return this.child.signalCode ?? `exit ${this.child.exitCode}`;
   }
 
-  /** Returns the time since the run began, or 0 before that. Supervisor and worker share the monotonic clock. */
+  /** Returns the time since the run began, or 0 before that. Parent and child process share the monotonic clock. */
   readonly nowMs = (): number => {
     const { began } = this.received;
     return began === undefined ? 0 : Number(process.hrtime.bigint() - BigInt(began.baseInstantNs)) / 1e6;
   };
 
-  /** Sends a message to the worker. Does nothing if the worker has exited. */
+  /** Sends a message to the child process that runs the drill. Does nothing if it has exited. */
   send(message: ToWorker): void {
     if (this.child.connected) this.child.send(message, () => {});
   }
 
-  /** Kills the worker. If it runs in namespaces, all its descendants die too. */
+  /** Kills the child process that runs the drill. If it runs in namespaces, all its descendants die too. */
   kill(reason: string): void {
     this.killReason ??= reason;
     this.child.kill("SIGKILL");

@@ -1,4 +1,4 @@
-/** The worker process: loads the drill, waits for `start`, runs it and writes the ledger. */
+/** The CLI's child process for one run (the worker): loads the drill, waits for `start`, runs it, writes the ledger. */
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { arch, availableParallelism, release, totalmem, type } from "node:os";
 import { join } from "node:path";
@@ -42,10 +42,10 @@ import { EVIDENCE_FOLDER, LEDGER_FILE } from "./run-folder.ts";
 import { NeedsContainersError, skipUnlessCapable } from "./skipped-run.ts";
 import { drillbookVersion } from "./terminal.ts";
 
-/** How often free disk space is checked. The required reserve lasts for only about one second of writes. */
+/** How often free disk space is checked. The minimum that disks.ts demands lasts for only about 1 s of writes. */
 const DISK_CHECK_INTERVAL_MS = 1_000;
 
-/** How long teardown may take after the supervisor is gone, before the worker exits anyway. It normally takes 1 s. */
+/** How long teardown may take after the parent (CLI) process is gone, before this one exits anyway. Normally 1 s. */
 const ORPHAN_EXIT_TIMEOUT_MS = 30_000;
 
 const request = JSON.parse(process.argv[2] ?? "{}") as WorkerRequest;
@@ -60,7 +60,7 @@ function onSupervisorGone(): void {
   setTimeout(() => process.exit(3), ORPHAN_EXIT_TIMEOUT_MS).unref();
 }
 
-/** Sends a message to the supervisor, if still connected. */
+/** Sends a message to the parent (CLI) process, if still connected. */
 async function send(message: FromWorker): Promise<void> {
   if (process.connected) await new Promise((resolve) => void process.send?.(message, undefined, {}, resolve));
 }
@@ -73,7 +73,7 @@ async function runWorker(): Promise<never> {
   });
   process.on("disconnect", onSupervisorGone);
   for (const signal of INTERRUPT_SIGNALS) process.on(signal, () => interrupt(`the run's worker received ${signal}`));
-  // Ignore write errors, because the pipes close if the supervisor exits.
+  // Ignore write errors, because the pipes close if the parent (CLI) process exits.
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
   raiseHarnessPriority();
   try {
@@ -98,7 +98,7 @@ async function runWorker(): Promise<never> {
     });
     const payload = await Promise.race([startMessage.promise, rejectOnAbort(stopController.signal)]);
     await runWithLedger(runInputs, payload).catch((error: unknown) => send({ kind: "failed", ...errorPayload(error) }));
-    // The supervisor normally unregisters the run. If the supervisor is gone, the worker does it.
+    // The parent (CLI) process normally takes the run off the list that `clean` reads. If it is gone, do that here.
     if (!process.connected) await unregisterRun(request.runId);
   } catch (error) {
     if (error instanceof MultipleCasesError) await send({ kind: "cases", drillIds: error.drillIds });
@@ -219,7 +219,7 @@ function abortOnUncaughtError(recordFailure: (message: string) => void): void {
     try {
       recordFailure(isEnvironmentError ? error.message : `a defect of Drillbook: ${messageOf(error)}`);
     } catch {
-      // The ledger is not writable. The error is already on stderr, which the supervisor saves.
+      // The ledger is not writable. The error is already on stderr, which the parent (CLI) process saves.
     }
     stopController.abort(new DrillError("harness", "run", messageOf(error), { cause: error }));
   };

@@ -1,4 +1,4 @@
-/** The interface of a system under test. Methods never retry, and never throw for an unreachable member. */
+/** The interface of a cluster under test. Methods never retry, and never throw for an unreachable member. */
 import type { RunContext } from "../core/index.ts";
 import type {
   CommandLineStyle,
@@ -17,7 +17,7 @@ import type { Watches } from "./watches.ts";
 export interface System {
   /** The system's name, e.g. `etcd`. */
   readonly id: string;
-  /** The programs to install (see tools/). `etcd@next` means etcd's next minor version, for the upgrade check. */
+  /** The programs to install (see tools/). `etcd@next` means etcd's next minor version, for `run --upgrade`. */
   readonly programs: readonly string[];
   /** The program versions that this system requires, e.g. `{ etcd: "3.5.0" }`. */
   readonly versions: Readonly<Record<string, string>>;
@@ -30,17 +30,17 @@ export interface System {
   /** The members' data folder, if the drill overrides the default. */
   readonly dataDir?: string | undefined;
   readonly commandLines: CommandLines;
-  /** The capabilities that the test environment must have. */
+  /** The optional host features that this kind of cluster requires, e.g. `containers`. */
   readonly needs: readonly Capability[];
   /** Container images to pull if they are missing. Default: none. */
   readonly images?: readonly string[];
-  /** The names of all nodes, including spares. */
+  /** The names of all nodes, including spare machines that run no member at first. */
   readonly nodeNames: readonly string[];
   /** The names of the nodes that run a cluster member when the drill starts. */
   readonly memberNames: readonly string[];
   /** The election timeout, from which other timeouts are derived. It is at least 1 s, which is etcd's default. */
   readonly electionTimeoutMs: number;
-  /** A second cluster that no fault touches, or null. */
+  /** An extra cluster, e.g. `etcd-events`, that neither the fault nor the runbook should harm. Null if none. */
   readonly secondCluster: (Pick<System, "memberNames"> & Pick<Cluster, "name">) | null;
   /** Messages that a member logs when its peers reject it as removed or as part of another cluster. */
   readonly rejectionMessages: readonly string[];
@@ -52,7 +52,7 @@ export interface System {
   provision(options: ProvisionOptions): Promise<Cluster>;
 }
 
-/** The drill settings whose defaults depend on the system. */
+/** The drill settings whose defaults depend on the kind of cluster (etcd, dqlite, ...). */
 export interface SystemSettings {
   readonly writesPerSecond: number;
   readonly readsPerSecond: number;
@@ -61,14 +61,14 @@ export interface SystemSettings {
   readonly serviceProbeTimeoutMs: number;
   readonly clusterProbePeriodMs: number;
   readonly clusterProbeTimeoutMs: number;
-  /** Timeout for reaching steady state before the fault. */
+  /** How long the cluster may take to become healthy before the fault is injected. */
   readonly steadyWithinMs: number;
-  /** How long the cluster must be unavailable or unsteady before the fault counts as detected. */
+  /** How long the cluster must be unavailable or unhealthy before the fault counts as detected. */
   readonly unavailableForMs: number;
   readonly holdForMs: number;
   /** How long the members may take to agree with each other after the runbook ends. */
   readonly convergeWithinMs: number;
-  /** How long the cluster may take to become steady again after each member's restart. */
+  /** How long the cluster may take to become healthy again after each member's restart. */
   readonly restartWithinMs: number;
 }
 
@@ -85,28 +85,28 @@ export interface ProvisionOptions {
   readonly programs: Readonly<Record<string, string>>;
 }
 
-/** A running cluster. Disposing it only closes its clients; the substrate removes the processes and folders. */
+/** A running cluster. Disposing it only closes its clients; its machines and processes are removed separately. */
 export interface Cluster extends AsyncDisposable {
   /** The cluster's name, e.g. `main`. */
   readonly name: string;
-  /** A second cluster that uses the same workstation, or null. Disposing this cluster disposes both. */
+  /** An extra cluster that the runbook should not harm, or null. Disposing this cluster disposes both. */
   readonly secondCluster: Cluster | null;
   readonly nodes: readonly ClusterNode[];
-  /** The operator's machine, with the system's tools and credentials. */
+  /** The machine of the person who follows the runbook. It has the cluster's client tools and credentials. */
   readonly workstation: Machine;
   /** Opens a client with its own connections to one member, or to the API server on that member's host. */
   openClient(node: string, options: { readonly timeoutMs: number }): StoreClient;
-  /** Opens a client that bypasses the API server. Null if `openClient` already connects directly to the member. */
+  /** Opens a client that bypasses the Kubernetes API server. Null if there is none, or it cannot be bypassed. */
   readonly openMemberClient: ((node: string, options: { readonly timeoutMs: number }) => StoreClient) | null;
-  /** Returns what the probe thread needs to connect to the node. Null for the in-memory cluster of tests. */
+  /** Returns what the thread that probes availability needs to connect to a node. Null for the tests' fake cluster. */
   probeAccess(node: string): ProbeAccess | null;
   /** The watch API, or null if the system has none. */
   readonly watches: Watches | null;
   /** Fetches a member's status. It includes a hash of the member's data if `hashAtRevision` is set. */
   status(node: string, options: StatusOptions): Promise<MemberStatus>;
   /**
-   * Reads all keys under `prefix` from this member only, in pages. For etcd, reads at the revision of the marker write.
-   * A store without revisions is polled until it has the marker write or the timeout expires.
+   * Reads all keys under `prefix` from this member only, in pages. For etcd, reads at the revision of the final write,
+   * `options.marker`. A store without revisions is polled until it has that write or the timeout expires.
    */
   scan(node: string, options: ScanOptions): AsyncGenerator<readonly StoredKey[], ScanResult>;
   /** Restarts the member gracefully. Does not wait until it accepts requests again. */
@@ -116,7 +116,7 @@ export interface Cluster extends AsyncDisposable {
    * @returns false, and starts nothing, if the member no longer runs the drill's original version.
    */
   startNext?: ((node: string) => Promise<boolean>) | undefined;
-  /** Lists processes that a shell left running on nodes that the cluster, not the substrate, has created. */
+  /** Lists processes that a shell left running on nodes that this cluster created itself, such as kind's nodes. */
   leftRunning?(): readonly string[];
   /** Whether a log line is a fatal error or a panic. */
   isFatalLogLine(line: string): boolean;
@@ -126,7 +126,7 @@ export interface Cluster extends AsyncDisposable {
   roleEnvironment(bindings: readonly RoleBinding[]): Readonly<Record<string, string>>;
 }
 
-/** What the probe thread needs to connect to a member. Plain data only, because it is sent to that thread. */
+/** How the thread that probes availability connects to a member. Plain data only, since it is sent to that thread. */
 export type ProbeAccess =
   | ({ readonly kind: "etcd" } & SecureAccess)
   /** Probes go through the Kubernetes API server on the member's host. */
@@ -174,7 +174,7 @@ export interface StatusOptions {
 
 export interface ScanOptions {
   readonly prefix: string;
-  /** The scan waits until the member has this write. May be null only for stores without revisions. */
+  /** The drill's final write. The scan waits until the member has it. May be null only for stores without revisions. */
   readonly marker: Marker | null;
   /** The timeout for each request. For a store without revisions, it is the timeout for the whole scan. */
   readonly timeoutMs: number;
@@ -192,9 +192,9 @@ export interface Marker {
 export interface ScanResult {
   /** Whether every key below the prefix was read. */
   readonly complete: boolean;
-  /** The revision at which the keys were read. Null if the marker write is missing or the store has no revisions. */
+  /** The revision at which the keys were read. Null if the drill's final write is missing or there are no revisions. */
   readonly revision: string | null;
-  /** The hash of the value that this member has for the final marker write, or null if it lacks that key. */
+  /** The hash of the value that this member has for the drill's final write, or null if it lacks that key. */
   readonly markerValueHash: string | null;
   readonly reason: string | null;
   readonly stateHash: StateHash | null;
@@ -245,7 +245,7 @@ export interface Attempt {
   readonly reason: string | null;
 }
 
-/** A runbook role such as `survivor`, and the node assigned to it, if any. */
+/** A name by which a runbook refers to a machine, such as `survivor`, and the node assigned to it, if any. */
 export type RoleBinding = Pick<RoleEntry, "role" | "node" | "reason">;
 
 /** Assigns the runbook's roles (e.g. `survivor`) to nodes. It sees member status, but not which fault was injected. */

@@ -1,4 +1,4 @@
-/** The systems under test, with their clients and probes. */
+/** The kinds of cluster that a drill can start, with their clients and availability probes. */
 import type * as authority from "./authority.ts";
 
 export type * from "./cluster.ts";

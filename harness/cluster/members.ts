@@ -1,4 +1,4 @@
-/** Member and cluster operations that all systems share. */
+/** Member and cluster operations that are the same for etcd, dqlite and Kubernetes. */
 import { hash } from "node:crypto";
 import { DrillError, formatMs, type RunContext } from "../core/index.ts";
 import type { MemberStatus } from "../ledger/index.ts";
@@ -26,7 +26,7 @@ export const EMPTY_STATUS: Omit<MemberStatus, "node" | "answered" | "reason"> = 
   stored: null,
 };
 
-/** How many keys a scan reads at once. A page of this size takes less than a second on a slow host. */
+/** How many keys to read back from a member at once. A page of this size takes less than a second on a slow host. */
 export const PAGE_KEYS = 1000;
 
 export function incompleteScan(reason: string, markerValueHash: string | null = null): ScanResult {
@@ -79,10 +79,10 @@ export async function readProcessLog(machine: Pick<Node, "readLog">, process: st
   }
 }
 
-/** Matches a role variable such as `SURVIVOR_NAME` and captures its prefix. */
+/** Matches a variable that describes a machine to the runbook, such as `SURVIVOR_NAME`, and captures its prefix. */
 export const ROLE_VARIABLE: RegExp = /^([A-Z][A-Z\d_]*?)_(?:NAME|ADDRESS|CLIENT_URL|PEER_URL)$/;
 
-/** Converts a role to its variable prefix, e.g. `replacement-1` to `REPLACEMENT_1`. */
+/** Converts a runbook's name for a machine to a variable prefix, e.g. `replacement-1` to `REPLACEMENT_1`. */
 export function variablePrefix(role: string): string {
   return role.toUpperCase().replaceAll("-", "_");
 }
@@ -105,7 +105,7 @@ export function roleEnvironment(
   return variables;
 }
 
-/** Assigns the roles `node-1`, `node-2`, ... in name order, including to nodes that do not respond. */
+/** Names the nodes `node-1`, `node-2`, ... for the runbook, in name order, including nodes that do not respond. */
 export const nodesByName: RoleBinder = (statuses) =>
   statuses
     .map(({ node }) => node)

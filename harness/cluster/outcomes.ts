@@ -51,7 +51,7 @@ function matchFailureAt(stage: CallStage, ...codes: readonly string[]): (reply: 
   return (reply) => "stage" in reply && reply.stage === stage && (codes.length === 0 || codes.includes(reply.code));
 }
 
-/** The outcomes of network failures. Every system's `OUTCOME_TABLE` starts with these rows. */
+/** The outcomes of network failures. Each client's `OUTCOME_TABLE` (etcd, dqlite, Kubernetes) starts with these. */
 export const TRANSPORT_FAILURES: readonly OutcomeRow<AnyReply>[] = [
   // The member may still apply the write, even much later.
   unknown("deadline", ({ kind }) => kind === "deadline"),

@@ -1,4 +1,4 @@
-/** The entry point of the probe thread. */
+/** The entry point of the thread that probes each member's availability with frequent writes. */
 import { createSecureContext } from "node:tls";
 import { parentPort, workerData } from "node:worker_threads";
 import { systemClock } from "../core/index.ts";

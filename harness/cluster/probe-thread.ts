@@ -1,4 +1,4 @@
-/** Runs service probes in a thread, so that a busy main event loop cannot delay them. */
+/** Sends the writes that probe availability from their own thread, so that a busy event loop cannot delay them. */
 import { addAbortListener } from "node:events";
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";

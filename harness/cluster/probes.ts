@@ -21,7 +21,7 @@ import {
   type ProbeContext,
 } from "./service-probes.ts";
 
-/** The cluster, run and recorder that probes, watchers and the workload share. */
+/** What all background tasks of a drill need: the cluster, the current run, and the recorder that writes the ledger. */
 export interface ClusterContext {
   readonly cluster: Cluster;
   readonly run: RunContext;

@@ -1,9 +1,9 @@
-/** Sends probes on a fixed schedule, and detects event-loop stalls that would distort their results. */
+/** Sends availability probes on a fixed schedule, and detects event-loop stalls that would distort their results. */
 import { DrillError, formatMs, sleepUnlessAborted, finishesWithin, type Clock } from "../core/index.ts";
 import { HARNESS_STALLED, type ProbeSchedule, type LoopLagEntry, type ServiceProbeEntry } from "../ledger/index.ts";
 import type { StoreClient } from "./cluster.ts";
 
-/** The prefix of the keys that probes write. The data loss checks ignore these keys. */
+/** The prefix of the keys that are written only to probe availability. The data loss checks ignore these keys. */
 export const PROBE_PREFIX = "drillbook/probe/";
 
 export interface ProbedMember {
@@ -33,7 +33,7 @@ export function stalledTooLong(stalledMs: number, timeoutMs: number): boolean {
   return stalledMs > MAX_STALL_SHARE * timeoutMs;
 }
 
-/** Runs until aborted, then waits for probes in flight and closes the clients. */
+/** Probes each member with periodic writes until aborted, then waits for those in flight and closes the clients. */
 export async function runServiceProbes(
   members: readonly ProbedMember[],
   schedule: ProbeSchedule,

@@ -31,7 +31,7 @@ export type WatchEnd =
 
 export type WatchItem = WatchMessage | Extract<WatchEnd, { kind: "lost" | "cancelled" }>;
 
-/** How one system requests a watch and decodes the response. */
+/** How to request a watch from one kind of server (etcd or Kubernetes), and how to decode the response. */
 interface WatchProtocol {
   readonly request: LinkRequest;
   /** Called with the response headers, and again with the trailers. */
@@ -40,7 +40,7 @@ interface WatchProtocol {
   readonly endReason?: (trailers: IncomingHttpHeaders) => string | undefined;
 }
 
-/** Implements `Watches.open` over HTTP/2. */
+/** Opens a watch on a new HTTP/2 connection and yields its messages. Returns how the watch ended. */
 export async function* streamWatch(
   target: LinkOptions,
   { openWithinMs, signal }: Pick<WatchOptions, "openWithinMs" | "signal">,

@@ -4,7 +4,7 @@
  * The error category, which determines the exit code.
  * - `usage`: invalid input (exit 2).
  * - `environment`: a missing prerequisite or a host failure (exit 3).
- * - `harness`: a bug in Drillbook or a scenario (exit 3).
+ * - `harness`: a bug in Drillbook or in a drill's definition (exit 3).
  * - `interrupted`: the run was cancelled (exit 130).
  * - `skipped`: the host cannot run this drill (exit 4 if no drill ran).
  */

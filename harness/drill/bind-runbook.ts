@@ -20,10 +20,10 @@ import type { Drill } from "./drill.ts";
 const SHELL_BUILTIN =
   /^(?:\W+|cd|export|set|unset|source|eval|read|wait|exit|logout|return|trap|type|alias|local|declare|readonly|shift|shopt|break|continue|pushd|popd|umask|ulimit|mapfile|readarray|disown|let|hash)$/;
 
-/** Describes the drill's machines and roles. `sharesHostUsr` is true if the machines use the host's /usr (no Docker). */
+/** Lists the machines and role names (e.g. `survivor`) that a runbook can use. `sharesHostUsr` is false in Docker. */
 export function runEnvOf({ fault, preparation, variant, roles, system }: Drill, sharesHostUsr: boolean): RunEnv {
   const { dataDir, files, memberNames: members, nodeNames: nodes, programs } = system;
-  // Only the role names are needed here. They do not depend on real member status, so placeholders are enough.
+  // Only the names of roles, such as `survivor`, are needed. They do not depend on real member status, so fake it.
   const statuses = nodes.map((node) => placeholderStatus(node, members.includes(node)));
   const earlyRoles = preparation?.(statuses) ?? [];
   const rolesBeforeFault = preparation === null ? (fault.predictedRoles?.(statuses) ?? []) : earlyRoles;
@@ -80,7 +80,7 @@ export function planFor(drill: Drill, source: Source, env: RunEnv): Plan {
   return { ...plan, questions };
 }
 
-/** Turns a complete plan into an executable runbook, and applies the `.drill.yaml` objectives to the drill. */
+/** Turns a plan without open questions into a runnable runbook, and gives the drill its `.drill.yaml` objectives. */
 export function bindRunbook(
   drill: Drill,
   source: Source,
@@ -94,7 +94,7 @@ export function bindRunbook(
   const backupSteps = stepsOf(runbook, "preparation");
   const usesRole = (steps: typeof backupSteps, role: string): boolean =>
     steps.some((step) => step.role === role || step.text.includes(`${variablePrefix(role)}_`));
-  // Ignore unassigned roles that the runbook never uses.
+  // Ignore a role (e.g. `replacement-2`) that got no node, if no step of the runbook uses it.
   const bindUsedRoles: RoleBinder = (statuses, earlyRoles) =>
     drill.roles(statuses, earlyRoles).filter(({ node, role }) => node !== null || usesRole(stepsOf(runbook), role));
   const predictedRoles = env.roles.preparation.some((role) => usesRole(backupSteps, role))

@@ -1,9 +1,9 @@
-/** Waits for steady state, using the same rule as the final verdict. */
+/** Waits until the cluster is steady (healthy and stable), using the same rule as the final verdict. */
 import { DrillError, formatMs } from "../core/index.ts";
 import { startingNodes, steadyTracker } from "../measure/index.ts";
 import { awaitEntry, nodeInfosOf, type Context } from "./stage.ts";
 
-/** The result of `awaitSteady`. */
+/** Whether the cluster became steady (healthy and stable) in time, and why not. */
 export interface SteadyWaitResult {
   readonly steady: boolean;
   /** Why the cluster was not steady when the wait ended; empty if it was steady. */
@@ -33,7 +33,7 @@ export async function awaitSteady(
 }
 
 /**
- * Requires steady state before the fault.
+ * Requires the cluster to be steady (healthy and stable) before the fault is injected.
  * @throws DrillError `environment` when the cluster does not become steady.
  */
 export async function assertSteadyBeforeFault(ctx: Context): Promise<void> {
@@ -47,11 +47,11 @@ export async function assertSteadyBeforeFault(ctx: Context): Promise<void> {
   );
 }
 
-/** Waits for steady state before the fault, when all initial members are expected to be voters. */
+/** Waits until the cluster is healthy and stable before the fault, with all its initial members as voters. */
 export async function awaitSteadyBeforeFault(ctx: Context, holdForMs: number): Promise<SteadyWaitResult> {
   const voters = startingNodes(nodeInfosOf(ctx)).length;
   return awaitSteady(ctx, { withinMs: ctx.settings.steadyWithinMs, holdForMs, voters });
 }
 
-/** How long a new cluster must stay steady. This is long enough for every member to respond twice. */
+/** How long a new cluster must stay healthy before the drill goes on: long enough for every member to respond twice. */
 const INITIAL_HOLD_FOR_MS = 500;

@@ -107,7 +107,7 @@ export function defineDrill(definition: DrillDefinition): Omit<Drill, "id"> {
   };
 }
 
-/** Declares several cases of a drill, keyed by case name. Each case's fields override the shared fields. */
+/** Declares several related drills (cases) in one file, by name. Each case's fields override the shared fields. */
 export function defineCases(
   sharedFields: Partial<DrillDefinition>,
   cases: Readonly<Record<string, Partial<DrillDefinition>>>,

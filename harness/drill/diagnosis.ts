@@ -1,4 +1,4 @@
-/** Assigns the runbook's roles to nodes and records the recovery point, based only on member status. */
+/** Decides from member status which node plays each runbook role (e.g. `survivor`) and which writes must be kept. */
 import { DrillError } from "../core/index.ts";
 import type { MemberStatus, RecoveryPointEntry } from "../ledger/index.ts";
 import type { Target } from "../runbook/index.ts";
@@ -10,7 +10,7 @@ import { statusesOf, type Context } from "./stage.ts";
 type Roles = readonly RoleBinding[];
 type Statuses = readonly MemberStatus[];
 
-/** Assigns the roles for the steps that run before the fault. */
+/** Picks a node for each role (machine name in the runbook) of the steps that run before the fault, e.g. a backup. */
 export async function diagnoseForPreparation(ctx: Context): Promise<Roles> {
   const { drill, ledger, run } = ctx;
   const statuses = await statusesOf(ctx, { includeStoredLog: true });
@@ -23,7 +23,7 @@ export async function diagnoseForPreparation(ctx: Context): Promise<Roles> {
 }
 
 /**
- * Queries every node, assigns the runbook's roles and records the recovery point, without knowing the fault's targets.
+ * From node status alone, picks a node for each runbook role (e.g. `survivor`) and records which writes must be kept.
  * @param prepared the roles already assigned before the fault.
  * @param runbookNamesCluster true if a runbook step selects the cluster. The roles are then assigned after that step.
  */
@@ -41,7 +41,7 @@ export async function diagnose(ctx: Context, prepared: Roles, runbookNamesCluste
   return subject;
 }
 
-/** Queries the named cluster and assigns the runbook's roles to its nodes. Returns null for an unknown cluster. */
+/** Queries the cluster `name` and picks its node for each runbook role (e.g. `survivor`). Null for an unknown name. */
 export async function selectCluster(ctx: Context, prepared: Roles, name: string, why: string): Promise<Target | null> {
   const cluster = [ctx.cluster, ctx.cluster.secondCluster].find((item) => item?.name === name);
   if (!cluster) return null;
@@ -64,7 +64,7 @@ async function recordStatuses(ctx: Context): Promise<Statuses> {
   return statuses;
 }
 
-/** Assigns the runbook's roles to nodes and records them. `explanation` is appended to each role's reason. */
+/** Picks and records a node for each runbook role (e.g. `survivor`). `why` is appended to each recorded reason. */
 function recordRoles(
   { cluster, drill, ledger, plan, run }: Context,
   prepared: Roles,
@@ -92,8 +92,8 @@ function recordRoles(
 }
 
 /**
- * Assigns the runbook's roles to nodes, then repeats the assignment with renamed and reordered nodes, to verify that
- * the result depends only on member status.
+ * Assigns the runbook's roles (e.g. `survivor`) to nodes, then repeats the assignment with renamed and reordered nodes,
+ * to verify that the result depends only on member status.
  * @throws DrillError `harness` if the results differ.
  */
 export function bindRoles(bind: RoleBinder, statuses: Statuses, prepared: Roles = []): Roles {

@@ -15,7 +15,7 @@ import type { RoleBinder, System, SystemSettings } from "../cluster/index.ts";
 
 /** One disaster and its recovery, end to end. */
 export interface Drill {
-  /** The name of the drill's folder below scenarios/. */
+  /** The name of the folder that contains the drill's drill.ts. */
   readonly id: string;
   /** The case name if the folder defines several drills, else null. */
   readonly case: string | null;
@@ -26,7 +26,7 @@ export interface Drill {
   readonly fault: Fault;
   /** Host capabilities that the runbook needs, in addition to those that the fault needs. Default: none. */
   readonly needs?: readonly Capability[];
-  /** The Markdown file or its `.drill.yaml`, relative to the scenario's folder. Default: `runbook.md`. Null for no runbook. */
+  /** The runbook or its `.drill.yaml`, relative to the drill's folder. Default: `runbook.md`. Null for no runbook. */
   readonly runbook: string | null;
   /** Decisions that the runbook leaves to the operator, each with its possible values. Default: none. */
   readonly choices?: Choices;
@@ -36,11 +36,11 @@ export interface Drill {
    */
   readonly variant?: Variant;
   /**
-   * Assigns nodes to the roles of the steps that run before the fault (`when=before`). These roles also apply during
-   * recovery. Null if there are no such steps, or they all run on the workstation.
+   * Picks a node for each role (machine name in the runbook) of the steps before the fault (`when=before`). They keep
+   * these roles during recovery. Null if there are no such steps, or they all run on the operator's workstation.
    */
   readonly preparation: RoleBinder | null;
-  /** Assigns nodes to the recovery steps' roles. Default: set by the fault, else the roles `failed` and `healthy`. */
+  /** Picks a node for each role (machine name) in the runbook. Default: the fault's, else `failed` and `healthy`. */
   readonly roles: RoleBinder;
   /**
    * The cluster that the operator believes is broken. Set it to simulate recovering the wrong cluster. Ignored if a
@@ -68,7 +68,7 @@ export interface Drill {
     /** Whether the recovery should leave etcd's backend quota unchanged or raise it. Default: `kept`. */
     readonly quota?: "kept" | "raised";
   };
-  /** The expected outcome. */
+  /** Whether the drill should pass, or fail in a known way because its runbook has a known defect. */
   readonly expected: ExpectedOutcome;
   /** For the fault `loseOneByOne`: which requests must still succeed after each member is lost. Default: none. */
   readonly service?: readonly PromisedService[];
@@ -82,16 +82,16 @@ export interface Drill {
 
 /** A k6 script, created with `k6()`. */
 export interface Load {
-  /** The script's path, relative to the scenario's folder. */
+  /** The script's path, relative to the drill's folder. */
   readonly k6: string;
 }
 
-/** Declares a k6 script, relative to the scenario's folder. `loadEnvironment` documents its `__ENV` variables. */
+/** Declares a k6 script, relative to the drill's folder. `loadEnvironment` documents its `__ENV` variables. */
 export function k6(file: string): Load {
   return { k6: file };
 }
 
-/** The condition that fires the alert once it has lasted for the setting `unavailableForMs`; see DetectionPlan. */
+/** The outage that triggers the runbook, once it has lasted for the setting `unavailableForMs`. */
 export type Detection =
   | { readonly kind: "no-member-serves" | "not-steady" }
   | { readonly kind: "none"; readonly reason: string };
@@ -143,7 +143,7 @@ export interface ExpectedFailure extends Omit<ExpectedFailurePlan, "mayAlsoFail"
   readonly corrected: CorrectedRunbook;
 }
 
-/** The corrected runbook, and the drill fields that change with it. The fault and the system stay the same. */
+/** The fix for a runbook that is known to fail, and the drill fields that change with it. Fault and cluster stay. */
 type CorrectedRunbook = { readonly runbook: string } & Partial<
   Omit<Drill, "id" | "case" | "system" | "fault" | "expected" | "runbook">
 >;

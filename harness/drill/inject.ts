@@ -1,4 +1,4 @@
-/** The fault phase: choose targets, check that the symptoms are absent, inject, and check that they appear. */
+/** Picks the members to hit, checks that the fault's symptoms are absent, injects it, and checks that they appear. */
 import type { OldData } from "../fault/index.ts";
 import { faultOf } from "./plan.ts";
 import { statusesOf, type Context } from "./stage.ts";
@@ -14,7 +14,7 @@ export interface InjectedFault extends AsyncDisposable {
 }
 
 /**
- * Injects the fault. The symptom probes and the timer that ends a temporary fault keep running in the background.
+ * Injects the fault. The probes that confirm it, and the timer that ends a temporary fault, go on in the background.
  * Disposing the result waits for the probes and cleans up. A failed injection is cleaned up too.
  */
 export async function injectFault(ctx: Context): Promise<InjectedFault> {

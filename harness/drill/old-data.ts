@@ -8,7 +8,7 @@ import type { OldDataAttempt, OldDataEntry } from "../ledger/index.ts";
 import { readProcessLog, stopMember, type ClusterNode } from "../cluster/index.ts";
 import { enterPhase, statusesOf, type Context } from "./stage.ts";
 
-/** How long to observe an old member, on top of two election timeouts. A rejected etcd member exits within 2 s. */
+/** How long to watch a member restarted on its old data, beyond two election timeouts. A rejected one exits in 2 s. */
 const OBSERVE_MARGIN_MS = 6000;
 const POLL_EVERY_MS = 500;
 const OPERATION_TIMEOUT_MS = 1000;
@@ -18,7 +18,7 @@ const MAX_LINE_LENGTH = 1000;
 /** The timeout for a graceful stop, in which a member transfers leadership and closes its files. */
 const STOP_WITHIN_MS = 10_000;
 
-/** A machine that is back with its old data. */
+/** A member that the fault destroyed, restarted after the recovery on its data from before the fault. */
 interface RevivedMember {
   readonly node: ClusterNode;
   /** The log's size before the restart. Null if the member could not start because its configuration is gone. */
@@ -69,7 +69,7 @@ function setAsideNameOf(path: string): string {
   return `recovered-${path.replaceAll("/", "-")}`;
 }
 
-/** Stops the node's recovered member, and starts the old data and configuration in its place. */
+/** Stops the member that the runbook put on this node, and starts it on the data and settings from before the fault. */
 async function swapInOldData(ctx: Context, node: ClusterNode, oldData: SetAsideData): Promise<RevivedMember> {
   const { configuration, dataDir, machine, process } = node;
   record(ctx, node, { event: "starting", detail: "its recovered member is stopped first" });
@@ -102,7 +102,7 @@ async function powerOn(ctx: Context, node: ClusterNode): Promise<RevivedMember |
   return { node, logFromByte, displacedPaths: [] };
 }
 
-/** Records member status and client results until every old member has exited or accepted a write, or time runs out. */
+/** Records how members restarted on pre-fault data behave, until each has exited or accepted a write, or time is up. */
 async function observeOldMembers(ctx: Context, nodes: readonly ClusterNode[]): Promise<void> {
   const { drill, ledger, run } = ctx;
   const deadlineMs = run.clock.nowMs() + 2 * drill.system.electionTimeoutMs + OBSERVE_MARGIN_MS;
@@ -129,7 +129,7 @@ async function writeAndRead({ cluster, run }: Context, { name }: ClusterNode): P
   return { node: name, write: write.outcome, writeReason: write.reason, read: read.outcome, readReason: read.reason };
 }
 
-/** Records any rejection messages from the old member's log, kills it, and puts back the files that were moved aside. */
+/** Ends a member restarted on pre-fault data: records any rejection in its log, kills it, restores moved files. */
 async function stopOldMember(ctx: Context, { logFromByte, node, displacedPaths }: RevivedMember): Promise<void> {
   if (logFromByte === null) return;
   const { machine, process } = node;

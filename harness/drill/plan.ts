@@ -24,11 +24,11 @@ export interface PlanOptions {
   readonly settings: DrillSettings;
   readonly control: ControlPlan;
   readonly runbookKind: RunbookKind;
-  /** The user's own load. Default: none. */
+  /** The user's k6 script, which runs during the drill. Default: none. */
   readonly load?: LoadScript | null;
 }
 
-/** The checks and thresholds for a drill or a control run. */
+/** Returns the checks and thresholds by which a run of this drill is judged. */
 export function judgementPlan(drill: Drill, { settings, control, runbookKind, load }: PlanOptions): JudgementPlan {
   const { detection } = drill;
   const { unavailableForMs } = settings;
@@ -78,7 +78,7 @@ function drillSpecOf(drill: Drill, control: ControlPlan, load: DrillSpec["load"]
   };
 }
 
-/** Returns the expected outcome for the ledger, without the corrected runbook. A control run is always expected to pass. */
+/** Returns the expected outcome as the ledger stores it. A run that omits the fault or the runbook must always pass. */
 function expectedOutcome({ expected }: Drill, control: ControlPlan): ExpectedPlan {
   if (control.kind !== "none" || expected.kind === "passed") return { kind: "passed" };
   const { findings, mayAlsoFail = [], stopsAt = null, reason, docsHeading } = expected;
@@ -110,7 +110,7 @@ export interface HeaderOptions extends PlanOptions {
   readonly environment: EnvironmentRecord;
 }
 
-/** Builds the ledger's first entry, which describes the run and holds its plan. */
+/** Builds the ledger's first entry, which describes the run and holds the checks and thresholds to judge it by. */
 export function ledgerHeader(drill: Drill, options: HeaderOptions): LedgerHeader {
   const fault = faultOf(drill, options.control);
   return {
@@ -155,7 +155,7 @@ export function controlPlan(drill: Drill, kind: ControlPlan["kind"], observed: O
   return { kind, waitMs, waitReason };
 }
 
-/** Why a control run does not apply to this drill, or null. */
+/** Why this kind of control run (one that omits the fault or the runbook) does not apply to this drill, or null. */
 export function controlSkipReason(drill: Drill, kind: ControlPlan["kind"]): string | null {
   const { recoveryOnly, selfHealing } = drill.controls;
   if (drill.runbook === null && kind === "no-recovery") return "the drill has no runbook, so it equals this control";
@@ -171,14 +171,14 @@ export function faultOf(drill: Drill, control: ControlPlan): Fault {
   return control.kind === "no-fault" || control.kind === "recovery-only" ? noFault : drill.fault;
 }
 
-/** Returns the function that assigns the runbook's roles to nodes. A `recovery-only` control run may have its own. */
+/** Returns what picks a node for each runbook role (e.g. `survivor`). `--control recovery-only` may have its own. */
 export function roleBinderOf(drill: Drill, control: ControlPlan): RoleBinder {
   const { recoveryOnly } = drill.controls;
   if (control.kind !== "recovery-only" || recoveryOnly.kind === "not-applicable") return drill.roles;
   return recoveryOnly.roles ?? drill.roles;
 }
 
-/** Returns how long to wait for the cluster to recover. A control run waits at least as long as a real recovery takes. */
+/** Returns how long to wait for recovery. A run without the runbook waits at least as long as a recovery takes. */
 export function convergeWithinMs(settings: DrillSettings, control: ControlPlan): number {
   if (!("waitMs" in control)) return settings.convergeWithinMs;
   return Math.max(settings.convergeWithinMs, control.waitMs + settings.holdForMs);

@@ -8,8 +8,8 @@ import { diagnoseForPreparation } from "./diagnosis.ts";
 import { awaitEntry, enterPhase, type Context } from "./stage.ts";
 
 /**
- * Runs the steps before the fault (e.g. a backup), then lets the workload run and waits for steady state.
- * @returns the assigned roles, or null if a step failed. The caller must not inject the fault in that case.
+ * Runs the steps before the fault (e.g. a backup), then lets the clients write and waits for a stable cluster.
+ * @returns the nodes picked for those steps, or null if a step failed. The caller must then not inject the fault.
  * @throws DrillError `environment` if the cluster does not become steady.
  */
 export async function prepare(ctx: Context, runbook: Runbook | null): Promise<readonly RoleBinding[] | null> {
@@ -21,7 +21,7 @@ export async function prepare(ctx: Context, runbook: Runbook | null): Promise<re
   }
   await run.clock.sleep(settings.beforePreparationMs + ctx.drill.system.electionTimeoutMs, run.signal);
   enterPhase(ctx, "preparation");
-  // Wait until all members respond, so that role assignment does not mistake a slow member for a spare machine.
+  // Wait until all members respond, so that a slow one is not taken for a spare machine when the steps get their nodes.
   await assertSteadyBeforeFault(ctx);
   const bindings = await diagnoseForPreparation(ctx);
   const { variant } = ctx.plan;
@@ -36,7 +36,7 @@ export async function prepare(ctx: Context, runbook: Runbook | null): Promise<re
   );
 }
 
-/** Waits for the warm-up time and for steady state, so that a slow start is not mistaken for the fault's effect. */
+/** Waits for the warm-up time and a stable cluster, so that a slow start is not mistaken for the fault's effect. */
 async function warmUp(ctx: Context): Promise<SteadyWaitResult> {
   const { run, settings } = ctx;
   const [steadyResult] = await Promise.all([

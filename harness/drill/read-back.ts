@@ -7,7 +7,7 @@ import { hashValue, type ClusterNode, type Marker } from "../cluster/index.ts";
 import { WORKLOAD_PREFIX, type Watchers } from "../workload/index.ts";
 import { awaitEntry, enterPhase, currentMembers, type Context } from "./stage.ts";
 
-/** How long to wait for a member to replicate the final marker write. */
+/** How long to wait for a member to replicate the last write, which shows that it has caught up. */
 const CATCH_UP_TIMEOUT_MS = 10_000;
 
 /** Timeout for each page of a range read. */
@@ -22,7 +22,7 @@ export async function readBack(ctx: Context, pass: ReadBackPass): Promise<void> 
   for (const node of members) await readMember(ctx, pass, node.name, marker);
 }
 
-/** Writes the marker key, trying each member once. Returns null if no member acknowledges the write. */
+/** Writes a last key (the marker) that shows when a member has caught up. Tries each member once; null if all fail. */
 async function writeMarker(ctx: Context, members: readonly ClusterNode[], pass: ReadBackPass): Promise<Marker | null> {
   const { cluster, ledger, plan, run, settings } = ctx;
   const reasons: string[] = [];
@@ -64,7 +64,7 @@ async function waitForRevision(ctx: Context, node: string, revision: string): Pr
   const targetRevision = BigInt(revision);
   return awaitEntry(ctx, CATCH_UP_TIMEOUT_MS, (entry) => {
     if (entry.kind !== "cluster-probe") return false;
-    // Under kine, writes have revisions but members report none. The scan then waits for the marker.
+    // Under kine (etcd's API on SQL), members report no revision. Reading the keys then waits for the last write.
     const answers = entry.statuses.filter(({ answered }) => answered);
     if (answers.length > 0 && answers.every((status) => status.revision === null)) return true;
     const memberRevision = entry.statuses.find((status) => status.node === node)?.revision ?? null;
@@ -72,7 +72,7 @@ async function waitForRevision(ctx: Context, node: string, revision: string): Pr
   });
 }
 
-/** Waits for one round of probes. The checks need probe results from this phase, which can be shorter than a probe period. */
+/** Waits until the members were probed once more. The verdict needs probes from this phase, which can be very short. */
 async function awaitProbes(ctx: Context, members: readonly ClusterNode[]): Promise<void> {
   const sinceMs = ctx.run.clock.nowMs();
   const pendingProbes = new Set<string>(["the cluster", ...members.map(({ name }) => name)]);
@@ -89,7 +89,7 @@ export const DELIVER_WITHIN_MS = 2000;
 /** Extra time before the watches are closed, so that the delivery deadline of the last write has surely passed. */
 const DELIVERY_MARGIN_MS = 100;
 
-/** Closes the watches after the last write's delivery deadline. The workload must have stopped. */
+/** Closes the clients' watches once the last write's event is due. The clients must have stopped writing. */
 export async function endWatches(ctx: Context, watchers: Watchers): Promise<void> {
   const { run } = ctx;
   enterPhase(ctx, "watches");

@@ -1,4 +1,4 @@
-/** The recovery phase: runs the runbook. Control runs may do nothing or only restart members. */
+/** The recovery phase: runs the runbook. A `--control` run may instead do nothing, or only restart members. */
 import { messageOf } from "../core/index.ts";
 import { alertRule } from "../measure/index.ts";
 import { followRunbook, stepsOf, type Runbook } from "../runbook/index.ts";
@@ -7,9 +7,9 @@ import { diagnose, selectCluster } from "./diagnosis.ts";
 import { awaitEntry, enterPhase, nodeInfosOf, repeat, type Context } from "./stage.ts";
 
 /**
- * Waits for the alert, diagnoses the cluster and runs the runbook.
+ * Waits until the outage is detected, picks a node for each runbook role (e.g. `survivor`) and runs the runbook.
  * @param preparationRoles the roles already assigned before the fault.
- * @returns a handle that stops the restart loop of a `restart-only` control run; null for other runs.
+ * @returns with `--control restart-only`, a handle that stops the loop that restarts members; otherwise null.
  */
 export async function runRecovery(
   ctx: Context,
@@ -56,10 +56,10 @@ function keepRestartingMembers({ cluster, ledger, run }: Context): AsyncDisposab
   });
 }
 
-/** Waits for the alert and records it. Returns false on timeout, in which case the runbook must not run. */
+/** Waits until probes detect the outage (the alert), and records it. False on timeout: the runbook must not run. */
 async function waitForAlert(ctx: Context): Promise<boolean> {
   const { ledger, plan, run, settings } = ctx;
-  // Maintenance drills and `recovery-only` runs start without an alert.
+  // Planned maintenance, and a runbook run on a healthy cluster (`recovery-only`), have no outage to wait for.
   if (plan.control.kind === "recovery-only" || plan.detection.kind === "none") return true;
   // Count only probe replies that arrive from now on.
   const rule = alertRule(plan, nodeInfosOf(ctx), { notBeforeMs: run.clock.nowMs() });

@@ -132,11 +132,11 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
 
 // Rolling restart after recovery. Leftover flags such as `--force-new-cluster` only take effect at the next start.
 
-/** How long steady state must last between two restarts. */
+/** How long the cluster must stay healthy after one member's restart before the next member is restarted. */
 const RESTART_SETTLE_MS = 500;
 
 /**
- * Restarts one member at a time, waiting for steady state in between.
+ * Restarts one member at a time, waiting for steady state (a healthy, stable cluster) in between.
  * @returns whether steady state lasted `holdForMs` after the last restart.
  */
 async function restartEveryMember(ctx: Context): Promise<boolean> {

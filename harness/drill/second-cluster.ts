@@ -1,4 +1,4 @@
-/** Monitors a second cluster that the recovery must not harm, using a light workload, probes and a final read of all keys. */
+/** Monitors the healthy second cluster that some drills run next to the broken one. The recovery must not harm it. */
 import { feedOfSecondCluster, recorderOfSecondCluster, type SecondClusterCheckPlan } from "../ledger/index.ts";
 import { secondClusterPlan } from "../measure/index.ts";
 import { startProbes, type System } from "../cluster/index.ts";
@@ -8,7 +8,7 @@ import { readBack } from "./read-back.ts";
 import { minimumWorkload } from "./settings.ts";
 import type { Context } from "./stage.ts";
 
-/** The second cluster's workload. A tenth of the main rate is enough to detect lost writes, and saves CPU. */
+/** The client load on the second cluster, which no fault hits. A tenth of the usual rate still detects lost writes. */
 const SECOND_CLUSTER_WORKLOAD: SecondClusterCheckPlan["workload"] = {
   writesPerSecond: 20,
   readsPerSecond: 5,
@@ -17,10 +17,10 @@ const SECOND_CLUSTER_WORKLOAD: SecondClusterCheckPlan["workload"] = {
   minimum: minimumWorkload(20),
 };
 
-/** The probe schedule for the second cluster. A 100 ms period is enough to detect any relevant outage. */
+/** How often to probe the second cluster, which no fault hits. Every 100 ms is enough to detect any relevant outage. */
 const SERVICE_PROBE: SecondClusterCheckPlan["serviceProbe"] = { periodMs: 100, timeoutMs: 1000 };
 
-/** Returns how the system's second cluster is monitored and judged, or null if there is no second cluster. */
+/** Returns how to check that the recovery does not harm a second, healthy cluster. Null if the drill has none. */
 export function secondClusterCheckPlan({ secondCluster, electionTimeoutMs }: System): SecondClusterCheckPlan | null {
   if (!secondCluster) return null;
   return {
@@ -34,17 +34,17 @@ export function secondClusterCheckPlan({ secondCluster, electionTimeoutMs }: Sys
   };
 }
 
-/** Monitors the second cluster until disposed. */
+/** Monitors a healthy cluster next to the broken one until disposed, to show that the recovery does not harm it. */
 export interface SecondClusterMonitor extends AsyncDisposable {
-  /** Waits for steady state. @throws DrillError `environment` on timeout. */
+  /** Waits until this cluster is healthy and stable. @throws DrillError `environment` on timeout. */
   steady(): Promise<void>;
-  /** Starts the workload. */
+  /** Starts the clients that write to this cluster and read from it. */
   begin(): void;
   /** Stops the workload and reads all keys back from each member. */
   end(): Promise<void>;
 }
 
-/** Starts monitoring the second cluster. Null if there is none. */
+/** Starts monitoring the drill's second cluster, which neither fault nor recovery may harm. Null if it has none. */
 export function watchSecondCluster(ctx: Context): SecondClusterMonitor | null {
   const check = secondClusterCheckPlan(ctx.drill.system);
   const { secondCluster: cluster } = ctx.cluster;
@@ -59,7 +59,7 @@ export function watchSecondCluster(ctx: Context): SecondClusterMonitor | null {
     steady: async () => assertSteadyBeforeFault(secondCtx),
     begin: () => {
       const { plan, run, ledger: recorder } = secondCtx;
-      // Written values are derived from the run id. A separate id exposes data that leaked from the main cluster.
+      // Written values are derived from the run id. A separate id exposes data that leaked from the broken cluster.
       const secondRun = { ...run, runId: `${run.runId}-${cluster.name}`, random: run.random.fork(cluster.name) };
       workload = cleanup.use(
         startWorkload({ cluster, plan: plan.workload, store: plan.store, run: secondRun, recorder }),

@@ -2,7 +2,7 @@
 import type { JudgementPlan } from "../ledger/index.ts";
 import type { Drill, DrillSettings } from "./drill.ts";
 
-/** The default rates and timeouts. A scenario can override each one. */
+/** The default rates and timeouts. A drill can override each one in its `settings`. */
 export const DEFAULT_SETTINGS: DrillSettings = {
   // At this rate, losing even 5 ms of writes is detected. Three members on two cores handle about 600 writes/s.
   writesPerSecond: 200,
@@ -23,10 +23,10 @@ export const DEFAULT_SETTINGS: DrillSettings = {
   steadyWithinMs: 30_000,
   // The workload makes a few hundred writes in this time, so that a backup is not empty.
   beforePreparationMs: 2000,
-  // The workload must run at full rate for the 5 s before the injection.
+  // For a conclusive run, the clients must write at full rate during the 5 s before the fault.
   warmUpMs: 5500,
   injectionJitterMs: 1000,
-  // The alert waits longer than an election (one to two timeouts), so that an ordinary leader change does not fire it.
+  // The outage that starts the runbook must outlast an election (1 to 2 s), so that a leader change does not count.
   unavailableForMs: 3000,
   detectWithinMs: 20_000,
   holdForMs: 5000,
@@ -45,7 +45,7 @@ const SETTINGS_SCALED_BY_ELECTION_TIMEOUT = [
   "restartWithinMs",
 ] as const;
 
-/** Merges settings in rising precedence: defaults, system, scenario, command line. */
+/** Merges settings in rising precedence: defaults, the type of cluster, the drill, the command line. */
 export function settingsOf(drill: Drill, overrides: Partial<DrillSettings> = {}): DrillSettings {
   const { electionTimeoutMs, settings } = drill.system;
   const scaledTimeouts = SETTINGS_SCALED_BY_ELECTION_TIMEOUT.map(

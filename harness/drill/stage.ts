@@ -5,7 +5,7 @@ import { memberNodes, startingNodes, type NodeInfo } from "../measure/index.ts";
 import type { Cluster, ClusterNode, StatusOptions } from "../cluster/index.ts";
 import type { Drill, DrillSettings } from "./drill.ts";
 
-/** The context of a running drill. */
+/** What every phase of a running drill works with: its definition, settings, checks, cluster and ledger. */
 export interface Context {
   readonly drill: Drill;
   readonly settings: DrillSettings;
@@ -90,7 +90,7 @@ export async function statusesOf(
   return Promise.all(cluster.nodes.map(async ({ name }) => cluster.status(name, { timeoutMs, ...options })));
 }
 
-/** Returns each node's name, peer URL and initial role, in the form that the ledger uses. */
+/** Returns each node's name, peer URL and whether it starts as member or spare, in the form that the ledger uses. */
 export function nodeInfosOf({ cluster }: Pick<Context, "cluster">): readonly NodeInfo[] {
   return cluster.nodes.map(({ name, peerUrl, initialRole }) => ({ node: name, peerUrl, initialRole }));
 }

@@ -11,7 +11,7 @@ const RETRY_WRITE_EVERY_MS = 100;
 const OPERATION_TIMEOUT_MS = 1000;
 const MAX_LINE_LENGTH = 1000;
 
-/** Upgrades the members and records the result, if the drill has the check `can-be-upgraded`. */
+/** Restarts the members on etcd's next minor version and records the result, if `can-be-upgraded` is checked. */
 export async function tryUpgrade(ctx: Context, keepCluster: boolean): Promise<void> {
   const { cluster, drill, ledger, plan, run } = ctx;
   if (!plan.checks.some(({ id }) => id === "can-be-upgraded")) return;

@@ -12,13 +12,13 @@ import { chooseTargets, effectOf, type Targets } from "./targets.ts";
 
 interface BadNetworkOptions {
   readonly targets: Targets;
-  /** The packet loss or bandwidth limit. It also affects the traffic between the targets and the harness's clients. */
+  /** The packet loss or bandwidth limit. It also affects the traffic between those members and the drill's clients. */
   readonly how: Impairment;
   /** The fault is lifted after this duration. Null: permanent. */
   readonly temporary: { readonly forMs: number } | null;
 }
 
-/** Degrades the targets' network. */
+/** Drops packets sent to the members that `targets` selects, or limits their outbound bandwidth. */
 export function badNetwork({ how: impairment, temporary, targets }: BadNetworkOptions): Fault {
   const isLossy = impairment.kind === "lossy";
   const impairmentLabel = isLossy

@@ -1,4 +1,4 @@
-/** Counts the workload's writes during a fault injection, and writes filler data. */
+/** Counts the workload's writes during a fault injection, and writes filler: bulk data that grows the raft log. */
 import { formatMs, type DrillError, type RunContext } from "../core/index.ts";
 import type { Attempt, Cluster, ClusterNode, StoreClient } from "../cluster/index.ts";
 import type { ClusterRun, FaultContext } from "./define-fault.ts";
@@ -30,7 +30,7 @@ export function countWorkloadWrites({ feed }: Pick<FaultContext, "feed">): Workl
 }
 
 const RETRY_AFTER_MS = 50;
-/** The timeout for a whole batch of filler or workload writes, which normally takes 10 to 20 s plus any election. */
+/** The timeout for the writes that a fault makes or waits for, which normally takes 10 to 20 s plus any election. */
 const WRITTEN_WITHIN_MS = 60_000;
 
 /**
@@ -47,15 +47,15 @@ export async function waitForPuts(putCount: number, clients: WorkloadWriteCounte
 /** Enough data for dqlite to take a snapshot (every 1024 entries, src/server.c) and to close one 8 MiB log segment. */
 export const FILLER = { writes: 1200, valueBytes: 10_000 } as const;
 
-/** The key prefix for filler data. The workload does not use it. */
+/** The key prefix for bulk data that is written only to grow the raft log. The drill's clients do not use it. */
 export const FILLER_KEY = "drillbook/fill";
 
-/** How many keys the filler writes use. Overwriting a few keys grows the raft log but not the database. */
+/** How many keys the bulk writes use. Overwriting a few keys grows the raft log but not the database. */
 const KEY_COUNT = 16;
 const TIMEOUT_MS = 5000;
 
 /**
- * Writes filler data. A write that fails is retried through the next member.
+ * Writes filler: bulk data that only grows the raft log. A write that fails is retried through the next member.
  * @throws DrillError `environment` on timeout.
  */
 export async function writeFillerData(
@@ -111,7 +111,7 @@ export function largeValueKey(keyIndex: number): string {
   return `drillbook/fill/${keyIndex}`;
 }
 
-/** Targets all members, for faults whose writes are replicated to every database. */
+/** Selects all members as the ones that a fault hits, for faults whose writes are replicated to every database. */
 export function targetAllMembers({ cluster }: FaultContext): ChosenTargets {
   return { nodes: membersOf(cluster), rationale: "all members hold the same data" };
 }

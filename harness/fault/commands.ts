@@ -9,9 +9,9 @@ export interface CommandsOptions {
   /** What is broken, for the report. */
   readonly effect: string;
   readonly targets: Targets;
-  /** The command to run in bash as root, on all targets at once. A failure or two-minute timeout makes the drill `broken`. */
+  /** Run in bash as root on all `targets` at once. If it fails or takes over two minutes, the drill is `broken`. */
   readonly run: string;
-  /** A read-only command that confirms the fault: on every target it must fail before the injection and succeed after it. */
+  /** A read-only command that confirms the fault: on each of `targets`, it must fail before `run` and succeed after. */
   readonly symptom: string;
   /** How long the symptom may take to appear. Default: `5s`, enough for two elections. */
   readonly within?: Duration;
@@ -19,7 +19,7 @@ export interface CommandsOptions {
 
 const TIMEOUT_MS = 120_000;
 
-/** Runs commands on the targets. Any service starts and stops are attributed to the fault. */
+/** A fault that runs a shell command on the members in `targets`. Services that start or stop count as its effect. */
 export function commands({ effect, run, symptom, targets, within = "5s" }: CommandsOptions): Fault {
   const checkSymptom: Probe<ChosenTargets> = async ({ nodes }, context) =>
     eventually(context, millisecondsOf(within), async () => {

@@ -23,8 +23,8 @@ export interface CrashLoopOptions {
 }
 
 /**
- * Overwrites the targets' databases with random bytes and kills them. Corrupting the WAL would not work: etcd truncates the unreadable
- * part and catches up.
+ * Overwrites the databases of the members that `target` selects with random bytes, and kills them. Corrupting the WAL
+ * would not work: etcd truncates the unreadable part and catches up.
  */
 export function crashLoop({ staticPods = false, target }: CrashLoopOptions): Fault {
   const targetLabel = target === "one" ? "one member" : "a majority of the members";

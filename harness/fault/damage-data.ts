@@ -30,7 +30,7 @@ export interface DamageOptions {
   readonly how: DamageKind;
 }
 
-/** Damages the data of one member. */
+/** A fault that kills one etcd member, corrupts its files as `how` says, and restarts it. */
 export function damageData({ how, target }: DamageOptions): Fault {
   const { effect, symptoms } = DAMAGE_BY_KIND[how];
   return defineFault<DamageTarget>({
@@ -198,7 +198,7 @@ async function probeValueDiffers({ key, node, value }: CanaryValue, { cluster }:
   return { seen, detail: `${node} serves ${seen ? "another value" : "the value"} of ${key}` };
 }
 
-/** Checks that the target's data hash differs from that of all other members, at the corrupted value's revision. */
+/** Checks that the damaged member's data hash differs from all the others', at the corrupted value's revision. */
 async function probeHashDiffers({ node: target, revision }: CanaryValue, context: ProbeContext): Promise<Observation> {
   const statuses = await statusesOf(context.cluster.nodes, context, { hashAtRevision: revision });
   const hashes = statuses.flatMap(({ node, stateHash }) =>

@@ -17,7 +17,7 @@ export interface DamagedWhileDownOptions {
   /** How the members are stopped. On a graceful stop, dqlite closes its open segments. */
   readonly stopMode: StopMode;
   /**
-   * If true, the fault keeps writing until copying another member's data folder over the target's would no longer
+   * If true, the fault keeps writing until copying another member's data folder over the damaged one would no longer
    * repair the damage (see `whyCopyRepairs`). Default: false.
    */
   readonly survivesCopy?: boolean;
@@ -35,7 +35,7 @@ const SYMPTOMS = {
 export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
   const { damage, stopMode, temporary = null, survivesCopy = false, target } = options;
   const { file, how } = parseDamage(damage);
-  // Closed segments and snapshots only exist after many writes, so those kinds of damage need filler data first.
+  // Closed segments and snapshots only exist after many writes, so those kinds of damage need bulk writes first.
   const needsFiller = file !== "open-segment" && file !== "metadata";
   const copyNote = survivesCopy ? ", in a file that a copy of another member's would neither replace nor outrank" : "";
   const restartNote = temporary === null ? "" : `; after ${formatMs(temporary.forMs)} all are started`;
@@ -71,14 +71,14 @@ export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
   });
 }
 
-/** How many workload writes to wait for after the filler data, so that the log ends with workload data. */
+/** How many client writes to wait for after the fault's own bulk writes, so that the log ends with client data. */
 const MIN_WORKLOAD_WRITES = 40;
-/** The number of filler writes in each round after the first. They fill less than half of an 8 MiB segment. */
+/** How many bulk writes each further round adds to the raft log. They fill less than half of an 8 MiB segment. */
 const WRITES_PER_EXTRA_ROUND = 300;
-/** Enough rounds for about five more snapshots. Each has a 50% chance of making the damage survive a copy. */
+/** Enough write rounds for five snapshots. Each has a 50% chance that copying a peer's files cannot fix the damage. */
 const MAX_EXTRA_ROUNDS = 16;
 
-/** Writes data until the damage could no longer be repaired by copying another member's folder over the target's. */
+/** Writes data until copying a peer's data folder over that of the member to be damaged would no longer repair it. */
 async function writeUntilCopyCannotRepair(
   members: readonly ClusterNode[],
   findWhyCopyRepairs: () => Promise<string | null>,
@@ -103,7 +103,7 @@ function repairableDamageError(detail: string): DrillError {
   return injectionError(`${detail}, however much was written: ${explanation}. Try another seed`);
 }
 
-/** Compares a member's files with a baseline. */
+/** Detects damage by comparing a member's files with their earlier content (the baseline). */
 interface FileDamageDetector {
   /** Reads the baseline. Call this after the member stops and before its files are damaged. */
   takeBaseline(): Promise<void>;
@@ -122,7 +122,7 @@ export function fileDamageDetector(damage: StoreDamage, node: ClusterNode): File
   return {
     takeBaseline: async () => void (baseline = await readAll()),
     observe: async () => {
-      // Before the injection there is no baseline, so compare two consecutive reads. They must show no damage.
+      // Before the fault, no earlier content is saved yet, so compare two consecutive reads. They must show no damage.
       const originalFiles = baseline ?? (await readAll());
       const currentFiles = await readAll();
       const matches = [...originalFiles].flatMap(([name, original]) =>
@@ -229,7 +229,7 @@ async function fileToDamage(file: StoreFile, node: ClusterNode): Promise<string 
 export type MemberSpecificFile = Exclude<StoreFile, "open-segment" | "metadata">;
 
 /**
- * Returns why copying a peer's data folder over the target's would repair the damaged file, or null if it would not. A
+ * Returns why copying a peer's data folder over the damaged member's would repair the file, or null if not. A
  * damaged segment is repaired if the copy has one of the same name, or if a newer snapshot makes it unnecessary. A
  * damaged snapshot is repaired if the copy has a newer one (canonical/raft src/uv_snapshot.c, uvSnapshotCompare).
  */

@@ -8,20 +8,20 @@ import type { Capability } from "../machine/index.ts";
 import type { Cluster, RoleBinder } from "../cluster/index.ts";
 import { assertRoleUnchanged, type ChosenTargets } from "./targets.ts";
 
-/** An injectable failure. */
+/** A way to break the cluster, with the symptoms that confirm that it worked. */
 export interface Fault {
   readonly id: string;
   /** One sentence: what is broken, for the report. */
   readonly effect: string;
-  /** The names of the symptoms. Each must be absent before the injection and present after it. */
+  /** The names of the fault's observable effects. Each must be absent before the injection and present after it. */
   readonly symptoms: readonly string[];
   /** The capabilities that the test environment must have, or else the drill is skipped. Default: none. */
   readonly needs?: readonly Capability[];
-  /** Why the stopped members cannot simply be restarted, if so. The control run that only restarts them is then skipped. */
+  /** Why the stopped members cannot simply be restarted, if so. `--controls` then skips its `restart-only` run. */
   readonly noRestartReason?: string;
-  /** The names of the target nodes, if the user chose them by name. They are validated before the cluster starts. */
+  /** The nodes that the fault hits, if the user chose them by name. They are validated before the cluster starts. */
   readonly nodes?: readonly string[];
-  /** If true, the runbook waits until the fault is confirmed. Set it if the symptoms can appear later than the alert. */
+  /** If true, the runbook waits until the fault is confirmed. Set it if the outage can be detected before that. */
   readonly hasSlowSymptoms?: boolean;
   /** Defaults for drills that use this fault. */
   readonly drillDefaults?: {
@@ -32,7 +32,7 @@ export interface Fault {
   /** Predicts roles such as `survivor` before the fault, so that a backup runs on the right node. */
   readonly predictedRoles?: RoleBinder;
   /**
-   * Resolves the targets from the current cluster state. Changes nothing.
+   * Chooses the nodes to hit (the targets) from the current cluster state. Changes nothing.
    * @throws DrillError `harness` when the targets cannot be resolved (e.g. there is no leader).
    */
   arm(context: FaultContext): Promise<ArmedFault>;
@@ -53,7 +53,7 @@ export interface FaultContext {
 
 export type ClusterRun = Pick<FaultContext, "cluster" | "run">;
 
-/** A fault with chosen targets, ready to inject. Disposing it undoes changes that would outlive the drill. */
+/** A fault whose nodes are chosen, ready to inject. Disposing it undoes changes that would outlive the drill. */
 export interface ArmedFault extends AsyncDisposable {
   readonly targets: readonly string[];
   /** Affected resources, one per line, printed before the injection. */
@@ -79,7 +79,7 @@ export interface TemporaryFault {
 /** The data of lost members. After the recovery, drill/old-data.ts restarts those members on this data. */
 export type OldData = SetAsideData | DataInPlace;
 
-/** A lost member's data and configuration, hidden until the last phase. */
+/** A lost member's data and configuration, hidden until the drill restarts that member after the recovery. */
 export interface SetAsideData {
   readonly kind: "set-aside";
   readonly node: string;
@@ -89,7 +89,7 @@ export interface SetAsideData {
   readonly configuration: string;
 }
 
-/** Machines that stay powered off until the last phase, then boot together with their old data. */
+/** Machines that stay powered off until after the recovery, then boot together with their old data. */
 export interface DataInPlace {
   readonly kind: "in-place";
   readonly nodes: readonly string[];
@@ -179,7 +179,7 @@ function observationOfProbeError(error: unknown): Observation {
   return { seen: null, detail: `the probe failed: ${messageOf(error)}` };
 }
 
-/** A no-op fault for control runs. It only records the injection time. */
+/** A no-op fault for `--control` runs that leave the cluster unbroken. It only records the injection time. */
 export const noFault: Fault = defineFault({
   id: "none",
   effect: "nothing is broken",

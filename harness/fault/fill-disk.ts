@@ -22,7 +22,7 @@ const KEY_COUNT = 4;
 /** The timeout for one large write. It is long enough for a busy host. */
 const OPERATION_TIMEOUT_MS = 5000;
 
-/** Fills the targets' dedicated data disks, then writes large values, if possible through a non-target member. */
+/** Fills the data disks of the members in `targets`, then writes large values, if possible through another member. */
 export function fillDisk({ targets, writes }: FillDiskOptions): Fault {
   return defineFault({
     id: "fill-disk",

@@ -1,3 +1,3 @@
-/** The fault interface. Scenarios import each fault from its own file. */
+/** The fault interface. The built-in drills import each fault from its own file. */
 export type * from "./define-fault.ts";
 export { defineFault, noFault } from "./define-fault.ts";

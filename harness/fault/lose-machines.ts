@@ -15,7 +15,7 @@ import {
 import { killAll } from "./steps.ts";
 import { chooseTargets, effectOf, type ChosenTargets, type TargetContext, type Targets } from "./targets.ts";
 
-/** Kills the members of the targets (SIGKILL) and destroys their data folders; certificates and settings stay. */
+/** Kills the members in `targets` (SIGKILL) and destroys their data folders; certificates and settings stay. */
 export function loseDisks({ targets }: { readonly targets: Targets }): Fault {
   return defineFault({
     ...diskLoss(targets),
@@ -61,7 +61,7 @@ export function loseMachines({ targets }: { readonly targets: Targets }): Fault 
     blastRadius: ({ nodes }) =>
       nodes.map(({ name }) => `${name}: deletes the machine with its disk; a new one gets its address`),
     inject: async ({ nodes }) => {
-      // Kill all targets first, so that none accepts writes while another target's machine is being deleted.
+      // Kill all these members first, so that none accepts writes while another one's machine is being deleted.
       await killAll(nodes);
       await Promise.all(
         nodes.map(async ({ machine }) => {

@@ -59,7 +59,7 @@ export function loseMajority({ survivor: selector }: LoseMajorityOptions): Fault
         ? []
         : [`${survivor.name}: stops ${survivor.process} (SIGSTOP) until the others are gone`]),
     ],
-    // The first target's data is moved aside instead of deleted, so that the drill can restart that member at the end.
+    // One lost member's data is moved aside, not deleted, so that the drill can later test that it cannot rejoin.
     oldData: ({ configuration, first: { name } }) => ({
       kind: "set-aside",
       node: name,
@@ -90,8 +90,8 @@ export function loseMajority({ survivor: selector }: LoseMajorityOptions): Fault
 }
 
 /**
- * Kills a majority and keeps its disks. Unlike a power loss, SIGKILL preserves the page cache. The members cannot start until
- * the old-data phase (drill/old-data.ts).
+ * Kills a majority and keeps its disks. Unlike a power loss, SIGKILL preserves the page cache. The members stay off
+ * until drill/old-data.ts starts them after the recovery.
  */
 export function powerOffMajority({ survivor }: { readonly survivor: "leader" | "a-follower" }): Fault {
   return defineFault<LostMajority>({
@@ -117,7 +117,7 @@ interface LostMajority extends ChosenTargets {
 }
 
 interface LostMajorityWithData extends LostMajority {
-  /** The first target's configuration before the fault. */
+  /** The configuration that `first`, the lost member that is restarted after the recovery, had before the fault. */
   readonly configuration: string;
   /** The steps that make the survivor fall behind. Null unless the survivor must be stale. */
   readonly lagControl: SurvivorLagControl | null;
@@ -141,8 +141,8 @@ function chooseMajority(selector: "leader" | "a-follower", context: FaultContext
 
 /**
  * Extra time for the surviving leader to step down, on top of two election timeouts (go.etcd.io/raft v3.6.0, raft.go,
- * MsgCheckQuorum). It must be short, because the alert fires after three election timeouts, and then the runbook stops
- * the survivor.
+ * MsgCheckQuorum). It must be short, because the runbook starts after three election timeouts without service, and then
+ * stops the survivor.
  */
 const STEP_DOWN_MARGIN_MS = 400;
 /** Extra time to step down for a survivor that was paused and must process its backlog first. */

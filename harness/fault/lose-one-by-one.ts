@@ -11,7 +11,7 @@ import { maxElectionMs, statusesOf } from "./targets.ts";
 
 const FAULT_ID = "lose-one-by-one";
 
-/** How long all members stay down. This leaves time for the symptom probes, which take milliseconds. */
+/** How long all members stay down. This leaves time for the probes that confirm the outage, which take milliseconds. */
 const ALL_MEMBERS_DOWN_MS = 1500;
 
 /** How long service is measured after each kill. This is enough for 50 writes and 5 reads of each kind per member. */

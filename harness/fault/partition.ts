@@ -9,7 +9,7 @@ import { runOn } from "./steps.ts";
 import { chooseTargets, effectOf, maxElectionMs, statusesOf, type ChosenTargets, type Targets } from "./targets.ts";
 
 /**
- * How the targets are cut off.
+ * How the isolated members (the targets) are cut off.
  *
  * - `refuse`: both ways, and a new connection fails at once.
  * - `drop`: both ways, and packets are dropped silently.
@@ -34,7 +34,7 @@ const EFFECT_BY_MODE: Readonly<Record<PartitionKind, string>> = {
   "drop-received": "inbound packets from all other members are dropped",
 };
 
-/** Isolates the targets from all other members. The harness and the workstation can still reach every member. */
+/** Cuts the members in `targets` off from all others. Clients and the operator's machine still reach every member. */
 export function partition({ temporary, mode, targets }: PartitionOptions): Fault {
   const cutMode = mode === "refuse" ? "refuse" : "drop";
   // Symptom probes that run together share one connectivity test.

@@ -10,7 +10,7 @@ import type { Attempt, ClusterNode } from "../cluster/index.ts";
 import type { Observation, Probe, ProbeContext } from "./define-fault.ts";
 import { waitUntil } from "./steps.ts";
 
-/** Runs a probe once before the injection. After the injection, repeats it until the symptom appears or time runs out. */
+/** Checks for a symptom once before the fault. After the fault, repeats the check until it appears or time runs out. */
 export async function eventually(
   { run, when }: ProbeContext,
   withinMs: number,
@@ -21,7 +21,7 @@ export async function eventually(
   return lastResult;
 }
 
-/** Probes every target. The result is true if all show the symptom, false if any does not, else null. */
+/** Probes every node that the fault hits. True if all show the symptom, false if any does not, else null. */
 export function onEveryNode(probe: (node: ClusterNode, context: ProbeContext) => Promise<Observation>): Probe {
   return async ({ nodes }, context) => {
     const observations = await Promise.all(nodes.map(async (node) => probe(node, context)));
@@ -45,7 +45,7 @@ export async function rejectsWrites({ name }: ClusterNode, { cluster, run, when 
   return observeNotAcknowledged(await client.put(PROBE_KEY, `${run.runId}/${when}`), `a write through ${name}`);
 }
 
-/** Runs `rejectsWrites` on the first member that is not a target. */
+/** Runs `rejectsWrites` on the first member that the fault does not hit. */
 export const othersAcknowledgeNoWrite: Probe = async ({ nodes }, context) => {
   const peer = context.cluster.nodes.find((node) => !nodes.includes(node));
   return peer === undefined ? { seen: null, detail: "there is no other member" } : rejectsWrites(peer, context);
@@ -84,9 +84,9 @@ const processStateProbe = (expectedState: "T" | null): Probe =>
     const state = await processState(node);
     return { seen: state === expectedState, detail: state === null ? "no process" : `process state ${state}` };
   });
-/** Checks that no target's process is running. */
+/** Checks that none of the members that the fault hits is running. */
 export const processesGone = processStateProbe(null);
-/** Checks that every target's process is stopped by a signal. */
+/** Checks that the process of every member that the fault hits is stopped by a signal. */
 export const processesPaused = processStateProbe("T");
 
 /** Whether a path exists on the node's disk. Throws on any error other than ENOENT. */
@@ -100,7 +100,7 @@ export function existsOn({ machine }: ClusterNode, path: string): boolean {
   }
 }
 
-/** Checks that every target's data folder is gone. */
+/** Checks that the data folder of every member that the fault hits is gone. */
 export const dataFoldersGone = onEveryNode(async (node) => {
   const exists = existsOn(node, node.dataDir);
   return { seen: !exists, detail: `/${node.dataDir} ${exists ? "exists" : "is gone"}` };
@@ -120,7 +120,7 @@ async function acceptsConnection(url: string): Promise<boolean | null> {
   return promise.finally(() => socket.destroy());
 }
 
-/** Returns a probe that checks that every target refuses connections at its client URL, its peer URL, or both. */
+/** Returns a check that every member that the fault hits refuses connections at its client URL, peer URL, or both. */
 export function refusesConnections(...urlFields: readonly ("clientUrl" | "peerUrl")[]): Probe {
   return onEveryNode(async (node) => {
     const probeResults = await Promise.all(urlFields.map(async (url) => acceptsConnection(node[url])));
@@ -131,7 +131,7 @@ export function refusesConnections(...urlFields: readonly ("clientUrl" | "peerUr
   });
 }
 
-/** Probes that check that every target refuses client and peer connections. */
+/** Probes that check that every member that the fault hits refuses client and peer connections. */
 export const CLOSED_PORT_SYMPTOMS = {
   "nobody-listens-for-clients": refusesConnections("clientUrl"),
   "nobody-listens-for-peers": refusesConnections("peerUrl"),

@@ -11,7 +11,7 @@ export interface ProcessFaultOptions {
   readonly temporary: { readonly forMs: number } | null;
 }
 
-/** Pauses the targets (SIGSTOP) to simulate a hang. They resume when the fault ends. */
+/** Pauses the members in `targets` (SIGSTOP) to simulate a hang. They resume when the fault ends. */
 export function pause({ temporary, targets }: ProcessFaultOptions): Fault {
   return defineFault({
     id: "pause",
@@ -25,7 +25,7 @@ export function pause({ temporary, targets }: ProcessFaultOptions): Fault {
   });
 }
 
-/** Kills the targets, and restarts them when the fault ends. Unlike a power loss, SIGKILL preserves the page cache. */
+/** Kills the members in `targets` and restarts them when the fault ends. SIGKILL leaves the page cache intact. */
 export function kill({ temporary, targets }: ProcessFaultOptions): Fault {
   return defineFault({
     id: "kill",
@@ -40,7 +40,7 @@ export function kill({ temporary, targets }: ProcessFaultOptions): Fault {
 }
 
 /**
- * Cuts the power of the targets' nodes, or freezes them, with all their processes. They return when the fault ends.
+ * Powers off or freezes the nodes that `targets` selects, with all their processes. They return when the fault ends.
  * This works only on the nodes of a kind (Kubernetes in Docker) cluster.
  */
 export function stopNodes({
@@ -64,7 +64,7 @@ export function stopNodes({
   });
 }
 
-/** Deletes the targets' nodes with their disks. Nothing replaces them. */
+/** Deletes the nodes that `targets` selects, with their disks. Nothing replaces them. */
 export function deleteNodes({ targets }: Pick<ProcessFaultOptions, "targets">): Fault {
   return defineFault({
     id: "delete-nodes",
@@ -78,7 +78,7 @@ export function deleteNodes({ targets }: Pick<ProcessFaultOptions, "targets">): 
   });
 }
 
-/** Probes that confirm an outage: the targets do not respond and, if they are a majority, writes fail everywhere. */
+/** Probes that confirm an outage: `targets` do not respond and, if they are a majority, writes fail everywhere. */
 function outageSymptoms(targets: Targets): Readonly<Record<string, Probe>> {
   return {
     "targets-do-not-answer": probeUnresponsive,

@@ -34,7 +34,7 @@ export function removeControlPlanes(): Fault {
         await runOn(machine, "rm /etc/kubernetes/manifests/*.yaml", options);
         if (!(await waitUntil(context.run, TIMEOUT_MS, () => !machine.isRunning(process))))
           throw injectionError(`the kubelet on ${name} did not stop ${process}`);
-        // An API server with open watches would use all of its 30 s grace period.
+        // Stop the API server directly: with open watches, it would use all of its 30 s grace period.
         await runOn(machine, "crictl ps --quiet --name kube-apiserver | xargs -r crictl stop", options);
         if (node !== nodes.at(-1)) await removeMember(node, memberIdOf(name, context), context, leader.machine);
       }

@@ -147,16 +147,16 @@ const UNFLUSHED_PUTS = 20;
 /** The time limit for all attempts to kill the members between commits. Each attempt takes about 2 s. */
 const KILL_WITHIN_MS = 60_000;
 
-/** How long a member runs alone in order to commit. It applies its backlog in milliseconds and commits within 100 ms. */
+/** How long a member runs while the others are paused. It applies its backlog and commits its backend within 100 ms. */
 const RUN_ALONE_FOR_MS = 130;
 /** A member counts as idle if it commits nothing for this long. The wait is short, since clients time out after 1 s. */
 const IDLE_AFTER_MS = 50;
-/** The minimum pause. After a pause this long, a member's next backend commit comes a full 100 ms after it resumes. */
+/** The shortest SIGSTOP. After such a pause, a member's next backend commit comes a full 100 ms after it resumes. */
 const MIN_PAUSE_MS = 110;
 /** How long to wait after SIGSTOP, because a disk write in progress still completes. */
 const SETTLE_AFTER_SIGSTOP_MS = 20;
 
-/** How long to wait for unflushed puts. Requests queued during the pause complete as soon as the members resume. */
+/** How long to wait for puts that are acknowledged but in no database file. They come as soon as the members resume. */
 const PUTS_WITHIN_MS = 1000;
 const COUNT_PUTS_EVERY_MS = 5;
 
@@ -251,7 +251,7 @@ const DRAIN_WITHIN_MS = 30_000;
 const DRAIN_TIMEOUT_MS = 1000;
 
 /**
- * Waits for the backlog to drain: several fast writes in a row through each member.
+ * Waits until the requests queued during a pause are done: several fast writes in a row through each member.
  * @throws DrillError `environment` on timeout.
  */
 async function drainBacklog(members: readonly ClusterNode[], { cluster, run }: ClusterRun): Promise<void> {

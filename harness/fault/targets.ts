@@ -27,18 +27,18 @@ export interface ChosenTargets {
   readonly role?: { readonly node: ClusterNode; readonly selector: "leader" | "a-follower" } | undefined;
 }
 
-/** A single target node. */
+/** The one node that a fault hits, for faults that hit exactly one. */
 export interface ChosenTarget extends ChosenTargets {
   readonly node: ClusterNode;
 }
 
-/** The inputs for choosing targets. */
+/** What is needed to choose the nodes that a fault hits. */
 export interface TargetContext extends Pick<FaultContext, "statuses"> {
   readonly cluster: Pick<Cluster, "nodes">;
   readonly run: Pick<RunContext, "random">;
 }
 
-/** What a fault does to its targets, for the report. */
+/** Describes for the report which members a fault hits, what it does to them, and for how long. */
 export function effectOf(
   targets: Targets,
   effect: string,
@@ -47,7 +47,7 @@ export function effectOf(
   return `${describeTargets(targets)} of the members: ${effect}${temporary === null ? "" : `, for ${formatMs(temporary.forMs)}`}`;
 }
 
-/** Describes the targets for messages. */
+/** Formats the members that a fault hits for messages: a selector such as `leader`, or their names. */
 export function describeTargets(targets: Targets): string {
   return typeof targets === "string" ? targets : targets.nodes.join(", ");
 }
@@ -102,7 +102,7 @@ export async function statusesOf(
   return Promise.all(nodes.map(async ({ name }) => cluster.status(name, { timeoutMs: STATUS_TIMEOUT_MS, ...options })));
 }
 
-/** Checks that the target is still the leader, or still a follower. @throws DrillError `environment` if not. */
+/** Checks that the node to hit is still the leader, or still a follower. @throws DrillError `environment` if not. */
 export async function assertRoleUnchanged({ role }: ChosenTargets, { cluster }: FaultContext): Promise<void> {
   if (role === undefined) return;
   const { node, selector } = role;

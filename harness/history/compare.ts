@@ -19,9 +19,9 @@ export type Pair = Readonly<Record<"base" | "head", Run>>;
 const VERDICTS = ["worse", "inconclusive", "better", "no difference"] as const;
 type Verdict = (typeof VERDICTS)[number];
 
-/** A difference counts only if its whole confidence interval exceeds this fraction of the baseline. */
+/** A difference counts only if its whole confidence interval exceeds this fraction of the old runbook's median. */
 const MIN_RELATIVE_DIFFERENCE = 0.05;
-/** A median difference above this fraction of the baseline is never reported as "no difference". */
+/** A median difference above this fraction of the old runbook's median is never reported as "no difference". */
 const INCONCLUSIVE_THRESHOLD = 0.25;
 
 interface Difference {

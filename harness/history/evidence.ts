@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { DrillResult } from "../judge/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";
 
-/** The manifest fields that `verify` needs. They must stay backward compatible. */
+/** The fields of an audit folder's manifest.json that `drillbook verify` needs. They must stay backward compatible. */
 export const MANIFEST = z.looseObject({
   format: z.literal("drillbook-evidence/1"),
   period: z.object({ from: z.iso.date(), to: z.iso.date() }),
@@ -13,10 +13,10 @@ export const MANIFEST = z.looseObject({
   /** Maps each file's relative path to its SHA-256 digest. */
   files: z.record(z.string(), z.string()),
 });
-/** The content of `manifest.json`. */
+/** The content of `manifest.json`, which lists the runs and files that `drillbook evidence` collected for an audit. */
 export type Manifest = z.infer<typeof MANIFEST>;
 
-/** Builds the manifest's entry for one run. */
+/** Builds one run's entry in manifest.json, the index of the runs that are collected for an audit. */
 export function auditRecord(
   result: DrillResult,
   { plan, runbook }: LedgerHeader,

@@ -27,7 +27,7 @@ export const HISTORY_RECORD = z.object({
   lostWrites: z.number().nullable(),
   durationMs: z.number(),
 });
-/** One run in the history. */
+/** The summary of one run that `drillbook history` computes trends from. */
 export type HistoryRecord = z.infer<typeof HISTORY_RECORD>;
 
 const PROGRAMS_UNDER_TEST = new Set(["etcd", "libdqlite0", "kube-apiserver"]);
@@ -76,7 +76,7 @@ interface RecoveryTimeShift {
   readonly toMs: number;
 }
 
-/** Finds shifts in the nightly recovery times. Each shift starts a new baseline, so it is reported only once. */
+/** Finds shifts in the nightly recovery times. Nights up to a shift are then dropped, so it is reported only once. */
 export function findRecoveryTimeShifts(nightsMs: readonly number[]): readonly RecoveryTimeShift[] {
   const changes: RecoveryTimeShift[] = [];
   for (let night = 0, baselineStart = 0; night < nightsMs.length; night++) {

@@ -23,7 +23,7 @@ interface RtoDecision {
   readonly facts: readonly (readonly [string, string])[];
 }
 
-/** The fewest runs that can prove the claim: 59 for the 95th percentile. */
+/** The fewest runs that can prove that `percentile` % of recoveries meet the objective: 59 for 95 %. */
 export function runsNeeded(percentile: number): number {
   return Math.ceil(Math.log(ALPHA) / Math.log(percentile / 100));
 }
@@ -36,7 +36,7 @@ function totalRecoveryMs({ assumedReactionMs, findings, measurements: { recovery
   return hasFailed ? Infinity : (recoveryTimeMs.high ?? Infinity) + (assumedReactionMs ?? 0);
 }
 
-/** Tests the objective. An inconclusive run is repeated but, if it was too slow, also counts against a pass. */
+/** Tests if enough recoveries meet the RTO. Inconclusive runs are repeated; slow ones also count against a pass. */
 export function decideRto(results: readonly DrillResult[], { objectiveMs, percentile, runs }: RtoClaim): RtoDecision {
   // A step that timed out before the objective was reached might still have finished within the objective.
   const hasEarlyStepTimeout = ({ runbook }: DrillResult): boolean =>

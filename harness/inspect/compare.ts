@@ -1,14 +1,14 @@
 /**
- * Finds the freshest store in raft's order: highest last term, then longest log. A single store may lack committed
+ * Finds the freshest store (a member's data folder): highest last raft term, then longest log. One may lack committed
  * entries, but the freshest store among a majority of the members has them all.
  */
 import { comparePositions, isDamaged, max, min, type Position, type StoreReport } from "./report.ts";
 
 export interface Candidate {
   readonly folder: string;
-  /** The entries that are lost by choosing this store instead of the freshest. Null if unknown or not applicable. */
+  /** The raft entries lost by recovering from this folder instead of the freshest. Null if unknown or irrelevant. */
   readonly loss: Loss | null;
-  /** Entries of this store that are lost by choosing the freshest store. */
+  /** The raft entries in this folder that are lost by recovering from the freshest folder. */
   readonly droppedByFreshest: Loss | null;
 }
 
@@ -74,7 +74,7 @@ function* warningsOf(stores: readonly StoreReport[], bestStore: StoreReport): Ge
       yield `${a.folder} and ${b.folder} are copies of the same member`;
 }
 
-/** Reasons why these stores cannot be ranked. */
+/** Reasons why these data folders cannot be ranked by freshness. */
 function* rankingObstaclesOf(stores: readonly StoreReport[]): Generator<string> {
   const kinds = new Set(stores.map(({ store }) => store));
   if (kinds.size > 1) return yield `stores of ${[...kinds].join(" and ")} cannot be compared`;
@@ -87,8 +87,8 @@ function* rankingObstaclesOf(stores: readonly StoreReport[]): Generator<string> 
     if (a.store === "dqlite" && a.last && b.last && !haveCommonMember && lastMatchingIndex(a, b) === 0n)
       yield `${names} share no entry and no member: they may belong to two clusters`;
   }
-  for (const { folder, last, reconfiguredAt } of stores)
-    if (stores.length > 1 && last?.index === reconfiguredAt)
+  for (const { folder, last, forcedReconfigIndex } of stores)
+    if (stores.length > 1 && last?.index === forcedReconfigIndex)
       yield `${folder} ends with a forced membership change, whose term cannot be compared with the others`;
 }
 
@@ -96,7 +96,7 @@ function clusterIdsDiffer({ identity: a }: StoreReport, { identity: b }: StoreRe
   return a.clusterId !== null && b.clusterId !== null && a.clusterId !== b.clusterId;
 }
 
-/** Files with the same name but different content in two stores. */
+/** Files with the same name but different content in two members' data folders. */
 interface FileConflict {
   readonly file: string;
   readonly folders: readonly [string, string];
@@ -121,7 +121,7 @@ function findFileConflicts(a: StoreReport, b: StoreReport): readonly FileConflic
 /** The position of a log entry or of a snapshot. Only a log entry has a digest. */
 type LogPoint = Position & { readonly digest?: string };
 
-/** Pairs the two stores' entries at each common index. */
+/** Pairs the raft entries of two data folders at each index that both have. */
 function commonEntries(a: StoreReport, b: StoreReport): readonly (readonly [LogPoint, LogPoint])[] {
   const logPointsByIndex = ({ log, snapshots }: StoreReport): ReadonlyMap<bigint, LogPoint> => {
     const points = [...snapshots.map(({ position }) => position), ...log.flatMap(({ entries }) => entries)];
@@ -153,7 +153,7 @@ function contradictionOf(a: StoreReport, b: StoreReport): string | null {
   return null;
 }
 
-/** How many raft entries a choice of store loses. It is a range, because entries in a snapshot cannot be compared. */
+/** How many raft entries recovering from one data folder loses. A range, since snapshots hide their entries. */
 export interface Loss {
   readonly atMost: bigint;
   readonly atLeast: bigint;
@@ -188,7 +188,7 @@ function lastCommonIndex(chosenStore: StoreReport, other: StoreReport): readonly
   const match = lastMatchingIndex(chosenStore, other);
   const stalerStore = chosenStore.last === null || isAhead(chosenStore.last, other.last) ? other : chosenStore;
   // Only elections guarantee that a fresher store has all committed entries. A forced membership change skips them.
-  const isElected = chosenStore.reconfiguredAt === null && other.reconfiguredAt === null;
+  const isElected = chosenStore.forcedReconfigIndex === null && other.forcedReconfigIndex === null;
   const commitIndex = isElected ? min(stalerStore.committedAtLeast ?? 0n, stalerStore.last?.index ?? 0n) : 0n;
   if (commitIndex > match) return [commitIndex, `entry ${commitIndex} was committed, and the logs share no later one`];
   return [match, match > 0n ? `both logs hold the same entry ${match}` : "the logs share no entry"];

@@ -69,7 +69,7 @@ export interface StoreReport {
   readonly beyond: Position | null;
   readonly committedAtLeast: bigint | null;
   /** The raft index of the last forced membership change, or null if none was detected. */
-  readonly reconfiguredAt: bigint | null;
+  readonly forcedReconfigIndex: bigint | null;
   /** The usable snapshots, oldest first. */
   readonly snapshots: readonly StoredSnapshot[];
   readonly log: readonly LogRange[];

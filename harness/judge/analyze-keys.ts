@@ -23,12 +23,12 @@ export interface Anomaly {
    */
   readonly kind: "resurrected" | "phantom" | "ambiguous" | "refused" | "duplicated";
   readonly key: string;
-  /** The description, e.g. `n2 after-convergence holds an old value`. */
+  /** Names the node, when it was read and what is wrong, e.g. `n2 after-convergence holds an old value`. */
   readonly text: string;
 }
 
 export interface KeyAnalysis {
-  /** Maps each lost write to the places where it is missing, e.g. `n2 after-convergence`. */
+  /** Maps each lost write to the nodes that lack it and when they were read, e.g. `n2 after-convergence`. */
   readonly lost: Map<WriteEntry, readonly string[]>;
   /** Unanswered writes that are missing on a member. */
   readonly unknownLost: Set<WriteEntry>;
@@ -199,7 +199,7 @@ function suspectTransactions(verdicts: Iterable<KeyVerdict>, { transactions }: W
     .filter(({ parts }) => parts.length > 1 && parts[0]?.outcome !== "refused");
 }
 
-/** For keys that vanished between the two read-backs, lists the deletes that finished too early to be the cause. */
+/** For keys that vanished during the rolling restart, lists the deletes that finished too early to be the cause. */
 function deletesBeforeFirstPass(firstRead: Keys, secondRead: Keys, { histories, late }: Rules): readonly WriteEntry[] {
   return [...firstRead.keys()]
     .flatMap((key) => (secondRead.has(key) ? [] : (histories.byKey.get(key)?.writes ?? [])))

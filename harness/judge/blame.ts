@@ -11,7 +11,7 @@ import type { FaultProof } from "./result.ts";
  */
 export const MAX_CPU_WAIT_MS = 5;
 
-/** Downgrades a failure to inconclusive if a precondition failed or the host was overloaded. */
+/** Makes a failed check inconclusive if, for example, the cluster was already unhealthy or the host overloaded. */
 export function applyBlameRules(evidence: Evidence, { period, isProven, ...result }: CheckResult): CheckResult {
   const asInconclusive = (reason: string): CheckResult => ({
     ...result,
@@ -45,7 +45,7 @@ export function spanAfterFault({ recovery, timeline }: Evidence): Span {
   return { fromMs, untilMs: fromMs + (recovery.waitDurationMs ?? 0) };
 }
 
-/** Describes a failed precondition, which means that the runbook is not to blame. Null if none failed. */
+/** Describes why the runbook cannot be blamed, e.g. the cluster was unhealthy before the fault. Null if it can be. */
 function describeFailedPrecondition(evidence: Evidence): string | null {
   if (ledgerProblems(evidence).length > 0) return "its ledger is inconsistent";
   if (evidence.all("run-error").some(({ outcome }) => outcome === "broken"))
@@ -104,7 +104,7 @@ export function proveFault({ all, timeline }: Evidence, symptoms: readonly strin
     : { proof: "confirmed", unproven: [] };
 }
 
-/** Detects an edited or concatenated ledger: repeated one-time events, or roles bound to unknown nodes. */
+/** Detects an edited or concatenated ledger: repeated one-time events, or runbook machines mapped to unknown nodes. */
 export function ledgerProblems({ all }: Evidence): readonly string[] {
   const oneTimeEvents = [
     ...all("fault").flatMap(({ event }) =>

@@ -10,7 +10,7 @@ export type CheckResult = Omit<Finding, "checkId"> & {
   readonly gaps?: readonly Gap[];
   /** The period in which the failure occurred. If the host was overloaded then, the result becomes inconclusive. */
   readonly period?: Span;
-  /** Set if the failure counts even on an overloaded host or after a failed precondition. */
+  /** Set if the failure counts even on an overloaded host or a cluster that was unhealthy before the fault. */
   readonly isProven?: true;
 };
 
@@ -59,11 +59,11 @@ export interface Check<K extends CheckId = CheckId> {
   readonly reason: string;
   /** Link to a public document or issue, or to this project's docs. */
   readonly source: string;
-  /** The kinds of run that the check applies to. Default: normal runs only, no control runs. */
+  /** The kinds of run that the check applies to. Default: normal runs only, not the extra runs of `--controls`. */
   readonly appliesTo?: readonly RunKind[];
   /** Returns the check's parameters for a drill, or null if the check does not apply. Default: always applies. */
   parameters?(settings: DrillSpec, checksOf: (runKind: RunKind) => readonly CheckPlan[]): Omit<PlanOf<K>, "id"> | null;
-  /** The check is skipped if the store lacks this feature. */
+  /** The datastore feature that the check needs, e.g. `watches`. Without it, the check is skipped. */
   readonly needs?: StoreFeature;
   /** The kinds of missing data that a failure of this check is expected to cause in other checks. */
   readonly explainsGaps?: readonly Gap[];
@@ -81,7 +81,7 @@ export function passed(summary: string, details: readonly string[] = [], period?
   return makeResult("passed", summary, details, period);
 }
 
-/** A failure. It is downgraded to inconclusive if a precondition failed or the host was overloaded in `period`. */
+/** A failed check. Becomes inconclusive if the run itself was unsound or the host was overloaded in `period`. */
 export function failed(summary: string, details: readonly string[] = [], period?: Span): CheckResult {
   return makeResult("failed", summary, details, period);
 }

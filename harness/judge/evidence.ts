@@ -31,7 +31,7 @@ export interface Evidence {
   /** The nodes that have a member after the recovery. The runbook may have moved members to other nodes. */
   readonly nodes: readonly string[];
   readonly startingNodes: readonly string[];
-  /** All nodes, including spares. */
+  /** All nodes, including spare ones that start without a cluster member. */
   readonly nodeInfos: readonly NodeInfo[];
   readonly recovery: Recovery;
   readonly timeline: Timeline;
@@ -70,7 +70,7 @@ export type RunbookStop =
   | { readonly known: true; readonly at: StepEntry | null }
   | { readonly known: false; readonly reason: string };
 
-/** Finds the step at which the runbook stopped. Ignores steps of other runbook variants. */
+/** Finds the step at which the runbook stopped. Ignores steps that the chosen runbook options exclude. */
 export function findStoppingStep({ all }: Evidence): RunbookStop {
   const recordedSteps = all("step");
   const failedPreparation = recordedSteps.find((step) => step.part === "preparation" && isFailedStep(step));
@@ -103,7 +103,7 @@ export function describeLoss({ write, missingOn, afterRecoveryPoint, rollbackPro
   return `${printable(write.key)}: ${write.op} #${write.id}${revision} is missing on ${missingOn.map(escapeNonAscii).join(", ")}${suffix}`;
 }
 
-/** The content of lost-keys.txt. */
+/** Builds lost-keys.txt, the file in a run's folder that lists the lost writes. */
 export function lostKeysText(ledger: Ledger): string {
   const listLosses = (clusterLedger: Ledger, prefix: string): readonly string[] =>
     evidenceOf(clusterLedger).audit.lost.map((write) => `${prefix}${describeLoss(write)}\n`);

@@ -20,7 +20,7 @@ import {
 import { unsupportedFeaturesOf } from "./unsupported-features.ts";
 
 /**
- * Judges a ledger by the plan in its header.
+ * Computes a run's result from its ledger, using the checks and objectives in the ledger's header.
  * @param ledgerSha256 the file's digest, or null for an in-memory ledger.
  */
 export function judge(ledger: Ledger, ledgerSha256: string | null = null): DrillResult {
@@ -80,7 +80,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
   };
 }
 
-/** The RTO and RPO with their measurements. Control runs have no objectives. */
+/** The RTO and RPO with their measurements. The extra runs of `--controls` have no objectives. */
 function objectivesOf(evidence: Evidence): DrillResult["objectives"] {
   const { control, objectives } = evidence.plan;
   if (control.kind !== "none") return [];

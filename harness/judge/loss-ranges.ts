@@ -5,13 +5,13 @@ export interface LostWrite {
   readonly write: WriteEntry;
   /** Where the write is missing: each member and phase, e.g. `n2 after-convergence`. */
   readonly missingOn: readonly string[];
-  /** Whether the write came after the recovery point, so that rolling back to that point explains its loss. */
+  /** Whether the write is newer than the state that was restored (e.g. a backup), which explains its loss. */
   readonly afterRecoveryPoint: boolean;
-  /** For a write after the recovery point: why the rollback does not explain its loss. Otherwise null. */
+  /** For such a newer write: why the restore still does not explain its loss. Otherwise null. */
   readonly rollbackProblem: string | null;
 }
 
-/** Whether a write may have come before the recovery point (`guaranteed`) or after it. Both are true if unsure. */
+/** Whether a write may be part of the state to restore (`guaranteed`) or newer than it. Both are true if unsure. */
 export interface RecoveryPointSides {
   readonly guaranteed: boolean;
   readonly afterRecoveryPoint: boolean;
@@ -33,7 +33,7 @@ export function lossRanges({ lost, unknown, sidesOf, isPointKnown }: MissingWrit
   const sides = unknown.map(sidesOf);
   const lostKeys = new Set(lost.map((loss) => loss.write.key));
   const range = (low: number, uncertainCount: number): LossRange => ({ low, high: low + uncertainCount });
-  // If the recovery point is unknown, losses cannot be split into those before and after it.
+  // Without the recovery point (the last write that must survive), losses cannot be split into before and after it.
   const canSplit = isPointKnown || lost.length === 0;
   return {
     lost: range(lost.length, unknown.length),

@@ -30,9 +30,9 @@ export interface MemberReadBack {
   /** Keys that the member returned more than once. This can happen only in a store without revisions. */
   readonly duplicateKeys: readonly string[];
   readonly stateHash: StateHash | null;
-  /** The revision of the final marker write, as acknowledged to the client and as stored on this member. */
+  /** The revision of the harness's last write before reading all keys, as acknowledged and as stored on this member. */
   readonly marker: { readonly acknowledgedAt: string; readonly storedAt: string } | null;
-  /** True if the member reached the revision of the final marker write but lacks that write. */
+  /** True if the member reached the revision of that last write but lacks the write itself. */
   readonly lacksMarker: boolean;
 }
 
@@ -54,7 +54,7 @@ export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly Me
 
     // A store with revisions never returns a key twice or without a revision. Only a corrupt SQL store has duplicates.
     const isImpossible = hasRevisions(ledger) && (keys.duplicateKeys.length > 0 || keys.lacksRevision);
-    // Do not require the marker's stored and acknowledged revisions to be equal, because members may have diverged.
+    // The last write's revisions `storedAt` and `acknowledgedAt` may differ, because members may have diverged.
     const isInconsistent = isImpossible || end?.keys !== keys.rows || (storedAt === null) !== (acknowledgedAt === null);
     const contradiction = duplicateEnds.length > 0 || (end?.complete === true && isInconsistent);
     const reason = contradiction
@@ -111,7 +111,7 @@ function whyIncomplete(ledger: Ledger, end?: EntryOf<"read-back-end">, marker?: 
   if (!end.complete) return end.reason ?? "it was read in part only";
   if (marker?.acknowledged !== true || (hasRevisions(ledger) && marker.revision === null))
     return "there was no marker write before the read-back";
-  // Compare the marker's value too, because a diverged member can have another write at the same revision.
+  // Compare the value of the last write (`marker`) too: a diverged member can have another write at that revision.
   return marker.valueHash !== null && end.markerValueHash === marker.valueHash
     ? null
     : "it does not hold the marker write, so it was read too early";

@@ -12,7 +12,7 @@ export interface RecoveryPoint {
   /** The revision up to which writes must survive. Null if unknown; undefined if the drill recorded none. */
   readonly revision: string | null | undefined;
   readonly isKnown: boolean;
-  /** Whether an acknowledged write came after the recovery point. */
+  /** Whether an acknowledged write came after the recovery point, i.e. after the last write that must survive. */
   readonly isAfter: (write: WriteEntry) => boolean;
   /** For a write that got no reply: whether it may have come before the recovery point, after it, or either. */
   readonly sidesOf: (write: WriteEntry) => RecoveryPointSides;
@@ -35,7 +35,7 @@ export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histor
   if (entry === undefined || isNewerThanPoint === null || runbookStartedAtMs === null)
     return { revision, isKnown: false, ...requireAllWrites(runbookStartedAtMs !== null) };
   const isAfter = (write: WriteEntry): boolean => write.atMs < runbookStartedAtMs && isNewerThanPoint(write);
-  // Find the earliest time at which the store had certainly moved past the recovery point.
+  // Find the earliest time at which the store had certainly moved past the state that the recovery must keep.
   let passedAtMs = entry.atMs;
   for (const write of histories.writes)
     if (write.outcome === "acknowledged" && write.atMs < passedAtMs && isAfter(write)) passedAtMs = write.atMs;
@@ -68,7 +68,7 @@ function minBackupRevision(ledger: Ledger, step: string, { writes }: WriteHistor
   return String(maxRevision);
 }
 
-/** Returns a function that tells whether a write came after the recovery point, or null if that point is unknown. */
+/** Returns a function that tells whether a write is newer than the state that must survive. Null if that is unknown. */
 function afterPointPredicate(
   ledger: Ledger,
   point: RecoveryPointEntry,
@@ -79,9 +79,9 @@ function afterPointPredicate(
     const pointRevision = revisionOf(point.revision);
     return ({ revision }) => revision !== null && revisionOf(revision) > pointRevision;
   }
-  // If any data loss is allowed, every write counts as after the recovery point.
+  // If the drill allows any data loss, no write has to survive.
   if (ledger.header.plan.recoveryPoint.kind === "nothing") return () => true;
-  // If the store has no revisions, the recovery point is defined by the values that the surviving member had.
+  // If the store has no revisions, the state that must survive is defined by the values that the surviving member had.
   const { values } = point;
   if (values === null) return null;
   const items = entriesOf(ledger, "recovery-point-keys").flatMap((entry) =>
@@ -106,7 +106,7 @@ export interface RollbackChecks {
 
 /**
  * Finds losses that a restore cannot explain. A restore rolls the store back, so it loses all writes after some point.
- * Any other pattern of loss is a failure, even after the recovery point.
+ * Any other pattern of loss is a failure, even among writes that are newer than the backup.
  */
 export function rollbackChecks(
   ledger: Ledger,

@@ -29,7 +29,7 @@ const expected = z.strictObject({
   docsHeading: text,
   /** True if only the expected checks failed; false if another failed or an expected one passed; null if undecided. */
   asExpected: z.boolean().nullable(),
-  /** The run's outcome within a suite: `passed` if it failed as expected. */
+  /** The outcome that counts when several runs are combined into one verdict: `passed` if it failed as expected. */
   countsAs: outcome,
   /** The checks that are inconclusive as a consequence of the expected failures. */
   undecidedChecks: z.array(checkId),
@@ -58,8 +58,8 @@ const writeTotals = z.strictObject({
   kept: count.nullable(),
   lost: lossRange.nullable(),
   /**
-   * Lost writes that had to survive: those up to the recovery point, or acknowledged after the runbook began. Null if
-   * writes were lost and the recovery point is unknown. A write without a reply that may lie on either side of the
+   * Lost writes that had to survive: those up to the recovery point (e.g. a backup) or acknowledged after the runbook
+   * began. Null if writes were lost and that point is unknown. An unanswered write that may lie on either side of the
    * point counts in the upper bound of both this field and `lostAfterRecoveryPoint`.
    */
   lostGuaranteed: lossRange.nullable(),
@@ -84,7 +84,7 @@ export type WriteTotals = Infer<typeof writeTotals>;
 
 const { id, part, line, role, node, status, exitCode, startMs, endMs } = ENTRIES.step.shape;
 const step = z.strictObject({ id, part, line, role, node, status, exitCode, startMs, endMs });
-/** The result of one step. */
+/** The result of one runbook step. */
 export type StepResult = Infer<typeof step>;
 
 const runbook = z.strictObject({
@@ -133,11 +133,11 @@ const RESULT = z.strictObject({
   store,
   substrate: text,
   seed: z.int(),
-  /** The kind of control run, or `none` for a normal run. */
+  /** Which of the extra runs of `--controls` this is, or `none` for a normal run. */
   control: z.enum(["none", ...CONTROLS]),
-  /** Which runbook was followed. */
+  /** Whether the run followed the drill's own runbook, its corrected version, or one given with `--runbook`. */
   runbookKind: z.enum(RUNBOOK_KINDS),
-  /** The runbook variant: the value selected for each of its choices. Null if the runbook has no variants. */
+  /** The value chosen for each decision that the runbook leaves to the operator. Null if there are none. */
   variant: z.record(text, text).nullable(),
   /** The actual outcome, which is `failed` even if the failure was expected. */
   outcome,

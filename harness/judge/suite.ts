@@ -19,7 +19,7 @@ const SUITE_RUN = z.strictObject({
   /** The program version set by `--matrix`, such as `etcd 3.5.21`. Null for the default version. */
   version: text.nullable(),
   seed: z.int(),
-  /** The kind of control run, or `none` for a normal run. */
+  /** Which of the extra runs of `--controls` this is, or `none` for a normal run. */
   control: z.enum(["none", ...CONTROLS]),
   /** The run's id. Null if the run did not start; the field `messages` then has the reason. */
   runId: text.nullable(),
@@ -27,7 +27,7 @@ const SUITE_RUN = z.strictObject({
   outcome: z.enum([...outcome.options, "refused"]),
   expectsFailure: z.boolean(),
   messages: z.array(text),
-  /** Failures outside the ledger, such as a full disk. */
+  /** Failures that the run's ledger does not record, such as a full disk. */
   problems: z.array(text),
   proves: text.nullable(),
   runbook: z.strictObject({ kind: z.enum(RUNBOOK_KINDS), sha256: text.nullable() }).nullable(),
@@ -41,7 +41,7 @@ const SUITE_DRILL = z.strictObject({
   outcome,
   /** The reasons for the outcome that concern the drill as a whole, such as a missing run. */
   reasons: z.array(text),
-  /** Recovery time statistics, without control runs and expected failures. */
+  /** Recovery time statistics, without the extra runs of `--controls` and runs that are expected to fail. */
   recovery: z.strictObject({
     runs: count,
     /** The median recovery time. A run without a recovery time counts as the slowest. */
@@ -49,7 +49,7 @@ const SUITE_DRILL = z.strictObject({
     /** With 95 % confidence, at least `share` of all recoveries take at most `atMostMs`. Null if any time is missing. */
     bound: z.strictObject({ atMostMs: ms, share: z.number() }).nullable(),
   }),
-  /** The most writes lost in any run, without control runs and expected failures. Null if unknown. */
+  /** The most writes lost in any run, except those of `--controls` and expected failures. Null if unknown. */
   lostWrites: lossRange.nullable(),
   runs: z.array(SUITE_RUN),
 });
@@ -76,7 +76,7 @@ const SUITE = z.strictObject({
 
 export type SuiteRun = z.infer<typeof SUITE_RUN>;
 export type SuiteDrill = z.infer<typeof SUITE_DRILL>;
-/** The content of `suite.json`. */
+/** The content of `suite.json`: the combined result of several runs. */
 export type SuiteResult = z.infer<typeof SUITE>;
 
 type Reason = readonly [Outcome, string];
@@ -89,7 +89,7 @@ const TIMING_PRECONDITIONS: readonly CheckId[] = [
   "time-trustworthy",
 ];
 
-/** Summarizes a run for the suite. For a corrected runbook, `before` is the run of the uncorrected runbook. */
+/** Summarizes a run for suite.json. If it followed the fixed version of a runbook, `before` is the original's run. */
 export function suiteRun(
   result: DrillResult,
   { before, problems, version }: Pick<SuiteRun, "problems" | "version"> & { readonly before: DrillResult | null },
@@ -127,7 +127,7 @@ export function suiteRun(
   };
 }
 
-/** Lists only the worst findings, so that follow-on findings do not hide the cause. */
+/** Lists why the run did not pass. Names only the checks with the worst outcome, so the cause stands out. */
 function whyNotPassed({ findings, notes, outcome: runOutcome }: DrillResult): string[] {
   if (runOutcome === "passed") return [];
   const causes = findings.filter((finding) => finding.outcome === runOutcome);
@@ -216,7 +216,7 @@ function findMissingRuns(runs: readonly SuiteRun[], { controls, seeds }: SuiteRe
       const drillRuns = seedRuns.filter(({ control }) => control === "none");
       if (drillRuns.length > 0 && drillRuns.every(({ expectsFailure }) => expectsFailure))
         return [["inconclusive", "The corrected runbook was not followed."]];
-      // Control runs are required only if the drill itself passed.
+      // The extra runs of `--controls` are required only if the drill itself passed.
       if (!controls || drillRuns.length === 0 || drillRuns.some((run) => run.outcome !== "passed")) return [];
       return CONTROLS.filter((kind) => !seedRuns.some(({ control }) => control === kind)).map((kind) => [
         "inconclusive",

@@ -125,7 +125,7 @@ function gapsOfReadBacks(ledger: Ledger, memberReadBacks: readonly MemberReadBac
   return requiredReadBacks.length > 0 ? requiredReadBacks.flatMap(({ gap }) => gap ?? []) : ["unexplained"];
 }
 
-/** Lists writes that were answered after the final marker write. The read-back may legitimately lack them. */
+/** Lists writes answered after the harness's last write (`marker`). The keys that were read back may lack them. */
 function writesAfterMarker(ledger: Ledger): readonly string[] {
   const markerMs = entriesOf(ledger, "marker")[0]?.atMs ?? Infinity;
   return entriesOf(ledger, "operation")

@@ -44,8 +44,8 @@ export function k6CheckMetricName(name: string): string {
 
 const actor = z.enum(["harness", "fault", "runbook", "control"]);
 /**
- * Who started or stopped a process. During the recovery only the fault and the runbook may do that, or `control` in the
- * control run that only restarts the members.
+ * Who started or stopped a process. During the recovery only the fault and the runbook may do that. `control` is the
+ * harness in the `--controls` run that restarts the stopped members instead of following the runbook.
  */
 export type Actor = Infer<typeof actor>;
 
@@ -121,7 +121,7 @@ const oldDataAttempt = z.strictObject({
   /** Why the read was not answered; null when it was. */
   readReason: text.nullable(),
 });
-/** The results of a write and a read through a member that was restarted on its old data. */
+/** The results of a write and a read through a lost member that was restarted on its data from before the fault. */
 export type OldDataAttempt = Infer<typeof oldDataAttempt>;
 
 const upgradedMember = z.strictObject({
@@ -132,10 +132,10 @@ const upgradedMember = z.strictObject({
   /** The last fatal log line (up to 1,000 characters), or null. */
   fatalLine: text.nullable(),
 });
-/** One member's upgrade result. */
+/** Whether a recovered member runs and accepts writes on the next minor version (`--upgrade`). */
 export type UpgradedMember = Infer<typeof upgradedMember>;
 
-/** The entry kinds that are recorded both for the cluster under test and for an optional second cluster. */
+/** Ledger entry kinds that also exist for a bystander cluster, which runs beside the one that the drill breaks. */
 const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
   /** Declares a node. A spare node runs no cluster member at first; the runbook may start one there. */
   node: { node: text, address: text, clientUrl: text, peerUrl: text, initialRole: z.enum(["member", "spare"]) },
@@ -163,7 +163,7 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
     exitCode: z.int().nullable(),
     signal: text.nullable(),
   },
-  /** One workload operation, recorded on reply or timeout. */
+  /** One read or write by the clients that run throughout the drill, recorded on reply or timeout. */
   operation: {
     /** The operation's sequence number across all clients, starting at 0. */
     id,
@@ -193,7 +193,7 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
   },
   /** The workload's final counts: operations sent and scheduled sends skipped (normally none). */
   "workload-stopped": { sent: id, skippedTicks: id },
-  /** One probe write through one member, recorded on reply or timeout. */
+  /** A periodic test write that shows whether one member serves clients, recorded on reply or timeout. */
   "service-probe": {
     node: text,
     sentAtMs: atMs,
@@ -202,7 +202,7 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
     /** Why the probe failed, or null on success. `harness-stood-still` if `ok` is null. */
     reason: text.nullable(),
   },
-  /** One cluster probe: each member's status, queried individually. */
+  /** A periodic poll of every member's status. Each member is queried individually. */
   "cluster-probe": { sentAtMs: atMs, statuses: z.array(memberStatus) },
   /** The longest lag of one of the harness's event loops between `sinceMs` and `atMs`. */
   "loop-lag": {
@@ -214,7 +214,7 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
   /** The marker: a last write before all keys are read back. A member with this write has caught up. */
   marker: {
     pass: readBackPass,
-    /** Whether a member acknowledged the marker write. */
+    /** Whether any member acknowledged this last write. */
     acknowledged: z.boolean(),
     /** The key and the hash of the value that was acknowledged; null when none was. */
     key: text.nullable(),
@@ -223,13 +223,13 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
     revision: decimal.nullable(),
     reason: text.nullable(),
   },
-  /** One page of a member's keys, read after the member had received the marker write. */
+  /** One page of a member's keys, read once it had caught up, i.e. received the last write (the "marker"). */
   "read-back": { pass: readBackPass, node: text, items: z.array(storedKey) },
-  /** Ends one member's read-back. An unlisted key counts as absent only if `complete` is true. */
+  /** Ends the listing of one member's keys. An unlisted key counts as absent only if `complete` is true. */
   "read-back-end": {
     pass: readBackPass,
     node: text,
-    /** The revision of the read. Null if the member lacks the marker write or the store has no revisions. */
+    /** The revision of the read. Null if the member lacks the last write (the "marker") or there are no revisions. */
     revision: decimal.nullable(),
     /** Hash of the marker key's value on this member, or null if absent. Shows whether the member had caught up. */
     markerValueHash: text.nullable(),
@@ -240,7 +240,7 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
   },
 });
 
-/** One schema for each kind of entry. */
+/** One schema for each kind of ledger entry, i.e. of line in ledger.ndjson. */
 export const ENTRIES = {
   ...PER_CLUSTER_ENTRIES,
   ...tagged("kind", { atMs })({
@@ -257,9 +257,9 @@ export const ENTRIES = {
     fault: {
       event: z.enum(["armed", "injecting", "injected", "lifting", "lifted"]),
       fault: text,
-      /** The target nodes, resolved from selectors such as `majority`. */
+      /** The nodes that the fault hits, resolved from selectors such as `majority`. */
       targets: z.array(text),
-      /** How the targets were chosen: selector, cluster state and seed. */
+      /** How those nodes were chosen: selector, cluster state and seed. */
       rationale: text,
       /** The resources that the fault affects, e.g. the folders that it destroys. */
       blastRadius: z.array(text),
@@ -274,11 +274,11 @@ export const ENTRIES = {
       seen: z.boolean().nullable(),
       detail: text,
     },
-    /** The alert that starts the runbook has fired. */
+    /** The simulated monitoring alert has fired, which starts the runbook. */
     detection: { rule: text },
     /** Each node's status just before the runbook's preparation or recovery starts. */
     diagnosis: { part: runbookPart, statuses: z.array(memberStatus) },
-    /** Records which node got a runbook role, such as `survivor`. A role from the preparation keeps its node. */
+    /** Which node a runbook's name such as `survivor` stands for. A name resolved before the fault keeps its node. */
     role: {
       part: runbookPart,
       role: text,
@@ -335,15 +335,15 @@ export const ENTRIES = {
       line: z.int().positive(),
       /** The step's command, if the step came from a plain Markdown runbook. `line` is then the line of this command. */
       command: text.exactOptional(),
-      /** The role of the machine that runs the step, e.g. `survivor`. */
+      /** The runbook's name for the machine that runs the step, e.g. `survivor`. */
       role: text,
       /** The node (or `workstation`) that the step ran on. Null if the step was skipped. */
       node: text.nullable(),
       /** False if the runbook declares the step read-only. */
       mutates: z.boolean(),
-      /** The runbook variants in which this step runs. Null if it always runs. */
+      /** The values of a runbook option for which this step runs. Null if it always runs. */
       onlyIf: stepCondition.nullable(),
-      /** `skipped`: an earlier step failed. `not-chosen`: the step belongs to another runbook variant. */
+      /** `skipped`: an earlier step failed. `not-chosen`: the step's `onlyIf` condition did not hold. */
       status: z.enum(["ran", "timed-out", "skipped", "not-chosen", "session-ended"]),
       /** Exit code of the first failed command, or 0. Null unless `ran`. */
       exitCode: z.int().nullable(),
@@ -420,13 +420,13 @@ export const ENTRIES = {
       /** Why the watch ended. Null if the harness closed it. */
       reason: text.nullable(),
     },
-    /** A watcher stopped. Its own counts let the judge verify that no watch entry is missing from the ledger. */
+    /** A watch client stopped. Its own counts show whether any of its entries are missing from the ledger. */
     "watcher-stopped": { watcher: text, node: text, attempts: id, events: id },
     /** States that the store does not support watches. Recorded once, before the fault. */
     "no-watches": { reason: text },
     /** Starts or ends a period in which availability is measured after a kill. `lost`: the nodes killed so far. */
     "measurement-window": { event: z.enum(["begins", "ends"]), lost: z.array(text) },
-    /** One read through one member during a measurement window. */
+    /** One test read through one member, to measure what service is left after other members were killed. */
     "service-read": {
       node: text,
       sentAtMs: atMs,
@@ -451,7 +451,7 @@ export const ENTRIES = {
       /** The end of k6's stderr. */
       stderrTail: text,
     },
-    /** The start or end of a test that restarts a lost member on its old data. */
+    /** The start or end of a test that restarts a lost member on its data from before the fault. It must not rejoin. */
     "old-data": {
       /**
        * - `none`: there is no old data.
@@ -470,17 +470,17 @@ export const ENTRIES = {
       /** For `ended`: up to three log lines that show the member's rejection, 1,000 characters each. */
       refusals: z.array(text),
     },
-    /** A cluster probe while lost members run on their old data, with a write and a read through each of them. */
+    /** All members' statuses while lost members run on their pre-fault data, plus a write and a read through those. */
     "old-data-probe": { sentAtMs: atMs, statuses: z.array(memberStatus), attempts: z.array(oldDataAttempt) },
     /** The result of upgrading the recovered members to the next minor version, or why that was skipped. */
     upgrade: { skipReason: text.nullable(), members: z.array(upgradedMember) },
-    /** Wraps an entry about the second cluster, to keep it apart from those about the cluster under test. */
+    /** Wraps an entry about a bystander cluster, e.g. a separate etcd for events, which the drill must not harm. */
     "second-cluster": { cluster: text, entry: z.union(Object.values(PER_CLUSTER_ENTRIES)) },
     /** The harness or its environment failed, or the run was interrupted. A run with this entry cannot pass. */
     "run-error": { outcome: z.enum(["broken", "interrupted"]), phase: text, message: text },
     /** The run ended and teardown was requested. If this entry is missing, the run was cut short. */
     end: {},
-    /** The processes and folders that the run left behind, as found from outside its worker process. */
+    /** The processes and folders that the run left behind, found after the child process that ran the drill exited. */
     residue: {
       /** Whether the harness looked for leftovers. False if `--keep` left the cluster running. */
       audited: z.boolean(),
@@ -492,18 +492,18 @@ export const ENTRIES = {
   }),
 };
 
-/** The kind of an entry. */
+/** The `kind` field of a ledger entry, e.g. `operation` or `step`. */
 export type EntryKind = keyof typeof ENTRIES;
 type EntryByKind = { readonly [K in EntryKind]: Infer<(typeof ENTRIES)[K]> };
-/** The entry of one kind. */
+/** The type of the ledger entries whose `kind` is `K`. */
 export type EntryOf<K extends EntryKind> = EntryByKind[K];
 
-/** Any line after the header. */
+/** Any line of the ledger file except the first, which is the header. */
 export type LedgerEntry = EntryByKind[EntryKind];
-/** An entry that a second-cluster entry can wrap. */
+/** A ledger entry that can describe either the cluster under test or a bystander cluster that runs beside it. */
 export type PerClusterEntry = EntryByKind[keyof typeof PER_CLUSTER_ENTRIES];
 
-/** Whether this entry kind is also recorded for a second cluster. */
+/** Whether this kind of entry is also recorded for a bystander cluster, not only for the cluster under test. */
 export function isPerClusterEntry(entry: LedgerEntry): entry is PerClusterEntry {
   return Object.hasOwn(PER_CLUSTER_ENTRIES, entry.kind);
 }

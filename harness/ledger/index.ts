@@ -1,4 +1,4 @@
-/** The ledger: an append-only log of a run's actions and observations, plus the plan for judging the run. */
+/** The ledger: an append-only log of a run's actions and observations. Its header lists the checks to apply. */
 export * from "./writer.ts";
 export * from "./entries.ts";
 export type { Infer, ListedMember, MemberStatus, StateHash, StoredLog } from "./parts.ts";

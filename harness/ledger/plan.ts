@@ -20,7 +20,7 @@ const workload = z.strictObject({
   /** Deadline of one operation. */
   timeoutMs: durationMs,
   clients: id,
-  /** The minimum workload before the injection. With fewer writes, the run is inconclusive. */
+  /** How much the clients must have written before the fault. With fewer writes, the run is inconclusive. */
   minimum: z.strictObject({
     /** The length of the period just before the fault in which writes are counted. */
     windowMs: durationMs,
@@ -46,13 +46,13 @@ export type PromisedService = Infer<typeof promisedService>;
 
 /** The parameter schemas of those checks that take parameters, by check id. */
 const PARAMETERS = tagged("id")({
-  /** Symptoms that must be absent before the injection and present after it. */
+  /** Signs of the fault, e.g. `survivor-has-no-leader`, that must be absent before it and present after it. */
   "fault-confirmed": { symptoms: z.array(text) },
   /** The expected number of voters. Each member must also be listed with its node's peer URL. */
   "membership-as-promised": { voters: id },
   /** Whether the cluster id must stay the same or change. */
   "cluster-id-as-promised": { clusterId: z.enum(["kept", "changed", "any"]) },
-  /** Whether every member's quota must be unchanged or raised. */
+  /** Whether the recovery must keep or raise every member's backend quota (`--quota-backend-bytes`). */
   "quota-as-promised": { quota: z.enum(["kept", "raised"]) },
   /** `mayGoBack`: the runbook declares that the revision can decrease. */
   "revision-not-back": { mayGoBack: z.boolean() },
@@ -64,7 +64,7 @@ const PARAMETERS = tagged("id")({
   },
   /** The required service levels as members are killed one by one. */
   "service-as-promised": { promised: z.array(promisedService) },
-  /** How the second cluster is monitored, and its limits. */
+  /** How to monitor a bystander cluster, which runs beside the one under test and must stay unharmed. */
   "second-cluster-unharmed": {
     /** The cluster's name, e.g. `events`. */
     cluster: text,
@@ -74,9 +74,9 @@ const PARAMETERS = tagged("id")({
     /** The longest tolerated write outage. */
     noServiceForMs: durationMs,
   },
-  /** The k6 thresholds. */
+  /** The user's own load test (`--load`), whose thresholds must be met after the recovery. */
   "load-within-thresholds": {
-    /** The k6 script. */
+    /** The k6 script's path and digest. */
     script: z.strictObject({ file: text, sha256: text }),
     /** The thresholds, each with a metric such as `http_req_duration` and an expression such as `p(95)<200`. */
     thresholds: z.array(z.strictObject({ metric: text, expression: text })),
@@ -111,7 +111,7 @@ export type ExpectedHarm = Infer<typeof expectedHarm>;
 export interface HarmCheckPlan {
   readonly id: "harm-as-expected";
   readonly expected: ExpectedHarm;
-  /** The nested checks, whose findings are compared with the expected harm. */
+  /** The checks to apply after the runbook ran on a healthy cluster. Those that fail must match `expected`. */
   readonly checks: readonly CheckPlan[];
 }
 /** One check and its parameters. */
@@ -125,7 +125,7 @@ const check = z.discriminatedUnion("id", [
   z.strictObject({ id: z.literal("harm-as-expected"), expected: expectedHarm, checks: z.array(singleCheck) }),
 ]) as z.ZodType<CheckPlan>;
 
-/** The kinds of control runs, in execution order. */
+/** The extra runs of `--controls`, in execution order. Each omits the fault, the runbook or both. */
 export const CONTROLS = ["no-fault", "no-recovery", "restart-only", "recovery-only"] as const;
 export type ControlKind = (typeof CONTROLS)[number];
 
@@ -144,7 +144,7 @@ const control = z.union([
  * - `no-fault`: no fault and no runbook. The cluster must stay steady, or the harness is breaking it.
  * - `no-recovery`: the fault without the runbook. The cluster must not converge, or it is self-healing.
  * - `restart-only`: the fault, then a restart of whatever stopped. The cluster must not converge without loss.
- * - `recovery-only`: the runbook on a healthy cluster. The damage must match the scenario's declaration.
+ * - `recovery-only`: the runbook on a healthy cluster. The damage must match what the drill declares.
  */
 export type ControlPlan = Infer<typeof control>;
 
@@ -217,14 +217,14 @@ export type UnsupportedFeatures = StorePlan["unsupported"];
 const recoveryPoint = z.union([
   z.strictObject({
     kind: z.enum(["everything", "survivor-commit", "nothing"]),
-    /** Describes the recovery point in one sentence, for the report. */
+    /** One sentence for the report that says which writes must survive the recovery. */
     description: text,
   }),
   z.strictObject({ kind: z.literal("backup"), step: text.min(1), description: text }),
 ]);
 /**
  * Which writes must survive the recovery.
- * - `survivor-commit`: those that the survivor had committed at diagnosis (without revisions: those that it stored).
+ * - `survivor-commit`: what the surviving member had committed (or, without revisions, stored) before the runbook.
  * - `everything`: all acknowledged writes, since quorum was never lost permanently.
  * - `nothing`: none. Losses are still counted.
  * - `backup`: writes acknowledged more than one election timeout before the step `step` began, whatever the
@@ -237,8 +237,8 @@ const detection = z.union([
   z.strictObject({ kind: z.literal("none"), reason: text.min(1) }),
 ]);
 /**
- * The alert that starts the runbook.
- * - `no-member-serves`: no member acknowledged a service probe for this long.
+ * The simulated monitoring alert that starts the runbook.
+ * - `no-member-serves`: no member acknowledged a test write for `unavailableForMs`.
  * - `not-steady`: some probe was failing for this long: failed writes, an unreachable member, an alarm or disagreement.
  * - `none`: no alert. The runbook, if any, starts at once, as in maintenance.
  */
@@ -246,13 +246,13 @@ export type DetectionPlan = Infer<typeof detection>;
 
 const plan = z.strictObject({
   control,
-  /** Which runbook is followed. */
+  /** Whether the run follows the drill's own runbook, its corrected version, or one given with `--runbook`. */
   runbookKind: z.enum(RUNBOOK_KINDS),
-  /** The runbook variant: the value selected for each of its choices. Null if the runbook has no variants. */
+  /** The value chosen for each decision that the runbook leaves to the operator. Null if there are none. */
   variant: z.record(text.min(1), text.min(1)).nullable(),
-  /** The expected outcome. Control runs and user-supplied runbooks are always expected to pass. */
+  /** The expected outcome. Always a pass for the extra runs of `--controls` and for a user-supplied runbook. */
   expected,
-  /** Checks that need an unsupported feature are reported as skipped. */
+  /** The features that the datastore lacks, e.g. watches in dqlite. Checks that need one are skipped. */
   store,
   checks: z.array(check),
   recoveryPoint,
@@ -269,7 +269,7 @@ const plan = z.strictObject({
   steadyState: z.strictObject({ voters: id }),
   /** How long an operator is assumed to need to react to the alert, or null. The drill does not wait for it. */
   assumedReactionMs: durationMs.nullable(),
-  /** How long steady state must last without a break to count as converged. */
+  /** How long the cluster must stay healthy without a break to count as recovered. */
   holdForMs: durationMs,
   detection,
   /** The schedule of the frequent probe that writes through each member. */
@@ -278,9 +278,9 @@ const plan = z.strictObject({
   clusterProbe: probeSchedule,
   workload,
 });
-/** Everything that the judge needs to know about a drill: its checks, objectives and probe schedules. */
+/** Everything needed to compute a run's verdict from its ledger: the checks, objectives and probe schedules. */
 export type JudgementPlan = Infer<typeof plan>;
-/** The membership conditions for steady state. */
+/** How many voting members the cluster must have to count as healthy. */
 export type SteadyStatePlan = JudgementPlan["steadyState"];
 /** A variant of a runbook: one value for each decision that the runbook leaves to the operator. */
 export type Variant = Readonly<Record<string, string>>;
@@ -298,7 +298,7 @@ export const environment = z.strictObject({
   memoryBytes: id,
   /** How nodes are isolated from the host and from other runs. */
   isolation: z.enum(["namespaces", "containers"]),
-  /** The capabilities that the runtime of the nodes lacks, with reasons. */
+  /** What this kind of node cannot do, e.g. simulate packet loss, each with the reason. */
   absentCapabilities: z.array(z.strictObject({ capability: text, reason: text })),
   /** External programs, with their reported version and source: `cache`, `path`, `docker` or `debian`. */
   programs: z.array(z.strictObject({ name: text, version: text, source: text, sha256: text })),

@@ -71,7 +71,7 @@ function readHeader(path: string, value: unknown): LedgerHeader {
   return result.data;
 }
 
-/** Only lines of at least this length use the list cache. For shorter lines, hashing would not pay off. */
+/** Identical lists are shared in memory only for lines at least this long. For shorter ones, hashing costs too much. */
 const LONG_LINE_BYTES = 1024;
 
 /**

@@ -16,7 +16,7 @@ export interface Recorder {
   flush(): void;
 }
 
-/** Publishes entries as they are recorded, so that the running drill sees the same data as the judge will. */
+/** Publishes ledger entries as they are recorded, so that the running drill sees the same data as the later checks. */
 export interface LedgerFeed {
   /** Calls `listener` for every entry recorded from now on, until disposed. */
   subscribe(listener: (entry: LedgerEntry) => void): Disposable;
@@ -145,8 +145,8 @@ function setAsidePartialLastLine(path: string): void {
 }
 
 /**
- * Wraps each entry with the second cluster's name, except `run-error`, which concerns the whole run.
- * @throws DrillError `harness` for an entry kind that second clusters do not have.
+ * Returns a recorder for a bystander cluster. It tags each entry with `cluster`, except the run-wide `run-error`.
+ * @throws DrillError `harness` for an entry kind that exists only for the cluster under test.
  */
 export function recorderOfSecondCluster(recorder: Recorder, cluster: string): Recorder {
   return {
@@ -160,7 +160,7 @@ export function recorderOfSecondCluster(recorder: Recorder, cluster: string): Re
   };
 }
 
-/** Returns a feed of only the second cluster's entries, without their `second-cluster` wrapper. */
+/** Returns a feed of only the entries about the bystander cluster `cluster`, without their `second-cluster` wrapper. */
 export function feedOfSecondCluster(feed: LedgerFeed, cluster: string): LedgerFeed {
   return {
     subscribe: (listener) =>

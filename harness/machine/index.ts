@@ -1,4 +1,4 @@
-/** A substrate provides a drill's machines, using Linux namespaces or Docker. */
+/** Provides a drill's machines, using Linux namespaces or Docker. Such a backend is called a substrate. */
 export type * from "./substrate.ts";
 export {
   engineEnvironment,

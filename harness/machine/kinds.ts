@@ -9,7 +9,7 @@ import type { Substrate, SubstrateKind } from "./substrate.ts";
 
 /** What the host offers for running a drill's machines. */
 export interface HostSupport {
-  /** How workers are isolated from the host. */
+  /** How the child process that runs a drill is isolated from the host. */
   readonly isolation: WorkerIsolation;
   /** The Docker engine that runs the nodes; null without Docker. */
   readonly engine: EngineAddress | null;
@@ -17,17 +17,17 @@ export interface HostSupport {
   prepare(options: PrepareOptions): Promise<HostSetup>;
 }
 
-/** The result of `HostSupport.prepare`. */
+/** What had to be built on the host before a drill's machines can start. */
 export interface HostSetup {
   /** The nodes' container image; null without Docker. */
   readonly image: ProgramRecord | null;
 }
 
-/** A machine backend. The CLI process calls `find`. The drill's worker calls `describeHost` and `open`. */
+/** One way to run machines. The CLI calls `find`; the child process that runs the drill calls the other two. */
 export interface SubstrateDriver {
-  /** Checks that the host supports this backend. @throws DrillError `skippedError`, with a remedy, if it does not. */
+  /** Checks that the host can run machines this way. @throws DrillError `skipped`, with a remedy, if it cannot. */
   readonly find: () => Promise<HostSupport>;
-  /** Reports how the current worker process is isolated, and which capabilities it lacks. */
+  /** Reports how the current process is isolated from the host, and which optional features are unavailable. */
   readonly describeHost: () => Pick<Substrate, "absentCapabilities"> & Pick<EnvironmentRecord, "isolation">;
   readonly open: (options: OpenOptions) => Promise<Substrate>;
 }
@@ -59,7 +59,7 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
       if (!("version" in engine))
         throw skippedError(`no Docker engine answers: ${engine.reason}. To have one: ${engine.remedy}`);
       return {
-        // The worker keeps the host's network, because it must reach the containers.
+        // The process that runs the drill keeps the host's network, because it must reach the containers.
         isolation: { kind: "mounts" },
         engine: { client: engine.client, host: engine.host },
         prepare: async ({ images = [], ownEngines, ...options }) => {
@@ -83,7 +83,7 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
 
 const NEEDS_ROOT_MESSAGE = "the docker substrate needs root on the engine's Linux host, to reach files and processes";
 
-/** Opens the backend that uses Linux namespaces. Its code is imported lazily, so that the CLI starts fast. */
+/** Sets up Linux namespaces to run a drill's machines. The code is imported lazily, so that the CLI starts fast. */
 export async function openProcessSubstrate(options: SubstrateOptions): Promise<Substrate> {
   return (await import("./namespaces/create-substrate.ts")).processSubstrate(options);
 }

@@ -136,7 +136,7 @@ function backgroundOutputBuffer(): { readonly keep: OutputSink; readonly take: (
 
 /** A chunk of shell output, split at the marker that the shell prints when a block of commands ends. */
 interface MarkedOutput {
-  /** Output that certainly comes before the marker. */
+  /** Output that certainly comes before the marker that ends the block of commands. */
   readonly output: Buffer;
   /** The block's exit status once the whole marker has arrived, and null until then. */
   readonly status: number | null;

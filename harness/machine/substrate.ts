@@ -8,12 +8,12 @@ export type SubstrateKind = "process" | "docker";
 
 /** Creates machines. Disposing stops and removes all of them, even after a partial failure. */
 export interface Substrate extends AsyncDisposable {
-  /** The Docker engine, for systems that create their own containers. Null if the drill runs without Docker. */
+  /** The Docker engine, for clusters that create their own containers (kind). Null if the drill runs without Docker. */
   readonly engine: EngineAddress | null;
   readonly absentCapabilities: readonly AbsentCapability[];
-  /** Creates and boots a machine for a cluster member or a spare. No member runs on it yet. */
+  /** Creates and boots a machine that can run a cluster member. No member runs on it yet. */
   createNode(options: NodeOptions): Promise<Node>;
-  /** Creates the operator's machine, which has client tools but no member. */
+  /** Creates the machine of the person who follows the runbook. It has client tools but no cluster member. */
   createWorkstation(options: MachineOptions): Promise<Machine>;
   /** Lists processes that were started from a shell and are still running, as `NODE: PID COMMAND`. */
   leftRunning(): readonly string[];

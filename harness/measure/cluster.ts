@@ -1,4 +1,4 @@
-/** Evaluates cluster probes. The drill and the judge share this code, so that they cannot disagree. */
+/** Evaluates polls of the members' statuses. The running drill and the later checks share this code, so they agree. */
 import { plural } from "../core/index.ts";
 import {
   entriesOf,
@@ -164,7 +164,7 @@ export function isInconclusiveProbe(entry: LedgerEntry): boolean {
 export interface LoopLag {
   /** The longest event-loop lag in the period, or null if it was not measured. */
   readonly maxMs: number | null;
-  /** The longest stretch of the span that no entry covers. */
+  /** The longest stretch of the period in which the lag was not measured. */
   readonly uncoveredMs: number;
 }
 

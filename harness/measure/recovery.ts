@@ -28,7 +28,7 @@ export const TIMELINE = z.strictObject({
   runbookEndedAtMs: ms.nullable(),
   /** When the first write after the outage was acknowledged. */
   firstServiceAtMs: ms.nullable(),
-  /** When the cluster became steady and stayed so. This time gives the recovery time's upper bound. */
+  /** When the cluster became healthy and stayed so. This time gives the recovery time's upper bound. */
   steadyAgainSinceMs: ms.nullable(),
 });
 export type Timeline = Infer<typeof TIMELINE>;
@@ -213,12 +213,12 @@ export interface SteadyWindow {
   readonly endProblems: ProblemsAtEnd;
 }
 
-/** Evaluates steady state before the fault, against the initial number of members. */
+/** Evaluates whether the cluster was healthy before the fault, with its initial number of members. */
 export const steadyBeforeFault = memoize((ledger: Ledger) =>
   replayProbes(ledger, ledger.entries.findIndex(isInjectionStart), 0, startingNodes(nodeInfosOf(ledger)).length),
 );
 
-/** Evaluates steady state during the wait after the fault. Used by control runs in which the cluster must stay down. */
+/** Evaluates the cluster's health after the fault, for the runs that omit the runbook and expect it to stay down. */
 export function steadyWhileWaiting(ledger: Ledger): SteadyWindow | null {
   const index = ledger.entries.findIndex(isInjectionStart);
   const injection = ledger.entries[index];
@@ -227,19 +227,19 @@ export function steadyWhileWaiting(ledger: Ledger): SteadyWindow | null {
   return replayProbes(ledger, endIndex, injection.atMs);
 }
 
-/** The entry that ends the wait for steady state after the rolling restart. */
+/** The ledger entry that says whether the cluster became healthy again after the rolling restart. */
 export function restartEndEntry(ledger: Ledger): EntryOf<"restart"> | undefined {
   return entriesOf(ledger, "restart").findLast(({ event }) => event === "steady-again" || event === "not-steady");
 }
 
-/** Evaluates steady state after the rolling restart. Null if the restart did not finish. */
+/** Evaluates whether the cluster was healthy after the rolling restart. Null if the restart did not finish. */
 export const steadyAfterRestart = memoize((ledger: Ledger) => {
   const lastRestart = entriesOf(ledger, "restart").findLast(({ event }) => event === "restarted");
   const end = restartEndEntry(ledger);
   return lastRestart && end ? replayProbes(ledger, ledger.entries.lastIndexOf(end), lastRestart.atMs) : null;
 });
 
-/** Applies the steady-state rule to the entries before `endIndex`, or to all if it is -1. */
+/** Evaluates the cluster's health from the ledger entries before `endIndex`, or from all if it is -1. */
 function replayProbes(ledger: Ledger, endIndex: number, notBeforeMs: number, voters?: number): SteadyWindow {
   const { plan } = ledger.header;
   const entries = endIndex < 0 ? ledger.entries : ledger.entries.slice(0, endIndex);
@@ -249,7 +249,7 @@ function replayProbes(ledger: Ledger, endIndex: number, notBeforeMs: number, vot
   let wasSteady = false;
   for (const entry of entries) {
     tracker.observe(entry);
-    // Evaluate the status only at cluster probes. Steady state must last until such a probe to count.
+    // The cluster counts as healthy only once a poll of all members' statuses confirms it, so evaluate only then.
     if (!wasSteady && entry.kind === "cluster-probe") wasSteady = tracker.status().isSteadyLongEnough;
   }
   const status = tracker.status();
@@ -299,7 +299,7 @@ export function timeSpent(
       // In the preparation phase, only the warm-up after the last step is a planned wait.
       preparation: untilMs - (preparationEnd?.atMs ?? untilMs),
       detection: plan.detection.kind === "none" ? 0 : plan.detection.unavailableForMs,
-      // The cluster may become steady during the runbook, so count only the part of `holdForMs` in this phase.
+      // The cluster must stay healthy for `holdForMs`. That can begin during the runbook, so count only the rest.
       convergence:
         Math.max(0, (faultEndedAtMs ?? fromMs) - fromMs) +
         Math.min(plan.holdForMs, untilMs - (steadyAgainSinceMs ?? untilMs)),

@@ -1,4 +1,4 @@
-/** Presents the second cluster as a separate ledger, so that the usual checks apply. */
+/** Gives a bystander cluster (e.g. a separate etcd for events) a ledger of its own, so that the usual checks apply. */
 import type { SecondClusterCheckPlan, JudgementPlan, Ledger, LedgerEntry } from "../ledger/index.ts";
 
 export function secondClusterPlan(
@@ -16,10 +16,10 @@ export function secondClusterPlan(
   };
 }
 
-/** Entry kinds that apply to both clusters. */
+/** Ledger entry kinds that describe the whole run, and so apply to the bystander cluster too. */
 const SHARED_KINDS: ReadonlySet<LedgerEntry["kind"]> = new Set(["phase", "end", "processor-wait"]);
 
-/** Builds a ledger with only the second cluster's entries. Runbook steps are left out, so that all failed probes count. */
+/** Builds the ledger of a cluster that the drill must not harm. Omits runbook steps, so all failed probes count. */
 export function secondClusterLedger({ entries, header, tornTail }: Ledger, check: SecondClusterCheckPlan): Ledger {
   return {
     header: { ...header, plan: secondClusterPlan(header.plan, check) },

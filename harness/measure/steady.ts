@@ -1,4 +1,4 @@
-/** The steady-state rule, shared by the drill and the judge. See "How times are judged" in docs/ledger-format.md. */
+/** Decides when the cluster is steady, i.e. passes all probes. See "How times are judged" in docs/ledger-format.md. */
 import { formatMs } from "../core/index.ts";
 import type { ProbeSchedule, JudgementPlan, LedgerEntry } from "../ledger/index.ts";
 import {
@@ -23,13 +23,13 @@ export interface SteadyStatus {
   readonly problems: readonly string[];
   readonly laterOutages: number;
   readonly sawFailedProbe: boolean;
-  /** The errors of each node's last failed write probe and of the last failed cluster probe, however old they are. */
+  /** The errors of each node's last failed test write and of the last failed status poll, however old they are. */
   readonly lastErrors: readonly string[];
 }
 
 /** The probe failures at the end of a wait for steady state. Ignores a node whose probes had stopped reporting. */
 export interface ProblemsAtEnd {
-  /** The problems of the nodes (and of the cluster probe) whose last probe failed. */
+  /** The errors of each node's latest test write and of the latest poll of all members' statuses, if those failed. */
   readonly ongoing: readonly string[];
   /** Like `ongoing`, plus problems that ended too recently for the cluster to count as steady. */
   readonly late: readonly string[];
@@ -230,18 +230,18 @@ class ProbeStream {
   }
 }
 
-// The alert rule. The drill starts the runbook when the alert fires; the judge replays the rule to verify that.
+// A simulated monitoring alert. The drill starts the runbook when it fires; the checks replay it to verify that.
 
 export type AlertPlan = SteadyPlan & Pick<JudgementPlan, "detection">;
 
-/** Decides when the alert fires. Pass entries in ledger order; unrelated kinds are ignored. */
+/** Decides when that alert fires. Pass entries in ledger order; unrelated kinds are ignored. */
 export interface AlertRule {
   observe(entry: LedgerEntry): void;
   firedAtMs(): number | null;
   readonly description: string;
 }
 
-/** Creates the plan's alert rule, which ignores probes sent before `notBeforeMs`. */
+/** Creates the simulated alert that `plan.detection` describes. It ignores probes sent before `notBeforeMs`. */
 export function alertRule(
   plan: AlertPlan,
   nodeInfos: readonly NodeInfo[],
@@ -269,7 +269,7 @@ export function alertRule(
         if (entry.kind !== "service-probe" && entry.kind !== "cluster-probe") return;
         // Only failed probes raise this alert; missing or incomplete ones do not.
         if (tracker.endProblems(entry.atMs).ongoing.length === 0) problemSinceMs = Infinity;
-        // Keep the earliest time, because the probe thread's entries can reach the ledger out of order.
+        // Keep the earliest time: test writes are sent from another thread, so entries can arrive out of order.
         else problemSinceMs = Math.min(problemSinceMs, entry.atMs);
       }
       if (entry.atMs - problemSinceMs >= detection.unavailableForMs) firedAtMs ??= entry.atMs;

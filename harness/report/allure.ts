@@ -41,7 +41,7 @@ export const ALLURE_CATEGORIES: readonly { readonly name: string; readonly messa
 ].map((name) => ({ name, messageRegex: `${name}: .*` }));
 
 /**
- * Writes allure-results/ into the folder of a run or suite.
+ * Writes allure-results/ into the folder of a run, or of the combined report of several runs.
  * @throws DrillError `environment` when it cannot be written.
  */
 export function writeAllure(runDir: string, addResults: (writer: Writer) => void): void {

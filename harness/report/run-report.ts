@@ -26,7 +26,7 @@ export interface RunReport {
   readonly verdict: string;
   /** The reason for the outcome, the recovery time and the lost writes. */
   readonly summary: string;
-  /** Caveats and hints, e.g. that this is a control run. */
+  /** Caveats and hints, e.g. that this run omitted the fault or the runbook on purpose (`--controls`). */
   readonly remarks: readonly string[];
   /** The step at which the runbook stopped, or null. */
   readonly failedStep: FailedStep | null;
@@ -205,7 +205,7 @@ function lastMemberErrors({ entries }: Ledger, { timeline }: DrillResult): reado
   const lastWriteMs = new Map<string, number>();
   let expectsErrors = false;
   for (const entry of entries) {
-    // Ignore two phases that cause errors on purpose: teardown, and old-data, which restarts a lost member.
+    // Ignore the phases in which errors are expected: teardown, and restarting a lost member on its pre-fault data.
     if (entry.kind === "phase") expectsErrors = entry.phase === "old-data" || entry.phase === "teardown";
     const event = expectsErrors ? null : toMemberEvent(entry);
     // The key includes the entry's kind, so that an exit code does not replace the log line that explains the exit.
@@ -295,13 +295,13 @@ function describeLoss({ measurements: { writes } }: DrillResult): string {
   return `${count(lost.low)} acknowledged ${writesPhrase} lost${allowanceNote}.`;
 }
 
-/** Returns a warning unless the check `time-trustworthy` passed. Control runs do not have that check. */
+/** Returns a warning if the recovery time may be unreliable. The extra runs of `--controls` never get one. */
 function unreliableTimeNote({ control, findings }: DrillResult): string {
   const isChecked = findings.some(({ checkId, outcome }) => checkId === "time-trustworthy" && outcome === "passed");
   return isChecked || control !== "none" ? "" : " (unreliable: see time-trustworthy)";
 }
 
-/** For each kind of control run, what it shows if it passes. */
+/** What a pass shows for each of the extra runs of `--controls`, which omit the fault or the runbook. */
 const CONTROL_MEANING: Readonly<Record<ControlKind, string>> = {
   "no-fault": "the cluster stays steady when nothing is broken",
   "no-recovery": "the cluster does not recover by itself",

@@ -33,7 +33,7 @@ const KNOWN_ATTRIBUTES = ["step", "on", "timeout", "effect", "when", "names", "i
 const FENCE_SYNTAX_HELP =
   "```sh step=ID on=ROLE [timeout=60s] [effect=none] [when=before] [names=cluster] [if=CHOICE:VALUE[|VALUE]]";
 
-/** The pattern for step ids and roles. It is strict, because ids become file names and roles become variable names. */
+/** Matches step ids and roles (`on=survivor`). It is strict, as ids become file names and roles variable names. */
 const NAME = /^[a-z0-9](?:[a-z0-9-]{0,62}[a-z0-9])?$/;
 const NAME_RULE_TEXT = "1 to 64 of a-z, 0-9 and -, not beginning or ending with -";
 

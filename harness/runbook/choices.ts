@@ -1,10 +1,10 @@
-/** Validates `if=` conditions against the scenario's choices. A step with an undeclared choice would silently never run. */
+/** Validates each step's `if=CHOICE:VALUE` against the drill's `choices`. A mistyped step would silently never run. */
 import type { Choices } from "../ledger/index.ts";
 import { stepsOf, type Runbook, type RunbookProblem } from "./runbook.ts";
 
 /**
- * Reports steps that use an undeclared choice or value.
- * @param choices the scenario's choices and their values, or null.
+ * Reports steps whose `if=CHOICE:VALUE` uses a choice or value that the drill does not declare.
+ * @param choices the decisions that the drill leaves to the operator, with their possible values, or null.
  */
 export function unknownChoices(
   runbook: Pick<Runbook, "blocks" | "file">,

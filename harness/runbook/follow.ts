@@ -9,7 +9,7 @@ import { openStepOutput } from "./step-output.ts";
 
 /** The cluster that the steps operate on. */
 export interface Target {
-  /** Maps roles to nodes. A role without a node is unbound. */
+  /** The node for each role (a machine name in the runbook, e.g. `survivor`). A role without a node is "unbound". */
   readonly bindings: readonly RoleBinding[];
   /** The cluster's machines. They are only used to run steps, since nothing but the runbook may change the cluster. */
   readonly cluster: Pick<Cluster, "nodes" | "workstation" | "roleEnvironment">;
@@ -18,7 +18,7 @@ export interface Target {
 export interface FollowOptions extends Target {
   readonly runbook: Runbook;
   readonly part: RunbookPart;
-  /** The runbook variant: the value selected for each of its choices. Null if the runbook has no variants. */
+  /** The value selected for each choice that steps test with `if=CHOICE:VALUE`. Null if the runbook has no choices. */
   readonly variant: Variant | null;
   /** Looks up the cluster selected by a `names=cluster` step. Returns null for an unknown name. */
   readonly findCluster?: (name: string) => Promise<Target | null>;
@@ -28,7 +28,7 @@ export interface FollowOptions extends Target {
 
 /**
  * Runs the runbook's preparation or recovery steps, and records each. After a step fails, the remaining ones are
- * recorded as skipped. Steps of other runbook variants are recorded as not chosen. Each machine keeps one shell for all
+ * recorded as skipped. Steps whose `if=` does not hold are recorded as not chosen. Each machine keeps one shell for all
  * its steps, until a step selects another cluster.
  * @returns whether every step ran and exited with 0. A failing step does not throw.
  * @throws the run's abort reason, without recording the interrupted step.
@@ -90,7 +90,7 @@ function assertValid(runbook: Runbook): void {
   );
 }
 
-/** A role's machine and its name in the ledger. Null if the role is unbound or ambiguous. */
+/** The machine for a runbook role (e.g. `survivor`) and its name in the ledger. Null if there are none or several. */
 function machineFor(role: string, { cluster, bindings }: Target): NamedMachine | null {
   if (role === WORKSTATION_ROLE) return { name: WORKSTATION_ROLE, machine: cluster.workstation };
   const [binding, ...otherBindings] = bindings.filter((candidate) => candidate.role === role);
@@ -112,7 +112,7 @@ interface NamedShell {
   readonly secrets: SecretFinder;
 }
 
-/** Keeps one open shell per machine, even if the machine has several roles. */
+/** Keeps one open shell per machine, even if the runbook refers to that machine by several names. */
 class MachineShells implements AsyncDisposable {
   readonly #options: FollowOptions;
   readonly #open = new Map<string, NamedShell>();

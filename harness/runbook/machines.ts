@@ -25,7 +25,7 @@ const MACHINE_LOCATION_PHRASE = new RegExp(
 const OPENING_PHRASE =
   /^(?:(?:then|now|next|back|first|finally|still),? )*on (?!success|failure|error)([^,:]+)(?=[,:])/i;
 
-/** Matches a remark in parentheses after "On HOST", such as "(once etcd-2 is up)". Hosts in it are not targets. */
+/** Matches a remark in parentheses after "On HOST", such as "(once etcd-2 is up)". It does not say where to run. */
 const REMARK_AFTER_HOST = new RegExp(
   String.raw`(?<=\bon \W*${HOST}\W*) \((?![^)]*\b(?:on|also|then|too|same|repeat)\b|and |or )[^)]*\b(?:until|once|after|because|while|when)\b[^)]*\)`,
   "gi",

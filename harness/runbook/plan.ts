@@ -9,7 +9,7 @@ import { passagesOf, stripMarkup, sentencesOf, type Passage } from "./passages.t
 import { stepsOf, WORKSTATION_ROLE } from "./runbook.ts";
 import { APPLY, applySettings, blockBelow, CHOICE, CONDITION, findProseStep, quoteOf, withPause } from "./prose.ts";
 
-/** One command of the plan. */
+/** One runbook command, with its line and the machine that runs it. */
 export interface Row {
   readonly line: number;
   /** The first line of the code block or paragraph that contains the command. */
@@ -24,7 +24,7 @@ export interface Row {
   readonly how: "as written" | "replaced" | "skipped";
   /** The key under `do` or `skip` in the `.drill.yaml` that replaces or skips this command. */
   readonly quote?: string;
-  /** Set if the step runs only in some runbook variants. */
+  /** Set if the step has `if=CHOICE:VALUE`, and so runs only when the drill selects that value. */
   readonly onlyIf?: StepCondition;
 }
 
@@ -46,11 +46,11 @@ export function formatQuestion({ answer, line, message }: Question, { bindingFil
   return `  ${location}: ${message}${answer === undefined ? "" : ` Answer under "${answer[0]}:"${alternative}.`}`;
 }
 
-/** A runbook's execution plan. */
+/** What a drill will do with a runbook: each command with its line and machine, and what the user must still answer. */
 export interface Plan {
   readonly rows: readonly Row[];
   readonly questions: readonly Question[];
-  /** The line numbers of sample output or settings in followed sections. `unusedLines`: blocks in other sections. */
+  /** The lines of blocks that hold sample output or settings. `unusedLines`: blocks in sections that are not run. */
   readonly samples: readonly number[];
   readonly unusedLines: readonly number[];
 }
@@ -215,7 +215,7 @@ type Override = Pick<Row, "command" | "how" | "on"> & {
 };
 type Overrides = ReadonlyMap<Passage | Command, readonly Override[]>;
 
-/** Finds the runbook text that `do` and `skip` refer to. `Heading > quote` searches only that section. */
+/** Finds the runbook text quoted under `do` and `skip` in the `.drill.yaml`. `Heading > quote` searches one section. */
 function overridesOf({ binding, text }: Source, activePassages: readonly Passage[], questions: Question[]): Overrides {
   const overrides = new Map<Passage | Command, readonly Override[]>();
   for (const bindingKey of ["do", "skip"] as const) {
@@ -322,7 +322,7 @@ function planSection(
     if (passage === overriddenBlock?.block) {
       const { command, how, quote } = overriddenBlock.by;
       const skippedRow = { block: line, part, on: null, shells: [], how: "skipped", quote } as const;
-      // The overriding paragraph's row already stands for the block's first command, so add rows only for the rest.
+      // The `.drill.yaml` replaces or skips this block. The paragraph above has the row for its first command.
       for (const candidate of commands.slice(1))
         rows.push({ ...skippedRow, line: candidate.line, command: how === "skipped" ? command : "replaced above" });
       continue;

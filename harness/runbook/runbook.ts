@@ -32,14 +32,14 @@ export interface RunbookStep {
   readonly id: string;
   /** `preparation` steps (`when=before`) come first and run before the fault. */
   readonly part: RunbookPart;
-  /** Where the step runs: a role that is bound to a node, or `workstation`. */
+  /** Where the step runs: a role such as `survivor`, which the drill assigns to a node, or `workstation`. */
   readonly role: string;
   readonly timeoutMs: number;
   /** Whether the step may change the cluster. False only for `effect=none`. */
   readonly mutates: boolean;
   /** `names=cluster`: the step's last output line selects the cluster for later steps. */
   readonly namesCluster: boolean;
-  /** `if=CHOICE:VALUE` limits the step to some runbook variants. Null if it always runs. */
+  /** `if=CHOICE:VALUE` runs the step only if the drill selects that value. Null if it always runs. */
   readonly onlyIf: StepCondition | null;
 }
 
@@ -51,7 +51,7 @@ export interface ProseBlock {
   readonly text: string;
 }
 
-/** The role of the operator's machine. Unlike other roles, it needs no node assigned to it. */
+/** The name by which a step runs on the operator's own machine, which is not a node of the cluster. */
 export const WORKSTATION_ROLE = "workstation";
 
 /** A validation error in a runbook. */
@@ -93,12 +93,12 @@ export function formatProblem(problem: RunbookProblem): string {
   return `${problem.file}:${problem.line}: ${problem.message}`;
 }
 
-/** The runbook's steps in order, optionally for one part only. */
+/** The runbook's steps in order, optionally only those before the fault or only those of the recovery. */
 export function stepsOf(runbook: Pick<Runbook, "blocks">, part: RunbookPart | null = null): readonly RunbookStep[] {
   return runbook.blocks.filter((block) => block.kind === "step").filter((step) => part === null || step.part === part);
 }
 
-/** Whether a step runs in this runbook variant. */
+/** Whether a step runs: it has no `if=CHOICE:VALUE`, or `variant` selects that value. */
 export function isChosen({ onlyIf }: Pick<RunbookStep, "onlyIf">, variant: Variant | null): boolean {
   return onlyIf === null || onlyIf.values.includes(variant?.[onlyIf.choice] ?? "");
 }

@@ -10,7 +10,7 @@ import { hasStepAttributes, planOf, type Plan, type Question, type Row } from ".
 import { isChosen, WORKSTATION_ROLE } from "./runbook.ts";
 import { quoteOf } from "./prose.ts";
 
-/** The drill environment in which a runbook runs. */
+/** What a drill offers a runbook: its machines, their names, and the files and programs on them. */
 export interface RunEnv {
   readonly nodes: readonly string[];
   readonly members: readonly string[];
@@ -62,8 +62,8 @@ const CERTIFICATE_AND_CONFIG_PATHS =
   /(?:--(?:cacert|cert|key)[= ]|ETCDCTL_(?:CACERT|CERT|KEY)=)["']?(\/[\w./-]+)|(?<![\w/])(\/etc\/[\w/.-]*etcd[\w.-]*)(?=["'\s]|$)/g;
 
 /**
- * Substitutes the values from the `.drill.yaml` into the plan, and collects all open questions. Role variables become
- * `{{NAME}}`, which the drill expands even in single quotes and over ssh.
+ * Substitutes the values from the `.drill.yaml` into the plan, and collects all open questions. Per-machine variables
+ * become `{{NAME}}`, which the drill expands even in single quotes and over ssh.
  * @param env the drill's environment. If null, the checks that depend on it are skipped.
  */
 export function resolvePlan(originalSource: Source, env: RunEnv | null): Plan {
@@ -150,7 +150,7 @@ export function dataDirsIn(commands: string): readonly string[] {
   return folders.filter((folder) => !/backup|snap|restore|[.-](?:old|new|bak|broken|db|tgz|gz)/.test(folder));
 }
 
-/** Returns the fields that mark a row as replaced, if a value changes a program or flag and not just a name or path. */
+/** Marks a command as `replaced` if a `.drill.yaml` value changes its program or a flag, not just a name or path. */
 function markReplaced({ command, how }: Row, { binding, text }: Source): Partial<Row> {
   const [quote] =
     Object.entries(binding.values ?? {}).find(([key, value]) => {

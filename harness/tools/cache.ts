@@ -98,7 +98,7 @@ export function trySaveStamps(file: string, stamps: readonly ProgramStamp[]): vo
   tryOr(() => writeStamps(file, stamps), null);
 }
 
-/** One folder of the cache. */
+/** One folder in the cache of built or downloaded programs. */
 export interface CacheEntry {
   readonly family: ProgramFamily;
   readonly machine: ToolHost;

@@ -46,7 +46,7 @@ export const DQLITE: ProgramFamily = {
   },
 };
 
-/** kine on a dqlite member, for MicroK8s' k8s-dqlite (fixtures/programs/kine/main.go). */
+/** kine (etcd's API on SQL) with an embedded dqlite member, like MicroK8s' k8s-dqlite (fixtures/programs/kine). */
 const KINE: ProgramFamily = {
   name: "kine",
   programs: [
@@ -65,11 +65,11 @@ const KINE: ProgramFamily = {
     buildTime: "2 minutes",
     linkerFlags: (version) => [`-X=main.version=${version}`],
     cgo: {
-      // The same dqlite as in `DQLITE`.
+      // The same Debian release as for `dqlite-demo` above, so that both use the same version of dqlite.
       release: "bookworm",
       packages: ["libdqlite-dev", "libraft-dev", "libsqlite3-dev", "libuv1-dev", "liblz4-dev"],
       archives: ["dqlite", "raft", "sqlite3", "uv_a", "lz4"],
-      // Without it, go-sqlite3 brings a second SQLite.
+      // Without this Go build tag, go-sqlite3 links its own copy of SQLite in addition to Debian's.
       tags: "libsqlite3",
     },
   },
@@ -149,7 +149,7 @@ const CRICTL: ProgramFamily = {
   },
 };
 
-/** Gardener's operator for etcd, and what stands in for its members' containers (fixtures/programs/etcd-druid/main.go). */
+/** Gardener's etcd operator, and a stand-in for the containers in its etcd pods (fixtures/programs/etcd-druid). */
 const DRUID: ProgramFamily = {
   name: "etcd-druid",
   programs: [

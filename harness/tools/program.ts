@@ -22,7 +22,7 @@ export interface LibraryRecord {
 
 export type Programs = readonly ResolvedProgram[];
 
-/** The result of searching one source. A lookup installs nothing, and may find a version other than the requested one. */
+/** The result of looking for programs in one place, e.g. PATH. Installs nothing, and may find another version. */
 export type Lookup =
   | { readonly kind: "ready"; readonly programs: Programs }
   /** The programs can be built or downloaded, as `how` describes. */
@@ -36,12 +36,12 @@ export interface ObtainOptions {
 
 /** A group of programs that must come from the same source, such as etcd, etcdctl and etcdutl. */
 export interface ProgramFamily {
-  /** The family's name, e.g. `etcd`. It is also the name of its folder in fixtures/programs/. */
+  /** The group's name, e.g. `etcd`. It is also the name of its folder in fixtures/programs/. */
   readonly name: string;
   readonly programs: readonly ProgramKind[];
   /** The lowest version that a drill can use, e.g. `3.5`, and the reason. */
   readonly minimum: { readonly version: string; readonly reason: string };
-  /** The sources to search, in order. */
+  /** Where to look for the programs, in order. */
   readonly sources: readonly Exclude<ProgramSourceId, "image">[];
   /** True if only some drills need these programs. */
   readonly isOptional: boolean;
@@ -59,12 +59,12 @@ export interface GoBuild {
   readonly module: string;
   /** The approximate build time to show to the user, e.g. `1-2 minutes`. */
   readonly buildTime: string;
-  /** A folder of the module to copy beside the programs, as `assets`. */
+  /** A folder in the Go module to copy next to the built programs, under the name `assets`. */
   readonly assets?: string;
   readonly linkerFlags?: (version: string) => readonly string[];
   /** If true, any published version can be built. Go verifies the modules against its checksum database. */
   readonly buildsUnpinned?: boolean;
-  /** C libraries to link statically: Debian's packages with their headers and archives, and the linker's names. */
+  /** C libraries to link statically: the Debian packages that hold them, and their names for the linker. */
   readonly cgo?: Pick<DebianPackages, "packages" | "release"> & {
     readonly archives: readonly string[];
     readonly tags: string;
@@ -89,7 +89,7 @@ export interface ProgramKind {
   readonly versionPattern?: RegExp;
 }
 
-/** The host's folders and environment. Tests pass a fake. */
+/** The host's folders and environment, used to find and build programs. Tests pass a fake. */
 export interface ToolHost {
   readonly searchPath: readonly string[];
   readonly cacheDir: string;

@@ -1,4 +1,4 @@
-/** Finds external programs. Related ones, such as etcd and etcdctl, come from the first source that has them all. */
+/** Finds external programs. Related ones, such as etcd and etcdctl, come from the first place that has them all. */
 import { DrillError, PROGRAM } from "../core/index.ts";
 import { FAMILIES } from "./families.ts";
 import {
@@ -118,7 +118,7 @@ export async function resolveFamily(
   const version = options.versions?.[family.name];
   const image = options.images?.[family.name];
   if (image !== undefined && version === undefined) return copyProgramsFromImage(family, image, machine, options);
-  /** Returns the programs, or why the source cannot provide them. */
+  /** Returns the programs from one place, such as PATH or Debian, or the reason why it cannot provide them. */
   const trySource = async (source: keyof typeof SOURCES): Promise<Programs | string> => {
     const lookup = await SOURCES[source].lookUp(family, machine, version);
     if (lookup.kind === "absent") return `${lookup.reason}. Remedy: ${lookup.remedy}.`;

@@ -160,7 +160,7 @@ async function build(target: BuildTarget, folder: string, { progress, signal }: 
   const flags = [...buildFlags(family, version)];
   if (pins === undefined) {
     await assertPublished(target, signal);
-    // Require only the family's own modules. Go resolves their dependencies and writes go.sum.
+    // List only the programs' own modules in go.mod. Go resolves their dependencies and writes go.sum.
     const requireLines = packages.map((name) => `\t${name} v${version}\n`).toSorted();
     const goMod = `module drillbook.invalid/programs/${family.name}\n\ngo 1.25.0\n\nrequire (\n${requireLines.join("")})\n`;
     writeFileSync(join(folder, "go.mod"), goMod);
@@ -193,13 +193,13 @@ async function build(target: BuildTarget, folder: string, { progress, signal }: 
     const options = { cwd: pins?.folder ?? folder, environment: GO_ENVIRONMENT, signal };
     const listing = await runCommand(machine, go.path, ["list", "-m", "-f={{.Dir}}", family.go.module], options);
     const source = join(outputOf("go list", listing).trim(), family.go.assets);
-    // File by file, because Go's folders are read-only and their copies could not be removed.
+    // Copy file by file: folders in Go's module cache are read-only, and so a copied folder could not be removed.
     for (const file of globSync("**/*.*", { cwd: source })) cpSync(join(source, file), join(folder, "assets", file));
   }
   progress(`built ${programsLabel} in ${elapsed()}`);
 }
 
-/** Unpacks the family's C libraries into `folder`, and returns the variables that make Go link them statically. */
+/** Unpacks the C libraries for a build into `folder`. Returns the variables that make Go link them statically. */
 async function cgoEnvironment(
   { family, machine }: BuildTarget,
   folder: string,
@@ -209,7 +209,7 @@ async function cgoEnvironment(
   if (cgo === undefined) return {};
   const unpacked = await unpackPackages(machine, { ...cgo, folder, signal });
   const find = (pattern: string): string[] => globSync(unpacked.map((item) => join(item.folder, "usr", pattern)));
-  // The packages' links to shared libraries lead nowhere, or to this computer's.
+  // Remove the packages' `.so` symlinks: they dangle or point to the host's libraries, and the build must be static.
   for (const link of find("lib/*/*.so")) rmSync(link);
   const flags = (flag: string, values: readonly string[]): string =>
     values.map((value) => `'${flag}${value}'`).join(" ");

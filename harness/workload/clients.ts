@@ -2,7 +2,7 @@ import type { Random } from "../core/index.ts";
 import type { UnsupportedFeatures } from "../ledger/index.ts";
 import type { Attempt, Cluster, ClusterNode, Transaction } from "../cluster/index.ts";
 
-/** The nodes that a client can use: its own member first, then the spare machines if that member fails. */
+/** The nodes that one of the drill's clients can use: its own member first, then the spare machines if that fails. */
 export interface Endpoint {
   readonly nodes: readonly string[];
   current(): string;
@@ -37,7 +37,7 @@ const CONDITIONAL_WRITE_SHARE = 0.05;
 const MIN_TRANSACTION_WRITES = 2;
 const MAX_TRANSACTION_WRITES = 3;
 
-/** How often a read by another client picks this client's newest key, where a stale read is most likely. */
+/** The probability that another client reads this client's newest key, where a stale read is most likely. */
 const NEWEST_KEY_READ_SHARE = 0.5;
 
 export interface PlannedWrite {

@@ -1,4 +1,4 @@
-/** Workload: recording clients that write and read during the drill. */
+/** The workload: clients that write and read during the drill, and record every request in the ledger. */
 export { WORKLOAD_PREFIX } from "./clients.ts";
 export { loadEnvironment, startLoad, type LoadScript } from "./load.ts";
 export { startWorkload, type Workload, type WorkloadOptions } from "./workload.ts";

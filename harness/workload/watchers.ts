@@ -16,7 +16,7 @@ const OPEN_TIMEOUT_MS = 2000;
 /** How long events are collected before they are recorded together in one ledger entry. */
 const BATCH_WINDOW_MS = 100;
 
-/** The running watchers. Stopping them records how many events each has received. */
+/** The clients that watch the drill's keys, one per member. Stopping them records how many events each has received. */
 export type Watchers = Stoppable;
 
 export function startWatchers(context: ClusterContext): Watchers {

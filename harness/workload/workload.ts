@@ -1,4 +1,4 @@
-/** The workload sends requests at a fixed rate, even if the server stalls, and never retries. */
+/** The workload: the drill's clients. They send at a fixed rate, even if the server stalls, and never retry. */
 import { once } from "node:events";
 import { DrillError, formatMs, sleepUnlessAborted, finishesWithin, type Random } from "../core/index.ts";
 import { wasServed, type OperationEntry, type StorePlan, type WorkloadPlan } from "../ledger/index.ts";
@@ -27,7 +27,7 @@ export interface WorkloadOptions extends ClusterContext {
   readonly store: StorePlan;
 }
 
-/** The running workload. Stopping it waits for operations in flight, and throws if any of them hangs. */
+/** The running clients that write and read. Stopping them waits for requests in flight, and throws if one hangs. */
 export type Workload = Stoppable;
 
 interface WorkloadClient {

@@ -12,7 +12,7 @@ const LARGE_WRITE_COUNT = 64;
 const SHARED: Partial<DrillDefinition> = {
   membership: { clusterId: "kept" },
   cluster: dqlite({ members: 3, diskBytes: DISK_BYTES }),
-  // The RTO is four times the measured time for an election, the alert and a member's start.
+  // The RTO is four times the measured time for an election, detecting the fault and a member's start.
   objectives: { rto: "2m", rpo: "0s" },
   controls: FAILED_MEMBER_CONTROLS,
 };

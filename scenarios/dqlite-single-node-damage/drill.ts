@@ -7,7 +7,7 @@ import { damagedWhileDown, type StoreDamage } from "../../harness/fault/damaged-
 import { failedAndHealthy } from "../../harness/cluster/index.ts";
 import { SELF_HEALING_DQLITE, FAILED_MEMBER_CONTROLS } from "../shared.ts";
 
-/** How long all members stay down. This is enough for the probes to confirm the fault. */
+/** How long all members stay down. This is enough for the drill's health probes to see the outage. */
 const DOWNTIME_MS = 5000;
 
 /** The expected failure if the damaged member cannot start: it stays down until an operator replaces it. */
@@ -21,14 +21,14 @@ const FAILS_TO_START: Drill["expected"] = {
     roles: failedAndHealthy,
     detection: { kind: "not-steady" },
     controls: FAILED_MEMBER_CONTROLS,
-    // Delay the alert until the downtime and the following election are over.
+    // Count the cluster as broken only if it is still unhealthy after the downtime and the following election.
     settings: { unavailableForMs: 20_000, detectWithinMs: 40_000 },
   },
 };
 
 interface DamageCase {
   readonly damage: StoreDamage;
-  /** How the member handles the damage, as a phrase for the drill's `proves` text. Null if it fails to start. */
+  /** How the member handles the damage, as a phrase for the drill's description. Null if it fails to start. */
   readonly reaction: string | null;
 }
 

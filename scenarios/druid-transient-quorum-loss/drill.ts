@@ -8,7 +8,7 @@ export default defineDrill({
   proves:
     "that an etcd run by etcd-druid heals by itself, that every API server keeps every object, and that etcd-events is unharmed",
   cluster: druid({ workloadKind: "objects" }),
-  // The operator's readiness probe fails after five periods of 5 s. Then the client service has no endpoint.
+  // etcd-druid's readiness probe fails after five periods of 5 s. Then etcd's client Service has no endpoint.
   fault: pause({ targets: "majority", temporary: { forMs: 35_000 } }),
   runbook: null,
   membership: { clusterId: "kept" },

@@ -4,7 +4,7 @@ import { fragment } from "../../harness/fault/fragment.ts";
 import { etcd, leaderAndFollowers } from "../../harness/cluster/index.ts";
 import { DEFRAGMENTATION_CONTROLS } from "../shared.ts";
 
-/** The free space to create in each database. It makes defragmenting slow enough for the probes to notice. */
+/** The free space to create in each database. It makes defragmenting slow enough for health probes to notice. */
 const FREE_BYTES = 16 * 1024 * 1024;
 
 const SHARED: Partial<DrillDefinition> = {

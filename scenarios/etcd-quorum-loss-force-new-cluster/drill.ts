@@ -51,7 +51,7 @@ export default defineCases(SHARED, {
     // The RPO allows for the writes that the survivor missed while it was paused: 700 log entries, or 3 to 7 s.
     objectives: { rto: RTO, rpo: "10s" },
     membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },
-    // Delay the alert, so that the resumed member can catch up and answer the probes before the runbook stops it.
+    // Start the runbook later, so that the resumed member can catch up and report its status before it is stopped.
     settings: { unavailableForMs: 6000 },
   },
 });

@@ -1,19 +1,19 @@
-/** Roles for the snapshot source, the member ordinals and the start order. */
+/** Maps the runbook's names for machines ("roles", such as `survivor`, `first` or `starts-1`) to the drill's nodes. */
 import { leaderAndReplacements, survivorAndReplacements, type RoleBinder } from "../../harness/cluster/index.ts";
 
-/** The roles of the three members in the order of their names, like the ordinals of a StatefulSet's pods. */
+/** The runbook's names for the three members, sorted by node name like the ordinals of a StatefulSet's pods. */
 const ORDINALS = ["first", "second", "third"] as const;
 type Ordinal = (typeof ORDINALS)[number];
 
 /** The order in which the three members are started. */
 export type StartOrder = readonly [Ordinal, Ordinal, Ordinal];
 
-/** Assigns `survivor` to the only responding member, `first` to `third` by name, and `starts-N` by start order. */
+/** Names nodes for the runbook: `survivor` (the one that answers), `first` to `third`, and `starts-N` by `order`. */
 export function rolesAfterQuorumLoss(order: StartOrder): RoleBinder {
   return withOrdinalRoles(survivorAndReplacements, order);
 }
 
-/** Like `rolesAfterQuorumLoss`, but for a healthy cluster, where the leader gets the role `survivor`. */
+/** Like `rolesAfterQuorumLoss`, but for a healthy cluster, where the runbook's `survivor` is the leader. */
 export function healthyClusterRoles(order: StartOrder): RoleBinder {
   return withOrdinalRoles(leaderAndReplacements, order);
 }

@@ -4,7 +4,7 @@ import { partition } from "../../harness/fault/partition.ts";
 import { kill, pause } from "../../harness/fault/process-fault.ts";
 import { etcd } from "../../harness/cluster/index.ts";
 
-/** How long the members are unavailable. This exceeds the election timeout (1 s) and the alert's threshold. */
+/** How long the members are down. It exceeds the election timeout (1 s) and the time needed to detect an outage. */
 const DOWNTIME_MS = 5000;
 
 const SHARED: Partial<DrillDefinition> = {

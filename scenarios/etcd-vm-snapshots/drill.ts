@@ -8,13 +8,13 @@ const CHOICES = { leader: ["stays", "changes"] } as const satisfies Drill["choic
 
 const SHARED: Partial<DrillDefinition> = {
   // Keep as many log entries in memory as etcd 3.5 does. With 3.6's default of 5,000 (etcd-io/etcd#18825), the leader
-  // would sometimes send a snapshot, which repairs the stuck member by chance.
+  // would sometimes send a snapshot, which by chance repairs a member that is stuck after its VM's restore.
   cluster: etcd({ members: 3, flags: ["--snapshot-count=100000", "--snapshot-catchup-entries=100000"] }),
   choices: CHOICES,
   variant: { leader: "stays" },
   ...ALL_MACHINES_LOST,
   preparation: nodesByName,
-  // The RTO exceeds the convergence timeout, so that a stuck cluster is not also reported as a missed RTO.
+  // The RTO exceeds the drill's wait for a healthy cluster, so that a stuck cluster does not also miss the RTO.
   objectives: { rto: "160s", rpo: "1m" },
   membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },
 };

@@ -8,7 +8,7 @@ import { goodAndNew, nodesByName } from "../../harness/cluster/index.ts";
 import { MICROK8S_DRILL_DEFAULTS } from "../microk8s-runbook.ts";
 
 const CHOICES = {
-  /** Whether a new machine gets only the good node's data, or also the old machine's saved files. */
+  /** Whether a new machine gets only the surviving node's data, or also the old machine's saved files. */
   files: ["copied", "kept"],
 } as const satisfies Drill["choices"];
 

@@ -17,7 +17,7 @@ const CHOICES = {
     "last-closed-segment-missing",
     "open-segment-truncated",
   ],
-  /** What the operator does with existing files that are not in the archive of the good node's data. */
+  /** What the operator does with a node's old files that the copy of an intact node's data does not overwrite. */
   leftovers: ["stay", "removed", "emptied"],
   /** Whether the damaged node is the second or the last node to start. */
   order: ["second", "last"],

@@ -5,9 +5,9 @@ import { goodAndBehind } from "../../harness/cluster/index.ts";
 import { MICROK8S_DRILL_DEFAULTS } from "../microk8s-runbook.ts";
 
 const CHOICES = {
-  /** Where the first attempt is interrupted. */
+  /** The point at which the first attempt to follow the runbook is interrupted. */
   off: ["copy", "unpacked", "started"],
-  /** Whether the second attempt reuses the first attempt's archive or creates a new one. */
+  /** Whether the second attempt reuses the first one's archive of the intact node's data, or creates a new one. */
   archive: ["first", "anew"],
 } as const satisfies Drill["choices"];
 

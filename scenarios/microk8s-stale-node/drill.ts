@@ -13,16 +13,16 @@ import { fallBehind } from "../../harness/fault/fall-behind.ts";
 import { goodAndBehind } from "../../harness/cluster/index.ts";
 import { MICROK8S_DRILL_DEFAULTS } from "../microk8s-runbook.ts";
 
-/** The runbook's choices, and variants of the disaster. */
+/** The decisions that the runbook leaves to the operator, and variants of the disaster. */
 const CHOICES = {
   /** How the stale node (`behind`) and the two other nodes (`others`) were stopped. */
   behind: ["killed", "stopped"],
   others: ["crashed", "halted"],
   /** How much the stale node missed: a few writes, or several segments and a snapshot. */
   missed: ["few", "many"],
-  /** Whether the operator picks the good node by file names or by log contents. */
+  /** Whether the operator picks the node to copy from by its file names or by the contents of its Raft log. */
   source: ["names", "log"],
-  /** What the operator does with existing files that are not in the archive of the good node's data. */
+  /** What the operator does with a node's old files that the copy of another node's data does not overwrite. */
   leftovers: ["stay", "removed", "emptied"],
   /** Whether the stale node is the second or the last node to start. */
   order: ["second", "last"],
@@ -75,7 +75,7 @@ function expectedOutcomeOf(variant: StaleNodeVariant): Drill["expected"] {
       reason: "the copied log segments overlap the stale node's own, so that node cannot start",
       docsHeading: "Closed segments of two nodes do not go together",
     };
-  // Stale entries win only if the source stopped cleanly, so that the copy leaves the old open segments in place, and
+  // Stale entries win only if the copied node stopped cleanly, so that the old open segments stay in place, and
   // the stale node starts before a leader is elected.
   if (behind === "killed" && leftovers !== "emptied" && others === "halted" && order === "second")
     return {
@@ -111,7 +111,7 @@ function staleNodeCase(variant: StaleNodeVariant): DrillDefinition {
   };
 }
 
-/** Always include the case where stale entries win, even if the pairwise selection omits it. */
+/** The variant in which stale Raft entries win. It always runs, though only a sample of all combinations does. */
 const STALE_ENTRIES_WIN_VARIANT: StaleNodeVariant = {
   behind: "killed",
   others: "halted",

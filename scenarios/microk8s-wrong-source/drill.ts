@@ -4,7 +4,7 @@ import { fallBehind } from "../../harness/fault/fall-behind.ts";
 import { goodAndBehind } from "../../harness/cluster/index.ts";
 import { MICROK8S_DRILL_DEFAULTS } from "../microk8s-runbook.ts";
 
-/** Whether the destination folders are emptied before the copy. */
+/** Whether the other nodes' data folders are emptied before the stale node's data is copied into them. */
 const CHOICES = { leftovers: ["stay", "emptied"] } as const satisfies Drill["choices"];
 
 export default allVariants(CHOICES).map((variant) =>

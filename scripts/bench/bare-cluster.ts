@@ -1,5 +1,5 @@
 /**
- * The drill's disaster and recovery without Drillbook: one plain bash script that starts three members, kills two, and
+ * The etcd-quorum-loss drill without Drillbook: one plain bash script that starts three members, kills two, and
  * runs the runbook's blocks one after the other. Drillbook only creates the certificates and settings beforehand.
  */
 import { readFile, symlink, writeFile } from "node:fs/promises";
@@ -20,7 +20,7 @@ const RUNBOOK_PATH = "scenarios/etcd-quorum-loss/runbook.md";
 /** About as many writes as a drill makes before its fault: 200 per second for 6 s, plus the probes. */
 const WRITES_BEFORE_FAULT = 1500;
 
-/** Runs the script in a new `folder`. Returns each step's duration by id and the elapsed `total`, in milliseconds. */
+/** Breaks and recovers etcd with plain bash in `folder`. Returns each step's duration by id and the `total`, in ms. */
 export async function timeBareRecovery(folder: string): Promise<Record<string, number>> {
   const members = await createMemberFolders(folder, 3);
   for (const { name, path } of await resolvePrograms(["etcd", "etcdctl", "etcdutl"], { progress: console.log }))

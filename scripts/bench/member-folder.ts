@@ -41,7 +41,7 @@ export async function createMemberFolders(folder: string, count: number): Promis
   return nodes;
 }
 
-/** Opens the workload's client to member n1. */
+/** Connects to member n1 with the etcd client that drills use for their writes. */
 export function connectToN1(folder: string): ReturnType<typeof etcdClient> {
   const paths = [LAYOUT.authority, LAYOUT.clientCertificate, LAYOUT.clientKey];
   const [ca, cert, key] = paths.map((path) => readFileSync(join(folder, "n1", path)));

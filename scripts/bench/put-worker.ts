@@ -1,5 +1,5 @@
 /**
- * `node put-worker.ts JSON`: sends puts with the workload's client, hash and ledger, and prints a PutReport.
+ * `node put-worker.ts JSON`: sends puts to etcd, hashing and recording them as a drill does. Prints a PutReport.
  * Each connection sends its next put as soon as the previous one is answered, as in fixtures/k6/puts.js.
  */
 import { join } from "node:path";
@@ -13,7 +13,7 @@ export interface PutOptions {
   readonly folder: string;
   readonly connections: number;
   readonly durationMs: number;
-  /** Splits the run into this many time slices, which alternate between recording and not recording. Default: 1. */
+  /** Splits the run into this many time slices, which alternate between ledger on and ledger off. Default: 1. */
   readonly slices?: number;
   /** How many extra ledger entries to append, in bursts of 1,000. Default: none. */
   readonly burstEntries?: number;

@@ -1,4 +1,4 @@
-/** Benchmarks against a real etcd: recording overhead, and workload throughput compared with k6. */
+/** Benchmarks on a real etcd: the cost of writing the ledger, and the throughput of Drillbook's client against k6. */
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
@@ -30,7 +30,7 @@ export async function benchAppend(folder: string, rounds: number): Promise<reado
   ];
 }
 
-/** Compares the workload's client with k6. The two take turns writing to the same etcd member. */
+/** Compares the throughput of Drillbook's etcd client with k6. The two take turns writing to the same member. */
 export async function benchK6(folder: string, rounds: number): Promise<readonly string[]> {
   const [k6] = await resolvePrograms(["k6"], { progress: console.log });
   await using _etcd = await startEtcd(folder);

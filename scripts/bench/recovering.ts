@@ -11,7 +11,7 @@ const ELECTION_THRESHOLD_MS = 2500;
 type StepTimes = Record<string, number>;
 
 /**
- * Runs the bash script and the drill alternately, and sums the median duration of each step. Elections slow a step at
+ * Runs a runbook alternately in plain bash and in a drill, and sums each step's median time. Elections slow a step at
  * random, so each step is compared either in rounds with an election or in rounds without one.
  */
 export async function benchRecovery(outDir: string, rounds: number): Promise<readonly string[]> {
@@ -46,7 +46,7 @@ function withGaps({ total = NaN, ...steps }: StepTimes): StepTimes {
   return { ...steps, gaps: total - sum(Object.values(steps)) };
 }
 
-/** Runs the drill and returns the duration of each step. Throws unless the drill passes. */
+/** Runs the etcd-quorum-loss drill and returns the duration of each runbook step. Throws unless the drill passes. */
 async function timedDrill(outDir: string, seed: number): Promise<StepTimes> {
   const args = ["harness/cli/drillbook.js", "run", "etcd-quorum-loss", `--seed=${seed}`, `--out=${outDir}`, "--json"];
   const { runbook, timeline } = parseResult((await execa(process.execPath, args)).stdout);

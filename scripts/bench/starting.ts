@@ -5,7 +5,7 @@ import { execa } from "execa";
 import { readLedger } from "../../harness/ledger/index.ts";
 import { resultRow, measureRounds } from "./figures.ts";
 
-/** Starts the drill once a round, and interrupts it as soon as its cluster is steady. */
+/** Times the startup of the etcd-quorum-loss drill `rounds` times, interrupting it once its cluster is healthy. */
 export async function benchStart(folder: string, rounds: number): Promise<readonly string[]> {
   const measured = await measureRounds(rounds, async (round) => {
     const out = join(folder, String(round));

@@ -13,7 +13,7 @@ export interface KernelFolders {
 }
 export const KERNEL_FOLDERS: KernelFolders = { cgroupFolder: "/sys/fs/cgroup", procFolder: "/proc" };
 
-/** The name of the engine's cgroup, which sits directly below the root of each cgroup hierarchy. */
+/** The cgroup of the Docker engine that these scripts start. It sits directly below the root of each hierarchy. */
 const ENGINE_CGROUP = "drillbook-engine";
 /** dockerd's `cgroup-parent`. */
 export const CONTAINERS_CGROUP: string = `/${ENGINE_CGROUP}/containers`;
@@ -27,14 +27,14 @@ export function cgroupHierarchyPath({ cgroupFolder }: KernelFolders): string | u
   return existsSync(join(cgroupFolder, "cgroup.controllers")) ? cgroupFolder : undefined;
 }
 
-/** Creates the daemons' cgroup and returns the path of its cgroup.procs. */
+/** Creates the cgroup for dockerd and containerd, and returns the path of its cgroup.procs. */
 export function createDaemonsCgroup(kernel: KernelFolders): string {
   const folder = join(engineCgroupPath(kernel), "daemons");
   mkdirSync(folder, { recursive: true });
   return join(folder, "cgroup.procs");
 }
 
-/** All pids in the engine's cgroup and its child cgroups. Empty if the cgroup does not exist. */
+/** All pids in the Docker engine's cgroup and its child cgroups. Empty if the cgroup does not exist. */
 export function enginePids(kernel: KernelFolders): readonly number[] {
   return folderAndDescendants(engineCgroupPath(kernel)).flatMap((folder) =>
     readOrEmpty(join(folder, "cgroup.procs")).split("\n").filter(Boolean).map(Number),
@@ -52,7 +52,7 @@ export function thawEngineCgroups(kernel: KernelFolders): void {
   }
 }
 
-/** Kills all processes in the engine's cgroup. Returns the pids that remain after `timeoutMs`. */
+/** Kills all processes in the Docker engine's cgroup. Returns the pids that remain after `timeoutMs`. */
 export async function killEngineProcesses(kernel: KernelFolders, timeoutMs: number): Promise<readonly number[]> {
   const deadlineMs = performance.now() + timeoutMs;
   for (;;) {
@@ -67,7 +67,7 @@ export async function killEngineProcesses(kernel: KernelFolders, timeoutMs: numb
   }
 }
 
-/** Removes the empty cgroup from every hierarchy. Returns the paths that remain. */
+/** Removes the Docker engine's empty cgroup from every hierarchy. Returns the paths that remain. */
 export function removeEngineCgroups(kernel: KernelFolders): readonly string[] {
   const hierarchies = [kernel.cgroupFolder, ...subfolders(kernel.cgroupFolder)];
   // Symlinks such as cpu -> cpu,cpuacct can list a cgroup twice.

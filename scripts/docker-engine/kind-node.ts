@@ -23,7 +23,7 @@ interface Options {
 
 const NODE_BUILD_CONTEXT = fileURLToPath(new URL("kind-node", import.meta.url));
 
-/** The base of the component images, with iptables and a shell. Also replaces kind's network and volume helpers. */
+/** The base image for kube-proxy, etcd and the like, with iptables and a shell. Also replaces kind's helper images. */
 const TOOLS_IMAGE = "drillbook/node-tools:latest";
 const STORAGE_IMAGE = "drillbook/local-path-provisioner:latest";
 const BASE_IMAGE = "debian:bookworm-slim";
@@ -73,7 +73,7 @@ const ADDON_FAMILIES = [
   }),
 ];
 
-/** The containers beside the nodes: each image's Debian packages, and the rest of its Dockerfile. */
+/** For kind's load balancer and the image registry: a line of Debian packages, then the rest of the Dockerfile. */
 const RECIPE_BY_SERVICE_IMAGE = {
   // kind later writes a config for 100,000 connections. `-n` lowers that number to fit the limit on open files.
   [LOAD_BALANCER_IMAGE]: String.raw`haproxy procps
@@ -173,7 +173,7 @@ async function saveComponentImages({ docker, pathOf, work }: BuildContext, image
   await docker("save", "--output", join(work, IMAGE_ARCHIVE_NAME), TOOLS_IMAGE, STORAGE_IMAGE, ETCD_IMAGE, ...images);
 }
 
-/** Builds the node image, as yet without the preloaded component images. */
+/** Builds kind's node image, as yet without the Kubernetes images that get preloaded into it. */
 async function buildEmptyNodeImage(
   { docker, engine, pathOf, signal, work }: BuildContext,
   version: string,
@@ -193,7 +193,7 @@ async function buildEmptyNodeImage(
   await docker("build", "--network", "host", "--tag", EMPTY_NODE_IMAGE, context);
 }
 
-/** Runs the empty node image, imports the component images into its containerd, and commits it as kind's node image. */
+/** Starts the bare node image, imports the Kubernetes images into its containerd, and commits it as kind's image. */
 async function preloadComponentImages({ docker, engine, work }: BuildContext): Promise<void> {
   const name = `drillbook-kind-node-${process.pid}`;
   try {

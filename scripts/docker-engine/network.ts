@@ -6,13 +6,13 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { CommandResult } from "../../harness/tools/command.ts";
 
-/** Runs a host program or one bundled with the engine. */
+/** Runs a host program or one that was downloaded with the Docker engine. */
 export type CommandRunner = (file: string, ...args: readonly string[]) => Promise<CommandResult>;
 
 /** The default network's bridge. Interface names are limited to 15 characters. */
 export const DEFAULT_BRIDGE = "drillbook0";
 
-/** The address range that RFC 2544 reserves for benchmarks. Drills use its lower half, this engine the upper. */
+/** The address range that RFC 2544 reserves for benchmarks. Drills use its lower half, this dockerd the upper. */
 const BENCHMARK_RANGE = "198.18.0.0/15";
 const BRIDGE_RANGE = "198.19.0.0/24";
 const BRIDGE_ADDRESS = "198.19.0.1/24";
@@ -32,7 +32,7 @@ const ACCEPT_BRIDGED_RULE = [
 ];
 
 /**
- * Creates the bridge, and the iptables rule if forwarding is blocked.
+ * Creates Docker's default bridge, and an iptables rule that allows its traffic if forwarding is blocked.
  * @throws if the bridge name or its addresses are in use, or a command fails.
  */
 export async function setUpNetwork(run: CommandRunner): Promise<void> {

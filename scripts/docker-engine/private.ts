@@ -1,4 +1,4 @@
-/** Starts, stops and inspects the private Docker engine. */
+/** Starts, stops and inspects the private Docker engine: a dockerd that runs from the cache, without installation. */
 import { spawn } from "node:child_process";
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -20,7 +20,7 @@ import {
 import { ADDRESS_POOL, DEFAULT_BRIDGE, tearDownNetwork, setUpNetwork, type CommandRunner } from "./network.ts";
 import { engineEnvironment, fetchPrograms } from "./programs.ts";
 
-/** The timeout for the engine's start, which usually takes up to 6 s. */
+/** The timeout for dockerd's start, which usually takes up to 6 s. */
 const START_TIMEOUT_MS = 60_000;
 const EXIT_TIMEOUT_MS = 15_000;
 /** The timeout for `docker rm`. Processes that outlast this timeout are killed through the cgroup. */
@@ -30,14 +30,14 @@ const POLL_MS = 200;
 /** containerd hard-codes this path for shim sockets, so the engine mounts a private tmpfs over it. */
 const SHIM_FOLDER = "/run/containerd";
 
-/** Contains the engine's socket, state and log. */
+/** Contains the Docker engine's socket, state and log. */
 const runFolder = join(PRIVATE_DOCKER_HOST.replace("unix://", ""), "..");
 /** This file identifies the process that is starting the engine. It is removed once the engine is up. */
 const starterFile = join(runFolder, "starter.json");
 const stateFile = join(runFolder, "state.json");
 const logFile = join(runFolder, "dockerd.log");
 
-/** The contents of state.json. */
+/** What state.json records about the started dockerd: its process and its data root. */
 interface EngineState extends ProcessIdentity {
   readonly dataFolder: string;
 }
@@ -57,7 +57,7 @@ export function engineStatus(): EngineStatus {
   return existsSync(runFolder) || pids.length > 0 ? { kind: "left", state } : { kind: "stopped" };
 }
 
-/** Starts the engine, which must be fully stopped. Cleans up and throws on failure or abort. */
+/** Starts Drillbook's own Docker engine, which must be fully stopped. Cleans up and throws on failure or abort. */
 export async function startPrivateEngine(options: {
   progress(line: string): void;
   readonly signal: AbortSignal;
@@ -134,7 +134,7 @@ function daemonSettings(dataFolder: string): object {
 }
 
 /**
- * Stops the engine and removes everything but its images. Idempotent, and works after a crash.
+ * Stops Drillbook's own Docker engine and removes everything but its images. Idempotent, and works after a crash.
  * @throws with a list of any leftovers.
  */
 export async function stopPrivateEngine(): Promise<void> {
@@ -183,7 +183,7 @@ function commandRunner(): CommandRunner {
   return (file, ...args) => runCommand(machine, file, args, { environment, timeoutMs: 20_000 });
 }
 
-/** Returns the private engine, or undefined if it does not answer. */
+/** Returns a client for the Docker engine that this script starts, or undefined if it does not answer. */
 async function findPrivateEngine(): Promise<DockerEngine | undefined> {
   const machine = localHost();
   const engine = await findEngine({

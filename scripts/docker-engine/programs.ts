@@ -20,7 +20,7 @@ const PACKAGES_BY_RELEASE: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-/** Why this host cannot run a private engine and how to fix that, or undefined if it can. */
+/** Why this host cannot run Drillbook's own Docker engine and how to fix that, or undefined if it can. */
 export function whyEngineUnavailable(
   machine: ToolHost,
   kernel: KernelFolders = KERNEL_FOLDERS,
@@ -36,7 +36,7 @@ export function whyEngineUnavailable(
   return reason === undefined ? undefined : `the engine's programs are Debian's, and ${reason}`;
 }
 
-/** Downloads the programs unless they are cached. @throws on failure or abort. */
+/** Downloads Docker, runc and iptables unless they are cached. @throws on failure or abort. */
 export async function fetchPrograms(
   machine: ToolHost,
   { progress, signal }: { progress(line: string): void; readonly signal: AbortSignal },
@@ -62,7 +62,7 @@ export async function fetchPrograms(
   if (!existsSync(folder)) renameSync(stagingDir, folder);
 }
 
-/** Environment variables for running the unpacked programs. */
+/** Environment variables for running Docker and iptables from their unpacked Debian packages. */
 export function engineEnvironment(machine: ToolHost): Readonly<Record<string, string>> {
   const folder = privateProgramsFolder(machine);
   // Debian's name of the architecture, in the paths of its libraries.

@@ -19,7 +19,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   judge: ["core", "ledger", "measure"],
   report: ["core", "ledger", "measure", "judge"],
   history: ["core", "ledger", "judge", "report"],
-  // drill/ needs measure/ to detect steady state as the verdict does, and judge/ to select the checks.
+  // drill/ needs measure/ to decide as the verdict does when a cluster is healthy, and judge/ to select the checks.
   drill: ["core", "ledger", "tools", "machine", "cluster", "workload", "fault", "runbook", "measure", "judge"],
   // inspect/ is a standalone tool that shares nothing with the drills.
   inspect: [],

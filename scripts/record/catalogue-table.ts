@@ -2,11 +2,11 @@
 import { z } from "zod";
 import { folderOf } from "../../harness/cli/catalogue.ts";
 
-/** The kinds of campaign run: normal, with control runs, or with an empty runbook. */
+/** How `npm run campaign:catalogue` runs each drill: normally, with `--controls`, or with an empty runbook. */
 export const RUN_KINDS = ["drill", "controls", "empty runbook"] as const;
 export type RunKind = (typeof RUN_KINDS)[number];
 
-/** One run of the campaign. */
+/** The result of one drill run by `npm run campaign:catalogue`: a line of docs/catalogue-runs.ndjson. */
 export type CatalogueRow = z.infer<typeof ROW_SCHEMA>;
 
 const ROW_SCHEMA = z.strictObject({
@@ -22,7 +22,7 @@ const ROW_SCHEMA = z.strictObject({
   summary: z.string(),
 });
 
-/** Parses one line of the results file. @throws if it is invalid. */
+/** Parses one line of docs/catalogue-runs.ndjson. @throws if it is invalid. */
 export function parseRow(line: string): CatalogueRow {
   return ROW_SCHEMA.parse(JSON.parse(line));
 }

@@ -21,7 +21,7 @@ export function invariantsDocument(): string {
   return `${DOCUMENT_INTRO}${rows.join("\n")}\n`;
 }
 
-/** Formats a check's source as a Markdown link. A path below docs/ becomes relative to that folder. */
+/** Links, in Markdown, to the document that justifies a check. A path below docs/ becomes relative to that folder. */
 function sourceLink(address: string): string {
   if (address.startsWith("docs/")) return `([${address}](${address.slice("docs/".length)}))`;
   return `(<${address}>)`;

@@ -24,7 +24,7 @@ export interface DeckhouseOptions {
   readonly privateRegistry?: boolean;
 }
 
-/** A stand-in for `d8Path`, Deckhouse's CLI. Runbooks use only `d8 k`, which runs kubectl. */
+/** A stand-in for `d8`, Deckhouse's CLI. Runbooks use only `d8 k`, which runs kubectl. */
 const D8_SCRIPT = `#!/bin/sh
 [ "$1" = k ] || { echo "d8: only \\"d8 k\\" exists in a drill" >&2; exit 127; }
 shift
@@ -49,7 +49,7 @@ export function deckhouse(options: DeckhouseOptions): System {
     id: "deckhouse",
     files: undefined,
     programs: ["kind", "kubectl", ...NODE_PROGRAMS],
-    // List no programs, so that the runbook's commands are not validated: most of them run inside a pod.
+    // List no programs, so that the runbook's commands are not checked against `--help`: most run inside a pod.
     commandLines: { programs: {} },
     needs: ["containers"],
     images: [
@@ -62,9 +62,9 @@ export function deckhouse(options: DeckhouseOptions): System {
     unsupported: UNSUPPORTED_FOR_OBJECTS,
     settings: {
       ...OBJECT_SETTINGS,
-      // Probe less often, because each probe also hashes all of Kubernetes' own data.
+      // Poll the members' status less often, because each poll also hashes all of Kubernetes' own data.
       clusterProbePeriodMs: 500,
-      // The cluster must stay steady for longer, because the kubelet takes seconds to notice a changed manifest.
+      // The cluster must stay healthy for longer than usual: the kubelet takes seconds to notice a changed manifest.
       holdForMs: 10_000,
       steadyWithinMs: 90_000,
       convergeWithinMs: RESTART_TIMEOUT_MS,

@@ -5,7 +5,7 @@ import type { RunContext } from "../../core/index.ts";
 import { RUN_LABEL, runDocker, type EngineAddress } from "../../machine/index.ts";
 import type { KindCluster } from "../kind/kind.ts";
 
-/** The CNCF distribution registry. Without registry access, `npm run docker-engine -- kind-node` builds it. */
+/** The image of the CNCF's registry server. If it cannot be pulled, `npm run docker-engine -- kind-node` builds it. */
 export const REGISTRY_IMAGE = "registry:2";
 
 /** Makes containerd read each registry's address from a file (containerd, docs/hosts.md). */
@@ -16,12 +16,12 @@ config_path = "/etc/containerd/certs.d"`;
 const LOGIN = "drill:drill";
 const HTPASSWD = "drill:$2b$04$drillbookdrillbookdrieJQhAtANp/iAejoZ6/XMfvkE42hYo9wW";
 
-/** The images have 600 MB. */
+/** The timeout for pushing the control plane's images (600 MB) to the registry. */
 const PUSH_TIMEOUT_MS = 300_000;
 
 const CONFIG_DIR = "/etc/docker/registry";
 
-/** Starts the registry, moves the first node's control plane images there, and stores the login in Deckhouse's secret. */
+/** Starts a private registry, pushes the first node's control plane images to it, and stores its login in a Secret. */
 export async function startRegistry(cluster: KindCluster, engine: EngineAddress, run: RunContext): Promise<void> {
   const folder = join(run.workDir, "registry");
   await mkdir(folder);

@@ -13,7 +13,7 @@ import { openHttp, type HttpExchange } from "./http.ts";
 
 export interface DqliteClientOptions {
   readonly clientUrl: string;
-  /** The timeout per request, including the wait for the write lock. */
+  /** The timeout per request, including the wait for `lock`, which allows only one write at a time. */
   readonly timeoutMs: number;
   readonly lock: WriteLock;
   /** Reads a key from the member's own copy of the database, without asking the leader. */
@@ -92,7 +92,7 @@ export const failureOf = (reply: HttpExchange): Failure => classify(OUTCOME_TABL
 // unlike MicroK8s, `dqlite-demo` does not retry them. The lock expires, so that a write to a hung member cannot block
 // writes to the other members.
 
-/** How long the lock may be held: longer than a healthy write (p99: 35 ms), but shorter than a probe's timeout. */
+/** How long a writer may hold the lock: above a healthy write (p99: 35 ms), but below a write probe's timeout. */
 const LOCK_TIMEOUT_MS = 400;
 
 const UNLOCKED = 0;

@@ -12,9 +12,9 @@ import { openHttp } from "./http.ts";
 export interface DqliteOptions {
   /** The number of members. They are named n1, n2, ... */
   readonly members: number;
-  /** Extra machines with a unit file but no member. Default: 0. */
+  /** Extra machines that have the systemd unit but run no member. Default: 0. */
   readonly spares?: number;
-  /** Gives each member a separate disk of this size. Requires the capability `own-disks`. */
+  /** Gives each member a separate disk of this size. Requires the host capability `own-disks`. */
   readonly diskBytes?: number;
   /** Extra commands to install on every node, such as `microk8s`. Maps each command's name to its file. */
   readonly nodeCommands?: Readonly<Record<string, string>>;
@@ -36,7 +36,7 @@ const DQLITE_SETTINGS: Partial<SystemSettings> = {
   // Low rates, because dqlite handles one write at a time and each can take 160 ms on a shared disk.
   writesPerSecond: 15,
   readsPerSecond: 10,
-  // Probe less often, because each probe is a write too.
+  // Probe availability less often, because each probe is a write too.
   serviceProbePeriodMs: 300,
   // Long timeouts, because clients back off while they look for the leader (go-dqlite internal/protocol/connector.go).
   convergeWithinMs: 60_000,
@@ -91,7 +91,7 @@ async function provisionDqlite(
   return dqliteCluster(nodes, workstation, run);
 }
 
-/** The node that `dqlite-demo` makes of a machine. */
+/** Describes a machine as a node of a `dqlite-demo` cluster: its URLs, paths and systemd service. */
 export function toClusterNode(machine: Node, { runId }: Pick<RunContext, "runId">, isMember: boolean): ClusterNode {
   const { api, db } = memberAddressOf(machine);
   return {
@@ -173,7 +173,7 @@ export function dqliteUnit(member: MemberAddress, joinTargets: readonly MemberAd
   return snapUnit(DQLITE_SERVICE, command);
 }
 
-/** The unit of one of MicroK8s' services. By default, what is killed stays down. */
+/** Builds the systemd unit of a MicroK8s service. By default, systemd does not restart the service when it dies. */
 export function snapUnit(service: string, command: string, restart: "no" | "on-failure" = "no"): string {
   return `[Unit]
 Description=Service for snap application ${service.replace("snap.", "")}

@@ -1,4 +1,4 @@
-/** MicroK8s with its API: on each node, kube-apiserver on kine on a dqlite member (docs/fidelity.md). */
+/** A MicroK8s control plane. Each node's kube-apiserver stores its data in dqlite through kine, an etcd shim. */
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { DrillError, formatMs, type RunContext } from "../../core/index.ts";
@@ -10,20 +10,20 @@ import { kubeconfig, toSec1 } from "../rke/pki.ts";
 import { dqliteCluster } from "./dqlite-cluster.ts";
 import { memberAddressOf, toClusterNode, dqlite, DQLITE_SERVICE, snapUnit, type DqliteOptions } from "./dqlite.ts";
 
-/** In MicroK8s, this service also runs the kubelet and the controllers. */
+/** The systemd service that runs kube-apiserver. In real MicroK8s, it also runs the kubelet and the controllers. */
 const API_SERVICE = "snap.microk8s.daemon-kubelite";
 const API_PORT = 16443;
 const CERTS = "/var/snap/microk8s/current/certs";
 const KUBECONFIG = "/var/snap/microk8s/current/credentials/client.config";
 
-/** A first start takes a second on an idle machine. */
+/** The timeout for a dqlite member's first start, which takes a second on an idle host. */
 const START_TIMEOUT_MS = 60_000;
-/** The API server waits up to a minute for open requests. */
+/** The timeout for stopping an API server, which waits up to a minute for open requests. */
 const API_STOP_TIMEOUT_MS = 75_000;
 
 type MicroK8sOptions = Pick<DqliteOptions, "members" | "nodeCommands">;
 
-/** A MicroK8s cluster. Clients write objects, each through one node's API server. */
+/** A MicroK8s cluster. Each of the drill's clients writes Kubernetes objects through one node's API server. */
 export function microk8s(options: MicroK8sOptions): System {
   const store = dqlite(options);
   const { revisions: _revisions, deletes: _deletes, watches: _watches, ...unsupported } = store.unsupported;
@@ -34,11 +34,11 @@ export function microk8s(options: MicroK8sOptions): System {
     unsupported: { ...unsupported, ...UNSUPPORTED_FOR_OBJECTS },
     settings: {
       ...OBJECT_SETTINGS,
-      // A write or probe adds 20 kB to the log. At these rates the first 8 MiB segment is still open at the fault, so
-      // that chance does not decide which files the nodes have.
+      // Each write or probe adds 20 kB to dqlite's Raft log. At these low rates, the log's first 8 MiB file is not yet
+      // full when the fault hits, so the nodes have the same files in every run.
       writesPerSecond: 10,
       serviceProbePeriodMs: 1000,
-      // Above the period, or the time between two probes counts as an outage.
+      // Must exceed `serviceProbePeriodMs`, or the gap between two probes would count as an outage.
       serviceProbeTimeoutMs: 2000,
       // Three API servers start slowly on two cores.
       steadyWithinMs: 180_000,
@@ -70,14 +70,14 @@ async function provisionMicroK8s(
     await waitForSocket(node, run);
   }
   await Promise.all(machines.map(async (machine) => machine.start(API_SERVICE, "harness")));
-  // Loaded on demand: the Kubernetes client has a thousand files.
+  // Import the Kubernetes client only when needed, because it is slow to load.
   const { objectCluster } = await import("../kubernetes/object-cluster.ts");
   const store = dqliteCluster(nodes, workstation, run);
   return {
     ...objectCluster({ store, apiUrlOf: ({ clientUrl }) => clientUrl, authority, admin, run }),
-    // kine listens on a socket that only its own node reaches.
+    // Clients cannot bypass the API server, because the store (kine) listens only on a Unix socket on its node.
     openMemberClient: null,
-    // Restarts the API server too. Otherwise its cache would answer the read-back, whatever the store has kept.
+    // Restart the API server too. Otherwise its cache would answer reads and hide data that dqlite has lost.
     restart: async (name) => {
       const node = nodeNamed(nodes, name);
       await stopMember({ ...node, process: API_SERVICE }, run, API_STOP_TIMEOUT_MS);
@@ -87,7 +87,7 @@ async function provisionMicroK8s(
   };
 }
 
-/** Every node gets the same files, under MicroK8s' names. */
+/** Generates the certificates, keys and kubeconfig. Every node gets the same files, at MicroK8s' paths. */
 async function makeCredentials(runId: string, nodes: readonly ClusterNode[]) {
   const ca = await (await import("../authority.ts")).makeAuthority(`drillbook ${runId} ca`);
   const addresses = ["127.0.0.1", ...nodes.map(({ machine }) => machine.address)];
@@ -108,7 +108,7 @@ async function makeCredentials(runId: string, nodes: readonly ClusterNode[]) {
   return { admin, authority: ca.certificate, files };
 }
 
-/** A member without `joinTarget` starts a new cluster. */
+/** Writes the systemd units of dqlite and the API server. Without `joinTarget`, the member starts a new cluster. */
 async function installServices(node: ClusterNode, joinTarget: ClusterNode | undefined): Promise<void> {
   const { clientUrl, configuration, dataDir, machine } = node;
   const { db } = memberAddressOf(machine);
@@ -129,10 +129,10 @@ async function installServices(node: ClusterNode, joinTarget: ClusterNode | unde
     `--service-account-key-file=${CERTS}/serviceaccount.key`,
     `--service-account-signing-key-file=${CERTS}/serviceaccount.key`,
     "--service-cluster-ip-range=10.152.183.0/24",
-    // Without it, the drill's watches hold every stop up for a minute.
+    // Without this flag, the drill's open watches delay every shutdown by a minute.
     "--shutdown-watch-termination-grace-period=1s",
   ];
-  // An API server exits if its store does not answer soon after its start, as on the first node of a stopped cluster.
+  // Restart on failure: an API server exits if dqlite has no quorum yet, as on the first node to be started again.
   const unit = snapUnit(API_SERVICE, apiServer.join(" "), "on-failure");
   await machine.writeFile(`etc/systemd/system/${API_SERVICE}.service`, unit);
 }
@@ -141,7 +141,7 @@ function socketOf({ dataDir }: ClusterNode): string {
   return `${dataDir}/kine.sock`;
 }
 
-/** kine listens only after its member has joined and the table exists. */
+/** Waits for the socket of kine (dqlite's etcd API), which appears once the member has joined and its table exists. */
 async function waitForSocket(node: ClusterNode, { clock, signal }: RunContext): Promise<void> {
   const deadlineMs = clock.nowMs() + START_TIMEOUT_MS;
   while (!(await node.machine.exists(socketOf(node)))) {

@@ -1,10 +1,10 @@
-/** Assigns runbook roles based on the nodes' data folders, never on the injected fault. */
+/** Decides which dqlite node a runbook calls `good`, `behind` etc., from the data folders and never from the fault. */
 import type { MemberStatus } from "../../ledger/index.ts";
 import type { RoleBinder } from "../cluster.ts";
 
 /**
- * How the operator picks the node to copy data from. `names`: by the highest number in a file name, then by mtime.
- * `log`: by the last term and index among undamaged folders. `mistaken`: picks the shortest log.
+ * How a person following the runbook picks the node to copy from. `names`: by the highest number in a file name, then
+ * by mtime. `log`: by the last Raft term and index among undamaged folders. `mistaken`: picks the shortest log.
  */
 export type SourceStrategy = "names" | "log" | "mistaken";
 
@@ -14,7 +14,7 @@ interface RankedNode {
   readonly summary: string;
 }
 
-/** Assigns `good` (the node to copy data from), `behind` (the most outdated node) and `other`. Ties go by name. */
+/** Names nodes for the runbook: `good` (to copy data from), `behind` (the most outdated), `other`. Ties go by name. */
 export function goodAndBehind(strategy: SourceStrategy): RoleBinder {
   return (statuses) => {
     const ranking = statuses

@@ -25,7 +25,7 @@ const POLL_INTERVAL_MS = 100;
 /** The least time that must remain for a retry. A shorter attempt would time out and hide the real error. */
 const MIN_ATTEMPT_MS = 1000;
 
-/** Reads a member's keys. Waits for the marker write first, so that replication lag does not look like data loss. */
+/** Reads a member's keys. First waits for the drill's final write, so that lag does not look like data loss. */
 export async function* scanKeys(
   target: DumpTarget,
   { marker, prefix, timeoutMs }: ScanOptions,

@@ -1,6 +1,6 @@
 /**
- * Gardener's two etcd clusters of a control plane, `etcd-main` and `etcd-events`, run by the real etcd-druid on kind.
- * docs/fidelity.md says what stands in for the members' containers.
+ * The two etcd clusters of a Gardener control plane, `etcd-main` and `etcd-events`, run on kind by the real etcd-druid
+ * operator. The containers in the members' pods are stand-ins (docs/fidelity.md).
  */
 import { execFile } from "node:child_process";
 import { globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -21,20 +21,20 @@ import {
   type HostedEtcdOptions,
 } from "../kind/hosted-etcd.ts";
 
-/** As in the examples of etcd-druid's runbook, where some commands name no namespace. */
+/** etcd-druid's runbook needs the default namespace, because some of its commands name none. */
 const NAMESPACE = "default";
 const MAIN = { name: "etcd-main", memberNames: ["etcd-main-0", "etcd-main-1", "etcd-main-2"] };
-/** One member is enough to show harm, and saves CPU. */
+/** The etcd cluster for Kubernetes events. One member saves CPU, and is enough to show whether a runbook harms it. */
 const EVENTS = { name: "etcd-events", memberNames: ["etcd-events-0"] };
 
 const IMAGE = "drillbook/druid:latest";
 const IMAGE_PROGRAMS = ["etcd", "etcdctl", "etcdutl", "etcd-druid", "druid-stand-in"];
 const MANIFESTS = new URL("../../../fixtures/druid/", import.meta.url);
 
-/** The operator's default folder for the backup provider `Local`, and the bucket in etcd.yaml. */
+/** The backup folder on the kind node: etcd-druid's default for the provider `Local`, plus etcd.yaml's bucket name. */
 const BUCKET = "etc/gardener/local-backupbuckets/backups";
 
-/** etcd-druid with the `Etcd` resources etcd-main (three members) and etcd-events. The workstation has `kubectl`. */
+/** The etcd-druid operator on kind, with two etcd clusters: etcd-main (three members) and etcd-events (one). */
 export function druid({ workloadKind }: HostedEtcdOptions): System {
   const system = hostedEtcd(workloadKind, MAIN.memberNames);
   return {
@@ -42,7 +42,7 @@ export function druid({ workloadKind }: HostedEtcdOptions): System {
     id: "druid",
     programs: [...system.programs, ...IMAGE_PROGRAMS],
     secondCluster: EVENTS,
-    // The operator's readiness probes make a recovery last minutes, so fewer and more patient probes lose nothing.
+    // A recovery under etcd-druid takes minutes, so the drill can afford lower rates and longer timeouts.
     settings: {
       ...system.settings,
       writesPerSecond: 20,
@@ -62,7 +62,7 @@ async function provision(workloadKind: HostedEtcdOptions["workloadKind"], option
   await loadImage(host, options.programs);
   mkdirSync(join(host.cluster.rootDir, BUCKET), { recursive: true });
   await installChart(host, join(dirname(options.programs["etcd-druid"] ?? ""), "assets"));
-  // Before the operator starts: a running one at times missed a new `Etcd` and never reconciled it.
+  // Create the `Etcd` resources before etcd-druid starts: once running, it sometimes never reconciled a new one.
   await Promise.all([createEtcd(host, MAIN), createEtcd(host, EVENTS)]);
   const [SHELL_REPOSITORY = "", SHELL_TAG = ""] = ETCD_IMAGE.split(":");
   const [store, secondCluster] = await Promise.all([
@@ -86,7 +86,7 @@ async function provision(workloadKind: HostedEtcdOptions["workloadKind"], option
   };
 }
 
-/** Imports an image of the static programs into the node. It is written as `docker save` would, so the engine keeps nothing. */
+/** Packs etcd, etcd-druid and their tools into an image and loads it into the kind node. Docker stores no copy. */
 async function loadImage({ cluster, engine, run }: Host, programs: ProvisionOptions["programs"]): Promise<void> {
   const folder = join(cluster.rootDir, "image");
   mkdirSync(folder);
@@ -109,12 +109,12 @@ async function loadImage({ cluster, engine, run }: Host, programs: ProvisionOpti
   await runDocker(engine, ["exec", cluster.containerId, ...load]);
 }
 
-/** Installs the CRDs, permissions and webhook rules of the operator's own Helm chart. */
+/** Installs the CRDs, permissions and webhook rules from etcd-druid's Helm chart, without running Helm. */
 async function installChart(host: Host, chart: string): Promise<void> {
   const templates = "{charts/crds/templates/*,templates/{clusterrole,rolebinding,serviceaccount,validating-*}}.yaml";
   const manifests = globSync(join(chart, templates)).map((file) =>
     readFileSync(file, "utf8")
-      // These files need no Helm: each condition is true with the webhook enabled, and there are two values.
+      // Render the templates by hand: drop the `{{ if }}` lines, which all hold here, and fill in the few values.
       .replaceAll(/^ *\{\{.*\}\}$/gm, "")
       .replaceAll("{{ .Release.Namespace }}", NAMESPACE)
       .replaceAll(/\{\{ \S+\.webhook\.port \}\}/g, "9443")
@@ -125,7 +125,7 @@ async function installChart(host: Host, chart: string): Promise<void> {
   await host.cluster.kubectl(["wait", "crd", "--all", "--for=condition=Established"]);
 }
 
-/** Creates an `Etcd` resource and its certificates. */
+/** Creates an `Etcd` custom resource, from which etcd-druid builds a cluster, and the Secrets with its certificates. */
 async function createEtcd(host: Host, { memberNames, name }: typeof MAIN): Promise<void> {
   const peers = memberNames.map((pod) => `${pod}.${name}-peer.${NAMESPACE}.svc`);
   await host.apply([
@@ -135,7 +135,7 @@ async function createEtcd(host: Host, { memberNames, name }: typeof MAIN): Promi
   await host.applyFile(new URL("etcd.yaml", MANIFESTS), { IMAGE, NAME: name, MEMBERS: String(memberNames.length) });
 }
 
-/** Waits until the operator has started the members of an `Etcd` resource. */
+/** Waits until etcd-druid has started the members of an `Etcd` custom resource, and returns them as a cluster. */
 async function awaitMembers(host: Host, { memberNames: members, name }: typeof MAIN): Promise<Cluster> {
   const processTagOf = (pod: string): string => `/var/etcd/data/${host.run.runId}-${pod}.json`;
   const layout = { name, members, service: `${name}-peer`, claim: name, dataDir: "new.etcd", processTagOf };

@@ -10,11 +10,11 @@ export interface EtcdOptions {
   readonly members: number;
   /** The cluster's name. Default: `etcd`. */
   readonly name?: string;
-  /** A second cluster that no fault touches. It shares the CA, so one workstation reaches both. Default: none. */
+  /** An extra etcd cluster that the runbook should not harm. It shares the first one's CA. Default: none. */
   readonly secondCluster?: { readonly name: string; readonly members: number };
   /** Extra machines without a member. Default: none. */
   readonly spares?: number;
-  /** What a spare starts with: certificates and a configuration (`configured`, the default) or neither (`bare`). */
+  /** What each extra machine starts with: certificates and a configuration (`configured`, default) or neither. */
   readonly spareMachines?: "configured" | "bare";
   /**
    * Where the CA's private key is stored. `with-members` puts it on every member's machine, as kubeadm does.
@@ -96,7 +96,7 @@ export function etcd(options: EtcdOptions): System {
   };
 }
 
-/** Scales timeouts with the data size: each cluster probe hashes all data, and each member reads it at startup. */
+/** Scales timeouts with the data size: each status poll hashes all data, and each member reads it at startup. */
 function settingsForDataSize({ data, flags = [] }: EtcdOptions): System["settings"] {
   if (data === undefined) return {};
   const gigabytes = (data.gigabytes ?? 0) + (data.snapshot === undefined ? 0 : statSync(data.snapshot).size / 1e9);

@@ -113,7 +113,7 @@ export const ETCDCTL_TLS_VARIABLES: Readonly<Record<string, string>> = {
   ETCDCTL_KEY: `/${LAYOUT.clientKey}`,
 };
 
-/** Workstation variables for multiple clusters: `CLUSTERS`, and each one's endpoints, e.g. `EVENTS_ENDPOINTS`. */
+/** The shell variables of a drill with several clusters: `CLUSTERS`, and each one's URLs, e.g. `EVENTS_ENDPOINTS`. */
 export function multiClusterEnv(
   endpointsByCluster: Readonly<Record<string, readonly string[]>>,
 ): Readonly<Record<string, string>> {

@@ -38,7 +38,7 @@ export interface ClusterSpec
   readonly flagsOf: (node: string) => readonly string[];
 }
 
-/** Provisions the cluster and the optional second one, and starts their members. */
+/** Creates the machines of one or two etcd clusters, and starts their members. */
 export async function provisionEtcd(
   primary: ClusterSpec,
   secondCluster: ClusterSpec | null,
@@ -52,7 +52,7 @@ export async function provisionEtcd(
     secondCluster === null ? [] : await createNodes(secondCluster, { ...options, recorder: secondRecorder });
   for (const node of nodes) recordNode(node, { ...options, recorder });
   for (const node of otherNodes) recordNode(node, { ...options, recorder: secondRecorder });
-  // The workstation boots while the members start. After an error, wait for that boot before the teardown begins.
+  // Boot the machine for client tools while the members start. After an error, await that boot before the teardown.
   const workstationBoot = substrate.createWorkstation({ name: "workstation", programs });
   const workstationBootSettled = Promise.allSettled([workstationBoot]);
   await using _waitForBootOnExit = { [Symbol.asyncDispose]: async () => void (await workstationBootSettled) };
@@ -166,7 +166,7 @@ async function generateData(cluster: Cluster, gigabytes: number, { clock, signal
   }
 }
 
-/** Attaches the second cluster to the first. Each gives the runbook its own `CLUSTER` and `CLUSTER_ENDPOINTS`. */
+/** Sets `cluster.secondCluster`. Each of the two gives the runbook its own `CLUSTER` and `CLUSTER_ENDPOINTS`. */
 function pairClusters(cluster: Cluster, secondCluster: Cluster): Cluster {
   const withClusterEnv = (target: Cluster): Pick<Cluster, "roleEnvironment"> => ({
     roleEnvironment: (bindings) => ({
@@ -223,7 +223,7 @@ interface NodeSetup {
   readonly token: string;
 }
 
-/** Installs etcd's systemd unit, certificates and configuration. A `bare` spare machine gets only the unit. */
+/** Installs etcd's unit, certificates and configuration. With `spareMachines: "bare"`, a spare gets only the unit. */
 async function configureNode(
   node: ClusterNode,
   { cluster, members, token }: NodeSetup,

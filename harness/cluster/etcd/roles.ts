@@ -46,23 +46,23 @@ function numberRoles(role: string, statuses: Statuses, overrides: Partial<RoleBi
   }));
 }
 
-/** Assigns no roles. Used by drills without a runbook. */
+/** For drills without a runbook: gives no node a role such as `survivor`. */
 export const noRoles: RoleBinder = () => [];
 
-/** Assigns roles before the fault: `backed-up` is the first member by name; `new-1`, `new-2`... are the spares. */
+/** Names nodes for the runbook, before the fault: `backed-up` (first member), `new-1`, `new-2`... (spare machines). */
 export const backedUpAndNew: RoleBinder = (statuses) => {
   const firstMember = sortedByNode(statuses).find(reportsMemberId);
   const reason = firstMember === undefined ? "no member answers" : describeStatus(firstMember);
   return [{ role: "backed-up", node: firstMember?.node ?? null, reason }, ...spareMachines(statuses)];
 };
 
-/** Assigns roles before the fault: `member-1`, `member-2`... to the members and `new-1`, `new-2`... to the spares. */
+/** Names nodes for the runbook, before the fault: `member-1`, `member-2`... and, for spare machines, `new-1`... */
 export const membersAndNew: RoleBinder = (statuses) => [
   ...numberRoles("member", sortedByNode(statuses).filter(reportsMemberId)),
   ...spareMachines(statuses),
 ];
 
-/** Assigns `leader`, and `follower-1`, `follower-2`... in name order. Without a leader, no role gets a node. */
+/** Names nodes for the runbook: `leader`, `follower-1`, `follower-2`... Without a leader, no name gets a node. */
 export const leaderAndFollowers: RoleBinder = (statuses) =>
   leaderAndReplacements(statuses).map(({ role, ...binding }) => ({
     role: role === "survivor" ? "leader" : role.replace("replacement", "follower"),
@@ -79,7 +79,7 @@ function describeStatus(status: MemberStatus): string {
   return `${status.node} does not answer (${status.reason ?? "it reports no member id"})`;
 }
 
-/** Assigns `new-1`, `new-2`... to the spares. Call before the fault: afterwards, spares look like lost machines. */
+/** Names the spare machines `new-1`, `new-2`... Call before the fault: afterwards, they look like lost members. */
 export const spareMachines: RoleBinder = (statuses) => {
   const otherStatuses = sortedByNode(statuses).filter((status) => !reportsMemberId(status));
   // A spare machine refuses connections. A node that fails in another way may be a slow member, so assign no roles.
@@ -123,7 +123,7 @@ export const failedAndHealthy: RoleBinder = (statuses) => {
   return bindFailed(statuses, reason, outlier);
 };
 
-/** Assigns roles on a healthy cluster: the leader gets the role `failed`. */
+/** For a healthy cluster: makes the leader the node that the runbook calls `failed`. */
 export const leaderAsFailed: RoleBinder = (statuses) => {
   const leader = statuses.find(isLeader);
   return bindFailed(statuses, leader === undefined ? "no member leads" : `${leader.node} leads`, leader);

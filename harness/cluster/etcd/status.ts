@@ -74,7 +74,7 @@ async function fetchQuotaFromMetrics(channel: Pick<Channel, "page">, timeoutMs: 
 }
 
 /**
- * Reads all keys from one member, at the revision that the marker write has on that member. This revision can differ
+ * Reads all keys from one member, at the revision that the drill's final write has on it. This revision can differ
  * between members that have diverged. If any page fails, the result is marked incomplete.
  */
 export async function* scanKeys(

@@ -39,7 +39,7 @@ shift
 exec kubectl exec --stdin $options "$pod" -- "$@"
 `;
 
-/** HyperShift's hosted control plane `my-cluster` with etcd members etcd-0 to etcd-2. The workstation has `oc` and `kubectl`. */
+/** The etcd (etcd-0 to etcd-2) of a HyperShift hosted control plane `my-cluster`. Runbooks get `oc` and `kubectl`. */
 export function hypershift({ workloadKind }: HostedEtcdOptions): System {
   return {
     ...hostedEtcd(workloadKind, MEMBERS),

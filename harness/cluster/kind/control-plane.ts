@@ -24,13 +24,13 @@ export interface ControlPlaneOptions {
   readonly run: RunContext;
 }
 
-/** A control plane node. Disposing it stops watching its etcd. */
+/** A control plane node of a kind cluster. Disposing it stops recording the starts and exits of its etcd. */
 export interface ControlPlane extends Node, Disposable {
   /** Lists processes that were started from a shell and are still running, as `NODE: PID COMMAND`. */
   leftRunning(): readonly string[];
 }
 
-/** The variables of root's shell on the node. The certificate paths are kubeadm's defaults. */
+/** The environment of root's shell on a control plane node. The certificate paths are kubeadm's defaults. */
 const SHELL_ENVIRONMENT = {
   HOME: "/root",
   PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
@@ -40,7 +40,7 @@ const SHELL_ENVIRONMENT = {
   ETCDCTL_KEY: "/etc/kubernetes/pki/etcd/healthcheck-client.key",
 };
 
-/** Wraps the node and starts recording its etcd processes. Its container is privileged: root there is host root. */
+/** Wraps a kind node as a drill machine and records its etcd's starts and exits. Root there is root on the host. */
 export function controlPlane(
   node: KindNode,
   { engine, harnessAddress, recorder, run }: ControlPlaneOptions,

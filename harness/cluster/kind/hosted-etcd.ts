@@ -1,4 +1,4 @@
-/** The etcd of a hosted control plane: a StatefulSet on a kind cluster, and API servers that use it. */
+/** Runs etcd as a StatefulSet on a kind cluster, with API servers that use it, as HyperShift and Gardener do. */
 import { generateKeyPairSync } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
@@ -13,22 +13,22 @@ import { recordNode } from "../members.ts";
 import { createKindCluster, KIND_NODE_IMAGE, type KindCluster } from "./kind.ts";
 import { podNode, watchPodProcesses, type PodProcesses } from "./pod-node.ts";
 
-/** OKD's image of etcd: HyperShift's runbook wants bash and the tools in /usr/bin, which registry.k8s.io/etcd lacks. */
+/** OKD's etcd image. HyperShift's runbook needs bash and etcd's tools in /usr/bin, which registry.k8s.io/etcd lacks. */
 export const ETCD_IMAGE = "quay.io/openshift/origin-etcd:4.20";
 
 const PROCESS = "etcd";
 const API_SERVERS = new URL("../../../fixtures/kind/api-servers.yaml", import.meta.url);
 
-/** In measurements, a pod restart took 3 to 12 s. */
+/** The timeout for restarting an etcd pod, which usually takes 3 to 12 s. */
 const RESTART_TIMEOUT_MS = 90_000;
 const POLL_INTERVAL_MS = 200;
 
 export interface HostedEtcdOptions {
-  /** Whether the workload writes keys to etcd or objects to three API servers. */
+  /** Whether the drill's clients write keys directly to etcd, or Kubernetes objects through three API servers. */
   readonly workloadKind: "keys" | "objects";
 }
 
-/** What all systems with a hosted etcd declare. */
+/** The requirements and drill settings shared by HyperShift and etcd-druid, which both run etcd as pods on kind. */
 export function hostedEtcd(
   workloadKind: HostedEtcdOptions["workloadKind"],
   members: readonly string[],
@@ -37,7 +37,7 @@ export function hostedEtcd(
     ...etcd({ members: members.length }),
     files: undefined,
     programs: ["kind", "kubectl"],
-    // Skip command validation, since kubectl's help format differs from etcd's.
+    // Do not check the runbook's commands against `--help`, since kubectl's help format differs from etcd's.
     commandLines: { programs: {} },
     needs: ["containers"],
     images: [KIND_NODE_IMAGE],
@@ -49,7 +49,7 @@ export function hostedEtcd(
       writesPerSecond: 50,
       readsPerSecond: 20,
       serviceProbePeriodMs: 100,
-      // Longer than the kubelet needs to find a crash loop.
+      // An outage must outlast the time that the kubelet needs to detect a crash loop.
       unavailableForMs: 15_000,
       steadyWithinMs: 60_000,
       convergeWithinMs: 60_000,
@@ -59,22 +59,22 @@ export function hostedEtcd(
   };
 }
 
-/** The kind cluster that hosts a control plane in one namespace. */
+/** A kind cluster, and the namespace in it where the etcd under test and its API servers run as pods. */
 export interface Host extends Pick<ProvisionOptions, "recorder" | "run"> {
   readonly cluster: KindCluster;
   readonly engine: EngineAddress;
   readonly namespace: string;
   readonly workstation: Machine;
   readonly authority: Authority;
-  /** Applies objects, or manifests in YAML. */
+  /** Runs `kubectl apply` in `namespace`, on a list of Kubernetes objects or on YAML text. */
   apply(manifests: readonly object[] | string): Promise<unknown>;
-  /** Applies a file, with values for each `${NAME}` in it. */
+  /** Runs `kubectl apply` on a YAML file, after replacing each `${NAME}` in it with `values[NAME]`. */
   applyFile(file: URL, values?: Readonly<Record<string, string>>): Promise<unknown>;
   /** Waits until the StatefulSet exists and has this many ready pods. */
   awaitReady(statefulSet: string, pods: number): Promise<void>;
 }
 
-/** Creates the cluster, and a workstation that is logged in to it and has `kubectl` and `tools`. */
+/** Creates a kind cluster, and a machine for the runbook with a kubeconfig, kubectl and the extra programs `tools`. */
 export async function createHost(
   { programs, recorder, run, substrate }: ProvisionOptions,
   namespace: string,
@@ -106,24 +106,24 @@ export async function createHost(
   };
 }
 
-/** An object of the core API group. */
+/** Builds the manifest of a Kubernetes `v1` object, such as a Secret or a Service. */
 export function resource(kind: string, name: string, fields: object = {}): object {
   return { apiVersion: "v1", kind, metadata: { name }, ...fields };
 }
 
-/** The names in a StatefulSet of etcd. */
+/** The Kubernetes names and the data folder of an etcd cluster that runs as a StatefulSet. */
 export interface EtcdLayout extends Pick<Cluster, "name">, Pick<ClusterNode, "dataDir"> {
-  /** The pods. */
+  /** The names of the etcd pods, e.g. `etcd-0`. */
   readonly members: readonly string[];
-  /** The headless service. */
+  /** The name of the headless Service that gives the pods their DNS names. */
   readonly service: string;
-  /** The volume claim template. */
+  /** The name of the StatefulSet's volume claim template for etcd's data. */
   readonly claim: string;
-  /** Default: the pod's name. */
+  /** Returns a command-line argument that identifies a pod's etcd process in /proc. Default: the pod's name. */
   readonly processTagOf?: (pod: string) => string;
 }
 
-/** Presents the pods that `deploy` starts as a cluster. */
+/** Calls `deploy`, which must start the etcd pods, and returns those pods as a `Cluster` that a drill can use. */
 export async function startEtcd(host: Host, layout: EtcdLayout, deploy: () => Promise<void>): Promise<Cluster> {
   const { authority, cluster, namespace, workstation, run } = host;
   const { claim, dataDir, members, service } = layout;
@@ -162,8 +162,8 @@ export async function startEtcd(host: Host, layout: EtcdLayout, deploy: () => Pr
 }
 
 /**
- * Starts API servers that reach `store` through its client service.
- * @returns a function that sends the workload through them; it needs one server for each member.
+ * Starts `count` kube-apiserver pods that reach the etcd cluster `store` through the Service named `service`.
+ * @returns a function that makes a `Cluster` whose clients use these API servers. It needs one server per etcd member.
  */
 export async function startApiServers(
   host: Host,
@@ -192,14 +192,14 @@ export async function startApiServers(
     const pods = store.nodes.map((_, ordinal) => `${name}-${ordinal}`);
     const urls = await expose(host, pods, 6443);
     const admin = await authority.issue({ name: "admin", organization: "system:masters", usages: ["client"] });
-    // Loaded on demand: the Kubernetes client has a thousand files.
+    // Import the Kubernetes client only when needed, because it is slow to load.
     const { objectCluster } = await import("../kubernetes/object-cluster.ts");
     const apiUrlOf = (node: ClusterNode): string => urls[store.nodes.indexOf(node)] ?? "";
     return objectCluster({ store, apiUrlOf, authority: authority.certificate, admin, run });
   };
 }
 
-/** A secret with `ca.crt`, and with `tls.crt` and `tls.key` for a server and client at these addresses. */
+/** Builds a Secret with `ca.crt` and a new server and client certificate (`tls.crt`, `tls.key`) for `addresses`. */
 export async function tlsSecret(
   { authority }: Host,
   name: string,
@@ -223,7 +223,7 @@ async function expose({ cluster, namespace }: Host, pods: readonly string[], por
   return ports.split(" ", pods.length).map((nodePort) => `https://${cluster.address}:${nodePort}`);
 }
 
-/** Deletes the pod, as a rolling restart does; its StatefulSet makes it again with the same volume. */
+/** Deletes an etcd pod, and waits until its StatefulSet has recreated it with the same volume and etcd runs again. */
 async function restartPod(name: string, { cluster, namespace }: Host, processes: PodProcesses): Promise<void> {
   processes.markDeleted(name, "harness");
   await cluster.kubectl(["delete", "pod", `--namespace=${namespace}`, name]);

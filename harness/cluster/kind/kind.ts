@@ -15,7 +15,7 @@ import {
   type RunNetwork,
 } from "../../machine/index.ts";
 
-/** The default image of kind 0.30. Without registry access, `npm run docker-engine -- kind-node` builds it. */
+/** The default node image of kind 0.30. If it cannot be pulled, `npm run docker-engine -- kind-node` builds it. */
 export const KIND_NODE_IMAGE = "kindest/node:v1.34.0";
 
 /** The image of the load balancer that kind 0.30 puts in front of several control planes. */
@@ -58,7 +58,7 @@ export interface KindCluster extends KindNode {
   readonly network: RunNetwork;
   readonly kubeconfig: string;
   kubectl(args: readonly string[], input?: string): Promise<string>;
-  /** Makes the API reachable from the workstation, and gives root there an admin kubeconfig. */
+  /** Makes the Kubernetes API reachable from the given machine, and gives root there an admin kubeconfig. */
   logIn(workstation: Machine): Promise<void>;
 }
 
@@ -67,7 +67,7 @@ export function controlPlaneNames(count: number): readonly string[] {
   return Array.from({ length: count }, (_, index) => `master-${index}`);
 }
 
-/** Creates a cluster and waits until its nodes are ready. @throws DrillError `environment` if kind fails. */
+/** Creates a kind cluster and waits until its nodes are ready. @throws DrillError `environment` if kind fails. */
 export async function createKindCluster({
   config,
   controlPlanes = 1,
@@ -158,7 +158,7 @@ exec "$docker" "\${args[@]}"
     kubeconfig,
     kubectl: async (args, input) => runTool("kubectl", args, KUBECTL_TIMEOUT_MS, input),
     logIn: async (workstation) => {
-      // kind has a separate network, so connect its API endpoint to the machines' network too.
+      // kind has its own Docker network, so also connect its API endpoint to the network of the drill's machines.
       const address = workstation.address.replace(/\d+$/, "200");
       const apiContainer = controlPlanes === 1 ? firstNode.containerId : loadBalancer.container;
       await runDocker(engine, ["network", "connect", `--ip=${address}`, `drillbook-${run.runId}`, apiContainer]);

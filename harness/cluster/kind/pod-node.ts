@@ -21,7 +21,7 @@ import type { KindCluster } from "./kind.ts";
 export interface PodNodeOptions {
   readonly name: string;
   readonly cluster: Pick<KindCluster, "address" | "rootDir">;
-  /** The end of the volume's folder name: `<namespace>_<PVC name>`. */
+  /** The suffix of the folder name of the pod's persistent volume: `<namespace>_<PVC name>`. */
   readonly volume: string;
   readonly processes: PodProcesses;
 }
@@ -29,7 +29,7 @@ export interface PodNodeOptions {
 /** Where kind's default storage class keeps volumes (local-path-provisioner). */
 const VOLUMES_DIR = "var/local-path-provisioner";
 
-/** Presents a pod as a node whose disk is the pod's volume. The disk's path changes when the claim is recreated. */
+/** Wraps a pod as a drill node whose disk is the pod's volume. The disk's path changes when the PVC is recreated. */
 export function podNode({ cluster, name, processes, volume }: PodNodeOptions): Node {
   const volumesDir = join(cluster.rootDir, VOLUMES_DIR);
   const currentVolumePath = (): string => {
@@ -47,7 +47,7 @@ interface KubeletNodeOptions extends Pick<Node, "address" | "name"> {
   readonly diskOf: () => string;
 }
 
-/** Creates a node whose member the kubelet starts. It has files and a process, but no shell or network faults. */
+/** Creates a drill node whose etcd the kubelet starts. It has files and a process, but no shell or network faults. */
 export function kubeletNode({ address, diskOf, name, processes }: KubeletNodeOptions): Node {
   const hostPath = (path: string): string => join(diskOf(), path);
   const rejectAsUnsupported = async (): Promise<never> => {
@@ -92,7 +92,7 @@ export function kubeletNode({ address, diskOf, name, processes }: KubeletNodeOpt
 export interface PodProcessesOptions {
   readonly cluster: Pick<KindCluster, "containerId" | "rootDir">;
   readonly namespace: string;
-  /** The names of the pods to watch. In each pod, both the container and its program must be named `process`. */
+  /** The pods to watch. In each, the container and its program must have the name given in `process`, e.g. `etcd`. */
   readonly pods: readonly string[];
   readonly process: string;
   /** Whether the pods are static pods on the host network. `pods` then lists their nodes' names. Default: false. */

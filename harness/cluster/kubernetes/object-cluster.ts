@@ -1,4 +1,4 @@
-/** Sends the workload through each host's API server. Member status and restarts still use etcd. */
+/** Routes the drill's clients through each node's Kubernetes API server. Status and restarts still go to the store. */
 import { createSecureContext } from "node:tls";
 import type { RunContext } from "../../core/index.ts";
 import { MARKER_MISSING, type StoredKey } from "../../ledger/index.ts";
@@ -11,7 +11,7 @@ import { keyOf, NAMESPACE, parseObject } from "./object.ts";
 import { openObjectWatch } from "./watch.ts";
 
 export interface ObjectClusterOptions {
-  /** The underlying etcd cluster. Disposing the Kubernetes cluster also disposes it. */
+  /** The etcd or dqlite cluster behind the API servers. Disposing the Kubernetes cluster also disposes it. */
   readonly store: Cluster;
   readonly apiUrlOf: (node: ClusterNode) => string;
   /** The CA certificate in PEM format. */
@@ -64,7 +64,7 @@ export function objectCluster({ admin, apiUrlOf, authority, run, store }: Object
 
 const POLL_INTERVAL_MS = 100;
 
-/** Reads all objects from the API server's cache. Waits for the marker write, so lag does not look like data loss. */
+/** Reads all objects from the API server's cache. Waits for the drill's final write, so lag is not taken for loss. */
 async function* scanObjects(
   api: Api,
   { marker, prefix, timeoutMs }: ScanOptions,
@@ -99,7 +99,7 @@ async function* scanObjects(
   };
 }
 
-/** Converts an object to a stored key. If the workload did not write it, its value is empty, so the checks flag it. */
+/** Converts an object to a key and value. If the drill did not write it, its value is empty, so the checks flag it. */
 function toStoredKeys(object: Parameters<typeof parseObject>[0]): readonly StoredKey[] {
   const storedObject = parseObject(object);
   const name = object.metadata?.name;

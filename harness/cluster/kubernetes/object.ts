@@ -1,5 +1,5 @@
 /**
- * Stores each workload key as a PodTemplate object, because no controller acts on that kind. Unlike with a ConfigMap, a
+ * Stores each of the drill's keys as a PodTemplate, because no controller acts on that kind. Unlike with a ConfigMap, a
  * delete returns a revision, and `generation` counts the changes (kubernetes, pkg/registry/core/podtemplate). An
  * object's `resourceVersion` is etcd's mod revision (apiserver, pkg/storage/etcd3/store.go).
  */
@@ -7,7 +7,7 @@ import type { V1PodTemplate } from "@kubernetes/client-node";
 import type { UnsupportedFeatures } from "../../ledger/index.ts";
 import type { SystemSettings } from "../cluster.ts";
 
-/** The namespace for the workload's objects. It exists as soon as the API server is up. */
+/** The namespace for the objects that the drill's clients write. It exists as soon as the API server is up. */
 export const NAMESPACE = "default";
 
 export const RESOURCE = "podtemplates";
@@ -15,7 +15,7 @@ export const RESOURCE = "podtemplates";
 const VALUE_ANNOTATION = "drillbook/value";
 
 export interface StoredObject {
-  /** The stored value, or null if the workload did not write this object. */
+  /** The stored value, or null if the drill's clients did not write this object. */
   readonly value: string | null;
   readonly revision: string;
   readonly version: string | null;

@@ -51,7 +51,7 @@ export function watchMemberContainers(options: NodeContext & { readonly engine: 
   const spawnDocker = (args: readonly string[], output: number | "pipe"): ChildProcess => {
     const env = { ...process.env, ...engineEnvironment(engine) };
     const child = spawn(engine.client, args, { env, stdio: ["ignore", output, output === "pipe" ? "ignore" : output] });
-    child.on("error", () => {}); // Without this listener, a failed spawn would crash the worker.
+    child.on("error", () => {}); // Without this listener, a failed spawn would crash the drill.
     dockerProcesses.add(child);
     child.once("exit", () => dockerProcesses.delete(child));
     return child;

@@ -31,7 +31,7 @@ export interface RkeOptions {
   readonly members: number;
   /** Extra machines without cluster components. Default: 0. */
   readonly spares?: number;
-  /** What the workload writes: keys directly to etcd, or Kubernetes objects through the API servers. */
+  /** What the drill's clients write: keys directly to etcd, or Kubernetes objects through the API servers. */
   readonly workloadKind: "keys" | "objects";
   /** Extra commands to install on every machine, such as `runlike`. Maps each command's name to its file. */
   readonly nodeCommands?: Readonly<Record<string, string>>;
@@ -67,7 +67,7 @@ export function rke(options: RkeOptions): System {
   };
 }
 
-/** Creates the machines and starts the members. A spare gets Docker, the images and RKE's files, but no containers. */
+/** Creates the machines and starts the members. Spare machines get Docker, images and files, but no containers. */
 async function provisionRke(
   { memberNames, nodeNames }: System,
   spec: RkeOptions,

@@ -59,7 +59,7 @@ describe("a folder that is whole", () => {
       lastIn: "open-1",
       beyond: null,
       committedAtLeast: 20n,
-      reconfiguredAt: null,
+      forcedReconfigIndex: null,
       snapshots: [{ position: { term: 2n, index: 20n } }],
       findings: [],
     });
@@ -306,7 +306,7 @@ describe("what is wrong", () => {
   test("members given by hand leave their mark, which is no damage", () => {
     const mark = closedSegment([{ term: 1, kind: 3, data: encodeMemberList(SERVERS.slice(0, 1)) }]);
     const report = read({ ...withoutFile(withoutFile(WHOLE, "open-1"), "open-2"), [closedSegmentName(31, 31)]: mark });
-    expect(report).toMatchObject({ reconfiguredAt: 31n, last: { term: 1n, index: 31n }, servers: { length: 1 } });
+    expect(report).toMatchObject({ forcedReconfigIndex: 31n, last: { term: 1n, index: 31n }, servers: { length: 1 } });
     expect(kinds(report)).toEqual(["note"]);
   });
 });

@@ -39,7 +39,7 @@ export function readDqlite(view: FolderView): StoreReport {
     servers: (membershipChange && readMembers(membershipChange.data)) ?? newestSnapshot?.servers ?? [],
     currentTerm,
     committedAtLeast: newestSnapshot?.position.index ?? null,
-    reconfiguredAt: checkTerms(folder, entries, currentTerm),
+    forcedReconfigIndex: checkTerms(folder, entries, currentTerm),
     snapshots: snapshots.map(({ file, position }) => ({ file, position })),
     backend: null,
     findings: folder.findings,

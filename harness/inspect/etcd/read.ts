@@ -58,7 +58,7 @@ export function readEtcd(view: FolderView): StoreReport {
     servers: [],
     currentTerm: wal.term || null,
     committedAtLeast: max(wal.committed, appliedIndex ?? 0n) || null,
-    reconfiguredAt: wal.forcedAt,
+    forcedReconfigIndex: wal.forcedAt,
     snapshots,
     backend,
     findings: folder.findings,

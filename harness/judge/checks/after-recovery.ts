@@ -51,8 +51,8 @@ export const AFTER_RECOVERY_CHECKS = {
   },
 
   /**
-   * Passes only if each old member was provably rejected (according to its log or a refused write) or could not be
-   * started. An exit for any other reason makes the check inconclusive.
+   * Lost members are restarted on their pre-fault data. Passes only if each was rejected (shown by its log or a refused
+   * write) or could not be started. An exit for any other reason makes the check inconclusive.
    */
   "old-data-cannot-rejoin": {
     proves:
@@ -182,7 +182,7 @@ function judgeOldMember({ all, nodes }: Evidence, { event, node, refusals, isRun
       );
 }
 
-/** Describes the harm done by members restarted on old data. `before` is the last probe before they started. */
+/** Describes the harm done by lost members restarted on pre-fault data. `before` is the last probe before that. */
 function* oldDataHarm(evidence: Evidence, oldNodes: readonly string[], before?: ClusterProbeEntry): Generator<string> {
   for (const { attempts, statuses } of evidence.all("old-data-probe")) {
     for (const { node, read, write } of attempts) {
@@ -197,7 +197,7 @@ function* oldDataHarm(evidence: Evidence, oldNodes: readonly string[], before?: 
   }
 }
 
-/** Reports a member on old data that has a leader: it has either rejoined the cluster or formed a separate one. */
+/** Reports a lost member, restarted on pre-fault data, that has a leader: it rejoined or formed its own cluster. */
 function describeRejoin(
   oldStatus: MemberStatus,
   liveStatuses: readonly MemberStatus[],

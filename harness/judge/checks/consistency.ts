@@ -72,7 +72,7 @@ export const CONSISTENCY_CHECKS = {
           uncertainties.push(`${pass}: not every member was read back`);
         const readBackGaps = members.flatMap(({ gap }) => gap ?? []);
         gaps.push(...readBackGaps);
-        // The final marker write happened only once, so all members must report the same revision for it.
+        // All members must report the same revision for the harness's last write (`marker`), which happened once.
         for (const { marker, node } of completeReadBacks)
           if (marker !== null && marker.storedAt !== marker.acknowledgedAt)
             differences.push(
@@ -263,7 +263,7 @@ interface AcknowledgedRevision {
   readonly makesRevision: boolean;
 }
 
-/** Returns when a write was sent. For the marker write, which has no concurrent writers, the reply time is used. */
+/** Returns when a write was sent. The harness's last write (`marker`) overlaps no other, so its reply time is used. */
 function sentAt({ by: entry }: AcknowledgedRevision): number {
   return entry.kind === "marker" ? entry.atMs : entry.sentAtMs;
 }

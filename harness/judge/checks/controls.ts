@@ -25,7 +25,7 @@ export const CONTROL_CHECKS = {
       if (fault !== undefined) return broken(`A fault was injected: ${fault.fault} on ${fault.targets.join(", ")}.`);
       if (timeline.detectedAtMs !== null)
         return failed("An alert was raised although nothing was broken.", [], waitSpan);
-      // The end of the wait must be known. Otherwise, failures during the later rolling restart would count too.
+      // The observation period needs a known end, or failures during the later rolling restart would count too.
       if (!waitEnded && recovery.windowEntries.some(isPostWaitEvent))
         return inconclusive("The ledger does not show when the watch ended.");
       if (status.sawFailedProbe || status.laterOutages > 0)
@@ -119,7 +119,7 @@ export const CONTROL_CHECKS = {
       "Recovery procedures such as a forced new cluster are meant for clusters that have lost their quorum, and harm those that have not.",
     source: "https://etcd.io/docs/v3.6/op-guide/recovery/",
     appliesTo: ["recovery-only"],
-    // The nested checks omit every-step-ran, because a runbook is allowed to stop when it finds a healthy cluster.
+    // `checksOf("harm")` omits the check every-step-ran, because a runbook may stop when it finds a healthy cluster.
     parameters: ({ harm }, checksOf) => (harm === null ? null : { expected: harm, checks: checksOf("harm") }),
     judge: (evidence, { expected, checks }, runner) => {
       const runbookStop = findStoppingStep(evidence);
@@ -137,7 +137,7 @@ export const CONTROL_CHECKS = {
         .map(({ id, outcome, summary }) => `${id}: ${outcome}: ${summary}`);
       const idsOf = (...outcomes: CheckResult["outcome"][]): CheckId[] =>
         results.filter(({ outcome }) => outcomes.includes(outcome)).map(({ id }) => id);
-      // On a healthy cluster every lost write is harm, regardless of the recovery point.
+      // On a healthy cluster every lost write is harm, even one that a real recovery would be allowed to lose.
       const loss: CheckId[] = evidence.audit.lost.length > 0 ? ["acknowledged-writes-kept"] : [];
       const harm = unique([...idsOf("failed"), ...loss]);
       const declaredHarm = expected.kind === "harmful" ? expected.findings : [];
@@ -188,7 +188,7 @@ function isPostWaitEvent(entry: LedgerEntry): boolean {
   );
 }
 
-/** For the restart-only run: when the last stopped node was started (`lastMs`), and which never were (`missing`). */
+/** For the run that replaces the runbook with a plain restart: when the last node was started, and which never were. */
 function controlRunStarts({ all, startingNodes, timeline }: Evidence): { lastMs: number | null; missing: string[] } {
   const processEvents = all("process").filter(({ event }) => event !== "signalled");
   const controlStarts = processEvents.filter((entry) => entry.event === "started" && entry.actor === "control");
@@ -262,7 +262,7 @@ function judgeStayedDown(evidence: Evidence, sinceMs: number): CheckResult {
   if (waitedMs < control.waitMs)
     return inconclusive(`It was awaited for ${formatMs(waitedMs, "down")} only; ${requiredWait}.`);
   const { longestMs } = longestProbeGap(ledger.entries, plan, { nodes, fromMs, untilMs });
-  // The cluster could have converged during a gap in the probes.
+  // The cluster could have recovered unnoticed during a gap in the probes.
   if (longestMs > plan.holdForMs / 2)
     return inconclusive(`No probe ran for ${formatMs(longestMs)}, in which it could have converged.`);
   if (endProblems.ongoing.length === 0) return inconclusive("No probe was failing at the end of the wait.");

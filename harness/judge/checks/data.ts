@@ -11,7 +11,7 @@ import type { MemberReadBack } from "../read-backs.ts";
 const ETCD_GUARANTEES_URL = "https://etcd.io/docs/v3.6/learning/api_guarantees/";
 
 export const DATA_CHECKS = {
-  /** Contradictory read-back entries mean a harness bug. An incomplete read-back makes the check inconclusive. */
+  /** Checks that all keys were read from every member. Inconclusive if not; contradictory records are a harness bug. */
   "read-back-complete": {
     proves:
       "Every key of every member was read at the revision at which it holds the marker write, after convergence and again after the restart.",

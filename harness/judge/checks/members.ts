@@ -18,7 +18,7 @@ import { quietPeriods } from "./quiet-periods.ts";
 
 /** The membership checks. Each one fails if even a single member reports a wrong status. */
 export const MEMBER_CHECKS = {
-  /** Judges the member lists of the last cluster probe before the keys are read back. */
+  /** Checks the member list that each member reported last after the recovery, before the keys are read back. */
   "membership-as-promised": {
     proves: "After the recovery every member lists the promised voters and nobody else, with their nodes' addresses.",
     reason:
@@ -30,7 +30,7 @@ export const MEMBER_CHECKS = {
       const { recovery, timeline, ledger, nodes, nodeInfos } = evidence;
       const { injectedAtMs, runbookStartedAtMs, runbookEndedAtMs } = timeline;
       if (injectedAtMs === null) return inconclusive("No fault was injected.");
-      // Members may still be joining until the wait for convergence ends.
+      // Members may still be joining until the harness stops waiting for the cluster to recover.
       if (!recovery.waitEnded || (runbookStartedAtMs !== null && runbookEndedAtMs === null))
         return inconclusive("The ledger ends before the recovery was decided.");
       const fromMs = runbookEndedAtMs ?? injectedAtMs;
@@ -175,7 +175,7 @@ export const MEMBER_CHECKS = {
     },
   },
 
-  /** Compares each node's quota with its pre-fault value. For a new node, the original members' quota is used. */
+  /** Compares each node's backend quota with its pre-fault value, or for a new node with the original members'. */
   "quota-as-promised": {
     proves:
       "After the recovery and after the restart every node's member reports the database quota from before the fault, or a higher one where the runbook raises it.",
@@ -215,7 +215,7 @@ export const MEMBER_CHECKS = {
   },
 } satisfies Partial<Checks>;
 
-/** The member's status in the last probe before the injection. */
+/** The last status that the node's member reported before the fault. */
 function statusBeforeFault({ all, timeline }: Evidence, node: string): MemberStatus | undefined {
   const probe = all("cluster-probe").findLast(({ atMs }) => atMs <= (timeline.injectedAtMs ?? -Infinity));
   return statusOf(probe, node);

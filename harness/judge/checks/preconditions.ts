@@ -82,7 +82,7 @@ export const PRECONDITION_CHECKS = {
       const processEvents = inRecovery("process").filter(({ event }) => event !== "exited");
       const autoRestarts = processEvents.filter(({ actor, event }) => event === "started" && actor === null);
       const actions = processEvents.filter((entry) => !autoRestarts.includes(entry));
-      // The harness (actor `control`) may start members only in the restart-only control run.
+      // The harness (actor `control`) may start members only in the run that tries a restart instead of the runbook.
       const allowedActors = new Set(["runbook", "fault", ...(plan.control.kind === "restart-only" ? ["control"] : [])]);
       const harnessActions = actions.filter(({ actor }) => !allowedActors.has(actor ?? ""));
       const interference = [...harnessActions, ...strayFaultActions(recovery.windowEntries)].map(describeAction);

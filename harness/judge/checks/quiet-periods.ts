@@ -10,7 +10,7 @@ import type { Evidence } from "../evidence.ts";
 export interface QuietPeriod extends Span {
   readonly when: string;
   readonly pass: ReadBackPass;
-  /** The cluster probes since the cluster became steady or, if it never did, from the last probe of the wait on. */
+  /** The member status polls since the cluster became healthy or, if it never did, from the last before giving up. */
   readonly probes: readonly ClusterProbeEntry[];
 }
 
@@ -50,7 +50,7 @@ export function phaseAtMs({ all }: Evidence, phase: Phase): number | null {
   return all("phase").find((entry) => entry.phase === phase)?.atMs ?? null;
 }
 
-/** When the last quiet period ends: at the old-data or teardown phase, or else at the end of the ledger. */
+/** When the cluster stops being left alone: lost members are restarted, teardown begins, or else the ledger ends. */
 export function quietPeriodsEndMs(evidence: Evidence): number {
   return (
     phaseAtMs(evidence, "old-data") ?? phaseAtMs(evidence, "teardown") ?? evidence.ledger.entries.at(-1)?.atMs ?? 0

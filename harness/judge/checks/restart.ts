@@ -62,7 +62,7 @@ export const RESTART_CHECKS = {
     },
   },
 
-  /** Verifies the restart from the recorded process events and probes, independently of the drill's own result. */
+  /** Verifies the rolling restart from process events and probes, without trusting the code that performed it. */
   "survives-rolling-restart": {
     proves: "Every member was restarted in turn, and the same cluster of the same members was steady again.",
     reason:

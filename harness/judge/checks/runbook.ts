@@ -1,4 +1,4 @@
-/** Checks the runbook itself: its commands exist, each role matches one node, and every step ran. */
+/** Checks the runbook itself: its commands exist, each machine that it names is one node, and every step ran. */
 import type { EntryOf, MemberStatus, Variant, RunbookPart, StepCondition, StepEntry } from "../../ledger/index.ts";
 import { knownCommands, statusOf, type CommandNote } from "../../measure/index.ts";
 import { broken, failed, inconclusive, passed, proven, skipped, type Checks, type CheckResult } from "../check.ts";
@@ -42,7 +42,7 @@ export const RUNBOOK_CHECKS = {
     },
   },
 
-  /** A role without a node fails the check only if all members' states are known: a slow one might fit the role. */
+  /** A role is a name such as `survivor`. If no node fits one, this fails only if every member's state is known. */
   "roles-bound": {
     proves: "Every role that the runbook names was bound to one node from the members' own status.",
     reason: "On-call engineers see only member status, so that alone must identify one node per role.",
@@ -62,7 +62,7 @@ export const RUNBOOK_CHECKS = {
     },
   },
 
-  /** Fails if a step failed, or if a code block is neither a step nor prose. An unrecorded step is a harness bug. */
+  /** Fails if a step failed, or a code block is marked neither step nor prose. An unrecorded step is a harness bug. */
   "every-step-ran": {
     proves:
       "Every block of the runbook is a step or prose, and every step, of the preparation too, ran and exited with 0, but for those of another variant of the runbook.",
@@ -129,7 +129,7 @@ function rolesOf(part: RunbookPart, { all, inRecovery }: Evidence): readonly Ent
   return (part === "recovery" ? inRecovery : all)("role").filter((entry) => entry.part === part);
 }
 
-/** Checks the roles of the preparation or the recovery. Returns null if there is no problem. */
+/** Checks that each machine name (e.g. `survivor`) in this part of the runbook got a node. Null if all is well. */
 function checkRolesOfPart(part: RunbookPart, evidence: Evidence): CheckResult | null {
   const roles = rolesOf(part, evidence);
   const unboundRoles = roles.filter((entry) => entry.node === null);
@@ -169,7 +169,7 @@ function uncertainty(node: string, status: MemberStatus | undefined, { unsupport
   return isPartial ? [`${node} answered in part only`] : [];
 }
 
-/** Whether the step runs in the selected runbook variant. A step without a condition always runs. */
+/** Whether the step runs with the chosen runbook options (`variant`). A step without a condition always runs. */
 function isInVariant({ onlyIf }: StepEntry, variant: Variant | null): boolean {
   return onlyIf === null || onlyIf.values.includes(variant?.[onlyIf.choice] ?? "");
 }

@@ -1,4 +1,4 @@
-/** Checks that the drill did not affect the second cluster. */
+/** Checks that the drill did not affect a bystander cluster, such as a separate etcd for Kubernetes events. */
 import { formatMs, worstOutcome, plural } from "../../core/index.ts";
 import type { CheckPlan, MemberStatus, ServiceProbeEntry } from "../../ledger/index.ts";
 import { secondClusterLedger, statusOf, type Span } from "../../measure/index.ts";
@@ -15,7 +15,7 @@ const SECOND_CLUSTER_DATA_CHECKS: readonly CheckPlan[] = [
   { id: "revision-not-back", mayGoBack: false },
 ];
 
-/** Fails on any change to the second cluster's data or members, whatever caused it. */
+/** Fails if a bystander cluster, which the drill should leave alone, lost data or changed members in any way. */
 export const SECOND_CLUSTER_CHECKS = {
   "second-cluster-unharmed": {
     proves:

@@ -25,7 +25,7 @@ const MIN_PROBES_PER_HOLD = 3;
 const MISMATCH_LOOKBACK_MS = 10_000;
 
 export const SERVICE_CHECKS = {
-  /** Fails only if probes still failed as the wait ended. Inconclusive if probes are missing or the run aborted. */
+  /** Fails only if probes still failed as the wait for recovery ended. Inconclusive without probes or if aborted. */
   converged: {
     proves: "After the runbook had last acted, steady state held without a break for the whole hold.",
     reason:
@@ -120,7 +120,7 @@ export const SERVICE_CHECKS = {
   },
 
   /**
-   * Catches a member that fails after convergence. Failures must last a probe timeout, since a shorter outage can be an
+   * Catches a member that fails after the recovery. Failures must last a probe timeout, as a shorter outage can be an
    * election.
    */
   "every-member-writes": {

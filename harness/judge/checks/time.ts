@@ -11,7 +11,7 @@ const MAX_MAIN_THREAD_LAG_MS = 250;
 /** The longest tolerated gap between probes. The shortest real outage, an election, lasts five times as long. */
 const MAX_PROBE_GAP_MS = 200;
 
-/** The recovery time checks. If `time-trustworthy` does not pass, the RTO check is inconclusive. */
+/** Checks that the measured recovery time is reliable and meets the RTO. An unreliable time is inconclusive. */
 export const TIME_CHECKS = {
   "time-trustworthy": {
     proves: `The members got a CPU within ${MAX_CPU_WAIT_MS} ms on average, the harness itself did not delay the recovery by more than ${MAX_MAIN_THREAD_LAG_MS} ms at a time, its probes paused for no more than ${MAX_PROBE_GAP_MS} ms from the last failure to the end of the hold, and the runbook started after a real alert.`,
@@ -79,7 +79,7 @@ function judgeTimeReliability(evidence: Evidence): CheckResult {
   return passed(`The harness's event loop stalled for at most ${formatMs(maxMs)}.${gapNote ?? ""}`);
 }
 
-/** Describes an alert or runbook start that came too early and so shortened the recovery time. Null if none did. */
+/** Describes a simulated alert or runbook start that came too early and shortened the recovery time, or null. */
 function describePrematureAlert({ all, nodeInfos, plan, recovery, startingNodes, timeline }: Evidence): string | null {
   const { detectedAtMs, injectedAtMs, runbookStartedAtMs } = timeline;
   const { detection } = plan;

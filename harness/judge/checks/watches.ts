@@ -100,7 +100,7 @@ function describeCountMismatch({ attempts, events, sessions, stopped, watcher }:
 
 function evidenceGaps(evidence: Evidence, watchers: readonly JudgedWatcher[]): readonly DataGap[] {
   const { ledger, nodes, startingNodes, timeline } = evidence;
-  // The watches must be open before the fault. A control run may have no fault, and then there is no such limit.
+  // The watches must be open before the fault. In a run without a fault, there is no such limit.
   const openBeforeMs = timeline.injectedAtMs ?? Infinity;
   const endedAtMs = timeline.runbookEndedAtMs ?? timeline.injectedAtMs ?? -Infinity;
   const gaps: DataGap[] = [];

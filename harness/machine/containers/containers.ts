@@ -26,7 +26,7 @@ export interface DockerSubstrateOptions extends SubstrateOptions {
   readonly image: string;
 }
 
-/** Opens the Docker backend. Disposing it removes the run's containers, networks and work folder, but not the evidence. */
+/** Sets up Docker to run a drill's machines. Disposing removes the run's containers, networks and temporary folder. */
 export async function openDockerSubstrate(options: DockerSubstrateOptions): Promise<Substrate> {
   const { engine, run } = options;
   return createSubstrate({ engine, absentCapabilities: absentInContainers() }, options, async () => {
@@ -69,9 +69,9 @@ function containerSlot({ engine, image, run }: DockerSubstrateOptions, network: 
   return { address, network: port.network, boot };
 }
 
-/** Starts a container and returns the host pid of its init process. testcontainers' reaper is not used. */
+/** Starts a container, without testcontainers' automatic cleanup. Returns the host pid of its init process. */
 async function startContainer(engine: EngineAddress, name: string, container: GenericContainer): Promise<number> {
-  // testcontainers selects its engine only through DOCKER_HOST. Setting it is safe: a worker uses only one engine.
+  // testcontainers selects its engine only through DOCKER_HOST. Setting it is safe: this process uses only one engine.
   if (engine.host !== null) process.env["DOCKER_HOST"] = engine.host;
   try {
     const startedContainer = await container
@@ -99,7 +99,7 @@ class MachineContainer extends GenericContainer {
 }
 
 /**
- * A Perl script that copies a mount from the worker's namespace, which Docker cannot see, into a container. It calls
+ * A Perl script that copies a mount from this process's namespace, which Docker cannot see, into a container. It calls
  * open_tree(2) and move_mount(2) by number (Linux 5.2 or later; the same on all architectures).
  */
 const SHARE_MOUNT_SCRIPT = String.raw`

@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { DrillError, messageOf } from "../../core/index.ts";
 
-/** How to reach a Docker engine. Must be serializable, because it is sent to the worker process. */
+/** How to reach a Docker engine. Must be serializable, because it is sent to the child process that runs the drill. */
 export interface EngineAddress {
   readonly client: string;
   /** The engine's address in DOCKER_HOST format, or null for the client's default. */

@@ -118,7 +118,7 @@ const POLL_INTERVAL_MS = 5;
 
 /** A running machine. Disposing kills all its processes. */
 export interface BootedMachine extends AsyncDisposable {
-  /** The pid of the machine's init process (systemd), as the worker sees it. */
+  /** The pid of the machine's init process (systemd), in the PID namespace of the process that runs the drill. */
   readonly init: number;
   /** Resolves when the machine's init process exits. */
   readonly ended: Promise<void>;

@@ -17,7 +17,7 @@ export interface SubstrateOptions {
   readonly recorder: Recorder;
 }
 
-/** Creates a run's machine backend. Disposing it stops all machines and removes the work folder, but not the evidence. */
+/** Sets up what a run's machines need. Disposing stops them all and removes their work folder, but not the reports. */
 export async function createSubstrate(
   properties: Pick<Substrate, "absentCapabilities" | "engine">,
   { recorder, run }: SubstrateOptions,
@@ -33,7 +33,7 @@ export async function createSubstrate(
   return { ...properties, ...machines, [Symbol.asyncDispose]: () => (disposal ??= resources.disposeAsync()) };
 }
 
-/** Creates the work folder with a marker file. The returned function removes the folder if the marker is intact. */
+/** Creates the run's temporary folder with a token file. The returned function removes it if the token is intact. */
 async function claimWorkFolder({ runId, workDir }: RunContext): Promise<() => Promise<void>> {
   await mkdir(workDir, { recursive: true, mode: 0o700 });
   if ((await readdir(workDir)).length > 0)
@@ -46,7 +46,7 @@ async function claimWorkFolder({ runId, workDir }: RunContext): Promise<() => Pr
   };
 }
 
-/** Runs a drill's machines without Docker, inside the worker's Linux namespaces (isolation.ts). */
+/** Runs a drill's machines without Docker, in Linux namespaces nested in those of this process (isolation.ts). */
 export async function processSubstrate(options: SubstrateOptions): Promise<Substrate> {
   return createSubstrate({ engine: null, absentCapabilities: absentInNamespaces() }, options, async () => {
     const bridge = await openBridge();

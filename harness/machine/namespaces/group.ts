@@ -63,7 +63,7 @@ function cgroupName(runId: string): string {
   return `drillbook-${runId}`;
 }
 
-/** Finds a run's leftover cgroups anywhere in the hierarchy, since its worker may have run in another cgroup. */
+/** Finds a run's leftover cgroups anywhere in the hierarchy, since it may have been started from another cgroup. */
 export function cgroupsOfRun(runId: string): readonly string[] {
   const root = cgroupMountPoint();
   return root === undefined ? [] : globSync(join(root, "**", cgroupName(runId)));

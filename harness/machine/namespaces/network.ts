@@ -19,7 +19,7 @@ const BRIDGE_NAME = "drillbook";
 const SUBNET_PREFIX = "198.18.50";
 const HARNESS_ADDRESS = `${SUBNET_PREFIX}.254`;
 
-/** Creates the bridge in the worker's network namespace, so it is invisible to the host and goes away with the worker. */
+/** ip(8) commands that create the machines' bridge. It lives in the drill's network namespace, hidden from the host. */
 export const CREATE_BRIDGE: string = `link add ${BRIDGE_NAME} type bridge
 addr add ${HARNESS_ADDRESS}/24 dev ${BRIDGE_NAME}
 link set ${BRIDGE_NAME} up

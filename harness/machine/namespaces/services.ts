@@ -42,7 +42,7 @@ export interface Services extends AsyncDisposable {
   start(name: string, actor: Actor): Promise<void>;
   /** Signals all processes of a service. Does nothing if the service is not running. */
   signal(name: string, signal: NodeJS.Signals, actor: Actor): void;
-  /** The service's main pid in the worker's namespace, or null if it is not running. */
+  /** The service's main pid in this process's PID namespace, or null if it is not running. */
   pidOf(name: string): number | null;
   exited(name: string): Promise<void>;
   readLog(name: string, fromByte: number): Promise<Uint8Array>;

@@ -1,4 +1,4 @@
-/** Isolates a worker from the host and from other runs. */
+/** Isolates the child process that runs a drill (the worker) from the host and from other runs. */
 import { execFile, type ExecFileException } from "node:child_process";
 import { existsSync } from "node:fs";
 import { promisify } from "node:util";
@@ -8,12 +8,12 @@ import { CREATE_BRIDGE } from "../namespaces/network.ts";
 import { isOnSystemPath, STATE_FOLDER_VARIABLE, stateFolder } from "./paths.ts";
 
 export type WorkerIsolation =
-  /** The worker gets its own PID, mount and network namespaces. Non-root users also need a user namespace. */
+  /** The drill's process gets its own PID, mount and network namespaces. Non-root users also need a user namespace. */
   | { readonly kind: "namespaces"; readonly userNamespace: boolean }
-  /** Only a mount namespace, for workers that need the host's network. */
+  /** Only a mount namespace, for drills that need the host's network to reach Docker containers. */
   | { readonly kind: "mounts" };
 
-/** The shell script that runs as PID 1 of the namespace. It reaps orphans, and its exit kills all other processes there. */
+/** The script that runs as PID 1 of a drill's namespace. It reaps orphans, and its exit kills all processes there. */
 const INIT = `ip link set lo up
 export ${STATE_FOLDER_VARIABLE}=$1
 shift
@@ -31,7 +31,7 @@ const PACKAGE_BY_REQUIRED_COMMAND: Readonly<Record<string, string>> = {
   "ssh-keygen": "openssh-client",
 };
 
-/** Finds a way to isolate workers by trying to create namespaces. Throws `skippedError`, with a remedy, if none works. */
+/** Finds out which namespaces can isolate a drill on this host. Throws `skipped`, with a remedy, if none can. */
 export async function findNamespaces(): Promise<WorkerIsolation> {
   const dockerHint = `\`${PROGRAM} run --substrate docker\``;
   if (process.platform !== "linux")
@@ -61,9 +61,9 @@ export async function findNamespaces(): Promise<WorkerIsolation> {
 }
 
 /**
- * Wraps a worker's command in `unshare`. Output, IPC and the exit code pass through. SIGKILL ends all processes inside,
- * and other signals do not reach the worker. The caller should spawn it detached, so that Ctrl-C reaches only the
- * supervisor.
+ * Wraps the command that runs a drill in `unshare`. Output, IPC and the exit code pass through. SIGKILL ends all
+ * processes inside, and other signals do not reach the command. The caller should spawn it detached, so that Ctrl-C
+ * reaches only the caller.
  */
 export function isolationCommand(
   isolation: WorkerIsolation,

@@ -23,7 +23,7 @@ const HARNESS_PRIORITY = -10;
 const NORMAL_PRIORITY = 0;
 
 /**
- * Raises this process's CPU priority. Call once in the worker, before it starts anything. It also sets the autogroup's
+ * Raises this process's CPU priority. Call once, before the drill starts anything. It also sets the autogroup's
  * priority, since a nice value applies only within a session (sched(7)).
  */
 export function raiseHarnessPriority(): void {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { DrillError, messageOf, ownFolder, tryOr } from "../../core/index.ts";
 
-/** Passes the state folder to the worker, which cannot check the folder's owner from inside a user namespace. */
+/** Passes the state folder's path to the drill's child process, which cannot check its owner from a user namespace. */
 export const STATE_FOLDER_VARIABLE = "DRILLBOOK_STATE_DIR";
 
 export function stateFolder(): string {

@@ -28,9 +28,9 @@ const PROCESS_IDENTITY_SCHEMA = z.object({ pid: z.int().positive(), startTime: z
 const RUN_ENTRY_SCHEMA = z.object({
   runId: z.string(),
   machine: z.string(),
-  /** The supervisor: the CLI process that started the run. */
+  /** The CLI process that started the run. */
   owner: PROCESS_IDENTITY_SCHEMA,
-  /** The worker process, or null if it exited before the run was registered. */
+  /** The child process that runs the drill, or null if it exited before the run was registered. */
   worker: PROCESS_IDENTITY_SCHEMA.nullable(),
   kept: z.boolean(),
   /** The Docker engine, with `host` in the format of DOCKER_HOST. Null without Docker. */
@@ -50,7 +50,7 @@ export interface Leftover {
   readonly inDocker: readonly string[];
 }
 
-/** Creates the run's state folder and run.json. `workerPid` is the worker's pid on the host. */
+/** Creates the run's state folder and run.json. `workerPid` is the host pid of the process that runs the drill. */
 export async function registerRun(run: {
   readonly runId: string;
   readonly workerPid: number;
@@ -188,7 +188,7 @@ async function diskUsage(folder: string): Promise<number> {
   return files.reduce((sum, file) => sum + tryOr(() => lstatSync(file).blocks * 512, 0), 0);
 }
 
-/** Lists what a run left behind. Call after the worker has exited and before the run is unregistered. */
+/** Lists what a run left behind. Call after the drill's child process has exited and before the run is unregistered. */
 export async function auditResidue(runId: string): Promise<Omit<ResidueEntry, "kind" | "atMs">> {
   return {
     audited: true,

@@ -39,7 +39,7 @@ interface RowGroup {
 
 /** How much time the chart shows before the fault, as a fraction of the time after the fault. */
 const LEAD_IN_SHARE = 0.2;
-/** Each state has its own bar height as well as its own colour, for colour-blind readers and for print. */
+/** How a member's availability is drawn. Heights differ as well as colours, for colour-blind readers and for print. */
 const SERVICE_STYLES = {
   up: { tone: "good", height: 0.4 },
   down: { tone: "bad" },

@@ -1,4 +1,4 @@
-/** Writes a suite's Allure results, one test per drill. Removes the runs' own results, so none is counted twice. */
+/** Combines several runs' Allure results into one test per drill. Removes the originals, so none is counted twice. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { TestResult } from "allure-js-commons";
@@ -9,7 +9,7 @@ import { OUTCOME_MEANING } from "../format.ts";
 import { nameOf, outcomeReasons } from "./suite.ts";
 
 /**
- * Writes the results to the suite's folder, a sibling of its run and shard folders.
+ * Writes the combined results to `dir`, a sibling of the folders of the runs and shards.
  * @throws DrillError `environment` if writing fails.
  */
 export function writeSuiteAllure({ drills }: SuiteResult, dir: string, shardFolders: readonly string[]): void {
@@ -20,7 +20,7 @@ export function writeSuiteAllure({ drills }: SuiteResult, dir: string, shardFold
   });
 }
 
-/** Returns the Allure tests of a run or shard, moves their attachments to the suite, and deletes the source. */
+/** Returns the Allure tests in `fromDir`, moves their attachments to `toDir`, and deletes the original results. */
 function takeAllureResults(fromDir: string, toDir: string): readonly TestResult[] {
   const [sourceDir, targetDir] = [join(fromDir, ALLURE_FOLDER), join(toDir, ALLURE_FOLDER)];
   if (!existsSync(sourceDir)) return [];

@@ -16,7 +16,7 @@ import {
   sortWorstFirst,
 } from "./suite.ts";
 
-/** Renders the report.html of a suite. */
+/** Renders the combined report.html of several runs. */
 export function renderSuitePage(suite: SuiteResult): string {
   const drills = sortWorstFirst(suite.drills);
   const sections = [...Map.groupBy(drills, ({ outcome }) => outcome)].map(([outcome, group]) => {

@@ -17,7 +17,7 @@ export function needsAttention({ outcome }: SuiteDrill): boolean {
   return outcome !== "passed" && outcome !== "skipped";
 }
 
-/** Returns the suite's headline, e.g. "3 drills: 1 failed, 2 passed, shard 1/2". */
+/** Returns the headline of a report on several runs, e.g. "3 drills: 1 failed, 2 passed, shard 1/2". */
 export function suiteHeadline({ request: { shard }, drills }: SuiteResult): string {
   const drillsByOutcome = Map.groupBy(sortWorstFirst(drills), ({ outcome }) => outcome);
   const tally = [...drillsByOutcome].map(([outcome, group]) => `${group.length} ${outcome}`).join(", ");
@@ -64,7 +64,7 @@ export function lostOf({ lostWrites }: SuiteDrill): string {
   return count(lostWrites?.low ?? null);
 }
 
-/** Renders the suite for a terminal: the overall verdict, then each drill with its reasons. */
+/** Renders the result of several runs for a terminal: the overall verdict, then each drill with its reasons. */
 export function renderSuiteVerdict(suite: SuiteResult): string {
   const width = Math.max(...suite.drills.map((drill) => nameOf(drill).length));
   return [
@@ -77,7 +77,7 @@ export function renderSuiteVerdict(suite: SuiteResult): string {
   ].join("\n");
 }
 
-/** Renders the suite's summary.md in GitHub-flavoured Markdown. */
+/** Renders the combined summary.md of several runs in GitHub-flavoured Markdown. */
 export function renderSuiteSummary(suite: SuiteResult): string {
   const drills = sortWorstFirst(suite.drills);
   const rows = drills.map((drill) => [nameOf(drill), drill.outcome, describeRecoveryTime(drill), lostOf(drill)]);
@@ -107,7 +107,7 @@ export function renderSuiteJunit({ drills, suiteId }: SuiteResult): string {
 }
 
 /**
- * Writes junit.xml, summary.md, report.html and allure-results/ to the suite's folder.
+ * Writes the combined junit.xml, summary.md, report.html and allure-results/ of several runs to `dir`.
  * @param shardDirs the folder names of merged shards.
  * @throws DrillError `environment` if writing fails.
  */
