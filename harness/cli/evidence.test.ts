@@ -9,8 +9,10 @@ import { verify } from "./evidence.ts";
 
 const { drillbook, reportsOf, terminal } = setUpCommandLine(["passes", "fails"]);
 
-/** Written by release 0.1.0. Never convert it: every later release must verify it as it is. */
-const ARCHIVED = join(import.meta.dirname, "../../fixtures/evidence");
+/** Written by release 0.1.0. Never convert it: every later release must check it as it is. */
+const ORIGINAL = join(import.meta.dirname, "../../fixtures/evidence/0.1.0");
+/** The same run, converted to the current ledger format and collected again. */
+const ARCHIVED = join(import.meta.dirname, "../../fixtures/evidence/converted");
 const [RUN = ""] = readdirSync(ARCHIVED).sort();
 
 const at = (file: string): string => join(terminal().cwd, "evidence", file);
@@ -39,6 +41,11 @@ test("a failed run is in the evidence, and deleting it leaves a trace", async ()
   expect(await drillbook("evidence", "--from", "2026-01-01")).toBe(0);
   expect(readManifest().missing).toEqual([{ runId: expect.stringContaining("-fails-"), outcome: "failed" }]);
   expect(readFileSync(at("statement.json"), "utf8")).toContain('"result": "FAILED"');
+});
+
+test("evidence in an older ledger format is not taken for a forgery", async () => {
+  expect(await drillbook("verify", ORIGINAL)).toBe(4);
+  expect(terminal().out()).toMatch(/Every digest fits.*\n.*needs Drillbook 0\.1\.0/);
 });
 
 test("archived evidence is verified by this release", async () => {
