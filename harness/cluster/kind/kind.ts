@@ -101,7 +101,7 @@ ${[...hosts, loadBalancer].map(({ address, container, name }) => `  "--hostname 
   *) args+=("$1") ;;
   esac
 done
-exec "$docker" "\${args[@]}"
+exec flock --shared "$0" "$docker" "\${args[@]}"
 `;
   await writeFile(join(folder, "docker"), dockerWrapperScript, { mode: 0o755 });
   const kubeconfig = join(folder, "kubeconfig");
@@ -120,6 +120,8 @@ exec "$docker" "\${args[@]}"
     try {
       return (await execution).stdout;
     } catch (cause) {
+      // A `docker run` outlives kind, and its container is not listed until it is created. Wait, or cleanup misses it.
+      await promisify(execFile)("flock", ["--wait=60", join(folder, "docker"), "true"]).catch(() => {});
       run.signal.throwIfAborted();
       const stderrTail = ((cause as ExecFileException).stderr ?? "").trim().split("\n").slice(-6).join("\n");
       throw new DrillError("environment", "provision", `${program} ${args.slice(0, 2).join(" ")}: ${stderrTail}`, {
