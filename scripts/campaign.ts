@@ -38,7 +38,7 @@ interface SummaryRow {
   readonly notes: string;
 }
 
-const USAGE = `Usage: npm run campaign -- [--seeds 20] [--first 1] [--controls 1] [--interrupts 50] [--kills 50] [--pairs 2] [--runbooks 1 [--substrate docker]] [--instants N] [--save FILE] [--from FILE,FILE] [--keep FOLDER] [--write]`;
+const USAGE = `Usage: npm run campaign -- [--seeds 20] [--first 1] [--controls 1] [--interrupts 50] [--kills 50] [--pairs 2] [--runbooks 1 [--substrate docker]] [--timing-seed N] [--save FILE] [--from FILE,FILE] [--keep FOLDER] [--write]`;
 const options = parseScriptOptions(
   USAGE,
   {
@@ -50,7 +50,7 @@ const options = parseScriptOptions(
     pairs: "2",
     runbooks: "1",
     substrate: "process",
-    instants: String(Date.now() & 0x7fffffff),
+    "timing-seed": String(Date.now() & 0x7fffffff),
     save: "",
     from: "",
     keep: "",
@@ -61,8 +61,8 @@ $.nothrow = true;
 $.quiet = true;
 
 const outDir = await mkdtemp(join(tmpdir(), "drillbook-campaign-"));
-const timingSeed = Number(options.instants);
-console.log(`instants of ending are drawn with --instants ${timingSeed}`);
+const timingSeed = Number(options["timing-seed"]);
+console.log(`the times of kills and interrupts are drawn with --timing-seed ${timingSeed}`);
 const random = seededRandom(timingSeed);
 try {
   const savedFiles = options.from.split(",").filter((file) => file !== "");

@@ -269,7 +269,7 @@ test("each scenario on Kubernetes is run or visibly skipped, and the commit choo
   const runFor = async (commit: string): Promise<readonly string[]> => {
     const { code, last, output } = await ci({ tests: GREEN, commit });
     expect({ code, last }).toEqual({ code: 0, last: `5 passed, 0 failed, ${ids.length - 2} skipped` });
-    return ids.filter((id) => !output.includes(`Skipped: ${id}. Each commit runs one`));
+    return ids.filter((id) => !output.includes(`Skipped: ${id}. `));
   };
   const [first, second] = [await runFor("a0"), await runFor("a1")];
   expect(first).toHaveLength(2);
@@ -287,6 +287,10 @@ test("`kubernetes` runs every scenario on Kubernetes, and no test", async () => 
   const { code, last } = await ci({ args: ["kubernetes"], kubernetes: ["passed"] });
   // The package counts as one more.
   expect({ code, last }).toEqual({ code: 0, last: `${ids.length + 1} passed, 0 failed, 0 skipped` });
+});
+
+test("`kubernetes` fails if no drill could run", async () => {
+  expect((await ci({ args: ["kubernetes"], engine: { start: 4 } })).code).toBe(1);
 });
 
 test("addresses of others stay out of the log, loopback addresses stay in", async () => {

@@ -88,7 +88,7 @@ function printStatus(): number {
   const messages = {
     running: "a private engine runs",
     starting: "a private engine is being started",
-    left: "a private engine died and left something: npm run docker-engine -- stop",
+    crashed: "a private engine died without cleaning up; run: npm run docker-engine -- stop",
     stopped: "no private engine runs",
   };
   log(messages[state]);

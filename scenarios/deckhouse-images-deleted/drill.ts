@@ -5,8 +5,7 @@ import { commands } from "../../harness/fault/commands.ts";
 
 export default defineDrill({
   title: "the only master loses all its images, and the registry asks for a login",
-  proves:
-    "that the control plane returns only if the sandbox image is pulled too, and then has every acknowledged write",
+  proves: "that etcd and the API return only if the sandbox image is pulled too, with every acknowledged write",
   cluster: deckhouse({ masters: 1, privateRegistry: true }),
   fault: commands({
     targets: "all",

@@ -26,7 +26,7 @@ export default defineCases(SHARED, {
   },
   "three-members": {
     title: "three etcd members are defragmented one after another, the leader last",
-    proves: "that the runbook shrinks every member's database file without losing an acknowledged write",
+    proves: "that the runbook loses no acknowledged write; only its own steps check that the files shrink",
     cluster: etcd({ members: 3 }),
     runbook: "several-members.md",
     membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },

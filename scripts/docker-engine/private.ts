@@ -45,7 +45,7 @@ interface EngineState extends ProcessIdentity {
 /** The engine's status. `starting`: another process is starting the engine. `leftovers`: the engine died uncleanly. */
 export type EngineStatus =
   | { readonly kind: "stopped" | "starting" }
-  | { readonly kind: "running" | "left"; readonly state: EngineState | undefined };
+  | { readonly kind: "running" | "crashed"; readonly state: EngineState | undefined };
 
 export function engineStatus(): EngineStatus {
   const state = readJson(stateFile) as EngineState | undefined;
@@ -54,7 +54,7 @@ export function engineStatus(): EngineStatus {
     return { kind: "starting" };
   const pids = enginePids(KERNEL_FOLDERS);
   if (state !== undefined && isAlive(state) && pids.includes(state.pid)) return { kind: "running", state };
-  return existsSync(runFolder) || pids.length > 0 ? { kind: "left", state } : { kind: "stopped" };
+  return existsSync(runFolder) || pids.length > 0 ? { kind: "crashed", state } : { kind: "stopped" };
 }
 
 /** Starts Drillbook's own Docker engine, which must be fully stopped. Cleans up and throws on failure or abort. */

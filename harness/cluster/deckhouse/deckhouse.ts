@@ -35,6 +35,8 @@ const NODE_PROGRAMS = ["crictl", "etcdctl", "etcdutl"];
 
 /** The timeout for a pod's restart. It covers the kubelet's back-off of 10, 20 and 40 s. */
 const RESTART_TIMEOUT_MS = 120_000;
+/** After a long crash loop, the kubelet waits up to 300 s before it starts a container again. */
+const MAX_BACK_OFF_MS = 330_000;
 const POLL_INTERVAL_MS = 200;
 
 /**
@@ -158,8 +160,8 @@ async function provisionDeckhouse(
 /** Stops etcd gracefully, and waits until the kubelet has started it again. */
 async function restartStaticPod(node: ClusterNode, run: RunContext): Promise<void> {
   await stopMember(node, run, RESTART_TIMEOUT_MS);
-  for (const deadlineMs = performance.now() + RESTART_TIMEOUT_MS; !node.machine.isRunning(node.process);) {
-    const message = `the kubelet on ${node.name} did not start etcd within ${formatMs(RESTART_TIMEOUT_MS)}`;
+  for (const deadlineMs = performance.now() + MAX_BACK_OFF_MS; !node.machine.isRunning(node.process);) {
+    const message = `the kubelet on ${node.name} did not start etcd within ${formatMs(MAX_BACK_OFF_MS)}`;
     if (performance.now() > deadlineMs) throw new DrillError("environment", "rolling-restart", message);
     await delay(POLL_INTERVAL_MS, undefined, { signal: run.signal });
   }

@@ -41,7 +41,7 @@ export async function startRegistry(cluster: KindCluster, engine: EngineAddress,
   // The images keep their names. The `server` line in hosts.toml redirects all their pulls to this registry.
   // containerd 1.7 ignores a hosts.toml that has no `[host]` table.
   const pushImagesScript = `until curl --silent ${address}:5000; do sleep 0.2; done >/dev/null
-images=$(awk '$1 == "image:" { print $2 }' /etc/kubernetes/manifests/*; containerd config dump | grep -o '[^ "]*/pause:[^"]*')
+images=$(awk '$1 == "image:" { print $2 }' /etc/kubernetes/manifests/*; containerd config dump | grep -o '[-a-z0-9./]*/pause:[0-9.]*')
 for image in $images; do
   ctr --namespace=k8s.io images push --plain-http --user=${LOGIN} "${address}:5000/\${image#*/}" "$image" >/dev/null
   mkdir -p "/etc/containerd/certs.d/\${image%%/*}"
