@@ -35,17 +35,17 @@ export const MICROK8S_DRILL_DEFAULTS: Omit<
 type DeclaredDrill = Omit<Drill, "id">;
 
 /** Copies the drill `name` from scenarios/`folder`, but with kube-apiserver on kine in place of `dqlite-demo`. */
-export function withApi(folder: string, drills: readonly DeclaredDrill[], name: string): DeclaredDrill {
+export function withApiServer(folder: string, drills: readonly DeclaredDrill[], name: string): DeclaredDrill {
   const drill = drills.find((candidate) => candidate.case === name);
   if (drill === undefined) throw new RangeError(`${folder} has no case ${name}`);
   const { expected, runbook, title } = drill;
-  const shared = (file: string): string => join("..", folder, file);
+  const inFolder = (file: string): string => join("..", folder, file);
   return {
     ...drill,
     title: `${title}, with its API`,
     system: microk8s({ members: 3, nodeCommands: MICROK8S_COMMANDS }),
-    runbook: runbook && shared(runbook),
-    expected: expected.kind === "passed" ? expected : failureWithApi(expected, shared(expected.corrected.runbook)),
+    runbook: runbook && inFolder(runbook),
+    expected: expected.kind === "passed" ? expected : failureWithApi(expected, inFolder(expected.corrected.runbook)),
   };
 }
 

@@ -60,8 +60,8 @@ process.exitCode = rows.every(({ asExpected }) => asExpected) ? 0 : 1;
 /** Lists the runs to make, ordered by seed, so that every drill is covered even if this script is interrupted. */
 async function plannedRuns(): Promise<readonly PlannedRun[]> {
   const isSelected = picomatch(options.drills);
-  const entries = listScenariosIn().filter(({ id }) => isSelected(id));
-  const scenarios = await Promise.all(entries.map(loadScenario));
+  const scenarioEntries = listScenariosIn().filter(({ id }) => isSelected(id));
+  const scenarios = await Promise.all(scenarioEntries.map(loadScenario));
   const firstSeed = Number(options.first);
   const runCountByKind = {
     drill: options.seeds,
@@ -100,11 +100,11 @@ function readVerdict(stdout: string, stderr: string): Pick<CatalogueRow, "outcom
       : result.findings
           .filter((finding) => finding.outcome !== "passed" && finding.outcome !== "skipped")
           .map((item) => `${item.checkId}: ${item.outcome}: ${item.summary}`);
-  const time = "drills" in result ? result.drills[0]?.recovery.medianMs : result.measurements.recoveryTimeMs;
+  const recoveryTimeMs = "drills" in result ? result.drills[0]?.recovery.medianMs : result.measurements.recoveryTimeMs;
   return {
     outcome,
     summary: outcome === "passed" ? "" : summary.join(" ").slice(0, 1000),
-    recoveryHighMs: time?.high ?? null,
+    recoveryHighMs: recoveryTimeMs?.high ?? null,
   };
 }
 

@@ -29,7 +29,7 @@ const CLI = ["harness/cli/drillbook.js"];
 const LOW_RATE_ARGS = ["--rate", "20"];
 
 /** The checks that may be inconclusive on a busy host. */
-const TIME_CHECKS: ReadonlySet<string> = new Set(["time-trustworthy", "recovery-time-within-objective"]);
+const TIMING_CHECK_IDS: ReadonlySet<string> = new Set(["time-trustworthy", "recovery-time-within-objective"]);
 
 interface SummaryRow {
   readonly label: string;
@@ -72,7 +72,7 @@ try {
     ).flat(),
     await runSeeds(Number(options.first), Number(options.seeds)),
     ...(await runControls(Number(options.controls))),
-    await runPairs(Number(options.pairs)),
+    await runParallelPairs(Number(options.pairs)),
     await runJudgedRunbooks(Number(options.runbooks)),
     ...(await runInterrupted("Ctrl-C at a random instant", "SIGINT", Number(options.interrupts))),
     ...(await runInterrupted(
@@ -143,7 +143,7 @@ async function runControls(rounds: number): Promise<readonly SummaryRow[]> {
  * Runs two drills in parallel, with the same addresses in separate namespaces. They must not affect each other. On two
  * cores, only the timing checks may be inconclusive.
  */
-async function runPairs(pairs: number): Promise<SummaryRow> {
+async function runParallelPairs(pairs: number): Promise<SummaryRow> {
   let asExpectedCount = 0;
   let passed = 0;
   for (let pair = 0; pair < pairs; pair++) {
@@ -153,7 +153,7 @@ async function runPairs(pairs: number): Promise<SummaryRow> {
         .map(({ checkId }) => checkId);
       console.log(`pair ${pair + 1}: ${result.outcome} ${failures.join(", ")}`);
       if (result.outcome === "passed") passed++;
-      if (failures.every((checkId) => TIME_CHECKS.has(checkId))) asExpectedCount++;
+      if (failures.every((checkId) => TIMING_CHECK_IDS.has(checkId))) asExpectedCount++;
     }
   }
   return {
@@ -225,7 +225,7 @@ async function runInterrupted(
     {
       label: `whole runs beside these (${signal})`,
       runs: parallelRuns.length,
-      asExpected: parallelRuns.filter((run) => unpassedCheckIds(run).every((checkId) => TIME_CHECKS.has(checkId)))
+      asExpected: parallelRuns.filter((run) => unpassedCheckIds(run).every((checkId) => TIMING_CHECK_IDS.has(checkId)))
         .length,
       notes: `${passed} passed; the others were inconclusive about the time alone`,
     },
@@ -248,14 +248,14 @@ async function interruptOne(
     reject: false,
   })`${process.execPath} ${CLI} run ${DRILL_ID} ${LOW_RATE_ARGS} --seed ${index + 1} --out ${folder}`;
   const afterMs = 500 + random.integer(drillDurationMs);
-  const killsWorker = signal === "SIGKILL" && index % 2 === 1;
-  const timer = setTimeout(() => sendSignal(cliProcess.pid ?? 0, signal, killsWorker ? folder : null), afterMs);
+  const killsWholeRun = signal === "SIGKILL" && index % 2 === 1;
+  const timer = setTimeout(() => sendSignal(cliProcess.pid ?? 0, signal, killsWholeRun ? folder : null), afterMs);
   const { exitCode } = await cliProcess;
   clearTimeout(timer);
   await waitForWorkerExit(folder);
   await $`${process.execPath} ${CLI} clean`;
-  const interrupted = await inspectRun(folder);
-  const interruptionText = `${signal}${killsWorker ? " of everything" : ""} after ${afterMs} ms: exit ${exitCode ?? "by signal"}`;
+  const interrupted = await inspectInterruptedRun(folder);
+  const interruptionText = `${signal}${killsWholeRun ? " of everything" : ""} after ${afterMs} ms: exit ${exitCode ?? "by signal"}`;
   console.log(`${interruptionText}, ${interrupted.outcome} ${interrupted.problems.join("; ")}`);
   if (interrupted.problems.length > 0 && options.keep !== "")
     await cp(folder, join(options.keep, `${signal}-${index + 1}`), { recursive: true });
@@ -276,7 +276,7 @@ function sendSignal(pid: number, signal: "SIGINT" | "SIGKILL", folder: string | 
 }
 
 /** Returns the verdict of a run that was ended by a signal, and any problems with that verdict. */
-async function inspectRun(folder: string): Promise<InterruptedRun> {
+async function inspectInterruptedRun(folder: string): Promise<InterruptedRun> {
   const [run] = await readdir(folder);
   // The run was killed before its ledger existed, so there is nothing to judge and nothing to clean up.
   if (run === undefined || !existsSync(resolveLedgerFile(join(folder, run, "ledger.ndjson"))))

@@ -19,17 +19,17 @@ export interface Lockfile {
 
 /** The missing lockfile entries by path. @throws if a package's version or platform cannot be determined. */
 export function missingLockEntries(lock: Lockfile): Readonly<Record<string, object>> {
-  const gaps: Record<string, object> = {};
+  const missingEntries: Record<string, object> = {};
   for (const [path, parent] of Object.entries(lock.packages)) {
     if (path === "") continue;
     for (const [name, version] of Object.entries(parent.optionalDependencies ?? {})) {
       const nestedPath = `${path}/node_modules/${name}`;
       const hoistedPath = `node_modules/${name}`;
       if (nestedPath in lock.packages || hoistedPath in lock.packages) continue;
-      gaps[hoistedPath] = lockEntry(name, version, parent.dev === true);
+      missingEntries[hoistedPath] = lockEntry(name, version, parent.dev === true);
     }
   }
-  return gaps;
+  return missingEntries;
 }
 
 /** Builds a lockfile entry, without an integrity hash. The platform is read from a name like `foo-linux-x64-musl`. */
@@ -48,15 +48,15 @@ function lockEntry(name: string, version: string, dev: boolean): object {
 if (import.meta.main) {
   const lockFile = fileURLToPath(new URL("../package-lock.json", import.meta.url));
   const lock = JSON.parse(readFileSync(lockFile, "utf8")) as Lockfile;
-  const gaps = missingLockEntries(lock);
-  const count = Object.keys(gaps).length;
+  const missingEntries = missingLockEntries(lock);
+  const count = Object.keys(missingEntries).length;
   if (count > 0 && process.argv.includes("--fill")) {
-    const entries = Object.entries({ ...lock.packages, ...gaps });
+    const entries = Object.entries({ ...lock.packages, ...missingEntries });
     const packages = Object.fromEntries(entries.sort(([a], [b]) => a.localeCompare(b, "en")));
     writeFileSync(lockFile, `${JSON.stringify({ ...lock, packages }, null, 2)}\n`);
     process.stderr.write(`filled ${count} gaps in package-lock.json\n`);
   } else {
-    for (const path of Object.keys(gaps)) process.stderr.write(`package-lock.json lacks ${path}\n`);
+    for (const path of Object.keys(missingEntries)) process.stderr.write(`package-lock.json lacks ${path}\n`);
     process.exitCode = count === 0 ? 0 : 1;
   }
 }

@@ -129,7 +129,7 @@ export interface SelectionContext {
   /** Imports each folder's drill.ts and lists its drills, which is slow. One that fails to load yields one entry. */
   readonly loadDrills: (scenarios: readonly CatalogueEntry[]) => Promise<readonly CatalogueEntry[]>;
   /** If false, a single folder given by name or path is returned without importing its drill.ts. */
-  readonly expand: boolean;
+  readonly expandCases: boolean;
 }
 
 /**
@@ -142,16 +142,16 @@ export async function selectDrills(
 ): Promise<readonly CatalogueEntry[]> {
   if (selectors.length === 0)
     throw badInput(
-      `Which drill? Give a name, a pattern ('*' is all of them), or the path of a drill.ts.\n${knownNames(selection)}`,
+      `Which drill? Give a name, a pattern ('*' is all of them), or the path of a drill.ts.\n${drillsHint(selection)}`,
     );
   const [firstSelector, ...otherSelectors] = selectors;
-  if (!selection.expand && firstSelector !== undefined && otherSelectors.length === 0) {
+  if (!selection.expandCases && firstSelector !== undefined && otherSelectors.length === 0) {
     const scenario = findScenarioByNameOrPath(firstSelector, selection);
     if (scenario !== undefined) return [scenario];
   }
   const selectedDrills = new Map<string, CatalogueEntry>();
   for (const arg of selectors) {
-    for (const entry of await drillsFor(arg, selection)) selectedDrills.set(`${entry.file} ${entry.id}`, entry);
+    for (const entry of await drillsForSelector(arg, selection)) selectedDrills.set(`${entry.file} ${entry.id}`, entry);
   }
   return [...selectedDrills.values()];
 }
@@ -160,14 +160,14 @@ function findScenarioByNameOrPath(arg: string, { known, cwd }: SelectionContext)
   return /[/\\]|\.[jt]s$/.test(arg) ? scenarioAtPath(arg, cwd) : known.find((entry) => entry.id === arg);
 }
 
-async function drillsFor(arg: string, selection: SelectionContext): Promise<readonly CatalogueEntry[]> {
+async function drillsForSelector(arg: string, selection: SelectionContext): Promise<readonly CatalogueEntry[]> {
   const scenario = findScenarioByNameOrPath(arg, selection);
   if (scenario !== undefined) return selection.loadDrills([scenario]);
   if (picomatch.scan(arg).isGlob) return findByPattern(arg, selection);
   const names = selection.known.map((entry) => entry.id);
   const parentScenario = selection.known.find((entry) => entry.id === folderOf(arg));
   if (parentScenario === undefined)
-    throw badInput(`There is no drill ${JSON.stringify(arg)}.${didYouMean(arg, names)}\n${knownNames(selection)}`);
+    throw badInput(`There is no drill ${JSON.stringify(arg)}.${didYouMean(arg, names)}\n${drillsHint(selection)}`);
   const drills = await selection.loadDrills([parentScenario]);
   const drill = drills.find((entry) => entry.id === arg);
   if (drill !== undefined) return [drill];
@@ -180,11 +180,11 @@ async function findByPattern(pattern: string, selection: SelectionContext): Prom
   const allDrills = await selection.loadDrills(selection.known);
   const matchingDrills = allDrills.filter(({ id }) => isMatch(id) || isMatch(folderOf(id)));
   if (matchingDrills.length === 0)
-    throw badInput(`No drill fits the pattern ${JSON.stringify(pattern)}.\n${knownNames(selection)}`);
+    throw badInput(`No drill fits the pattern ${JSON.stringify(pattern)}.\n${drillsHint(selection)}`);
   return matchingDrills;
 }
 
-function knownNames({ known }: SelectionContext): string {
+function drillsHint({ known }: SelectionContext): string {
   return known.length === 0
     ? "There are no drills in this package."
     : `Drills: ${known.map((entry) => entry.id).join(", ")} (${PROGRAM} list says what each proves).`;

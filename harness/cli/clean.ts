@@ -55,7 +55,7 @@ export async function cleanReports(outDir: string, olderThanMs: number, terminal
   return 0;
 }
 
-const STATE_LABELS = {
+const LEFTOVER_STATE_LABELS = {
   crashed: "crashed",
   kept: "kept on request",
   damaged: "its record is damaged, and it may still be running",
@@ -66,7 +66,7 @@ const STATE_LABELS = {
 export function leftoverLine({ bytes, processes, runId, state }: Leftover): string {
   const command = `${PROGRAM} clean${state === "crashed" ? "" : ` ${runId}`}`;
   const description = `${processes.length} processes, ${(bytes / 1e6).toFixed(1)} MB`;
-  return `${runId}: ${STATE_LABELS[state]} (${description}). To remove it: ${command}`;
+  return `${runId}: ${LEFTOVER_STATE_LABELS[state]} (${description}). To remove it: ${command}`;
 }
 
 function selectByRunId(runIds: readonly string[], allLeftovers: readonly Leftover[]): readonly Leftover[] {

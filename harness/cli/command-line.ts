@@ -14,7 +14,7 @@ import { drillbookVersion, printableLines, type Terminal } from "./terminal.ts";
 /** The random generator takes a 32-bit seed, so a larger seed would repeat the run of a smaller one. */
 const MAX_SEED = 2 ** 32 - 1;
 /** The highest `--rate`. At more writes per second, the harness itself is the bottleneck. */
-const MAX_RATE = 5000;
+const MAX_WRITES_PER_SECOND = 5000;
 
 /** The highest `--jobs`. It only catches typos: a computer runs out of memory long before this many drills. */
 const MAX_JOBS = 64;
@@ -365,7 +365,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
     )
     .argument("[run...]", "names of runs (default: every crashed run)")
     .addOption(
-      new Option("--reports-older-than <duration>", "remove the reports of older runs, e.g. 30d").argParser(parseAge),
+      new Option("--reports-older-than <duration>", "remove the reports of older runs, e.g. 30d").argParser(parseAgeMs),
     )
     .option("--out <folder>", "with --reports-older-than: where the reports are", "reports")
     .action(async (runs: string[], flags: { reportsOlderThan?: number; out: string }) => {
@@ -391,7 +391,7 @@ function addRunOptions(command: Command): Command {
     .option(
       "--rate <n>",
       "writes per second of the workload (default: the drill's own)",
-      integerParser("a rate", 1, MAX_RATE),
+      integerParser("a rate", 1, MAX_WRITES_PER_SECOND),
     )
     .option(
       "--reaction <duration>",
@@ -401,7 +401,7 @@ function addRunOptions(command: Command): Command {
     .option(
       "--with <program=version>",
       "run against this version, e.g. etcd=3.5.21, and build it if needed (repeatable)",
-      parseVersion,
+      parseWithPin,
     )
     .addOption(
       new Option(
@@ -447,7 +447,7 @@ function integerParser(label: string, min: number, max: number): (text: string) 
 }
 
 /** Parses one `--with` value, such as `etcd=3.5.21`, and adds it to the `versions` of earlier `--with` options. */
-function parseVersion(text: string, versions: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
+function parseWithPin(text: string, versions: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
   const [, name = "", version = ""] = /^([a-z][a-z0-9-]*)=v?(\d+\.\d+\.\d+(?:-[0-9A-Za-z.]+)?)$/.exec(text) ?? [];
   if (version === "") throw new InvalidArgumentError("Expected a program and its whole version, such as etcd=3.5.21.");
   if (Object.hasOwn(versions, name)) throw new InvalidArgumentError(`Two versions of ${name}: --matrix runs several.`);
@@ -459,7 +459,7 @@ function parseVersionMatrix(text: string): RunOptions["matrix"] {
   const [program = "", versionList = ""] = text.split("=");
   const versions = versionList
     .split(",")
-    .map((version) => Object.entries(parseVersion(`${program}=${version}`))[0]?.[1] ?? "");
+    .map((version) => Object.entries(parseWithPin(`${program}=${version}`))[0]?.[1] ?? "");
   if (new Set(versions).size !== versions.length) throw new InvalidArgumentError("A version is given twice.");
   return { program, versions };
 }
@@ -472,7 +472,7 @@ function parseDuration(text: string): number {
 }
 
 /** Parses `--reports-older-than`. The minimum is one day, because newer runs may belong to an unfinished `run`. */
-function parseAge(text: string): number {
+function parseAgeMs(text: string): number {
   const durationMs = parseDurationMs(text);
   if (!durationMs || durationMs < 86_400_000) throw new InvalidArgumentError("Expected a day or more, such as 30d.");
   return durationMs;

@@ -8,7 +8,7 @@ import { stateFolder } from "../machine/index.ts";
  * The free disk space that a run needs. Reports take 3 MB; a cluster of 2 to 5 etcd machines takes 350 to 750 MB.
  * During the run, etcd panics unless there is room for one more WAL segment (64 MB).
  */
-const NEEDED_MB = { atStart: { reports: 16, machines: 256 }, whileRunning: { reports: 4, machines: 70 } } as const;
+const MIN_FREE_MB = { atStart: { reports: 16, machines: 256 }, whileRunning: { reports: 4, machines: 70 } } as const;
 
 const REPORTS_DIR_HINT = "Choose another folder with --out";
 const STATE_DIR_HINT = "Set XDG_STATE_HOME to a folder on another disk";
@@ -17,8 +17,8 @@ const STATE_DIR_HINT = "Set XDG_STATE_HOME to a folder on another disk";
  * Checks that there is enough free space for the reports and for the files of the drill's machines.
  * @throws DrillError `environment` naming the folder and the fix.
  */
-export function requireUsableDisks(outDir: string, stage: keyof typeof NEEDED_MB): void {
-  const { machines, reports } = NEEDED_MB[stage];
+export function requireUsableDisks(outDir: string, stage: keyof typeof MIN_FREE_MB): void {
+  const { machines, reports } = MIN_FREE_MB[stage];
   const stateDir = stateFolder();
   requireSpace(outDir, reports, REPORTS_DIR_HINT);
   requireSpace(stateDir, machines, `Run ${PROGRAM} clean, which removes what crashed runs left, or: ${STATE_DIR_HINT}`);

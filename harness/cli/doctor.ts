@@ -71,13 +71,13 @@ function versionLines(tool: ToolReport): readonly string[] {
 }
 
 function dockerLines({ client, engine, error, base }: DockerReport): readonly string[] {
-  const engineLabel = {
+  const labelByOrigin = {
     named: "named by DOCKER_HOST",
     default: "the client's own",
     private: "private, of npm run docker-engine",
   };
   return [
-    `docker: ${engine === null ? "no engine answers" : `engine ${engine.version} (${engineLabel[engine.origin]})`}`,
+    `docker: ${engine === null ? "no engine answers" : `engine ${engine.version} (${labelByOrigin[engine.origin]})`}`,
     `  client: ${client ?? "none"}${engine === null ? "" : ` ${engine.clientVersion}`}`,
     ...(error === null ? [] : [`  reason: ${error.reason}`, `  to get one: ${error.remedy}`]),
     `  base image ${base.reference}: ${base.id ?? "pulled by the first run that needs it; where no registry answers, `npm run docker-engine -- images` makes it"}`,

@@ -25,7 +25,7 @@ export interface RunSession {
   readonly hostSupport: (kind: SubstrateKind) => Promise<HostSupport>;
   readonly interrupts: Interrupts;
   /** The text of each run's result.json, in the order in which the runs ended. */
-  readonly documents: string[];
+  readonly resultJsonTexts: string[];
 }
 
 /** Runs the drills (or one shard of them), `--jobs` at a time, and combines their results into one verdict. */
@@ -100,13 +100,13 @@ async function runWithSeed(
     const request = { ...sharedOptions, drill, seed, substrate, control, runbookKind, observed, with: versions };
     const runOrError = await runAndPrintDrill(session, request, isFirst && runs.length === 0);
     // Imported late to keep startup fast.
-    const { runWithout, suiteRun } = await import("../judge/index.ts");
+    const { unstartedRun, suiteRun } = await import("../judge/index.ts");
     if ("result" in runOrError) {
       runs.push(suiteRun(runOrError.result, { before: previousResult, problems: [...runOrError.problems], version }));
       previousResult = runOrError.result;
     } else {
       const outcome = interrupts.graceful.aborted ? "interrupted" : OUTCOME_BY_ERROR_CODE[runOrError.code];
-      runs.push(runWithout({ drillId: drill.id, version, seed, control, outcome }, runOrError.message));
+      runs.push(unstartedRun({ drillId: drill.id, version, seed, control, outcome }, runOrError.message));
     }
   };
   if (options.control !== undefined) {
@@ -118,13 +118,13 @@ async function runWithSeed(
   if (runs[0]?.expectsFailure === true && !interrupts.graceful.aborted) await recordRun("none", "that-must-pass");
   // Control runs (without the fault or the runbook) show that a pass means something, so they only follow a pass.
   if (options.controls !== true || runs.some(({ outcome }) => outcome !== "passed")) return runs;
-  const { runWithout } = await import("../judge/index.ts");
+  const { unstartedRun } = await import("../judge/index.ts");
   const { findControlSkipReason } = await import("./load-scenario.ts");
   for (const control of CONTROLS) {
     if (interrupts.graceful.aborted) break;
     const reason = await findControlSkipReason(drill, control, options.runbook !== undefined);
     if (reason === null) await recordRun(control, "that-must-pass");
-    else runs.push(runWithout({ drillId: drill.id, version, seed, control, outcome: "skipped" }, reason));
+    else runs.push(unstartedRun({ drillId: drill.id, version, seed, control, outcome: "skipped" }, reason));
   }
   return runs;
 }
@@ -153,7 +153,7 @@ export async function runAndPrintDrill(
   try {
     const run = await runInWorker(request, { hostSupport: session.hostSupport(substrate), progress, interrupts });
     await progress[Symbol.asyncDispose]();
-    session.documents.push(run.resultText);
+    session.resultJsonTexts.push(run.resultText);
     const { showVerdict } = await import("./stored-run.ts");
     await showVerdict(run, run.runDir, output, terminal);
     for (const line of run.connectionInfo ?? []) output.write(`${printableLines(line)}\n`);

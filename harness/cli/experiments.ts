@@ -135,7 +135,7 @@ async function selectOneDrill(
   { runbook = "", scenariosDir }: RunOptions,
   { cwd }: Terminal,
 ): Promise<CatalogueEntry> {
-  const selection = { known: knownScenarios(cwd, scenariosDir), cwd, expand: true, loadDrills: readScenarios };
+  const selection = { known: knownScenarios(cwd, scenariosDir), cwd, expandCases: true, loadDrills: readScenarios };
   const candidates: CatalogueEntry[] = [];
   for (const entry of await selectDrills([name ?? "*"], selection))
     if (name !== undefined || (await drillUsesRunbook(entry, resolve(cwd, runbook)))) candidates.push(entry);

@@ -172,9 +172,9 @@ export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
   }
   const file = request.runbook ?? resolve(dirname(request.drill.file), drill.runbook);
   const source = readSource(file, (path) => displayPath(path, process.cwd()));
-  const env = runEnvOf(drill, request.substrate === "process");
-  const plan = planFor(drill, source, env);
-  if (plan.questions.length === 0) return { ...bindRunbook(drill, source, plan, env), runbookKind, load };
+  const runEnv = runEnvOf(drill, request.substrate === "process");
+  const plan = planFor(drill, source, runEnv);
+  if (plan.questions.length === 0) return { ...bindRunbook(drill, source, plan, runEnv), runbookKind, load };
   const draftHint = `To see the plan and draft the answers: ${PROGRAM} read ${relative(".", file)} --drill ${drillName(drill)} --write`;
   const lines = plan.questions.map((question) => formatQuestion(question, source));
   if (plan.questions.some(({ answer }) => answer !== undefined)) lines.push(draftHint);

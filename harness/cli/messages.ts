@@ -76,14 +76,14 @@ export interface StepLocation {
   readonly line: number;
 }
 
-const SHOWN_KINDS = ["phase", "fault", "detection", "role", "runbook", "step", "restart", "run-error", "end"] as const;
+const SENT_KINDS = ["phase", "fault", "detection", "role", "runbook", "step", "restart", "run-error", "end"] as const;
 
 /** The ledger entries that the drill's child process forwards to the CLI process for the progress display. */
-export type ProgressEntry = Extract<LedgerEntry, { readonly kind: (typeof SHOWN_KINDS)[number] | "service-probe" }>;
+export type ProgressEntry = Extract<LedgerEntry, { readonly kind: (typeof SENT_KINDS)[number] | "service-probe" }>;
 
 /** Whether this kind of ledger entry always goes to the progress display. Service probes go only when they change. */
 export function isAlwaysForwarded(entry: LedgerEntry): entry is ProgressEntry {
-  return (SHOWN_KINDS as readonly string[]).includes(entry.kind);
+  return (SENT_KINDS as readonly string[]).includes(entry.kind);
 }
 
 /** How to connect to a cluster left running by `--keep`. */

@@ -63,10 +63,10 @@ export function longestRecovery(outDir: string, drillId: string): ObservedRecove
 }
 
 /**
- * Lists the folders of finished runs and of suites (combined verdicts of several runs) that started before `stamp`.
+ * Lists the folders of finished runs and of suites (combined verdicts of several runs) that started before `cutoffTime`.
  * Leaves out each drill's latest run and latest passing run.
  */
-export function listOldRunFolders(outDir: string, stamp: string): readonly string[] {
+export function listOldRunFolders(outDir: string, cutoffTime: string): readonly string[] {
   const runs = pastRuns(outDir);
   const latestRunIdPerDrill = (candidateRuns: readonly PastRun[]): Iterable<string> =>
     new Map(candidateRuns.map(({ drillId, runId }) => [drillId, runId])).values();
@@ -75,8 +75,8 @@ export function listOldRunFolders(outDir: string, stamp: string): readonly strin
     ...latestRunIdPerDrill(nonControlRuns),
     ...latestRunIdPerDrill(nonControlRuns.filter(({ outcome }) => outcome === "passed")),
   ]);
-  const oldRunIds = runs.map(({ runId }) => runId).filter((runId) => runId < stamp && !runIdsToKeep.has(runId));
-  const oldSuiteIds = namesIn(outDir).filter((name) => (suiteTimestamp(name) ?? stamp) < stamp);
+  const oldRunIds = runs.map(({ runId }) => runId).filter((runId) => runId < cutoffTime && !runIdsToKeep.has(runId));
+  const oldSuiteIds = namesIn(outDir).filter((name) => (suiteTimestamp(name) ?? cutoffTime) < cutoffTime);
   return [...oldRunIds, ...oldSuiteIds.filter((name) => existsSync(join(outDir, name, SUITE_FILE)))];
 }
 

@@ -50,9 +50,9 @@ export function openProgress(stream: OutputStream, { drillId, show, typicalMs }:
   let remainingSteps: readonly StepLocation[] = [];
   let inRunbook = false;
   let statusTimer: NodeJS.Timeout | undefined;
-  const clearLine = show === "live" ? "\r\u001b[K" : "";
+  const clearLineCode = show === "live" ? "\r\u001b[K" : "";
   const print = (line: string): void =>
-    void stream.write(`${clearLine}${new Date().toISOString().slice(11, 19)} ${printable(line)}\n`);
+    void stream.write(`${clearLineCode}${new Date().toISOString().slice(11, 19)} ${printable(line)}\n`);
 
   const showStatus = (nowMs: number): void => {
     if (phase === undefined) return;
@@ -64,11 +64,11 @@ export function openProgress(stream: OutputStream, { drillId, show, typicalMs }:
     if (typicalMs === undefined) parts.push(`${Math.round(nowMs / 1000)} s so far`);
     else if (nowMs < typicalMs) parts.push(`about ${Math.ceil((typicalMs - nowMs) / 1000)} s left`);
     else parts.push(`${Math.ceil((nowMs - typicalMs) / 1000)} s longer than usual`);
-    if (show === "live") stream.write(clearLine + printable(parts.join("; ")).slice(0, (stream.columns ?? 80) - 1));
+    if (show === "live") stream.write(clearLineCode + printable(parts.join("; ")).slice(0, (stream.columns ?? 80) - 1));
     else print(`${show === "notes" ? `${drillId}:` : " "} ${parts.join("; ")}`);
   };
   return {
-    note: (text) => void stream.write(`${clearLine}${printableLines(text)}\n`),
+    note: (text) => void stream.write(`${clearLineCode}${printableLines(text)}\n`),
     begin: (steps, nowMs) => {
       remainingSteps = steps;
       statusTimer ??= setInterval(() => showStatus(nowMs()), STATUS_INTERVAL_MS[show]).unref();
@@ -81,16 +81,16 @@ export function openProgress(stream: OutputStream, { drillId, show, typicalMs }:
       if (entry.kind === "service-probe" && entry.ok !== null) isUpByNode.set(entry.node, entry.ok);
       // The members are not probed in these phases, so their last up/down state is stale.
       if (phase === "old-data" || phase === "upgrade" || phase === "teardown") isUpByNode.clear();
-      if (show !== "notes") for (const line of linesOf(entry)) print(entry.kind === "phase" ? line : `  ${line}`);
+      if (show !== "notes") for (const line of eventLinesOf(entry)) print(entry.kind === "phase" ? line : `  ${line}`);
     },
     [Symbol.asyncDispose]: async () => {
       clearInterval(statusTimer);
-      stream.write(clearLine);
+      stream.write(clearLineCode);
     },
   };
 }
 
-function linesOf(entry: ProgressEntry): readonly string[] {
+function eventLinesOf(entry: ProgressEntry): readonly string[] {
   switch (entry.kind) {
     case "phase":
       return [`${entry.phase} ...`];

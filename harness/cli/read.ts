@@ -72,7 +72,7 @@ export async function read(command: ReadCommand, terminal: Terminal): Promise<nu
   const changes =
     oldSource &&
     diffPlans(buildPlan(oldSource.bindingFile === null ? { ...source, text: oldSource.text } : oldSource), plan);
-  const { checkedWith, unknown } = await findUnknownEtcdCommands(source);
+  const { checkedWith: etcdVersion, unknown } = await findUnknownEtcdCommands(source);
   const findings = [...lint(source.text, source.file), ...unknown].sort((a, b) => a.line - b.line);
 
   const { questions } = plan;
@@ -89,9 +89,9 @@ export async function read(command: ReadCommand, terminal: Terminal): Promise<nu
     changes === null ? [source.file, ...table(plan.rows)] : changes.length === 0 ? ["The plan is unchanged."] : changes,
     [
       planSummary(plan),
-      checkedWith === null
+      etcdVersion === null
         ? "Flags were not checked: etcd is not installed yet. The first drill installs it."
-        : `Flags were checked against etcd ${checkedWith}.`,
+        : `Flags were checked against etcd ${etcdVersion}.`,
     ],
     findings.map(({ level, line, message, rule }) => `${source.file}:${line}: ${level}: ${message} [${rule}]`),
     suggestionLines.length === 0 ? [] : [`Answered for you in ${draftPath}; check these:`, ...suggestionLines],
@@ -103,7 +103,7 @@ export async function read(command: ReadCommand, terminal: Terminal): Promise<nu
   const jsonOutput =
     command.format === "sarif"
       ? toSarif(source, findings)
-      : { runbook: source.file, ...plan, changes, findings, checkedWith };
+      : { runbook: source.file, ...plan, changes, findings, checkedWith: etcdVersion };
   const text = paragraphs.flatMap((lines) => (lines.length === 0 ? [] : lines.join("\n"))).join("\n\n");
   await writeText(
     terminal.stdout,
@@ -120,7 +120,7 @@ async function findDrill(name: string, cwd: string): Promise<CatalogueEntry> {
   const [entry, secondMatch] = await selectDrills([name], {
     known: knownScenarios(cwd),
     cwd,
-    expand: true,
+    expandCases: true,
     loadDrills: readScenarios,
   });
   if (entry === undefined || secondMatch !== undefined)
@@ -189,10 +189,10 @@ function diffPlans(oldPlan: Plan, newPlan: Plan): readonly string[] {
     rows.map((row) => `${machineLabelOf(row)}: ${row.command.replaceAll(/\s*\\\n\s*/g, " ")}`);
   const [oldRows, newRows] = [[...oldPlan.rows], [...newPlan.rows]];
   if (oldRows.length + newRows.length === 0) return [];
-  return diff(comparableRowTexts(oldPlan), comparableRowTexts(newPlan)).flatMap(([side, key]) => {
-    const [oldRow, newRow] = [side >= 0 ? oldRows.shift() : null, side <= 0 ? newRows.shift() : null];
-    const sign = side > 0 ? "-" : "+";
-    return side === 0 ? [] : `${sign} line ${(oldRow ?? newRow)?.line}, ${key.replaceAll("\n", `\n${sign}   `)}`;
+  return diff(comparableRowTexts(oldPlan), comparableRowTexts(newPlan)).flatMap(([diffSign, key]) => {
+    const [oldRow, newRow] = [diffSign >= 0 ? oldRows.shift() : null, diffSign <= 0 ? newRows.shift() : null];
+    const sign = diffSign > 0 ? "-" : "+";
+    return diffSign === 0 ? [] : `${sign} line ${(oldRow ?? newRow)?.line}, ${key.replaceAll("\n", `\n${sign}   `)}`;
   });
 }
 

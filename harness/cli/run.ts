@@ -18,7 +18,7 @@ import { writeText, type Terminal } from "./terminal.ts";
 export async function run(selectors: readonly string[], options: RunOptions, terminal: Terminal): Promise<number> {
   rejectConflictingVersions(options);
   const seeds = seedsOf(options);
-  const drills = pickOneCasePerScenario(await drillsOf(selectors, options, terminal), options, seeds[0] ?? 0);
+  const drills = pickOneCasePerScenario(await selectDrillsToRun(selectors, options, terminal), options, seeds[0] ?? 0);
   rejectEmptyShard(options, drills);
   if (options.runbook !== undefined && drills.length !== 1)
     throw badInput(`--runbook gives the runbook of one drill, and ${drills.length} were asked for.`);
@@ -33,7 +33,7 @@ export async function run(selectors: readonly string[], options: RunOptions, ter
   if (runs.length > 0 && runs.every(({ outcome }) => outcome === "refused")) return EXIT_USAGE;
   // A single run needs no combined report in addition to its own.
   const isSingleRun = runs.length <= 1 && suite.request.drills.length === 1 && options.shard === undefined;
-  let [jsonOutput = ""] = session.documents;
+  let [jsonOutput = ""] = session.resultJsonTexts;
   if (!isSingleRun) {
     const { printAndWriteSuite } = await import("./stored-run.ts");
     jsonOutput = await printAndWriteSuite(suite, session.options.out, session.output, terminal);
@@ -64,7 +64,7 @@ export function openSession(flags: RunOptions, seeds: readonly number[], termina
     seeds,
     hostSupport,
     interrupts,
-    documents: [],
+    resultJsonTexts: [],
     [Symbol.dispose]: interrupts[Symbol.dispose],
   };
 }
@@ -77,7 +77,7 @@ function seedsOf({ repeat = 1, seed = randomInt(POSSIBLE_SEED_COUNT), seeds }: R
 }
 
 /** Selects the drills. To keep startup fast, a single drill is loaded here only if an option requires that. */
-async function drillsOf(
+async function selectDrillsToRun(
   selectors: readonly string[],
   options: RunOptions,
   { cwd }: Terminal,
@@ -86,7 +86,7 @@ async function drillsOf(
   return selectDrills(selectors, {
     known: knownScenarios(cwd, options.scenariosDir),
     cwd,
-    expand: !canDeferLoading,
+    expandCases: !canDeferLoading,
     loadDrills: async (scenarios) => (await import("./read-scenarios.ts")).readScenarios(scenarios),
   });
 }

@@ -14,8 +14,8 @@ const loadDrills = async (scenarios: readonly CatalogueEntry[]): Promise<readonl
   loaded.push(...scenarios.map(({ id }) => id));
   return Promise.resolve(scenarios.flatMap(({ id, file }) => (CASES[id] ?? [id]).map((name) => ({ id: name, file }))));
 };
-const selecting = async (wanted: readonly string[], expand: boolean): Promise<readonly string[]> =>
-  (await selectDrills(wanted, { known, cwd: "/nowhere", loadDrills, expand })).map((entry) => entry.id);
+const selecting = async (wanted: readonly string[], expandCases: boolean): Promise<readonly string[]> =>
+  (await selectDrills(wanted, { known, cwd: "/nowhere", loadDrills, expandCases })).map((entry) => entry.id);
 const select = async (...wanted: string[]): Promise<readonly string[]> => selecting(wanted, true);
 
 async function usageOf(act: () => Promise<unknown>): Promise<string> {

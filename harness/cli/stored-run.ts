@@ -35,7 +35,7 @@ import { printableLines, pathForDisplay, wantsColor, writeText, type Terminal } 
  * @throws DrillError if the ledger is missing or unreadable.
  */
 export async function judgeCommand(path: string, { json }: { json: boolean }, terminal: Terminal): Promise<number> {
-  const { folder, isSuite } = findStored(path, terminal.cwd);
+  const { folder, isSuite } = findRunOrSuite(path, terminal.cwd);
   const stream = json ? terminal.stderr : terminal.stdout;
   const judgement = await (isSuite ? judgeStoredSuite(folder) : judgeStoredRun(folder));
   const isRun = "result" in judgement;
@@ -57,7 +57,7 @@ export async function judgeCommand(path: string, { json }: { json: boolean }, te
  * @throws DrillError when there is no ledger, it cannot be read, or the reports cannot be written.
  */
 export async function reportCommand(path: string, terminal: Terminal): Promise<number> {
-  const { folder, isSuite } = findStored(path, terminal.cwd);
+  const { folder, isSuite } = findRunOrSuite(path, terminal.cwd);
   if (isSuite) {
     const suite = await judgeStoredSuite(folder, writeRunFiles);
     writeAtomically(join(folder, SUITE_FILE), serializeSuite(suite));
@@ -75,7 +75,7 @@ export async function reportCommand(path: string, terminal: Terminal): Promise<n
  * Finds a stored run or suite (several runs with one verdict) by the path of its folder, ledger or suite.json.
  * @throws DrillError `usage` if there is none; `environment` if the folder is unreadable.
  */
-export function findStored(path: string, cwd: string): { readonly folder: string; readonly isSuite: boolean } {
+export function findRunOrSuite(path: string, cwd: string): { readonly folder: string; readonly isSuite: boolean } {
   const fullPath = resolve(cwd, path);
   const folder = [LEDGER_FILE, SUITE_FILE].includes(basename(fullPath, ".gz")) ? dirname(fullPath) : fullPath;
   const isSuite = isFile(join(folder, SUITE_FILE));
@@ -243,9 +243,9 @@ export async function merge(
   const shardSuites = paths.map((path, index) => readShardSuite(path, folders[index] ?? path));
   const [firstShard] = shardSuites;
   if (firstShard === undefined) throw badInput("No folder was given.");
-  const commands = shardSuites.map((part) => JSON.stringify({ ...part.request, shard: part.request.shard?.of }));
+  const requestJsons = shardSuites.map((part) => JSON.stringify({ ...part.request, shard: part.request.shard?.of }));
   const shardIndexes = shardSuites.map((part) => part.request.shard?.index);
-  if (new Set(commands).size > 1 || new Set(shardIndexes).size < shardSuites.length)
+  if (new Set(requestJsons).size > 1 || new Set(shardIndexes).size < shardSuites.length)
     throw badInput(
       "These are not the shards of one command: expected the same drills and options, and each shard once.",
     );

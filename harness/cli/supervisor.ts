@@ -77,8 +77,8 @@ export async function runInWorker(request: RunRequest, dependencies: SupervisorD
       progress.note(`downloading ${refused.download.url}`);
       await (await import("../runbook/index.ts")).download(refused.download).catch((error: unknown) => {
         // Skip the drill if its own runbook cannot be downloaded. For one given with `--runbook`, that is an error.
-        const isMissing = request.runbook === undefined && error instanceof DrillError && error.code === "environment";
-        throw isMissing ? new DrillError("skipped", "prepare", error.message) : error;
+        const shouldSkip = request.runbook === undefined && error instanceof DrillError && error.code === "environment";
+        throw shouldSkip ? new DrillError("skipped", "prepare", error.message) : error;
       });
       folder.undo();
       return runInWorker(request, dependencies);
@@ -86,7 +86,7 @@ export async function runInWorker(request: RunRequest, dependencies: SupervisorD
     if (refused !== undefined)
       throw new (refused.needsContainers ? NeedsContainersError : DrillError)(refused.code, "prepare", refused.message);
     if (ready === undefined) throw new MultipleCasesError(cases?.drillIds ?? []);
-    const startPayload = await installPrograms(workerRequest, ready, dependencies);
+    const startPayload = await prepareStartPayload(workerRequest, ready, dependencies);
     interrupts.graceful.throwIfAborted();
 
     await registerRun({ runId, workerPid: worker.child.pid ?? 0, engine });
@@ -113,17 +113,17 @@ export async function runInWorker(request: RunRequest, dependencies: SupervisorD
 }
 
 /** Announces the run, then finds or builds the programs and images that it needs. */
-async function installPrograms(
+async function prepareStartPayload(
   request: WorkerRequest,
   drillInfo: Extract<FromWorker, { readonly kind: "ready" }>,
   { hostSupport, interrupts: { graceful: signal }, progress }: SupervisorDependencies,
 ): Promise<StartPayload> {
   const { control, drill, runId, seed } = request;
-  const kind = control === "none" ? "drill" : `control ${control} of`;
-  const runbook = drillInfo.runbookKind === "corrected" ? ", with its corrected runbook" : "";
+  const runLabel = control === "none" ? "drill" : `control ${control} of`;
+  const runbookNote = drillInfo.runbookKind === "corrected" ? ", with its corrected runbook" : "";
   const versions = { ...drillInfo.versions, ...request.with };
   const versionLabels = Object.entries(versions).map(([name, version]) => `, ${name} ${version}`);
-  progress.note(`${kind} ${drill.id}${runbook}, seed ${seed}${versionLabels.join("")}, run ${runId}`);
+  progress.note(`${runLabel} ${drill.id}${runbookNote}, seed ${seed}${versionLabels.join("")}, run ${runId}`);
   const fetchOptions = { progress: progress.note, signal };
   const options = { ...fetchOptions, versions, images: drillInfo.programImages, buildNext: request.upgrade === true };
   const programs = [...(await resolvePrograms(drillInfo.programs, options))];
@@ -164,7 +164,7 @@ async function finishRun(
 ): Promise<FinishedRun> {
   const { closed, failed, kept } = worker.received;
   const problems = failed === undefined ? [] : [failed.message];
-  const tryAction = async (action: () => unknown): Promise<void> => {
+  const tryOrRecord = async (action: () => unknown): Promise<void> => {
     try {
       await action();
     } catch (error) {
@@ -175,16 +175,16 @@ async function finishRun(
   let crash = crashOf(worker);
   if (crash !== null) {
     let removedItems: readonly string[] = [];
-    await tryAction(async () => (removedItems = await cleanRun(runId)));
+    await tryOrRecord(async () => (removedItems = await cleanRun(runId)));
     progress.note(`${crash.message}. Leftovers removed: ${removedItems.join(", ") || "none"}.`);
     // The drill's child process crashed before it could redact the secrets in the node logs, so redact them here.
-    await tryAction(() => redactLogs(join(runDir, EVIDENCE_FOLDER, "nodes"), secrets));
+    await tryOrRecord(() => redactLogs(join(runDir, EVIDENCE_FOLDER, "nodes"), secrets));
   }
   const residue = kept ? { audited: false, processes: [], folders: [] } : await auditResidue(runId);
   if (worker.output !== "")
-    await tryAction(() => writeAtomically(join(runDir, WORKER_LOG_FILE), secrets.redact(worker.output).text));
+    await tryOrRecord(() => writeAtomically(join(runDir, WORKER_LOG_FILE), secrets.redact(worker.output).text));
   // A run that left processes or folders behind stays registered, so that `drillbook clean` finds it.
-  if (!kept && residue.processes.length + residue.folders.length === 0) await tryAction(() => unregisterRun(runId));
+  if (!kept && residue.processes.length + residue.folders.length === 0) await tryOrRecord(() => unregisterRun(runId));
 
   const ledgerFile = join(runDir, LEDGER_FILE);
   if (!existsSync(ledgerFile)) {
@@ -199,21 +199,21 @@ async function finishRun(
   const unwrittenEntries: LedgerEntry[] = [{ kind: "residue", atMs, ...residue }];
   if (crash !== null)
     unwrittenEntries.unshift(withoutSecrets({ kind: "run-error", atMs, phase: "run", ...crash }, secrets));
-  await tryAction(() => {
+  await tryOrRecord(() => {
     for (; unwrittenEntries[0] !== undefined; unwrittenEntries.shift()) appendToLedger(ledgerFile, unwrittenEntries[0]);
   });
   if (kept) await markKept(runId);
-  const connection = kept ? connectionLines(kept.connectionInfo, await commandToEnterRun(runId), runId) : null;
+  const connectionHelp = kept ? connectionLines(kept.connectionInfo, await commandToEnterRun(runId), runId) : null;
 
   const { judgeRun, writeRunFiles } = await import("./stored-run.ts");
   const judgedRun = await judgeRun(runDir, unwrittenEntries);
   if (unwrittenEntries.length > 0) {
     problems.push("result.json and the reports were not written: the ledger lacks its last entries");
   } else {
-    await tryAction(() => writeRunFiles(runDir, judgedRun));
+    await tryOrRecord(() => writeRunFiles(runDir, judgedRun));
     await compressLedger(ledgerFile);
   }
-  return { ...judgedRun, runDir, connectionInfo: connection, problems };
+  return { ...judgedRun, runDir, connectionInfo: connectionHelp, problems };
 }
 
 /** Describes why the child process that ran the drill ended abnormally, or returns null if it finished normally. */

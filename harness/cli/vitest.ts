@@ -53,7 +53,7 @@ export async function runAsTest(
     seeds: [randomInt(2 ** 32)],
     hostSupport: async (kind) => SUBSTRATES[kind].find(),
     interrupts: { graceful: signal, forced: new AbortController().signal, [Symbol.dispose]: () => {} },
-    documents: [],
+    resultJsonTexts: [],
   };
   const pendingSuite = runDrills([drill], session);
   // When a test is cancelled, Vitest exits without waiting for it. This hook makes Vitest wait for the teardown.

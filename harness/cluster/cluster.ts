@@ -128,9 +128,9 @@ export interface Cluster extends AsyncDisposable {
 
 /** How the thread that probes availability connects to a member. Plain data only, since it is sent to that thread. */
 export type ProbeAccess =
-  | ({ readonly kind: "etcd" } & SecureAccess)
+  | ({ readonly kind: "etcd" } & TlsAccess)
   /** Probes go through the Kubernetes API server on the member's host. */
-  | ({ readonly kind: "kubernetes" } & SecureAccess)
+  | ({ readonly kind: "kubernetes" } & TlsAccess)
   | {
       readonly kind: "dqlite";
       readonly clientUrl: string;
@@ -139,7 +139,7 @@ export type ProbeAccess =
     };
 
 /** A TLS endpoint and client credentials. */
-export interface SecureAccess {
+export interface TlsAccess {
   readonly clientUrl: string;
   /** CA certificate, client certificate and private key, as PEM. */
   readonly authority: string;

@@ -87,12 +87,12 @@ function withReadableErrors<T>(label: string, action: () => T): T {
   }
 }
 
-function firstChangedFile(filesAtOpen: readonly ListedFile[], newFiles: readonly ListedFile[]): string | undefined {
+function firstChangedFile(filesAtOpen: readonly ListedFile[], filesNow: readonly ListedFile[]): string | undefined {
   const signatureOf = ({ name, sizeBytes, changedAtMs }: ListedFile): string => `${name} ${sizeBytes} ${changedAtMs}`;
-  const [oldSignatures, newSignatures] = [new Set(filesAtOpen.map(signatureOf)), new Set(newFiles.map(signatureOf))];
+  const [oldSignatures, newSignatures] = [new Set(filesAtOpen.map(signatureOf)), new Set(filesNow.map(signatureOf))];
   const changedFiles = [
     ...filesAtOpen.filter((file) => !newSignatures.has(signatureOf(file))),
-    ...newFiles.filter((file) => !oldSignatures.has(signatureOf(file))),
+    ...filesNow.filter((file) => !oldSignatures.has(signatureOf(file))),
   ];
   return changedFiles[0]?.name;
 }

@@ -20,20 +20,20 @@ export interface Failure {
   readonly outcome: Exclude<OperationOutcome, "acknowledged">;
 }
 
-export interface OutcomeRow<Reply> extends Failure {
+export interface OutcomeRule<Reply> extends Failure {
   readonly when: (reply: Reply) => boolean;
 }
 
-export function refused<Reply>(reason: string, when: (reply: Reply) => boolean): OutcomeRow<Reply> {
+export function refused<Reply>(reason: string, when: (reply: Reply) => boolean): OutcomeRule<Reply> {
   return { reason, outcome: "refused", when };
 }
 
-export function unknown<Reply>(reason: string, when: (reply: Reply) => boolean): OutcomeRow<Reply> {
+export function unknown<Reply>(reason: string, when: (reply: Reply) => boolean): OutcomeRule<Reply> {
   return { reason, outcome: "unknown", when };
 }
 
 /** Returns the first row that matches the reply. If none matches, the outcome is `unknown`. */
-export function classify<Reply>(table: readonly OutcomeRow<Reply>[], reply: Reply): Failure {
+export function classify<Reply>(table: readonly OutcomeRule<Reply>[], reply: Reply): Failure {
   return table.find(({ when }) => when(reply)) ?? { reason: "other-error", outcome: "unknown" };
 }
 
@@ -52,7 +52,7 @@ function matchFailureAt(stage: CallStage, ...codes: readonly string[]): (reply: 
 }
 
 /** The outcomes of network failures. Each client's `OUTCOME_TABLE` (etcd, dqlite, Kubernetes) starts with these. */
-export const TRANSPORT_FAILURES: readonly OutcomeRow<AnyReply>[] = [
+export const TRANSPORT_FAILURES: readonly OutcomeRule<AnyReply>[] = [
   // The member may still apply the write, even much later.
   unknown("deadline", ({ kind }) => kind === "deadline"),
   unknown("client-closed", ({ kind }) => kind === "closed"),

@@ -6,10 +6,10 @@ import type { ProbeAccess, StoreClient } from "./cluster.ts";
 import { dqliteClient, writeLock } from "./dqlite/client.ts";
 import { openChannel } from "./etcd/channel.ts";
 import { etcdClient } from "./etcd/client.ts";
-import type { ProbeThreadMessage, ProbeThreadTask } from "./probe-thread.ts";
+import type { ProbeThreadMessage, ProbeWorkerData } from "./probe-thread.ts";
 import { runServiceProbes, watchLoopLag } from "./service-probes.ts";
 
-const { baseInstantNs, schedule: grid, members } = workerData as ProbeThreadTask;
+const { baseInstantNs, schedule: grid, members } = workerData as ProbeWorkerData;
 const stopController = new AbortController();
 parentPort?.once("message", () => stopController.abort());
 

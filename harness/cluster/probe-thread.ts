@@ -7,7 +7,7 @@ import type { ProbeSchedule, LoopLagEntry, ServiceProbeEntry } from "../ledger/i
 import type { ProbeAccess } from "./cluster.ts";
 import type { ProbeContext } from "./service-probes.ts";
 
-export interface ProbeThreadTask {
+export interface ProbeWorkerData {
   readonly members: readonly { readonly node: string; readonly access: ProbeAccess }[];
   readonly schedule: ProbeSchedule;
   readonly baseInstantNs: bigint;
@@ -21,9 +21,9 @@ const STOP_GRACE_MS = 5000;
 const WORKER_URL = new URL(`./probe-thread-worker${extname(import.meta.url)}`, import.meta.url);
 
 /** Runs the probes in a thread until the signal aborts. Throws if `record` throws, or if the thread fails or hangs. */
-export async function runProbeThread(options: ProbeThreadTask & Omit<ProbeContext, "clock">): Promise<void> {
-  const { baseInstantNs, schedule: grid, members, record, signal } = options;
-  const thread = new Worker(WORKER_URL, { workerData: { members, schedule: grid, baseInstantNs }, name: "probes" });
+export async function runProbeThread(options: ProbeWorkerData & Omit<ProbeContext, "clock">): Promise<void> {
+  const { baseInstantNs, schedule, members, record, signal } = options;
+  const thread = new Worker(WORKER_URL, { workerData: { members, schedule, baseInstantNs }, name: "probes" });
   const failure = new AbortController();
   const fail = (problem: string, cause?: unknown): void =>
     failure.abort(new DrillError("harness", "probes", `the thread of the service probes ${problem}`, { cause }));
@@ -41,7 +41,7 @@ export async function runProbeThread(options: ProbeThreadTask & Omit<ProbeContex
     killTimer = setTimeout(() => {
       fail("did not stop in time");
       void thread.terminate();
-    }, grid.timeoutMs + STOP_GRACE_MS);
+    }, schedule.timeoutMs + STOP_GRACE_MS);
   });
   // events.once would reject on an error, but this function must always wait until the thread has exited.
   const exitCode = await new Promise<number>((resolve) => thread.once("exit", resolve));

@@ -11,13 +11,13 @@ import {
 import type { Cluster } from "./cluster.ts";
 import { runProbeThread } from "./probe-thread.ts";
 import {
-  awaitAllThenThrow,
+  settleAllOrThrow,
   PROBE_PREFIX,
   runPeriodic,
   runServiceProbes,
   stalledTooLong,
   watchLoopLag,
-  type LoopWatch,
+  type LagMeter,
   type ProbeContext,
 } from "./service-probes.ts";
 
@@ -40,22 +40,22 @@ export interface Stoppable extends AsyncDisposable {
 /** Runs tasks in the background until they are stopped or `parent` aborts. */
 export function startTasks(parent: AbortSignal | null, start: (signal: AbortSignal) => Promise<void>[]): Stoppable {
   const stopController = new AbortController();
-  const completion = awaitAllThenThrow(
+  const completion = settleAllOrThrow(
     start(parent === null ? stopController.signal : AbortSignal.any([stopController.signal, parent])),
   );
-  const silentCompletion = completion.catch(() => undefined);
+  const settledCompletion = completion.catch(() => undefined);
   const stop = async (): Promise<void> => {
     stopController.abort();
     await completion;
   };
   // If `stop` has already thrown the error, do not throw it again on disposal. It would become a SuppressedError.
-  return { stop, [Symbol.asyncDispose]: async () => (stopController.signal.aborted ? silentCompletion : stop()) };
+  return { stop, [Symbol.asyncDispose]: async () => (stopController.signal.aborted ? settledCompletion : stop()) };
 }
 
 /** Starts the write and status probes. Disposing waits for probes in flight and rethrows ledger errors. */
 export function startProbes(options: ProbeOptions): AsyncDisposable {
   const { cluster, plan, recorder, run } = options;
-  const grid = plan.serviceProbe;
+  const schedule = plan.serviceProbe;
   const { baseInstantNs } = run.clock;
   return startTasks(run.signal, (signal) => {
     const context: ProbeContext = { clock: run.clock, record: (entry) => recorder.record(entry), signal };
@@ -66,19 +66,19 @@ export function startProbes(options: ProbeOptions): AsyncDisposable {
       return access === null ? [] : [{ node: name, access }];
     });
     if (members.length === cluster.nodes.length && baseInstantNs !== null)
-      return [...tasks, runProbeThread({ ...context, members, schedule: grid, baseInstantNs })];
-    const { timeoutMs } = grid;
+      return [...tasks, runProbeThread({ ...context, members, schedule, baseInstantNs })];
+    const { timeoutMs } = schedule;
     const clients = cluster.nodes.map(({ name }) => ({ node: name, client: cluster.openClient(name, { timeoutMs }) }));
-    return [...tasks, runServiceProbes(clients, grid, context, lagMonitor)];
+    return [...tasks, runServiceProbes(clients, schedule, context, lagMonitor)];
   });
 }
 
-async function runClusterProbes(options: ProbeOptions, context: ProbeContext, { stalledMs }: LoopWatch): Promise<void> {
+async function runClusterProbes(options: ProbeOptions, context: ProbeContext, { stalledMs }: LagMeter): Promise<void> {
   const { cluster, plan, recorder, run } = options;
   const { timeoutMs } = plan.clusterProbe;
   const { unsupported } = plan.store;
   /** If the harness itself stalled during the probe, mark an incomplete status so that the member is not blamed. */
-  const markIfIncomplete = (status: MemberStatus): MemberStatus => {
+  const blameGapsOnStall = (status: MemberStatus): MemberStatus => {
     const { alarms, answered, clusterId, leaderId, memberId, members } = status;
     const fields = [leaderId, memberId, members, unsupported.alarms ?? alarms, unsupported["cluster-id"] ?? clusterId];
     return answered && !fields.includes(null) ? status : { ...status, reason: HARNESS_STALLED };
@@ -91,7 +91,7 @@ async function runClusterProbes(options: ProbeOptions, context: ProbeContext, { 
     const replies = await Promise.all(cluster.nodes.map(async (node) => cluster.status(node.name, statusOptions)));
     // Let the next probe hash the data at the lowest reported revision, which every responding member has reached.
     [hashAtRevision] = replies.flatMap(({ revision }) => revision ?? []).sort((a, b) => Number(BigInt(a) - BigInt(b)));
-    const statuses = stalledTooLong(stalledMs() - stalledBeforeMs, timeoutMs) ? replies.map(markIfIncomplete) : replies;
+    const statuses = stalledTooLong(stalledMs() - stalledBeforeMs, timeoutMs) ? replies.map(blameGapsOnStall) : replies;
     recorder.record({ kind: "cluster-probe", atMs: run.clock.nowMs(), sentAtMs, statuses });
   });
 }
@@ -113,7 +113,7 @@ export function startServiceReads({ cluster, recorder, run }: ClusterContext): A
         const ok = outcome === "acknowledged";
         recorder.record({ kind: "service-read", atMs: clock.nowMs(), node, sentAtMs, read, ok, reason });
       });
-    await awaitAllThenThrow([keepReading("local"), keepReading("linearizable")]);
+    await settleAllOrThrow([keepReading("local"), keepReading("linearizable")]);
   };
   return startTasks(run.signal, (signal) => cluster.nodes.map(async ({ name }) => readFromNode(name, signal)));
 }

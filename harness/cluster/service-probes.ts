@@ -18,7 +18,7 @@ export interface ProbeContext {
 }
 
 /** Like `Promise.all`, but waits for every task before it throws. */
-export async function awaitAllThenThrow(tasks: readonly Promise<void>[]): Promise<void> {
+export async function settleAllOrThrow(tasks: readonly Promise<void>[]): Promise<void> {
   await Promise.allSettled(tasks);
   await Promise.all(tasks);
 }
@@ -38,7 +38,7 @@ export async function runServiceProbes(
   members: readonly ProbedMember[],
   schedule: ProbeSchedule,
   { clock, record, signal }: ProbeContext,
-  { stalledMs }: LoopWatch,
+  { stalledMs }: LagMeter,
 ): Promise<void> {
   const probe = async ({ client, node }: ProbedMember): Promise<void> => {
     const stalledBeforeMs = stalledMs();
@@ -50,7 +50,7 @@ export async function runServiceProbes(
       record({ ...entry, ok: null, reason: HARNESS_STALLED });
     else record({ ...entry, ok: false, reason });
   };
-  await awaitAllThenThrow(
+  await settleAllOrThrow(
     members.map(async (member) => {
       await using _client = member.client;
       await runPeriodic(`write probes through ${member.node}`, schedule, { clock, signal }, async () => probe(member));
@@ -100,7 +100,7 @@ const RECORD_EVERY_MS = 1000;
 /** Lag up to this much is ignored, because even an idle event loop fires timers slightly late. */
 const IGNORED_LAG_MS = 5;
 
-export interface LoopWatch {
+export interface LagMeter {
   /** How long the event loop has been blocked so far, in total. */
   stalledMs(): number;
   /** Resolves once monitoring has stopped and the last lag measurement is recorded. */
@@ -108,7 +108,7 @@ export interface LoopWatch {
 }
 
 /** Records event-loop lag. Node's monitorEventLoopDelay would miss a stall that begins just before reset(). */
-export function watchLoopLag({ clock, loop, record, signal }: ProbeContext & Pick<LoopLagEntry, "loop">): LoopWatch {
+export function watchLoopLag({ clock, loop, record, signal }: ProbeContext & Pick<LoopLagEntry, "loop">): LagMeter {
   let stalledMs = 0;
   const sampleLag = async (): Promise<void> => {
     let sinceMs = clock.nowMs();

@@ -2,7 +2,7 @@ import { addAbortListener } from "node:events";
 import type { IncomingHttpHeaders } from "node:http2";
 import { Readable } from "node:stream";
 import type { WatchEvent } from "../ledger/index.ts";
-import { openLink, type LinkOptions, type LinkRequest } from "./http2/connections.ts";
+import { openLink, type TlsTarget, type LinkRequest } from "./http2/connections.ts";
 
 export interface Watches {
   /** Opens a watch on a new connection. Yields `created` first. Never retries or throws. */
@@ -42,7 +42,7 @@ interface WatchProtocol {
 
 /** Opens a watch on a new HTTP/2 connection and yields its messages. Returns how the watch ended. */
 export async function* streamWatch(
-  target: LinkOptions,
+  target: TlsTarget,
   { openWithinMs, signal }: Pick<WatchOptions, "openWithinMs" | "signal">,
   { endReason, onData, onHeaders, request }: WatchProtocol,
 ): AsyncGenerator<WatchMessage, WatchEnd> {

@@ -37,7 +37,7 @@ const SECRET_VARIABLE = new RegExp(`(?:${NAME}|_KEY|^KEY|PASS|PWD)$`, "i");
 const NOT_A_SECRET = String.raw`["']?(?:[$~<([{*%${"`"}.]|\\(?!")|/(?![\w+/]{8,}=)|(?:true|false|null|none|string|simple|jwt)(?![^\s"',;&|)}\]]))`;
 const VALUE = String.raw`((?!${NOT_A_SECRET})(?:\\"[^"\\\n]{1,16000}\\"|"(?:[^"\\\n]|\\[^\n]){1,8000}"|'[^'\n]{1,16000}'|[^\s"',;&|)}\]\\]{1,16000}))`;
 const QUOTE = String.raw`(?:\\?["'])?`;
-const PEM_KEY = "[A-Z0-9 ]{0,40}PRIVATE KEY[A-Z ]{0,10}-----";
+const PEM_KEY_LABEL = "[A-Z0-9 ]{0,40}PRIVATE KEY[A-Z ]{0,10}-----";
 
 /**
  * Patterns that find secrets. The secret is the last capture group, or else the whole match. Required context must be
@@ -57,7 +57,7 @@ const SECRET_PATTERNS: readonly { readonly name: string; readonly pattern: RegEx
     ],
 
     // This pattern also matches a private key whose END line is missing.
-    ["private key", `-----BEGIN ${PEM_KEY}(?:.{0,16384}?-----END ${PEM_KEY}|.{0,16384})`, "s"],
+    ["private key", `-----BEGIN ${PEM_KEY_LABEL}(?:.{0,16384}?-----END ${PEM_KEY_LABEL}|.{0,16384})`, "s"],
     // A base64-encoded PEM block, as in a kubeconfig, unless it is a certificate or a public key.
     ["private key", "LS0tLS1CRUdJTi(?!BDRVJU|BQVUJM)[A-Za-z0-9+/]{20,22000}={0,2}"],
 

@@ -25,8 +25,8 @@ export function runEnvOf({ fault, preparation, variant, roles, system }: Drill, 
   const { dataDir, files, memberNames: members, nodeNames: nodes, programs } = system;
   // Only the names of roles, such as `survivor`, are needed. They do not depend on real member status, so fake it.
   const statuses = nodes.map((node) => placeholderStatus(node, members.includes(node)));
-  const earlyRoles = preparation?.(statuses) ?? [];
-  const rolesBeforeFault = preparation === null ? (fault.predictedRoles?.(statuses) ?? []) : earlyRoles;
+  const preparedRoles = preparation?.(statuses) ?? [];
+  const preparedOrPredictedRoles = preparation === null ? (fault.predictedRoles?.(statuses) ?? []) : preparedRoles;
   const installedProgramNames = new Set([
     ...programs.map((name) => name.replace("@", "-")),
     ...(files ?? []).map((file) => basename(file)),
@@ -37,7 +37,7 @@ export function runEnvOf({ fault, preparation, variant, roles, system }: Drill, 
     installedProgramNames.has(name) ||
     existsSync(`/usr/bin/${name}`) ||
     existsSync(`/usr/sbin/${name}`);
-  const recoveryRoleNames = [...earlyRoles, ...roles(statuses, earlyRoles)].map(({ role }) => role);
+  const recoveryRoleNames = [...preparedRoles, ...roles(statuses, preparedRoles)].map(({ role }) => role);
   return {
     nodes,
     members,
@@ -45,7 +45,7 @@ export function runEnvOf({ fault, preparation, variant, roles, system }: Drill, 
     files,
     hasProgram,
     variant,
-    roles: { preparation: rolesBeforeFault.map(({ role }) => role), recovery: recoveryRoleNames },
+    roles: { preparation: preparedOrPredictedRoles.map(({ role }) => role), recovery: recoveryRoleNames },
   };
 }
 
@@ -95,8 +95,8 @@ export function bindRunbook(
   const usesRole = (steps: typeof backupSteps, role: string): boolean =>
     steps.some((step) => step.role === role || step.text.includes(`${variablePrefix(role)}_`));
   // Ignore a role (e.g. `replacement-2`) that got no node, if no step of the runbook uses it.
-  const bindUsedRoles: RoleBinder = (statuses, earlyRoles) =>
-    drill.roles(statuses, earlyRoles).filter(({ node, role }) => node !== null || usesRole(stepsOf(runbook), role));
+  const bindUsedRoles: RoleBinder = (statuses, preparedRoles) =>
+    drill.roles(statuses, preparedRoles).filter(({ node, role }) => node !== null || usesRole(stepsOf(runbook), role));
   const predictedRoles = env.roles.preparation.some((role) => usesRole(backupSteps, role))
     ? drill.fault.predictedRoles
     : null;

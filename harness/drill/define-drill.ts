@@ -28,7 +28,7 @@ const callResultSchema = (exampleCall: string, requiredField: string): z.ZodType
     (value) => typeof value === "object" && value !== null && requiredField in value,
     `expected a call such as ${exampleCall}.`,
   );
-const binder = z.custom((value) => typeof value === "function", "expected roles such as survivorAndReplacements.");
+const rolesSchema = z.custom((value) => typeof value === "function", "expected roles such as survivorAndReplacements.");
 
 const FIELD_SCHEMAS = {
   title: text,
@@ -41,8 +41,8 @@ const FIELD_SCHEMAS = {
   needs: z.array(z.enum(CAPABILITIES)),
   choices: z.record(text, z.array(text)),
   variant: z.record(text, text),
-  preparation: binder.nullable(),
-  roles: binder,
+  preparation: rolesSchema.nullable(),
+  roles: rolesSchema,
   suspectedCluster: text,
   detection: z.strictObject({ kind: z.enum(["no-member-serves", "not-steady", "none"]), reason: text.optional() }),
   recoveryPoint: z.strictObject({

@@ -31,14 +31,14 @@ export async function diagnose(ctx: Context, prepared: Roles, runbookNamesCluste
   const { cluster, drill, ledger, run } = ctx;
   const statuses = await recordStatuses(ctx);
   const name = drill.suspectedCluster ?? cluster.name;
-  let subject: Target | null;
-  if (runbookNamesCluster) subject = { cluster, bindings: prepared };
-  else if (name === cluster.name) subject = recordRoles(ctx, prepared, statuses, "");
-  else subject = await selectCluster(ctx, prepared, name, "the operator believes it is the broken one");
-  if (subject === null) throw new DrillError("harness", "diagnosis", `suspectedCluster: there is no cluster ${name}`);
-  const point = await findRecoveryPoint(ctx, statuses, subject.bindings);
+  let target: Target | null;
+  if (runbookNamesCluster) target = { cluster, bindings: prepared };
+  else if (name === cluster.name) target = recordRoles(ctx, prepared, statuses, "");
+  else target = await selectCluster(ctx, prepared, name, "the operator believes it is the broken one");
+  if (target === null) throw new DrillError("harness", "diagnosis", `suspectedCluster: there is no cluster ${name}`);
+  const point = await findRecoveryPoint(ctx, statuses, target.bindings);
   ledger.record({ kind: "recovery-point", atMs: run.clock.nowMs(), revision: null, values: null, ...point });
-  return subject;
+  return target;
 }
 
 /** Queries the cluster `name` and picks its node for each runbook role (e.g. `survivor`). Null for an unknown name. */

@@ -42,7 +42,7 @@ export async function testOldData(ctx: Context, oldData: OldData | null, keepClu
   const nodes = ctx.cluster.nodes.filter(({ name }) => lostNodeNames.includes(name));
   const startAttempts = nodes.map(async (node) => {
     try {
-      return await (oldData.kind === "set-aside" ? swapInOldData(ctx, node, oldData) : powerOn(ctx, node));
+      return await (oldData.kind === "set-aside" ? swapInOldData(ctx, node, oldData) : startLostMember(ctx, node));
     } catch (error) {
       ctx.run.signal.throwIfAborted();
       // Record the error, so that a member that failed to start is not mistaken for one that the cluster rejected.
@@ -86,7 +86,7 @@ async function swapInOldData(ctx: Context, node: ClusterNode, oldData: SetAsideD
 }
 
 /** Starts the member of a powered-off machine with its old unit and data. Null if the runbook reused the machine. */
-async function powerOn(ctx: Context, node: ClusterNode): Promise<RevivedMember | null> {
+async function startLostMember(ctx: Context, node: ClusterNode): Promise<RevivedMember | null> {
   const { configuration, machine, process } = node;
   if (machine.isRunning(process)) {
     record(ctx, node, { event: "in-use", detail: "a process of that name runs there already" });
@@ -106,7 +106,7 @@ async function powerOn(ctx: Context, node: ClusterNode): Promise<RevivedMember |
 async function observeOldMembers(ctx: Context, nodes: readonly ClusterNode[]): Promise<void> {
   const { drill, ledger, run } = ctx;
   const deadlineMs = run.clock.nowMs() + 2 * drill.system.electionTimeoutMs + OBSERVE_MARGIN_MS;
-  for (let isUndecided = nodes.length > 0; isUndecided && run.clock.nowMs() < deadlineMs;) {
+  for (let keepWatching = nodes.length > 0; keepWatching && run.clock.nowMs() < deadlineMs;) {
     await run.clock.sleep(POLL_EVERY_MS, run.signal);
     const runningNodes = nodes.filter(({ machine, process }) => machine.isRunning(process));
     const sentAtMs = run.clock.nowMs();
@@ -116,7 +116,7 @@ async function observeOldMembers(ctx: Context, nodes: readonly ClusterNode[]): P
     ]);
     ledger.record({ kind: "old-data-probe", atMs: run.clock.nowMs(), sentAtMs, statuses, attempts });
     const servingNodes = new Set(attempts.filter(({ write }) => write === "acknowledged").map(({ node }) => node));
-    isUndecided = runningNodes.some(({ name }) => !servingNodes.has(name));
+    keepWatching = runningNodes.some(({ name }) => !servingNodes.has(name));
   }
 }
 

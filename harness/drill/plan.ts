@@ -62,13 +62,13 @@ export function judgementPlan(drill: Drill, { settings, control, runbookKind, lo
 /** Collects the facts about a drill that determine which checks apply to it. */
 function drillSpecOf(drill: Drill, control: ControlPlan, load: DrillSpec["load"]): DrillSpec {
   const { recoveryOnly, selfHealing } = drill.controls;
-  const { roles: _roles, ...harm } = recoveryOnly.kind === "not-applicable" ? { roles: null } : recoveryOnly;
+  const { roles: _roles, ...expectedHarm } = recoveryOnly.kind === "not-applicable" ? { roles: null } : recoveryOnly;
   return {
     control: control.kind,
     hasRunbook: drill.runbook !== null,
     symptoms: drill.fault.symptoms,
     selfHealing,
-    harm: "kind" in harm ? harm : null,
+    harm: "kind" in expectedHarm ? expectedHarm : null,
     membership: expectedMembership(drill, control),
     service: drill.service ?? null,
     deliverWithinMs: DELIVER_WITHIN_MS,

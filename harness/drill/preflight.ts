@@ -7,7 +7,7 @@ import type { LedgerEntry, RunbookCommandsEntry, ProgramHelpEntry } from "../led
 import { knownCommands, parseThreshold } from "../measure/index.ts";
 import { readRunbookCommands, stepsOf } from "../runbook/index.ts";
 import { makeAuthority, type CommandLines } from "../cluster/index.ts";
-import { queryProgram, inspectK6Script } from "../tools/index.ts";
+import { runAndCaptureOutput, inspectK6Script } from "../tools/index.ts";
 import { loadEnvironment, type LoadScript } from "../workload/index.ts";
 import type { Drill } from "./drill.ts";
 import type { RunDrillOptions } from "./run-drill.ts";
@@ -58,10 +58,10 @@ export async function fetchHelpTexts(
   const programs = Object.entries(commandLines.programs).map(([name, style]) => ({ name, style }));
   const entries: LedgerEntry[] = [{ kind: "runbook-commands", atMs: nowMs(), programs, ...parsedRunbook }];
   for (let round = 0; round < MAX_HELP_ROUNDS; round++) {
-    const { questions: pendingHelpCalls } = knownCommands(entries);
+    const { neededHelp: pendingHelpCalls } = knownCommands(entries);
     if (pendingHelpCalls.length === 0) break;
     const helpEntries = pendingHelpCalls.map(async ({ program, args }): Promise<ProgramHelpEntry> => {
-      const programOutput = await queryProgram(programPaths[program], args, signal);
+      const programOutput = await runAndCaptureOutput(programPaths[program], args, signal);
       return { kind: "program-help", atMs: nowMs(), program, args, ...programOutput };
     });
     entries.push(...(await Promise.all(helpEntries)));

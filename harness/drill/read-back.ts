@@ -18,7 +18,7 @@ export async function readBack(ctx: Context, pass: ReadBackPass): Promise<void> 
   const members = await currentMembers(ctx);
   const marker = await writeMarker(ctx, members, pass);
   if (marker === null) return;
-  if (marker.revision === null) await awaitProbes(ctx, members);
+  if (marker.revision === null) await awaitNextProbeRound(ctx, members);
   for (const node of members) await readMember(ctx, pass, node.name, marker);
 }
 
@@ -65,15 +65,15 @@ async function waitForRevision(ctx: Context, node: string, revision: string): Pr
   return awaitEntry(ctx, CATCH_UP_TIMEOUT_MS, (entry) => {
     if (entry.kind !== "cluster-probe") return false;
     // Under kine (etcd's API on SQL), members report no revision. Reading the keys then waits for the last write.
-    const answers = entry.statuses.filter(({ answered }) => answered);
-    if (answers.length > 0 && answers.every((status) => status.revision === null)) return true;
+    const answeredStatuses = entry.statuses.filter(({ answered }) => answered);
+    if (answeredStatuses.length > 0 && answeredStatuses.every((status) => status.revision === null)) return true;
     const memberRevision = entry.statuses.find((status) => status.node === node)?.revision ?? null;
     return memberRevision !== null && BigInt(memberRevision) >= targetRevision;
   });
 }
 
 /** Waits until the members were probed once more. The verdict needs probes from this phase, which can be very short. */
-async function awaitProbes(ctx: Context, members: readonly ClusterNode[]): Promise<void> {
+async function awaitNextProbeRound(ctx: Context, members: readonly ClusterNode[]): Promise<void> {
   const sinceMs = ctx.run.clock.nowMs();
   const pendingProbes = new Set<string>(["the cluster", ...members.map(({ name }) => name)]);
   await awaitEntry(ctx, CATCH_UP_TIMEOUT_MS, (entry) => {

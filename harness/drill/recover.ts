@@ -19,7 +19,7 @@ export async function runRecovery(
   enterPhase(ctx, "detection");
   if (!(await waitForAlert(ctx))) return null;
   const namesCluster = stepsOf(runbook, "recovery").some((step) => step.namesCluster);
-  const subject = await diagnose(ctx, preparationRoles, namesCluster);
+  const target = await diagnose(ctx, preparationRoles, namesCluster);
   const { ledger, plan, run } = ctx;
   if (plan.control.kind === "no-fault" || plan.control.kind === "no-recovery") return null;
   enterPhase(ctx, "runbook");
@@ -29,7 +29,7 @@ export async function runRecovery(
     runbook,
     part: "recovery",
     variant: plan.variant,
-    ...subject,
+    ...target,
     findCluster,
     recorder: ledger,
     run,

@@ -38,28 +38,28 @@ export function badNetwork({ how: impairment, temporary, targets }: BadNetworkOp
     liftedAtExit: true,
     symptoms: {
       [isLossy ? "packets-to-the-targets-are-lost" : "what-the-targets-send-is-slow"]: onEveryNode(
-        async ({ machine }, { run: { signal } }) => measure({ machine, signal }, impairment),
+        async ({ machine }, { run: { signal } }) => probeNetwork({ machine, signal }, impairment),
       ),
     },
   });
 }
 
 /** The fault is confirmed if at least half of the configured loss or slowdown is measured, since measurements vary. */
-const THRESHOLD = 1 / 2;
+const MIN_EFFECT_RATIO = 1 / 2;
 /** The minimum transfer size, large enough that the rate limiter's initial burst is negligible. */
 const MIN_TRANSFER_BYTES = 64 * 1024;
 /** The time limit for the bandwidth test. It is generous, because the members' own traffic shares the link. */
 const RECEIVE_WITHIN_MS = 3000;
 
-async function measure(link: Link & Pick<ClusterNode, "machine">, impairment: Impairment): Promise<Observation> {
+async function probeNetwork(link: Link & Pick<ClusterNode, "machine">, impairment: Impairment): Promise<Observation> {
   if (impairment.kind === "lossy") {
     const loss = await measurePacketLoss(link);
-    return { seen: loss >= impairment.share * THRESHOLD, detail: `${Math.round(loss * 100)} % packet loss` };
+    return { seen: loss >= impairment.share * MIN_EFFECT_RATIO, detail: `${Math.round(loss * 100)} % packet loss` };
   }
   const bytes = Math.max(MIN_TRANSFER_BYTES, Math.ceil(impairment.bitsPerSecond / 8));
   const { harnessAddress } = link.machine.network;
   const rate = await measureBandwidth(link, { bytes, harnessAddress, withinMs: RECEIVE_WITHIN_MS });
-  return { seen: rate <= impairment.bitsPerSecond / THRESHOLD, detail: `${Math.round(rate / 1000)} kbit/s` };
+  return { seen: rate <= impairment.bitsPerSecond / MIN_EFFECT_RATIO, detail: `${Math.round(rate / 1000)} kbit/s` };
 }
 
 // The machine whose network is measured. The probes send real traffic and do not read the fault's tc or iptables rules.
@@ -76,7 +76,7 @@ const DATAGRAM_COUNT = 200;
 const DATAGRAMS_PER_BURST = 20;
 const PAUSE_BETWEEN_BURSTS_MS = 2;
 /** How long to wait for the last datagrams to arrive. */
-const IN_FLIGHT_MS = 200;
+const LAST_DATAGRAM_WAIT_MS = 200;
 const COMMAND_TIMEOUT_MS = 15_000;
 
 interface TransferOptions {
@@ -99,7 +99,7 @@ export async function measurePacketLoss({ machine, signal }: Link): Promise<numb
       socket.send("drillbook", DISCARD_PORT, machine.address);
       if (sentCount % DATAGRAMS_PER_BURST === 0) await delay(PAUSE_BETWEEN_BURSTS_MS, undefined, { signal });
     }
-    await delay(IN_FLIGHT_MS, undefined, { signal });
+    await delay(LAST_DATAGRAM_WAIT_MS, undefined, { signal });
   } finally {
     socket.close();
   }

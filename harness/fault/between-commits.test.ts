@@ -43,19 +43,19 @@ test("an instant after another commit is none: they go on, and there is another 
 });
 
 test("a file that does not hold what its member has applied is found out before anybody is killed", async () => {
-  const members = await committingMembers(home, { lateCommits: 2 });
+  const members = await committingMembers(home, { missedCommits: 2 });
   await kill(members);
   expect(members.log).toEqual([...ROUND, ...GO_ON, ...ROUND, ...END]);
 });
 
 test("a member that commits to the last was not quiet: the others are not tried", async () => {
-  const members = await committingMembers(home, { extraCommits: 1 });
+  const members = await committingMembers(home, { commitsOnSigstop: 1 });
   await kill(members);
   expect(members.log).toEqual([...CALM, ...ALONE.slice(0, 4), ...GO_ON, ...ROUND, ...END]);
 });
 
 test("nobody is killed while fewer puts are at stake, however long that takes", async () => {
-  const members = await committingMembers(home, { puts: 19 });
+  const members = await committingMembers(home, { putsPerResume: 19 });
   await expect(kill(members)).rejects.toThrow("20 acknowledged puts");
   expect(killed(members)).toBe(false);
   expect(members.log.slice(-GO_ON.length)).toEqual(GO_ON);
@@ -68,7 +68,7 @@ test("nobody is paused before writes are taken again", async () => {
 });
 
 test("where no client writes, a write of the injector's own is at stake", async () => {
-  const members = await committingMembers(home, { puts: null });
+  const members = await committingMembers(home, { putsPerResume: null });
   await kill(members);
   expect(members.log).toEqual([...CALM, ...ALONE, ...GO_ON, "put through n1", ...STAND, ...END]);
 });

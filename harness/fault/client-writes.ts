@@ -31,7 +31,7 @@ export function countWorkloadWrites({ feed }: Pick<FaultContext, "feed">): Workl
 
 const RETRY_AFTER_MS = 50;
 /** The timeout for the writes that a fault makes or waits for, which normally takes 10 to 20 s plus any election. */
-const WRITTEN_WITHIN_MS = 60_000;
+const WRITES_TIMEOUT_MS = 60_000;
 
 /**
  * Waits until `putCount` more puts of the workload are acknowledged. Returns at once if there is no workload.
@@ -39,7 +39,7 @@ const WRITTEN_WITHIN_MS = 60_000;
  */
 export async function waitForPuts(putCount: number, clients: WorkloadWriteCounter, run: RunContext): Promise<void> {
   const sinceMs = run.clock.nowMs();
-  if (await waitUntil(run, WRITTEN_WITHIN_MS, () => !clients.hasWorkload || clients.putsSentSince(sinceMs) >= putCount))
+  if (await waitUntil(run, WRITES_TIMEOUT_MS, () => !clients.hasWorkload || clients.putsSentSince(sinceMs) >= putCount))
     return;
   throw writeTimeoutError(`${clients.putsSentSince(sinceMs)} of ${putCount} writes of the clients`);
 }
@@ -48,11 +48,11 @@ export async function waitForPuts(putCount: number, clients: WorkloadWriteCounte
 export const FILLER = { writes: 1200, valueBytes: 10_000 } as const;
 
 /** The key prefix for bulk data that is written only to grow the raft log. The drill's clients do not use it. */
-export const FILLER_KEY = "drillbook/fill";
+export const FILLER_PREFIX = "drillbook/fill";
 
 /** How many keys the bulk writes use. Overwriting a few keys grows the raft log but not the database. */
 const KEY_COUNT = 16;
-const TIMEOUT_MS = 5000;
+const PUT_TIMEOUT_MS = 5000;
 
 /**
  * Writes filler: bulk data that only grows the raft log. A write that fails is retried through the next member.
@@ -64,14 +64,14 @@ export async function writeFillerData(
   { cluster, run }: ClusterRun,
 ): Promise<void> {
   const value = "x".repeat(FILLER.valueBytes);
-  const deadlineMs = run.clock.nowMs() + WRITTEN_WITHIN_MS;
+  const deadlineMs = run.clock.nowMs() + WRITES_TIMEOUT_MS;
   await using stack = new AsyncDisposableStack();
-  const clients = members.map(({ name }) => stack.use(cluster.openClient(name, { timeoutMs: TIMEOUT_MS })));
+  const clients = members.map(({ name }) => stack.use(cluster.openClient(name, { timeoutMs: PUT_TIMEOUT_MS })));
   let clientIndex = 0;
   for (let count = 0; count < writeCount;) {
     run.signal.throwIfAborted();
     if (run.clock.nowMs() > deadlineMs) throw writeTimeoutError(`${count} of ${writeCount} writes of the fault`);
-    const attempt = await clients[clientIndex % clients.length]?.put(`${FILLER_KEY}/${count % KEY_COUNT}`, value);
+    const attempt = await clients[clientIndex % clients.length]?.put(`${FILLER_PREFIX}/${count % KEY_COUNT}`, value);
     if (attempt?.outcome === "acknowledged") count++;
     else {
       clientIndex++;
@@ -81,7 +81,7 @@ export async function writeFillerData(
 }
 
 function writeTimeoutError(progress: string): DrillError {
-  const timeLimit = formatMs(WRITTEN_WITHIN_MS);
+  const timeLimit = formatMs(WRITES_TIMEOUT_MS);
   return injectionError(`${progress} were acknowledged within ${timeLimit}; the members must serve for this disaster`);
 }
 

@@ -44,8 +44,8 @@ export function commands({ effect, run, symptom, targets, within = "5s" }: Comma
     choose: (context) => chooseTargets(targets, context),
     blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: ${effect}`),
     inject: async ({ nodes }, { cluster, run: { signal } }) => {
-      await using attributions = new AsyncDisposableStack();
-      for (const { machine } of cluster.nodes) attributions.use(machine.attributeShellsTo?.("fault"));
+      await using attributionScope = new AsyncDisposableStack();
+      for (const { machine } of cluster.nodes) attributionScope.use(machine.attributeShellsTo?.("fault"));
       await Promise.all(nodes.map(async ({ machine }) => runOn(machine, run, { signal, timeoutMs: TIMEOUT_MS })));
     },
     symptoms: { "symptom-command-succeeds": checkSymptom },

@@ -49,9 +49,9 @@ export function crashLoop({ staticPods = false, target }: CrashLoopOptions): Fau
     symptoms: {
       "targets-crash-loop": async ({ nodes }, context) =>
         eventually(context, staticPods ? STATIC_POD_TIMEOUT_MS : CRASH_LOOP_TIMEOUT_MS, async () => {
-          const states = await Promise.all(nodes.map(async (node) => podState(node, staticPods, context)));
-          const detail = nodes.map(({ name }, index) => `${name}: ${states[index] || "not waiting"}`).join(", ");
-          return { seen: states.every((waitingReason) => waitingReason.includes("CrashLoopBackOff")), detail };
+          const waitReasons = await Promise.all(nodes.map(async (node) => podState(node, staticPods, context)));
+          const detail = nodes.map(({ name }, index) => `${name}: ${waitReasons[index] || "not waiting"}`).join(", ");
+          return { seen: waitReasons.every((waitingReason) => waitingReason.includes("CrashLoopBackOff")), detail };
         }),
       ...(target === "majority" && {
         "survivor-acknowledges-no-write": async (targets, context) =>

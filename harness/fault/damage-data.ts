@@ -11,7 +11,7 @@ import {
   type Probe,
   type ProbeContext,
 } from "./define-fault.ts";
-import { flipBitAt, databasePathOf, logRecords, logSegmentsOf, writtenBytes, type WalRecord } from "./member-files.ts";
+import { flipBitAt, databasePathOf, logRecords, logSegmentsOf, usedLength, type WalRecord } from "./member-files.ts";
 import { REPLY_TIMEOUT_MS, eventually, processesGone } from "./probes.ts";
 import { waitForExit, injectionError, killAll, waitUntil } from "./steps.ts";
 import { chooseTarget, describeTargets, statusesOf, type ChosenTarget, type SingleTarget } from "./targets.ts";
@@ -115,8 +115,8 @@ const DAMAGE_BY_KIND: Readonly<Record<DamageKind, DamageDefinition>> = {
     symptoms: {
       "log-segments-are-gone": async ({ node, baseline: { segments } }) => {
         const currentSegments = await logSegmentsOf(node);
-        const remnants = segments.filter((segment) => currentSegments.includes(segment));
-        return { seen: remnants.length === 0, detail: `of ${segments.length} segments ${remnants.length} are there` };
+        const remaining = segments.filter((segment) => currentSegments.includes(segment));
+        return { seen: remaining.length === 0, detail: `of ${segments.length} segments ${remaining.length} are there` };
       },
       ...CRASH_SYMPTOMS,
     },
@@ -168,7 +168,7 @@ interface FileBaseline {
 async function readBaseline(node: ClusterNode): Promise<FileBaseline> {
   const segments = await logSegmentsOf(node);
   const path = segments.at(-1) ?? "";
-  const bytes = Math.floor(writtenBytes(path === "" ? Buffer.alloc(0) : await readFile(path)) / 2);
+  const bytes = Math.floor(usedLength(path === "" ? Buffer.alloc(0) : await readFile(path)) / 2);
   const { size } = await stat(databasePathOf(node));
   return { databaseBytes: size, segments, walPrefix: { path, bytes, hash: await hashFilePrefix(path, bytes) } };
 }
@@ -207,8 +207,8 @@ async function probeHashDiffers({ node: target, revision }: CanaryValue, context
   const detail = `at revision ${revision}`;
   const hashList = hashes.map(({ node, text }) => `${node}: ${text}`).join(", ");
   const targetHash = hashes.find(({ node }) => node === target);
-  const [peerHash, ...extraHashes] = new Set(hashes.filter((entry) => entry !== targetHash).map(({ text }) => text));
-  if (targetHash === undefined || peerHash === undefined || extraHashes.length > 0)
+  const [peerHash, ...otherHashes] = new Set(hashes.filter((entry) => entry !== targetHash).map(({ text }) => text));
+  if (targetHash === undefined || peerHash === undefined || otherHashes.length > 0)
     return { seen: null, detail: `hashes ${detail} cannot be compared: ${hashList}` };
   return { seen: targetHash.text !== peerHash, detail: `hashes ${detail}: ${hashList}` };
 }

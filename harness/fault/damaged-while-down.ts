@@ -3,9 +3,9 @@ import { readdir, readFile, rm, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { DrillError, formatMs } from "../core/index.ts";
 import type { ClusterNode } from "../cluster/index.ts";
-import { countWorkloadWrites, FILLER, FILLER_KEY, writeFillerData, waitForPuts } from "./client-writes.ts";
+import { countWorkloadWrites, FILLER, FILLER_PREFIX, writeFillerData, waitForPuts } from "./client-writes.ts";
 import { defineFault, type Observation, type FaultContext, type Fault } from "./define-fault.ts";
-import { flipBitAt, writtenBytes } from "./member-files.ts";
+import { flipBitAt, usedLength } from "./member-files.ts";
 import { processesGone } from "./probes.ts";
 import { endMember, injectionError, startAll, type StopMode } from "./steps.ts";
 import { chooseTarget, membersOf, describeTargets, type SingleTarget } from "./targets.ts";
@@ -49,7 +49,7 @@ export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
     blastRadius: ({ node, nodes }) => [
       ...nodes.map(({ name, process }) => `${name}: ends ${process} (${stopMode})`),
       `${node.name}: damages its store (${describeDamage(damage)})`,
-      ...(needsFiller ? [`writes keys below ${FILLER_KEY}`] : []),
+      ...(needsFiller ? [`writes keys below ${FILLER_PREFIX}`] : []),
     ],
     inject: async ({ files, node, nodes }, context) => {
       const otherMembers = nodes.filter((member) => member !== node);
@@ -125,11 +125,11 @@ export function fileDamageDetector(damage: StoreDamage, node: ClusterNode): File
       // Before the fault, no earlier content is saved yet, so compare two consecutive reads. They must show no damage.
       const originalFiles = baseline ?? (await readAll());
       const currentFiles = await readAll();
-      const matches = [...originalFiles].flatMap(([name, original]) =>
+      const damaged = [...originalFiles].flatMap(([name, original]) =>
         classifyChange(original, currentFiles.get(name)) === how ? [name] : [],
       );
       const total = `of ${originalFiles.size} (${[...originalFiles.keys()].join(", ")})`;
-      return { seen: matches.length > 0, detail: `${matches.join(", ") || "none"} ${total}: ${SYMPTOMS[how].label}` };
+      return { seen: damaged.length > 0, detail: `${damaged.join(", ") || "none"} ${total}: ${SYMPTOMS[how].label}` };
     },
   };
 }
@@ -138,7 +138,7 @@ export function fileDamageDetector(damage: StoreDamage, node: ClusterNode): File
 function classifyChange(original: Buffer, content: Buffer | undefined): DamageParts["how"] | null {
   if (content === undefined) return "missing";
   if (content.length !== original.length) return content.length < original.length ? "truncated" : null;
-  const dataLength = writtenBytes(original);
+  const dataLength = usedLength(original);
   return content.subarray(0, dataLength).equals(original.subarray(0, dataLength)) ? null : "byte";
 }
 
@@ -204,7 +204,7 @@ export async function damageStore(damage: StoreDamage, node: ClusterNode): Promi
   }
   for (const name of targets) {
     const path = join(storeFolderOf(node), name);
-    const midpoint = Math.floor(writtenBytes(await readFile(path)) / 2);
+    const midpoint = Math.floor(usedLength(await readFile(path)) / 2);
     if (how === "truncated") await truncate(path, midpoint);
     else if (how === "byte") await flipBitAt(path, midpoint);
     else await rm(path);
@@ -221,7 +221,7 @@ async function fileToDamage(file: StoreFile, node: ClusterNode): Promise<string 
   if (file !== "open-segment") return names.at(file === "closed-segment" ? -2 : -1);
   // Find the last open segment with data. dqlite preallocates empty ones after it.
   for (const name of names.toReversed())
-    if (writtenBytes(await readFile(join(storeFolderOf(node), name))) > SEGMENT_HEADER_BYTES) return name;
+    if (usedLength(await readFile(join(storeFolderOf(node), name))) > SEGMENT_HEADER_BYTES) return name;
   return undefined;
 }
 
@@ -248,8 +248,8 @@ export async function whyCopyRepairs(
   for (const peer of otherMembers) {
     const names = await storeFilesOf(peer, file);
     const peerFile = isSnapshot ? names.at(-1) : names.find((name) => name === targetFile);
-    const isLater = isSnapshot && targetFile.localeCompare(peerFile ?? "", "en", { numeric: true }) > 0;
-    if (peerFile !== undefined && !isLater) return `${node.name} has ${targetFile}, and ${peer.name} ${peerFile}`;
+    const isOwnNewer = isSnapshot && targetFile.localeCompare(peerFile ?? "", "en", { numeric: true }) > 0;
+    if (peerFile !== undefined && !isOwnNewer) return `${node.name} has ${targetFile}, and ${peer.name} ${peerFile}`;
   }
   return null;
 }

@@ -1,6 +1,6 @@
 /** Stops one member and, after more writes, all other members, so the operator must find the freshest data folder. */
 import type { ClusterNode } from "../cluster/index.ts";
-import { countWorkloadWrites, FILLER, FILLER_KEY, writeFillerData, waitForPuts } from "./client-writes.ts";
+import { countWorkloadWrites, FILLER, FILLER_PREFIX, writeFillerData, waitForPuts } from "./client-writes.ts";
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
 import { processesGone } from "./probes.ts";
 import { endMember, type StopMode } from "./steps.ts";
@@ -37,7 +37,7 @@ export function fallBehind({ behind, stopMode, missed, othersStopMode }: FallBeh
     blastRadius: ({ node, others }) => [
       `${node.name}: ends ${node.process} first (${stopMode})`,
       ...others.map(({ name, process }) => `${name}: ends ${process} later (${othersStopMode})`),
-      ...(needsFiller ? [`writes keys below ${FILLER_KEY}`] : []),
+      ...(needsFiller ? [`writes keys below ${FILLER_PREFIX}`] : []),
     ],
     inject: async ({ node, others }, context) => {
       using workloadWrites = countWorkloadWrites(context);
@@ -53,10 +53,10 @@ export function fallBehind({ behind, stopMode, missed, othersStopMode }: FallBeh
       "one-folder-is-behind": async ({ nodes }, context) => {
         const statuses = await statusesOf(nodes, context, { includeStoredLog: true });
         const lastIndexes = statuses.map(({ stored }) => stored?.lastIndex ?? null);
-        const [staleIndex, ...peerIndexes] = lastIndexes.flatMap((end) => (end === null ? [] : [BigInt(end)]));
+        const [staleIndex, ...peerIndexes] = lastIndexes.flatMap((index) => (index === null ? [] : [BigInt(index)]));
         const areAllIndexesKnown = !lastIndexes.includes(null) && staleIndex !== undefined;
         return {
-          seen: areAllIndexesKnown ? peerIndexes.every((end) => end - staleIndex >= MIN_ENTRIES_BEHIND) : null,
+          seen: areAllIndexesKnown ? peerIndexes.every((index) => index - staleIndex >= MIN_ENTRIES_BEHIND) : null,
           detail: statuses.map(({ node }, i) => `${node} ends at ${lastIndexes[i] ?? "an unknown index"}`).join(", "),
         };
       },

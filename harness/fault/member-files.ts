@@ -48,7 +48,7 @@ export function logRecords(segment: Buffer): readonly WalRecord[] {
 }
 
 /** The length of a preallocated file without its trailing zeros. */
-export function writtenBytes(content: Buffer): number {
+export function usedLength(content: Buffer): number {
   let end = content.length;
   while (end > 0 && content[end - 1] === 0) end--;
   return end;

@@ -69,7 +69,7 @@ describe("injecting", () => {
   }
 
   test("waits for a snapshot, removes, waits for the end of the removed, kills the others and starts them", async () => {
-    const members = await committingMembers(home, { names: NODES, puts: null, exitsOnRemoval: "n3" });
+    const members = await committingMembers(home, { names: NODES, putsPerResume: null, exitsOnRemoval: "n3" });
     await inject(members);
     const acts = members.log.filter((line) => !/^SIG(STOP|CONT)|^put|^flush/.test(line));
     expect(acts).toEqual([
@@ -104,7 +104,7 @@ describe("injecting", () => {
   test("is no such disaster after a later snapshot: that is said, and nobody is started", async () => {
     const members = await committingMembers(home, {
       names: NODES,
-      puts: null,
+      putsPerResume: null,
       exitsOnRemoval: "n3",
       machine: { exited: async () => takeSnapshots(members, "0000000000000002-000000000000012c") },
     });
@@ -113,7 +113,7 @@ describe("injecting", () => {
   });
 
   test("leaves nothing on the operator's machine", async () => {
-    await inject(await committingMembers(home, { names: NODES, puts: null, exitsOnRemoval: "n3" }));
+    await inject(await committingMembers(home, { names: NODES, putsPerResume: null, exitsOnRemoval: "n3" }));
     expect(await readdir(join(home, "workstation"))).toEqual([]);
   });
 });

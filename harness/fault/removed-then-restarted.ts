@@ -83,7 +83,7 @@ export function removedThenRestarted({ othersPanic, remove: nodeToRemove }: Remo
         eventually(context, SYMPTOM_TIMEOUT_MS, async () =>
           refusesConnections("clientUrl")({ nodes: [removed] }, context),
         ),
-      "others-apply-the-removal-again": probeLoggedAfterRestart(REMOVALS),
+      "others-apply-the-removal-again": probeLoggedAfterRestart(REMOVAL_LOGS),
       ...(othersPanic && { "others-end-with-the-panic": probeLoggedAfterRestart([PANIC_MESSAGE]) }),
     },
   });
@@ -122,7 +122,7 @@ const PANIC_MESSAGE = "unexpected removal of unknown remote peer";
  * What etcd logs when it replays a member removal: the panic in 3.5.0, "removed ..." in 3.5.21, and "skipped ..." in
  * 3.6.14 and 3.7.3.
  */
-const REMOVALS: readonly string[] = [PANIC_MESSAGE, "removed remote peer", "skipped removing already removed peer"];
+const REMOVAL_LOGS: readonly string[] = [PANIC_MESSAGE, "removed remote peer", "skipped removing already removed peer"];
 
 /** How long to wait for the log messages. Replaying the WAL takes a few seconds on a busy host. */
 const SYMPTOM_TIMEOUT_MS = 6000;
@@ -162,7 +162,7 @@ const COUNT_PUTS_EVERY_MS = 5;
 
 const REQUEST_TIMEOUT_MS = 500;
 /** The key that this fault writes. The workload does not use it. */
-const FAULT_KEY = "drillbook/fault/between-commits";
+const SCRATCH_KEY = "drillbook/fault/between-commits";
 
 export interface KillContext extends ClusterRun {
   readonly clients: WorkloadWriteCounter;
@@ -172,7 +172,7 @@ export interface KillContext extends ClusterRun {
 interface FlushedMember {
   readonly member: ClusterNode;
   readonly revision: bigint;
-  readonly writtenNs: bigint;
+  readonly flushedAtNs: bigint;
 }
 
 /**
@@ -210,8 +210,8 @@ async function pauseBetweenCommits(members: readonly ClusterNode[], options: Kil
   await signalAll(members, "SIGSTOP");
   await clock.sleep(SETTLE_AFTER_SIGSTOP_MS, signal);
   if (!hasUnflushedPuts) return false;
-  for (const { member, revision, writtenNs } of flushedMembers) {
-    if ((await dbMtimeNs(member)) !== writtenNs || (await revisionInFile(member, options)) !== revision) return false;
+  for (const { member, revision, flushedAtNs } of flushedMembers) {
+    if ((await dbMtimeNs(member)) !== flushedAtNs || (await revisionInFile(member, options)) !== revision) return false;
   }
   return true;
 }
@@ -220,13 +220,13 @@ async function pauseBetweenCommits(members: readonly ClusterNode[], options: Kil
 async function commitAlone(member: ClusterNode, { cluster, run }: KillContext): Promise<FlushedMember | null> {
   await signalAll([member], "SIGCONT");
   await run.clock.sleep(RUN_ALONE_FOR_MS, run.signal);
-  const writtenNs = await dbMtimeNs(member);
+  const flushedAtNs = await dbMtimeNs(member);
   await run.clock.sleep(IDLE_AFTER_MS, run.signal);
   const { revision } = await cluster.status(member.name, { timeoutMs: REQUEST_TIMEOUT_MS });
   await signalAll([member], "SIGSTOP");
   await run.clock.sleep(SETTLE_AFTER_SIGSTOP_MS, run.signal);
-  if (revision === null || (await dbMtimeNs(member)) !== writtenNs) return null;
-  return { member, revision: BigInt(revision), writtenNs };
+  if (revision === null || (await dbMtimeNs(member)) !== flushedAtNs) return null;
+  return { member, revision: BigInt(revision), flushedAtNs };
 }
 
 /** Waits for enough acknowledged puts that are in no database file yet. Without a workload, it makes one put itself. */
@@ -238,7 +238,7 @@ async function awaitUnflushedPuts(
   if (first === undefined) return false;
   if (!clients.hasWorkload) {
     await using client = cluster.openClient(first.member.name, { timeoutMs: REQUEST_TIMEOUT_MS });
-    return (await client.put(FAULT_KEY, run.runId)).outcome === "acknowledged";
+    return (await client.put(SCRATCH_KEY, run.runId)).outcome === "acknowledged";
   }
   const maxRevision = flushedMembers.reduce((max, { revision }) => (revision > max ? revision : max), first.revision);
   return waitUntil(run, PUTS_WITHIN_MS, () => clients.putsAfter(maxRevision) >= UNFLUSHED_PUTS, COUNT_PUTS_EVERY_MS);
@@ -248,7 +248,7 @@ async function awaitUnflushedPuts(
 const FAST_WRITE_MS = 200;
 const REQUIRED_FAST_WRITE_STREAK = 5;
 const DRAIN_WITHIN_MS = 30_000;
-const DRAIN_TIMEOUT_MS = 1000;
+const PUT_TIMEOUT_MS = 1000;
 
 /**
  * Waits until the requests queued during a pause are done: several fast writes in a row through each member.
@@ -256,12 +256,12 @@ const DRAIN_TIMEOUT_MS = 1000;
  */
 async function drainBacklog(members: readonly ClusterNode[], { cluster, run }: ClusterRun): Promise<void> {
   await using connections = new AsyncDisposableStack();
-  const clients = members.map(({ name }) => connections.use(cluster.openClient(name, { timeoutMs: DRAIN_TIMEOUT_MS })));
+  const clients = members.map(({ name }) => connections.use(cluster.openClient(name, { timeoutMs: PUT_TIMEOUT_MS })));
   let fastWriteStreak = 0;
   let reason = `slower than ${formatMs(FAST_WRITE_MS)}`;
   const isDrained = await waitUntil(run, DRAIN_WITHIN_MS, async () => {
     const sentAtMs = run.clock.nowMs();
-    const attempts = await Promise.all(clients.map(async (client) => client.put(FAULT_KEY, run.runId)));
+    const attempts = await Promise.all(clients.map(async (client) => client.put(SCRATCH_KEY, run.runId)));
     const failure = attempts.find(({ outcome }) => outcome !== "acknowledged");
     reason = failure?.reason ?? reason;
     fastWriteStreak = failure === undefined && run.clock.nowMs() - sentAtMs <= FAST_WRITE_MS ? fastWriteStreak + 1 : 0;

@@ -1,8 +1,8 @@
 /** Compares two versions of a runbook from pairs of runs with the same seed. */
 import type { DrillResult, StepResult } from "../judge/index.ts";
 import { count, escaped, markdownTable, seconds } from "../report/index.ts";
-import { isValid, historyRecordOf } from "./history.ts";
-import { ALPHA, binomialCdf, estimate, type Estimate } from "./statistics.ts";
+import { hasVerdict, historyRecordOf } from "./history.ts";
+import { ALPHA, binomialCdf, medianWithCi, type MedianWithCi } from "./statistics.ts";
 
 interface Run {
   readonly result: DrillResult;
@@ -27,7 +27,7 @@ const INCONCLUSIVE_THRESHOLD = 0.25;
 interface Difference {
   readonly base: number;
   readonly head: number;
-  readonly difference: Estimate;
+  readonly difference: MedianWithCi;
   readonly verdict: Verdict;
 }
 
@@ -40,16 +40,16 @@ interface Comparison {
 
 /** Whether each of the two runs ended as `passed` or `failed`, so that they can be compared. */
 export function isValidPair({ base, head }: Pair): boolean {
-  return isValid(base.result) && isValid(head.result);
+  return hasVerdict(base.result) && hasVerdict(head.result);
 }
 
 function differenceOf(pairs: readonly Pair[], readMetric: (result: DrillResult) => number | undefined): Difference {
   const values = pairs.map(
     ({ base, head }) => [readMetric(base.result) ?? NaN, readMetric(head.result) ?? NaN] as const,
   );
-  const medianOf = (side: 0 | 1): number => estimate(values.map((pair) => pair[side]).filter(Number.isFinite)).median;
-  const [base, head] = [medianOf(0), medianOf(1)];
-  const difference = estimate(values.map(([baseValue, headValue]) => headValue - baseValue).filter(Number.isFinite));
+  const median = (side: 0 | 1): number => medianWithCi(values.map((pair) => pair[side]).filter(Number.isFinite)).median;
+  const [base, head] = [median(0), median(1)];
+  const difference = medianWithCi(values.map(([before, after]) => after - before).filter(Number.isFinite));
   const verdictApplies = {
     worse: difference.low > MIN_RELATIVE_DIFFERENCE * base,
     better: difference.high < -MIN_RELATIVE_DIFFERENCE * base,
@@ -107,12 +107,12 @@ export function compareRuns(allPairs: readonly Pair[]): Comparison {
 
 /** Lists the reasons why these runs could hide a regression in the new runbook. */
 function findCaveats(pairs: readonly Pair[]): readonly string[] {
-  const countInvalid = (side: keyof Pair): number => pairs.filter((pair) => !isValid(pair[side].result)).length;
+  const countInvalid = (side: keyof Pair): number => pairs.filter((pair) => !hasVerdict(pair[side].result)).length;
   const objectivesOf = (side: keyof Pair): string =>
     String(pairs[0]?.[side].result.objectives.map(({ limit }) => limit));
-  const isOneSided = binomialCdf(countInvalid("base"), countInvalid("base") + countInvalid("head"), 0.5) <= ALPHA;
+  const isHeadLessValid = binomialCdf(countInvalid("base"), countInvalid("base") + countInvalid("head"), 0.5) <= ALPHA;
   return [
-    ...(isOneSided
+    ...(isHeadLessValid
       ? [`${countInvalid("head")} runs of the head had no verdict, and ${countInvalid("base")} of the base.`]
       : []),
     ...(objectivesOf("base") === objectivesOf("head") ? [] : ["The versions promise different objectives."]),
@@ -138,7 +138,7 @@ function describeContributingSteps(differenceMs: number, pairs: readonly Pair[])
   const differencesByStep = Map.groupBy(pairs.flatMap(stepDifferences), ({ name }) => name);
   const verb = differenceMs > 0 ? "adds" : "saves";
   const steps = [...differencesByStep]
-    .map(([name, runs]) => ({ name, ms: estimate(runs.map(({ ms }) => ms)).median * Math.sign(differenceMs) }))
+    .map(([name, runs]) => ({ name, ms: medianWithCi(runs.map(({ ms }) => ms)).median * Math.sign(differenceMs) }))
     .filter(({ ms }) => ms >= Math.abs(differenceMs) / 4)
     .sort((a, b) => b.ms - a.ms)
     .map(({ ms, name }) => `${name} ${verb} ${seconds(ms)}.`);

@@ -7,7 +7,7 @@ import { compareRuns, type Pair } from "./compare.ts";
 import { ALARM, findRecoveryTimeShifts, historyRecordOf, trendsOf, type HistoryRecord } from "./history.ts";
 import { renderHistory, renderMetrics } from "./render.ts";
 import { decideRto, runsNeeded } from "./rto.ts";
-import { binomialCdf, estimate, mannWhitneyPValue } from "./statistics.ts";
+import { binomialCdf, medianWithCi, mannWhitneyPValue } from "./statistics.ts";
 
 const PASSED = judge(
   await readLedger(join(import.meta.dirname, "../../fixtures/ledgers/recorded/etcd-two-to-one.passed.ndjson")),
@@ -23,7 +23,7 @@ const NOISE = {
 };
 
 test("the statistics agree with published tables", () => {
-  expect([5, 6, 9, 20].map((n) => estimate(times(n, (index) => index + 1)).low)).toEqual([-Infinity, 1, 2, 6]);
+  expect([5, 6, 9, 20].map((n) => medianWithCi(times(n, (index) => index + 1)).low)).toEqual([-Infinity, 1, 2, 6]);
   expect(mannWhitneyPValue([19, 22, 16, 29, 24], [20, 11, 17, 12])).toBeCloseTo(1 / 9, 9);
   expect(mannWhitneyPValue([1, 1, 1, 1], [1, 1, 1, 1])).toBe(1);
   expect(binomialCdf(2499, 4999, 0.5)).toBeCloseTo(0.5, 6);

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { OUTCOMES_WORST_FIRST } from "../core/index.ts";
 import { suiteRun, type DrillResult } from "../judge/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";
-import { estimate, mannWhitneyPValue, type Estimate } from "./statistics.ts";
+import { medianWithCi, mannWhitneyPValue, type MedianWithCi } from "./statistics.ts";
 
 /** The schema of a stored run. New fields must be optional, so that records from older releases still parse. */
 export const HISTORY_RECORD = z.object({
@@ -56,7 +56,7 @@ export function historyRecordOf(result: DrillResult, header?: LedgerHeader): His
 }
 
 /** Whether the run passed or failed. Other outcomes give no information about the runbook. */
-export function isValid({ outcome }: Pick<HistoryRecord, "outcome">): boolean {
+export function hasVerdict({ outcome }: Pick<HistoryRecord, "outcome">): boolean {
   return outcome === "passed" || outcome === "failed";
 }
 
@@ -83,7 +83,7 @@ export function findRecoveryTimeShifts(nightsMs: readonly number[]): readonly Re
     const window = nightsMs.slice(baselineStart, night + 1).slice(-ALARM.recentNights - ALARM.baselineNights);
     const [baseline, recentNightsMs] = [window.slice(0, -ALARM.recentNights), window.slice(-ALARM.recentNights)];
     if (mannWhitneyPValue(baseline, recentNightsMs) > ALARM.falseAlarmRate) continue;
-    const [fromMs, toMs] = [estimate(baseline).median, estimate(recentNightsMs).median];
+    const [fromMs, toMs] = [medianWithCi(baseline).median, medianWithCi(recentNightsMs).median];
     if (Math.abs(toMs - fromMs) < ALARM.minShift * fromMs) continue;
     changes.push({ night, fromMs, toMs });
     baselineStart = night + 1;
@@ -102,7 +102,7 @@ export interface Trend {
   /** How often the verdict changed between runs of an unchanged runbook: `flippedPerRerun` times in `of` reruns. */
   readonly flaky: { readonly flips: number; readonly of: number };
   /** The median recovery time over the last four weeks, or since the last detected change. */
-  readonly recoveryMs: Estimate;
+  readonly recoveryMs: MedianWithCi;
   readonly change: (RecoveryTimeShift & { readonly day: string }) | undefined;
 }
 
@@ -120,7 +120,7 @@ export function trendsOf(records: readonly HistoryRecord[]): readonly Trend[] {
 }
 
 function trendOf(runs: readonly HistoryRecord[]): Trend {
-  const validRuns = runs.filter(isValid);
+  const validRuns = runs.filter(hasVerdict);
   const flippedPerRerun = validRuns
     .slice(1)
     .flatMap((run, index) =>
@@ -131,7 +131,7 @@ function trendOf(runs: readonly HistoryRecord[]): Trend {
   // Use one median per night, because runs of the same night share a host and are not independent.
   const timedRuns = validRuns.filter(({ recoveryMs }) => recoveryMs !== null);
   const nights = [...Map.groupBy(timedRuns, dayOf)];
-  const nightsMs = nights.map(([, night]) => estimate(night.flatMap((run) => run.recoveryMs?.high ?? [])).median);
+  const nightsMs = nights.map(([, night]) => medianWithCi(night.flatMap((run) => run.recoveryMs?.high ?? [])).median);
   const change = findRecoveryTimeShifts(nightsMs).at(-1);
   const firstCurrentNight = change === undefined ? 0 : change.night + 1 - ALARM.recentNights;
   return {
@@ -140,7 +140,7 @@ function trendOf(runs: readonly HistoryRecord[]): Trend {
     lastValid: validRuns.at(-1),
     failingSince: validRuns[validRuns.findLastIndex(({ outcome }) => outcome === "passed") + 1],
     flaky: { flips: flippedPerRerun.filter(Boolean).length, of: flippedPerRerun.length },
-    recoveryMs: estimate(nightsMs.slice(firstCurrentNight).slice(-ALARM.baselineNights)),
+    recoveryMs: medianWithCi(nightsMs.slice(firstCurrentNight).slice(-ALARM.baselineNights)),
     change: change && { ...change, day: nights[change.night]?.[0] ?? "" },
   };
 }

@@ -4,8 +4,8 @@ import { formatMs } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";
 import { count, html, RECOVERY_TIME_CAVEAT, renderDocument, seconds } from "../report/index.ts";
-import { isValid, historyRecordOf } from "./history.ts";
-import { ALPHA, binomialCdf, estimate } from "./statistics.ts";
+import { hasVerdict, historyRecordOf } from "./history.ts";
+import { ALPHA, binomialCdf, medianWithCi } from "./statistics.ts";
 
 interface RtoClaim {
   readonly objectiveMs: number;
@@ -43,15 +43,15 @@ export function decideRto(results: readonly DrillResult[], { objectiveMs, percen
     runbook?.steps.some(
       ({ endMs, startMs, status }) => status === "timed-out" && (endMs ?? 0) - (startMs ?? 0) < objectiveMs,
     ) === true;
-  const validRuns = results.filter((run) => isValid(run) && !hasEarlyStepTimeout(run));
+  const validRuns = results.filter((run) => hasVerdict(run) && !hasEarlyStepTimeout(run));
   const times = validRuns.map(totalRecoveryMs);
   const misses = times.filter((ms) => ms > objectiveMs).length;
-  const slowRuns = results.filter(
+  const slowInvalid = results.filter(
     (run) => !validRuns.includes(run) && run.fault.proof === "confirmed" && totalRecoveryMs(run) > objectiveMs,
   ).length;
-  const countedRunCount = times.length + slowRuns;
+  const countedRunCount = times.length + slowInvalid;
   const chanceOfAtMostMisses = (missCount: number): number => binomialCdf(missCount, runs, 1 - percentile / 100);
-  const isClaimProven = countedRunCount >= runs && chanceOfAtMostMisses(misses + slowRuns) <= ALPHA;
+  const isClaimProven = countedRunCount >= runs && chanceOfAtMostMisses(misses + slowInvalid) <= ALPHA;
   const isClaimRefuted = 1 - chanceOfAtMostMisses(misses - 1) <= ALPHA;
   const outcome = isClaimProven ? "passed" : isClaimRefuted ? "failed" : "inconclusive";
   const claimText = `${percentile} % of recoveries succeed within ${objectiveMs / 1000} s`;
@@ -67,8 +67,8 @@ export function decideRto(results: readonly DrillResult[], { objectiveMs, percen
     }[outcome],
     facts: [
       ["runs", `${runs} planned; ${times.length - misses} met the objective, ${misses} missed it or failed`],
-      ["invalid runs", `${results.length - times.length}, of which ${slowRuns} were slow and count against a pass`],
-      ["median recovery", formatTime(estimate(times).median)],
+      ["invalid runs", `${results.length - times.length}, of which ${slowInvalid} were slow and count against a pass`],
+      ["median recovery", formatTime(medianWithCi(times).median)],
       ["longest recovery", formatTime(Math.max(...times))],
       ["most lost writes", count(losses.length === 0 ? null : Math.max(...losses))],
     ],

@@ -4,7 +4,7 @@
 export const ALPHA = 0.05;
 
 /** A median with its confidence interval. */
-export interface Estimate {
+export interface MedianWithCi {
   readonly median: number;
   /** The bounds are infinite for fewer than six values, which are too few for 95 % confidence. */
   readonly low: number;
@@ -23,7 +23,7 @@ export function binomialCdf(hits: number, trials: number, p: number): number {
 }
 
 /** Returns the median (NaN for no values) and its sign-test interval (Thompson, Ann. Math. Stat. 7 (1936) 122). */
-export function estimate(values: readonly number[]): Estimate {
+export function medianWithCi(values: readonly number[]): MedianWithCi {
   const sortedValues = values.toSorted((a, b) => a - b);
   const lastIndex = sortedValues.length - 1;
   let lowerBoundIndex = -1;

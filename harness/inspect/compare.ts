@@ -35,12 +35,12 @@ export function compareStores(stores: readonly StoreReport[]): Comparison {
     rankingObstacles.push(stores.every(isDamaged) ? "every store is damaged" : "no undamaged store has an entry");
   return {
     freshest: freshest.map(({ folder }) => folder),
-    furthest: furthestStores(rankableStores, lastReadable).map(({ folder }) => folder),
+    furthest: furthestStores(rankableStores, lastReadableEntry).map(({ folder }) => folder),
     reasons: bestStore === undefined ? rankingObstacles : [...warningsOf(stores, bestStore)],
     candidates: stores.map((store) => ({
       folder: store.folder,
       loss: bestStore && bestStore !== store ? lossOf(store, bestStore, bestStore.last) : null,
-      droppedByFreshest: bestStore && bestStore !== store ? lossOf(bestStore, store, lastReadable(store)) : null,
+      droppedByFreshest: bestStore && bestStore !== store ? lossOf(bestStore, store, lastReadableEntry(store)) : null,
     })),
     sameNames: allPairs(stores).flatMap(([a, b]) => findFileConflicts(a, b)),
     contradicts: contradictions.length > 0,
@@ -52,11 +52,11 @@ function isAhead(a: Position | null, b: Position | null): boolean {
   return a !== null && (b === null || comparePositions(a, b) > 0);
 }
 
-function lastReadable({ last, beyond }: StoreReport): Position | null {
+function lastReadableEntry({ last, beyond }: StoreReport): Position | null {
   return isAhead(beyond, last) ? beyond : last;
 }
 
-function furthestStores(stores: readonly StoreReport[], logEndOf: typeof lastReadable): readonly StoreReport[] {
+function furthestStores(stores: readonly StoreReport[], logEndOf: typeof lastReadableEntry): readonly StoreReport[] {
   return stores.filter(
     (store) => logEndOf(store) !== null && !stores.some((other) => isAhead(logEndOf(other), logEndOf(store))),
   );
@@ -64,7 +64,7 @@ function furthestStores(stores: readonly StoreReport[], logEndOf: typeof lastRea
 
 function* warningsOf(stores: readonly StoreReport[], bestStore: StoreReport): Generator<string> {
   for (const store of stores) {
-    if (isDamaged(store) && isAhead(lastReadable(store), bestStore.last))
+    if (isDamaged(store) && isAhead(lastReadableEntry(store), bestStore.last))
       yield `${store.folder} is damaged, but has later entries than the freshest undamaged store`;
     if (store !== bestStore && store.last !== null && lastMatchingIndex(store, bestStore) === 0n)
       yield `${store.folder} has no entry in common with the freshest, so it is unknown where they diverge`;
@@ -188,8 +188,8 @@ function lastCommonIndex(chosenStore: StoreReport, other: StoreReport): readonly
   const match = lastMatchingIndex(chosenStore, other);
   const stalerStore = chosenStore.last === null || isAhead(chosenStore.last, other.last) ? other : chosenStore;
   // Only elections guarantee that a fresher store has all committed entries. A forced membership change skips them.
-  const isElected = chosenStore.forcedReconfigIndex === null && other.forcedReconfigIndex === null;
-  const commitIndex = isElected ? min(stalerStore.committedAtLeast ?? 0n, stalerStore.last?.index ?? 0n) : 0n;
+  const hasNoForcedChange = chosenStore.forcedReconfigIndex === null && other.forcedReconfigIndex === null;
+  const commitIndex = hasNoForcedChange ? min(stalerStore.committedAtLeast ?? 0n, stalerStore.last?.index ?? 0n) : 0n;
   if (commitIndex > match) return [commitIndex, `entry ${commitIndex} was committed, and the logs share no later one`];
   return [match, match > 0n ? `both logs hold the same entry ${match}` : "the logs share no entry"];
 }

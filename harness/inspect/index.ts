@@ -9,14 +9,14 @@ export { highestIndexInFileNames } from "./dqlite/read.ts";
 export type { FolderView, ViewedFile } from "./folder-view.ts";
 export { isDamaged, type Finding, type StoreKind, type StoreReport } from "./report.ts";
 
-const FILE_NAMES = {
+const FILE_NAME_PATTERNS = {
   dqlite: /^(metadata[12]|open-\d+|\d{16,20}-\d{16,20}|snapshot-\d+-\d+-\d+(\.meta)?)$/,
   etcd: /^(member\/)?(wal\/[0-9a-f]{16}-[0-9a-f]{16}\.wal|snap\/(db|[0-9a-f]{16}-[0-9a-f]{16}\.snap))$/,
 };
 
 /** Detects from the file names whether a folder holds data of dqlite, etcd or both. */
 export function detectStoreKinds(names: readonly string[]): readonly StoreKind[] {
-  return (["dqlite", "etcd"] as const).filter((store) => names.some((name) => FILE_NAMES[store].test(name)));
+  return (["dqlite", "etcd"] as const).filter((store) => names.some((name) => FILE_NAME_PATTERNS[store].test(name)));
 }
 
 /** Reads a data folder. Damage is listed in the report's findings instead of being thrown. */

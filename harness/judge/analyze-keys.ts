@@ -35,13 +35,13 @@ export interface KeyAnalysis {
   readonly anomalies: Anomaly[];
   readonly torn: (TornTransaction & { readonly on: string })[];
   /** Whether at least one key has the revision or version needed to detect a write that was applied twice. */
-  showsDuplicates: boolean;
+  canDetectDuplicates: boolean;
 }
 
 export interface Rules {
   readonly histories: WriteHistories;
   /** True for a write that was sent before the runbook started, if that runbook is allowed to reset revisions. */
-  readonly isExempt: (write: WriteEntry) => boolean;
+  readonly isPreReset: (write: WriteEntry) => boolean;
   readonly isAfterPoint: (write: WriteEntry) => boolean;
   readonly late: ReadonlySet<WriteEntry>;
   /** When the runbook started, or Infinity if it never did. */
@@ -56,10 +56,10 @@ export function analyzeKeys(members: readonly MemberReadBack[], rules: Rules): K
     unknownLost: new Set(),
     anomalies: [],
     torn: [],
-    showsDuplicates: false,
+    canDetectDuplicates: false,
   };
   // Members with identical data share one map (read-backs.ts), so cache the analysis per map.
-  const explainCached = memoize((keys: Keys) => analyzeMemberKeys(keys, rules, []));
+  const analyzeCached = memoize((keys: Keys) => analyzeMemberKeys(keys, rules, []));
   for (const { stored: storedKeys, duplicateKeys, node, pass } of members) {
     const location = `${node} ${pass}`;
     const addAnomaly = (kind: Anomaly["kind"], key: string, description: string): number =>
@@ -67,7 +67,7 @@ export function analyzeKeys(members: readonly MemberReadBack[], rules: Rules): K
     const firstPass = members.find((member) => member.node === node)?.stored ?? storedKeys;
     const ruledOutDeletes = firstPass === storedKeys ? [] : deletesBeforeFirstPass(firstPass, storedKeys, rules);
     const analysis =
-      ruledOutDeletes.length === 0 ? explainCached(storedKeys) : analyzeMemberKeys(storedKeys, rules, ruledOutDeletes);
+      ruledOutDeletes.length === 0 ? analyzeCached(storedKeys) : analyzeMemberKeys(storedKeys, rules, ruledOutDeletes);
     for (const [key, verdict] of analysis.verdicts) {
       for (const write of verdict.lost) combined.lost.set(write, [...(combined.lost.get(write) ?? []), location]);
       if (verdict.resurrected) addAnomaly("resurrected", key, "an old value");
@@ -78,18 +78,18 @@ export function analyzeKeys(members: readonly MemberReadBack[], rules: Rules): K
     for (const key of duplicateKeys) addAnomaly("ambiguous", key, "several values at once");
     for (const [key, text] of analysis.duplicates) addAnomaly("duplicated", key, text);
     for (const transaction of analysis.torn) combined.torn.push({ ...transaction, on: location });
-    combined.showsDuplicates ||= analysis.showsDuplicates;
+    combined.canDetectDuplicates ||= analysis.canDetectDuplicates;
   }
   return combined;
 }
 
 function analyzeMemberKeys(keys: Keys, rules: Rules, disprovedDeletes: readonly WriteEntry[]) {
-  const { histories, isExempt, isAfterPoint, runbookStartMs } = rules;
+  const { histories, isPreReset, isAfterPoint, runbookStartMs } = rules;
   const ignoredDeletes = new Set(disprovedDeletes);
   /** The results by key. Only keys with an anomaly or an unanswered write have an entry. */
   const verdicts = new Map<string, KeyVerdict>();
   const duplicates = new Map<string, string>();
-  let showsDuplicates = false;
+  let canDetectDuplicates = false;
   let unvisitedKeyCount = keys.size;
   // The send time of the newest write that was acknowledged before the runbook and is still stored.
   let newestKeptWriteMs = 0;
@@ -99,8 +99,8 @@ function analyzeMemberKeys(keys: Keys, rules: Rules, disprovedDeletes: readonly 
     if (!hasNothingToReport(verdict)) verdicts.set(key, verdict);
     if (storedKey === null) continue;
     unvisitedKeyCount--;
-    showsDuplicates ||= canDetectDuplicate(history, storedKey, verdict, rules);
-    const duplicate = findDuplicatePut(history, storedKey, verdict, isExempt);
+    canDetectDuplicates ||= canDetectDuplicate(history, storedKey, verdict, rules);
+    const duplicate = findDuplicatePut(history, storedKey, verdict, isPreReset);
     if (duplicate !== null) duplicates.set(key, duplicate.text);
     for (const { atMs, outcome, sentAtMs, valueHash } of history.writes)
       if (outcome === "acknowledged" && atMs < runbookStartMs && storedKey.valueHash === valueHash)
@@ -137,11 +137,11 @@ function analyzeMemberKeys(keys: Keys, rules: Rules, disprovedDeletes: readonly 
   const tornTxns = suspectTransactions(verdicts.values(), histories).flatMap(({ id, parts }): TornTransaction[] => {
     const present = parts.filter(isPresent);
     const missing = parts.filter((part) => !isPresent(part) && isMissing(part));
-    const puts = present.filter((write) => write.op === "put" && !isExempt(write));
+    const puts = present.filter((write) => write.op === "put" && !isPreReset(write));
     const revisions = new Set(puts.map(({ key }) => keys.get(key)?.revision));
     return present.length > 0 && (missing.length > 0 || revisions.size > 1) ? [{ id, present, missing }] : [];
   });
-  return { verdicts, duplicates, showsDuplicates, torn: tornTxns };
+  return { verdicts, duplicates, canDetectDuplicates, torn: tornTxns };
 }
 
 /**
@@ -152,19 +152,19 @@ export function findDuplicatePut(
   { writes }: KeyHistory,
   storedKey: StoredKey,
   { index, rewritten }: KeyVerdict,
-  isExempt: Rules["isExempt"],
+  isPreReset: Rules["isPreReset"],
 ): { readonly kind: "rewritten" | "put-again"; readonly text: string } | null {
   const [firstWrite] = writes;
   if (index < 0 || firstWrite === undefined) return null;
   const ackedRevision = rewritten?.revision ?? null;
-  if (rewritten !== null && ackedRevision !== null && storedKey.revision !== null && !isExempt(rewritten))
+  if (rewritten !== null && ackedRevision !== null && storedKey.revision !== null && !isPreReset(rewritten))
     return {
       kind: "rewritten",
       text: `at revision ${storedKey.revision} what was acknowledged at revision ${ackedRevision}`,
     };
   const { version } = storedKey;
   // Fast path: most keys are put once.
-  if (version === null || version === "1" || isExempt(firstWrite)) return null;
+  if (version === null || version === "1" || isPreReset(firstWrite)) return null;
   const sent = writes.reduce((puts, write, position) => (write.op === "put" && position <= index ? puts + 1 : puts), 0);
   const text = `it at version ${version}, and ${sent} ${sent === 1 ? "put was" : "puts were"} sent up to that value`;
   return Number(version) > sent ? { kind: "put-again", text } : null;
@@ -174,13 +174,13 @@ function canDetectDuplicate(
   { writes }: KeyHistory,
   storedKey: StoredKey,
   { index }: KeyVerdict,
-  { isExempt }: Rules,
+  { isPreReset }: Rules,
 ): boolean {
   const [firstWrite] = writes;
-  const sourceWrite = writes[index];
-  if (sourceWrite === undefined || firstWrite === undefined) return false;
+  const storedPut = writes[index];
+  if (storedPut === undefined || firstWrite === undefined) return false;
   return (
-    (storedKey.version !== null && !isExempt(firstWrite)) || (sourceWrite.revision !== null && !isExempt(sourceWrite))
+    (storedKey.version !== null && !isPreReset(firstWrite)) || (storedPut.revision !== null && !isPreReset(storedPut))
   );
 }
 

@@ -37,7 +37,7 @@ export function asExpected(
   const isRunValid = reasons.length === 0;
 
   const unexpectedFailures = failures.filter((finding) => !mayFail(finding));
-  const passes = isRunValid
+  const surprisePasses = isRunValid
     ? findings.filter((finding) => expectsFailure(finding) && finding.outcome === "passed")
     : [];
   const undecidedChecks = findings.filter((finding) => !isPassedOrFailed(finding) && finding.outcome !== "skipped");
@@ -54,7 +54,7 @@ export function asExpected(
 
   const mismatches = [
     ...unexpectedFailures.map((finding) => `${finding.checkId} failed, which is not expected: ${finding.summary}`),
-    ...passes.map((finding) => `${finding.checkId} is expected to fail, and passed: the declaration is stale.`),
+    ...surprisePasses.map((finding) => `${finding.checkId} is expected to fail, and passed: the declaration is stale.`),
   ];
   const uncertainties = [
     ...reasons.map(({ text }) => text),

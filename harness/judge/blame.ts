@@ -18,8 +18,8 @@ export function applyBlameRules(evidence: Evidence, { period, isProven, ...resul
     outcome: "inconclusive",
     summary: `${result.summary} ${reason}.`,
   });
-  const precondition = result.outcome === "failed" && isProven !== true ? describeFailedPrecondition(evidence) : null;
-  if (precondition !== null) return asInconclusive(`This does not count against the runbook: ${precondition}`);
+  const whyNotBlamed = result.outcome === "failed" && isProven !== true ? describeFailedPrecondition(evidence) : null;
+  if (whyNotBlamed !== null) return asInconclusive(`This does not count against the runbook: ${whyNotBlamed}`);
   const overloadReason = period === undefined ? null : describeOverload(evidence, period);
   return overloadReason === null ? result : asInconclusive(`That proves nothing: ${overloadReason}`);
 }

@@ -106,7 +106,7 @@ export function inconclusive(summary: string, details: readonly string[] = [], g
   return { ...makeResult("inconclusive", summary, details), gaps };
 }
 
-export function inconclusiveAt(summary: string, dataGaps: readonly DataGap[]): CheckResult {
+export function inconclusiveDueTo(summary: string, dataGaps: readonly DataGap[]): CheckResult {
   const details = dataGaps.map(({ description }) => description);
   return { ...makeResult("inconclusive", summary, details), gaps: dataGaps.map(({ gap }) => gap) };
 }

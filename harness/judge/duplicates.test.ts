@@ -45,9 +45,9 @@ describe("findDuplicatePut", () => {
   test("where the first write of a key may be put anew, its count says nothing; a later put's own revision does", () => {
     const of = history("+a +a");
     const held = (revision: string): StoredKey => ({ key: "k", valueHash: "v1", revision, version: "7" });
-    const isExempt = (write: WriteEntry): boolean => write.id === 0;
-    expect(findDuplicatePut(of, held("11"), explainKey(of, held("11")), isExempt)).toBeNull();
-    expect(findDuplicatePut(of, held("12"), explainKey(of, held("12")), isExempt)?.kind).toBe("rewritten");
+    const isPreReset = (write: WriteEntry): boolean => write.id === 0;
+    expect(findDuplicatePut(of, held("11"), explainKey(of, held("11")), isPreReset)).toBeNull();
+    expect(findDuplicatePut(of, held("12"), explainKey(of, held("12")), isPreReset)?.kind).toBe("rewritten");
   });
 
   test("a foreign value is accused elsewhere", () => {

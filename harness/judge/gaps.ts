@@ -36,7 +36,7 @@ export function gapOfMember(ledger: Ledger, pass: ReadBackPass, isUnhealthy: boo
 }
 
 /** Whether the node failed all its write probes in this period. False if there are no usable probes. */
-export function ackedNoWrite(ledger: Ledger, node: string, { fromMs, untilMs }: Span): boolean {
+export function allWritesFailed(ledger: Ledger, node: string, { fromMs, untilMs }: Span): boolean {
   const { periodMs, timeoutMs } = ledger.header.plan.serviceProbe;
   const probes = entriesOf(ledger, "service-probe").filter(
     (probe) => probe.node === node && probe.sentAtMs >= fromMs - (periodMs + timeoutMs) && probe.sentAtMs <= untilMs,

@@ -76,7 +76,7 @@ export function describeMissingOperations(ledger: Ledger): readonly string[] {
  * Finds the writes that got no reply and that a member could still have applied after the workload stopped. A node
  * without recorded process events is assumed to be running.
  */
-export function lateWrites(ledger: Ledger, writes: readonly WriteEntry[]): ReadonlySet<WriteEntry> {
+export function possiblyLateWrites(ledger: Ledger, writes: readonly WriteEntry[]): ReadonlySet<WriteEntry> {
   const stoppedMs = ledger.entries.find((entry) => entry.kind === "workload-stopped" || entry.kind === "marker")?.atMs;
   const unansweredWrites = writes.filter((write) => write.outcome === "unknown");
   const events = entriesOf(ledger, "process").filter(({ event }) => event !== "signalled");

@@ -18,7 +18,7 @@ import {
   restartNotSurvivedLedger,
   withWatchRefused,
   withoutOldDataAndUpgrade,
-  withoutServiceLedger,
+  noMemberWritesLedger,
 } from "../../fixtures/ledgers/expected-failures.ts";
 import { AT } from "../../fixtures/ledgers/world.ts";
 import { MUTANTS } from "../../fixtures/mutants/index.ts";
@@ -87,7 +87,7 @@ describe("stays as expected", () => {
   });
 
   test("nobody takes a write any more, so that there is no marker and nothing is read back", () => {
-    const { asExpected, details: why } = expectedOf(withoutServiceLedger());
+    const { asExpected, details: why } = expectedOf(noMemberWritesLedger());
     expect([asExpected, why]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
   });
 
@@ -97,7 +97,7 @@ describe("stays as expected", () => {
   });
 
   test("a watcher is taken in when nobody takes a write any more, so that there is nothing to tell it", () => {
-    const { asExpected, undecidedChecks, details: why } = expectedOf(withLateWatch(withoutServiceLedger()));
+    const { asExpected, undecidedChecks, details: why } = expectedOf(withLateWatch(noMemberWritesLedger()));
     expect([asExpected, why]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
     expect(undecidedChecks).toContain("watches-told");
   });

@@ -198,7 +198,7 @@ export interface Epoch {
   readonly fromMs: number;
   readonly untilMs: number;
   /** A restore may have dropped writes from before this time. */
-  readonly knownFromMs: number;
+  readonly durableFromMs: number;
 }
 
 /** Builds the history of these keys for one period of the drill. Leaving out other keys cannot create a violation. */
@@ -218,7 +218,7 @@ export function historyOf(
       if (write.outcome === "acknowledged" && write.atMs < epoch.fromMs) {
         // A write that finished before this period sets the key's initial value, unless a restore may have dropped it.
         initial.delete(key);
-        if (write.sentAtMs >= epoch.knownFromMs) initial.set(key, write.valueHash);
+        if (write.sentAtMs >= epoch.durableFromMs) initial.set(key, write.valueHash);
         continue;
       }
       const request = requests.get(write.transaction ?? write.id) ?? { write, writes: [] };

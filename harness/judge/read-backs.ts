@@ -10,7 +10,7 @@ import {
   type StateHash,
 } from "../ledger/index.ts";
 import { statusOf, type Span } from "../measure/index.ts";
-import { gapOfMember, gapOfPass, ackedNoWrite, type Gap } from "./gaps.ts";
+import { gapOfMember, gapOfPass, allWritesFailed, type Gap } from "./gaps.ts";
 import { hasRevisions } from "./unsupported-features.ts";
 
 export const READ_BACK_PASSES: readonly ReadBackPass[] = ["after-convergence", "after-restart"];
@@ -53,9 +53,9 @@ export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly Me
     pageIndexCache.push(keys);
 
     // A store with revisions never returns a key twice or without a revision. Only a corrupt SQL store has duplicates.
-    const isImpossible = hasRevisions(ledger) && (keys.duplicateKeys.length > 0 || keys.lacksRevision);
+    const hasBadRows = hasRevisions(ledger) && (keys.duplicateKeys.length > 0 || keys.lacksRevision);
     // The last write's revisions `storedAt` and `acknowledgedAt` may differ, because members may have diverged.
-    const isInconsistent = isImpossible || end?.keys !== keys.rows || (storedAt === null) !== (acknowledgedAt === null);
+    const isInconsistent = hasBadRows || end?.keys !== keys.rows || (storedAt === null) !== (acknowledgedAt === null);
     const contradiction = duplicateEnds.length > 0 || (end?.complete === true && isInconsistent);
     const reason = contradiction
       ? "its entries do not agree with their own count or with the marker write"
@@ -68,8 +68,8 @@ export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly Me
     const findGap = (): Gap => {
       if (marker === undefined) return gapOfPass(ledger, pass);
       const isUnhealthy = marker.acknowledged
-        ? lacksMarker || hasCaughtUp === false || ackedNoWrite(ledger, node, span)
-        : nodes.every((name) => ackedNoWrite(ledger, name, span));
+        ? lacksMarker || hasCaughtUp === false || allWritesFailed(ledger, node, span)
+        : nodes.every((name) => allWritesFailed(ledger, name, span));
       return contradiction ? "unexplained" : gapOfMember(ledger, pass, isUnhealthy);
     };
     return {

@@ -20,11 +20,11 @@ export interface RecoveryPoint {
 
 export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histories: WriteHistories): RecoveryPoint {
   const { recoveryPoint } = ledger.header.plan;
-  const requireAllWrites = (afterRecoveryPoint: boolean): Pick<RecoveryPoint, "isAfter" | "sidesOf"> => ({
+  const allMustSurvive = (afterRecoveryPoint: boolean): Pick<RecoveryPoint, "isAfter" | "sidesOf"> => ({
     isAfter: () => false,
     sidesOf: () => ({ guaranteed: true, afterRecoveryPoint }),
   });
-  if (recoveryPoint.kind === "everything") return { revision: undefined, isKnown: true, ...requireAllWrites(false) };
+  if (recoveryPoint.kind === "everything") return { revision: undefined, isKnown: true, ...allMustSurvive(false) };
   const recordedPoint = entriesOf(ledger, "recovery-point").at(-1);
   const entry =
     recordedPoint === undefined || recoveryPoint.kind !== "backup"
@@ -33,18 +33,18 @@ export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histor
   const revision = entry?.revision;
   const isNewerThanPoint = entry === undefined ? null : afterPointPredicate(ledger, entry, histories);
   if (entry === undefined || isNewerThanPoint === null || runbookStartedAtMs === null)
-    return { revision, isKnown: false, ...requireAllWrites(runbookStartedAtMs !== null) };
+    return { revision, isKnown: false, ...allMustSurvive(runbookStartedAtMs !== null) };
   const isAfter = (write: WriteEntry): boolean => write.atMs < runbookStartedAtMs && isNewerThanPoint(write);
   // Find the earliest time at which the store had certainly moved past the state that the recovery must keep.
-  let passedAtMs = entry.atMs;
+  let pastPointMs = entry.atMs;
   for (const write of histories.writes)
-    if (write.outcome === "acknowledged" && write.atMs < passedAtMs && isAfter(write)) passedAtMs = write.atMs;
+    if (write.outcome === "acknowledged" && write.atMs < pastPointMs && isAfter(write)) pastPointMs = write.atMs;
   return {
     revision,
     isKnown: true,
     isAfter,
     sidesOf: ({ sentAtMs, atMs }) => ({
-      guaranteed: sentAtMs <= passedAtMs || atMs >= runbookStartedAtMs,
+      guaranteed: sentAtMs <= pastPointMs || atMs >= runbookStartedAtMs,
       afterRecoveryPoint: sentAtMs < runbookStartedAtMs,
     }),
   };
@@ -112,7 +112,7 @@ export function rollbackChecks(
   ledger: Ledger,
   { runbookEndedAtMs }: Timeline,
   members: readonly MemberReadBack[],
-  { histories, isAfterPoint, isExempt, runbookStartMs }: Rules,
+  { histories, isAfterPoint, isPreReset, runbookStartMs }: Rules,
 ): RollbackChecks {
   const readIdByValueAfterRunbook = new Map<string | null, number>();
   for (const { id, op, outcome, sentAtMs, valueHash } of entriesOf(ledger, "operation"))
@@ -128,7 +128,7 @@ export function rollbackChecks(
       const { outcome, op, atMs, revision, key, valueHash } = write;
       if (outcome !== "acknowledged" || op !== "put" || atMs >= runbookStartMs) continue;
       const item = storedKeys.get(key);
-      if (item?.valueHash !== valueHash || item.revision !== revision || isExempt(write)) continue;
+      if (item?.valueHash !== valueHash || item.revision !== revision || isPreReset(write)) continue;
       if (newestWrite === null || orderOf(write, "sentAtMs") > orderOf(newestWrite, "sentAtMs")) newestWrite = write;
     }
     return newestWrite;

@@ -8,7 +8,7 @@ import type { ExpectedResult, DrillResult, Finding, RecoveryTime } from "./resul
 import {
   judgeSuite,
   parseSuite,
-  runWithout,
+  unstartedRun,
   serializeSuite,
   suiteJsonSchema,
   suiteRun,
@@ -55,7 +55,7 @@ describe("several drills", () => {
     ["refused", "broken", "broken"],
     ["broken", "broken", "broken"],
   ] as const)("one that was not started, %s: all are %s", (outcome, all, own) => {
-    const not = runWithout({ drillId: "a", version: null, seed: 7, control: "none", outcome }, "no bridge");
+    const not = unstartedRun({ drillId: "a", version: null, seed: 7, control: "none", outcome }, "no bridge");
     const suite = judged([not, ...each().slice(1)], { drills: ids, seeds: 1 });
     expect(suite).toMatchObject({ outcome: all, drills: [{ outcome: own }, {}, {}] });
     // It is not tried with other seeds, and alone it is no pass.
@@ -120,7 +120,7 @@ describe("a drill with its controls", () => {
   test.each(CONTROLS)("without %s it is no pass, unless the scenario says why", (control) => {
     const rest = runs().filter((run) => run.control !== control);
     expect(judged(rest, { controls: true }).outcome).toBe("inconclusive");
-    const not = runWithout({ drillId: A, version: null, seed: 7, control, outcome: "skipped" }, "it heals by itself");
+    const not = unstartedRun({ drillId: A, version: null, seed: 7, control, outcome: "skipped" }, "it heals by itself");
     expect(judged([...rest, not], { controls: true }).outcome).toBe("passed");
   });
 });
@@ -234,7 +234,7 @@ describe("suite.json", () => {
   });
 
   test("fits it, and is read back", () => {
-    const not = runWithout({ drillId: "b", version: null, seed: 7, control: "none", outcome: "refused" }, "no on=");
+    const not = unstartedRun({ drillId: "b", version: null, seed: 7, control: "none", outcome: "refused" }, "no on=");
     const suite = judged([ran(), not], { drills: [A, "b"], shard: { index: 1, of: 1 } });
     const json = serializeSuite(suite);
     expect(schemaErrors("suite", json)).toBeNull();

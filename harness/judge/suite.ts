@@ -97,8 +97,8 @@ export function suiteRun(
   const { control, expected, drillId, environment, findings, measurements, runbookKind, proves, runId, seed } = result;
   const hasPassed = (id: CheckId): boolean =>
     findings.some((finding) => finding.checkId === id && finding.outcome === "passed");
-  const isCorrection = runbookKind === "corrected" && control === "none" && result.outcome === "passed";
-  const unfixedCheckIds = isCorrection ? (before?.expected?.findings ?? []).filter((id) => !hasPassed(id)) : [];
+  const isPassingFixedRun = runbookKind === "corrected" && control === "none" && result.outcome === "passed";
+  const unfixedCheckIds = isPassingFixedRun ? (before?.expected?.findings ?? []).filter((id) => !hasPassed(id)) : [];
   const isWrongVersion =
     version !== null && !environment.programs.some((program) => `${program.name} ${program.version}` === version);
   const isRunValid = result.notes.length + problems.length === 0;
@@ -136,7 +136,7 @@ function whyNotPassed({ findings, notes, outcome: runOutcome }: DrillResult): st
     : causes.map((cause) => `check ${cause.checkId} ${runOutcome}: ${cause.summary}`);
 }
 
-export function runWithout(
+export function unstartedRun(
   run: Pick<SuiteRun, "control" | "drillId" | "outcome" | "seed" | "version">,
   reason: string,
 ): SuiteRun {

@@ -6,7 +6,7 @@ import type { Gap } from "./gaps.ts";
 import {
   explainKey,
   keyHistories,
-  lateWrites,
+  possiblyLateWrites,
   describeMissingOperations,
   type WriteHistories,
   type WriteEntry,
@@ -45,10 +45,10 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
   const isWorkloadValid = violations.length === 0;
   const rules: Rules = {
     histories,
-    isExempt: (write) => mayGoBack && runbookStartMs !== null && write.sentAtMs < runbookStartMs,
+    isPreReset: (write) => mayGoBack && runbookStartMs !== null && write.sentAtMs < runbookStartMs,
     isAfterPoint: recoveryPoint.isAfter,
     runbookStartMs: runbookStartMs ?? Infinity,
-    late: lateWrites(ledger, histories.writes),
+    late: possiblyLateWrites(ledger, histories.writes),
   };
   const fullyReadMembers = isWorkloadValid ? memberReadBacks.filter((member) => member.complete) : [];
   const analysis = analyzeKeys(fullyReadMembers, rules);
@@ -60,7 +60,7 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
   });
   lostWrites.sort((a, b) => a.write.id - b.write.id);
   const isRolledBackByWrite = new Map(lostWrites.map((loss) => [loss.write, loss.afterRecoveryPoint]));
-  const isLostByDesign = (write: WriteEntry): boolean =>
+  const isExpectedLoss = (write: WriteEntry): boolean =>
     recoveryPoint.isAfter(write) && (isRolledBackByWrite.get(write) ?? !rollback.wasPresent(write));
   const reads = entriesOf(ledger, "operation").filter(({ op, outcome }) => op === "get" && outcome === "acknowledged");
   const gaps = isWorkloadValid ? gapsOfReadBacks(ledger, memberReadBacks) : (["unexplained"] as const);
@@ -75,7 +75,7 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
     histories,
     lost: lostWrites,
     anomalies: analysis.anomalies.filter(({ key, kind }) => kind !== "resurrected" || wronglyLostKeys.has(key)),
-    invalidReads: isWorkloadValid ? reads.flatMap((read) => checkRead(read, rules, isLostByDesign) ?? []) : [],
+    invalidReads: isWorkloadValid ? reads.flatMap((read) => checkRead(read, rules, isExpectedLoss) ?? []) : [],
     late: rules.late,
     violations,
     complete: isComplete,
@@ -152,7 +152,7 @@ export interface InvalidRead {
 function checkRead(
   read: OperationEntry,
   rules: Rules,
-  isLostByDesign: (write: WriteEntry) => boolean,
+  isExpectedLoss: (write: WriteEntry) => boolean,
 ): InvalidRead | null {
   const { key, valueHash } = read;
   // A write that overlaps the read may or may not be visible, so treat it as unanswered. Equal times count as overlap.
@@ -165,12 +165,12 @@ function checkRead(
   const verdict = explainKey({ key, writes }, readValue);
   // Before the runbook starts, no write may be lost or change its revision.
   const isBeforeRunbook = read.atMs < rules.runbookStartMs;
-  const missedWrite = verdict.lost.find((write) => isBeforeRunbook || !isLostByDesign(write)) ?? null;
+  const missedWrite = verdict.lost.find((write) => isBeforeRunbook || !isExpectedLoss(write)) ?? null;
   if (verdict.phantom) return { read, kind: "foreign", missed: missedWrite };
   if (verdict.refusedButApplied !== null) return { read, kind: "refused", missed: null };
   if (missedWrite !== null) return { read, kind: readValue === null ? "absent" : "old", missed: missedWrite };
   const { rewritten } = verdict;
-  return rewritten !== null && read.revision !== null && (isBeforeRunbook || !rules.isExempt(rewritten))
+  return rewritten !== null && read.revision !== null && (isBeforeRunbook || !rules.isPreReset(rewritten))
     ? { read, kind: "rewritten", missed: rewritten }
     : null;
 }

@@ -34,7 +34,7 @@ export const KEY_NOT_FOUND = "not-there";
 /** The `reason` when a member's keys are not read back because the member lacks the workload's final write. */
 export const MARKER_MISSING = "it does not hold the marker";
 /** The names of the k6 metrics that reports show, in the syntax of k6 thresholds. */
-export const REQUEST_FAILED = "http_req_failed";
+export const K6_FAIL_METRIC = "http_req_failed";
 export const K6_SUCCESS_DURATION_METRIC = "http_req_duration{expected_response:true}";
 
 /** The metric name for the samples of a k6 check. */

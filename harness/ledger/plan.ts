@@ -116,13 +116,13 @@ export interface HarmCheckPlan {
 }
 /** One check and its parameters. */
 export type CheckPlan = CheckPlanById[Exclude<CheckId, HarmCheckPlan["id"]>] | HarmCheckPlan;
-const singleCheck = z.discriminatedUnion("id", [
+const nonNestedCheck = z.discriminatedUnion("id", [
   z.strictObject({ id: z.enum(CHECK_IDS.filter((name) => !(name in PARAMETERS) && name !== "harm-as-expected")) }),
   ...Object.values(PARAMETERS),
 ]);
 const check = z.discriminatedUnion("id", [
-  singleCheck,
-  z.strictObject({ id: z.literal("harm-as-expected"), expected: expectedHarm, checks: z.array(singleCheck) }),
+  nonNestedCheck,
+  z.strictObject({ id: z.literal("harm-as-expected"), expected: expectedHarm, checks: z.array(nonNestedCheck) }),
 ]) as z.ZodType<CheckPlan>;
 
 /** The extra runs of `--controls`, in execution order. Each omits the fault, the runbook or both. */

@@ -4,7 +4,7 @@ import type { EnvironmentRecord, ProgramRecord } from "../ledger/index.ts";
 import { absentInContainers, absentInNamespaces } from "./capabilities.ts";
 import type { EngineAddress } from "./containers/engine.ts";
 import type { SubstrateOptions } from "./namespaces/create-substrate.ts";
-import { findNamespaces, skippedError, type WorkerIsolation } from "./process/isolation.ts";
+import { detectIsolation, skippedError, type WorkerIsolation } from "./process/isolation.ts";
 import type { Substrate, SubstrateKind } from "./substrate.ts";
 
 /** What the host offers for running a drill's machines. */
@@ -47,7 +47,7 @@ interface PrepareOptions {
 /** The two ways to run a drill's machines: in Linux namespaces (`process`) or in Docker. */
 export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
   process: {
-    find: async () => ({ isolation: await findNamespaces(), engine: null, prepare: async () => ({ image: null }) }),
+    find: async () => ({ isolation: await detectIsolation(), engine: null, prepare: async () => ({ image: null }) }),
     describeHost: () => ({ isolation: "namespaces", absentCapabilities: absentInNamespaces() }),
     open: openProcessSubstrate,
   },

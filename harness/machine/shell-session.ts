@@ -167,8 +167,8 @@ export function endMarkerFinder(token: string): (chunk: Buffer) => MarkedOutput 
       if (PARTIAL_EXIT_STATUS_PATTERN.test(statusText)) return holdBackFrom(start);
     }
     // Hold back the end of the chunk if it could be the start of a marker.
-    const frame = bytes.lastIndexOf(MARKER_DELIMITER);
-    return holdBackFrom(frame >= 0 && markerPrefix.indexOf(bytes.subarray(frame)) === 0 ? frame : bytes.length);
+    const cutAt = bytes.lastIndexOf(MARKER_DELIMITER);
+    return holdBackFrom(cutAt >= 0 && markerPrefix.indexOf(bytes.subarray(cutAt)) === 0 ? cutAt : bytes.length);
 
     function holdBackFrom(offset: number): MarkedOutput {
       heldBytes = bytes.subarray(offset);

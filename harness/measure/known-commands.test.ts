@@ -56,7 +56,7 @@ function examined(line: string, unread: string | null = null) {
   const asked: string[] = [];
   for (;;) {
     const known = knownCommands(entries);
-    if (known.questions.length === 0) {
+    if (known.neededHelp.length === 0) {
       const texts = (list: typeof known.unknown) => list.map(({ text }) => text);
       return {
         args: asked,
@@ -65,7 +65,7 @@ function examined(line: string, unread: string | null = null) {
         open: texts(known.open),
       };
     }
-    for (const question of known.questions) {
+    for (const question of known.neededHelp) {
       const call = [question.program, ...question.args].join(" ");
       asked.push(call);
       const output = HELP[call];
@@ -146,5 +146,5 @@ test("no question can act: each has --help, and no flag of cobra's comes before 
 });
 
 test("without a runbook nothing is known, and nothing is asked", () => {
-  expect(knownCommands([])).toEqual({ runbook: null, questions: [], unknown: [], deprecated: [], open: [] });
+  expect(knownCommands([])).toEqual({ runbook: null, neededHelp: [], unknown: [], deprecated: [], open: [] });
 });

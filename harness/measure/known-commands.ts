@@ -1,6 +1,6 @@
 /**
  * Checks a runbook's commands against the `--help` output of their programs. The code is pure: it lists the help calls
- * that it still needs in `questions`, and the drill runs them and records their output.
+ * that it still needs in `neededHelp`, and the drill runs them and records their output.
  */
 import { unique } from "../core/index.ts";
 import type { CommandLineStyle, EntryOf, LedgerEntry, RunbookCommand } from "../ledger/index.ts";
@@ -20,7 +20,7 @@ export interface CommandValidation {
   /** The runbook's commands, or null if the runbook was not parsed. */
   readonly runbook: EntryOf<"runbook-commands"> | null;
   /** The `--help` calls whose output is not recorded yet. */
-  readonly questions: HelpQuery[];
+  readonly neededHelp: HelpQuery[];
   /** Unknown subcommands and flags, with a replacement if there is one. */
   readonly unknown: CommandNote[];
   readonly deprecated: CommandNote[];
@@ -34,7 +34,7 @@ export function knownCommands(entries: readonly LedgerEntry[]): CommandValidatio
   const helpOutputs = new Map(
     entries.filter((entry) => entry.kind === "program-help").map((entry) => [keyOf(entry), entry]),
   );
-  const results: CommandValidation = { runbook, questions: [], unknown: [], deprecated: [], open: [] };
+  const results: CommandValidation = { runbook, neededHelp: [], unknown: [], deprecated: [], open: [] };
   for (const command of runbook?.commands ?? []) checkCommand(command, helpOutputs, results);
   return results;
 }
@@ -44,7 +44,7 @@ function keyOf({ program, args }: HelpQuery): string {
 }
 
 /** The character that replaces a shell expansion, such as `$NAME`, in a parsed argument. */
-const ELLIPSIS = "…";
+const EXPANSION_MARK = "…";
 
 function checkCommand(
   command: RunbookCommand,
@@ -70,13 +70,13 @@ function checkCommand(
     for (let index = 0; help?.isGroup === true && help.path !== null && index < command.words.length; index++) {
       const word = command.words[index] ?? "";
       if (word.startsWith("-")) {
-        const flag = flagHelp(flagNameOf(word, style), path, help);
+        const flag = lookUpFlag(flagNameOf(word, style), path, help);
         if (flag === null) return null;
         const includesValue = /=|^-[A-Za-z]./.test(word);
         if (flag !== "unknown" && flag.takesValue && !includesValue) index++;
         continue;
       }
-      if (word.includes(ELLIPSIS))
+      if (word.includes(EXPANSION_MARK))
         return addNote("open", `not read: the subcommand ${word} depends on shell expansion`);
       const parentHelp = help;
       path.push(word);
@@ -102,8 +102,8 @@ function checkCommand(
   }
 
   function checkFlag(flag: string, help: ProgramHelp): void {
-    if (flag.includes(ELLIPSIS)) addNote("open", `not read: the flag ${flag} depends on shell expansion`);
-    const flagInfo = flagHelp(flag, help.path ?? [], help);
+    if (flag.includes(EXPANSION_MARK)) addNote("open", `not read: the flag ${flag} depends on shell expansion`);
+    const flagInfo = lookUpFlag(flag, help.path ?? [], help);
     if (flagInfo === "unknown") {
       const replacement = stableFlagHint(flag, help) ?? similarFlagsHint(flag, help.flags);
       addNote("unknown", `${[program, ...(help.path ?? [])].join(" ")} knows no flag ${flag}${replacement}`);
@@ -111,10 +111,10 @@ function checkCommand(
   }
 
   /** Looks up a flag. Help texts omit hidden and global flags, so an unlisted flag is tried on the program itself. */
-  function flagHelp(flag: string, path: readonly string[], help: ProgramHelp): FlagHelp | "unknown" | null {
+  function lookUpFlag(flag: string, path: readonly string[], help: ProgramHelp): FlagHelp | "unknown" | null {
     const listedFlag = help.flags.get(flag);
     if (listedFlag !== undefined) return listedFlag;
-    if (flag.includes(ELLIPSIS)) return { takesValue: false, deprecated: null };
+    if (flag.includes(EXPANSION_MARK)) return { takesValue: false, deprecated: null };
     // With Go's flag package, append `=` so that the flag does not take `--help` as its value.
     const output = outputOf({ program, args: style === "flags" ? [`${flag}=`, "--help"] : [...path, "--help", flag] });
     if (output === null) return null;
@@ -131,7 +131,7 @@ function checkCommand(
   function outputOf(query: HelpQuery): string | null {
     const answer = helpOutputs.get(keyOf(query));
     if (answer?.exitCode === null) return addNote("open", `${query.program} could not be asked: ${answer.output}`);
-    if (answer === undefined && !results.questions.map(keyOf).includes(keyOf(query))) results.questions.push(query);
+    if (answer === undefined && !results.neededHelp.map(keyOf).includes(keyOf(query))) results.neededHelp.push(query);
     return answer?.output ?? null;
   }
 

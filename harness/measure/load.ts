@@ -2,7 +2,7 @@
 import { z } from "zod";
 import {
   K6_SUCCESS_DURATION_METRIC,
-  REQUEST_FAILED,
+  K6_FAIL_METRIC,
   type Infer,
   type LedgerEntry,
   type LoadEntry,
@@ -67,7 +67,7 @@ export function loadPhases(entries: readonly LedgerEntry[], timeline: Timeline):
     const { metrics } = loadByPhase[phase];
     const valuesOf = (metric: string): readonly number[] =>
       (metrics.get(metric)?.samples ?? []).map(([, , value]) => value);
-    const [failureFlags, durationsMs] = [valuesOf(REQUEST_FAILED), valuesOf(K6_SUCCESS_DURATION_METRIC)];
+    const [failureFlags, durationsMs] = [valuesOf(K6_FAIL_METRIC), valuesOf(K6_SUCCESS_DURATION_METRIC)];
     return {
       phase,
       requests: failureFlags.length,

@@ -64,7 +64,7 @@ export interface Recovery {
   /** The ledger entries from the fault until the end of the wait for recovery. */
   readonly windowEntries: readonly LedgerEntry[];
   /** False if the run was cut short while waiting for the recovery. */
-  readonly waitEnded: boolean;
+  readonly waitCompleted: boolean;
   readonly waitDurationMs: number | null;
 }
 
@@ -118,7 +118,7 @@ export function measureRecovery(ledger: Ledger): Recovery {
     windowEntries: waitEntries,
     waitDurationMs: injectedAtMs === null ? null : waitEndedAtMs - injectedAtMs,
     // If the teardown follows the wait directly, the drill was cut short.
-    waitEnded: injectedIndex >= 0 && endEntry?.kind === "phase" && endEntry.phase !== "teardown",
+    waitCompleted: injectedIndex >= 0 && endEntry?.kind === "phase" && endEntry.phase !== "teardown",
   };
 }
 

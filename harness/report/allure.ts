@@ -63,16 +63,16 @@ export function addRunToAllure(
   const { ledger, report, html } = run;
   const { result } = report;
   const test = allureTestOfRun(report);
-  const attachFile = (name: string, type: ContentType, source: string, content: string): Attachment => {
-    writer.writeAttachment(source, Buffer.from(content));
-    return { name, type, source };
+  const attachFile = (name: string, type: ContentType, fileName: string, content: string): Attachment => {
+    writer.writeAttachment(fileName, Buffer.from(content));
+    return { name, type, source: fileName };
   };
   const steps = ledger.entries
     .filter((entry) => entry.kind === "step")
     .map((entry, index): StepResult => {
       const output = escapeOutput(entry.outputTail);
-      const source = `${test.uuid}-${index + 1}-attachment.txt`;
-      const attachments = output === "" ? [] : [attachFile("output", ContentType.TEXT, source, output)];
+      const fileName = `${test.uuid}-${index + 1}-attachment.txt`;
+      const attachments = output === "" ? [] : [attachFile("output", ContentType.TEXT, fileName, output)];
       return { ...allureStep(entry, result), attachments };
     });
   const attachments = [attachFile("report.html", ContentType.HTML, `${test.uuid}-attachment.html`, html)];

@@ -60,7 +60,7 @@ export function secondsNumber(ms: number, rounding: Rounding = "nearest"): strin
 }
 
 /** Formats a time as seconds since the fault, or since the start of the run if there was no fault. */
-export function offset(atMs: number, { injectedAtMs }: DrillResult["timeline"]): string {
+export function sinceFault(atMs: number, { injectedAtMs }: DrillResult["timeline"]): string {
   const ms = atMs - (injectedAtMs ?? 0);
   return `${ms < 0 ? "" : "+"}${seconds(ms, "up")}`;
 }

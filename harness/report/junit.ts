@@ -31,7 +31,7 @@ export function renderJunit({ facts, failedStep, logs, remarks, result, source, 
 export function renderSkippedJunit(skippedRun: { readonly drillId: string; readonly reason: string }): string {
   const report = newJunitReport();
   const suite = report.testSuite().name(escapeLine(skippedRun.drillId));
-  const verdict: Verdict = {
+  const verdict: TestCaseData = {
     name: "verdict",
     outcome: "skipped",
     summary: skippedRun.reason,
@@ -48,12 +48,12 @@ export function newJunitReport(): Builder {
 }
 
 /** The content of one test case. */
-export interface Verdict extends Pick<Finding, "outcome" | "summary" | "details"> {
+export interface TestCaseData extends Pick<Finding, "outcome" | "summary" | "details"> {
   readonly name: string;
 }
 
 /** Adds a test case to the suite, and marks it as passed, skipped, failure or error according to the outcome. */
-export function addTestCase(suite: TestSuite, className: string, verdict: Verdict, timeMs: number | null): void {
+export function addTestCase(suite: TestSuite, className: string, verdict: TestCaseData, timeMs: number | null): void {
   const testCase = suite.testCase().className(escapeLine(className)).name(escapeLine(verdict.name));
   if (timeMs !== null) testCase.time(timeMs / 1000);
   const { details, outcome, summary } = verdict;

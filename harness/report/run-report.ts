@@ -16,7 +16,7 @@ import {
   type ObjectiveResult,
   type RecoveryPart,
 } from "../judge/index.ts";
-import { count, UNKNOWN_TEXT, offset, OUTCOME_MEANING, formatRecoveryTime, seconds, toSentence } from "./format.ts";
+import { count, UNKNOWN_TEXT, sinceFault, OUTCOME_MEANING, formatRecoveryTime, seconds, toSentence } from "./format.ts";
 import { keepLastChars, escapeOutput } from "./escape.ts";
 
 /** The content of one run's report. All text is untrusted, so each output format must escape it. */
@@ -64,8 +64,8 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
     result.findings.filter(({ outcome }) => outcomes.includes(outcome));
   const failedChecks = findingsWithOutcome("failed", "broken");
   const undecidedChecks = findingsWithOutcome("inconclusive", "interrupted");
-  const followOnIds = new Set(findingsWithOutcome("failed").flatMap(({ checkId }) => CHECKS[checkId].causes ?? []));
-  const consequences = findingsWithOutcome("failed").filter(({ checkId }) => followOnIds.has(checkId));
+  const consequenceIds = new Set(findingsWithOutcome("failed").flatMap(({ checkId }) => CHECKS[checkId].causes ?? []));
+  const consequences = findingsWithOutcome("failed").filter(({ checkId }) => consequenceIds.has(checkId));
   const rootCauses = failedChecks.filter((finding) => !consequences.includes(finding));
   const problems = failedChecks.length === 0 && result.outcome === "inconclusive" ? undecidedChecks : rootCauses;
   const failedStep = result.outcome === "passed" ? null : failedStepOf(ledger);
@@ -84,7 +84,7 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
       blockingStartNote(failedStep),
     ].filter((note) => note !== null),
     failedStep,
-    source: sourceOf(ledger, failedStep, problems),
+    source: excerptOf(ledger, failedStep, problems),
     logs: result.outcome === "passed" ? [] : lastMemberErrors(ledger, result),
     stepOutputs: new Map(entriesOf(ledger, "step").map(({ id, outputTail }) => [id, outputTail])),
     facts: factsOf(result),
@@ -132,7 +132,7 @@ function failedStepOf({ entries, header }: Ledger): FailedStep | null {
   return { step, at: `${header.runbook?.file}:${step.line}`, output };
 }
 
-function sourceOf({ header }: Ledger, failure: FailedStep | null, problems: readonly Finding[]): RunReport["source"] {
+function excerptOf({ header }: Ledger, failure: FailedStep | null, problems: readonly Finding[]): RunReport["source"] {
   if (header.runbook === null) return null;
   const { file, text } = header.runbook;
   const citedLine = problems
@@ -141,9 +141,9 @@ function sourceOf({ header }: Ledger, failure: FailedStep | null, problems: read
   const firstLine = failure?.step.line ?? citedLine;
   if (firstLine === undefined) return null;
   const remainingLines = text.split(/\r?\n/).slice(firstLine - 1);
-  const closingFence = remainingLines.findIndex((line, index) => index > 0 && /^\s*(`{3,}|~{3,})\s*$/.test(line));
+  const closingFencePos = remainingLines.findIndex((line, index) => index > 0 && /^\s*(`{3,}|~{3,})\s*$/.test(line));
   const lines =
-    failure?.step.command?.split("\n") ?? remainingLines.slice(0, failure === null ? 1 : Math.max(1, closingFence));
+    failure?.step.command?.split("\n") ?? remainingLines.slice(0, failure === null ? 1 : Math.max(1, closingFencePos));
   return { at: `${file}:${firstLine}`, lines: lines.map((line, index) => `${firstLine + index} | ${line}`) };
 }
 
@@ -215,7 +215,7 @@ function lastMemberErrors({ entries }: Ledger, { timeline }: DrillResult): reado
   return [...lastErrorBySource.values()]
     .filter(({ atMs, node }) => atMs >= (lastWriteMs.get(node) ?? 0))
     .toSorted((a, b) => a.atMs - b.atMs)
-    .map(({ atMs, text }) => `${offset(atMs, timeline)}  ${text}`);
+    .map(({ atMs, text }) => `${sinceFault(atMs, timeline)}  ${text}`);
 }
 
 /** Names the step after which the cluster stopped accepting writes for good. */
@@ -297,8 +297,8 @@ function describeLoss({ measurements: { writes } }: DrillResult): string {
 
 /** Returns a warning if the recovery time may be unreliable. The extra runs of `--controls` never get one. */
 function unreliableTimeNote({ control, findings }: DrillResult): string {
-  const isChecked = findings.some(({ checkId, outcome }) => checkId === "time-trustworthy" && outcome === "passed");
-  return isChecked || control !== "none" ? "" : " (unreliable: see time-trustworthy)";
+  const isTrustworthy = findings.some(({ checkId, outcome }) => checkId === "time-trustworthy" && outcome === "passed");
+  return isTrustworthy || control !== "none" ? "" : " (unreliable: see time-trustworthy)";
 }
 
 /** What a pass shows for each of the extra runs of `--controls`, which omit the fault or the runbook. */
@@ -357,12 +357,12 @@ const RECOVERY_PART_LABELS: Readonly<Record<RecoveryPart["part"], string>> = {
 function factsOf(result: DrillResult): RunReport["facts"] {
   const { assumedReactionMs, findings, load = [], measurements, runbook } = result;
   const { parts, recoveryTimeMs: time, writes } = measurements;
-  const unconfirmed = `not confirmed when observation ended; still missing at ${seconds(time.low ?? 0, "down")}`;
-  const redundancy = time.censored && time.low !== null ? unconfirmed : formatRecoveryTime(time);
+  const unconfirmedText = `not confirmed when observation ended; still missing at ${seconds(time.low ?? 0, "down")}`;
+  const redundancyTime = time.censored && time.low !== null ? unconfirmedText : formatRecoveryTime(time);
   const caveat = time.high === null ? "" : unreliableTimeNote(result);
   const facts: (readonly [string, string])[] = [
     ...firstWriteFact(result),
-    ["full redundancy", `${redundancy}${objectiveNote(result, "rto")}${caveat}`],
+    ["full redundancy", `${redundancyTime}${objectiveNote(result, "rto")}${caveat}`],
   ];
   const phases = parts.map(({ durationMs, part }) => `${RECOVERY_PART_LABELS[part]} ${seconds(durationMs)}`);
   if (phases.length > 0) facts.push(["time by phase", phases.join(" + ")]);
@@ -407,8 +407,8 @@ function describeLostWriteCounts({ measurements: { writes } }: DrillResult): str
   const { acknowledged, lost, lostTimeMs, lostGuaranteed } = writes;
   if (lost === null)
     return `${UNKNOWN_TEXT}, since not every member could be read; ${count(acknowledged)} were acknowledged`;
-  const span = lost.low === 0 || lostTimeMs === null ? "" : ` (${seconds(lostTimeMs, "up")} of data)`;
-  const loss = `${count(lost.low)} of ${count(acknowledged)}${span}`;
+  const lostTimeNote = lost.low === 0 || lostTimeMs === null ? "" : ` (${seconds(lostTimeMs, "up")} of data)`;
+  const loss = `${count(lost.low)} of ${count(acknowledged)}${lostTimeNote}`;
   if (lost.low === 0) return loss;
   if (lostGuaranteed === null) return `${loss}; how many should have survived is ${UNKNOWN_TEXT}`;
   if (lostGuaranteed.low === 0) return `${loss}, as the recovery point allows`;

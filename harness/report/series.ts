@@ -2,7 +2,7 @@
 import {
   K6_SUCCESS_DURATION_METRIC,
   isFirstOfRequest,
-  REQUEST_FAILED,
+  K6_FAIL_METRIC,
   type ProbeSchedule,
   type LedgerEntry,
   type OperationEntry,
@@ -53,7 +53,7 @@ export function bucketLoadRequests(entries: readonly LedgerEntry[], { fromMs, to
     if (entry.kind !== "load") return [];
     if (entry.metric === K6_SUCCESS_DURATION_METRIC)
       return entry.samples.map(([, atMs, tookMs]) => ({ outcome: "acknowledged", scheduledAtMs: atMs - tookMs, atMs }));
-    if (entry.metric !== REQUEST_FAILED) return [];
+    if (entry.metric !== K6_FAIL_METRIC) return [];
     // Give a failed request no latency, because k6 reports 0 for a refused connection.
     return entry.samples.flatMap(([, atMs, failed]) =>
       failed === 0 ? [] : [{ outcome: "refused", scheduledAtMs: atMs, atMs }],

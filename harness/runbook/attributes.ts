@@ -89,15 +89,15 @@ function parseStepAttributes(words: readonly string[]): ParsedFence {
     report("bad-effect", `"${effect}" is no effect; write effect=none for a step that only looks, or leave it out`);
   }
 
-  const timing = values.get("when");
-  if (timing !== undefined && timing !== "before") {
-    report("bad-when", `"${timing}" is no time for a step; write when=before for the preparation, or leave it out`);
+  const when = values.get("when");
+  if (when !== undefined && when !== "before") {
+    report("bad-when", `"${when}" is no time for a step; write when=before for the preparation, or leave it out`);
   }
 
   const names = values.get("names");
   if (names !== undefined && names !== "cluster") {
     report("bad-names", `"${names}" is nothing that a step can name; write names=cluster, or leave it out`);
-  } else if (names !== undefined && (role !== WORKSTATION_ROLE || timing !== undefined)) {
+  } else if (names !== undefined && (role !== WORKSTATION_ROLE || when !== undefined)) {
     report(
       "bad-names",
       "only a step of the recovery on the workstation can name the cluster: no role is bound before it",
@@ -126,7 +126,7 @@ function parseStepAttributes(words: readonly string[]): ParsedFence {
     kind: "step",
     attributes: {
       id,
-      part: timing === "before" ? "preparation" : "recovery",
+      part: when === "before" ? "preparation" : "recovery",
       role,
       timeoutMs,
       mutates: effect !== "none",

@@ -110,13 +110,13 @@ const NOTE_RULES: Readonly<Record<string, LintRule>> = {
       String,
     );
     const sortLetters = (name: string): string => name.split("").sort().join("");
-    const stem = (name: string): string => name.replaceAll(/\d|-[A-Za-z]\b|-|s$/g, "");
+    const withoutNumbering = (name: string): string => name.replaceAll(/\d|-[A-Za-z]\b|-|s$/g, "");
     return findHits(lines, NAME, (name) => {
       const isTypo = (otherName: string, count: number): boolean =>
         otherName !== name &&
         (sortLetters(otherName) === sortLetters(name) ||
           ((count > 1 || (name.startsWith("/") && name.length > otherName.length)) &&
-            stem(otherName) !== stem(name) &&
+            withoutNumbering(otherName) !== withoutNumbering(name) &&
             distance(otherName, name) === 1));
       const similarNameEntry =
         occurrencesByName.get(name)?.length === 1

@@ -47,7 +47,7 @@ export function passagesOf(text: string, file: string): readonly Passage[] {
 
 function splitMarkdown(lines: readonly string[]): readonly Passage[] {
   const passages: Passage[] = [];
-  const directives: string[] = [];
+  const openDirectives: string[] = [];
   let enclosingHeadings: readonly { readonly depth: number; readonly text: string }[] = [];
   let items: readonly { readonly indent: number; readonly text: string }[] = [];
   let tab: { readonly name: string; readonly indent: number; readonly directives: number } | null = null;
@@ -68,18 +68,18 @@ function splitMarkdown(lines: readonly string[]): readonly Passage[] {
     const [content, indent, line] = [contentOf(rawLine), indentOf(rawLine), index + 1];
     if (content === "") continue;
     items = items.filter((item) => item.indent < indent);
-    if (tab !== null && (indent <= tab.indent || TAB_END.test(content) || directives.length < tab.directives))
+    if (tab !== null && (indent <= tab.indent || TAB_END.test(content) || openDirectives.length < tab.directives))
       tab = null;
     const directive = MYST_DIRECTIVE.exec(content)?.[1];
-    if (directive !== undefined) directives.push(directive);
+    if (directive !== undefined) openDirectives.push(directive);
     const tabName = TAB_START.exec(content)?.slice(1).join("");
     if (tabName !== undefined)
-      tab = { name: tabName, indent: content.startsWith("=") ? indent : -1, directives: directives.length };
+      tab = { name: tabName, indent: content.startsWith("=") ? indent : -1, directives: openDirectives.length };
     const [, margin = "", fence, fenceInfo = ""] = FENCE.exec(rawLine) ?? [];
     const underline = /^(=+|-{2,})\s*$/.exec(lines[index + 1] ?? "")?.[1];
     const heading = /^(#{1,6})\s+(.*?)(?:\s+#+|\s*\{#.*\})?$/.exec(content);
 
-    if (content === directives.at(-1)) directives.pop();
+    if (content === openDirectives.at(-1)) openDirectives.pop();
     else if (content.startsWith("<!--")) index = findLineIndex(index, (row) => row.includes("-->"));
     else if (directive !== undefined || tabName !== undefined || MARKUP_ONLY_LINE.test(content))
       items = [...items, { indent, text: "" }];

@@ -7,7 +7,7 @@ import { findMachineInProse, MENTIONS_MACHINE, suggestMachine, wholeWord, type M
 import { parseRunbook } from "./parse.ts";
 import { passagesOf, stripMarkup, sentencesOf, type Passage } from "./passages.ts";
 import { stepsOf, WORKSTATION_ROLE } from "./runbook.ts";
-import { APPLY, applySettings, blockBelow, CHOICE, CONDITION, findProseStep, quoteOf, withPause } from "./prose.ts";
+import { APPLY, settingsScript, commandsBelow, CHOICE, CONDITION, findProseStep, quoteOf, withSleep } from "./prose.ts";
 
 /** One runbook command, with its line and the machine that runs it. */
 export interface Row {
@@ -208,7 +208,7 @@ function isUnder(path: string, { headings }: Passage): boolean {
 /** A special value under `do:` that writes the settings in the runbook's next code block to their file. */
 const APPLY_SETTINGS_ANSWER = "apply these settings";
 
-type Answer = Partial<{ on: string | null; run: string; repeat: string; with: Record<string, string> }>;
+type DoAnswer = Partial<{ on: string | null; run: string; repeat: string; with: Record<string, string> }>;
 type Override = Pick<Row, "command" | "how" | "on"> & {
   readonly quote: string;
   readonly repeats?: { readonly passages: readonly Passage[]; readonly renames: Readonly<Record<string, string>> };
@@ -233,7 +233,7 @@ function overridesOf({ binding, text }: Source, activePassages: readonly Passage
         run = "",
         repeat = "",
         with: substitutions = {},
-      }: Answer = typeof answer === "string" ? { run: answer } : answer;
+      }: DoAnswer = typeof answer === "string" ? { run: answer } : answer;
       const passagesToRepeat = activePassages.filter(
         (passage) =>
           repeat !== "" &&
@@ -248,7 +248,7 @@ function overridesOf({ binding, text }: Source, activePassages: readonly Passage
           ),
         );
       const nextPassage = activePassages.find(({ line }) => line > (hit?.line ?? 0));
-      const command = run === APPLY_SETTINGS_ANSWER ? applySettings(hit?.text ?? "", nextPassage?.text ?? "") : run;
+      const command = run === APPLY_SETTINGS_ANSWER ? settingsScript(hit?.text ?? "", nextPassage?.text ?? "") : run;
       const isAlreadySkipped =
         hit === undefined && bindingKey === "skip" && stripMarkup(text).toLowerCase().includes(normalizedQuote);
       if (isAlreadySkipped) continue;
@@ -318,7 +318,7 @@ function planSection(
     const overridesNextBlock =
       overrides.length > 0 &&
       nextPassage?.kind === "code" &&
-      findProseStep(text, blockBelow(section, index), false)?.precedesBlock !== true;
+      findProseStep(text, commandsBelow(section, index), false)?.precedesBlock !== true;
     if (passage === overriddenBlock?.block) {
       const { command, how, quote } = overriddenBlock.by;
       const skippedRow = { block: line, part, on: null, shells: [], how: "skipped", quote } as const;
@@ -376,14 +376,14 @@ function planSection(
       for (const override of allOverrides.get(kind === "text" ? passage : command) ?? [noOverride]) {
         const bypassesCurrentShell = override.how === "skipped" || override.on !== null;
         // If the `.drill.yaml` only repeats the paragraph's inline command, the step still counts as run "as written".
-        const executionKind =
+        const effectiveHow =
           override.how === "replaced" &&
-          text.split("`").some((code, partIndex) => partIndex % 2 === 1 && withPause(text, code) === override.command)
+          text.split("`").some((code, partIndex) => partIndex % 2 === 1 && withSleep(text, code) === override.command)
             ? "as written"
             : override.how;
         const row: Row = {
           ...override,
-          how: executionKind,
+          how: effectiveHow,
           line: command.line,
           block,
           part,
@@ -488,7 +488,7 @@ function proseQuestions(section: readonly Passage[], overrides: Overrides, file:
     if (kind === "code")
       return commands.flatMap((command) => (CHOICE.test(command.comment) ? askChoice(command.line, command.text) : []));
     if (overrides.has(passage)) return [];
-    const block = blockBelow(section, index);
+    const block = commandsBelow(section, index);
     const [alternative, condition] = [CHOICE, CONDITION].map((words) =>
       sentencesOf(text).find((sentence) => block !== "" && words.test(sentence)),
     );
@@ -509,7 +509,7 @@ function proseQuestions(section: readonly Passage[], overrides: Overrides, file:
         step?.quote ?? leadIn,
         "gives settings, but no command. Say how a person applies them.",
         "do",
-        applySettings(text, nextPassage.text) && APPLY_SETTINGS_ANSWER,
+        settingsScript(text, nextPassage.text) && APPLY_SETTINGS_ANSWER,
       );
     if (step === null) return [];
     if (/\b(?:repeat|same (?:for|on)|likewise)\b/i.test(step.quote))
@@ -528,7 +528,7 @@ function proseQuestions(section: readonly Passage[], overrides: Overrides, file:
       step.quote,
       `${description}. Say what a person runs ${step.precedesBlock ? "before the block" : "here"}.`,
       "do",
-      step.commands.length === 1 ? withPause(text, step.commands[0] ?? "") : undefined,
+      step.commands.length === 1 ? withSleep(text, step.commands[0] ?? "") : undefined,
     );
   });
 }
@@ -545,11 +545,11 @@ function suggestLines(quote: string, text: string): string {
     const scores = [...line.matchAll(/\S+/g)].map(({ index: offset }) =>
       distance(normalizedQuote, line.slice(offset, offset + normalizedQuote.length).toLowerCase()),
     );
-    return line === "" ? [] : [{ gap: Math.min(...scores), shown: `\n    line ${index + 1}: ${line.slice(0, 100)}` }];
+    return line === "" ? [] : [{ edits: Math.min(...scores), hint: `\n    line ${index + 1}: ${line.slice(0, 100)}` }];
   });
   return ` The nearest:${scoredLines
-    .sort((a, b) => a.gap - b.gap)
+    .sort((a, b) => a.edits - b.edits)
     .slice(0, 2)
-    .map(({ shown }) => shown)
+    .map(({ hint }) => hint)
     .join("")}`;
 }

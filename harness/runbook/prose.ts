@@ -30,7 +30,7 @@ export const APPLY: RegExp =
   /\b(?:set|add|put|edit|change|update|append|make sure|ensure|(?:must|should) (?:read|contain|have))\b.*:$/i;
 
 /** Returns commands that write the block's settings to the file that the paragraph names, or undefined if not possible. */
-export function applySettings(paragraph: string, block: string): string | undefined {
+export function settingsScript(paragraph: string, block: string): string | undefined {
   const file = /\/etc\/[\w./-]*\w/.exec(paragraph)?.[0];
   const lines = block.split("\n").filter((line) => !/^\s*(?:#|$)/.test(line));
   const settingKeys = lines.flatMap((line) => /^(?:ETCD_\w+=|[a-z-]+:(?= \S))/.exec(line) ?? []);
@@ -48,7 +48,7 @@ export interface ProseStep {
 }
 
 /** Returns the commands of the code block that follows a paragraph, or an empty string if there is none. */
-export function blockBelow(section: readonly Passage[], index: number): string {
+export function commandsBelow(section: readonly Passage[], index: number): string {
   const { text = "" } = section[index] ?? {};
   if (section[index + 1]?.kind === "code" && section[index + 1]?.commands.length === 0) return "";
   const blocks = section.slice(index + 1).filter((passage, offset) => offset === 0 || passage.items.includes(text));
@@ -86,7 +86,7 @@ export function quoteOf(text: string): string {
 }
 
 /** Adds a `sleep` to an inline command if its paragraph asks for a timed pause. Undefined for any other kind of wait. */
-export function withPause(paragraph: string, command: string): string | undefined {
+export function withSleep(paragraph: string, command: string): string | undefined {
   const [before, after] = stripMarkup(paragraph)
     .split(command)
     .map((words) => {

@@ -19,7 +19,7 @@ const READ_ONLY_COMMAND = new RegExp(
 );
 /** Matches mv, rm or cp and captures the first path. Such a step is skipped if the path is a deleted data folder. */
 const MOVE_REMOVE_OR_COPY = /^(?:sudo )?(?:mv|rm|cp)(?: -\w+)* (\/[\w./-]*\w)(?:\/\*?)?(?: [^;&|\n]*)?$/;
-const AWAIT_START = "while systemctl is-active etcd | grep -qx activating; do sleep 0.1; done";
+const AWAIT_ETCD = "while systemctl is-active etcd | grep -qx activating; do sleep 0.1; done";
 const ETCD_START_VERB = new RegExp(
   String.raw`(?<=${COMMAND_PREFIX}(?:.*&& (?:sudo )?)?systemctl )(?:(?:re)?start|enable --now)(?= etcd(?:\.service)?["']?(?:\s+#.*)?$)`,
 );
@@ -60,9 +60,9 @@ export function runbookOf(source: Source, plan: Plan, env: RunEnv, timeoutMs: nu
     if (index < lastMemberStartIndex && part === "recovery" && !startsMembersOneByOne)
       script = script.replace(ETCD_START_VERB, "$& --no-block");
     const changesShell = shellsAfter(row).length !== row.shells.length;
-    const isDiagnosis = part === "recovery" && index < firstMutationIndex && !command.startsWith("cd ");
+    const isInitialCheck = part === "recovery" && index < firstMutationIndex && !command.startsWith("cd ");
     // Exit codes of 126 and above still fail the step: the program could not run, or was killed.
-    if (!changesShell && !mayChangeState(row) && (isDiagnosis || QUERY_COMMAND.test(command)))
+    if (!changesShell && !mayChangeState(row) && (isInitialCheck || QUERY_COMMAND.test(command)))
       script = `{ ${script}\n} || { set -- $?; [ $1 -lt 126 ] && echo "exit $1 ${TOLERATED_FAILURE_NOTE}"; }`;
     script = script.replace(/^((?:\[\[?|test) [^&|\n]*)&&([^|\n]*)$/, "if $1; then $2\nfi");
     const dataPath = MOVE_REMOVE_OR_COPY.exec(command)?.[1];
@@ -91,7 +91,7 @@ export function runbookOf(source: Source, plan: Plan, env: RunEnv, timeoutMs: nu
       (step, index) =>
         step.text.includes("--no-block") && !/--no-block|\bssh /.test(`${step.command}${rows[index]?.shells.join()}`),
     )
-    .map((step) => ({ ...step, id: `${step.id}-returns`, command: AWAIT_START, text: AWAIT_START, mutates: false }));
+    .map((step) => ({ ...step, id: `${step.id}-returns`, command: AWAIT_ETCD, text: AWAIT_ETCD, mutates: false }));
   steps.splice(lastMemberStartIndex + 1, 0, ...waitSteps);
   const prose = [...plan.samples, ...plan.unusedLines].map((line) => ({ kind: "prose", line, text: "" }) as const);
   const exceptions = plan.rows.flatMap(({ command, how, line, quote = "" }) =>
@@ -152,7 +152,7 @@ function stepNameOf(command: string): string {
 const EXIT_MARKER = "drillbook-exit-code";
 
 /** A bash function that sends a command to the nested shell, prints the output and returns the exit code. */
-const SEND_FUNCTION = `__drillbook_type() {
+const SEND_TO_SHELL_FUNCTION = `__drillbook_type() {
   printf '%s\\n' "$1" >&240
   local line
   while IFS= read -r -u 241 line; do
@@ -179,7 +179,7 @@ function wrapForShell(row: Row, command: string): string {
   const shellInitCommand = `"unset _ \${${UNSET_LIST_VARIABLE}-}; echo ${EXIT_MARKER} 0"`;
   if (depthBefore > 0) return `${sendToShell(`${enterCommand}\n`)}${shellInitCommand}`;
   // The nested shell opens the pipes itself: ssh makes its descriptors non-blocking, which would break shared ones.
-  return `${SEND_FUNCTION}
+  return `${SEND_TO_SHELL_FUNCTION}
 __drillbook_pipes=$(mktemp -d)
 mkfifo "$__drillbook_pipes"/{in,out}
 exec 240<>"$__drillbook_pipes/in" 241<>"$__drillbook_pipes/out"

@@ -45,7 +45,7 @@ const ENDLESS_COMMAND =
 const INTERACTIVE_COMMAND =
   /^(?:sudo )?(?:vim?|nano|emacs|sudoedit|\$EDITOR|h?top|read(?!.*<)|(?:kubectl|oc|talosctl|systemctl)\b.* edit)(?: |$)/;
 /** Matches the variables that bash or the drill's machines set (docs/writing-a-drill.md). */
-const PRESET_NAME =
+const PRESET_VAR =
   /^(?:HOME|PATH|USER|HOSTNAME|(?:OLD)?PWD|RANDOM|SECONDS|E?UID|IFS|REPLY|PIPESTATUS|BASH\w*|_|(?:CLIENT|PEER)_URL|NODE_(?:NAME|ADDRESS)|ETCDCTL_(?:ENDPOINTS|CACERT|CERT|KEY))$/;
 const HOST_REFERENCES =
   /\/\/([\w.-]+):23(?:79|80)|\bssh(?: -[iplJoF] \S+| -\w+)* (?:\w+@)?(\w[\w.-]*)(?=\s|$)|(?<=\b(?:scp|rsync) .*)(?<=[ @])([\w.-]+):|(?<=\bfor (?:\w+) in (?:\S+ )*)([a-z][\w.-]*)(?=(?: \S+)*(?:;|\n)\s*do\s+(?:ssh|scp|rsync) )|member add (\w[\w.-]*)|(?<=[ ,="])([a-z][\w.-]*)(?==https?:\S+?:2380)|(?<![\w.])(\d{1,3}(?:\.\d{1,3}){3})(?![\w.]|\/\d)/g;
@@ -167,10 +167,10 @@ function isShellVariable(name: string, runbook: string): boolean {
   return /^\w+$/.test(name) && new RegExp(String.raw`\$\{?${name}\b|export ${name}=`).test(runbook);
 }
 
-function deferRoleVariables(value: string, { text }: Source): string {
+function toRolePlaceholders(value: string, { text }: Source): string {
   return value.replaceAll(/\$(?:\{(\w+)\}|(\w+))/g, (match, braced?: string, unbraced?: string) => {
     const name = braced ?? unbraced ?? "";
-    return ROLE_VARIABLE.test(name) && !PRESET_NAME.test(name) && !text.includes(`${name}=`) ? `{{${name}}}` : match;
+    return ROLE_VARIABLE.test(name) && !PRESET_VAR.test(name) && !text.includes(`${name}=`) ? `{{${name}}}` : match;
   });
 }
 
@@ -186,9 +186,9 @@ function fillValues({ command, how }: Row, source: Source): string {
         ? {
             key,
             from: String.raw`(?<=(?:^|[;\s])${key}=)(?:"[^"]*"|'[^']*'|<[^>]*>|\$\(.*\)|[^\s;])*`,
-            to: `"${deferRoleVariables(value, source)}"`,
+            to: `"${toRolePlaceholders(value, source)}"`,
           }
-        : { key, from: wholeWord(key), to: deferRoleVariables(value, source) },
+        : { key, from: wholeWord(key), to: toRolePlaceholders(value, source) },
     ),
     ...hosts.flatMap(([key, target]) => {
       const variableFor = (suffix: string): string =>
@@ -199,7 +199,7 @@ function fillValues({ command, how }: Row, source: Source): string {
       ];
     }),
   ].sort((a, b) => b.key.length - a.key.length);
-  const text = how === "replaced" ? deferRoleVariables(command, source) : command;
+  const text = how === "replaced" ? toRolePlaceholders(command, source) : command;
   if (substitutions.length === 0) return text;
   const combinedPattern = new RegExp(substitutions.map(({ from }) => `(${from})`).join("|"), "g");
   return text.replaceAll(
@@ -211,14 +211,14 @@ function fillValues({ command, how }: Row, source: Source): string {
 /** Prepends assignments for shell variables that the runbook uses but never sets, with values from the `.drill.yaml`. */
 function withVariables(row: Row, previousRows: readonly Row[], source: Source): Row {
   const { values = {} } = source.binding;
-  const boundNames = findUnsetVariables(
+  const unsetNames = findUnsetVariables(
     row,
     previousRows.filter(({ on }) => on === row.on),
   ).filter((name) => name in values);
   return {
     ...row,
     command:
-      boundNames.map((name) => `${name}="${deferRoleVariables(values[name] ?? "", source)}"; `).join("") + row.command,
+      unsetNames.map((name) => `${name}="${toRolePlaceholders(values[name] ?? "", source)}"; `).join("") + row.command,
   };
 }
 
@@ -263,7 +263,7 @@ function questionsOf(row: Row, quote: string, previousRows: readonly Row[], env:
       questions.push({ line, message: `$${name}: ${unknownName("machine", prefix, prefixes)}` });
   }
   for (const name of findUnsetVariables(row, previousRows).filter(
-    (variable) => !PRESET_NAME.test(variable) && !isRoleVariable(variable),
+    (variable) => !PRESET_VAR.test(variable) && !isRoleVariable(variable),
   ))
     addQuestion(`Nothing sets $${name} in this shell.`, "values", name);
   if (ENDLESS_COMMAND.test(command) && !/\btimeout /.test(command))

@@ -22,7 +22,7 @@ import type {
   Lookup,
   ObtainOptions,
   ProgramFamily,
-  ProgramKind,
+  ProgramSpec,
   Programs,
   ProgramSourceId,
   ResolvedProgram,
@@ -54,7 +54,7 @@ export function toResolvedProgram(stamp: ProgramStamp, source: ProgramSourceId, 
 
 /** Reads a program's version, checksum, size and mtime. Throws if it does not run or its version is unknown. */
 export async function stampProgram(
-  { name, versionArguments, versionPattern }: ProgramKind,
+  { name, versionArguments, versionPattern }: ProgramSpec,
   path: string,
   machine: ToolHost,
   { signal, pkg }: { readonly signal?: AbortSignal | undefined; readonly pkg?: PackageInfo | undefined } = {},

@@ -23,7 +23,7 @@ export interface CommandResult {
 
 /** Runs a command. A failure is reported in the result; this throws only when the signal aborts. */
 export async function runCommand(
-  machine: ToolHost,
+  host: ToolHost,
   file: string,
   args: readonly string[],
   options: CommandOptions = {},
@@ -34,7 +34,7 @@ export async function runCommand(
   const { execa } = await import("execa");
   const child = execa(file, args, {
     cwd,
-    env: { ...machine.environment, ...environment },
+    env: { ...host.environment, ...environment },
     extendEnv: false,
     stdin: "ignore",
     reject: false,
@@ -58,7 +58,7 @@ export function outputOf(commandLabel: string, { ok, stdout, error }: CommandRes
 }
 
 const QUERY_TIMEOUT_MS = 10_000;
-/** The most output that `queryProgram` returns. The output of `etcd --help` has about 25,000 characters. */
+/** The most output that `runAndCaptureOutput` returns. The output of `etcd --help` has about 25,000 characters. */
 const MAX_OUTPUT_CHARACTERS = 100_000;
 
 export interface ProgramOutput {
@@ -69,7 +69,7 @@ export interface ProgramOutput {
 }
 
 /** Runs a program with an empty environment, because etcd treats `ETCD_*` variables as flags. Never throws. */
-export async function queryProgram(
+export async function runAndCaptureOutput(
   path: string | undefined,
   args: readonly string[],
   signal: AbortSignal,

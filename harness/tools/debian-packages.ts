@@ -16,15 +16,15 @@ export interface UnpackedPackage {
   readonly folder: string;
 }
 
-export function whyAptUnavailable(machine: ToolHost): string | undefined {
-  const missingTools = ["apt-get", "dpkg", "dpkg-deb"].filter((name) => findOnPath(machine, name) === undefined);
+export function whyAptUnavailable(host: ToolHost): string | undefined {
+  const missingTools = ["apt-get", "dpkg", "dpkg-deb"].filter((name) => findOnPath(host, name) === undefined);
   if (missingTools.length > 0) return `no ${missingTools.join(", no ")} on PATH`;
-  return findMirror(machine.aptDir) === undefined ? `${machine.aptDir} names no mirror of Debian` : undefined;
+  return findMirror(host.aptDir) === undefined ? `${host.aptDir} names no mirror of Debian` : undefined;
 }
 
 /** Downloads and unpacks packages in `folder`, leaving the host's apt state alone. Only Debian's key is trusted. */
 export async function unpackPackages(
-  machine: ToolHost,
+  host: ToolHost,
   options: {
     readonly release: string;
     readonly packages: readonly string[];
@@ -33,9 +33,9 @@ export async function unpackPackages(
   },
 ): Promise<readonly UnpackedPackage[]> {
   const { release, packages, folder, signal } = options;
-  const environment = { APT_CONFIG: writeAptConfiguration(folder, mirrorOf(machine), release) };
+  const environment = { APT_CONFIG: writeAptConfiguration(folder, mirrorOf(host), release) };
   const run = async (file: string, ...args: string[]): Promise<string> =>
-    outputOf([file, ...args].join(" "), await runCommand(machine, file, args, { cwd: folder, environment, signal }));
+    outputOf([file, ...args].join(" "), await runCommand(host, file, args, { cwd: folder, environment, signal }));
   await run("apt-get", "update");
   await run("apt-get", "download", "-t", release, ...packages);
   const unpackedPackages: UnpackedPackage[] = [];
@@ -48,9 +48,9 @@ export async function unpackPackages(
   return unpackedPackages;
 }
 
-export function mirrorOf(machine: ToolHost): string {
-  const mirror = findMirror(machine.aptDir);
-  if (mirror === undefined) throw new DrillError("environment", "programs", `${machine.aptDir} names no mirror.`);
+export function mirrorOf(host: ToolHost): string {
+  const mirror = findMirror(host.aptDir);
+  if (mirror === undefined) throw new DrillError("environment", "programs", `${host.aptDir} names no mirror.`);
   return mirror;
 }
 
@@ -121,20 +121,20 @@ function writeAptConfiguration(stateDir: string, mirror: string, release: string
 }
 
 /** Returns the versions of the installed package that owns `program` and of the given library packages. */
-export async function installedPackage(
-  machine: ToolHost,
+export async function installedPackageInfo(
+  host: ToolHost,
   program: string,
   packages: readonly string[] = [],
 ): Promise<PackageInfo> {
-  const owner = (await dpkgQuery(machine, "-S", program))?.split(": ")[0]?.split(",")[0];
+  const owner = (await dpkgQuery(host, "-S", program))?.split(": ")[0]?.split(",")[0];
   const libraryRecords: LibraryRecord[] = [];
   for (const name of packages) {
-    const [version, files] = [await versionOf(machine, name), await dpkgQuery(machine, "-L", name)];
+    const [version, files] = [await versionOf(host, name), await dpkgQuery(host, "-L", name)];
     if (version === undefined || files === undefined) continue;
     const libraries = files.split("\n").filter((file) => /\/lib[^/]*\.so\.[^/]*$/.test(file));
     libraryRecords.push({ name, version, sha256: digestOfFiles(libraries) });
   }
-  return { version: owner === undefined ? undefined : await versionOf(machine, owner), libraries: libraryRecords };
+  return { version: owner === undefined ? undefined : await versionOf(host, owner), libraries: libraryRecords };
 }
 
 export function digestOfFiles(names: readonly string[]): string {
@@ -143,14 +143,14 @@ export function digestOfFiles(names: readonly string[]): string {
   return hash.digest("hex");
 }
 
-async function versionOf(machine: ToolHost, name: string): Promise<string | undefined> {
+async function versionOf(host: ToolHost, name: string): Promise<string | undefined> {
   // Check the status too, because dpkg also reports a version for a removed package with leftover configuration.
-  const output = await dpkgQuery(machine, "-W", "-f", "${db:Status-Status} ${Version}\\n", name);
+  const output = await dpkgQuery(host, "-W", "-f", "${db:Status-Status} ${Version}\\n", name);
   return /^installed (\S+)/m.exec(output ?? "")?.[1];
 }
 
-async function dpkgQuery(machine: ToolHost, ...args: readonly string[]): Promise<string | undefined> {
-  if (findOnPath(machine, "dpkg-query") === undefined) return undefined;
-  const result = await runCommand(machine, "dpkg-query", args, { timeoutMs: DPKG_QUERY_TIMEOUT_MS });
+async function dpkgQuery(host: ToolHost, ...args: readonly string[]): Promise<string | undefined> {
+  if (findOnPath(host, "dpkg-query") === undefined) return undefined;
+  const result = await runCommand(host, "dpkg-query", args, { timeoutMs: DPKG_QUERY_TIMEOUT_MS });
   return result.ok ? result.stdout : undefined;
 }

@@ -40,8 +40,8 @@ test.each<readonly [string, readonly string[], string | undefined, object]>([
     { reason: "Cannot connect to tcp://x" },
   ],
   ["none", [], undefined, { reason: "Cannot connect to default", remedy: expect.stringContaining("docker-engine") }],
-])("which engine: %s", async (_name, answering, dockerHost, expected) => {
-  using engine = fakeEngine({ answering, ...(dockerHost === undefined ? {} : { dockerHost }) });
+])("which engine: %s", async (_name, reachableHosts, dockerHost, expected) => {
+  using engine = fakeEngine({ reachableHosts, ...(dockerHost === undefined ? {} : { dockerHost }) });
   expect(await findEngine(engine)).toMatchObject(expected);
 });
 
@@ -60,7 +60,7 @@ test("an image is built once, and found from then on without a word; another Doc
 });
 
 test("a build that fails is told with its last words, and what to do where no registry answers", async () => {
-  using engine = fakeEngine({ buildFails: "E: Unable to locate package nothing" });
+  using engine = fakeEngine({ buildError: "E: Unable to locate package nothing" });
   engine.addImageFile("node/Dockerfile", DOCKERFILE);
   await expect(image(engine)).rejects.toMatchObject({
     code: "environment",
@@ -77,7 +77,7 @@ test("an aborted signal ends it, and builds nothing", async () => {
 
 test("an image of a registry is pulled once; where none answers, drills that need it are skipped", async () => {
   const progress = (): void => undefined;
-  using engine = fakeEngine({ registry: {} });
+  using engine = fakeEngine({ pulledImage: {} });
   for (let round = 0; round < 2; round++) await ensureImagePulled(await found(engine), "kindest/node:v1", { progress });
   expect(engine.calls().filter((call) => call.startsWith("pull"))).toEqual(["pull --quiet kindest/node:v1"]);
   using other = fakeEngine();

@@ -1,5 +1,5 @@
 /** Every program that a drill may need: its sources, and how to read its version. */
-import type { ProgramFamily, ProgramKind } from "./program.ts";
+import type { ProgramFamily, ProgramSpec } from "./program.ts";
 
 /** etcd and its tools. fixtures/programs/etcd/go.mod pins the default version. */
 export const ETCD: ProgramFamily = {
@@ -112,7 +112,7 @@ export const KUBERNETES: ProgramFamily = {
   },
 };
 
-function kubernetesProgram(name: string, versionArguments: readonly string[], versionPattern: RegExp): ProgramKind {
+function kubernetesProgram(name: string, versionArguments: readonly string[], versionPattern: RegExp): ProgramSpec {
   return { name, goPackage: `k8s.io/kubernetes/cmd/${name}`, versionArguments, versionPattern };
 }
 

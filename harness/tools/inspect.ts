@@ -8,11 +8,11 @@ import { SOURCES } from "./sources.ts";
 
 export type ToolReport = Awaited<ReturnType<typeof inspectFamily>>;
 
-export async function inspectTools(machine: ToolHost = localHost()): Promise<readonly ToolReport[]> {
-  return Promise.all(FAMILIES.map(async (family) => inspectFamily(family, machine)));
+export async function inspectTools(host: ToolHost = localHost()): Promise<readonly ToolReport[]> {
+  return Promise.all(FAMILIES.map(async (family) => inspectFamily(family, host)));
 }
 
-async function inspectFamily(family: ProgramFamily, machine: ToolHost) {
+async function inspectFamily(family: ProgramFamily, host: ToolHost) {
   const failedLookup = (error: unknown): Lookup => ({
     kind: "absent",
     reason: messageOf(error),
@@ -22,7 +22,7 @@ async function inspectFamily(family: ProgramFamily, machine: ToolHost) {
   const sources = [];
   for (const source of family.sources) {
     const { reason, lookUp, title } = SOURCES[source];
-    const lookup = await lookUp(family, machine).catch(failedLookup);
+    const lookup = await lookUp(family, host).catch(failedLookup);
     if (lookup.kind !== "absent") firstUsableLookup ??= lookup;
     const remedy = lookup.kind === "absent" ? lookup.remedy : null;
     sources.push({ source, title, reason, state: lookup.kind, detail: describeLookup(lookup), remedy });
@@ -35,7 +35,7 @@ async function inspectFamily(family: ProgramFamily, machine: ToolHost) {
     state: firstUsableLookup?.kind ?? ("missing" as const),
     resolved: firstUsableLookup?.kind === "ready" ? firstUsableLookup.programs : [],
     /** The built or pinned versions that `--with` can select. */
-    versions: knownVersions(family, machine),
+    versions: knownVersions(family, host),
     buildsUnpinned: family.go?.buildsUnpinned === true,
     sources,
   };
@@ -49,9 +49,9 @@ export interface DockerReport {
   readonly base: { readonly reference: string; readonly id: string | null };
 }
 
-export async function inspectDocker(machine: ToolHost = localHost()): Promise<DockerReport> {
-  const engine = await findEngine(machine);
-  const client = dockerClient(machine) ?? null;
+export async function inspectDocker(host: ToolHost = localHost()): Promise<DockerReport> {
+  const engine = await findEngine(host);
+  const client = dockerClient(host) ?? null;
   if (!("version" in engine)) return { client, engine: null, error: engine, base: { reference: BASE_IMAGE, id: null } };
   const { clientVersion, version, origin } = engine;
   const id = (await imageId(engine, BASE_IMAGE)) ?? null;

@@ -38,7 +38,7 @@ export interface ObtainOptions {
 export interface ProgramFamily {
   /** The group's name, e.g. `etcd`. It is also the name of its folder in fixtures/programs/. */
   readonly name: string;
-  readonly programs: readonly ProgramKind[];
+  readonly programs: readonly ProgramSpec[];
   /** The lowest version that a drill can use, e.g. `3.5`, and the reason. */
   readonly minimum: { readonly version: string; readonly reason: string };
   /** Where to look for the programs, in order. */
@@ -80,7 +80,7 @@ export interface DebianPackages {
   readonly libraries: readonly string[];
 }
 
-export interface ProgramKind {
+export interface ProgramSpec {
   readonly name: string;
   readonly goPackage?: string;
   /** The arguments that make the program print its version. If empty, the program is not run. */
@@ -112,12 +112,12 @@ export function localHost(environment: NodeJS.ProcessEnv = process.env): ToolHos
   };
 }
 
-export function findOnPath(machine: ToolHost, name: string): string | undefined {
+export function findOnPath(host: ToolHost, name: string): string | undefined {
   const isProgram = (path: string): boolean => {
     accessSync(path, constants.X_OK);
     return statSync(path).isFile();
   };
-  return machine.searchPath.map((folder) => join(folder, name)).find((path) => tryOr(() => isProgram(path), false));
+  return host.searchPath.map((folder) => join(folder, name)).find((path) => tryOr(() => isProgram(path), false));
 }
 
 /** True when `version` is `minimum` or later. Only leading numbers count: `3.6.0-rc.1` is at least `3.6`. */

@@ -80,7 +80,7 @@ interface PinnedModules {
   /** The module's version, without the leading `v`. */
   readonly version: string;
   /** The `go` line of go.mod. */
-  readonly neededGo: string;
+  readonly minGoVersion: string;
   /** A hash of go.mod, go.sum, main.go if there is one, and the build flags. */
   readonly digest: string;
 }
@@ -94,10 +94,10 @@ export function readPins(family: ProgramFamily, machine: ToolHost, subfolder = "
   if (version === undefined)
     throw new DrillError("harness", "programs", `${folder}/go.mod lacks ${family.go?.module}.`);
   const hash = createHash("sha256");
-  const ownCode = tryOr(() => [readFileSync(join(folder, "main.go"), "utf8")], []);
-  for (const part of [goMod, goSum, ...ownCode, ...buildFlags(family, version)]) hash.update(part).update("\0");
-  const neededGo = /^go (\S+?)(?:\.0)?$/m.exec(goMod)?.[1] ?? "1";
-  return { folder, version, neededGo, digest: hash.digest("hex").slice(0, 12) };
+  const mainGoSource = tryOr(() => [readFileSync(join(folder, "main.go"), "utf8")], []);
+  for (const part of [goMod, goSum, ...mainGoSource, ...buildFlags(family, version)]) hash.update(part).update("\0");
+  const minGoVersion = /^go (\S+?)(?:\.0)?$/m.exec(goMod)?.[1] ?? "1";
+  return { folder, version, minGoVersion, digest: hash.digest("hex").slice(0, 12) };
 }
 
 /** Lists the versions that have a checked-in go.mod, the default version first. */
@@ -109,14 +109,14 @@ function pinnedVersions(family: ProgramFamily, machine: ToolHost): readonly stri
 
 const PROGRESS_PERIOD_MS = 3_000;
 
-export async function lookUpGoBuild(family: ProgramFamily, machine: ToolHost, request?: string): Promise<Lookup> {
+export async function lookUpGoBuild(family: ProgramFamily, machine: ToolHost, wantedVersion?: string): Promise<Lookup> {
   let pins: PinnedModules | undefined = readPins(family, machine);
-  const { neededGo } = pins;
-  const version = request ?? pins.version;
+  const { minGoVersion } = pins;
+  const version = wantedVersion ?? pins.version;
   if (version !== pins.version)
     pins = pinnedVersions(family, machine).includes(version) ? readPins(family, machine, version) : undefined;
   const go = await findGo(machine);
-  const canBuild = go !== undefined && isAtLeast(go.version, neededGo);
+  const canBuild = go !== undefined && isAtLeast(go.version, minGoVersion);
   // The cache folder's name includes all build inputs, so a stale build is never reused.
   const prefix = `${family.name}-${version}-${pins?.digest ?? "unpinned"}-go`;
   const entry = { family, machine, version, source: "cache", name: `${prefix}${go?.version}` } as const;
@@ -125,9 +125,9 @@ export async function lookUpGoBuild(family: ProgramFamily, machine: ToolHost, re
     const programs = await readCachedPrograms({ ...entry, name });
     if (programs !== undefined) return { kind: "ready", programs };
   }
-  const remedy = `install Go ${neededGo} or later; ${family.name} ${version} is then built once`;
+  const remedy = `install Go ${minGoVersion} or later; ${family.name} ${version} is then built once`;
   if (go === undefined) return { kind: "absent", reason: "no Go on PATH", remedy };
-  if (!canBuild) return { kind: "absent", reason: `Go ${go.version} is older than ${neededGo}`, remedy };
+  if (!canBuild) return { kind: "absent", reason: `Go ${go.version} is older than ${minGoVersion}`, remedy };
   if (family.go?.cgo !== undefined) {
     const reason = findOnPath(machine, "gcc") === undefined ? "no gcc on PATH" : whyAptUnavailable(machine);
     if (reason !== undefined) return { kind: "absent", reason, remedy: "use Debian with gcc and an apt mirror" };
@@ -175,15 +175,15 @@ async function build(target: BuildTarget, folder: string, { progress, signal }: 
   const reportProgress = (): void =>
     progress(`  ${moduleCount} modules downloaded, ${packageCount} packages compiled, ${elapsed()}`);
   using _progressTimer = setInterval(reportProgress, PROGRESS_PERIOD_MS);
-  const libraries = join(folder, "apt");
+  const cLibrariesDir = join(folder, "apt");
   const result = await runCommand(machine, go.path, ["build", "-v", ...flags, "-o", folder, ...packages], {
     cwd: pins?.folder ?? folder,
-    environment: { ...GO_ENVIRONMENT, ...(await cgoEnvironment(target, libraries, signal)) },
+    environment: { ...GO_ENVIRONMENT, ...(await cgoEnvironment(target, cLibrariesDir, signal)) },
     signal,
     onErrorLine: (line) => void (line.startsWith("go: downloading ") ? moduleCount++ : packageCount++),
   });
   outputOf(`go build of ${programsLabel}`, result);
-  rmSync(libraries, { recursive: true, force: true });
+  rmSync(cLibrariesDir, { recursive: true, force: true });
   for (const { name, goPackage = name } of family.programs) {
     // Rename the binary, because `go build` names it after its package (e.g. `server` for etcd).
     const binaryPath = join(folder, basename(goPackage.replace(/\/v\d+$/, "")));

@@ -26,7 +26,7 @@ import {
 import { outputOf, runCommand } from "./command.ts";
 import {
   digestOfFiles,
-  installedPackage,
+  installedPackageInfo,
   whyAptUnavailable,
   unpackPackages,
   type UnpackedPackage,
@@ -38,7 +38,7 @@ import {
   type Lookup,
   type ObtainOptions,
   type ProgramFamily,
-  type ProgramKind,
+  type ProgramSpec,
   type ResolvedProgram,
   type ToolHost,
 } from "./program.ts";
@@ -67,14 +67,14 @@ export const SOURCES = {
   },
 };
 
-async function lookUpConda(family: ProgramFamily, machine: ToolHost): Promise<Lookup> {
+async function lookUpConda(family: ProgramFamily, host: ToolHost): Promise<Lookup> {
   const { sha256 = {}, version } = family.conda ?? {};
-  const entry: CacheEntry = { family, machine, source: "conda", name: `${family.name}-${version}-conda` };
+  const entry: CacheEntry = { family, machine: host, source: "conda", name: `${family.name}-${version}-conda` };
   const programs = await readCachedPrograms(entry);
   if (programs !== undefined) return { kind: "ready", programs };
   const absent = (reason: string): Lookup => ({ kind: "absent", reason, remedy: "install micromamba (Linux, x86-64)" });
   if (process.platform !== "linux" || process.arch !== "x64") return absent("no package is pinned for this platform");
-  if (findOnPath(machine, "micromamba") === undefined) return absent("no micromamba on PATH");
+  if (findOnPath(host, "micromamba") === undefined) return absent("no micromamba on PATH");
   const label = `${Object.keys(sha256).join(", ")} ${version}`;
   return obtainable(entry, `download ${label} with micromamba`, async (folder, { progress, signal }) => {
     progress(`downloading ${label} from conda-forge; nothing is installed`);
@@ -85,53 +85,53 @@ async function lookUpConda(family: ProgramFamily, machine: ToolHost): Promise<Lo
       ...["--channel", "conda-forge", "--override-channels", "--no-deps"],
       ...Object.entries(sha256).map(([name, digest]) => `${name}[version=${version},sha256=${digest}]`),
     ];
-    outputOf(`micromamba create ${label}`, await runCommand(machine, "micromamba", args, { signal }));
+    outputOf(`micromamba create ${label}`, await runCommand(host, "micromamba", args, { signal }));
     for (const { name } of family.programs) renameSync(join(prefix, "bin", name), join(folder, name));
     for (const tempDir of [prefix, packages]) rmSync(tempDir, { recursive: true, force: true });
   });
 }
 
-async function lookUpPath({ debian, minimum, programs: kinds }: ProgramFamily, machine: ToolHost): Promise<Lookup> {
+async function lookUpPath({ debian, minimum, programs: kinds }: ProgramFamily, host: ToolHost): Promise<Lookup> {
   const installHint = debian ? ` (Debian ${debian.release}: apt-get install ${debian.packages.join(" ")})` : "";
   const remedy = `put ${kinds.map(({ name }) => name).join(", ")} ${minimum.version} or later on PATH${installHint}`;
   const absent = (reason: string): Lookup => ({ kind: "absent", reason, remedy });
-  const identify = async (kind: ProgramKind, foundPath: string): Promise<ResolvedProgram> => {
+  const identify = async (kind: ProgramSpec, foundPath: string): Promise<ResolvedProgram> => {
     const path = realpathSync(foundPath);
-    const file = join(machine.cacheDir, "stamps", `${hash("sha256", path).slice(0, 16)}.json`);
+    const file = join(host.cacheDir, "stamps", `${hash("sha256", path).slice(0, 16)}.json`);
     const [cachedStamp] = (await readValidStamps(file, { [kind.name]: path })) ?? [];
     if (cachedStamp !== undefined) return toResolvedProgram(cachedStamp, "path", path);
-    const pkg = kind.versionPattern ? undefined : await installedPackage(machine, path, debian?.libraries);
-    const stamp = await stampProgram(kind, path, machine, { pkg });
+    const pkg = kind.versionPattern ? undefined : await installedPackageInfo(host, path, debian?.libraries);
+    const stamp = await stampProgram(kind, path, host, { pkg });
     trySaveStamps(file, [stamp]);
     return toResolvedProgram(stamp, "path", path);
   };
   const programs: ResolvedProgram[] = [];
   for (const kind of kinds) {
-    const path = findOnPath(machine, kind.name);
+    const path = findOnPath(host, kind.name);
     const programOrError = path === undefined ? `no ${kind.name} on PATH` : await identify(kind, path).catch(messageOf);
     if (typeof programOrError === "string") return absent(programOrError);
     programs.push(programOrError);
   }
-  const oldProgram = programs.find(({ version }) => !isAtLeast(version, minimum.version));
-  if (oldProgram === undefined) return { kind: "ready", programs };
-  return absent(`${oldProgram.path} is ${oldProgram.version}; ${minimum.version} is needed: ${minimum.reason}`);
+  const tooOldProgram = programs.find(({ version }) => !isAtLeast(version, minimum.version));
+  if (tooOldProgram === undefined) return { kind: "ready", programs };
+  return absent(`${tooOldProgram.path} is ${tooOldProgram.version}; ${minimum.version} is needed: ${minimum.reason}`);
 }
 
-async function lookUpDebian(family: ProgramFamily, machine: ToolHost): Promise<Lookup> {
+async function lookUpDebian(family: ProgramFamily, host: ToolHost): Promise<Lookup> {
   if (family.debian === undefined) throw new DrillError("harness", "programs", `${family.name} has no Debian package.`);
   const { reason: note, release } = family.debian;
-  const entry: CacheEntry = { family, machine, source: "debian", name: `${family.name}-debian-${release}` };
+  const entry: CacheEntry = { family, machine: host, source: "debian", name: `${family.name}-debian-${release}` };
   const programs = await readCachedPrograms(entry);
   if (programs !== undefined) return { kind: "ready", programs };
-  const reason = whyAptUnavailable(machine);
+  const reason = whyAptUnavailable(host);
   if (reason !== undefined) return { kind: "absent", reason, remedy: "use Debian with a reachable apt mirror" };
   const packages = [...family.debian.packages, ...family.debian.libraries];
   const label = `${packages.join(", ")} of Debian ${release}`;
   return obtainable(entry, `download ${label} and unpack them (${note})`, async (folder, { progress, signal }) => {
     progress(`downloading ${label}; nothing is installed`);
-    const apt = join(folder, "apt");
-    const metadata = extract(family, await unpackPackages(machine, { release, packages, folder: apt, signal }), folder);
-    rmSync(apt, { recursive: true, force: true });
+    const aptDir = join(folder, "apt");
+    const metadata = extract(family, await unpackPackages(host, { release, packages, folder: aptDir, signal }), folder);
+    rmSync(aptDir, { recursive: true, force: true });
     return metadata;
   });
 }
@@ -202,10 +202,10 @@ const IMAGE_FOLDERS = ["/usr/local/bin", "/usr/bin", "/opt/bitnami/etcd/bin"];
 export async function copyProgramsFromImage(
   family: ProgramFamily,
   image: string,
-  machine: ToolHost,
+  host: ToolHost,
   options: ObtainOptions,
 ): Promise<readonly ResolvedProgram[]> {
-  const engine = await findEngine(machine);
+  const engine = await findEngine(host);
   if (!("version" in engine))
     throw new DrillError("skipped", "programs", `${image} needs a Docker engine: ${engine.remedy}`);
   await ensureImagePulled(engine, image, options);
@@ -225,6 +225,6 @@ export async function copyProgramsFromImage(
       await dockerCommand(engine, ["rm", "--volumes", container]);
     }
   };
-  const entry: CacheEntry = { family, machine, name, source: "image" };
+  const entry: CacheEntry = { family, machine: host, name, source: "image" };
   return (await readCachedPrograms(entry)) ?? addToCache(entry, options, extractFromImage);
 }

@@ -8,7 +8,7 @@ import { messageOf, sleepUnlessAborted, tryOr, type RunContext } from "../core/i
 import {
   K6_SUCCESS_DURATION_METRIC,
   k6CheckMetricName,
-  REQUEST_FAILED,
+  K6_FAIL_METRIC,
   type LoadCheckPlan,
   type LoadEntry,
   type LoadMetricType,
@@ -16,7 +16,7 @@ import {
   type Recorder,
 } from "../ledger/index.ts";
 import { atNormalPriority, inNewSession } from "../machine/index.ts";
-import { startTasks, type Cluster, type SecureAccess, type Stoppable } from "../cluster/index.ts";
+import { startTasks, type Cluster, type TlsAccess, type Stoppable } from "../cluster/index.ts";
 
 export interface LoadScript {
   readonly path: string;
@@ -96,7 +96,7 @@ export function startLoad({ cluster, programs, recorder, run, script }: LoadOpti
  */
 export async function loadEnvironment(
   folder: string,
-  endpoints: readonly (Pick<SecureAccess, "clientUrl"> & Partial<SecureAccess>)[],
+  endpoints: readonly (Pick<TlsAccess, "clientUrl"> & Partial<TlsAccess>)[],
 ): Promise<Readonly<Record<string, string>>> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const [firstEndpoint] = endpoints;
@@ -153,7 +153,7 @@ export function k6OutputParser(
   startedAtMs: number,
   startedAtUnixMs: number = Date.now(),
 ): K6OutputParser {
-  const selectors = [...new Set([REQUEST_FAILED, K6_SUCCESS_DURATION_METRIC, ...thresholds])].map(parseMetricSelector);
+  const selectors = [...new Set([K6_FAIL_METRIC, K6_SUCCESS_DURATION_METRIC, ...thresholds])].map(parseMetricSelector);
   const wantedMetrics = new Set(["checks", "iteration_duration", ...selectors.map(({ metric }) => metric)]);
   const typeByMetric = new Map<string, LoadMetricType>();
   const pendingSamplesByVirtualUser = new Map<string, PendingSample[]>();

@@ -47,7 +47,7 @@ export function startWorkload(options: WorkloadOptions): Workload {
   let sentCount = 0;
   let skippedTicks = 0;
   /** Keeps the first unexpected error, for stop() to throw. */
-  const failure = new AbortController();
+  const firstError = new AbortController();
 
   /** Sends one request. Returns its result and a function that records each of its operations in the ledger. */
   const send = async (
@@ -115,7 +115,7 @@ export function startWorkload(options: WorkloadOptions): Workload {
       if (signal.aborted) return;
       if (operationsInFlight.size >= MAX_IN_FLIGHT) skippedTicks++;
       else {
-        const operation = runOperation(client, scheduledAtMs).catch((error: unknown) => failure.abort(error));
+        const operation = runOperation(client, scheduledAtMs).catch((error: unknown) => firstError.abort(error));
         operationsInFlight.add(operation);
         void operation.then(() => operationsInFlight.delete(operation));
       }
@@ -130,7 +130,7 @@ export function startWorkload(options: WorkloadOptions): Workload {
       .flatMap(({ stores }) => [...stores.values()])
       .map(async (store) => store[Symbol.asyncDispose]());
     const isClosed = await finishesWithin(clock, Promise.all(disposals), STOP_GRACE_MS);
-    failure.signal.throwIfAborted();
+    firstError.signal.throwIfAborted();
     if (isDrained && isClosed)
       return recorder.record({ kind: "workload-stopped", atMs: clock.nowMs(), sent: sentCount, skippedTicks });
     const message = isDrained

@@ -23,16 +23,16 @@ function withOrdinalRoles(bindSurvivor: RoleBinder, order: StartOrder): RoleBind
     const nodes = statuses.map(({ node }) => node).sort();
     const assignRoleByOrdinal = (
       role: string,
-      position: Ordinal,
+      ordinal: Ordinal,
     ): { role: string; node: string | null; reason: string } => ({
       role,
-      node: nodes[ORDINALS.indexOf(position)] ?? null,
-      reason: `the ${position} by name`,
+      node: nodes[ORDINALS.indexOf(ordinal)] ?? null,
+      reason: `the ${ordinal} by name`,
     });
     return [
       ...bindSurvivor(statuses).filter(({ role }) => role === "survivor"),
-      ...ORDINALS.map((position) => assignRoleByOrdinal(position, position)),
-      ...order.map((position, index) => assignRoleByOrdinal(`starts-${index + 1}`, position)),
+      ...ORDINALS.map((ordinal) => assignRoleByOrdinal(ordinal, ordinal)),
+      ...order.map((ordinal, index) => assignRoleByOrdinal(`starts-${index + 1}`, ordinal)),
     ];
   };
 }

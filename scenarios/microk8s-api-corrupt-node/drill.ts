@@ -1,5 +1,5 @@
 /** `microk8s-corrupt-node`, with clients that write objects through each node's API server. */
-import { withApi } from "../microk8s-runbook.ts";
+import { withApiServer } from "../microk8s-runbook.ts";
 import drills from "../microk8s-corrupt-node/drill.ts";
 
-export default ["open-segment-byte-emptied-second"].map((name) => withApi("microk8s-corrupt-node", drills, name));
+export default ["open-segment-byte-emptied-second"].map((name) => withApiServer("microk8s-corrupt-node", drills, name));

@@ -34,7 +34,7 @@ const clients = Array.from({ length: connections }, () => connectToN1(folder));
 const startMs = performance.now();
 const nowMs = (): number => performance.now() - startMs;
 let nextId = 0;
-let lastRecorded: OperationEntry | undefined;
+let lastEntry: OperationEntry | undefined;
 
 async function sendPuts(connection: ReturnType<typeof connectToN1>, index: number): Promise<void> {
   await using store = connection;
@@ -51,7 +51,7 @@ async function sendPuts(connection: ReturnType<typeof connectToN1>, index: numbe
     report.putsPerSlice[slice] = (report.putsPerSlice[slice] ?? 0) + 1;
     if (slice % 2 === 1) continue;
     const valueHash = hashValue(value);
-    lastRecorded = {
+    lastEntry = {
       ...commonFields,
       atMs,
       id,
@@ -63,15 +63,14 @@ async function sendPuts(connection: ReturnType<typeof connectToN1>, index: numbe
       revision,
       reason,
     };
-    ledger.record(lastRecorded);
+    ledger.record(lastEntry);
   }
 }
 
 async function appendBursts(): Promise<void> {
   while (report.appended < burstEntries && nowMs() < durationMs) {
     const fromMs = nowMs();
-    for (let entry = 0; entry < 1000 && lastRecorded !== undefined; entry++, report.appended++)
-      ledger.record(lastRecorded);
+    for (let entry = 0; entry < 1000 && lastEntry !== undefined; entry++, report.appended++) ledger.record(lastEntry);
     report.appendMs += nowMs() - fromMs;
     await setImmediate();
   }

@@ -18,8 +18,8 @@ export async function benchRecovery(outDir: string, rounds: number): Promise<rea
   const bareRounds: StepTimes[] = [];
   const drillRounds: StepTimes[] = [];
   for (let round = 1; round <= rounds; round++) {
-    bareRounds.push(withGaps(await timeBareRecovery(join(outDir, `bare-${round}`))));
-    drillRounds.push(withGaps(await timedDrill(outDir, round)));
+    bareRounds.push(withTimeBetweenSteps(await timeBareRecovery(join(outDir, `bare-${round}`))));
+    drillRounds.push(withTimeBetweenSteps(await timedDrill(outDir, round)));
     console.log(`round ${round}:`, { bare: bareRounds.at(-1), drill: drillRounds.at(-1) });
   }
   let [drillMs, bareMs] = [0, 0];
@@ -27,9 +27,9 @@ export async function benchRecovery(outDir: string, rounds: number): Promise<rea
     const durationsPerRunner = [drillRounds, bareRounds].map((samples) =>
       samples.flatMap((times) => times[step] ?? []),
     );
-    const electionFromMs = Math.min(...durationsPerRunner.flat()) + ELECTION_THRESHOLD_MS;
-    const withoutElection = durationsPerRunner.map((samples) => samples.filter((ms) => ms < electionFromMs));
-    const withElection = durationsPerRunner.map((samples) => samples.filter((ms) => ms >= electionFromMs));
+    const minMsWithElection = Math.min(...durationsPerRunner.flat()) + ELECTION_THRESHOLD_MS;
+    const withoutElection = durationsPerRunner.map((samples) => samples.filter((ms) => ms < minMsWithElection));
+    const withElection = durationsPerRunner.map((samples) => samples.filter((ms) => ms >= minMsWithElection));
     const smallerSampleSize = (samplesPerRunner: number[][]): number =>
       Math.min(...samplesPerRunner.map(({ length }) => length));
     const [drillTimes = [], bareTimes = []] =
@@ -42,7 +42,7 @@ export async function benchRecovery(outDir: string, rounds: number): Promise<rea
 }
 
 /** Adds the time between the steps as an extra step named `gaps`. */
-function withGaps({ total = NaN, ...steps }: StepTimes): StepTimes {
+function withTimeBetweenSteps({ total = NaN, ...steps }: StepTimes): StepTimes {
   return { ...steps, gaps: total - sum(Object.values(steps)) };
 }
 

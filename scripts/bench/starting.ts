@@ -8,17 +8,17 @@ import { resultRow, measureRounds } from "./figures.ts";
 /** Times the startup of the etcd-quorum-loss drill `rounds` times, interrupting it once its cluster is healthy. */
 export async function benchStart(folder: string, rounds: number): Promise<readonly string[]> {
   const measured = await measureRounds(rounds, async (round) => {
-    const out = join(folder, String(round));
+    const outDir = join(folder, String(round));
     const startedMs = performance.now();
-    const args = ["harness/cli/drillbook.js", "run", "etcd-quorum-loss", "--out", out];
+    const args = ["harness/cli/drillbook.js", "run", "etcd-quorum-loss", "--out", outDir];
     const drill = execa(process.execPath, args, { reject: false });
     let firstPhaseMs = NaN;
     for await (const line of drill) {
       if (line.endsWith("preflight ...")) firstPhaseMs = performance.now() - startedMs;
       if (line.endsWith("workload ...")) drill.kill("SIGINT");
     }
-    const [runName = ""] = readdirSync(out);
-    return { firstPhaseMs, serveMs: await timeToReadyMs(join(out, runName, "ledger.ndjson")) };
+    const [runName = ""] = readdirSync(outDir);
+    return { firstPhaseMs, serveMs: await timeToReadyMs(join(outDir, runName, "ledger.ndjson")) };
   });
   return [
     resultRow("start: command to first phase", measured.firstPhaseMs, "ms", { atMost: 500 }),

@@ -11,8 +11,8 @@ const PULL_TIMEOUT_MS = 60_000;
 const BUILD_TIMEOUT_MS = 600_000;
 
 /** Documentation to leave out, as in Debian's official slim images. */
-const EXCLUDED_DOCS = ["doc/*", "man/*", "info/*", "locale/*"].map((name) => `./usr/share/${name}`);
-const APT_CACHES = ["./var/lib/apt/lists/*_*", "./var/cache/apt/*.bin", "./var/cache/apt/*.deb"];
+const EXCLUDED_DOC_GLOBS = ["doc/*", "man/*", "info/*", "locale/*"].map((name) => `./usr/share/${name}`);
+const APT_CACHE_GLOBS = ["./var/lib/apt/lists/*_*", "./var/cache/apt/*.bin", "./var/cache/apt/*.deb"];
 
 /** Accept expired release files, which archived mirrors serve. The signature is still checked. */
 const APT_SETTINGS = 'Acquire::Check-Valid-Until "false";\nAcquire::Languages "none";\n';
@@ -34,8 +34,8 @@ export async function ensureBaseImage(
   const workDir = scratch.path;
   // debootstrap is a shell script, so it runs without being installed.
   const [unpacked] = await unpackPackages(machine, { release, packages: ["debootstrap"], folder: workDir, signal });
-  const folder = unpacked?.folder ?? workDir;
-  const environment = { DEBOOTSTRAP_DIR: join(folder, "usr/share/debootstrap") };
+  const debootstrapDir = unpacked?.folder ?? workDir;
+  const environment = { DEBOOTSTRAP_DIR: join(debootstrapDir, "usr/share/debootstrap") };
   const runOrThrow = async (file: string, ...args: readonly string[]): Promise<void> => {
     const result = await runCommand(machine, file, args, { environment, signal, timeoutMs: BUILD_TIMEOUT_MS });
     if (result.ok) return;
@@ -44,7 +44,7 @@ export async function ensureBaseImage(
     throw new Error(`No registry gives ${image}, and ${file} failed: ${reason}`);
   };
   const rootfsDir = join(workDir, "root");
-  const debootstrapPath = join(folder, "usr/sbin/debootstrap");
+  const debootstrapPath = join(debootstrapDir, "usr/sbin/debootstrap");
   await runOrThrow(
     "unshare",
     // Run debootstrap in its own namespaces, so that its mounts and processes go away even after a crash.
@@ -53,7 +53,7 @@ export async function ensureBaseImage(
   );
   writeFileSync(join(rootfsDir, "etc/apt/apt.conf.d/50drillbook"), APT_SETTINGS);
   const archive = join(workDir, "base.tar");
-  const excludeFlags = [...EXCLUDED_DOCS, ...APT_CACHES].map((pattern) => `--exclude=${pattern}`);
+  const excludeFlags = [...EXCLUDED_DOC_GLOBS, ...APT_CACHE_GLOBS].map((pattern) => `--exclude=${pattern}`);
   await runOrThrow("tar", "--create", "--file", archive, "--directory", rootfsDir, ...excludeFlags, ".");
   const imported = await dockerCommand(engine, ["import", archive, image], { signal });
   if (!imported.ok) throw new Error(`docker import failed: ${imported.error}`);

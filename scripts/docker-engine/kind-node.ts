@@ -12,7 +12,7 @@ import { KIND_NODE_IMAGE, LOAD_BALANCER_IMAGE } from "../../harness/cluster/kind
 import { runCommand, type CommandResult } from "../../harness/tools/command.ts";
 import { unpackPackages } from "../../harness/tools/debian-packages.ts";
 import { dockerCommand, imageId, type DockerEngine } from "../../harness/tools/docker.ts";
-import type { GoBuild, ProgramFamily, ProgramKind } from "../../harness/tools/program.ts";
+import type { GoBuild, ProgramFamily, ProgramSpec } from "../../harness/tools/program.ts";
 import { resolveFamily, resolvePrograms } from "../../harness/tools/resolve.ts";
 import { ensureBaseImage } from "./base.ts";
 
@@ -27,7 +27,7 @@ const NODE_BUILD_CONTEXT = fileURLToPath(new URL("kind-node", import.meta.url));
 const TOOLS_IMAGE = "drillbook/node-tools:latest";
 const STORAGE_IMAGE = "drillbook/local-path-provisioner:latest";
 const BASE_IMAGE = "debian:bookworm-slim";
-const EMPTY_NODE_IMAGE = "drillbook/kind-node:empty";
+const BARE_NODE_IMAGE = "drillbook/kind-node:empty";
 const APT_INSTALL_INSTRUCTION = "RUN apt-get update && apt-get install --yes --no-install-recommends";
 const IMAGE_ARCHIVE_NAME = "images.tar";
 
@@ -38,7 +38,7 @@ const ETCD_PROGRAMS = ["etcd", "etcdctl", "etcdutl"];
 const CONTAINERD_START_TIMEOUT_MS = 60_000;
 
 /** Describes how to build a Go program that only kind's node image needs. */
-function singleProgramFamily({ program, ...go }: { readonly program: ProgramKind } & GoBuild): ProgramFamily {
+function singleProgramFamily({ program, ...go }: { readonly program: ProgramSpec } & GoBuild): ProgramFamily {
   return {
     name: program.name,
     programs: [program],
@@ -88,7 +88,7 @@ interface BuildContext {
   readonly engine: DockerEngine;
   readonly signal: AbortSignal;
   /** The path of a temporary folder. */
-  readonly work: string;
+  readonly tmpDir: string;
   readonly pathOf: (name: string) => string;
   /** Runs `docker`. @throws if it fails. */
   docker(...args: readonly string[]): Promise<string>;
@@ -112,11 +112,11 @@ export async function makeKindNode(engine: DockerEngine, options: Options): Prom
   ];
   for (const addon of ADDON_FAMILIES) programs.push(...(await resolveFamily(addon, engine.machine, options)));
   using scratch = mkdtempDisposableSync(join(engine.machine.cacheDir, ".unfinished-"));
-  const work = scratch.path;
+  const tmpDir = scratch.path;
   const build: BuildContext = {
     engine,
     signal,
-    work,
+    tmpDir,
     pathOf: (name) => programs.find((program) => program.name === name)?.path ?? name,
     docker: async (...args) => stdoutOrThrow("docker", await dockerCommand(engine, args, { signal }), args),
   };
@@ -127,7 +127,7 @@ export async function makeKindNode(engine: DockerEngine, options: Options): Prom
   const version = await runKubeadm("version", "--output=short");
   const images = (await runKubeadm("config", "images", "list", `--kubernetes-version=${version}`)).split("\n");
   await saveComponentImages(build, images);
-  await buildEmptyNodeImage(build, version);
+  await buildBareNodeImage(build, version);
   await preloadComponentImages(build);
 }
 
@@ -138,7 +138,7 @@ function stdoutOrThrow(program: string, result: CommandResult, args: readonly st
 }
 
 /** Builds the kubeadm, storage and network images, and saves them as one archive. */
-async function saveComponentImages({ docker, pathOf, work }: BuildContext, images: readonly string[]): Promise<void> {
+async function saveComponentImages({ docker, pathOf, tmpDir }: BuildContext, images: readonly string[]): Promise<void> {
   /** Builds an image that contains `programs`, with the first program as its entrypoint. */
   const build = async (
     tag: string,
@@ -146,7 +146,7 @@ async function saveComponentImages({ docker, pathOf, work }: BuildContext, image
     baseImage = TOOLS_IMAGE,
     runInstruction = "",
   ): Promise<void> => {
-    const context = mkdtempSync(join(work, "image-"));
+    const context = mkdtempSync(join(tmpDir, "image-"));
     mkdirSync(join(context, "bin"));
     for (const path of programs) cpSync(path, join(context, "bin", basename(path)));
     // kubeadm expects kube-proxy in /usr/local/bin, and HyperShift's runbook expects etcdctl in /usr/bin.
@@ -157,7 +157,7 @@ async function saveComponentImages({ docker, pathOf, work }: BuildContext, image
     await docker("build", "--network", "host", "--tag", tag, context);
   };
   await build(TOOLS_IMAGE, [], BASE_IMAGE, `${APT_INSTALL_INSTRUCTION} conntrack iproute2 iptables`);
-  const pauseScript = join(work, "pause");
+  const pauseScript = join(tmpDir, "pause");
   // Trap SIGTERM, because a plain sleep would ignore it as PID 1.
   writeFileSync(pauseScript, "#!/bin/sh\ntrap 'exit 0' INT TERM\nsleep infinity &\nwait\n", { mode: 0o755 });
   const programsByImageName: Readonly<Record<string, readonly string[]>> = {
@@ -170,36 +170,36 @@ async function saveComponentImages({ docker, pathOf, work }: BuildContext, image
   }
   await build(ETCD_IMAGE, ETCD_PROGRAMS.map(pathOf));
   await build(STORAGE_IMAGE, [pathOf("local-path-provisioner")]);
-  await docker("save", "--output", join(work, IMAGE_ARCHIVE_NAME), TOOLS_IMAGE, STORAGE_IMAGE, ETCD_IMAGE, ...images);
+  await docker("save", "--output", join(tmpDir, IMAGE_ARCHIVE_NAME), TOOLS_IMAGE, STORAGE_IMAGE, ETCD_IMAGE, ...images);
 }
 
 /** Builds kind's node image, as yet without the Kubernetes images that get preloaded into it. */
-async function buildEmptyNodeImage(
-  { docker, engine, pathOf, signal, work }: BuildContext,
+async function buildBareNodeImage(
+  { docker, engine, pathOf, signal, tmpDir }: BuildContext,
   version: string,
 ): Promise<void> {
-  const context = join(work, "node");
+  const context = join(tmpDir, "node");
   cpSync(NODE_BUILD_CONTEXT, context, { recursive: true });
   writeFileSync(join(context, "files/kind/version"), `${version}\n`);
   mkdirSync(join(context, "programs"));
   for (const name of NODE_PROGRAMS) cpSync(pathOf(name), join(context, "programs", name));
   // Take containerd from Debian trixie, since bookworm's is too old. Keep bookworm's runc: trixie's needs a newer libc.
-  const folder = join(work, "apt");
+  const folder = join(tmpDir, "apt");
   mkdirSync(folder);
   const unpackOptions = { release: "trixie", packages: ["containerd"], folder, signal };
   const [containerd] = await unpackPackages(engine.machine, unpackOptions);
   for (const name of ["containerd", "ctr", "containerd-shim-runc-v2"])
     cpSync(join(containerd?.folder ?? folder, "usr/bin", name), join(context, "programs", name));
-  await docker("build", "--network", "host", "--tag", EMPTY_NODE_IMAGE, context);
+  await docker("build", "--network", "host", "--tag", BARE_NODE_IMAGE, context);
 }
 
 /** Starts the bare node image, imports the Kubernetes images into its containerd, and commits it as kind's image. */
-async function preloadComponentImages({ docker, engine, work }: BuildContext): Promise<void> {
+async function preloadComponentImages({ docker, engine, tmpDir }: BuildContext): Promise<void> {
   const name = `drillbook-kind-node-${process.pid}`;
   try {
     await docker(
       ...["run", "--detach", "--privileged", "--name", name, "--tmpfs", "/run", "--tmpfs", "/tmp"],
-      ...["--volume", `${join(work, IMAGE_ARCHIVE_NAME)}:/${IMAGE_ARCHIVE_NAME}:ro`, EMPTY_NODE_IMAGE, "containerd"],
+      ...["--volume", `${join(tmpDir, IMAGE_ARCHIVE_NAME)}:/${IMAGE_ARCHIVE_NAME}:ro`, BARE_NODE_IMAGE, "containerd"],
     );
     for (const untilMs = performance.now() + CONTAINERD_START_TIMEOUT_MS; ; await delay(500)) {
       const answer = await dockerCommand(engine, ["exec", name, "ctr", "version"]);

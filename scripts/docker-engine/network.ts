@@ -13,7 +13,7 @@ export type CommandRunner = (file: string, ...args: readonly string[]) => Promis
 export const DEFAULT_BRIDGE = "drillbook0";
 
 /** The address range that RFC 2544 reserves for benchmarks. Drills use its lower half, this dockerd the upper. */
-const BENCHMARK_RANGE = "198.18.0.0/15";
+const RFC_2544_RANGE = "198.18.0.0/15";
 const BRIDGE_RANGE = "198.19.0.0/24";
 const BRIDGE_ADDRESS = "198.19.0.1/24";
 /** The address pool for Docker networks that are created without `--subnet`. */
@@ -23,11 +23,11 @@ export const ADDRESS_POOL = { base: "198.19.128.0/17", size: 24 };
 const RULE_COMMENT = "drillbook-engine";
 
 /**
- * An iptables rule that allows bridged traffic within BENCHMARK_RANGE. Another Docker engine may have set the FORWARD
+ * An iptables rule that allows bridged traffic within RFC_2544_RANGE. Another Docker engine may have set the FORWARD
  * policy to DROP, and br_netfilter applies that policy to bridges too.
  */
 const ACCEPT_BRIDGED_RULE = [
-  ...["-s", BENCHMARK_RANGE, "-d", BENCHMARK_RANGE, "-m", "physdev", "--physdev-is-bridged"],
+  ...["-s", RFC_2544_RANGE, "-d", RFC_2544_RANGE, "-m", "physdev", "--physdev-is-bridged"],
   ...["-m", "comment", "--comment", RULE_COMMENT, "-j", "ACCEPT"],
 ];
 

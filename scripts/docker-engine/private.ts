@@ -33,7 +33,7 @@ const SHIM_FOLDER = "/run/containerd";
 /** Contains the Docker engine's socket, state and log. */
 const runFolder = join(PRIVATE_DOCKER_HOST.replace("unix://", ""), "..");
 /** This file identifies the process that is starting the engine. It is removed once the engine is up. */
-const starterFile = join(runFolder, "starter.json");
+const starterPidFile = join(runFolder, "starter.json");
 const stateFile = join(runFolder, "state.json");
 const logFile = join(runFolder, "dockerd.log");
 
@@ -49,7 +49,7 @@ export type EngineStatus =
 
 export function engineStatus(): EngineStatus {
   const state = readJson(stateFile) as EngineState | undefined;
-  const starterProcess = readJson(starterFile) as ProcessIdentity | undefined;
+  const starterProcess = readJson(starterPidFile) as ProcessIdentity | undefined;
   if (starterProcess !== undefined && starterProcess.pid !== process.pid && isAlive(starterProcess))
     return { kind: "starting" };
   const pids = enginePids(KERNEL_FOLDERS);
@@ -65,13 +65,13 @@ export async function startPrivateEngine(options: {
   await fetchPrograms(localHost(), options);
   mkdirSync(defaultDataRoot(), { recursive: true });
   mkdirSync(runFolder, { mode: 0o700 });
-  writeFileSync(starterFile, JSON.stringify(identityOf(process.pid)));
+  writeFileSync(starterPidFile, JSON.stringify(identityOf(process.pid)));
   try {
     await setUpNetwork(commandRunner());
     const engine = await launchDockerd(options.signal);
     await pruneEngine(engine);
     options.signal.throwIfAborted();
-    rmSync(starterFile);
+    rmSync(starterPidFile);
     return engine;
   } catch (error) {
     await stopPrivateEngine();

@@ -48,8 +48,8 @@ test("what does is said, with what to do", () => {
 test.each([
   ["is left as it is when the engine has it", true, undefined, []],
   ["is pulled where a registry answers", false, {}, ["pull --quiet debian:trixie-slim"]],
-])("the base image %s", async (_name, isThere, registry, expected) => {
-  using machine = fakeEngine(registry === undefined ? {} : { registry });
+])("the base image %s", async (_name, isThere, pulledImage, expected) => {
+  using machine = fakeEngine(pulledImage === undefined ? {} : { pulledImage });
   if (isThere) machine.addImage("debian:trixie-slim", {});
   const engine = await findEngine(machine);
   if (!("version" in engine)) throw new Error(engine.reason);

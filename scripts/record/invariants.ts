@@ -22,7 +22,7 @@ export function invariantsDocument(): string {
 }
 
 /** Links, in Markdown, to the document that justifies a check. A path below docs/ becomes relative to that folder. */
-function sourceLink(address: string): string {
-  if (address.startsWith("docs/")) return `([${address}](${address.slice("docs/".length)}))`;
-  return `(<${address}>)`;
+function sourceLink(urlOrPath: string): string {
+  if (urlOrPath.startsWith("docs/")) return `([${urlOrPath}](${urlOrPath.slice("docs/".length)}))`;
+  return `(<${urlOrPath}>)`;
 }

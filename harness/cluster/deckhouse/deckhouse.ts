@@ -11,7 +11,7 @@ import { etcdCluster } from "../etcd/etcd-cluster.ts";
 import { etcd } from "../etcd/etcd.ts";
 import { controlPlane } from "../kind/control-plane.ts";
 import { controlPlaneNames, createKindCluster, KIND_NODE_IMAGE, LOAD_BALANCER_IMAGE } from "../kind/kind.ts";
-import { OBJECT_SETTINGS, UNSUPPORTED_FOR_OBJECTS } from "../kubernetes/object.ts";
+import { KUBE_API_SETTINGS, UNSUPPORTED_FOR_OBJECTS } from "../kubernetes/object.ts";
 import { nodeNamed, recordNode, stopMember } from "../members.ts";
 import { REGISTRY_HOSTS_PATCH, REGISTRY_IMAGE, startRegistry } from "./registry.ts";
 
@@ -63,7 +63,7 @@ export function deckhouse(options: DeckhouseOptions): System {
     memberNames: masterNames,
     unsupported: UNSUPPORTED_FOR_OBJECTS,
     settings: {
-      ...OBJECT_SETTINGS,
+      ...KUBE_API_SETTINGS,
       // Poll the members' status less often, because each poll also hashes all of Kubernetes' own data.
       clusterProbePeriodMs: 500,
       // The cluster must stay healthy for longer than usual: the kubelet takes seconds to notice a changed manifest.
@@ -122,7 +122,7 @@ async function provisionDeckhouse(
 
   const { machine } = nodeNamed(nodes, cluster.name);
   const readKubernetesFile = async (path: string): Promise<string> => machine.readFile(`etc/kubernetes/${path}`);
-  const client = {
+  const etcdKeyPair = {
     certificate: await readKubernetesFile("pki/etcd/healthcheck-client.crt"),
     key: await readKubernetesFile("pki/etcd/healthcheck-client.key"),
   };
@@ -131,18 +131,18 @@ async function provisionDeckhouse(
     nodes,
     workstation,
     authority: await readKubernetesFile("pki/etcd/ca.crt"),
-    client,
+    client: etcdKeyPair,
     run,
   });
   // The super-admin user is in the group system:masters, so the API server never throttles the workload.
   const kubeconfig = await readKubernetesFile("super-admin.conf");
-  const decode = (field: string): string => atob(new RegExp(`${field}: (\\S+)`).exec(kubeconfig)?.[1] ?? "");
+  const pemField = (field: string): string => atob(new RegExp(`${field}: (\\S+)`).exec(kubeconfig)?.[1] ?? "");
   // Import the Kubernetes client only when needed, because it is slow to load.
   const kubernetesCluster = (await import("../kubernetes/object-cluster.ts")).objectCluster({
     store,
     apiUrlOf: (node) => `https://${node.machine.address}:6443`,
-    authority: decode("certificate-authority-data"),
-    admin: { certificate: decode("client-certificate-data"), key: decode("client-key-data") },
+    authority: pemField("certificate-authority-data"),
+    admin: { certificate: pemField("client-certificate-data"), key: pemField("client-key-data") },
     run,
   });
   const runningWatchers = watchers.move();

@@ -7,7 +7,7 @@ import {
   TRANSPORT_FAILURES,
   unknown,
   type Failure,
-  type OutcomeRow,
+  type OutcomeRule,
 } from "../outcomes.ts";
 import { openHttp, type HttpExchange } from "./http.ts";
 
@@ -77,7 +77,7 @@ function errorContains(text: string): (reply: HttpExchange) => boolean {
  * After any server error, a write's outcome is unknown: database/sql retries after a lost leadership (go-dqlite
  * driver/driver.go, driverError), so an earlier attempt may have succeeded.
  */
-export const OUTCOME_TABLE: readonly OutcomeRow<HttpExchange>[] = [
+export const OUTCOME_TABLE: readonly OutcomeRule<HttpExchange>[] = [
   ...TRANSPORT_FAILURES,
   unknown("locked", errorContains("database is locked")),
   unknown("no-leader", errorContains("no available dqlite leader")),

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { DrillError, formatMs, type RunContext } from "../../core/index.ts";
 import type { KeyPair } from "../authority.ts";
 import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
-import { OBJECT_SETTINGS, UNSUPPORTED_FOR_OBJECTS } from "../kubernetes/object.ts";
+import { KUBE_API_SETTINGS, UNSUPPORTED_FOR_OBJECTS } from "../kubernetes/object.ts";
 import { nodeNamed, recordNode, stopMember } from "../members.ts";
 import { kubeconfig, toSec1 } from "../rke/pki.ts";
 import { dqliteCluster } from "./dqlite-cluster.ts";
@@ -33,7 +33,7 @@ export function microk8s(options: MicroK8sOptions): System {
     programs: ["kine-dqlite", "dqlite", "kube-apiserver", "kubectl"],
     unsupported: { ...unsupported, ...UNSUPPORTED_FOR_OBJECTS },
     settings: {
-      ...OBJECT_SETTINGS,
+      ...KUBE_API_SETTINGS,
       // Each write or probe adds 20 kB to dqlite's Raft log. At these low rates, the log's first 8 MiB file is not yet
       // full when the fault hits, so the nodes have the same files in every run.
       writesPerSecond: 10,
@@ -93,15 +93,15 @@ async function makeCredentials(runId: string, nodes: readonly ClusterNode[]) {
   const addresses = ["127.0.0.1", ...nodes.map(({ machine }) => machine.address)];
   const server = await ca.issue({ name: "kube-apiserver", addresses, usages: ["server"] });
   const admin = await ca.issue({ name: "admin", organization: "system:masters", usages: ["client"] });
-  const pair = (name: string, { certificate, key }: KeyPair) => ({
+  const keyPairFiles = (name: string, { certificate, key }: KeyPair) => ({
     [`${CERTS}/${name}.crt`]: certificate,
     [`${CERTS}/${name}.key`]: key,
   });
   const paths = { authority: `${CERTS}/ca.crt`, certificate: `${CERTS}/client.crt`, key: `${CERTS}/client.key` };
   const files = {
-    ...pair("ca", ca),
-    ...pair("server", server),
-    ...pair("client", admin),
+    ...keyPairFiles("ca", ca),
+    ...keyPairFiles("server", server),
+    ...keyPairFiles("client", admin),
     [`${CERTS}/serviceaccount.key`]: toSec1((await ca.issue({ name: "service-accounts", usages: ["client"] })).key),
     [KUBECONFIG]: kubeconfig("admin", paths, `https://127.0.0.1:${API_PORT}`),
   };
@@ -121,7 +121,7 @@ async function installServices(node: ClusterNode, joinTarget: ClusterNode | unde
     "kube-apiserver",
     `--advertise-address=${machine.address}`,
     `--secure-port=${API_PORT}`,
-    `--etcd-servers=unix:///${socketOf(node)}`,
+    `--etcd-servers=unix:///${kineSocketPath(node)}`,
     `--client-ca-file=${CERTS}/ca.crt`,
     `--tls-cert-file=${CERTS}/server.crt`,
     `--tls-private-key-file=${CERTS}/server.key`,
@@ -137,14 +137,14 @@ async function installServices(node: ClusterNode, joinTarget: ClusterNode | unde
   await machine.writeFile(`etc/systemd/system/${API_SERVICE}.service`, unit);
 }
 
-function socketOf({ dataDir }: ClusterNode): string {
+function kineSocketPath({ dataDir }: ClusterNode): string {
   return `${dataDir}/kine.sock`;
 }
 
 /** Waits for the socket of kine (dqlite's etcd API), which appears once the member has joined and its table exists. */
 async function waitForSocket(node: ClusterNode, { clock, signal }: RunContext): Promise<void> {
   const deadlineMs = clock.nowMs() + START_TIMEOUT_MS;
-  while (!(await node.machine.exists(socketOf(node)))) {
+  while (!(await node.machine.exists(kineSocketPath(node)))) {
     if (clock.nowMs() >= deadlineMs) {
       const message = `${node.name} has no kine.sock ${formatMs(START_TIMEOUT_MS)} after its start; see its log in the run's evidence`;
       throw new DrillError("environment", "provision", message);

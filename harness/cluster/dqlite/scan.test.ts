@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { afterAll, describe, expect, test } from "vitest";
-import { REPLIES, fakeDqliteNode } from "../../../fixtures/cluster/dqlite-node.ts";
+import { DQLITE_REPLIES, fakeDqliteNode } from "../../../fixtures/cluster/dqlite-node.ts";
 import { systemClock } from "../../core/index.ts";
 import type { StoredKey } from "../../ledger/index.ts";
 import type { ScanResult } from "../cluster.ts";
@@ -30,7 +30,7 @@ function dumped(rows: Readonly<Record<string, string>>): WireMessage {
     return [name, Buffer.concat([bytes, Buffer.alloc((8 - (bytes.length % 8)) % 8)])] as const;
   });
   database.close();
-  return REPLIES.dump(files);
+  return DQLITE_REPLIES.dump(files);
 }
 
 async function readAllKeys(
@@ -95,7 +95,7 @@ describe("a member", () => {
   });
 
   test("that hands out no database, or nothing", async () => {
-    await using broken = await fakeDqliteNode({ [DUMP]: REPLIES.dump([["demo", Buffer.alloc(4096, 7)]]) });
+    await using broken = await fakeDqliteNode({ [DUMP]: DQLITE_REPLIES.dump([["demo", Buffer.alloc(4096, 7)]]) });
     expect((await readAllKeys(broken, 150)).end).toMatchObject({
       complete: false,
       reason: "the dump is not a valid database",

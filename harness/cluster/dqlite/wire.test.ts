@@ -1,7 +1,7 @@
 /** dqlite's protocol, against a node made of bytes. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { REPLIES, fakeDqliteNode } from "../../../fixtures/cluster/dqlite-node.ts";
+import { DQLITE_REPLIES, fakeDqliteNode } from "../../../fixtures/cluster/dqlite-node.ts";
 import { parseStatus, fetchStatus } from "./dqlite-cluster.ts";
 import {
   LEADER_REQUEST,
@@ -18,9 +18,9 @@ const SECOND = { name: "n2", peerUrl: "dqlite://127.0.0.2:9001" };
 
 describe("a node", () => {
   test("answers one request after another on one connection, in parts of any size", async () => {
-    const members = REPLIES.members([["1", "127.0.0.1:9001", 0]]);
+    const members = DQLITE_REPLIES.members([["1", "127.0.0.1:9001", 0]]);
     await using node = await fakeDqliteNode(
-      { 0: REPLIES.leader("1", "127.0.0.1:9001"), 16: members },
+      { 0: DQLITE_REPLIES.leader("1", "127.0.0.1:9001"), 16: members },
       { chunkBytes: 3 },
     );
     const reply = await callNode(node, [LEADER_REQUEST, MEMBERS_REQUEST], 5000);
@@ -33,7 +33,7 @@ describe("a node", () => {
   });
 
   test("that says what went wrong is quoted", async () => {
-    await using node = await fakeDqliteNode({ 15: REPLIES.failure(5n, "failed to dump database") });
+    await using node = await fakeDqliteNode({ 15: DQLITE_REPLIES.failure(5n, "failed to dump database") });
     const reply = await callNode(node, [dumpRequest("demo")], 5000);
     expect(reply).toEqual({ kind: "error", message: "failed to dump database" });
   });
@@ -68,7 +68,7 @@ test("answers are read as they were written, and others are none", () => {
       const plain = listed.map(([id, address, role]) => [id, address.replaceAll("\0", ""), role] as const);
       const roles = ["voter", "stand-by", "spare"];
       const expected = plain.map(([id, address, role]) => ({ id, address, role: roles[role] }));
-      expect(parseMembers(REPLIES.members(plain).body)).toEqual(expected);
+      expect(parseMembers(DQLITE_REPLIES.members(plain).body)).toEqual(expected);
     }),
   );
   fc.assert(
@@ -77,20 +77,20 @@ test("answers are read as they were written, and others are none", () => {
       for (const read of [parseLeader, parseMembers, parseDump]) expect(() => read(body)).not.toThrow();
     }),
   );
-  expect(parseMembers(REPLIES.members([["1", "a", 7]]).body)).toBeNull();
-  expect(parseDump(REPLIES.dump([["demo", Buffer.from("bytes of it")]]).body)).toEqual([
+  expect(parseMembers(DQLITE_REPLIES.members([["1", "a", 7]]).body)).toBeNull();
+  expect(parseDump(DQLITE_REPLIES.dump([["demo", Buffer.from("bytes of it")]]).body)).toEqual([
     { name: "demo", bytes: Buffer.from("bytes of it") },
   ]);
 });
 
 describe("a view", () => {
   test("of a member that has no leader: it answers, and finds itself by its address", async () => {
-    const members = REPLIES.members([
+    const members = DQLITE_REPLIES.members([
       ["7", "127.0.0.1:9001", 0],
       ["8", "127.0.0.2:9001", 2],
       ["9", "10.0.0.9:9001", 0],
     ]);
-    const bodies = [REPLIES.leader("0", "").body, members.body];
+    const bodies = [DQLITE_REPLIES.leader("0", "").body, members.body];
     expect(parseStatus({ kind: "answers", bodies }, SECOND)).toMatchObject({
       node: "n2",
       answered: true,

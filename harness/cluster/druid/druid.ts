@@ -23,25 +23,25 @@ import {
 
 /** etcd-druid's runbook needs the default namespace, because some of its commands name none. */
 const NAMESPACE = "default";
-const MAIN = { name: "etcd-main", memberNames: ["etcd-main-0", "etcd-main-1", "etcd-main-2"] };
+const ETCD_MAIN = { name: "etcd-main", memberNames: ["etcd-main-0", "etcd-main-1", "etcd-main-2"] };
 /** The etcd cluster for Kubernetes events. One member saves CPU, and is enough to show whether a runbook harms it. */
-const EVENTS = { name: "etcd-events", memberNames: ["etcd-events-0"] };
+const ETCD_EVENTS = { name: "etcd-events", memberNames: ["etcd-events-0"] };
 
 const IMAGE = "drillbook/druid:latest";
 const IMAGE_PROGRAMS = ["etcd", "etcdctl", "etcdutl", "etcd-druid", "druid-stand-in"];
-const MANIFESTS = new URL("../../../fixtures/druid/", import.meta.url);
+const MANIFESTS_DIR = new URL("../../../fixtures/druid/", import.meta.url);
 
 /** The backup folder on the kind node: etcd-druid's default for the provider `Local`, plus etcd.yaml's bucket name. */
-const BUCKET = "etc/gardener/local-backupbuckets/backups";
+const BACKUP_BUCKET_DIR = "etc/gardener/local-backupbuckets/backups";
 
 /** The etcd-druid operator on kind, with two etcd clusters: etcd-main (three members) and etcd-events (one). */
 export function druid({ workloadKind }: HostedEtcdOptions): System {
-  const system = hostedEtcd(workloadKind, MAIN.memberNames);
+  const system = hostedEtcd(workloadKind, ETCD_MAIN.memberNames);
   return {
     ...system,
     id: "druid",
     programs: [...system.programs, ...IMAGE_PROGRAMS],
-    secondCluster: EVENTS,
+    secondCluster: ETCD_EVENTS,
     // A recovery under etcd-druid takes minutes, so the drill can afford lower rates and longer timeouts.
     settings: {
       ...system.settings,
@@ -60,21 +60,21 @@ export function druid({ workloadKind }: HostedEtcdOptions): System {
 async function provision(workloadKind: HostedEtcdOptions["workloadKind"], options: ProvisionOptions): Promise<Cluster> {
   const host = await createHost(options, NAMESPACE);
   await loadImage(host, options.programs);
-  mkdirSync(join(host.cluster.rootDir, BUCKET), { recursive: true });
+  mkdirSync(join(host.cluster.rootDir, BACKUP_BUCKET_DIR), { recursive: true });
   await installChart(host, join(dirname(options.programs["etcd-druid"] ?? ""), "assets"));
   // Create the `Etcd` resources before etcd-druid starts: once running, it sometimes never reconciled a new one.
-  await Promise.all([createEtcd(host, MAIN), createEtcd(host, EVENTS)]);
+  await Promise.all([createEtcd(host, ETCD_MAIN), createEtcd(host, ETCD_EVENTS)]);
   const [SHELL_REPOSITORY = "", SHELL_TAG = ""] = ETCD_IMAGE.split(":");
   const [store, secondCluster] = await Promise.all([
-    awaitMembers(host, MAIN),
-    awaitMembers({ ...host, recorder: recorderOfSecondCluster(host.recorder, EVENTS.name) }, EVENTS),
-    host.applyFile(new URL("operator.yaml", MANIFESTS), { IMAGE, SHELL_REPOSITORY, SHELL_TAG }),
+    awaitMembers(host, ETCD_MAIN),
+    awaitMembers({ ...host, recorder: recorderOfSecondCluster(host.recorder, ETCD_EVENTS.name) }, ETCD_EVENTS),
+    host.applyFile(new URL("operator.yaml", MANIFESTS_DIR), { IMAGE, SHELL_REPOSITORY, SHELL_TAG }),
   ]);
   const main =
     workloadKind === "keys"
       ? store
       : await (
-          await startApiServers(host, store, `${MAIN.name}-client`, store.nodes.length)
+          await startApiServers(host, store, `${ETCD_MAIN.name}-client`, store.nodes.length)
         )();
   return {
     ...main,
@@ -105,8 +105,8 @@ async function loadImage({ cluster, engine, run }: Host, programs: ProvisionOpti
   };
   for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), JSON.stringify(content));
   await tar("image.tar", ["layer.tar", ...Object.keys(files)]);
-  const load = ["ctr", "--namespace=k8s.io", "images", "import", "/image/image.tar"];
-  await runDocker(engine, ["exec", cluster.containerId, ...load]);
+  const importCommand = ["ctr", "--namespace=k8s.io", "images", "import", "/image/image.tar"];
+  await runDocker(engine, ["exec", cluster.containerId, ...importCommand]);
 }
 
 /** Installs the CRDs, permissions and webhook rules from etcd-druid's Helm chart, without running Helm. */
@@ -126,17 +126,17 @@ async function installChart(host: Host, chart: string): Promise<void> {
 }
 
 /** Creates an `Etcd` custom resource, from which etcd-druid builds a cluster, and the Secrets with its certificates. */
-async function createEtcd(host: Host, { memberNames, name }: typeof MAIN): Promise<void> {
-  const peers = memberNames.map((pod) => `${pod}.${name}-peer.${NAMESPACE}.svc`);
+async function createEtcd(host: Host, { memberNames, name }: typeof ETCD_MAIN): Promise<void> {
+  const peerDnsNames = memberNames.map((pod) => `${pod}.${name}-peer.${NAMESPACE}.svc`);
   await host.apply([
     await tlsSecret(host, `${name}-tls`, ["127.0.0.1", host.cluster.address, `${name}-client`]),
-    await tlsSecret(host, `${name}-peer-tls`, peers),
+    await tlsSecret(host, `${name}-peer-tls`, peerDnsNames),
   ]);
-  await host.applyFile(new URL("etcd.yaml", MANIFESTS), { IMAGE, NAME: name, MEMBERS: String(memberNames.length) });
+  await host.applyFile(new URL("etcd.yaml", MANIFESTS_DIR), { IMAGE, NAME: name, MEMBERS: String(memberNames.length) });
 }
 
 /** Waits until etcd-druid has started the members of an `Etcd` custom resource, and returns them as a cluster. */
-async function awaitMembers(host: Host, { memberNames: members, name }: typeof MAIN): Promise<Cluster> {
+async function awaitMembers(host: Host, { memberNames: members, name }: typeof ETCD_MAIN): Promise<Cluster> {
   const processTagOf = (pod: string): string => `/var/etcd/data/${host.run.runId}-${pod}.json`;
   const layout = { name, members, service: `${name}-peer`, claim: name, dataDir: "new.etcd", processTagOf };
   return startEtcd(host, layout, async () => host.awaitReady(name, members.length));

@@ -6,7 +6,7 @@ import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http2";
 import { unescape } from "node:querystring";
 import type { Type } from "protobufjs";
 import { tryOr } from "../../core/index.ts";
-import { openConnections, type LinkOptions, type HttpResponse } from "../http2/connections.ts";
+import { openHttp2Client, type TlsTarget, type HttpResponse } from "../http2/connections.ts";
 import type { TransportFailure } from "../outcomes.ts";
 import type { Rpc } from "./rpc.ts";
 
@@ -21,19 +21,19 @@ export function grpcHeaders(path: string): OutgoingHttpHeaders {
   return { ":method": "POST", ":path": path, "content-type": "application/grpc", te: "trailers" };
 }
 
-export function openChannel(options: LinkOptions): Channel {
-  const connections = openConnections(options);
+export function openChannel(options: TlsTarget): Channel {
+  const http2Client = openHttp2Client(options);
   return {
     call: async (rpc, request, timeoutMs) => {
       const body = frameGrpcMessage(encode(rpc.request, request));
-      const reply = await connections.exchange({ headers: grpcHeaders(rpc.path), body }, timeoutMs);
+      const reply = await http2Client.exchange({ headers: grpcHeaders(rpc.path), body }, timeoutMs);
       return reply.kind === "whole" ? toGrpcReply(reply, rpc.response) : reply;
     },
     page: async (path, timeoutMs) => {
-      const reply = await connections.exchange({ headers: { ":path": path } }, timeoutMs);
+      const reply = await http2Client.exchange({ headers: { ":path": path } }, timeoutMs);
       return reply.kind === "whole" && reply.status === 200 ? reply.body.toString("utf8") : null;
     },
-    [Symbol.dispose]: () => connections[Symbol.dispose](),
+    [Symbol.dispose]: () => http2Client[Symbol.dispose](),
   };
 }
 

@@ -9,7 +9,7 @@ import {
   TRANSPORT_FAILURES,
   unknown,
   type Failure,
-  type OutcomeRow,
+  type OutcomeRule,
 } from "../outcomes.ts";
 import type { Channel, Message, Reply } from "./channel.ts";
 import { FAILED_TXN_RESPONSE, parseReply, RANGE_RESPONSE, HEADER_ONLY_RESPONSE, RPC, type KeyValue } from "./rpc.ts";
@@ -37,10 +37,10 @@ function writeAttempt(reply: Reply): Attempt {
 
 function readAttempt(reply: Reply): Attempt {
   const range = parseReply(RANGE_RESPONSE, reply);
-  return range === undefined ? notAcknowledged(failureOf(reply)) : foundAttempt(range.kvs);
+  return range === undefined ? notAcknowledged(failureOf(reply)) : readResultOf(range.kvs);
 }
 
-function foundAttempt([keyValue]: readonly KeyValue[]): Attempt {
+function readResultOf([keyValue]: readonly KeyValue[]): Attempt {
   return acknowledged(keyValue?.mod_revision ?? null, keyValue?.value.toString());
 }
 
@@ -60,7 +60,7 @@ function transactionAttempt(reply: Reply): TransactionAttempt {
   if (reply.kind === "answer" && reply.body["succeeded"] === true) return { attempt: writeAttempt(reply), found: null };
   const currentKvs = parseReply(FAILED_TXN_RESPONSE, reply)?.responses[0].response_range.kvs;
   if (currentKvs === undefined) return { attempt: notAcknowledged(failureOf(reply)), found: null };
-  return { attempt: notAcknowledged({ outcome: "refused", reason: COMPARE_FAILED }), found: foundAttempt(currentKvs) };
+  return { attempt: notAcknowledged({ outcome: "refused", reason: COMPARE_FAILED }), found: readResultOf(currentKvs) };
 }
 
 function matchGrpcError(codes: readonly number[], message?: string): (reply: Reply) => boolean {
@@ -69,7 +69,7 @@ function matchGrpcError(codes: readonly number[], message?: string): (reply: Rep
 }
 
 /** Maps gRPC errors to write outcomes. The codes and messages come from etcd's api/v3rpc/rpctypes/error.go. */
-export const OUTCOME_TABLE: readonly OutcomeRow<Reply>[] = [
+export const OUTCOME_TABLE: readonly OutcomeRule<Reply>[] = [
   ...TRANSPORT_FAILURES,
   // A successful reply (kind `answer`) is classified here only if it lacks a required field.
   unknown("unreadable-answer", ({ kind }) => kind === "unreadable" || kind === "answer"),

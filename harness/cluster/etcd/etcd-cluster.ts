@@ -19,12 +19,12 @@ export interface EtcdClusterOptions {
   readonly client: KeyPair;
   readonly run: RunContext;
   /** Returns the URL at which the harness reaches a node. Default: the node's `clientUrl`. */
-  readonly dial?: (node: ClusterNode) => string;
+  readonly dialUrlOf?: (node: ClusterNode) => string;
   /** Whether every node has the next minor version installed as `etcd-next`. */
   readonly canUpgrade?: boolean;
 }
 
-export const NEXT_ETCD = "etcd-next";
+export const NEXT_ETCD_PROGRAM = "etcd-next";
 
 /** Matches settings that etcd 3.6 or 3.7 removed (https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/). */
 const REMOVED_SETTING_LINES = /^(?:experimental-|enable-v2|proxy).*\n/gm;
@@ -33,13 +33,13 @@ const REMOVED_SETTING_LINES = /^(?:experimental-|enable-v2|proxy).*\n/gm;
 const GRACEFUL_STOP_TIMEOUT_MS = 30_000;
 
 export function etcdCluster(options: EtcdClusterOptions): Cluster {
-  const { authority, dial = ({ clientUrl }) => clientUrl, canUpgrade = false, nodes, run, workstation } = options;
+  const { authority, dialUrlOf = ({ clientUrl }) => clientUrl, canUpgrade = false, nodes, run, workstation } = options;
   const { certificate, key: privateKey } = options.client;
   const credentials = createSecureContext({ ca: authority, cert: certificate, key: privateKey });
   const nodeOf = (name: string): ClusterNode => nodeNamed(nodes, name);
   const openChannels: Channel[] = [];
   const openChannelTo = (name: string): Channel => {
-    const channel = openChannel({ clientUrl: dial(nodeOf(name)), credentials });
+    const channel = openChannel({ clientUrl: dialUrlOf(nodeOf(name)), credentials });
     openChannels.push(channel);
     return channel;
   };
@@ -53,8 +53,8 @@ export function etcdCluster(options: EtcdClusterOptions): Cluster {
     workstation,
     openClient: (node, { timeoutMs }) => etcdClient(openChannelTo(node), timeoutMs),
     openMemberClient: null,
-    probeAccess: (node) => ({ kind: "etcd", clientUrl: dial(nodeOf(node)), authority, certificate, privateKey }),
-    watches: { open: (node, watch) => openWatch({ clientUrl: dial(nodeOf(node)), credentials }, watch) },
+    probeAccess: (node) => ({ kind: "etcd", clientUrl: dialUrlOf(nodeOf(node)), authority, certificate, privateKey }),
+    watches: { open: (node, watch) => openWatch({ clientUrl: dialUrlOf(nodeOf(node)), credentials }, watch) },
     status: async (node, statusOptions) => {
       const status = await fetchStatus(statusChannels.get(node) ?? openChannelTo(node), node, statusOptions);
       // Translate host names in peer URLs to addresses, because a runbook may add a member by its host name.

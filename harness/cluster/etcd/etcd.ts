@@ -66,11 +66,11 @@ export function etcd(options: EtcdOptions): System {
   const electionTimeoutFlagValues = memberNames.flatMap(
     (name) => /--?election-timeout[= ](\d+)/.exec(flagsOf(name).join(" "))?.[1] ?? [],
   );
-  const secondNames = secondSpec === undefined ? [] : numberedNames(`${secondSpec.name}-`, secondSpec.members);
+  const secondNodeNames = secondSpec === undefined ? [] : numberedNames(`${secondSpec.name}-`, secondSpec.members);
   const secondCluster: ClusterSpec | null =
     secondSpec === undefined
       ? null
-      : { name: secondSpec.name, nodeNames: secondNames, memberNames: secondNames, flagsOf };
+      : { name: secondSpec.name, nodeNames: secondNodeNames, memberNames: secondNodeNames, flagsOf };
   return {
     id: "etcd",
     programs: [

@@ -77,7 +77,7 @@ ${tlsSettings}`;
 }
 
 /** Generates the settings of `etcdConfiguration` as `ETCD_*` variables, for systemd's `EnvironmentFile=`. */
-export function etcdVariables({ flags = [], ...options }: ConfigurationOptions): string {
+export function etcdEnvFile({ flags = [], ...options }: ConfigurationOptions): string {
   const [mainYaml = "", peerYaml = ""] = etcdConfiguration(options).split("peer-transport-security:\n");
   const baseSettings = [...(mainYaml + peerYaml.replaceAll("  ", "peer-")).matchAll(/([\w-]+): (.+)/g)];
   const settings = [...baseSettings, ...flags.map((flag) => FLAG_PATTERN.exec(flag) ?? [])];
@@ -87,7 +87,7 @@ export function etcdVariables({ flags = [], ...options }: ConfigurationOptions):
 }
 
 /** Returns a systemd unit that configures etcd from an environment file instead of the YAML file. */
-export function unitWithVariables(file: string): string {
+export function unitWithEnvFile(file: string): string {
   return ETCD_UNIT.replace(/ --config-file=.*/, `\nEnvironmentFile=${file}`);
 }
 

@@ -10,7 +10,7 @@ import { serviceCgroupSuffix, type Machine, type Node } from "../../machine/inde
 import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
 import { recordNode } from "../members.ts";
 import type { Certificates } from "./certificates.ts";
-import { etcdCluster, NEXT_ETCD } from "./etcd-cluster.ts";
+import { etcdCluster, NEXT_ETCD_PROGRAM } from "./etcd-cluster.ts";
 import type { EtcdOptions } from "./etcd.ts";
 import {
   ETCDCTL_TLS_VARIABLES,
@@ -18,11 +18,11 @@ import {
   ETCD_UNIT,
   etcdConfiguration,
   etcdctlEnvironment,
-  etcdVariables,
+  etcdEnvFile,
   LAYOUT,
   PRIVATE_KEY_MODE,
   multiClusterEnv,
-  unitWithVariables,
+  unitWithEnvFile,
   writeCredentials,
 } from "./layout.ts";
 
@@ -105,7 +105,7 @@ export async function provisionEtcd(
       authority: authority.certificate,
       client,
       run,
-      canUpgrade: programs[NEXT_ETCD] !== undefined,
+      canUpgrade: programs[NEXT_ETCD_PROGRAM] !== undefined,
     });
   };
   const cluster = connectToCluster(primary, nodes);
@@ -238,7 +238,7 @@ async function configureNode(
     PEER_URL: peerUrl,
   });
   const { environmentFile } = cluster;
-  await machine.writeFile(LAYOUT.unit, environmentFile === undefined ? ETCD_UNIT : unitWithVariables(environmentFile));
+  await machine.writeFile(LAYOUT.unit, environmentFile === undefined ? ETCD_UNIT : unitWithEnvFile(environmentFile));
   if (initialRole === "spare" && cluster.spareMachines === "bare") return;
   const keyPair = certificates.members[name];
   if (keyPair === undefined) throw new RangeError(`no certificate was made for ${name}`);
@@ -248,7 +248,7 @@ async function configureNode(
   const flags = cluster.flagsOf(name);
   await machine.writeFile(
     node.configuration,
-    (environmentFile === undefined ? etcdConfiguration : etcdVariables)({
+    (environmentFile === undefined ? etcdConfiguration : etcdEnvFile)({
       initialCluster: members,
       token,
       flags,

@@ -15,29 +15,29 @@ const isLeader = (status: MemberStatus): boolean => reportsMemberId(status) && s
 export const survivorAndReplacements: RoleBinder = (statuses) => {
   const [survivor, ...otherResponders] = statuses.filter(reportsMemberId);
   if (survivor === undefined)
-    return noSurvivor(statuses, `no member answers: ${statuses.map(describeStatus).join(", ")}`);
+    return unassignedRoles(statuses, `no member answers: ${statuses.map(describeStatus).join(", ")}`);
   if (otherResponders.length > 0)
-    return noSurvivor(statuses, `more than one member answers: ${joinNodeNames([survivor, ...otherResponders])}`);
+    return unassignedRoles(statuses, `more than one member answers: ${joinNodeNames([survivor, ...otherResponders])}`);
   const otherStatuses = sortedByNode(statuses).filter((status) => status !== survivor);
   const reason = `only ${survivor.node} answers; ${otherStatuses.map(describeStatus).join(", ")}`;
-  return [{ role: "survivor", node: survivor.node, reason }, ...numberRoles("replacement", otherStatuses)];
+  return [{ role: "survivor", node: survivor.node, reason }, ...numberedRoles("replacement", otherStatuses)];
 };
 
 /** Assigns roles on a healthy cluster: the leader is `survivor`, and the other nodes are its replacements. */
 export const leaderAndReplacements: RoleBinder = (statuses) => {
   const leader = statuses.find(isLeader);
-  if (leader === undefined) return noSurvivor(statuses, "no member leads");
+  if (leader === undefined) return unassignedRoles(statuses, "no member leads");
   const reason = `${leader.node} leads`;
   const otherStatuses = sortedByNode(statuses).filter((status) => status !== leader);
-  return [{ role: "survivor", node: leader.node, reason }, ...numberRoles("replacement", otherStatuses, { reason })];
+  return [{ role: "survivor", node: leader.node, reason }, ...numberedRoles("replacement", otherStatuses, { reason })];
 };
 
-function noSurvivor(statuses: Statuses, reason: string): readonly RoleBinding[] {
+function unassignedRoles(statuses: Statuses, reason: string): readonly RoleBinding[] {
   const emptyBinding = { node: null, reason };
-  return [{ role: "survivor", ...emptyBinding }, ...numberRoles("replacement", statuses.slice(1), emptyBinding)];
+  return [{ role: "survivor", ...emptyBinding }, ...numberedRoles("replacement", statuses.slice(1), emptyBinding)];
 }
 
-function numberRoles(role: string, statuses: Statuses, overrides: Partial<RoleBinding> = {}): readonly RoleBinding[] {
+function numberedRoles(role: string, statuses: Statuses, overrides: Partial<RoleBinding> = {}): readonly RoleBinding[] {
   return statuses.map((status, index) => ({
     role: `${role}-${index + 1}`,
     node: status.node,
@@ -58,7 +58,7 @@ export const backedUpAndNew: RoleBinder = (statuses) => {
 
 /** Names nodes for the runbook, before the fault: `member-1`, `member-2`... and, for spare machines, `new-1`... */
 export const membersAndNew: RoleBinder = (statuses) => [
-  ...numberRoles("member", sortedByNode(statuses).filter(reportsMemberId)),
+  ...numberedRoles("member", sortedByNode(statuses).filter(reportsMemberId)),
   ...spareMachines(statuses),
 ];
 
@@ -84,7 +84,7 @@ export const spareMachines: RoleBinder = (statuses) => {
   const otherStatuses = sortedByNode(statuses).filter((status) => !reportsMemberId(status));
   // A spare machine refuses connections. A node that fails in another way may be a slow member, so assign no roles.
   const slowMember = otherStatuses.find(({ reason }) => reason !== "connection-refused");
-  return numberRoles("new", otherStatuses, slowMember && { node: null, reason: describeStatus(slowMember) });
+  return numberedRoles("new", otherStatuses, slowMember && { node: null, reason: describeStatus(slowMember) });
 };
 
 /** Assigns `survivor` to the only responding member, and `lost-1`, `lost-2`, ... to the other members. */

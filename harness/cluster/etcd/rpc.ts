@@ -91,22 +91,22 @@ export function parseReply<T>(schema: z.ZodType<T>, reply: Reply): T | undefined
   return reply.kind === "answer" ? schema.safeParse(reply.body).data : undefined;
 }
 
-const int64 = z.string().regex(/^-?\d+$/);
-const optionalInt64 = int64.nullable().default(null);
+const int64Field = z.string().regex(/^-?\d+$/);
+const optionalInt64 = int64Field.nullable().default(null);
 const bytesField = z.custom<Buffer>(Buffer.isBuffer);
 const booleanField = z.boolean().default(false);
 const stringListField = z.array(z.string()).default([]);
 
-const header = z.object({ cluster_id: int64, member_id: int64, revision: optionalInt64 });
+const header = z.object({ cluster_id: int64Field, member_id: int64Field, revision: optionalInt64 });
 const kv = z.object({
   key: bytesField,
   value: bytesField.default(Buffer.alloc(0)),
-  mod_revision: int64,
+  mod_revision: int64Field,
   version: optionalInt64,
 });
 const kvs = z.array(kv).default([]);
 const member = z.object({
-  ID: int64,
+  ID: int64Field,
   name: z.string().default(""),
   peerURLs: stringListField,
   clientURLs: stringListField,
@@ -121,7 +121,7 @@ export const MEMBER_LIST_RESPONSE = z.object({ members: z.array(member).min(1) }
 
 /** The response to a transaction whose condition was false. Protobuf omits `succeeded` when it is false. */
 export const FAILED_TXN_RESPONSE = z.object({
-  header: header.extend({ revision: int64 }),
+  header: header.extend({ revision: int64Field }),
   succeeded: z.never().optional(),
   responses: z.tuple([z.object({ response_range: z.object({ kvs }) })]),
 });
@@ -139,7 +139,7 @@ export const HASH_RESPONSE = z.object({
   header,
   hash: z.number().default(0),
   hash_revision: optionalInt64,
-  compact_revision: int64.default("0"),
+  compact_revision: int64Field.default("0"),
 });
 
 export const WATCH_RESPONSE = z.object({

@@ -3,13 +3,13 @@
  * partitioned member and delay its shutdown by 7 s (server/etcdserver/api/v3rpc/interceptor.go, monitorLeader).
  */
 import type { WatchEvent } from "../../ledger/index.ts";
-import type { LinkOptions } from "../http2/connections.ts";
+import type { TlsTarget } from "../http2/connections.ts";
 import { streamWatch, type WatchEnd, type WatchItem, type WatchMessage, type WatchOptions } from "../watches.ts";
 import { encode, grpcError, grpcHeaders, frameGrpcMessage, messageReader, type Message } from "./channel.ts";
 import { RPC, WATCH_RESPONSE } from "./rpc.ts";
 import { prefixRange } from "./status.ts";
 
-export function openWatch(target: LinkOptions, options: WatchOptions): AsyncGenerator<WatchMessage, WatchEnd> {
+export function openWatch(target: TlsTarget, options: WatchOptions): AsyncGenerator<WatchMessage, WatchEnd> {
   const createRequest = { ...prefixRange(options.prefix), start_revision: options.fromRevision };
   const body = frameGrpcMessage(encode(RPC.watch.request, { create_request: createRequest }));
   const readMessages = messageReader(RPC.watch.response);

@@ -13,7 +13,7 @@ import { codeOf } from "../../core/index.ts";
 import { setDeadline, type CallStage, type TransportFailure } from "../outcomes.ts";
 
 /** A client that connects on first use and never retries. After disposal, requests in flight return `closed`. */
-export interface Connections extends Disposable {
+export interface Http2Client extends Disposable {
   exchange(request: LinkRequest, timeoutMs: number): Promise<Exchange>;
 }
 
@@ -25,7 +25,7 @@ interface TrackedLink {
   isRetired: boolean;
 }
 
-export function openConnections(options: LinkOptions): Connections {
+export function openHttp2Client(options: TlsTarget): Http2Client {
   const links = new Set<TrackedLink>();
   let activeLink: TrackedLink | null = null;
   let isClosed = false;
@@ -97,7 +97,7 @@ export interface LinkRequest {
 }
 
 /** Callbacks for one request. None is called after `ended` or `failed`. */
-export interface LinkListener {
+export interface CallListener {
   /** Called with the response headers, and again with the trailers. */
   headers(headers: IncomingHttpHeaders): void;
   data(chunk: Buffer): void;
@@ -105,7 +105,7 @@ export interface LinkListener {
   failed(failure: Extract<TransportFailure, { kind: "failure" }>): void;
 }
 
-export interface LinkOptions {
+export interface TlsTarget {
   readonly clientUrl: string;
   /** Connections share one TLS context, because creating it costs more than a request. */
   readonly credentials: SecureContext;
@@ -114,11 +114,11 @@ export interface LinkOptions {
 export interface Link extends Disposable {
   acceptsRequests(): boolean;
   /** Sends the request once the TLS handshake is done. Returns a function that cancels the request. */
-  begin(request: LinkRequest, listener: LinkListener): () => void;
+  begin(request: LinkRequest, listener: CallListener): () => void;
 }
 
 /** Opens one HTTP/2 connection. Calls `onClose` when the connection closes or fails. */
-export function openLink({ clientUrl, credentials }: LinkOptions, onClose?: () => void): Link {
+export function openLink({ clientUrl, credentials }: TlsTarget, onClose?: () => void): Link {
   const { hostname, port } = new URL(clientUrl);
   let stage: CallStage = "connecting";
   let session: ClientHttp2Session | undefined;
@@ -126,9 +126,9 @@ export function openLink({ clientUrl, credentials }: LinkOptions, onClose?: () =
   /** The socket's first error code. It is kept because HTTP/2 streams report only a generic cancellation. */
   let socketErrorCode: string | undefined;
   let isClosed = false;
-  const queuedCalls = new Map<LinkListener, (session: ClientHttp2Session) => void>();
+  const queuedCalls = new Map<CallListener, (session: ClientHttp2Session) => void>();
 
-  const fail = (listener: LinkListener, code = "ERR_STREAM_PREMATURE_CLOSE"): void =>
+  const fail = (listener: CallListener, code = "ERR_STREAM_PREMATURE_CLOSE"): void =>
     listener.failed({ kind: "failure", stage, code: socketErrorCode ?? code });
   const watchSocket = (socket: Socket): void => {
     socket.on("error", (error) => (socketErrorCode ??= codeOf(error)));
@@ -152,7 +152,7 @@ export function openLink({ clientUrl, credentials }: LinkOptions, onClose?: () =
     for (const send of queuedCalls.values()) send(session);
     queuedCalls.clear();
   };
-  const startStream = (client: ClientHttp2Session, request: LinkRequest, listener: LinkListener): ClientHttp2Stream => {
+  const startStream = (client: ClientHttp2Session, request: LinkRequest, listener: CallListener): ClientHttp2Stream => {
     const { body = Buffer.alloc(0), headers, keepOpen = false } = request;
     const stream = client.request(headers, { endStream: body.length === 0 });
     let hasResponse = false;

@@ -8,7 +8,7 @@ import type { Authority } from "../authority.ts";
 import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
 import { etcdCluster } from "../etcd/etcd-cluster.ts";
 import { etcd } from "../etcd/etcd.ts";
-import { OBJECT_SETTINGS, UNSUPPORTED_FOR_OBJECTS } from "../kubernetes/object.ts";
+import { KUBE_API_SETTINGS, UNSUPPORTED_FOR_OBJECTS } from "../kubernetes/object.ts";
 import { recordNode } from "../members.ts";
 import { createKindCluster, KIND_NODE_IMAGE, type KindCluster } from "./kind.ts";
 import { podNode, watchPodProcesses, type PodProcesses } from "./pod-node.ts";
@@ -16,8 +16,8 @@ import { podNode, watchPodProcesses, type PodProcesses } from "./pod-node.ts";
 /** OKD's etcd image. HyperShift's runbook needs bash and etcd's tools in /usr/bin, which registry.k8s.io/etcd lacks. */
 export const ETCD_IMAGE = "quay.io/openshift/origin-etcd:4.20";
 
-const PROCESS = "etcd";
-const API_SERVERS = new URL("../../../fixtures/kind/api-servers.yaml", import.meta.url);
+const ETCD_PROCESS = "etcd";
+const API_SERVERS_MANIFEST = new URL("../../../fixtures/kind/api-servers.yaml", import.meta.url);
 
 /** The timeout for restarting an etcd pod, which usually takes 3 to 12 s. */
 const RESTART_TIMEOUT_MS = 90_000;
@@ -54,7 +54,7 @@ export function hostedEtcd(
       steadyWithinMs: 60_000,
       convergeWithinMs: 60_000,
       restartWithinMs: 60_000,
-      ...(workloadKind === "objects" ? OBJECT_SETTINGS : {}),
+      ...(workloadKind === "objects" ? KUBE_API_SETTINGS : {}),
     },
   };
 }
@@ -99,9 +99,9 @@ export async function createHost(
     applyFile: async (file, values = {}) =>
       apply(readFileSync(file, "utf8").replaceAll(/\$\{(\w+)\}/g, (text, name: string) => values[name] ?? text)),
     awaitReady: async (name, pods) => {
-      const wait = ["wait", `statefulset/${name}`, `--namespace=${namespace}`, "--timeout=170s"];
+      const waitArgs = ["wait", `statefulset/${name}`, `--namespace=${namespace}`, "--timeout=170s"];
       for (const state of ["create", `jsonpath={.status.readyReplicas}=${pods}`])
-        await cluster.kubectl([...wait, `--for=${state}`]);
+        await cluster.kubectl([...waitArgs, `--for=${state}`]);
     },
   };
 }
@@ -127,8 +127,8 @@ export interface EtcdLayout extends Pick<Cluster, "name">, Pick<ClusterNode, "da
 export async function startEtcd(host: Host, layout: EtcdLayout, deploy: () => Promise<void>): Promise<Cluster> {
   const { authority, cluster, namespace, workstation, run } = host;
   const { claim, dataDir, members, service } = layout;
-  using onError = new DisposableStack();
-  const processes = onError.use(watchPodProcesses({ ...host, pods: members, process: PROCESS }));
+  using disposeOnError = new DisposableStack();
+  const processes = disposeOnError.use(watchPodProcesses({ ...host, pods: members, process: ETCD_PROCESS }));
   await deploy();
   const urls = await expose(host, members, 2379);
   const nodes = members.map((name): ClusterNode => ({
@@ -137,7 +137,7 @@ export async function startEtcd(host: Host, layout: EtcdLayout, deploy: () => Pr
     peerUrl: `https://${name}.${service}.${namespace}.svc:2380`,
     initialRole: "member",
     dataDir,
-    process: PROCESS,
+    process: ETCD_PROCESS,
     configuration: "",
     processTag: layout.processTagOf?.(name) ?? name,
     machine: podNode({ name, cluster, processes, volume: `${namespace}_${claim}-${name}` }),
@@ -147,15 +147,15 @@ export async function startEtcd(host: Host, layout: EtcdLayout, deploy: () => Pr
   const access = {
     authority: authority.certificate,
     client,
-    dial: (node: ClusterNode) => urls[nodes.indexOf(node)] ?? "",
+    dialUrlOf: (node: ClusterNode) => urls[nodes.indexOf(node)] ?? "",
   };
   const store = etcdCluster({ name: layout.name, nodes, workstation, run, ...access });
-  const watching = onError.move();
+  const processWatcher = disposeOnError.move();
   return {
     ...store,
     restart: async (name) => restartPod(name, host, processes),
     [Symbol.asyncDispose]: async () => {
-      watching.dispose();
+      processWatcher.dispose();
       await store[Symbol.asyncDispose]();
     },
   };
@@ -173,20 +173,20 @@ export async function startApiServers(
 ): Promise<() => Promise<Cluster>> {
   const { authority, cluster, run } = host;
   const name = "kube-apiserver";
-  const tokenKeys = generateKeyPairSync("rsa", {
+  const saKeys = generateKeyPairSync("rsa", {
     modulusLength: 2048,
     publicKeyEncoding: { type: "spki", format: "pem" },
     privateKeyEncoding: { type: "pkcs8", format: "pem" },
   });
   await host.apply([
-    await tlsSecret(host, name, [cluster.address], { "sa.pub": tokenKeys.publicKey, "sa.key": tokenKeys.privateKey }),
+    await tlsSecret(host, name, [cluster.address], { "sa.pub": saKeys.publicKey, "sa.key": saKeys.privateKey }),
   ]);
   const image = await cluster.kubectl([
     ...["get", "pods", "--namespace=kube-system", `--selector=component=${name}`],
     "--output=jsonpath={.items[0].spec.containers[0].image}",
   ]);
   const values = { API_SERVER_IMAGE: image, API_SERVERS: String(count), ETCD_URL: `https://${service}:2379` };
-  await host.applyFile(API_SERVERS, values);
+  await host.applyFile(API_SERVERS_MANIFEST, values);
   await host.awaitReady(name, count);
   return async () => {
     const pods = store.nodes.map((_, ordinal) => `${name}-${ordinal}`);

@@ -138,12 +138,12 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
     lastUidByPod.set(pod, podUid);
     const podProcess = trackProcess({ node: pod, recorder, run }, name, pid);
     processByPod.set(pod, podProcess);
-    const stableVariables =
+    const maskedVariables =
       address === "" ? variables : variables.map((variable) => variable.replaceAll(address, "$(POD_IP)"));
     const configFile = command.find((_, index) => command[index - 1] === "--config-file");
     const configuration = configFile === undefined ? "" : readProc(pid, `root${configFile}`);
     const configField = configuration === "" ? {} : { configuration };
-    podProcess.record("started", { actor, command, variables: stableVariables.map(recordedVariable), ...configField });
+    podProcess.record("started", { actor, command, variables: maskedVariables.map(recordedVariable), ...configField });
     const podName = isStatic ? `${name}-${pod}` : pod;
     startCopyingLog(pod, pid, join(cluster.rootDir, "var/log/pods", `${namespace}_${podName}_${podUid}`, name));
   };

@@ -5,7 +5,7 @@ import type { AddressInfo, Socket } from "node:net";
 import { createSecureContext } from "node:tls";
 import { afterEach, describe, expect, test } from "vitest";
 import { makeAuthority } from "../authority.ts";
-import type { LinkOptions } from "../http2/connections.ts";
+import type { TlsTarget } from "../http2/connections.ts";
 import type { WatchEnd, WatchMessage } from "../watches.ts";
 import { openApi } from "./api.ts";
 import { objectClient } from "./client.ts";
@@ -27,7 +27,7 @@ type Asked = readonly [method: string, path: string, type: string | undefined];
 /** A server that does `serve` with each request, and what it was asked for. */
 async function serverThat(
   serve: (stream: ServerHttp2Stream) => void,
-): Promise<{ readonly link: LinkOptions; readonly requests: readonly Asked[] }> {
+): Promise<{ readonly link: TlsTarget; readonly requests: readonly Asked[] }> {
   const asked: Asked[] = [];
   const sockets = new Set<Socket>();
   const server = createSecureServer({ cert: own.certificate, key: own.key });

@@ -10,9 +10,9 @@ import {
 import { z } from "zod";
 import { tryOr } from "../../core/index.ts";
 import {
-  openConnections,
+  openHttp2Client,
   type Exchange,
-  type LinkOptions,
+  type TlsTarget,
   type LinkRequest,
   type HttpResponse,
 } from "../http2/connections.ts";
@@ -30,8 +30,8 @@ export interface CallOptions {
   readonly query?: Readonly<Record<string, string>>;
 }
 
-export function openApi(options: LinkOptions): Api {
-  const connections = openConnections(options);
+export function openApi(options: TlsTarget): Api {
+  const http2Client = openHttp2Client(options);
   const baseServer = new ServerConfiguration(options.clientUrl, {});
   return {
     call: async (invoke, { contentType, query = {}, timeoutMs }) => {
@@ -39,7 +39,7 @@ export function openApi(options: LinkOptions): Api {
       const send = async (request: RequestContext): Promise<ResponseContext> => {
         if (contentType !== undefined) request.setHeaderParam("Content-Type", contentType);
         for (const [name, value] of Object.entries(query)) request.setQueryParam(name, value);
-        lastCall.reply = await connections.exchange(toLinkRequest(request), timeoutMs);
+        lastCall.reply = await http2Client.exchange(toLinkRequest(request), timeoutMs);
         if (lastCall.reply.kind !== "whole") throw new Error(`no whole answer: ${lastCall.reply.kind}`);
         return toResponseContext(lastCall.reply);
       };
@@ -54,7 +54,7 @@ export function openApi(options: LinkOptions): Api {
         return reply.kind === "whole" ? parseApiError(reply) : reply;
       }
     },
-    [Symbol.dispose]: () => connections[Symbol.dispose](),
+    [Symbol.dispose]: () => http2Client[Symbol.dispose](),
   };
 }
 

@@ -10,7 +10,7 @@ import {
   TRANSPORT_FAILURES,
   unknown,
   type Failure,
-  type OutcomeRow,
+  type OutcomeRule,
 } from "../outcomes.ts";
 import type { Api, CallOptions, Reply } from "./api.ts";
 import { NAMESPACE, objectNameOf, objectOf, RESOURCE, parseObject } from "./object.ts";
@@ -73,7 +73,7 @@ function missingObjectName(reply: Reply<unknown>): string | null {
 }
 
 /** Maps the API's status codes to outcomes (apimachinery, pkg/api/errors/errors.go). */
-export const OUTCOME_TABLE: readonly OutcomeRow<Reply<unknown>>[] = [
+export const OUTCOME_TABLE: readonly OutcomeRule<Reply<unknown>>[] = [
   ...TRANSPORT_FAILURES,
   // A successful reply (kind `answer`) is classified here only if it lacks a required field.
   unknown("unreadable-answer", ({ kind }) => kind === "unreadable" || kind === "answer"),

@@ -26,10 +26,10 @@ export function objectCluster({ admin, apiUrlOf, authority, run, store }: Object
   const { certificate, key: privateKey } = admin;
   const credentials = createSecureContext({ ca: authority, cert: certificate, key: privateKey });
   const urlOf = (node: string): string => apiUrlOf(nodeNamed(store.nodes, node));
-  const openApis: Api[] = [];
+  const openedApis: Api[] = [];
   const connectApi = (node: string): Api => {
     const api = openApi({ clientUrl: urlOf(node), credentials });
-    openApis.push(api);
+    openedApis.push(api);
     return api;
   };
   return {
@@ -56,7 +56,7 @@ export function objectCluster({ admin, apiUrlOf, authority, run, store }: Object
       return { ...scanResult, stateHash };
     },
     [Symbol.asyncDispose]: async () => {
-      for (const api of openApis) api[Symbol.dispose]();
+      for (const api of openedApis) api[Symbol.dispose]();
       await store[Symbol.asyncDispose]();
     },
   };

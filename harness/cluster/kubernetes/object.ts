@@ -67,7 +67,7 @@ export const UNSUPPORTED_FOR_OBJECTS: UnsupportedFeatures = {
 };
 
 /** Lower rates for clients and probes, because an API write costs several times as much as an etcd write. */
-export const OBJECT_SETTINGS: Partial<SystemSettings> = {
+export const KUBE_API_SETTINGS: Partial<SystemSettings> = {
   writesPerSecond: 20,
   readsPerSecond: 10,
   serviceProbePeriodMs: 300,

@@ -5,14 +5,14 @@
 import { StringDecoder } from "node:string_decoder";
 import { z } from "zod";
 import type { WatchEvent } from "../../ledger/index.ts";
-import type { LinkOptions } from "../http2/connections.ts";
+import type { TlsTarget } from "../http2/connections.ts";
 import { streamWatch, type WatchEnd, type WatchItem, type WatchMessage, type WatchOptions } from "../watches.ts";
 import { parseJson, toApiError, type Api } from "./api.ts";
 import { failureOf } from "./client.ts";
 import { keyOf, NAMESPACE, RESOURCE } from "./object.ts";
 
 export async function* openObjectWatch(
-  link: LinkOptions,
+  link: TlsTarget,
   api: Api,
   { fromRevision, openWithinMs: timeoutMs, prefix, signal }: WatchOptions,
 ): AsyncGenerator<WatchMessage, WatchEnd> {

@@ -8,7 +8,7 @@ import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.
 import { etcdCluster } from "../etcd/etcd-cluster.ts";
 import { etcd } from "../etcd/etcd.ts";
 import { etcdctlEnvironment, LAYOUT, writeCredentials } from "../etcd/layout.ts";
-import { OBJECT_SETTINGS, UNSUPPORTED_FOR_OBJECTS } from "../kubernetes/object.ts";
+import { KUBE_API_SETTINGS, UNSUPPORTED_FOR_OBJECTS } from "../kubernetes/object.ts";
 import { recordNode } from "../members.ts";
 import { watchMemberContainers, type MemberContainers } from "./member-containers.ts";
 import { kubeconfig, makePki, SSL_FOLDER, type Pki } from "./pki.ts";
@@ -61,7 +61,7 @@ export function rke(options: RkeOptions): System {
       writesPerSecond: 50,
       readsPerSecond: 20,
       serviceProbePeriodMs: 100,
-      ...(workloadKind === "objects" ? OBJECT_SETTINGS : {}),
+      ...(workloadKind === "objects" ? KUBE_API_SETTINGS : {}),
     },
     provision: async (context) => provisionRke(store, options, context),
   };
@@ -79,8 +79,8 @@ async function provisionRke(
   const nodeOptions = { programs: { ...programs, ...nodeCommands }, hasDocker: true, recorder };
   const machines = await Promise.all(nodeNames.map(async (name) => substrate.createNode({ name, ...nodeOptions })));
   const installImages = oneMachineAtATime(async (machine: Node) => buildServiceImages(machine, images, run.signal));
-  const vmNodes = machines.map((machine) => withDockerServices(machine, options, installImages));
-  const nodes = vmNodes.map((machine) => toClusterNode(machine, prefix, memberNames.includes(machine.name)));
+  const dockerNodes = machines.map((machine) => withDockerServices(machine, options, installImages));
+  const nodes = dockerNodes.map((machine) => toClusterNode(machine, prefix, memberNames.includes(machine.name)));
   for (const node of nodes) recordNode(node, options);
   const workstation = await substrate.createWorkstation({ name: "workstation", programs });
   const pki = await makePki(run.runId, machines);
@@ -94,12 +94,12 @@ async function provisionRke(
   const servicesOfHost = (host: Node): readonly Service[] =>
     servicesOf({ host, etcdHosts: memberNames.includes(host.name) ? etcdHosts : spares, images, prefix });
   await Promise.all(
-    vmNodes.map(async (machine) => {
+    dockerNodes.map(async (machine) => {
       await installImages(machine);
       await installFiles(machine, pki, prefix, servicesOfHost(machine));
     }),
   );
-  const memberHosts = vmNodes.filter(({ name }) => memberNames.includes(name));
+  const memberHosts = dockerNodes.filter(({ name }) => memberNames.includes(name));
   await Promise.all(
     memberHosts.map(async (host) => {
       for (const service of servicesOfHost(host)) await host.runService(service, "harness");
@@ -111,7 +111,7 @@ async function provisionRke(
     ...cluster,
     [Symbol.asyncDispose]: async () => {
       await cluster[Symbol.asyncDispose]();
-      await Promise.all(vmNodes.map(async (vm) => vm[Symbol.asyncDispose]()));
+      await Promise.all(dockerNodes.map(async (dockerNode) => dockerNode[Symbol.asyncDispose]()));
     },
   };
 }
@@ -133,7 +133,7 @@ async function wrapInKubernetesApi(store: Cluster, { admin, authority }: Pki, ru
   return objectCluster({ store, apiUrlOf, authority, admin, run });
 }
 
-function toClusterNode(machine: VmNode, prefix: string, isMember: boolean): ClusterNode {
+function toClusterNode(machine: DockerNode, prefix: string, isMember: boolean): ClusterNode {
   const { address, name } = machine;
   return {
     name,
@@ -177,7 +177,7 @@ const ADMIN_KUBECONFIG = kubeconfig("kube-admin", {
 });
 
 /** A node whose services are Docker containers. It must be disposed before its machine is removed. */
-interface VmNode extends Node, AsyncDisposable {
+interface DockerNode extends Node, AsyncDisposable {
   runService(service: Service, actor: Actor): Promise<void>;
 }
 
@@ -186,7 +186,7 @@ function withDockerServices(
   machine: Node,
   { recorder, run }: ProvisionOptions,
   installImages: (target: Node) => Promise<void>,
-): VmNode {
+): DockerNode {
   const watchContainers = (): MemberContainers => {
     const engine = machine.engine();
     if (engine === null) throw new DrillError("harness", "provision", `${machine.name} has no Docker engine`);

@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import { check, Inspection, type FolderView, type ViewedFile } from "../folder-view.ts";
 import { splitLogAtGaps, max, type MemberIdentity, type StoreReport } from "../report.ts";
 import { CLOSED_SEGMENT_PATTERN, MEMBERSHIP_CHANGE_KIND, readSegments, type SegmentEntry } from "./segments.ts";
-import { readMembers, readSnapshots, SNAPSHOT } from "./snapshot.ts";
+import { decodeMembership, readSnapshots, SNAPSHOT_RE } from "./snapshot.ts";
 
 /** Reads a dqlite data folder. Damage is listed in the report's findings instead of being thrown. */
 export function readDqlite(view: FolderView): StoreReport {
@@ -14,7 +14,7 @@ export function readDqlite(view: FolderView): StoreReport {
   const snapshotIndex = newestSnapshot?.position.index ?? 0n;
   const entries = readSegments(folder, snapshotIndex);
   const log = splitLogAtGaps(entries, newestSnapshot);
-  const hasData = entries.length > 0 || view.files.some(({ name }) => SNAPSHOT.test(name));
+  const hasData = entries.length > 0 || view.files.some(({ name }) => SNAPSHOT_RE.test(name));
   if (hasData && !view.files.some(({ name }) => METADATA_FILE_PATTERN.test(name))) {
     const cause = "lost, or left out of a copy (as in MicroK8s's runbook)";
     folder.report("cannot-tell", null, `metadata1 and metadata2 are missing, with the term and vote: ${cause}`);
@@ -36,7 +36,7 @@ export function readDqlite(view: FolderView): StoreReport {
     folder: view.path,
     store: "dqlite",
     identity: identityOf(view),
-    servers: (membershipChange && readMembers(membershipChange.data)) ?? newestSnapshot?.servers ?? [],
+    servers: (membershipChange && decodeMembership(membershipChange.data)) ?? newestSnapshot?.servers ?? [],
     currentTerm,
     committedAtLeast: newestSnapshot?.position.index ?? null,
     forcedReconfigIndex: checkTerms(folder, entries, currentTerm),
@@ -50,7 +50,7 @@ export function readDqlite(view: FolderView): StoreReport {
 
 /** Returns the highest raft index in any file name. Open segments have no index in their names. */
 export function highestIndexInFileNames(files: readonly ViewedFile[]): bigint | null {
-  const indexes = files.flatMap(({ name }) => (CLOSED_SEGMENT_PATTERN.exec(name) ?? SNAPSHOT.exec(name))?.[2] ?? []);
+  const indexes = files.flatMap(({ name }) => (CLOSED_SEGMENT_PATTERN.exec(name) ?? SNAPSHOT_RE.exec(name))?.[2] ?? []);
   return indexes.length === 0 ? null : max(...indexes.map(BigInt));
 }
 
@@ -68,7 +68,7 @@ function identityOf(view: FolderView): MemberIdentity {
 function fileDigestsOf(view: FolderView): ReadonlyMap<string, string> {
   const digests = new Map<string, string>();
   for (const file of view.files)
-    if (CLOSED_SEGMENT_PATTERN.test(file.name) || (SNAPSHOT.test(file.name) && !file.name.endsWith(".meta")))
+    if (CLOSED_SEGMENT_PATTERN.test(file.name) || (SNAPSHOT_RE.test(file.name) && !file.name.endsWith(".meta")))
       new Inspection(view).read(file, (bytes) => digests.set(file.name, hash("sha256", bytes)));
   return digests;
 }

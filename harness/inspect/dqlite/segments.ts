@@ -39,12 +39,12 @@ export function readSegments(folder: Inspection, snapshotIndex: bigint): readonl
   const closedSegments = files.filter(({ name }) => CLOSED_SEGMENT_PATTERN.test(name));
   let nextIndex = snapshotIndex + 1n;
   for (const [i, file] of closedSegments.entries()) {
-    const [firstIndexInName = 0n, last = 0n] = file.name.split("-").map(BigInt);
+    const [firstIndexInName = 0n, lastIndex = 0n] = file.name.split("-").map(BigInt);
     const overlapsPrevious = i > 0 && firstIndexInName < nextIndex;
-    if (firstIndexInName > last) folder.report("damage", file.name, "its name says that it ends before it begins");
+    if (firstIndexInName > lastIndex) folder.report("damage", file.name, "its name says that it ends before it begins");
     else if (overlapsPrevious)
       folder.report("damage", file.name, `overlaps ${closedSegments[i - 1]?.name}; its entries are ignored`);
-    nextIndex = last + 1n;
+    nextIndex = lastIndex + 1n;
     folder.read(file, (bytes) => {
       const { endByte, entries, error } = readSegment(bytes);
       const effect = file === closedSegments.at(-1) ? AUTO_RECOVERY_EFFECT : "dqlite does not start";
@@ -125,7 +125,7 @@ function readBatches(bytes: Buffer, fromByte: number): Batches {
   const entries: BatchEntry[] = [];
   let offset = fromByte;
   const corruptBatch = (reason: string): Batches => ({ entries, endByte: offset, error: `corrupt batch (${reason})` });
-  const crc = (start: number, stop: number): number => crc32HighestBitFirst(bytes.subarray(start, stop));
+  const crcOf = (start: number, stop: number): number => crc32HighestBitFirst(bytes.subarray(start, stop));
   while (offset + 16 <= bytes.length) {
     const entryCount = Number(bytes.readBigUInt64LE(offset + 8));
     // Reject an implausible entry count with the same limit as dqlite, which assumes at least 32 bytes per entry.
@@ -133,7 +133,7 @@ function readBatches(bytes: Buffer, fromByte: number): Batches {
       return corruptBatch(`it claims ${entryCount} entries`);
     const dataOffset = offset + 16 + entryCount * 16;
     if (dataOffset > bytes.length) break;
-    if (crc(offset + 8, dataOffset) !== bytes.readUInt32LE(offset)) return corruptBatch("header checksum mismatch");
+    if (crcOf(offset + 8, dataOffset) !== bytes.readUInt32LE(offset)) return corruptBatch("header checksum mismatch");
     const batch: BatchEntry[] = [];
     let dataEnd = dataOffset;
     for (let headerOffset = offset + 16; headerOffset < dataOffset; headerOffset += 16) {
@@ -143,7 +143,7 @@ function readBatches(bytes: Buffer, fromByte: number): Batches {
       dataEnd += length;
     }
     if (dataEnd > bytes.length) break;
-    if (crc(dataOffset, dataEnd) !== bytes.readUInt32LE(offset + 4)) return corruptBatch("data checksum mismatch");
+    if (crcOf(dataOffset, dataEnd) !== bytes.readUInt32LE(offset + 4)) return corruptBatch("data checksum mismatch");
     for (const entry of batch) entries.push(entry);
     offset = dataEnd;
   }

@@ -4,11 +4,11 @@ import { check, WHOLE_FILE_LIMIT_BYTES, type Inspection } from "../folder-view.t
 import type { StoredServer, StoredSnapshot } from "../report.ts";
 
 /** Matches a snapshot's file name: term, index and timestamp. dqlite sorts snapshots by these, in that order. */
-export const SNAPSHOT = /^snapshot-(\d{1,20})-(\d{1,20})-\d{1,20}(?=(\.meta)?$)/;
+export const SNAPSHOT_RE = /^snapshot-(\d{1,20})-(\d{1,20})-\d{1,20}(?=(\.meta)?$)/;
 
 /** The snapshots that dqlite can load, oldest first. */
 export function readSnapshots(folder: Inspection): readonly (StoredSnapshot & { servers: readonly StoredServer[] })[] {
-  const names = [...new Set(folder.view.files.flatMap(({ name }) => SNAPSHOT.exec(name)?.[0] ?? []))];
+  const names = [...new Set(folder.view.files.flatMap(({ name }) => SNAPSHOT_RE.exec(name)?.[0] ?? []))];
   names.sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
   return names.flatMap((file) => {
     const [data, meta] = [folder.file(file), folder.file(`${file}.meta`)];
@@ -35,7 +35,7 @@ function readMetaFile(bytes: Buffer): readonly StoredServer[] {
   check(format === 1, `has the unknown format ${format}`);
   check(length === bytes.length - 32, `claims ${length} bytes of members and has ${bytes.length - 32}`);
   check(checksum === crc32HighestBitFirst(bytes.subarray(16)), "checksum mismatch");
-  const servers = readMembers(bytes.subarray(32));
+  const servers = decodeMembership(bytes.subarray(32));
   check(servers !== undefined, "its membership cannot be decoded");
   return servers;
 }
@@ -67,7 +67,7 @@ function checkSnapshotData(folder: Inspection, file: string, bytes: Buffer): boo
  * Decodes a membership (canonical/raft src/configuration.c): a format byte (1) and an 8-byte count, then per server an 8-byte
  * id, a zero-terminated address and a role byte (0 stand-by, 1 voter, 2 spare).
  */
-export function readMembers(bytes: Buffer): readonly StoredServer[] | undefined {
+export function decodeMembership(bytes: Buffer): readonly StoredServer[] | undefined {
   if (bytes.length < 9 || bytes[0] !== 1) return undefined;
   const servers: StoredServer[] = [];
   for (let offset = 9; servers.length < bytes.readBigUInt64LE(1);) {

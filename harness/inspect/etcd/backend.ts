@@ -36,7 +36,7 @@ type KeyValueVisitor = (bucket: string, key: Buffer, value: Buffer) => void;
 const HEADER_BYTES = 16;
 const BRANCH_PAGE = 1;
 const LEAF_PAGE = 2;
-const IS_BUCKET = 1;
+const BUCKET_FLAG = 1;
 
 /** Walks a bbolt database from the newer of its two meta pages, and calls `visit` for every key. */
 function walkBoltDatabase(folder: Inspection, { name, sizeBytes }: ViewedFile, visit: KeyValueVisitor): void {
@@ -94,14 +94,14 @@ function parsePageElements(page: Buffer, pageLabel: string) {
     const [flags = 0, offset = 0, keyBytes = 0, valueBytes = 0] = type === LEAF_PAGE ? words : [0, words[0], words[1]];
     const valueOffset = elementOffset + offset + keyBytes;
     check(
-      flags <= IS_BUCKET && valueOffset + valueBytes <= page.length,
+      flags <= BUCKET_FLAG && valueOffset + valueBytes <= page.length,
       `${pageLabel}: key ${index + 1} is out of bounds`,
     );
     const key = page.subarray(elementOffset + offset, valueOffset);
     check(previousKey === undefined || previousKey.compare(key) < 0, `${pageLabel}: key ${index + 1} is out of order`);
     previousKey = key;
     const child = type === BRANCH_PAGE ? page.readBigUInt64LE(elementOffset + 8) : null;
-    return { key, value: page.subarray(valueOffset, valueOffset + valueBytes), isBucket: flags === IS_BUCKET, child };
+    return { key, value: page.subarray(valueOffset, valueOffset + valueBytes), isBucket: flags === BUCKET_FLAG, child };
   });
 }
 

@@ -21,7 +21,7 @@ export function readEtcd(view: FolderView): StoreReport {
   const log = splitLogAtGaps(wal.entries, snapshots.at(-1));
   const lastIndex = log.last?.index ?? 0n;
   const entryAfterGap = wal.entries.find(({ index }) => index > lastIndex);
-  if (entryAfterGap !== undefined && !wal.isTruncatedAtStart) {
+  if (entryAfterGap !== undefined && !wal.truncatesOnStart) {
     const gapText = `entries ${lastIndex + 1n} to ${entryAfterGap.index - 1n} are missing`;
     folder.report("damage", null, `${gapText}, and no usable snapshot covers them; etcd does not start`);
   }
@@ -46,8 +46,8 @@ export function readEtcd(view: FolderView): StoreReport {
       );
   }
 
-  if (wal.forcedAt !== null)
-    folder.report("note", null, `it was started with --force-new-cluster, and diverges from entry ${wal.forcedAt} on`);
+  if (wal.forkIndex !== null)
+    folder.report("note", null, `it was started with --force-new-cluster, and diverges from entry ${wal.forkIndex} on`);
   for (const { name } of view.files)
     if (name.endsWith(".snap.broken")) folder.report("note", name, "etcd found this file corrupt and set it aside");
   return {
@@ -58,7 +58,7 @@ export function readEtcd(view: FolderView): StoreReport {
     servers: [],
     currentTerm: wal.term || null,
     committedAtLeast: max(wal.committed, appliedIndex ?? 0n) || null,
-    forcedReconfigIndex: wal.forcedAt,
+    forcedReconfigIndex: wal.forkIndex,
     snapshots,
     backend,
     findings: folder.findings,

@@ -48,8 +48,8 @@ export function readFrame(file: Buffer, atByte: number, priorCrc: number | null 
   const [length, topByte] = [BigInt.asUintN(56, frameHeader), Number(frameHeader >> 56n)];
   const dataEnd = length === 0n ? firstNonZero(file, atByte) : dataOffset + Number(length);
   const endByte = dataOffset + Number(length) + (topByte >= 0x80 ? topByte & 7 : 0);
-  const padding = Number(-length & 7n);
-  let anomaly = topByte === (padding && 0x80 + padding) ? null : "invalid length";
+  const expectedPadding = Number(-length & 7n);
+  let anomaly = topByte === (expectedPadding && 0x80 + expectedPadding) ? null : "invalid length";
   const invalidFrame = (reason: string, atStart: StartupAction) => ({ reason: anomaly ?? reason, atStart, dataEnd });
   if (atByte < file.length && endByte > file.length) return invalidFrame("the file ends within it", "truncated");
   if (frameHeader === 0n) return invalidFrame("zeros instead of a record", "end");
@@ -133,7 +133,7 @@ export function readMessage<const S extends MessageShape>(bytes: Buffer, shape: 
 
 /** Protobuf wire types (https://protobuf.dev/programming-guides/encoding). */
 const WIRE = { number: 0, fixed64: 1, bytes: 2, startGroup: 3, endGroup: 4, fixed32: 5 };
-const EMPTY = { number: 0n, bytes: Buffer.alloc(0) };
+const FIELD_DEFAULTS = { number: 0n, bytes: Buffer.alloc(0) };
 
 /** Decodes protobuf like etcd (walpb/record.pb.go). `isCanonical` is false if etcd would encode the message differently. */
 function decodeProtobuf<const S extends MessageShape>(
@@ -174,6 +174,6 @@ function decodeProtobuf<const S extends MessageShape>(
     else if (wireType === WIRE.endGroup && groupDepth > 0) groupDepth--;
     else error ??= "refused";
   }
-  const message = Object.fromEntries(fields.map(([name, type]) => [name, values.get(name) ?? EMPTY[type]]));
+  const message = Object.fromEntries(fields.map(([name, type]) => [name, values.get(name) ?? FIELD_DEFAULTS[type]]));
   return error ?? { message: message as Message<S>, isCanonical };
 }

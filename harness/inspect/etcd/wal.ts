@@ -79,8 +79,8 @@ function reportDamage(folder: Inspection, file: string, damage: WalDamage, isLas
   const { atByte, reason, isTorn, later } = damage;
   // etcd repairs only the last file.
   const atStart = isLast ? damage.atStart : "refused";
-  log.isTruncatedAtStart = atStart !== "refused";
-  const losesEntries = log.isTruncatedAtStart && later.some(({ type }) => type === ENTRY_RECORD);
+  log.truncatesOnStart = atStart !== "refused";
+  const losesEntries = log.truncatesOnStart && later.some(({ type }) => type === ENTRY_RECORD);
   const effect = STARTUP[atStart] + (losesEntries ? `, and silently drops the entries up to ${log.lastIndex}` : "");
   const text = `corrupt record (${reason})${later.length > 0 ? `, and ${later.length} valid records follow` : ""}`;
   // A power loss can leave an incomplete last record, or a hole of zeros.
@@ -99,9 +99,9 @@ export class WalLog {
   term = 0n;
   committed = 0n;
   /** The index at which an entry replaced another of the same term, which indicates `--force-new-cluster`. */
-  forcedAt: bigint | null = null;
+  forkIndex: bigint | null = null;
   /** True if etcd would truncate the last WAL file at the damage and then start. */
-  isTruncatedAtStart = false;
+  truncatesOnStart = false;
   readonly entries: LogEntry[] = [];
   readonly snapshots: Position[] = [];
   readonly #startsAfter: bigint;
@@ -154,7 +154,7 @@ export class WalLog {
     // An entry that is replaced within the same term indicates --force-new-cluster, which overwrites uncommitted
     // entries with member removals without an election (server/etcdserver/bootstrap.go).
     if (replacedEntry?.index === index && replacedEntry.term === term && replacedEntry.digest !== digest)
-      this.forcedAt = index;
+      this.forkIndex = index;
     const isContiguous = index <= nextIndex || this.snapshots.some((snapshot) => snapshot.index + 1n === index);
     check(isContiguous, `entries ${nextIndex} to ${index - 1n} are missing before entry ${index}`);
     const previousTerm = this.entries[insertPos - 1]?.term ?? 0n;

@@ -5,7 +5,7 @@ import { restartEndEntry, statusOf } from "../../measure/index.ts";
 import {
   failed,
   inconclusive,
-  inconclusiveAt,
+  inconclusiveDueTo,
   notRecoveredResult,
   passed,
   skipped,
@@ -45,7 +45,7 @@ export const AFTER_RECOVERY_CHECKS = {
         ...nodes.flatMap((node) => findLogScanGap(evidence, node, sinceMs) ?? []),
       ];
       return dataGaps.length > 0
-        ? inconclusiveAt("It is not known whether a fatal line was logged after the recovery.", dataGaps)
+        ? inconclusiveDueTo("It is not known whether a fatal line was logged after the recovery.", dataGaps)
         : passed(`No fatal line or panic in the logs of ${nodes.length} members after the recovery.`);
     },
   },

@@ -28,12 +28,12 @@ export const CONSISTENCY_CHECKS = {
       const { injectedAtMs, runbookStartedAtMs, runbookEndedAtMs, steadyAgainSinceMs } = evidence.timeline;
       const faultMs = Math.min(injectedAtMs ?? Infinity, runbookStartedAtMs ?? Infinity);
       const epochs: Epoch[] = [
-        { name: "before the fault", fromMs: -Infinity, untilMs: faultMs, knownFromMs: -Infinity },
+        { name: "before the fault", fromMs: -Infinity, untilMs: faultMs, durableFromMs: -Infinity },
       ];
       // Writes from before the runbook's end have an unknown effect, because a restore may have dropped them.
-      const knownFromMs = runbookEndedAtMs ?? Infinity;
+      const durableFromMs = runbookEndedAtMs ?? Infinity;
       if (steadyAgainSinceMs !== null)
-        epochs.push({ name: "after convergence", fromMs: steadyAgainSinceMs, untilMs: Infinity, knownFromMs });
+        epochs.push({ name: "after convergence", fromMs: steadyAgainSinceMs, untilMs: Infinity, durableFromMs });
       const epochResults = epochs.map((epoch) => checkEpoch(evidence, epoch));
       const violations = epochResults.flatMap((result) => result.counterexamples);
       const undecidedCount = epochResults.reduce((sum, result) => sum + result.undecided, 0);
@@ -41,8 +41,8 @@ export const CONSISTENCY_CHECKS = {
       const examples = violations.slice(0, MAX_COUNTEREXAMPLES).flat();
       if (violations.length > 0)
         return proven(`${violations.length} histories have no order that explains their reads.`, examples);
-      const idleEpochs = epochResults.filter((result) => result.keys === 0).map(({ epoch }) => epoch.name);
-      if (idleEpochs.length > 0) return inconclusive(`No read was answered ${idleEpochs.join(" or ")}.`);
+      const epochsWithNoRead = epochResults.filter((result) => result.keys === 0).map(({ epoch }) => epoch.name);
+      if (epochsWithNoRead.length > 0) return inconclusive(`No read was answered ${epochsWithNoRead.join(" or ")}.`);
       if (undecidedCount > 0) return inconclusive(`${undecidedCount} histories are too large to be searched.`);
       if (faultMs !== Infinity && steadyAgainSinceMs === null) return notRecoveredResult();
       return passed(
@@ -83,7 +83,7 @@ export const CONSISTENCY_CHECKS = {
         for (const other of otherMembers)
           for (const [key, left, right] of differingKeys(firstMember ?? other, other))
             differences.push(
-              `${printable(key)} ${pass}: ${stateOf(left)} on ${firstMember?.node}, ${stateOf(right)} on ${other.node}`,
+              `${printable(key)} ${pass}: ${keyText(left)} on ${firstMember?.node}, ${keyText(right)} on ${other.node}`,
             );
         const { differ, comparable } = compareHashes(members);
         if (differ) differences.push(`${pass}: the members' own hashes differ`);
@@ -126,8 +126,8 @@ export const CONSISTENCY_CHECKS = {
         for (const [key, previous, current] of differingKeys(firstRead, secondRead)) {
           const write = audit.histories.byKey.get(key)?.writes.at(-1);
           const mayBeLateWrite =
-            write !== undefined && audit.late.has(write) && isEffect(write, current) && !isEffect(write, previous);
-          const change = `${printable(key)} on ${node}: ${stateOf(previous)} before the restart, ${stateOf(current)} after it`;
+            write !== undefined && audit.late.has(write) && isResultOf(write, current) && !isResultOf(write, previous);
+          const change = `${printable(key)} on ${node}: ${keyText(previous)} before the restart, ${keyText(current)} after it`;
           (mayBeLateWrite ? lateChanges : provenChanges).push(change);
         }
       }
@@ -162,22 +162,22 @@ export const CONSISTENCY_CHECKS = {
       const acks = acknowledgedRevisions(evidence);
       const acksBefore = acks.filter(({ by }) => by.atMs < recoveryStartMs);
       const acksAfter = acks.filter((ack) => sentAt(ack) >= recoveryStartMs);
-      const oldMax = acksBefore.reduce<Revision | null>((a, { revision: b }) => (a === null || b > a ? b : a), null);
+      const maxBefore = acksBefore.reduce<Revision | null>((a, { revision: b }) => (a === null || b > a ? b : a), null);
       const violations = mayGoBack ? [...outOfOrder(acksBefore), ...outOfOrder(acksAfter)] : outOfOrder(acks);
       if (violations.length > 0) {
         const note = mayGoBack ? ", other than when the runbook began, as the drill declares" : "";
         return proven(`The revision went back or was reused ${plural(violations.length, "time")}${note}.`, violations);
       }
-      if (oldMax === null) return inconclusive("No write was acknowledged before the runbook began.");
+      if (maxBefore === null) return inconclusive("No write was acknowledged before the runbook began.");
       if (!all("marker").some((marker) => marker.revision !== null))
         return inconclusive("No marker write was acknowledged after the recovery.", [], evidence.audit.gaps);
       const acksThatWentBack = acksAfter.filter(
-        (ack) => ack.revision < oldMax || (ack.revision === oldMax && ack.makesRevision),
+        (ack) => ack.revision < maxBefore || (ack.revision === maxBefore && ack.makesRevision),
       );
       return passed(
         acksThatWentBack.length > 0
-          ? `The revision went back, as the drill declares: ${acksThatWentBack.length} revisions are not above ${oldMax}.`
-          : `All ${acks.length} revisions are in order; the ${acksAfter.length} after the runbook began are above the previous maximum, ${oldMax}.`,
+          ? `The revision went back, as the drill declares: ${acksThatWentBack.length} revisions are not above ${maxBefore}.`
+          : `All ${acks.length} revisions are in order; the ${acksAfter.length} after the runbook began are above the previous maximum, ${maxBefore}.`,
       );
     },
   },
@@ -227,13 +227,13 @@ function* differingKeys(member: MemberReadBack, other: MemberReadBack) {
   }
 }
 
-function isEffect({ op, valueHash }: WriteEntry, storedKey: StoredKey | undefined): boolean {
+function isResultOf({ op, valueHash }: WriteEntry, storedKey: StoredKey | undefined): boolean {
   return op === "put" ? storedKey?.valueHash === valueHash : storedKey === undefined;
 }
 
 const SHOWN_HASH_DIGITS = 8;
 
-function stateOf(storedKey: StoredKey | undefined): string {
+function keyText(storedKey: StoredKey | undefined): string {
   if (storedKey === undefined) return "absent";
   return storedKey.revision === null
     ? `the value ${storedKey.valueHash.slice(0, SHOWN_HASH_DIGITS)}`

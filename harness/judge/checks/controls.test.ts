@@ -12,7 +12,7 @@ import {
   withEntries,
 } from "../../../fixtures/ledgers/build.ts";
 import {
-  healedLedger,
+  selfHealedLedger,
   noFaultLedger,
   noRecoveryLedger,
   recoveryOnlyLedger,
@@ -353,7 +353,7 @@ const planted: readonly (readonly [CheckId, string, Ledger, Finding["outcome"], 
   [
     "did-not-converge",
     "it converged for longer than a hold, and one probe is bad at the very end",
-    badAtTheEnd(healedLedger()),
+    badAtTheEnd(selfHealedLedger()),
     "failed",
     /cannot be credited/,
   ],

@@ -18,7 +18,7 @@ export const CONTROL_CHECKS = {
     judge: (evidence) => {
       const { ledger, nodes, plan, recovery, timeline } = evidence;
       const { injectedAtMs } = timeline;
-      const { status, waitEnded } = recovery;
+      const { status, waitCompleted } = recovery;
       const waitSpan = spanAfterFault(evidence);
       if (status === null || injectedAtMs === null) return inconclusive("The control did not start.");
       const fault = evidence.all("fault").find((entry) => entry.targets.length > 0 || entry.fault !== "none");
@@ -26,7 +26,7 @@ export const CONTROL_CHECKS = {
       if (timeline.detectedAtMs !== null)
         return failed("An alert was raised although nothing was broken.", [], waitSpan);
       // The observation period needs a known end, or failures during the later rolling restart would count too.
-      if (!waitEnded && recovery.windowEntries.some(isPostWaitEvent))
+      if (!waitCompleted && recovery.windowEntries.some(belongsToLaterPhase))
         return inconclusive("The ledger does not show when the watch ended.");
       if (status.sawFailedProbe || status.laterOutages > 0)
         return failed("The cluster did not stay steady although nothing was broken.", status.lastErrors, waitSpan);
@@ -34,7 +34,7 @@ export const CONTROL_CHECKS = {
         const summary = `With nothing broken, an operation was not acknowledged, ${formatMs(timeline.firstFailureAtMs - injectedAtMs)} after the watch began.`;
         return areFailuresOnlyUnansweredWrites(evidence) ? inconclusive(summary) : failed(summary, [], waitSpan);
       }
-      if (!waitEnded || !status.isSteadyLongEnough)
+      if (!waitCompleted || !status.isSteadyLongEnough)
         return inconclusive("The control ran for less than the hold period.", status.problems);
       const { longestMs } = longestProbeGap(ledger.entries, plan, { nodes, ...waitSpan });
       if (longestMs > MAX_PROBE_GAP_MS)
@@ -67,7 +67,7 @@ export const CONTROL_CHECKS = {
       if (didConverge) return passed(`It healed by itself, as expected (${selfHealing}): ${downtimeText}.`);
       const problems = recovery.endProblems?.ongoing ?? [];
       const summary = `It did not heal by itself, as the scenario declares (${selfHealing}).`;
-      return recovery.waitEnded && problems.length > 0
+      return recovery.waitCompleted && problems.length > 0
         ? failed(summary, problems, spanAfterFault(evidence))
         : inconclusive("It is not known whether it would have healed by itself.");
     },
@@ -99,7 +99,7 @@ export const CONTROL_CHECKS = {
       // Ignore writes that were sent while all members were down.
       const lostWrites = audit.lost.filter(({ write }) => !wasClusterDown(write.sentAtMs));
       // The check passes if a plain restart lost more data than the runbook is allowed to lose.
-      if (isBeyondRpo(lostWrites, evidence) || lostWrites.some((loss) => !isBeyondPoint(evidence, loss.write.revision)))
+      if (isBeyondRpo(lostWrites, evidence) || lostWrites.some((loss) => !isLossAllowed(evidence, loss.write.revision)))
         return passed(`It recovered after a restart alone, but with ${lostWrites.length} acknowledged writes lost.`);
       if (!audit.complete || audit.lost.length > lostWrites.length)
         return inconclusive(`${recoveryText}; what it lost is not known.`);
@@ -181,7 +181,7 @@ function areFailuresOnlyUnansweredWrites(evidence: Evidence): boolean {
 /** The longest tolerated gap between probes. An outage shorter than the probe timeout would not count anyway. */
 const MAX_PROBE_GAP_MS = 1000;
 
-function isPostWaitEvent(entry: LedgerEntry): boolean {
+function belongsToLaterPhase(entry: LedgerEntry): boolean {
   return (
     ["workload-stopped", "marker", "read-back", "read-back-end", "restart", "old-data"].includes(entry.kind) ||
     (entry.kind === "process" && entry.actor === "harness")
@@ -215,7 +215,7 @@ function controlRunStarts({ all, startingNodes, timeline }: Evidence): { lastMs:
   };
 }
 
-function isBeyondPoint({ audit, plan }: Evidence, revision: string | null): boolean {
+function isLossAllowed({ audit, plan }: Evidence, revision: string | null): boolean {
   if (plan.recoveryPoint.kind === "nothing") return true;
   const pointRevision = audit.recoveryPointRevision ?? null;
   return pointRevision !== null && revision !== null && BigInt(revision) > BigInt(pointRevision);
@@ -255,7 +255,7 @@ function judgeStayedDown(evidence: Evidence, sinceMs: number): CheckResult {
   const { waitDurationMs, endProblems } = recovery;
   if (!("waitMs" in control) || waitDurationMs === null || endProblems === null)
     return inconclusive("It is not known how long this control had to wait.");
-  if (!recovery.waitEnded) return inconclusive("The wait was cut short.");
+  if (!recovery.waitCompleted) return inconclusive("The wait was cut short.");
   const { fromMs, untilMs } = spanAfterFault(evidence);
   const waitedMs = untilMs - sinceMs;
   const requiredWait = `${formatMs(control.waitMs, "up")} are needed: ${control.waitReason}`;

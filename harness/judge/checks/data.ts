@@ -120,7 +120,7 @@ export const DATA_CHECKS = {
     needs: "revisions",
     ignoresUnansweredWrites: true,
     judge: ({ audit }) => {
-      const { anomalies, showsDuplicates, totals } = audit;
+      const { anomalies, canDetectDuplicates, totals } = audit;
       const duplicates = [...anomalies.filter(({ kind }) => kind === "duplicated"), ...badReads(audit, "rewritten")];
       const keyCount = countKeys(duplicates);
       if (keyCount > 0)
@@ -130,7 +130,7 @@ export const DATA_CHECKS = {
         );
       if (totals.attempted === 0) return inconclusive("Nothing was written.");
       if (!audit.complete) return incompleteReadBackResult(audit, "duplicates cannot be ruled out");
-      if (!showsDuplicates)
+      if (!canDetectDuplicates)
         return inconclusive("No key has a recorded revision or version that would show a duplicate.");
       return passed("Every acknowledged put is stored at its original revision, and no put was applied twice.");
     },
@@ -173,11 +173,11 @@ export const DATA_CHECKS = {
       if (audit.totals.acknowledged === 0) return inconclusive("No write was acknowledged.");
       const { rpoMs } = plan.objectives;
       const lostCount = audit.lost.length;
-      const requiredCount = audit.lost.filter((lostWrite) => !lostWrite.afterRecoveryPoint).length;
+      const forbiddenLossCount = audit.lost.filter((lostWrite) => !lostWrite.afterRecoveryPoint).length;
       const objectiveText = rpoMs === null ? "the runbook promises to keep nothing" : `the RPO is ${formatMs(rpoMs)}`;
       const loss = `${lostCount} acknowledged writes are lost (${formatMs(lostTimeMs(audit.lost, timeline.injectedAtMs), "up")} of data)`;
-      if (requiredCount > 0)
-        return proven(`${loss}, of which ${requiredCount} should have survived; ${objectiveText}.`);
+      if (forbiddenLossCount > 0)
+        return proven(`${loss}, of which ${forbiddenLossCount} should have survived; ${objectiveText}.`);
       if (isBeyondRpo(audit.lost, evidence)) return proven(`${loss}, all after the recovery point; ${objectiveText}.`);
       if (plan.recoveryPoint.kind !== "everything" && audit.recoveryPointRevision === undefined)
         return inconclusive("No recovery point is recorded.");

@@ -5,7 +5,7 @@ import { statusOf } from "../../measure/index.ts";
 import {
   failed,
   inconclusive,
-  inconclusiveAt,
+  inconclusiveDueTo,
   notRecoveredResult,
   passed,
   FULL_RUNS,
@@ -13,7 +13,7 @@ import {
   type CheckResult,
 } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
-import { gapOfMember, gapOfPass, ackedNoWrite } from "../gaps.ts";
+import { gapOfMember, gapOfPass, allWritesFailed } from "../gaps.ts";
 import { quietPeriods } from "./quiet-periods.ts";
 
 /** The membership checks. Each one fails if even a single member reports a wrong status. */
@@ -31,7 +31,7 @@ export const MEMBER_CHECKS = {
       const { injectedAtMs, runbookStartedAtMs, runbookEndedAtMs } = timeline;
       if (injectedAtMs === null) return inconclusive("No fault was injected.");
       // Members may still be joining until the harness stops waiting for the cluster to recover.
-      if (!recovery.waitEnded || (runbookStartedAtMs !== null && runbookEndedAtMs === null))
+      if (!recovery.waitCompleted || (runbookStartedAtMs !== null && runbookEndedAtMs === null))
         return inconclusive("The ledger ends before the recovery was decided.");
       const fromMs = runbookEndedAtMs ?? injectedAtMs;
       const probe = evidence.inRecovery("cluster-probe").findLast((entry) => entry.sentAtMs >= fromMs);
@@ -55,7 +55,7 @@ export const MEMBER_CHECKS = {
       if (silentNodes.length === 0) return passed(`Every member lists ${voters} voters with their nodes' addresses.`);
       const span = { fromMs: probe.sentAtMs, untilMs: probe.atMs };
       const gaps = silentNodes.map((node) =>
-        gapOfMember(ledger, "after-convergence", ackedNoWrite(ledger, node, span)),
+        gapOfMember(ledger, "after-convergence", allWritesFailed(ledger, node, span)),
       );
       return inconclusive(`${silentNodes.join(", ")} did not report the member list.`, [], gaps);
     },
@@ -83,16 +83,16 @@ export const MEMBER_CHECKS = {
       const ids = new Set(statuses.map(({ clusterId }) => clusterId));
       const mayKeepOrChangeId =
         expectation.clusterId === "any" || (evidence.plan.runbookKind === "given" && ids.size === 1);
-      const expectedIdState = mayKeepOrChangeId ? (ids.has(oldId) ? "kept" : "changed") : expectation.clusterId;
+      const keptOrChanged = mayKeepOrChangeId ? (ids.has(oldId) ? "kept" : "changed") : expectation.clusterId;
       const mismatches = statuses.flatMap(({ clusterId, node, when }) =>
-        oldId === null || (clusterId === oldId) === (expectedIdState === "kept")
+        oldId === null || (clusterId === oldId) === (keptOrChanged === "kept")
           ? []
-          : [`${when}: ${node} was in cluster ${oldId} and is in ${clusterId}; it should have been ${expectedIdState}`],
+          : [`${when}: ${node} was in cluster ${oldId} and is in ${clusterId}; it should have been ${keptOrChanged}`],
       );
       if (mismatches.length > 0) return failed("The cluster id is not what the runbook promises.", mismatches);
       if (evidence.timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
       if (oldId === null) return inconclusive("The cluster id before the fault is not known.");
-      return passIfReported(evidence, "clusterId", `The cluster id was ${expectedIdState}, as every member reports.`);
+      return passIfReported(evidence, "clusterId", `The cluster id was ${keptOrChanged}, as every member reports.`);
     },
   },
 
@@ -127,7 +127,7 @@ export const MEMBER_CHECKS = {
     source: "https://etcd.io/docs/v3.6/op-guide/clustering/",
     needs: "member-names",
     judge: ({ inRecovery, recovery, timeline }) => {
-      if (!recovery.waitEnded) return inconclusive("The ledger ends before the recovery was decided.");
+      if (!recovery.waitCompleted) return inconclusive("The ledger ends before the recovery was decided.");
       const statuses = inRecovery("cluster-probe").flatMap((probe) => probe.statuses);
       const members = statuses.findLast((status) => status.members !== null)?.members ?? [];
       // A member has no name until its first start.
@@ -246,12 +246,12 @@ function passIfReported(evidence: Evidence, field: keyof MemberStatus, summary: 
     const silentNodes = nodes.filter((node) => (statusOf(probe, node)?.[field] ?? null) === null);
     return silentNodes.map((node) => ({
       description: `${when}: ${node} did not report it in the last probe`,
-      gap: gapOfMember(ledger, pass, ackedNoWrite(ledger, node, { fromMs: probe.sentAtMs, untilMs: probe.atMs })),
+      gap: gapOfMember(ledger, pass, allWritesFailed(ledger, node, { fromMs: probe.sentAtMs, untilMs: probe.atMs })),
     }));
   });
   return dataGaps.length === 0
     ? passed(summary)
-    : inconclusiveAt("Not every member answered after the recovery and after the restart.", dataGaps);
+    : inconclusiveDueTo("Not every member answered after the recovery and after the restart.", dataGaps);
 }
 
 function* addressProblems(

@@ -103,7 +103,7 @@ export const PRECONDITION_CHECKS = {
       ];
       if (unexplainedChanges.length > 0)
         return inconclusive("The cluster changed in a way that no recorded action explains.", unexplainedChanges);
-      if (!recovery.waitEnded) return inconclusive("The ledger ends before the recovery was decided.");
+      if (!recovery.waitCompleted) return inconclusive("The ledger ends before the recovery was decided.");
       const runbookActionCount = actions.filter((entry) => entry.actor === "runbook").length;
       const autoRestartNote =
         autoRestarts.length === 0

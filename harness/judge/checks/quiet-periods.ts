@@ -16,7 +16,7 @@ export interface QuietPeriod extends Span {
 
 export function quietPeriods(evidence: Evidence): readonly QuietPeriod[] {
   const { all, recovery, timeline, ledger } = evidence;
-  const convergenceWaitEndMs = recovery.waitEnded ? phaseAtMs(evidence, "read-back") : null;
+  const convergenceWaitEndMs = recovery.waitCompleted ? phaseAtMs(evidence, "read-back") : null;
   const periods = [
     {
       when: "after convergence",

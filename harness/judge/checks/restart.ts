@@ -74,7 +74,7 @@ export const RESTART_CHECKS = {
     judge: (evidence) => {
       const { all, ledger, nodes } = evidence;
       const restarts = all("restart");
-      const nodesWithEvent = (event: EntryOf<"restart">["event"]): readonly string[] =>
+      const describeEvents = (event: EntryOf<"restart">["event"]): readonly string[] =>
         restarts.flatMap((restart) =>
           restart.event === event ? [`${restart.node ?? "all"}: ${event} ${restart.detail}`.trim()] : [],
         );
@@ -83,7 +83,7 @@ export const RESTART_CHECKS = {
           fromMs: phaseAtMs(evidence, "rolling-restart") ?? 0,
           untilMs: restarts.at(-1)?.atMs ?? 0,
         });
-      if (nodesWithEvent("failed").length > 0) return restartFailure(nodesWithEvent("failed"));
+      if (describeEvents("failed").length > 0) return restartFailure(describeEvents("failed"));
       const afterRestart = steadyAfterRestart(ledger);
       const unsteadyEntry = restarts.findLast((entry) => entry.event === "not-steady");
       if (unsteadyEntry !== undefined) {
@@ -91,11 +91,11 @@ export const RESTART_CHECKS = {
         const knownIdentities = (identitiesAroundRestart(evidence, unsteadyEntry.atMs) ?? []).filter(
           ({ newId, oldId }) => oldId !== null && newId !== null,
         );
-        const idFailure = failIfIdentityChanged(knownIdentities, [...ongoingProblems, ...nodesWithEvent("not-steady")]);
+        const idFailure = failIfIdentityChanged(knownIdentities, [...ongoingProblems, ...describeEvents("not-steady")]);
         if (idFailure !== null) return idFailure;
-        if (ongoingProblems.length > 0) return restartFailure([...ongoingProblems, ...nodesWithEvent("not-steady")]);
+        if (ongoingProblems.length > 0) return restartFailure([...ongoingProblems, ...describeEvents("not-steady")]);
         return inconclusive("It is not known whether steady state returned after the restart: no probe was failing.", [
-          ...nodesWithEvent("not-steady"),
+          ...describeEvents("not-steady"),
           ...(afterRestart?.status.problems ?? ["the ledger does not show that a member was restarted"]),
         ]);
       }
@@ -163,24 +163,24 @@ function changedSettings(start: ProcessEntry, evidence: Evidence): readonly Sett
   const sameProcessStarts = preFaultStarts.filter(({ process }) => process === start.process);
   const previousStart = sameProcessStarts.find(({ node }) => node === start.node);
   const baseline = previousStart ?? sameProcessStarts[0];
-  const [oldSettings, newFlags] = [settingsOf(baseline, start.node, evidence), settingsOf(start, start.node, evidence)];
-  if (oldSettings.size === 0 || newFlags.size === 0)
+  const [oldConfig, newConfig] = [settingsOf(baseline, start.node, evidence), settingsOf(start, start.node, evidence)];
+  if (oldConfig.size === 0 || newConfig.size === 0)
     return describeProblem("has no start command recorded from before the fault and after it");
   const programs = new Set([start.process, ...evidence.ledger.header.environment.programs.map(({ name }) => name)]);
   // If a wrapper script starts the member, its settings are unknown, because the script can add flags.
-  const wrapperProgram = [oldSettings, newFlags]
+  const wrapperProgram = [oldConfig, newConfig]
     .map((settings) => settings.get("program") ?? "")
     .find((program) => !programs.has(program));
   if (wrapperProgram !== undefined)
     return describeProblem(`is started through ${wrapperProgram || "an unknown program"}, which may add settings`);
   if (
-    (oldSettings.has("config-file") && baseline?.configuration === undefined) ||
-    (newFlags.has("config-file") && start.configuration === undefined)
+    (oldConfig.has("config-file") && baseline?.configuration === undefined) ||
+    (newConfig.has("config-file") && start.configuration === undefined)
   )
     return describeProblem("takes its settings from a file that could not be read");
-  const isNewMember = previousStart === undefined || mayHaveNewMember(start.node, evidence);
-  return [...new Set([...oldSettings.keys(), ...newFlags.keys()])].flatMap((setting): readonly SettingChange[] => {
-    const [oldValue, newValue] = [oldSettings.get(setting), newFlags.get(setting)];
+  const isNewMember = previousStart === undefined || memberIdMayHaveChanged(start.node, evidence);
+  return [...new Set([...oldConfig.keys(), ...newConfig.keys()])].flatMap((setting): readonly SettingChange[] => {
+    const [oldValue, newValue] = [oldConfig.get(setting), newConfig.get(setting)];
     const [wasOff, isOff] = [oldValue, newValue].map((value) => isSwitchedOff(setting, value));
     if (oldValue === newValue || (wasOff && isOff) || BOOTSTRAP_SETTINGS.test(setting)) return [];
     if (isNewMember && NEW_MEMBER_SETTINGS.test(setting)) return [];
@@ -226,18 +226,18 @@ function locateInRunbook(setting: string, node: string, { all, ledger: { header 
  */
 function settingsOf(start: ProcessEntry | undefined, node: string, { all }: Evidence): ReadonlyMap<string, string> {
   if (start === undefined || start.command === null || start.variables === null) return new Map();
-  const namesOf = (name: string): string[] =>
+  const namesOfNode = (name: string): string[] =>
     all("node").flatMap((entry) => (entry.node === name ? nodeSpecificNames(entry) : []));
-  const [sourceNames, targetNames] = [namesOf(start.node), namesOf(node)];
+  const [sourceNames, targetNames] = [namesOfNode(start.node), namesOfNode(node)];
   const namePattern = new RegExp(`\\b(?:${sourceNames.map((word) => RegExp.escape(word)).join("|")})\\b`, "g");
-  const mapNames = (text: string): string =>
+  const toTargetNode = (text: string): string =>
     text.replace(namePattern, (word) => targetNames[sourceNames.indexOf(word)] ?? word);
-  const [program = "", ...args] = start.command.map(mapNames);
+  const [program = "", ...args] = start.command.map(toTargetNode);
   const flags = new Map([
     ["program", program.split("/").at(-1) ?? ""],
     ...start.variables.flatMap((variable) => {
       // Ignore variables such as ETCD_CLIENT_SERVICE_HOST, which Kubernetes sets for a service named etcd-client.
-      const [, name, value = ""] = /^ETCD_(?!(?:\w+_)?(?:SERVICE|PORT))(\w+)=(.*)$/s.exec(mapNames(variable)) ?? [];
+      const [, name, value = ""] = /^ETCD_(?!(?:\w+_)?(?:SERVICE|PORT))(\w+)=(.*)$/s.exec(toTargetNode(variable)) ?? [];
       return name === undefined ? [] : [[name.toLowerCase().replaceAll("_", "-"), value] as const];
     }),
     ...args.flatMap((word, index) => {
@@ -249,7 +249,7 @@ function settingsOf(start: ProcessEntry | undefined, node: string, { all }: Evid
   // A configuration file overrides all flags and variables (https://etcd.io/docs/v3.6/op-guide/configuration/).
   return start.configuration === undefined
     ? flags
-    : new Map([["program", flags.get("program") ?? ""], ...settingsInConfigFile(mapNames(start.configuration))]);
+    : new Map([["program", flags.get("program") ?? ""], ...settingsInConfigFile(toTargetNode(start.configuration))]);
 }
 
 /** Flattens `etcd.conf.yml` to flag names: `cert-file` in `peer-transport-security` is `peer-cert-file`. */
@@ -272,7 +272,7 @@ function isSwitchedOff(setting: string, value: string | undefined): boolean {
   return value === undefined ? !FLAGS_ON_BY_DEFAULT.has(setting) : /^(0|f|F|false|False|FALSE)$/.test(value);
 }
 
-function mayHaveNewMember(node: string, evidence: Evidence): boolean {
+function memberIdMayHaveChanged(node: string, evidence: Evidence): boolean {
   const before = evidence.all("cluster-probe").findLast(({ atMs }) => atMs < (evidence.timeline.injectedAtMs ?? 0));
   const oldId = identityOf(statusOf(before, node), evidence);
   return oldId === null || oldId !== identityOf(statusOf(evidence.inRecovery("cluster-probe").at(-1), node), evidence);

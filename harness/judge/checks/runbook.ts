@@ -15,14 +15,14 @@ export const RUNBOOK_CHECKS = {
     appliesTo: ["none", "recovery-only"],
     parameters: ({ hasRunbook }) => (hasRunbook ? {} : null),
     judge: ({ all, ledger }) => {
-      const { runbook, questions, unknown, deprecated, open: unparsed } = knownCommands(ledger.entries);
+      const { runbook, neededHelp, unknown, deprecated, open: unparsed } = knownCommands(ledger.entries);
       if (unknown.length > 0) {
         const errors = unknown.map(formatNote);
         const countText = `The programs do not know ${unknown.length} of the runbook's commands`;
         return proven(`${countText}; ${unknown.length === 1 ? "it is on" : "the first is on"} ${errors[0]}.`, errors);
       }
       if (runbook === null) return inconclusive("The runbook's commands were not read.");
-      const missingHelp = questions.map((helpCall) => [helpCall.program, ...helpCall.args].join(" "));
+      const missingHelp = neededHelp.map((helpCall) => [helpCall.program, ...helpCall.args].join(" "));
       if (missingHelp.length > 0) return inconclusive("The help output for some commands is missing.", missingHelp);
       const failedHelpCalls = all("program-help")
         .filter(({ exitCode }) => exitCode === null)
@@ -139,7 +139,7 @@ function checkRolesOfPart(part: RunbookPart, evidence: Evidence): CheckResult | 
     const details = unboundRoles.map((entry) => `${entry.role}: ${entry.reason}`);
     if (diagnosis === undefined) return inconclusive(`${summary}, and no diagnosis is recorded.`, details);
     const uncertainties = evidence.startingNodes.flatMap((node) =>
-      uncertainty(node, statusOf(diagnosis, node), evidence),
+      whyUncertain(node, statusOf(diagnosis, node), evidence),
     );
     return uncertainties.length === 0
       ? failed(`${summary}.`, details)
@@ -154,7 +154,7 @@ function checkRolesOfPart(part: RunbookPart, evidence: Evidence): CheckResult | 
 const AMBIGUOUS_ERRORS: ReadonlySet<string> = new Set(["deadline", "server-deadline", "client-closed"]);
 
 /** Why the node's state is uncertain; empty if it is certain. */
-function uncertainty(node: string, status: MemberStatus | undefined, { unsupported }: Evidence): readonly string[] {
+function whyUncertain(node: string, status: MemberStatus | undefined, { unsupported }: Evidence): readonly string[] {
   if (status === undefined) return [`${node} was not asked`];
   if (!status.answered) {
     return status.reason === null || AMBIGUOUS_ERRORS.has(status.reason)

@@ -66,14 +66,14 @@ export const SECOND_CLUSTER_CHECKS = {
 } satisfies Partial<Checks>;
 
 function judgeService(clusterEvidence: Evidence, outage: Outage, limitMs: number, waitSpan: Span): CheckResult {
-  const { status, waitEnded, endProblems } = clusterEvidence.recovery;
+  const { status, waitCompleted, endProblems } = clusterEvidence.recovery;
   const ongoingProblems = endProblems?.ongoing ?? [];
   if (outage.lowMs > limitMs)
     return failed(`No member acknowledged a write for ${formatMs(outage.lowMs, "down")} or more.`, [], waitSpan);
   if (ongoingProblems.length > 0) return failed("It was not steady at the end.", ongoingProblems, waitSpan);
   if (outage.highMs > limitMs)
     return inconclusive(`For ${formatMs(outage.highMs)} it is not known whether a member served.`);
-  return waitEnded && status?.steady === true
+  return waitCompleted && status?.steady === true
     ? passed("")
     : inconclusive("It is not known whether it was steady at the end.", status?.problems ?? []);
 }

@@ -15,7 +15,7 @@ import {
   type Checks,
 } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
-import { gapOfMember, gapOfPass, ackedNoWrite } from "../gaps.ts";
+import { gapOfMember, gapOfPass, allWritesFailed } from "../gaps.ts";
 import { quietPeriods } from "./quiet-periods.ts";
 
 /** The hold, i.e. the time for which the cluster must stay steady, has to span at least this many probes. */
@@ -49,8 +49,8 @@ export const SERVICE_CHECKS = {
               `Steady state held for ${holdText}${laterOutages === 0 ? "" : ` after ${plural(laterOutages, "relapse")}`}.`,
             );
       }
-      const didWait = evidence.inRecovery("phase").some((entry) => entry.phase === "convergence");
-      if (!recovery.waitEnded || !didWait)
+      const didWaitBegin = evidence.inRecovery("phase").some((entry) => entry.phase === "convergence");
+      if (!recovery.waitCompleted || !didWaitBegin)
         return inconclusive("The wait for convergence was cut short.", status.problems);
       if (endProblems.late.length > 0) {
         const ongoingProblems = [...describeMembersOfOtherClusters(evidence), ...endProblems.ongoing];
@@ -153,7 +153,7 @@ export const SERVICE_CHECKS = {
       const gaps = undecidedResults.map(({ node, pass, ...span }) =>
         span.fromMs === Infinity
           ? gapOfPass(ledger, pass)
-          : gapOfMember(ledger, pass, ackedNoWrite(ledger, node, span)),
+          : gapOfMember(ledger, pass, allWritesFailed(ledger, node, span)),
       );
       return inconclusive("It is not known whether every member takes writes.", undecidedResults.map(describe), gaps);
     },

@@ -2,9 +2,9 @@
 import { formatMs, memoize, plural } from "../../core/index.ts";
 import type { EntryOf, OperationEntry, WatchEvent } from "../../ledger/index.ts";
 import { spanAfterFault } from "../blame.ts";
-import { broken, failed, inconclusive, inconclusiveAt, passed, skipped, FULL_RUNS, type Checks } from "../check.ts";
+import { broken, failed, inconclusive, inconclusiveDueTo, passed, skipped, FULL_RUNS, type Checks } from "../check.ts";
 import { printable, type Evidence } from "../evidence.ts";
-import { gapOfMember, ackedNoWrite, type DataGap } from "../gaps.ts";
+import { gapOfMember, allWritesFailed, type DataGap } from "../gaps.ts";
 import type { KeyHistory, WriteEntry } from "../key-histories.ts";
 import { createRevisionKeySet, revisionOf, type Revision } from "../revision.ts";
 
@@ -32,15 +32,15 @@ export const WATCH_CHECKS = {
       const resetAtMs = mayGoBack ? (evidence.timeline.runbookStartedAtMs ?? Infinity) : Infinity;
       const results = records.map((record) => judgeWatcher(record, requiredEvents, deliverWithinMs, resetAtMs));
       const strays = describeForeignEvents(evidence, records, mayGoBack);
-      const staleNotes = results.flatMap(({ watcher, belowStart }) =>
-        belowStart.length === 0
+      const strandedNotes = results.flatMap(({ watcher, missedBelowStart }) =>
+        missedBelowStart.length === 0
           ? []
-          : `${watcher} waited for a future revision after the store's revision went back: ${describeMissing(belowStart)}`,
+          : `${watcher} waited for a future revision after the store's revision went back: ${describeMissing(missedBelowStart)}`,
       );
-      const faults = [...strays, ...results.flatMap((finding) => finding.faults), ...(mayGoBack ? [] : staleNotes)];
+      const faults = [...strays, ...results.flatMap((finding) => finding.faults), ...(mayGoBack ? [] : strandedNotes)];
       const silences = results.flatMap((finding) => finding.silences);
-      const listenerGap = silences.length === 0 ? null : describeHarnessStall(evidence, deliverWithinMs);
-      const provenFaults = listenerGap === null ? [...faults, ...silences] : faults;
+      const stallReason = silences.length === 0 ? null : describeHarnessStall(evidence, deliverWithinMs);
+      const provenFaults = stallReason === null ? [...faults, ...silences] : faults;
       const waitSpan = faults.length === 0 ? spanAfterFault(evidence) : undefined;
       if (provenFaults.length > 0)
         return failed(
@@ -48,14 +48,14 @@ export const WATCH_CHECKS = {
           provenFaults,
           waitSpan,
         );
-      if (listenerGap !== null) return inconclusive(`Watchers stopped receiving events, but ${listenerGap}.`, silences);
+      if (stallReason !== null) return inconclusive(`Watchers stopped receiving events, but ${stallReason}.`, silences);
       const dataGaps = evidenceGaps(evidence, results);
       if (dataGaps.length > 0)
-        return inconclusiveAt("It is not known whether every watcher received every event.", dataGaps);
+        return inconclusiveDueTo("It is not known whether every watcher received every event.", dataGaps);
       const eventCount = records.reduce((sum, record) => sum + record.events, 0);
-      const exceptClause = ` but for ${plural(staleNotes.length, "watcher")} stranded by the revision reset, as the drill declares: clients must restart their watches`;
-      const summary = `${records.length} watchers received ${eventCount} changes in order, each once and none left out${staleNotes.length > 0 ? exceptClause : ""}.`;
-      return passed([summary, ...records.map(describeWatcher), ...staleNotes.map((note) => `${note}.`)].join(" "));
+      const exceptClause = ` but for ${plural(strandedNotes.length, "watcher")} stranded by the revision reset, as the drill declares: clients must restart their watches`;
+      const summary = `${records.length} watchers received ${eventCount} changes in order, each once and none left out${strandedNotes.length > 0 ? exceptClause : ""}.`;
+      return passed([summary, ...records.map(describeWatcher), ...strandedNotes.map((note) => `${note}.`)].join(" "));
     },
   },
 } satisfies Partial<Checks>;
@@ -107,7 +107,7 @@ function evidenceGaps(evidence: Evidence, watchers: readonly JudgedWatcher[]): r
   const addGap = (description: string, isUnhealthy = false): number =>
     gaps.push({ description, gap: gapOfMember(ledger, "after-convergence", isUnhealthy) });
   const ackedNoWriteAt = (node: string, untilMs: number): boolean =>
-    ackedNoWrite(ledger, node, { fromMs: untilMs, untilMs });
+    allWritesFailed(ledger, node, { fromMs: untilMs, untilMs });
   if (startingNodes.length === 0) addGap("no member is recorded");
   for (const node of startingNodes)
     if (!watchers.some((finding) => finding.node === node)) addGap(`${node} was not watched`);
@@ -210,7 +210,7 @@ function judgeWatcher(record: WatchRecord, expected: readonly ExpectedEvent[], w
     if (skippedEvents.length > 0) faults.push(`${watchLabel} has a gap: ${describeMissing(skippedEvents)}`);
     else if (missedEvents.length > 0) silences.push(`${watchLabel} ${silenceText}: ${describeMissing(missedEvents)}`);
   }
-  return { ...record, faults, silences, belowStart: eventsBeforeWatchStart, dueCountOfLastWatch: finalDueCount };
+  return { ...record, faults, silences, missedBelowStart: eventsBeforeWatchStart, dueCountOfLastWatch: finalDueCount };
 }
 
 function describeEvent({ watcher }: WatchRecord, { key, op, revision }: WatchEvent): string {

@@ -15,7 +15,7 @@ export interface SshKey {
   readonly public: string;
 }
 
-const FOLDER_LISTS = [
+const SPACE_SEPARATED_FOLDERS = [
   "etc/pam.d etc/ssh etc/ssl/certs etc/systemd/journald.conf.d etc/systemd/system.conf.d etc/systemd/system/multi-user.target.wants",
   "etc/systemd/system/sysinit.target.wants var/backups var/cache var/lib var/log/journal var/spool",
   "usr run proc sys dev home srv opt mnt media root tmp var/tmp",
@@ -99,7 +99,7 @@ export async function populateDisk(disk: string, name: string, runId: string, ke
       .filter((line) => Number(line.split(":")[2]) < 1000 && !/^(root|sshd|etcd):/.test(line));
     await writeToDisk(`etc/${file}`, `${entries}${systemEntries.join("\n")}\n`);
   };
-  for (const folder of FOLDER_LISTS.flatMap((folderList) => folderList.split(" ")))
+  for (const folder of SPACE_SEPARATED_FOLDERS.flatMap((folderList) => folderList.split(" ")))
     await mkdir(join(disk, folder), { recursive: true });
   await Promise.all(["tmp", "var/tmp"].map(async (folder) => chmod(join(disk, folder), 0o1777)));
   await mkdir(join(disk, "root/.ssh"), { mode: 0o700 });

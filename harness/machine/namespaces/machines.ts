@@ -141,7 +141,7 @@ function openMachine({ controlDir, folder, group, hosts, key, options, slot, rec
   const shells = new Set<ShellConnection>();
   const mountedDisks = new AsyncDisposableStack();
   const environment: Record<string, string> = {};
-  const secrets: Readonly<Record<string, string>>[] = [];
+  const serviceEnvs: Readonly<Record<string, string>>[] = [];
   let liveMachine: RunningMachine | null = null;
   const requireRunning = (): RunningMachine => {
     if (liveMachine === null) throw new DrillError("harness", "machine", `${name} is switched off`);
@@ -202,7 +202,7 @@ function openMachine({ controlDir, folder, group, hosts, key, options, slot, rec
     if (oldMachine === null) return;
     oldMachine.services.markPoweredOff(actor);
     await oldMachine[Symbol.asyncDispose]();
-    secrets.push(...oldMachine.services.environments);
+    serviceEnvs.push(...oldMachine.services.environments);
     await oldMachine.services[Symbol.asyncDispose]();
     await Promise.all([...shells].map(async ({ ended }) => ended));
   };
@@ -270,7 +270,7 @@ function openMachine({ controlDir, folder, group, hosts, key, options, slot, rec
       isClosed = true;
       await switchOff("harness");
       await mountedDisks.disposeAsync();
-      await redactLogs(join(run.evidenceDir, "nodes", name), secretFinder(process.env, environment, ...secrets));
+      await redactLogs(join(run.evidenceDir, "nodes", name), secretFinder(process.env, environment, ...serviceEnvs));
       await removeFolder();
     },
   };

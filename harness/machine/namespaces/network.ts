@@ -65,8 +65,8 @@ export function networkPort(
   const applyImpairment = async (change: Impairment | null, action: "start" | "end"): Promise<void> => {
     if (change === null) return;
     if (!canImpair) throw new DrillError("environment", "network", "packet-loss and bandwidth are absent here");
-    const enter = ["nsenter", `--net=/proc/${initPid}/ns/net`, `--mount=/proc/${initPid}/ns/mnt`];
-    await runOnHost("cannot change a node's network", [...enter, ...impairmentCommand(change, action)]);
+    const nsenterArgs = ["nsenter", `--net=/proc/${initPid}/ns/net`, `--mount=/proc/${initPid}/ns/mnt`];
+    await runOnHost("cannot change a node's network", [...nsenterArgs, ...impairmentCommand(change, action)]);
   };
   const setPartition = async (peer: string, mode?: PartitionMode): Promise<void> => {
     const previousMode = partitions.get(peer);
@@ -108,8 +108,8 @@ function cutCommands(peer: string, mode: PartitionMode): { readonly cut: string;
 }
 
 /** Runs ip(8) commands in the network namespace that the given command prefix enters. */
-export async function ip(enter: readonly string[], ...commands: readonly string[]): Promise<void> {
-  await runOnHost("cannot change a node's network", [...enter, "ip", "-batch", "-"], `${commands.join("\n")}\n`);
+export async function ip(nsenterArgs: readonly string[], ...commands: readonly string[]): Promise<void> {
+  await runOnHost("cannot change a node's network", [...nsenterArgs, "ip", "-batch", "-"], `${commands.join("\n")}\n`);
 }
 
 /** The size of the rate limiter's token bucket: only a few packets, so bursts cannot bypass the limit (tc-tbf(8)). */
@@ -121,8 +121,8 @@ const MAX_QUEUE_DELAY = "400ms";
 export function impairmentCommand(impairment: Impairment, action: "start" | "end"): readonly [string, ...string[]] {
   if (impairment.kind === "slow") {
     const queue = ["tbf", "rate", `${impairment.bitsPerSecond}bit`, "burst", BURST, "latency", MAX_QUEUE_DELAY];
-    const root = ["dev", "eth0", "root"];
-    return action === "start" ? ["tc", "qdisc", "add", ...root, ...queue] : ["tc", "qdisc", "del", ...root];
+    const rootQdisc = ["dev", "eth0", "root"];
+    return action === "start" ? ["tc", "qdisc", "add", ...rootQdisc, ...queue] : ["tc", "qdisc", "del", ...rootQdisc];
   }
   const randomMatch = ["-m", "statistic", "--mode", "random", "--probability", String(impairment.share)];
   return ["iptables", "--wait", action === "start" ? "-A" : "-D", "INPUT", "-i", "eth0", ...randomMatch, "-j", "DROP"];

@@ -75,7 +75,7 @@ export function watchServices(options: ServicesOptions): Services {
   const lastInvocationByService = new Map<string, string>();
   const environments: Readonly<Record<string, string>>[] = [];
   /** How often each service has exited, and how many of those exits already appear in its log file. */
-  const exits = new Map<string, { readonly atMs: number; readonly count: number }>();
+  const exitsByService = new Map<string, { readonly atMs: number; readonly count: number }>();
   const loggedExitsByService = new Map<string, { readonly toByte: number; readonly count: number }>();
   let shellActor: Actor = "runbook";
   let poweredOffBy: Actor | null = null;
@@ -122,7 +122,7 @@ export function watchServices(options: ServicesOptions): Services {
   };
   const onExit = (name: string, service: RunningService): void => {
     runningServices.delete(name);
-    exits.set(name, { atMs: performance.now(), count: (exits.get(name)?.count ?? 0) + 1 });
+    exitsByService.set(name, { atMs: performance.now(), count: (exitsByService.get(name)?.count ?? 0) + 1 });
     enqueue(async () => {
       const exit = poweredOffBy === null ? await awaitServiceExit(disk, service.invocation) : null;
       const { exitCode = null, isStopped = false, signal = poweredOffBy === null ? null : "SIGKILL" } = exit ?? {};
@@ -184,7 +184,7 @@ export function watchServices(options: ServicesOptions): Services {
     },
     readLog: async (name, fromByte) => {
       const file = logFileOf(name);
-      const { atMs, count } = exits.get(name) ?? { atMs: -Infinity, count: 0 };
+      const { atMs, count } = exitsByService.get(name) ?? { atMs: -Infinity, count: 0 };
       const deadlineMs = atMs + JOURNAL_DELAY_MS;
       while (!runningServices.has(name) && performance.now() < deadlineMs && (await countLoggedExits(name)) < count)
         await run.clock.sleep(20);

@@ -32,7 +32,7 @@ const PACKAGE_BY_REQUIRED_COMMAND: Readonly<Record<string, string>> = {
 };
 
 /** Finds out which namespaces can isolate a drill on this host. Throws `skipped`, with a remedy, if none can. */
-export async function findNamespaces(): Promise<WorkerIsolation> {
+export async function detectIsolation(): Promise<WorkerIsolation> {
   const dockerHint = `\`${PROGRAM} run --substrate docker\``;
   if (process.platform !== "linux")
     throw skippedError(`namespaces need Linux, not ${process.platform}; use ${dockerHint}`);

@@ -6,14 +6,14 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { RUN_LABEL_VARIABLE, seededRandom, systemClock } from "../../core/index.ts";
-import { findNamespaces, isolationCommand } from "./isolation.ts";
+import { detectIsolation, isolationCommand } from "./isolation.ts";
 
 const BOOT_TIMEOUT_MS = 30_000;
 
 /** Boots a machine and returns how many milliseconds that took. Throws `skipped` if this user cannot create one. */
 export async function bootTestMachine(): Promise<number> {
   const file = fileURLToPath(import.meta.url);
-  const [program, ...args] = isolationCommand(await findNamespaces(), [process.execPath, file, "boot"]);
+  const [program, ...args] = isolationCommand(await detectIsolation(), [process.execPath, file, "boot"]);
   const { stdout } = await promisify(execFile)(program, args, { timeout: BOOT_TIMEOUT_MS, killSignal: "SIGKILL" });
   return Number(stdout);
 }

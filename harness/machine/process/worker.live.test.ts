@@ -8,13 +8,13 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { PROGRAMS } from "../../../fixtures/machine/contract/under-test.ts";
 import { RUN_LABEL_VARIABLE } from "../../core/index.ts";
-import { findNamespaces, isolationCommand } from "./isolation.ts";
+import { detectIsolation, isolationCommand } from "./isolation.ts";
 import { labelledProcesses } from "./labelled-processes.ts";
 import { auditResidue, cleanRun, commandToEnterRun, leftovers, markKept, readEntry, registerRun } from "./registry.ts";
 import { runFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./paths.ts";
 
 const WORKER = join(import.meta.dirname, "../../../fixtures/machine/worker.ts");
-const isolation = await findNamespaces();
+const isolation = await detectIsolation();
 const NOTHING = { audited: true, processes: [], folders: [] };
 
 let scratch: string;

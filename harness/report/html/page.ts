@@ -5,7 +5,7 @@ import type { DrillResult, Finding } from "../../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { toMemberEvent, runReport, type RunReport } from "../run-report.ts";
 import { keepFirstItems } from "../escape.ts";
-import { offset, formatTimeSpent } from "../format.ts";
+import { sinceFault, formatTimeSpent } from "../format.ts";
 import { renderDocument } from "./document.ts";
 import {
   banner,
@@ -81,7 +81,7 @@ function renderFinding({ checkId, details, outcome, summary }: Finding): Element
 
 function logSection({ entries }: Ledger, { timeline }: DrillResult): Element {
   const events = entries.flatMap((entry) => toMemberEvent(entry) ?? []);
-  const lines = events.map(({ atMs, text }) => `${offset(atMs, timeline).padStart(10)}  ${text}`);
+  const lines = events.map(({ atMs, text }) => `${sinceFault(atMs, timeline).padStart(10)}  ${text}`);
   return foldedSection("logs", "Logs", false, [
     note("Starts, exits, fatal errors and cluster ID mismatches. The full logs are in evidence/nodes/."),
     preformatted(keepFirstItems(lines, MAX_LIST_ITEMS).join("\n")),
@@ -105,7 +105,7 @@ function faultSection({ entries, header: { plan } }: Ledger, { fault, roles, tim
         symptom,
         `${when} the injection`,
         seen === null ? "not observable" : seen ? "yes" : "no",
-        offset(atMs, timeline),
+        sinceFault(atMs, timeline),
         detail,
       ]),
       [3],

@@ -5,7 +5,7 @@ import type { DrillResult } from "../../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { toMemberEvent, stepOutcome } from "../run-report.ts";
 import { bucketLoadRequests, serviceSpans, bucketWrites, type Span, type WriteBucket } from "../series.ts";
-import { count, offset, seconds } from "../format.ts";
+import { count, sinceFault, seconds } from "../format.ts";
 import { section } from "./parts.ts";
 
 interface TimeAxis extends Span {
@@ -38,7 +38,7 @@ interface RowGroup {
 }
 
 /** How much time the chart shows before the fault, as a fraction of the time after the fault. */
-const LEAD_IN_SHARE = 0.2;
+const PRE_FAULT_SHARE = 0.2;
 /** How a member's availability is drawn. Heights differ as well as colours, for colour-blind readers and for print. */
 const SERVICE_STYLES = {
   up: { tone: "good", height: 0.4 },
@@ -78,7 +78,7 @@ function timeAxis({ entries, header }: Ledger, { timeline }: DrillResult): TimeA
   const holdEndMs = steadyAgainSinceMs === null ? 0 : steadyAgainSinceMs + header.plan.holdForMs;
   const endMs = Math.max(workloadEntries.at(-1)?.atMs ?? 0, holdEndMs) || (entries.at(-1)?.atMs ?? 0);
   const zeroMs = injectedAtMs ?? 0;
-  const fromMs = Math.min(zeroMs, Math.max(workloadEntries[0]?.atMs ?? 0, zeroMs - (endMs - zeroMs) * LEAD_IN_SHARE));
+  const fromMs = Math.min(zeroMs, Math.max(workloadEntries[0]?.atMs ?? 0, zeroMs - (endMs - zeroMs) * PRE_FAULT_SHARE));
   return { fromMs, toMs: Math.max(endMs, fromMs + 1000), zeroMs };
 }
 
@@ -153,7 +153,7 @@ function stepGroup({ runbook, timeline }: DrillResult, axis: TimeAxis): RowGroup
   const eventRows = (label: string, atMs: number | null): readonly Row[] =>
     atMs === null
       ? []
-      : [{ label, value: `at ${offset(atMs, timeline)}`, bars: [{ fromMs: atMs, toMs: atMs, tone: "warn" }] }];
+      : [{ label, value: `at ${sinceFault(atMs, timeline)}`, bars: [{ fromMs: atMs, toMs: atMs, tone: "warn" }] }];
   const stepRows = (runbook?.steps ?? []).flatMap((step): readonly Row[] => {
     const { endMs: toMs, id, node, startMs: fromMs } = step;
     if (fromMs === null || toMs === null || toMs < axis.fromMs) return [];

@@ -6,16 +6,16 @@ import { md5 } from "allure-js-commons/sdk/reporter";
 import type { SuiteDrill, SuiteResult } from "../../judge/index.ts";
 import { ALLURE_FOLDER, allureTestWithOutcome, writeAllure } from "../allure.ts";
 import { OUTCOME_MEANING } from "../format.ts";
-import { nameOf, outcomeReasons } from "./suite.ts";
+import { labelOf, outcomeReasons } from "./suite.ts";
 
 /**
  * Writes the combined results to `dir`, a sibling of the folders of the runs and shards.
  * @throws DrillError `environment` if writing fails.
  */
 export function writeSuiteAllure({ drills }: SuiteResult, dir: string, shardFolders: readonly string[]): void {
-  const names = [...shardFolders, ...drills.flatMap(({ runs }) => runs.flatMap(({ runId }) => runId ?? []))];
+  const sourceFolders = [...shardFolders, ...drills.flatMap(({ runs }) => runs.flatMap(({ runId }) => runId ?? []))];
   writeAllure(dir, (writer) => {
-    const runTests = names.flatMap((name) => takeAllureResults(join(dirname(dir), name), dir));
+    const runTests = sourceFolders.flatMap((name) => takeAllureResults(join(dirname(dir), name), dir));
     for (const drill of drills) writer.writeResult(allureTestOfDrill(drill, runTests));
   });
 }
@@ -42,7 +42,7 @@ function allureTestOfDrill(drill: SuiteDrill, runTests: readonly TestResult[]): 
   const [firstTest] = tests;
   const isSingleRun = tests.length === 1;
   if (isSingleRun && firstTest?.statusDetails.message?.startsWith(`${outcome}:`) === true) return firstTest;
-  const name = nameOf(drill);
+  const name = labelOf(drill);
   const verdict = allureTestWithOutcome({ id: runs[0]?.runId ?? name, name }, outcome, [
     OUTCOME_MEANING[outcome],
     ...outcomeReasons(drill),

@@ -7,8 +7,8 @@ import { banner, foldedSection, list, note, outcomeChip } from "../html/parts.ts
 import { formatCountRange, RECOVERY_TIME_CAVEAT } from "../format.ts";
 import {
   suiteHeadline,
-  lostOf,
-  nameOf,
+  lossText,
+  labelOf,
   needsAttention,
   runLine,
   outcomeReasons,
@@ -43,9 +43,9 @@ function renderDrillCard(drill: SuiteDrill): Element {
   const inFlightNote = lost?.low === lost?.high ? "" : ` (${formatCountRange(lost)} if writes without a reply counted)`;
   const proves = drill.runs[0]?.proves ?? null;
   return h(`.finding.${drill.outcome}`, [
-    h("p", [outcomeChip(drill.outcome), " ", h("strong", nameOf(drill))]),
+    h("p", [outcomeChip(drill.outcome), " ", h("strong", labelOf(drill))]),
     list("details", [...outcomeReasons(drill), ...runItems]),
-    note(`Recovery time: ${describeRecoveryTime(drill)}. Acknowledged writes lost: ${lostOf(drill)}${inFlightNote}.`),
+    note(`Recovery time: ${describeRecoveryTime(drill)}. Acknowledged writes lost: ${lossText(drill)}${inFlightNote}.`),
     proves === null ? null : note(`A pass proves ${proves}.`),
   ]);
 }

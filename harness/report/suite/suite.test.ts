@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { sampleResult } from "../../../fixtures/reports/hand-made-result.ts";
-import { judgeSuite, runWithout, suiteRun, type SuiteResult } from "../../judge/index.ts";
+import { judgeSuite, unstartedRun, suiteRun, type SuiteResult } from "../../judge/index.ts";
 import { renderSuitePage } from "./page.ts";
 import { renderSuiteJunit, renderSuiteSummary, renderSuiteVerdict } from "./suite.ts";
 
@@ -21,7 +21,7 @@ const suite = suiteOf(
   [
     suiteRun(sampleResult({ drillId: "a" }), run),
     suiteRun(sampleResult({ drillId: "b", outcome: "failed", notes: [HOSTILE] }), run),
-    runWithout({ drillId: "d", version: null, seed: 7, control: "none", outcome: "skipped" }, "no bridge"),
+    unstartedRun({ drillId: "d", version: null, seed: 7, control: "none", outcome: "skipped" }, "no bridge"),
   ],
 );
 

@@ -26,7 +26,7 @@ export function suiteHeadline({ request: { shard }, drills }: SuiteResult): stri
 }
 
 /** Returns the drill's name, followed by the program version if `--matrix` set one. */
-export function nameOf({ drillId, version }: Pick<SuiteDrill, "drillId" | "version">): string {
+export function labelOf({ drillId, version }: Pick<SuiteDrill, "drillId" | "version">): string {
   return version === null ? drillId : `${drillId}, ${version}`;
 }
 
@@ -60,17 +60,17 @@ export function describeRecoveryTime({ recovery: { bound, medianMs, runs } }: Su
 }
 
 /** Formats the number of acknowledged writes that the drill lost. */
-export function lostOf({ lostWrites }: SuiteDrill): string {
+export function lossText({ lostWrites }: SuiteDrill): string {
   return count(lostWrites?.low ?? null);
 }
 
 /** Renders the result of several runs for a terminal: the overall verdict, then each drill with its reasons. */
 export function renderSuiteVerdict(suite: SuiteResult): string {
-  const width = Math.max(...suite.drills.map((drill) => nameOf(drill).length));
+  const width = Math.max(...suite.drills.map((drill) => labelOf(drill).length));
   return [
     `${suite.outcome.toUpperCase()}  ${suiteHeadline(suite)}`,
     ...sortWorstFirst(suite.drills).flatMap((drill) => [
-      `  ${nameOf(drill).padEnd(width)}  ${drill.outcome.padEnd(12)}  ${drill.outcome === "skipped" ? "" : describeRecoveryTime(drill)}`.trimEnd(),
+      `  ${labelOf(drill).padEnd(width)}  ${drill.outcome.padEnd(12)}  ${drill.outcome === "skipped" ? "" : describeRecoveryTime(drill)}`.trimEnd(),
       ...outcomeReasons(drill).map((reason) => `    ${reason}`),
     ]),
     "",
@@ -80,10 +80,10 @@ export function renderSuiteVerdict(suite: SuiteResult): string {
 /** Renders the combined summary.md of several runs in GitHub-flavoured Markdown. */
 export function renderSuiteSummary(suite: SuiteResult): string {
   const drills = sortWorstFirst(suite.drills);
-  const rows = drills.map((drill) => [nameOf(drill), drill.outcome, describeRecoveryTime(drill), lostOf(drill)]);
+  const rows = drills.map((drill) => [labelOf(drill), drill.outcome, describeRecoveryTime(drill), lossText(drill)]);
   const formatReasons = (drill: SuiteDrill): string => {
     const reasons = outcomeReasons(drill).map((text) => `\n  - ${escaped(text)}`);
-    return reasons.length === 0 ? "" : `- **${drill.outcome}** ${escaped(nameOf(drill))}${reasons.join("")}`;
+    return reasons.length === 0 ? "" : `- **${drill.outcome}** ${escaped(labelOf(drill))}${reasons.join("")}`;
   };
   return joinMarkdownBlocks([
     `## ${suite.outcome.toUpperCase()}: ${escaped(suiteHeadline(suite))}`,
@@ -98,9 +98,9 @@ export function renderSuiteJunit({ drills, suiteId }: SuiteResult): string {
   const report = newJunitReport();
   const suite = report.testSuite().name("drillbook").property("suite", escapeLine(suiteId));
   for (const drill of drills) {
-    const numbers = `recovery time ${describeRecoveryTime(drill)}; lost writes ${lostOf(drill)}`;
-    const [summary = numbers, ...details] = [...outcomeReasons(drill), numbers, ...drill.runs.map(runLine)];
-    const verdict = { name: nameOf(drill), outcome: drill.outcome, summary, details };
+    const figures = `recovery time ${describeRecoveryTime(drill)}; lost writes ${lossText(drill)}`;
+    const [summary = figures, ...details] = [...outcomeReasons(drill), figures, ...drill.runs.map(runLine)];
+    const verdict = { name: labelOf(drill), outcome: drill.outcome, summary, details };
     addTestCase(suite, "drillbook", verdict, drill.recovery.medianMs?.high ?? null);
   }
   return report.build();

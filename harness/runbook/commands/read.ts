@@ -39,10 +39,10 @@ export function readCommands(
   const addCommand = (
     pos: number,
     text: string,
-    fields: Pick<RunbookCommand, "program" | "words" | "parseError">,
+    args: Pick<RunbookCommand, "program" | "words" | "parseError">,
   ): void => {
     const line = step.line + countNewlines(step.text.slice(0, pos));
-    commands.push({ step: step.id, line, text: truncateCommand(text), ...fields });
+    commands.push({ step: step.id, line, text: truncateCommand(text), ...args });
   };
   const visit = (node: SyntaxNode, source: string, outerPos: number | null): void => {
     const pos = outerPos ?? node.pos;
@@ -81,15 +81,15 @@ function wordsOf(command: Command): readonly ParsedWord[] {
 
 /** Returns null if the command calls none of `programs`. */
 function readCommand(command: Command, { programs }: CommandLines): ParsedCommand | null {
-  const [head, ...fields] = wordsOf(command);
+  const [head, ...args] = wordsOf(command);
   if (head === undefined) return null;
   const program = posix.basename(head.text);
-  if (fields[0]?.text === "help") return null;
+  if (args[0]?.text === "help") return null;
   if (Object.hasOwn(programs, program))
-    return { program, words: fields.map(({ text }) => text), parseError: wordSplittingNote(fields) };
+    return { program, words: args.map(({ text }) => text), parseError: wordSplittingNote(args) };
   if (program.includes(ELLIPSIS)) return unparsableCommand("which program it is only the shell will know");
   if (!COMMAND_RUNNERS.has(program)) return null;
-  const mentionedProgram = Object.keys(programs).find((name) => fields.some(({ text }) => mentionsProgram(text, name)));
+  const mentionedProgram = Object.keys(programs).find((name) => args.some(({ text }) => mentionsProgram(text, name)));
   return mentionedProgram === undefined ? null : unparsableCommand(`${mentionedProgram} is run through ${program}`);
 }
 
@@ -133,15 +133,15 @@ const WRAPPERS: Readonly<Record<string, readonly string[]>> = {
 
 /** Strips wrappers such as `sudo`, leaving the actual program and its arguments. */
 function withoutWrappers(words: readonly ParsedWord[]): readonly ParsedWord[] {
-  const [head, ...fields] = words;
+  const [head, ...args] = words;
   const optionsWithValue = head === undefined || !Object.hasOwn(WRAPPERS, head.text) ? undefined : WRAPPERS[head.text];
   if (optionsWithValue === undefined) return words;
   let index = 0;
-  for (; index < fields.length; index++) {
-    const text = fields[index]?.text ?? "";
+  for (; index < args.length; index++) {
+    const text = args[index]?.text ?? "";
     if (optionsWithValue.includes(text)) index++;
     // Skip the wrapper's options, `NAME=value` (env) and a duration (timeout). The next word is the program.
     else if (!/^-|^\w+=|^\d+(\.\d+)?[smhd]?$/.test(text)) break;
   }
-  return withoutWrappers(fields.slice(index));
+  return withoutWrappers(args.slice(index));
 }
