@@ -144,7 +144,7 @@ async function runControls(rounds: number): Promise<readonly SummaryRow[]> {
  * cores, only the timing checks may be inconclusive.
  */
 async function runParallelPairs(pairs: number): Promise<SummaryRow> {
-  let asExpectedCount = 0;
+  let passedExceptTimeCount = 0;
   let passed = 0;
   for (let pair = 0; pair < pairs; pair++) {
     for (const result of await Promise.all([runDrill(["--seed", "1"]), runDrill(["--seed", "2"])])) {
@@ -153,13 +153,13 @@ async function runParallelPairs(pairs: number): Promise<SummaryRow> {
         .map(({ checkId }) => checkId);
       console.log(`pair ${pair + 1}: ${result.outcome} ${failures.join(", ")}`);
       if (result.outcome === "passed") passed++;
-      if (failures.every((checkId) => TIMING_CHECK_IDS.has(checkId))) asExpectedCount++;
+      if (failures.every((checkId) => TIMING_CHECK_IDS.has(checkId))) passedExceptTimeCount++;
     }
   }
   return {
     label: "two runs at once: everything but the time proven",
     runs: pairs * 2,
-    asExpected: asExpectedCount,
+    asExpected: passedExceptTimeCount,
     notes: `${passed} passed; the others were inconclusive about the time alone`,
   };
 }

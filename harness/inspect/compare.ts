@@ -187,7 +187,7 @@ function lossOf(chosenStore: StoreReport, other: StoreReport, otherLogEnd: Posit
 function lastCommonIndex(chosenStore: StoreReport, other: StoreReport): readonly [index: bigint, because: string] {
   const match = lastMatchingIndex(chosenStore, other);
   const stalerStore = chosenStore.last === null || isAhead(chosenStore.last, other.last) ? other : chosenStore;
-  // Only elections guarantee that a fresher store has all committed entries. A forced membership change skips them.
+  // Only an election ensures that the fresher store has all committed entries. Forcing a new cluster needs no election.
   const hasNoForcedChange = chosenStore.forcedReconfigIndex === null && other.forcedReconfigIndex === null;
   const commitIndex = hasNoForcedChange ? min(stalerStore.committedAtLeast ?? 0n, stalerStore.last?.index ?? 0n) : 0n;
   if (commitIndex > match) return [commitIndex, `entry ${commitIndex} was committed, and the logs share no later one`];

@@ -1,6 +1,6 @@
 /** Decides whether the runbook is responsible for a failure, or whether the harness or the host may have caused it. */
 import { formatMs } from "../core/index.ts";
-import { steadyBeforeFault, type Span } from "../measure/index.ts";
+import { preFaultWindow, type Span } from "../measure/index.ts";
 import type { CheckResult } from "./check.ts";
 import type { Evidence } from "./evidence.ts";
 import type { FaultProof } from "./result.ts";
@@ -50,7 +50,7 @@ function describeFailedPrecondition(evidence: Evidence): string | null {
   if (ledgerProblems(evidence).length > 0) return "its ledger is inconsistent";
   if (evidence.all("run-error").some(({ outcome }) => outcome === "broken"))
     return "the harness or its host failed during the run";
-  const preFaultStatus = steadyBeforeFault(evidence.ledger).status;
+  const preFaultStatus = preFaultWindow(evidence.ledger).status;
   if (evidence.timeline.injectedAtMs !== null && !preFaultStatus.steady && preFaultStatus.sawFailedProbe)
     return "the cluster was not steady when the fault was injected";
   return faultProof(evidence) === "mismatch" ? "the probes contradict the injector" : null;

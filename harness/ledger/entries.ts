@@ -111,7 +111,7 @@ const loadSample = z.tuple([atMs, atMs, z.number()]);
 /** One k6 sample: the iteration's start, the sample's time, and the value (milliseconds, or 0 or 1 for a rate). */
 export type LoadSample = Infer<typeof loadSample>;
 
-const oldDataAttempt = z.strictObject({
+const staleMemberAccess = z.strictObject({
   node: text,
   write: outcome,
   /** Why the write was not acknowledged; null when it was. */
@@ -122,7 +122,7 @@ const oldDataAttempt = z.strictObject({
   readReason: text.nullable(),
 });
 /** The results of a write and a read through a lost member that was restarted on its data from before the fault. */
-export type OldDataAttempt = Infer<typeof oldDataAttempt>;
+export type OldDataAttempt = Infer<typeof staleMemberAccess>;
 
 const upgradedMember = z.strictObject({
   node: text,
@@ -471,7 +471,7 @@ export const ENTRIES = {
       refusals: z.array(text),
     },
     /** All members' statuses while lost members run on their pre-fault data, plus a write and a read through those. */
-    "old-data-probe": { sentAtMs: atMs, statuses: z.array(memberStatus), attempts: z.array(oldDataAttempt) },
+    "old-data-probe": { sentAtMs: atMs, statuses: z.array(memberStatus), attempts: z.array(staleMemberAccess) },
     /** The result of upgrading the recovered members to the next minor version, or why that was skipped. */
     upgrade: { skipReason: text.nullable(), members: z.array(upgradedMember) },
     /** Wraps an entry about a bystander cluster, e.g. a separate etcd for events, which the drill must not harm. */

@@ -7,7 +7,7 @@ export {
   removeContainer,
   runDocker,
   type EngineAddress,
-  type RunNetwork,
+  type DockerNetwork,
 } from "./containers/engine.ts";
 export { absentInNamespaces, CAPABILITIES, type AbsentCapability, type Capability } from "./capabilities.ts";
 export { processIds, readProc, readProcList } from "./process/labelled-processes.ts";

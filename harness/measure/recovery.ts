@@ -214,7 +214,7 @@ export interface SteadyWindow {
 }
 
 /** Evaluates whether the cluster was healthy before the fault, with its initial number of members. */
-export const steadyBeforeFault = memoize((ledger: Ledger) =>
+export const preFaultWindow = memoize((ledger: Ledger) =>
   replayProbes(ledger, ledger.entries.findIndex(isInjectionStart), 0, startingNodes(nodeInfosOf(ledger)).length),
 );
 

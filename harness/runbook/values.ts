@@ -191,11 +191,11 @@ function fillValues({ command, how }: Row, source: Source): string {
         : { key, from: wholeWord(key), to: toRolePlaceholders(value, source) },
     ),
     ...hosts.flatMap(([key, target]) => {
-      const variableFor = (suffix: string): string =>
+      const hostReplacement = (suffix: string): string =>
         target === WORKSTATION_ROLE ? target : `{{${variablePrefix(target)}_${suffix}}}`;
       return [
-        { key, from: `(?<=//)${wholeWord(key)}(?!\\.)`, to: variableFor("ADDRESS") },
-        { key, from: `${wholeWord(key)}(?!\\.\\w)`, to: variableFor(/^[\d.]+$/.test(key) ? "ADDRESS" : "NAME") },
+        { key, from: `(?<=//)${wholeWord(key)}(?!\\.)`, to: hostReplacement("ADDRESS") },
+        { key, from: `${wholeWord(key)}(?!\\.\\w)`, to: hostReplacement(/^[\d.]+$/.test(key) ? "ADDRESS" : "NAME") },
       ];
     }),
   ].sort((a, b) => b.key.length - a.key.length);

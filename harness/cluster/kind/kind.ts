@@ -12,7 +12,7 @@ import {
   runDocker,
   type EngineAddress,
   type Machine,
-  type RunNetwork,
+  type DockerNetwork,
 } from "../../machine/index.ts";
 
 /** The default node image of kind 0.30. If it cannot be pulled, `npm run docker-engine -- kind-node` builds it. */
@@ -55,7 +55,7 @@ export interface KindNode {
  */
 export interface KindCluster extends KindNode {
   readonly nodes: readonly KindNode[];
-  readonly network: RunNetwork;
+  readonly network: DockerNetwork;
   readonly kubeconfig: string;
   kubectl(args: readonly string[], input?: string): Promise<string>;
   /** Makes the Kubernetes API reachable from the given machine, and gives root there an admin kubeconfig. */

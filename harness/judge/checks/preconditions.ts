@@ -1,7 +1,7 @@
 /** Preconditions of every verdict: the cluster was healthy, the fault happened, and the harness did not interfere. */
 import { formatMs, plural } from "../../core/index.ts";
 import { isFirstOfRequest, type LedgerEntry, type ProcessEntry } from "../../ledger/index.ts";
-import { loopLag, steadyBeforeFault } from "../../measure/index.ts";
+import { loopLag, preFaultWindow } from "../../measure/index.ts";
 import { spanBeforeFault, proveFault } from "../blame.ts";
 import { broken, ALL_RUN_KINDS, inconclusive, passed, skipped, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
@@ -19,7 +19,7 @@ export const PRECONDITION_CHECKS = {
     judge: (evidence) => {
       const { ledger, timeline, plan } = evidence;
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
-      const { status, wasSteady } = steadyBeforeFault(ledger);
+      const { status, wasSteady } = preFaultWindow(ledger);
       if (!status.steady)
         return status.sawFailedProbe
           ? broken(

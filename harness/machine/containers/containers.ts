@@ -18,7 +18,7 @@ import {
   RUN_LABEL,
   runDocker,
   type EngineAddress,
-  type RunNetwork,
+  type DockerNetwork,
 } from "./engine.ts";
 
 export interface DockerSubstrateOptions extends SubstrateOptions {
@@ -39,7 +39,7 @@ export async function openDockerSubstrate(options: DockerSubstrateOptions): Prom
   });
 }
 
-function containerSlot({ engine, image, run }: DockerSubstrateOptions, network: RunNetwork, address: string): Slot {
+function containerSlot({ engine, image, run }: DockerSubstrateOptions, network: DockerNetwork, address: string): Slot {
   const port = networkPort(address, network.harnessAddress, { canImpair: true });
   const boot: Slot["boot"] = async (options, { mounted, hasDocker }) => {
     const name = `drillbook-${run.runId}-${options.name}`;

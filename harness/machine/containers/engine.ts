@@ -103,7 +103,7 @@ async function thawContainer(engine: EngineAddress, name: string): Promise<void>
     await writeFile(stateFile, "THAWED").catch(() => {});
 }
 
-export interface RunNetwork {
+export interface DockerNetwork {
   readonly name: string;
   readonly harnessAddress: string;
   /** The address of the nth machine, starting at 1. */
@@ -120,7 +120,7 @@ export async function makeRunNetwork(
   engine: EngineAddress,
   runId: string,
   { isInternal, name }: { readonly name: string; readonly isInternal: boolean },
-): Promise<RunNetwork> {
+): Promise<DockerNetwork> {
   const createArgs = ["network", "create", ...(isInternal ? ["--internal"] : []), "--label", `${RUN_LABEL}=${runId}`];
   for (let attempt = 1; ; attempt++) {
     // Ignore the run's seed here, so that concurrent runs with the same seed pick different subnets.
