@@ -213,7 +213,7 @@ export interface SteadyWindow {
   readonly endProblems: ProblemsAtEnd;
 }
 
-/** Evaluates whether the cluster was healthy before the fault, with its initial number of members. */
+/** Replays the probes from before the fault, and returns the steady state that they show for the initial members. */
 export const preFaultWindow = memoize((ledger: Ledger) =>
   replayProbes(ledger, ledger.entries.findIndex(isInjectionStart), 0, startingNodes(nodeInfosOf(ledger)).length),
 );
