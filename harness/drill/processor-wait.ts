@@ -24,6 +24,9 @@ export function watchProcessorWait({ ledger, run }: Pick<Context, "ledger" | "ru
     for (const [thread, stats] of [...pidsByMember.values()].flat().flatMap(readThreadStats)) {
       const previousStats = lastStatsByThread.get(thread);
       lastStatsByThread.set(thread, stats);
+      // Counters fall if the thread exited while it was read, or if its id was reused.
+      if (previousStats && (stats.waitedMs < previousStats.waitedMs || stats.timeslices < previousStats.timeslices))
+        continue;
       waitedMs += stats.waitedMs - (previousStats?.waitedMs ?? 0);
       timeslices += stats.timeslices - (previousStats?.timeslices ?? 0);
     }
