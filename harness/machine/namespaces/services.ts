@@ -1,6 +1,6 @@
 /** Controls a machine's services through systemd, and records every process start, signal and exit. */
 import { execFile, spawn, type ChildProcess } from "node:child_process";
-import { readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -87,23 +87,26 @@ export function watchServices(options: ServicesOptions): Services {
   const enqueue = (recordEvent: () => Promise<void>): void =>
     void (queue = queue.then(recordEvent).catch((error: unknown) => void (recorderError ??= error as Error)));
 
-  const wasRestartedBySystemd = async (invocation: string): Promise<boolean> => {
-    // Wait until pending journal messages are written.
+  /** Waits for journald to write its pending messages, which can take seconds on a busy host. */
+  const exitAfterSync = async (invocation: string): Promise<ServiceExit | null> => {
     await exec(["journalctl", "--sync"]).catch(() => {});
-    return (await awaitServiceExit(disk, invocation))?.isRestarted === true;
+    return readServiceExit(disk, invocation);
   };
+  const wasRestartedBySystemd = async (invocation: string): Promise<boolean> =>
+    (await exitAfterSync(invocation))?.isRestarted === true;
   const onStart = (name: string, main: ProcessIdentity): void => {
     const command = commandLineOf(main.pid);
-    // The command line is empty while a wrapper script calls exec. The next poll will see the program.
-    if (command.length === 0) return;
     const variables = readProcList(main.pid, "environ");
+    // Both read as empty while a wrapper script calls exec. The next poll will see the program.
+    if (command.length === 0 || (variables.length === 0 && commandLineOf(main.pid).join() !== command.join())) return;
     environments.push(Object.fromEntries(variables.map((variable) => variable.split("=", 2))));
     const pendingStart = pendingStarts.get(name);
     pendingStarts.delete(name);
     const configuration = readConfigFileOf(command, disk);
     const previousInvocation = lastInvocationByService.get(name);
     const invocation =
-      variables.find((variable) => variable.startsWith("INVOCATION_ID="))?.slice("INVOCATION_ID=".length) ?? "";
+      variables.find((variable) => variable.startsWith("INVOCATION_ID="))?.slice("INVOCATION_ID=".length) ??
+      tryOr(() => readlinkSync(`/proc/${main.pid}/root/run/systemd/units/invocation:${name}.service`), "");
     lastInvocationByService.set(name, invocation);
     const trackedProcess = trackProcess(options, name, main.pid);
     runningServices.set(name, { ...trackedProcess, main, invocation });
@@ -121,10 +124,14 @@ export function watchServices(options: ServicesOptions): Services {
     });
   };
   const onExit = (name: string, service: RunningService): void => {
+    const { invocation } = service;
     runningServices.delete(name);
     exitsByService.set(name, { atMs: performance.now(), count: (exitsByService.get(name)?.count ?? 0) + 1 });
     enqueue(async () => {
-      const exit = poweredOffBy === null ? await awaitServiceExit(disk, service.invocation) : null;
+      const exit =
+        poweredOffBy === null
+          ? ((await awaitServiceExit(disk, invocation)) ?? (await exitAfterSync(invocation)))
+          : null;
       const { exitCode = null, isStopped = false, signal = poweredOffBy === null ? null : "SIGKILL" } = exit ?? {};
       const actor = service.killedBy() ?? poweredOffBy;
       // If the service was stopped or killed and the harness did not do it, attribute that to a shell command.
