@@ -10,6 +10,7 @@ import type * as drillTests from "./harness/cli/vitest.ts";
 
 const LIVE = "**/*.live.test.ts";
 const PACKAGE = "**/*.package.test.ts";
+const KUBERNETES = "**/*.kubernetes.test.ts";
 const DOCKER = "**/*.docker.test.ts";
 
 /** A longer timeout for `expect.poll`. The default of 1 s would be flaky, since journald alone takes 250 ms. */
@@ -61,7 +62,7 @@ const config: ViteUserConfig = defineConfig({
           env: { NODE_COMPILE_CACHE: fileURLToPath(new URL("node_modules/.cache/drillbook", import.meta.url)) },
           setupFiles: ["fixtures/property-seed.ts"],
           include: ["{harness,scenarios,fixtures,scripts}/**/*.test.ts"],
-          exclude: [...configDefaults.exclude, LIVE, DOCKER, PACKAGE],
+          exclude: [...configDefaults.exclude, LIVE, DOCKER, KUBERNETES, PACKAGE],
           // Set the order explicitly. By default, Vitest runs a project with one worker after all the others.
           sequence: { groupOrder: 1 },
           // The timeout is only meant to catch hangs, so it is long enough for a loaded two-core host.
@@ -103,6 +104,17 @@ const config: ViteUserConfig = defineConfig({
           sequence: { groupOrder: 4 },
           testTimeout: 300_000,
           hookTimeout: 300_000,
+        },
+      },
+      {
+        // Each test starts a cluster of kind. `npm run drills:kubernetes` runs them, and `npm test` does not.
+        test: {
+          name: "kubernetes",
+          include: [`scenarios/${KUBERNETES}`],
+          fileParallelism: false,
+          sequence: { groupOrder: 6 },
+          testTimeout: 900_000,
+          hookTimeout: 120_000,
         },
       },
       drills(),

@@ -11,6 +11,7 @@ import type { Fault } from "./fault/index.ts";
 import * as machineFaults from "./fault/lose-machines.ts";
 import * as majorityFaults from "./fault/lose-majority.ts";
 import * as networkFaults from "./fault/partition.ts";
+import * as podFaults from "./fault/lose-pods.ts";
 import * as processFaults from "./fault/process-fault.ts";
 import { TARGET_SELECTORS, type Targets } from "./fault/targets.ts";
 import { DURATION } from "./runbook/index.ts";
@@ -72,6 +73,15 @@ export function etcd(options: Partial<systems.EtcdOptions> = {}): systems.System
   return systems.etcd({ members: 3, ...validOptions });
 }
 
+/**
+ * Three etcd pods in a new namespace: on kind, or with `--context` on your own Kubernetes. Its fault is `losePods`.
+ * @throws DrillError `usage` for an unknown option.
+ */
+export function statefulSet(options: systems.StatefulSetOptions = {}): systems.System {
+  parseInput("statefulSet", z.strictObject({ image: text.regex(/^[\w./:@-]+$/).optional() }), options);
+  return systems.statefulSet(options);
+}
+
 function fault<Options extends object>(
   name: string,
   createFault: (options: Options) => Fault,
@@ -93,6 +103,8 @@ export const loseMajority = fault("loseMajority", majorityFaults.loseMajority, {
 export const loseDisks = fault("loseDisks", machineFaults.loseDisks, { targets });
 /** Deletes the machines that `targets` selects and replaces each with an empty one at the same address. */
 export const loseMachines = fault("loseMachines", machineFaults.loseMachines, { targets });
+/** Deletes the pods of a `statefulSet` that `targets` selects, and their volume claims. */
+export const losePods = fault("losePods", podFaults.losePods, { targets });
 /** Kills a member, damages its data, and starts it again. */
 export const damageData = fault("damageData", damage.damageData, { target: targets, how: z.enum(damage.DAMAGE_KINDS) });
 /** Kills the members that `targets` selects (SIGKILL), and starts them again when the fault ends. */
@@ -111,5 +123,6 @@ export const commands = fault("commands", commandFaults.commands, {
   effect: text,
   run: text,
   symptom: text,
+  repaired: text.optional(),
   within: DURATION.optional(),
 });

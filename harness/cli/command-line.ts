@@ -184,6 +184,11 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
       "run n drills in parallel; too few CPUs make timings inconclusive (default: 1)",
       integerParser("a number of drills", 1, MAX_JOBS),
     )
+    .option("--context <name>", "use this kubeconfig context's cluster instead of kind; by itself, only probes it")
+    .option(
+      "--allow-destructive <cluster>",
+      "with --context: create a namespace in the cluster of this name, run the drill in it, and delete it",
+    )
     .option("--one-case", "if a drill has several cases (NAME.CASE), run only one, chosen by the seed", false)
     .option("--shard <i/n>", "run shard i of n; `merge` combines the results", parseShard)
     .option("--keep", "leave the cluster running and print how to connect", false)

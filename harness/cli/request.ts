@@ -1,7 +1,7 @@
 /** The options of `drillbook run`. Each property is named after its command-line flag. */
 import type { ObservedRecovery, WantedRunbook } from "../drill/index.ts";
 import type { ControlKind, ControlPlan, Shard } from "../ledger/index.ts";
-import type { HostSupport, SubstrateKind } from "../machine/index.ts";
+import type { HostSupport, KubeContext, SubstrateKind } from "../machine/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 
 /** The parsed flags. `run` makes the paths absolute. An omitted option leaves the drill's own setting in force. */
@@ -23,6 +23,12 @@ export interface RunOptions {
   readonly reaction?: number;
   /** Where the nodes run. Defaults to `process`, or to `docker` if the drill needs containers. */
   readonly substrate?: SubstrateKind;
+  /** The name of a kubeconfig context. Without `allowDestructive`, its cluster is only probed. */
+  readonly context?: string;
+  /** The name of that context's cluster, as consent to drills on it. */
+  readonly allowDestructive?: string;
+  /** Not a flag: `run` sets it after the probes and the consent are checked. */
+  readonly kubeContext?: KubeContext | undefined;
   /** Leaves the cluster running after the drill. */
   readonly keep: boolean;
   /** Runs only this control experiment: the drill without its fault or without its runbook. */

@@ -3,7 +3,7 @@ import { randomInt } from "node:crypto";
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { badInput, DrillError, EXIT_USAGE, exitCodeOf } from "../core/index.ts";
-import type { HostSupport, SubstrateKind } from "../machine/index.ts";
+import type { HostSupport, KubeContext, SubstrateKind } from "../machine/index.ts";
 import { knownScenarios, selectDrills, type CatalogueEntry } from "./catalogue.ts";
 import { runDrills, type RunSession } from "./each-drill.ts";
 import { watchInterrupts } from "./interrupts.ts";
@@ -27,7 +27,9 @@ export async function run(selectors: readonly string[], options: RunOptions, ter
     !statSync(resolve(terminal.cwd, options.runbook), { throwIfNoEntry: false })?.isFile()
   )
     throw badInput(`--runbook ${options.runbook}: there is no such file. Nothing was started.`);
-  using session = openSession(options, seeds, terminal);
+  const kubeContext = await existingClusterFor(drills, options, terminal);
+  if (typeof kubeContext === "number") return kubeContext;
+  using session = openSession({ ...options, kubeContext }, seeds, terminal);
   const suite = await runDrills(drills, session);
   const runs = suite.drills.flatMap((drill) => drill.runs);
   if (runs.length > 0 && runs.every(({ outcome }) => outcome === "refused")) return EXIT_USAGE;
@@ -40,6 +42,24 @@ export async function run(selectors: readonly string[], options: RunOptions, ter
   }
   if (options.json) await writeText(terminal.stdout, jsonOutput);
   return exitCodeOf(suite.outcome);
+}
+
+/** With `--context`, probes that cluster. Returns an exit code if no drill may run there. */
+async function existingClusterFor(
+  drills: readonly CatalogueEntry[],
+  options: RunOptions,
+  terminal: Terminal,
+): Promise<KubeContext | number | undefined> {
+  if (options.context === undefined) {
+    if (options.allowDestructive === undefined) return undefined;
+    throw badInput("--allow-destructive needs --context. Nothing was started.");
+  }
+  const { loadDrill } = await import("./load-scenario.ts");
+  for (const entry of drills)
+    if ((await loadDrill(entry)).system.existingCluster === undefined)
+      throw badInput(`${entry.id} needs machines of its own. --context is for drills such as statefulset-member-lost.`);
+  const { probeExistingCluster } = await import("./existing-cluster.ts");
+  return probeExistingCluster(options, terminal, options.json ? terminal.stderr : terminal.stdout);
 }
 
 /** Sets up a `run` command: resolves paths, handles Ctrl-C, and starts checking what the host supports. */
@@ -82,7 +102,8 @@ async function selectDrillsToRun(
   options: RunOptions,
   { cwd }: Terminal,
 ): Promise<readonly CatalogueEntry[]> {
-  const canDeferLoading = options.runbook === undefined && options.shard === undefined && options.oneCase !== true;
+  const { context, oneCase, runbook, shard } = options;
+  const canDeferLoading = (runbook ?? shard ?? context) === undefined && oneCase !== true;
   return selectDrills(selectors, {
     known: knownScenarios(cwd, options.scenariosDir),
     cwd,

@@ -89,7 +89,7 @@ export async function runInWorker(request: RunRequest, dependencies: SupervisorD
     const startPayload = await prepareStartPayload(workerRequest, ready, dependencies);
     interrupts.graceful.throwIfAborted();
 
-    await registerRun({ runId, workerPid: worker.child.pid ?? 0, engine });
+    await registerRun({ runId, workerPid: worker.child.pid ?? 0, engine, context: request.kubeContext });
     hasStarted = true;
     progress.begin(ready.steps, worker.nowMs);
     using handlers = new DisposableStack();

@@ -92,7 +92,8 @@ async function runWorker(): Promise<never> {
       flags: drill.system.flags,
       usesSudo: steps.some(({ text }) => /\bsudo\b/.test(text)),
       ownEngines: drill.system.needs.includes("own-engines"),
-      images: drill.system.images ?? [],
+      // The user's own cluster pulls its images itself.
+      images: request.kubeContext === undefined ? (drill.system.images ?? []) : [],
       runbookKind,
       steps: steps.filter((step) => isChosen(step, drill.variant ?? null)).map(({ id, line }) => ({ id, line })),
     });
@@ -180,6 +181,7 @@ async function runWithLedger({ drill, runbook, runbookKind }: PreparedRun, paylo
     ledger,
     openSubstrate: async () => substrate.open({ engine: request.engine, image, run, recorder: ledger }),
     programs: Object.fromEntries(programs.map(({ name, path }) => [name, path])),
+    context: request.kubeContext,
     ...plan,
     keep: request.keep ? keepClusterRunning : null,
   });

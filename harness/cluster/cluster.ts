@@ -10,7 +10,7 @@ import type {
   StateHash,
   UnsupportedFeatures,
 } from "../ledger/index.ts";
-import type { Capability, Machine, Node, Substrate } from "../machine/index.ts";
+import type { Capability, KubeContext, Machine, Node, Substrate } from "../machine/index.ts";
 import type { Watches } from "./watches.ts";
 
 /** Describes and provisions one kind of cluster. */
@@ -34,6 +34,8 @@ export interface System {
   readonly needs: readonly Capability[];
   /** Container images to pull if they are missing. Default: none. */
   readonly images?: readonly string[];
+  /** Set if `--context` can put this cluster on the user's own Kubernetes. Lists the faults that work on it. */
+  readonly existingCluster?: { readonly faults: readonly string[] };
   /** The names of all nodes, including spare machines that run no member at first. */
   readonly nodeNames: readonly string[];
   /** The names of the nodes that run a cluster member when the drill starts. */
@@ -79,6 +81,8 @@ export interface CommandLines {
 
 export interface ProvisionOptions {
   readonly substrate: Substrate;
+  /** The user's own Kubernetes cluster, if she has allowed drills on it. */
+  readonly context?: KubeContext | undefined;
   readonly run: RunContext;
   readonly recorder: Recorder;
   /** Paths of the required programs, by name. */

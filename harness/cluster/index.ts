@@ -11,6 +11,7 @@ export { etcd, type EtcdOptions } from "./etcd/etcd.ts";
 export * from "./etcd/roles.ts";
 export { hypershift } from "./hypershift/hypershift.ts";
 export { rke, type RkeOptions } from "./rke/rke.ts";
+export { statefulSet, type StatefulSetOptions } from "./statefulset/statefulset.ts";
 export { openStoreFolder, type OpenedFolder } from "./open-store-folder.ts";
 export { hashValue, nodesByName, readProcessLog, ROLE_VARIABLE, stopMember, variablePrefix } from "./members.ts";
 export * from "./probes.ts";

@@ -79,6 +79,9 @@ export function defineDrill(definition: DrillDefinition): Omit<Drill, "id"> {
   const unknownNode = fields.fault.nodes?.find((node) => !cluster.nodeNames.includes(node));
   if (unknownNode !== undefined)
     throw badInput(`defineDrill: fault: ${unknownName("node", unknownNode, cluster.nodeNames)}`);
+  const faults = cluster.existingCluster?.faults;
+  if (faults?.includes(fields.fault.id) === false)
+    throw badInput(`defineDrill: fault: ${fields.fault.id} needs the members' machines. Use ${faults.join(" or ")}.`);
   const hasNoRunbook = fields.runbook === null;
   return {
     case: null,

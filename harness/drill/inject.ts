@@ -1,11 +1,10 @@
 /** Picks the members to hit, checks that the fault's symptoms are absent, injects it, and checks that they appear. */
-import type { OldData } from "../fault/index.ts";
+import type { ArmedFault } from "../fault/index.ts";
 import { faultOf } from "./plan.ts";
 import { statusesOf, type Context } from "./stage.ts";
 
 /** A fault that has been injected. Disposing it releases its resources. */
-export interface InjectedFault extends AsyncDisposable {
-  readonly oldData: OldData | null;
+export interface InjectedFault extends AsyncDisposable, Pick<ArmedFault, "observe" | "oldData"> {
   /**
    * Resolves when a temporary fault has ended, or at once if the fault is permanent.
    * @throws any error from ending the fault, or the run's abort reason.
@@ -43,5 +42,6 @@ export async function injectFault(ctx: Context): Promise<InjectedFault> {
   cleanup.defer(() => liftTimerController.abort());
   // Wait for the symptom probes if the runbook could otherwise start before they have confirmed the fault.
   if ((plan.detection.kind === "none" || fault.hasSlowSymptoms === true) && drill.runbook !== null) await probesDone;
-  return Object.assign(cleanup.move(), { oldData: armedFault.oldData, ended: async () => liftDone });
+  const { observe, oldData } = armedFault;
+  return Object.assign(cleanup.move(), { observe, oldData, ended: async () => liftDone });
 }

@@ -67,6 +67,7 @@ function drillSpecOf(drill: Drill, control: ControlPlan, load: DrillSpec["load"]
     control: control.kind,
     hasRunbook: drill.runbook !== null,
     symptoms: drill.fault.symptoms,
+    hasDamageProbe: drill.fault.hasDamageProbe === true,
     selfHealing,
     harm: "kind" in expectedHarm ? expectedHarm : null,
     membership: expectedMembership(drill, control),

@@ -3,7 +3,7 @@ import { DrillError, messageOf, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, LedgerFeed, Recorder } from "../ledger/index.ts";
 import type { Runbook } from "../runbook/index.ts";
 import type { Substrate } from "../machine/index.ts";
-import { startProbes, type Cluster } from "../cluster/index.ts";
+import { startProbes, type Cluster, type ProvisionOptions } from "../cluster/index.ts";
 import { startLoad, startWatchers, startWorkload } from "../workload/index.ts";
 import { assertSteadyBeforeFault, awaitSteady } from "./convergence.ts";
 import type { Drill } from "./drill.ts";
@@ -20,7 +20,7 @@ import { watchSecondCluster } from "./second-cluster.ts";
 import { enterPhase, currentMembers, type Context } from "./stage.ts";
 import { tryUpgrade } from "./upgrade.ts";
 
-export interface RunDrillOptions extends PlanOptions {
+export interface RunDrillOptions extends PlanOptions, Pick<ProvisionOptions, "context"> {
   readonly run: RunContext;
   readonly ledger: Recorder & LedgerFeed;
   readonly openSubstrate: () => Promise<Substrate>;
@@ -60,7 +60,7 @@ function flattenErrors(error: unknown): readonly unknown[] {
 }
 
 async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> {
-  const { run, ledger, programs, settings, control, runbook } = options;
+  const { context, run, ledger, programs, settings, control, runbook } = options;
   const plan = judgementPlan(drill, options);
 
   enterPhase(options, "preflight");
@@ -69,7 +69,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   enterPhase(options, "provision");
   await using _cpuMonitor = watchProcessorWait(options);
   await using substrate = await options.openSubstrate();
-  await using cluster = await drill.system.provision({ substrate, run, recorder: ledger, programs });
+  await using cluster = await drill.system.provision({ substrate, run, recorder: ledger, programs, context });
   const ctx: Context = { drill, settings, plan, cluster, run, ledger };
   await using probes = startProbes({ ...ctx, recorder: ledger });
   // Record the teardown phase even after an early exit, so that the recovery is not blamed for stopping the processes.
@@ -116,6 +116,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
 
   let survivedRestart = false;
   if (convergence.steady) {
+    await fault.observe("recovered");
     enterPhase(ctx, "rolling-restart");
     survivedRestart = await restartEveryMember(ctx);
     await readBack(ctx, "after-restart");

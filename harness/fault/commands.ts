@@ -1,6 +1,6 @@
 /** A fault that is defined by shell commands, for example to simulate a human mistake. */
 import { millisecondsOf, type Duration } from "../core/index.ts";
-import { defineFault, type Fault, type Probe } from "./define-fault.ts";
+import { defineFault, type Fault, type Observation, type Probe, type ProbeContext } from "./define-fault.ts";
 import { eventually } from "./probes.ts";
 import { runOn } from "./steps.ts";
 import { chooseTargets, effectOf, type ChosenTargets, type Targets } from "./targets.ts";
@@ -13,24 +13,27 @@ export interface CommandsOptions {
   readonly run: string;
   /** A read-only command that confirms the fault: on each of `targets`, it must fail before `run` and succeed after. */
   readonly symptom: string;
-  /** How long the symptom may take to appear. Default: `5s`, enough for two elections. */
+  /** A read-only command that must succeed on each of `targets` after the recovery. Default: none. */
+  readonly repaired?: string;
+  /** How long `symptom` and `repaired` may take to succeed. Default: `5s`, enough for two elections. */
   readonly within?: Duration;
 }
 
 const TIMEOUT_MS = 120_000;
 
 /** A fault that runs a shell command on the members in `targets`. Services that start or stop count as its effect. */
-export function commands({ effect, run, symptom, targets, within = "5s" }: CommandsOptions): Fault {
-  const checkSymptom: Probe<ChosenTargets> = async ({ nodes }, context) =>
+export function commands({ effect, repaired, run, symptom, targets, within = "5s" }: CommandsOptions): Fault {
+  /** Before the fault, the command must fail on every node. Afterwards, it must succeed on every node. */
+  const succeeds = async (command: string, { nodes }: ChosenTargets, context: ProbeContext): Promise<Observation> =>
     eventually(context, millisecondsOf(within), async () => {
       const options = { signal: context.run.signal, timeoutMs: TIMEOUT_MS, output: () => {} };
       const exitCodes = await Promise.all(
         nodes.map(async ({ machine }) => {
           await using shell = await machine.openSession({});
-          return (await shell.run(symptom, options)).exitCode;
+          return (await shell.run(command, options)).exitCode;
         }),
       );
-      const detail = `\`${symptom}\`: ${nodes.map(({ name }, i) => `exit ${exitCodes[i]} on ${name}`).join(", ")}`;
+      const detail = `\`${command}\`: ${nodes.map(({ name }, i) => `exit ${exitCodes[i]} on ${name}`).join(", ")}`;
       // An exit code of 126 or above means that the program could not run or was killed.
       if (exitCodes.some((code) => code === null || code >= 126)) return { seen: null, detail };
       return {
@@ -38,6 +41,10 @@ export function commands({ effect, run, symptom, targets, within = "5s" }: Comma
         detail,
       };
     });
+  const damage: Probe<ChosenTargets> = async (chosen, context) => {
+    const { detail, seen } = await succeeds(repaired ?? "", chosen, context);
+    return { seen: seen === null ? null : !seen, detail };
+  };
   return defineFault({
     id: "commands",
     effect: effectOf(targets, effect),
@@ -48,7 +55,8 @@ export function commands({ effect, run, symptom, targets, within = "5s" }: Comma
       for (const { machine } of cluster.nodes) attributionScope.use(machine.attributeShellsTo?.("fault"));
       await Promise.all(nodes.map(async ({ machine }) => runOn(machine, run, { signal, timeoutMs: TIMEOUT_MS })));
     },
-    symptoms: { "symptom-command-succeeds": checkSymptom },
+    symptoms: { "symptom-command-succeeds": async (chosen, context) => succeeds(symptom, chosen, context) },
+    damage: repaired === undefined ? undefined : damage,
     hasSlowSymptoms: true,
   });
 }

@@ -3,7 +3,14 @@
  * a runbook cannot know which fault was injected.
  */
 import { messageOf, type RunContext } from "../core/index.ts";
-import type { FaultEntry, LedgerFeed, MemberStatus, Recorder, RecoveryPointPlan } from "../ledger/index.ts";
+import type {
+  FaultEntry,
+  LedgerFeed,
+  MemberStatus,
+  Recorder,
+  RecoveryPointPlan,
+  WitnessEntry,
+} from "../ledger/index.ts";
 import type { Capability } from "../machine/index.ts";
 import type { Cluster, RoleBinder } from "../cluster/index.ts";
 import { assertRoleUnchanged, type ChosenTargets } from "./targets.ts";
@@ -15,6 +22,8 @@ export interface Fault {
   readonly effect: string;
   /** The names of the fault's observable effects. Each must be absent before the injection and present after it. */
   readonly symptoms: readonly string[];
+  /** Whether the fault leaves damage that a cluster can serve with. Such damage is probed after the recovery. */
+  readonly hasDamageProbe?: boolean;
   /** The capabilities that the test environment must have, or else the drill is skipped. Default: none. */
   readonly needs?: readonly Capability[];
   /** Why the stopped members cannot simply be restarted, if so. `--controls` then skips its `restart-only` run. */
@@ -64,8 +73,8 @@ export interface ArmedFault extends AsyncDisposable {
   readonly temporary: TemporaryFault | null;
   /** Injects the fault. Records `injecting` in the ledger before the first change, and `injected` after the last. */
   inject(): Promise<void>;
-  /** Probes each symptom once and records the result. Probe errors are recorded, not thrown. */
-  observe(when: "before" | "after"): Promise<void>;
+  /** Probes each symptom, or once `recovered` the damage, and records the result. Errors are recorded, not thrown. */
+  observe(when: ProbeContext["when"]): Promise<void>;
 }
 
 /** A fault that ends after a set time. */
@@ -102,13 +111,13 @@ export interface Observation {
 }
 
 export interface ProbeContext extends FaultContext {
-  readonly when: "before" | "after";
+  readonly when: WitnessEntry["when"];
 }
 
 /** Checks for one symptom without relying on the code that injected the fault. May throw if the check cannot run. */
 export type Probe<T = Pick<ChosenTargets, "nodes">> = (targets: T, context: ProbeContext) => Promise<Observation>;
 
-export interface FaultDefinition<T extends ChosenTargets> extends Omit<Fault, "arm" | "symptoms"> {
+export interface FaultDefinition<T extends ChosenTargets> extends Omit<Fault, "arm" | "hasDamageProbe" | "symptoms"> {
   /** Chooses the target nodes, and gathers any state that the injection and the probes need. Must not break anything. */
   readonly choose: (context: FaultContext) => T | Promise<T>;
   /** Affected resources, one per line, printed before the injection. */
@@ -124,16 +133,18 @@ export interface FaultDefinition<T extends ChosenTargets> extends Omit<Fault, "a
   readonly oldData?: (targets: T) => OldData;
   /** Probes by symptom name. Each symptom must be absent before the injection and present after it. */
   readonly symptoms: Readonly<Record<string, Probe<T>>>;
+  /** Looks for damage that the runbook must repair, although the cluster is steady with it. Default: none. */
+  readonly damage?: Probe<T> | undefined;
 }
 
 export function defineFault<T extends ChosenTargets>(fault: FaultDefinition<T>): Fault {
-  const symptoms = Object.keys(fault.symptoms);
-  return { ...fault, symptoms, arm: async (context) => armFault(fault, await fault.choose(context), context) };
+  const arm: Fault["arm"] = async (context) => armFault(fault, await fault.choose(context), context);
+  return { ...fault, symptoms: Object.keys(fault.symptoms), hasDamageProbe: fault.damage !== undefined, arm };
 }
 
 function armFault<T extends ChosenTargets>(fault: FaultDefinition<T>, selection: T, context: FaultContext): ArmedFault {
   const { recorder, run } = context;
-  const { id, inject, temporary = null, lift, liftedAtExit = false, oldData, ready, symptoms } = fault;
+  const { damage, id, inject, temporary = null, lift, liftedAtExit = false, oldData, ready, symptoms } = fault;
   const targets = selection.nodes.map(({ name }) => name);
   const blastRadius = fault.blastRadius(selection);
   const recordEvent = (event: FaultEntry["event"]): void => {
@@ -169,7 +180,8 @@ function armFault<T extends ChosenTargets>(fault: FaultDefinition<T>, selection:
     },
     observe: async (when) => {
       const probeContext = { ...context, when };
-      await Promise.all(Object.entries(symptoms).map(async ([name, probe]) => observe(name, probe, probeContext)));
+      const probes = Object.entries(when === "recovered" ? { damage } : symptoms);
+      await Promise.all(probes.map(async ([name, probe]) => probe && observe(name, probe, probeContext)));
     },
     [Symbol.asyncDispose]: async () => void (liftedAtExit && (await lift?.(selection))),
   };

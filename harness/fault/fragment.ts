@@ -1,6 +1,6 @@
 /** Fragments the databases by writing, deleting and compacting. Causes no outage. */
-import type { Attempt } from "../cluster/index.ts";
-import { defineFault, type Fault } from "./define-fault.ts";
+import type { Attempt, ClusterNode } from "../cluster/index.ts";
+import { defineFault, type Fault, type ProbeContext } from "./define-fault.ts";
 import {
   targetAllMembers,
   LARGE_VALUE_BYTES,
@@ -9,6 +9,7 @@ import {
   openMemberClient,
   putLargeValue,
 } from "./client-writes.ts";
+import { onEveryNode } from "./probes.ts";
 import { injectionError, runOn } from "./steps.ts";
 
 const COMPACT_TIMEOUT_MS = 60_000;
@@ -45,25 +46,27 @@ export function fragment({ freeBytes }: { readonly freeBytes: number }): Fault {
       }
     },
     symptoms: {
-      // Checks that less than half of each database file is in use, as reported by `etcdctl endpoint status`.
-      "databases-are-mostly-free": async ({ nodes }, { run }) => {
-        const options = { signal: run.signal, timeoutMs: STATUS_TIMEOUT_MS };
-        const replies = nodes.map(async ({ machine }) =>
-          runOn(machine, "etcdctl endpoint status --write-out=json", options),
-        );
-        const statusJson = (await Promise.all(replies)).join("");
-        const [sizes, usedSizes] = [numbersIn(statusJson, "dbSize"), numbersIn(statusJson, "dbSizeInUse")];
-        if (sizes.length !== nodes.length || usedSizes.length !== nodes.length)
-          return { seen: null, detail: `${sizes.length} of ${nodes.length} members reported their sizes` };
-        const usedFractions = sizes.map((size, index) => (usedSizes[index] ?? size) / size);
-        const usageTexts = usedFractions.map((share, index) => `${Math.round(share * 100)} % of ${sizes[index]} bytes`);
-        return { seen: usedFractions.every((share) => share < 0.5), detail: `in use: ${usageTexts.join(", ")}` };
-      },
+      "databases-are-mostly-free": onEveryNode(async (node, context) => {
+        const { detail, free, size } = await databaseSize(node, context);
+        return { seen: free > size / 2, detail };
+      }),
+    },
+    // Half of `freeBytes` is far more than the workload frees during a drill.
+    damage: async ({ nodes }, context) => {
+      const sizes = await Promise.all(nodes.map(async (node) => databaseSize(node, context)));
+      const details = sizes.map(({ detail }, index) => `${nodes[index]?.name}: ${detail}`);
+      return { seen: sizes.some(({ free }) => free > freeBytes / 2), detail: details.join(", ") };
     },
   });
 }
 
-/** Extracts a numeric field for each endpoint, in order. etcdctl 3.7 may quote 64-bit numbers. */
-function numbersIn(json: string, field: string): readonly number[] {
-  return [...json.matchAll(new RegExp(`"${field}":\\s*"?(\\d+)`, "g"))].map(([, digits]) => Number(digits));
+/** Returns the size of a member's database file and of its free pages, in bytes. @throws if etcd reports none. */
+async function databaseSize({ machine }: ClusterNode, { run }: ProbeContext) {
+  const options = { signal: run.signal, timeoutMs: STATUS_TIMEOUT_MS };
+  const json = await runOn(machine, "etcdctl endpoint status --write-out=json", options);
+  // etcdctl 3.7 may quote 64-bit numbers.
+  const numberOf = (field: string): number => Number(new RegExp(`"${field}":\\s*"?(\\d+)`).exec(json)?.[1]);
+  const [size, free] = [numberOf("dbSize"), numberOf("dbSize") - numberOf("dbSizeInUse")];
+  if (Number.isNaN(free)) throw new Error(`${machine.name} reports no database size`);
+  return { size, free, detail: `${(free / 1e6).toFixed(1)} of ${(size / 1e6).toFixed(1)} MB are free pages` };
 }

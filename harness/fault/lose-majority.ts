@@ -186,7 +186,7 @@ interface SurvivorLagControl {
   pause(): Promise<void>;
   resume(): Promise<void>;
   /** Checks whether the survivor lacks a write: a fresh one (`before`), or one made during the pause (`after`). */
-  observe(when: "before" | "after"): Promise<Observation>;
+  observe(when: ProbeContext["when"]): Promise<Observation>;
 }
 
 /** Returns the steps that make the survivor lag behind `runningPeer`. Nothing happens until they are called. */

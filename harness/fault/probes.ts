@@ -17,7 +17,7 @@ export async function eventually(
   probe: () => Promise<Observation>,
 ): Promise<Observation> {
   let lastResult: Observation = { seen: null, detail: "" };
-  await waitUntil(run, when === "after" ? withinMs : 0, async () => (lastResult = await probe()).seen === true);
+  await waitUntil(run, when === "before" ? 0 : withinMs, async () => (lastResult = await probe()).seen === true);
   return lastResult;
 }
 

@@ -34,6 +34,7 @@ export interface DrillSpec {
   readonly control: ControlPlan["kind"];
   readonly hasRunbook: boolean;
   readonly symptoms: readonly string[];
+  readonly hasDamageProbe: boolean;
   /** Why the cluster should recover without a runbook. Null if it should stay down. */
   readonly selfHealing: string | null;
   /** The runbook's expected effect on a healthy cluster; null if the runbook needs the fault in order to run. */

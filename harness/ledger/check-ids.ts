@@ -38,6 +38,7 @@ export const CHECK_IDS = [
   "configuration-kept",
   "survives-rolling-restart",
   "watches-told",
+  "damage-repaired",
   "no-fatal-log-line",
   "old-data-cannot-rejoin",
   "can-be-upgraded",

@@ -267,7 +267,8 @@ export const ENTRIES = {
     /** One observation of a symptom of the fault, made independently of the code that injected the fault. */
     witness: {
       sentAtMs: atMs,
-      when: z.enum(["before", "after"]),
+      /** Before or after the injection. `recovered` marks the search for damage that the runbook left. */
+      when: z.enum(["before", "after", "recovered"]),
       /** The symptom's name, e.g. `survivor-has-no-leader`. */
       symptom: text,
       /** Whether the symptom was present. Null if the observation failed. */

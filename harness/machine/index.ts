@@ -2,6 +2,7 @@
 export type * from "./substrate.ts";
 export {
   engineEnvironment,
+  gatewayOf,
   makeRunNetwork,
   RUN_LABEL,
   removeContainer,
@@ -9,6 +10,7 @@ export {
   type EngineAddress,
   type DockerNetwork,
 } from "./containers/engine.ts";
+export * from "./containers/kube-context.ts";
 export { absentInNamespaces, CAPABILITIES, type AbsentCapability, type Capability } from "./capabilities.ts";
 export { processIds, readProc, readProcList } from "./process/labelled-processes.ts";
 export * from "./process/process-log.ts";

@@ -17,6 +17,7 @@ rm -rf /var/lib/containerd
 systemctl start containerd kubelet`,
     symptom: `[ "$(crictl images --output=json | jq '.images | length')" = 0 ] &&
 journalctl --unit=kubelet --output=cat | grep -q 'no basic auth credentials'`,
+    repaired: `test "$(crictl ps --quiet --name 'kube-(scheduler|controller-manager)' | wc -l)" = 2`,
     within: "60s",
   }),
   preparation: leaderAndFollowers,

@@ -80,15 +80,13 @@ async function provisionDeckhouse(
   { masters, privateRegistry = false, quotaBytes }: DeckhouseOptions,
   { programs, recorder, run, substrate }: ProvisionOptions,
 ): Promise<Cluster> {
-  const { engine } = substrate;
-  if (engine === null)
-    throw new DrillError("environment", "provision", "kind needs a Docker engine: --substrate docker");
   const extraArgs = quotaBytes === undefined ? {} : { "quota-backend-bytes": String(quotaBytes) };
   const config = {
     kubeadmConfigPatches: [JSON.stringify({ kind: "ClusterConfiguration", etcd: { local: { extraArgs } } })],
     containerdConfigPatches: privateRegistry ? [REGISTRY_HOSTS_PATCH] : [],
   };
-  const cluster = await createKindCluster({ config, controlPlanes: masters, engine, programs, run });
+  const cluster = await createKindCluster({ config, controlPlanes: masters, engine: substrate.engine, programs, run });
+  const { engine } = cluster;
   const d8Path = join(run.workDir, "d8");
   await writeFile(d8Path, D8_SCRIPT, { mode: 0o755 });
   const workstationPrograms = { d8: d8Path, kubectl: programs["kubectl"] ?? "" };

@@ -87,7 +87,7 @@ async function provision(workloadKind: HostedEtcdOptions["workloadKind"], option
 }
 
 /** Packs etcd, etcd-druid and their tools into an image and loads it into the kind node. Docker stores no copy. */
-async function loadImage({ cluster, engine, run }: Host, programs: ProvisionOptions["programs"]): Promise<void> {
+async function loadImage({ cluster, run }: Host, programs: ProvisionOptions["programs"]): Promise<void> {
   const folder = join(cluster.rootDir, "image");
   mkdirSync(folder);
   const tar = async (archive: string, args: readonly string[]): Promise<unknown> =>
@@ -106,7 +106,7 @@ async function loadImage({ cluster, engine, run }: Host, programs: ProvisionOpti
   for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), JSON.stringify(content));
   await tar("image.tar", ["layer.tar", ...Object.keys(files)]);
   const importCommand = ["ctr", "--namespace=k8s.io", "images", "import", "/image/image.tar"];
-  await runDocker(engine, ["exec", cluster.containerId, ...importCommand]);
+  await runDocker(cluster.engine, ["exec", cluster.containerId, ...importCommand]);
 }
 
 /** Installs the CRDs, permissions and webhook rules from etcd-druid's Helm chart, without running Helm. */

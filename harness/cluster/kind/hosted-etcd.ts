@@ -3,7 +3,7 @@ import { generateKeyPairSync } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { DrillError, formatMs } from "../../core/index.ts";
-import type { EngineAddress, Machine } from "../../machine/index.ts";
+import type { Machine } from "../../machine/index.ts";
 import type { Authority } from "../authority.ts";
 import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
 import { etcdCluster } from "../etcd/etcd-cluster.ts";
@@ -62,7 +62,6 @@ export function hostedEtcd(
 /** A kind cluster, and the namespace in it where the etcd under test and its API servers run as pods. */
 export interface Host extends Pick<ProvisionOptions, "recorder" | "run"> {
   readonly cluster: KindCluster;
-  readonly engine: EngineAddress;
   readonly namespace: string;
   readonly workstation: Machine;
   readonly authority: Authority;
@@ -80,10 +79,7 @@ export async function createHost(
   namespace: string,
   tools: Readonly<Record<string, string>> = {},
 ): Promise<Host> {
-  const { engine } = substrate;
-  if (engine === null)
-    throw new DrillError("environment", "provision", "kind needs a Docker engine: --substrate docker");
-  const cluster = await createKindCluster({ run, programs, engine });
+  const cluster = await createKindCluster({ run, programs, engine: substrate.engine });
   const workstation = await substrate.createWorkstation({
     name: "workstation",
     programs: { kubectl: programs["kubectl"] ?? "", ...tools },
@@ -94,7 +90,7 @@ export async function createHost(
     return cluster.kubectl(["apply", `--namespace=${namespace}`, "-f", "-"], text);
   };
   return {
-    ...{ cluster, engine, namespace, workstation, recorder, run, apply },
+    ...{ cluster, namespace, workstation, recorder, run, apply },
     authority: await (await import("../authority.ts")).makeAuthority("etcd-ca"),
     applyFile: async (file, values = {}) =>
       apply(readFileSync(file, "utf8").replaceAll(/\$\{(\w+)\}/g, (text, name: string) => values[name] ?? text)),
@@ -201,7 +197,7 @@ export async function startApiServers(
 
 /** Builds a Secret with `ca.crt` and a new server and client certificate (`tls.crt`, `tls.key`) for `addresses`. */
 export async function tlsSecret(
-  { authority }: Host,
+  { authority }: Pick<Host, "authority">,
   name: string,
   addresses: readonly string[],
   otherFiles: object = {},
@@ -224,10 +220,15 @@ async function expose({ cluster, namespace }: Host, pods: readonly string[], por
 }
 
 /** Deletes an etcd pod, and waits until its StatefulSet has recreated it with the same volume and etcd runs again. */
-async function restartPod(name: string, { cluster, namespace }: Host, processes: PodProcesses): Promise<void> {
+export async function restartPod(
+  name: string,
+  { cluster, namespace }: { readonly cluster: Pick<KindCluster, "kubectl">; readonly namespace: string },
+  processes: PodProcesses,
+): Promise<void> {
+  const oldPid = processes.pidOf(name);
   processes.markDeleted(name, "harness");
   await cluster.kubectl(["delete", "pod", `--namespace=${namespace}`, name]);
-  for (const deadlineMs = performance.now() + RESTART_TIMEOUT_MS; processes.pidOf(name) === null;) {
+  for (const deadlineMs = performance.now() + RESTART_TIMEOUT_MS; [null, oldPid].includes(processes.pidOf(name));) {
     if (performance.now() > deadlineMs)
       throw new DrillError(
         "environment",

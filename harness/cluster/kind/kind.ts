@@ -27,7 +27,8 @@ const KUBECTL_TIMEOUT_MS = 180_000;
 
 export interface KindOptions {
   readonly run: RunContext;
-  readonly engine: EngineAddress;
+  /** Null if the drill runs without Docker, which kind refuses. */
+  readonly engine: EngineAddress | null;
   readonly programs: Readonly<Record<string, string>>;
   /** The number of control plane nodes. Default: 1. */
   readonly controlPlanes?: number;
@@ -55,6 +56,7 @@ export interface KindNode {
  */
 export interface KindCluster extends KindNode {
   readonly nodes: readonly KindNode[];
+  readonly engine: EngineAddress;
   readonly network: DockerNetwork;
   readonly kubeconfig: string;
   kubectl(args: readonly string[], input?: string): Promise<string>;
@@ -75,6 +77,8 @@ export async function createKindCluster({
   programs,
   run,
 }: KindOptions): Promise<KindCluster> {
+  if (engine === null)
+    throw new DrillError("environment", "provision", "kind needs a Docker engine: --substrate docker");
   const folder = join(run.workDir, "kind");
   await mkdir(folder, { recursive: true, mode: 0o700 });
   // Use a hash of the run id, because host names have at most 63 characters.
@@ -156,6 +160,7 @@ exec flock --shared "$0" "$docker" "\${args[@]}"
   return {
     ...firstNode,
     nodes,
+    engine,
     network,
     kubeconfig,
     kubectl: async (args, input) => runTool("kubectl", args, KUBECTL_TIMEOUT_MS, input),

@@ -1,4 +1,4 @@
-/** Checks for problems after the recovery: a panic, an old member that rejoins, or a failing upgrade. */
+/** Checks for problems after the recovery: damage that remains, a panic, an old member that rejoins, or a failing upgrade. */
 import { unique } from "../../core/index.ts";
 import type { ClusterProbeEntry, EntryOf, MemberStatus, OldDataEntry } from "../../ledger/index.ts";
 import { restartEndEntry, statusOf } from "../../measure/index.ts";
@@ -18,6 +18,22 @@ import { gapOfRestart, type Gap, type DataGap } from "../gaps.ts";
 import { quietPeriodsEndMs, quietPeriods } from "./quiet-periods.ts";
 
 export const AFTER_RECOVERY_CHECKS = {
+  /** Applies to faults that a cluster can serve with, such as a fragmented database. */
+  "damage-repaired": {
+    proves: "The fault's damage is gone after the recovery.",
+    reason: "A fragmented etcd serves every request, so a runbook that defragments nothing passes all other checks.",
+    source: "https://etcd.io/docs/v3.6/op-guide/maintenance/",
+    parameters: ({ hasDamageProbe }) => (hasDamageProbe ? {} : null),
+    judge: ({ all, timeline }) => {
+      if (timeline.steadyAgainSinceMs === null) return notRecoveredResult();
+      const { detail = "no probe ran", seen = null } = all("witness").find(({ when }) => when === "recovered") ?? {};
+      if (seen === null) return inconclusive(`It is not known whether the damage is repaired: ${detail}.`);
+      return seen
+        ? failed(`The cluster serves, but the damage remains: ${detail}.`)
+        : passed(`The damage is repaired: ${detail}.`);
+    },
+  },
+
   /** Only log lines written after the recovery count. If a line's time is uncertain, the check is inconclusive. */
   "no-fatal-log-line": {
     proves: "No member logged a fatal error or a panic between convergence and the end of the drill.",

@@ -115,6 +115,11 @@ const SUBNET_PREFIX = "198.18";
 /** How many random subnets to try, since other runs may already use some. */
 const MAX_SUBNET_ATTEMPTS = 20;
 
+/** The host's own address on the run's network that contains `address`. */
+export function gatewayOf(address: string): string {
+  return address.replace(/\d+$/, "254");
+}
+
 /** Creates a Docker network on a free subnet. With `isInternal`, the network has no route to the outside. */
 export async function makeRunNetwork(
   engine: EngineAddress,
@@ -126,8 +131,9 @@ export async function makeRunNetwork(
     // Ignore the run's seed here, so that concurrent runs with the same seed pick different subnets.
     const subnet = `${SUBNET_PREFIX}.${randomInt(256)}`;
     try {
-      await runDocker(engine, [...createArgs, "--subnet", `${subnet}.0/24`, "--gateway", `${subnet}.254`, name]);
-      return { name, harnessAddress: `${subnet}.254`, address: (number) => `${subnet}.${number}` };
+      const harnessAddress = gatewayOf(`${subnet}.0`);
+      await runDocker(engine, [...createArgs, "--subnet", `${subnet}.0/24`, "--gateway", harnessAddress, name]);
+      return { name, harnessAddress, address: (number) => `${subnet}.${number}` };
     } catch (error) {
       if (attempt === MAX_SUBNET_ATTEMPTS || !/overlap/i.test(messageOf(error))) throw error;
     }

@@ -7,6 +7,12 @@ import { z } from "zod";
 import { DrillError, messageOf, tryOr } from "../../core/index.ts";
 import type { ResidueEntry } from "../../ledger/index.ts";
 import { listRunResources, removeRunResources, type EngineAddress } from "../containers/engine.ts";
+import {
+  listRunNamespaces,
+  openKubeContext,
+  removeRunNamespaces,
+  type KubeContext,
+} from "../containers/kube-context.ts";
 import { cgroupsOfRun, removeCgroup } from "../namespaces/group.ts";
 import {
   childrenOf,
@@ -35,6 +41,8 @@ const RUN_ENTRY_SCHEMA = z.object({
   kept: z.boolean(),
   /** The Docker engine, with `host` in the format of DOCKER_HOST. Null without Docker. */
   engine: z.object({ host: z.string().nullable() }).nullable(),
+  /** The user's own Kubernetes cluster, if the run has a namespace there. */
+  context: z.object({ name: z.string(), kubeconfig: z.string() }).optional(),
 });
 type RunEntry = z.infer<typeof RUN_ENTRY_SCHEMA>;
 
@@ -55,8 +63,9 @@ export async function registerRun(run: {
   readonly runId: string;
   readonly workerPid: number;
   readonly engine: EngineAddress | null;
+  readonly context?: KubeContext | undefined;
 }): Promise<void> {
-  const { runId, workerPid } = run;
+  const { context, runId, workerPid } = run;
   const owner = identityOf(process.pid);
   if (owner === null) throw new DrillError("environment", "registry", "this process cannot find itself in /proc");
   const folder = runFolder(runId);
@@ -65,7 +74,8 @@ export async function registerRun(run: {
     throw new DrillError("harness", "registry", `cannot register run ${runId}: ${messageOf(cause)}`, { cause });
   });
   const engine = run.engine && { host: run.engine.host };
-  await writeEntry({ runId, machine: hostIdentity(), owner, worker: identityOf(workerPid), kept: false, engine });
+  const worker = identityOf(workerPid);
+  await writeEntry({ runId, machine: hostIdentity(), owner, worker, kept: false, engine, context });
 }
 
 export async function unregisterRun(runId: string): Promise<void> {
@@ -135,6 +145,7 @@ export async function cleanRun(runId: string): Promise<readonly string[]> {
   }
   const engine = await engineOf(runId);
   if (engine !== null) removedItems.push(...(await removeRunResources(engine, runId)));
+  if (entry?.context) removedItems.push(...(await removeRunNamespaces(await openKubeContext(entry.context), runId)));
   await unregisterRun(runId).catch((cause: unknown) => {
     throw new DrillError("environment", "clean", `${folder} cannot be removed: ${messageOf(cause)}`, { cause });
   });
@@ -161,6 +172,16 @@ async function inDocker(runId: string): Promise<readonly string[]> {
     return [...containers.map((name) => `container ${name}`), ...networks.map((name) => `network ${name}`)];
   } catch (error) {
     return [`containers may be left: ${messageOf(error)}`];
+  }
+}
+
+async function inKubernetes(runId: string): Promise<readonly string[]> {
+  const context = (await readEntry(runId))?.context;
+  try {
+    const names = context ? await listRunNamespaces(await openKubeContext(context), runId) : [];
+    return names.map((name) => `namespace ${name}`);
+  } catch (error) {
+    return [`a namespace may be left: ${messageOf(error)}`];
   }
 }
 
@@ -192,7 +213,11 @@ async function diskUsage(folder: string): Promise<number> {
 export async function auditResidue(runId: string): Promise<Omit<ResidueEntry, "kind" | "atMs">> {
   return {
     audited: true,
-    processes: [...labelledProcesses(runId).map(formatProcess), ...(await inDocker(runId))],
+    processes: [
+      ...labelledProcesses(runId).map(formatProcess),
+      ...(await inDocker(runId)),
+      ...(await inKubernetes(runId)),
+    ],
     folders: [workDirOf(runId), ...cgroupsOfRun(runId)].filter((path) => existsSync(path)),
   };
 }

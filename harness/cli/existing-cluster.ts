@@ -1,0 +1,101 @@
+/** `run --context`: probes the user's own Kubernetes cluster without changing it, and checks the opt-in to drill there. */
+import { homedir } from "node:os";
+import { resolve } from "node:path";
+import { AuthorizationV1Api, StorageV1Api, VersionApi } from "@kubernetes/client-node";
+import { badInput, exitCodeOf, finishesWithin, formatMs, messageOf, systemClock } from "../core/index.ts";
+import { openKubeContext, type KubeClient, type KubeContext } from "../machine/index.ts";
+import type { RunOptions } from "./request.ts";
+import { printable, type OutputStream, type Terminal } from "./terminal.ts";
+
+const PROBE_TIMEOUT_MS = 15_000;
+
+/** What a drill does with the context's rights, as `VERB RESOURCE[/SUBRESOURCE][.GROUP]`. */
+const REQUIRED_RIGHTS = [
+  ...["create", "list", "delete"].map((verb) => `${verb} namespaces`),
+  ...["statefulsets.apps", "rolebindings.rbac.authorization.k8s.io"].map((resource) => `create ${resource}`),
+  ...["secrets", "serviceaccounts/token", "pods/portforward"].map((resource) => `create ${resource}`),
+];
+
+/** Read-only probes. Each returns what it found, or throws the reason why no drill can run. */
+const PROBES: Readonly<Record<string, (client: KubeClient) => Promise<string>>> = {
+  "API server": async ({ config }) => {
+    if (config.getCurrentCluster()?.proxyUrl !== undefined) throw new Error("proxy-url is not supported");
+    return `Kubernetes ${(await config.makeApiClient(VersionApi).getCode()).gitVersion}`;
+  },
+  nodes: async ({ core }) => {
+    const { items } = await core.listNode();
+    const conditions = items.flatMap(({ status }) => status?.conditions ?? []);
+    const readyCount = conditions.filter(({ status, type }) => type === "Ready" && status === "True").length;
+    if (readyCount === 0) throw new Error(`none of ${items.length} is ready`);
+    return `${readyCount} of ${items.length} ready`;
+  },
+  storage: async ({ config }) => {
+    const { items } = await config.makeApiClient(StorageV1Api).listStorageClass();
+    const defaults = items.filter(
+      ({ metadata }) => metadata?.annotations?.["storageclass.kubernetes.io/is-default-class"] === "true",
+    );
+    const names = defaults.map(({ metadata }) => metadata?.name).join(", ");
+    if (defaults.length === 0) throw new Error("no storage class is the default, so etcd would get no volumes");
+    if (defaults.some(({ reclaimPolicy }) => reclaimPolicy !== "Delete"))
+      throw new Error(`the default class ${names} retains volumes, so they would outlive the drill`);
+    return `default class ${names}`;
+  },
+  rights: async ({ config }) => {
+    const missingRights: string[] = [];
+    for (const right of REQUIRED_RIGHTS) {
+      const [, verb = "", resource = "", subresource = "", group = ""] = /(\w+) (\w+)\/?(\w*)\.?(.*)/.exec(right) ?? [];
+      const body = { spec: { resourceAttributes: { verb, resource, subresource, group } } };
+      const { status } = await config.makeApiClient(AuthorizationV1Api).createSelfSubjectAccessReview({ body });
+      if (status?.allowed !== true) missingRights.push(right);
+    }
+    if (missingRights.length > 0) throw new Error(`the context may not ${missingRights.join(", ")}`);
+    return "sufficient";
+  },
+};
+
+/**
+ * Prints the probes' results. Changes nothing in the cluster.
+ * @returns the context if drills may run there, or else the exit code.
+ * @throws DrillError `usage` for an unknown context, or an opt-in that names another cluster.
+ */
+export async function probeExistingCluster(
+  { allowDestructive, context: name = "" }: RunOptions,
+  { cwd, environment }: Terminal,
+  output: OutputStream,
+): Promise<KubeContext | number> {
+  const files = (environment["KUBECONFIG"] || `${homedir()}/.kube/config`).split(":").filter(Boolean);
+  const context = { name, kubeconfig: files.map((file) => resolve(cwd, file)).join(":") };
+  const client = await openKubeContext(context);
+  const { name: cluster = "", server = "" } = client.config.getCurrentCluster() ?? {};
+  if (allowDestructive !== undefined && allowDestructive !== cluster)
+    throw badInput(
+      `--allow-destructive names ${allowDestructive}, but the context ${name} uses the cluster ${cluster}.`,
+    );
+  const print = (line: string): boolean => output.write(`${printable(line)}\n`);
+  print(`Cluster ${cluster} at ${server}`);
+  const results = await Promise.allSettled(
+    Object.values(PROBES).map(async (probe) => {
+      const finding = probe(client);
+      if (await finishesWithin(systemClock(), finding, PROBE_TIMEOUT_MS)) return finding;
+      throw new Error(`no answer in ${formatMs(PROBE_TIMEOUT_MS)}`);
+    }),
+  );
+  for (const [index, result] of results.entries()) {
+    const [mark, text] = result.status === "fulfilled" ? ["ok    ", result.value] : ["failed", reasonOf(result.reason)];
+    print(`  ${mark}  ${Object.keys(PROBES)[index]}: ${text}`);
+  }
+  if (results.some(({ status }) => status === "rejected")) {
+    print("BROKEN  No drill can run on this cluster. Nothing was changed.");
+    return exitCodeOf("broken");
+  }
+  if (allowDestructive !== undefined) return context;
+  print("SKIPPED  Only the probes ran. Nothing was changed.");
+  print(`To start etcd in a new namespace there, break it and delete it, add: --allow-destructive ${cluster}`);
+  return exitCodeOf("inconclusive");
+}
+
+/** The API's own message if it refused the request, or else the network error. */
+function reasonOf(error: unknown): string {
+  const text = messageOf((error as Error).cause ?? error);
+  return /\\"message\\":\\"(.*?)\\",/.exec(text)?.[1]?.replaceAll("\\", "") ?? text;
+}

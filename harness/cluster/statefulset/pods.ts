@@ -1,0 +1,88 @@
+/** Tracks etcd pods through the Kubernetes API alone, for clusters whose nodes the harness cannot see. */
+import { spawn, type ChildProcess } from "node:child_process";
+import type { V1Pod } from "@kubernetes/client-node";
+import { DrillError, messageOf } from "../../core/index.ts";
+import { recordedVariable } from "../../ledger/index.ts";
+import { openLogWithStartLine, serviceLogPath, trackProcess } from "../../machine/index.ts";
+import type { KubeClient, TrackedProcess } from "../../machine/index.ts";
+import type { ProvisionOptions } from "../cluster.ts";
+import type { PodProcesses } from "../kind/pod-node.ts";
+
+export interface PodsOptions extends Pick<ProvisionOptions, "recorder" | "run"> {
+  readonly client: KubeClient;
+  readonly namespace: string;
+  /** How to run kubectl in that namespace. */
+  readonly kubectl: { readonly program: string; readonly flags: readonly string[]; readonly env: NodeJS.ProcessEnv };
+}
+
+/** The name of the container and of the process. */
+export const ETCD = "etcd";
+
+const POLL_INTERVAL_MS = 300;
+/** The API reports no PIDs. Numbers above Linux's limit stand in, so that no local process is taken for a member. */
+const PID_MAX = 2 ** 22;
+
+/** Records each start and exit as soon as the kubelet reports it, and copies the logs. Sends no signals. */
+export function watchPods({ client, kubectl, namespace, recorder, run }: PodsOptions): PodProcesses {
+  const runningByPod = new Map<string, TrackedProcess & { readonly containerId: string }>();
+  const seenContainers = new Set<string>();
+  const logFollowers: ChildProcess[] = [];
+  const statusOf = (pod?: V1Pod) => pod?.status?.containerStatuses?.find(({ name }) => name === ETCD);
+
+  const onStart = (node: string, pod: V1Pod, containerId: string): void => {
+    const member = trackProcess({ node, recorder, run }, ETCD, PID_MAX + seenContainers.add(containerId).size);
+    runningByPod.set(node, { ...member, containerId });
+    const { args = [], command = [], env = [], envFrom } = pod.spec?.containers.find(({ name }) => name === ETCD) ?? {};
+    // The API does not show values that come from a ConfigMap or Secret, so record where they come from.
+    const variables = env.map(({ name, value, valueFrom }) => `${name}=${value ?? JSON.stringify(valueFrom)}`);
+    if (envFrom !== undefined) variables.push(`ETCD_ENV_FROM=${JSON.stringify(envFrom)}`);
+    member.record("started", {
+      actor: null,
+      command: [...command, ...args],
+      variables: variables.map(recordedVariable),
+    });
+    using log = openLogWithStartLine({ node, recorder, run }, ETCD);
+    const logArgs = [...kubectl.flags, "logs", "--follow", `--container=${ETCD}`, node];
+    logFollowers.push(spawn(kubectl.program, logArgs, { env: kubectl.env, stdio: ["ignore", log.fd, "ignore"] }));
+  };
+  const onPods = (pods: readonly V1Pod[]): void => {
+    for (const [node, { containerId, killedBy, record }] of runningByPod) {
+      const status = statusOf(pods.find(({ metadata }) => metadata?.name === node));
+      if (status?.containerID === containerId && status.state?.running !== undefined) continue;
+      runningByPod.delete(node);
+      record("exited", { actor: killedBy() });
+    }
+    for (const pod of pods) {
+      const containerId = statusOf(pod)?.containerID;
+      if (containerId && !seenContainers.has(containerId)) onStart(pod.metadata?.name ?? "", pod, containerId);
+    }
+  };
+  let timer: NodeJS.Timeout | null = setTimeout(poll);
+  function poll(): void {
+    // An unhandled rejection ends the run as broken. Without the API, no outage could be charged to the runbook.
+    void client.core.listNamespacedPod({ namespace, labelSelector: `app=${ETCD}` }).then(
+      ({ items }) => {
+        if (timer === null) return;
+        onPods(items);
+        timer = setTimeout(poll, POLL_INTERVAL_MS);
+      },
+      (error: unknown) => {
+        if (timer !== null) throw new DrillError("environment", "run", `Kubernetes' API failed: ${messageOf(error)}`);
+      },
+    );
+  }
+  return {
+    pidOf: (pod) => runningByPod.get(pod)?.pid ?? null,
+    exited: async (pod) => runningByPod.get(pod)?.exited,
+    signal: () => {
+      throw new DrillError("harness", "pod", "Kubernetes' API cannot signal a process");
+    },
+    markDeleted: (pod, actor) => runningByPod.get(pod)?.record("signalled", { actor, signal: "SIGTERM" }),
+    logFileOf: (pod) => serviceLogPath(run, pod, ETCD),
+    [Symbol.dispose]: () => {
+      clearTimeout(timer ?? undefined);
+      timer = null;
+      for (const follower of logFollowers) follower.kill("SIGKILL");
+    },
+  };
+}

@@ -1,0 +1,41 @@
+/** Deletes members' pods and volumes through the Kubernetes API. */
+import { defineFault, type Fault } from "./define-fault.ts";
+import { eventually, onEveryNode, REPLY_TIMEOUT_MS } from "./probes.ts";
+import { onWorkstation } from "./steps.ts";
+import { chooseTargets, effectOf, type Targets } from "./targets.ts";
+
+/** How long a deleted member may still answer. Its pod's grace period is 10 s. */
+const GONE_WITHIN_MS = 20_000;
+
+/** Deletes the pods in `targets` and their volume claims. The StatefulSet starts each pod again, on an empty volume. */
+export function losePods({ targets }: { readonly targets: Targets }): Fault {
+  return defineFault({
+    id: "lose-pods",
+    effect: effectOf(targets, "pods and volume claims deleted"),
+    noRestartReason: "the kubelet starts the containers again by itself",
+    choose: async (context) => {
+      const chosen = chooseTargets(targets, context);
+      const claims = chosen.nodes.map(({ name }) => `data-${name}`).join(" ");
+      const listClaims = `kubectl get pvc ${claims} --ignore-not-found --output=custom-columns=:metadata.uid`;
+      const uids = (await onWorkstation(context, listClaims, GONE_WITHIN_MS)).match(/\S+/g) ?? [];
+      return { ...chosen, listClaims, uids };
+    },
+    blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: deletes the pod and the claim data-${name}`),
+    inject: async ({ nodes }) => Promise.all(nodes.map(async ({ machine }) => machine.deleteMachine("fault"))),
+    symptoms: {
+      "target-claims-are-gone": async ({ listClaims, uids }, context) =>
+        eventually(context, 3 * GONE_WITHIN_MS, async () => {
+          const listing = await onWorkstation(context, listClaims, GONE_WITHIN_MS);
+          const remaining = uids.filter((uid) => listing.includes(uid));
+          return { seen: remaining.length === 0, detail: `${remaining.length} of ${uids.length} claims remain` };
+        }),
+      "targets-do-not-answer": onEveryNode(async ({ name }, context) =>
+        eventually(context, GONE_WITHIN_MS, async () => {
+          const { answered, reason } = await context.cluster.status(name, { timeoutMs: 3 * REPLY_TIMEOUT_MS });
+          return { seen: !answered, detail: reason ?? "answers" };
+        }),
+      ),
+    },
+    hasSlowSymptoms: true,
+  });
+}
