@@ -41,7 +41,7 @@ async function staged(said: Readonly<Record<string, string>>, nodes: readonly st
   };
   const recorder = { record: (entry: LedgerEntry) => void entries.push(entry), flush: () => undefined };
   const armed = await fragment({ freeBytes: 2 * 1024 * 1024 }).arm({ cluster, run, recorder, statuses: [] });
-  const look = async (when: "before" | "after") => {
+  const look = async (when: "before" | "after" | "recovered") => {
     await armed.observe(when);
     return entries.flatMap((one) => (one.kind === "witness" && one.when === when ? [one.seen] : []));
   };
@@ -79,4 +79,13 @@ test.each([
 test("a witness that cannot ask knows nothing", async () => {
   const { look } = await staged({});
   expect(await look("before")).toEqual([null]);
+});
+
+test.each([
+  [status(40_000_000, 1_000_000), true],
+  [status(1_000_000, 400_000), false],
+  ["[]", null],
+])("after the recovery, the fault's free pages count as damage, and the workload's do not: %s", async (said, seen) => {
+  const { look } = await staged({ "endpoint status": said });
+  expect(await look("recovered")).toEqual([seen]);
 });

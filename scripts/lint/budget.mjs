@@ -3,8 +3,8 @@ import { globSync, readFileSync } from "node:fs";
 import process from "node:process";
 
 const BUDGET = [
-  { folders: ["harness"], lines: 37_200, files: 300 },
-  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 48_900, files: 460 },
+  { folders: ["harness"], lines: 38_000, files: 300 },
+  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 49_500, files: 470 },
 ];
 
 for (const { files: maxFiles, folders, lines: maxLines } of BUDGET) {
