@@ -14,7 +14,7 @@ import * as networkFaults from "./fault/partition.ts";
 import * as podFaults from "./fault/lose-pods.ts";
 import * as processFaults from "./fault/process-fault.ts";
 import { TARGET_SELECTORS, type Targets } from "./fault/targets.ts";
-import { DURATION } from "./runbook/index.ts";
+import { DURATION_SCHEMA } from "./runbook/index.ts";
 import * as systems from "./cluster/index.ts";
 
 export { defineDrill, k6, type DrillDefinition } from "./drill/index.ts";
@@ -124,5 +124,5 @@ export const commands = fault("commands", commandFaults.commands, {
   run: text,
   symptom: text,
   repaired: text.optional(),
-  within: DURATION.optional(),
+  within: DURATION_SCHEMA.optional(),
 });

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { injectInIsolatedWorker, EXPECTED_PROOFS } from "../fixtures/live/isolated-fault.ts";
 import { systemProgramsOrSkip } from "../fixtures/live/programs.ts";
-import { listScenariosIn, folderOf } from "../harness/cli/catalogue.ts";
+import { listScenariosIn, scenarioOf } from "../harness/cli/catalogue.ts";
 import { loadDrill } from "../harness/cli/load-scenario.ts";
 import { messageOf } from "../harness/core/index.ts";
 import { SUBSTRATES } from "../harness/machine/index.ts";
@@ -17,16 +17,16 @@ const DRILLS = ["etcd-bad-network.packets-lost", "etcd-bad-network.slow-line", "
 describe.skipIf(none !== null)(`faults on containers${none === null ? "" : ` (${none})`}`, () => {
   test.for(DRILLS)("the fault of %s", async (id, context) => {
     if (typeof hostSupport === "string") throw new Error(hostSupport);
-    const entry = listScenariosIn().find((one) => one.id === folderOf(id));
+    const entry = listScenariosIn().find((one) => one.id === scenarioOf(id));
     if (entry === undefined) throw new Error(`there is no scenario of ${id}`);
     const drill = { ...entry, id };
     const { system } = await loadDrill(drill);
     const programs = await systemProgramsOrSkip(context, system);
-    const ownEngines = system.needs.includes("own-engines");
+    const nestedDocker = system.needs.includes("own-engines");
     const { image } = await hostSupport.prepare({
       progress: () => {},
       signal: new AbortController().signal,
-      ownEngines,
+      nestedDocker,
     });
     const host = { substrate: "docker", engine: hostSupport.engine, image } as const;
     const assignment = { drill, programs, host };

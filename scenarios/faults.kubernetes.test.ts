@@ -21,7 +21,7 @@ test.for([...drills.values()])("the fault of $entry.id", async ({ entry, system 
   const resolved = await resolvePrograms(["sshd", ...system.programs], { ...options, versions: system.versions });
   const programs = Object.fromEntries(resolved.map(({ name, path }) => [name, path]));
   const { engine, isolation, prepare } = await SUBSTRATES.docker.find();
-  const { image } = await prepare({ ...options, ownEngines: false, images: system.images ?? [] });
+  const { image } = await prepare({ ...options, nestedDocker: false, images: system.images ?? [] });
   // One idle round only, because a probe waits up to a minute for its symptom.
   const assignment = {
     drill: entry,

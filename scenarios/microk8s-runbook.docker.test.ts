@@ -39,7 +39,7 @@ describe.skipIf(typeof hostSupport === "string")(
       if (typeof hostSupport === "string") throw new Error(hostSupport);
       const system = dqlite({ members: 1, spares: 1, nodeCommands: MICROK8S_COMMANDS });
       const programs = await programsOrSkip(context, ...system.programs);
-      const { image } = await hostSupport.prepare({ progress: () => {}, signal: context.signal, ownEngines: false });
+      const { image } = await hostSupport.prepare({ progress: () => {}, signal: context.signal, nestedDocker: false });
       await using scratch = scratchRun();
       const { recorder, run: scratchOf } = scratch;
       const ground = { engine: hostSupport.engine, image, run: scratchOf, recorder };

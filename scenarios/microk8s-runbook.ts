@@ -39,13 +39,13 @@ export function withApiServer(folder: string, drills: readonly DeclaredDrill[], 
   const drill = drills.find((candidate) => candidate.case === name);
   if (drill === undefined) throw new RangeError(`${folder} has no case ${name}`);
   const { expected, runbook, title } = drill;
-  const inFolder = (file: string): string => join("..", folder, file);
+  const sourcePath = (file: string): string => join("..", folder, file);
   return {
     ...drill,
     title: `${title}, with its API`,
     system: microk8s({ members: 3, nodeCommands: MICROK8S_COMMANDS }),
-    runbook: runbook && inFolder(runbook),
-    expected: expected.kind === "passed" ? expected : failureWithApi(expected, inFolder(expected.corrected.runbook)),
+    runbook: runbook && sourcePath(runbook),
+    expected: expected.kind === "passed" ? expected : failureWithApi(expected, sourcePath(expected.corrected.runbook)),
   };
 }
 

@@ -2,7 +2,7 @@
 import { fileURLToPath } from "node:url";
 import { rke, type RkeOptions, type System } from "../harness/cluster/index.ts";
 
-const NODE_COMMANDS = Object.fromEntries(
+const HELPER_SCRIPT_BY_NAME = Object.fromEntries(
   ["runlike", "restore-etcd-single.sh", "restore-etcd-single-sleeps.sh"].map((name) => [
     name,
     fileURLToPath(new URL(`../fixtures/rke/${name}`, import.meta.url)),
@@ -14,5 +14,5 @@ export const RANCHEROS_PREFIX = "/opt/rke";
 
 /** An RKE cluster of three etcd and control-plane hosts, plus four spares: three replacements and a worker node. */
 export function rkeHosts(options: Pick<RkeOptions, "workloadKind" | "etcdImage" | "prefix">): System {
-  return rke({ ...options, members: 3, spares: 4, nodeCommands: NODE_COMMANDS });
+  return rke({ ...options, members: 3, spares: 4, nodeCommands: HELPER_SCRIPT_BY_NAME });
 }

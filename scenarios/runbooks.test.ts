@@ -7,7 +7,7 @@ import { listScenariosIn } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
 import { bindRunbook, drillName, drillWithRunbook, planFor, runEnvOf, type Drill } from "../harness/drill/index.ts";
 import {
-  NotCached,
+  NotCachedError,
   parseRunbook,
   readSource,
   stepsOf,
@@ -56,7 +56,7 @@ function cachedSource(file: string): Source | null {
   try {
     return readSource(file, basename);
   } catch (error) {
-    if (error instanceof NotCached) return null;
+    if (error instanceof NotCachedError) return null;
     throw error;
   }
 }

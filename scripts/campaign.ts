@@ -144,7 +144,7 @@ async function runControls(rounds: number): Promise<readonly SummaryRow[]> {
  * cores, only the timing checks may be inconclusive.
  */
 async function runParallelPairs(pairs: number): Promise<SummaryRow> {
-  let passedExceptTimeCount = 0;
+  let passedIgnoringTimingCount = 0;
   let passed = 0;
   for (let pair = 0; pair < pairs; pair++) {
     for (const result of await Promise.all([runDrill(["--seed", "1"]), runDrill(["--seed", "2"])])) {
@@ -153,13 +153,13 @@ async function runParallelPairs(pairs: number): Promise<SummaryRow> {
         .map(({ checkId }) => checkId);
       console.log(`pair ${pair + 1}: ${result.outcome} ${failures.join(", ")}`);
       if (result.outcome === "passed") passed++;
-      if (failures.every((checkId) => TIMING_CHECK_IDS.has(checkId))) passedExceptTimeCount++;
+      if (failures.every((checkId) => TIMING_CHECK_IDS.has(checkId))) passedIgnoringTimingCount++;
     }
   }
   return {
     label: "two runs at once: everything but the time proven",
     runs: pairs * 2,
-    asExpected: passedExceptTimeCount,
+    asExpected: passedIgnoringTimingCount,
     notes: `${passed} passed; the others were inconclusive about the time alone`,
   };
 }
@@ -167,7 +167,7 @@ async function runParallelPairs(pairs: number): Promise<SummaryRow> {
 /** Runs the faulty and the alternative runbooks in fixtures/runbooks/judged. Each must get its expected verdict. */
 async function runJudgedRunbooks(rounds: number): Promise<SummaryRow> {
   const failures: string[] = [];
-  const runRunbook = async ({ drillId, file, outcome, message }: JudgedRunbook): Promise<void> => {
+  const checkRunbookVerdict = async ({ drillId, file, outcome, message }: JudgedRunbook): Promise<void> => {
     const runbook = `fixtures/runbooks/judged/${file}`;
     const folder = join(options.keep === "" ? outDir : options.keep, file.replace(".md", ""));
     await $`${process.execPath} ${CLI} run ${drillId} --runbook ${runbook} --substrate ${options.substrate} --rate 50 --seed 1 --out ${folder}`;
@@ -178,7 +178,7 @@ async function runJudgedRunbooks(rounds: number): Promise<SummaryRow> {
     console.log(`${file}: ${result.outcome}: ${summary}`);
     if (result.outcome !== outcome || !message.test(summary)) failures.push(file);
   };
-  for (let round = 0; round < rounds; round++) await mapConcurrently(JUDGED_RUNBOOKS, 2, runRunbook);
+  for (let round = 0; round < rounds; round++) await mapConcurrently(JUDGED_RUNBOOKS, 2, checkRunbookVerdict);
   const runs = rounds * JUDGED_RUNBOOKS.length;
   return {
     label: `deceptive and sound runbooks (${options.substrate})`,
@@ -203,7 +203,7 @@ async function runInterrupted(
   const drillDurationMs = Date.now() - startedMs;
   let areInterruptionsDone = false;
   const pendingInterruptions = mapConcurrently([...Array(count).keys()], 2, async (index) =>
-    interruptOne(signal, index, drillDurationMs),
+    runAndInterruptDrill(signal, index, drillDurationMs),
   ).finally(() => (areInterruptionsDone = true));
   const parallelRuns: DrillResult[] = [];
   while (!areInterruptionsDone)
@@ -237,7 +237,7 @@ interface InterruptedRun {
   readonly problems: readonly string[];
 }
 
-async function interruptOne(
+async function runAndInterruptDrill(
   signal: "SIGINT" | "SIGKILL",
   index: number,
   drillDurationMs: number,

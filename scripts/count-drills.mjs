@@ -17,8 +17,8 @@ const drills = subfolder.startsWith("suite-")
   : [{ ...readJson("result.json"), reasons: [], runs: [] }];
 
 const warn = (line) => process.stderr.write(`${line}\n`);
-const passed = drills.filter(({ outcome }) => outcome === "passed").length;
-const skipped = drills.filter(({ outcome }) => outcome === "skipped").length;
+const passedCount = drills.filter(({ outcome }) => outcome === "passed").length;
+const skippedCount = drills.filter(({ outcome }) => outcome === "skipped").length;
 for (const { drillId, outcome, reasons, runs } of drills) {
   if (outcome === "passed") continue;
   warn(`${drillId}: ${outcome}`);
@@ -27,9 +27,11 @@ for (const { drillId, outcome, reasons, runs } of drills) {
 }
 
 const drillsToRetry = retryMode === "again" ? drills.filter(({ outcome }) => outcome === "inconclusive") : [];
-let failed = drills.length - passed - skipped - drillsToRetry.length;
-if (failed + drillsToRetry.length === 0 && exitCode !== "0") {
-  failed = 1;
+let failedCount = drills.length - passedCount - skippedCount - drillsToRetry.length;
+if (failedCount + drillsToRetry.length === 0 && exitCode !== "0") {
+  failedCount = 1;
   warn(`no drill failed, and yet the command ended with ${exitCode}`);
 }
-process.stdout.write(`${[passed, failed, skipped, ...drillsToRetry.map(({ drillId }) => drillId)].join(" ")}\n`);
+process.stdout.write(
+  `${[passedCount, failedCount, skippedCount, ...drillsToRetry.map(({ drillId }) => drillId)].join(" ")}\n`,
+);

@@ -37,10 +37,10 @@ function lockEntry(name: string, version: string, dev: boolean): object {
   if (!/^\d+\.\d+\.\d+/.test(version)) {
     throw new Error(`${name}@${version} is no exact version: it can only be locked where it can be looked up.`);
   }
-  const platform =
+  const platformMatch =
     /(android|darwin|freebsd|linux|openharmony|win32)-(arm64|arm|x64|ia32|ppc64|riscv64|s390x)(.*)$/.exec(name);
-  if (platform === null) throw new Error(`${name}: its platform cannot be read from its name.`);
-  const [, os = "", cpu = "", abi = ""] = platform;
+  if (platformMatch === null) throw new Error(`${name}: its platform cannot be read from its name.`);
+  const [, os = "", cpu = "", abi = ""] = platformMatch;
   const libc = os !== "linux" || abi === "" ? {} : { libc: [abi.includes("musl") ? "musl" : "glibc"] };
   return { version, cpu: [cpu], ...(dev ? { dev } : {}), ...libc, optional: true, os: [os] };
 }

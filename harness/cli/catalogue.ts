@@ -92,12 +92,12 @@ export function scenarioAtPath(path: string, cwd: string): CatalogueEntry {
 }
 
 /** Extracts `FOLDER` from a drill's name, which is `FOLDER` or `FOLDER.CASE`. */
-export function folderOf(drillId: string): string {
+export function scenarioOf(drillId: string): string {
   return drillId.split(".", 1)[0] ?? drillId;
 }
 
 /** Shortens a path for display and the ledger: relative to this package for its own files, else relative to `cwd`. */
-export function displayPath(file: string, cwd: string): string {
+export function shortenPath(file: string, cwd: string): string {
   const pathInPackage = relative(dirname(SCENARIOS_DIR), file);
   if (!pathInPackage.startsWith("..") && !isAbsolute(pathInPackage)) return pathInPackage;
   return relative(cwd, file);
@@ -165,7 +165,7 @@ async function drillsForSelector(arg: string, selection: SelectionContext): Prom
   if (scenario !== undefined) return selection.loadDrills([scenario]);
   if (picomatch.scan(arg).isGlob) return findByPattern(arg, selection);
   const names = selection.known.map((entry) => entry.id);
-  const parentScenario = selection.known.find((entry) => entry.id === folderOf(arg));
+  const parentScenario = selection.known.find((entry) => entry.id === scenarioOf(arg));
   if (parentScenario === undefined)
     throw badInput(`There is no drill ${JSON.stringify(arg)}.${didYouMean(arg, names)}\n${drillsHint(selection)}`);
   const drills = await selection.loadDrills([parentScenario]);
@@ -178,7 +178,7 @@ async function drillsForSelector(arg: string, selection: SelectionContext): Prom
 async function findByPattern(pattern: string, selection: SelectionContext): Promise<readonly CatalogueEntry[]> {
   const isMatch = picomatch(pattern);
   const allDrills = await selection.loadDrills(selection.known);
-  const matchingDrills = allDrills.filter(({ id }) => isMatch(id) || isMatch(folderOf(id)));
+  const matchingDrills = allDrills.filter(({ id }) => isMatch(id) || isMatch(scenarioOf(id)));
   if (matchingDrills.length === 0)
     throw badInput(`No drill fits the pattern ${JSON.stringify(pattern)}.\n${drillsHint(selection)}`);
   return matchingDrills;

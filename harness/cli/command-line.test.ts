@@ -9,7 +9,7 @@ import { setUpCommandLine, FAKE_WORKER } from "../../fixtures/workers/command-li
 import { parseSuite } from "../judge/index.ts";
 import { runCommandLine } from "./command-line.ts";
 
-const { drillbook, reports, reportsOf, stateDir, terminal } = setUpCommandLine([
+const { drillbook, reports, reportDir, stateDir, terminal } = setUpCommandLine([
   "passes",
   "heals-by-itself",
   "refuses",
@@ -19,7 +19,7 @@ const { drillbook, reports, reportsOf, stateDir, terminal } = setUpCommandLine([
   "is-killed",
   "disk-full",
 ]);
-const onlyRun = (): string => reportsOf("");
+const onlyRun = (): string => reportDir("");
 
 /** The tests that Allure's generator finds in a folder, by name. */
 function allureTests(runDir: string): readonly TestResult[] {
@@ -91,12 +91,12 @@ test("with several seeds a drill is run with each, and has a verdict over all", 
   expect(await drillbook("run", "passes", "--seeds", "4..5")).toBe(0);
   const [suite = "", ...others] = reports().filter((name) => name.startsWith("suite-"));
   expect(others).toEqual([]);
-  expect(parseSuite(readFileSync(join(reportsOf(suite), "suite.json"), "utf8"))).toMatchObject({
+  expect(parseSuite(readFileSync(join(reportDir(suite), "suite.json"), "utf8"))).toMatchObject({
     outcome: "passed",
     request: { seeds: 2 },
     drills: [{ outcome: "passed", runs: [{ seed: 4 }, { seed: 5 }] }],
   });
-  const [passes, ...more] = allureTests(reportsOf(suite));
+  const [passes, ...more] = allureTests(reportDir(suite));
   expect(more).toEqual([]);
   expect(passes).toMatchObject({
     name: "passes",
@@ -120,7 +120,7 @@ test("with --json stdout is result.json, byte for byte, and nothing else", async
 
 test("with --json several drills are one document, and what did not start is in it", async () => {
   expect(await drillbook("run", "passes", "refuses", "--json")).toBe(3);
-  expect(terminal().out()).toBe(readFileSync(join(reportsOf("suite-"), "suite.json"), "utf8"));
+  expect(terminal().out()).toBe(readFileSync(join(reportDir("suite-"), "suite.json"), "utf8"));
   const { drills } = parseSuite(terminal().out());
   expect(drills.map(({ drillId, outcome }) => `${drillId} ${outcome}`)).toEqual(["passes passed", "refuses broken"]);
   expect(drills[1]?.runs).toMatchObject([{ runId: null, outcome: "refused" }]);
@@ -129,8 +129,8 @@ test("with --json several drills are one document, and what did not start is in 
 test("the Allure results of several drills are in one place, none is greener than its verdict, and each attachment is there", async () => {
   expect(await drillbook("run", "passes", "is-skipped", "refuses", "heals-by-itself")).toBe(3);
   const folders = reports().filter((name) => !name.includes("is-skipped"));
-  expect(folders.filter((name) => existsSync(join(reportsOf(name), "allure-results")))).toEqual([folders.at(-1)]);
-  const suite = reportsOf("suite-");
+  expect(folders.filter((name) => existsSync(join(reportDir(name), "allure-results")))).toEqual([folders.at(-1)]);
+  const suite = reportDir("suite-");
   const tests = allureTests(suite);
   expect(tests.map(({ name, status }) => `${name} ${status}`)).toEqual([
     "heals-by-itself passed",
@@ -154,11 +154,11 @@ test("a scenario of several drills, asked for by its name, runs them all", async
       .filter((name) => name !== suite)
       .map(drillOf),
   ).toEqual(names);
-  const text = readFileSync(join(reportsOf(suite), "suite.json"), "utf8");
+  const text = readFileSync(join(reportDir(suite), "suite.json"), "utf8");
   expect(schemaErrors("suite", text)).toBeNull();
   const { request: asked, outcome, startedAt } = parseSuite(text);
   expect({ drills: asked.drills, outcome }).toEqual({ drills: names, outcome: "passed" });
-  const firstWritten = statSync(join(reportsOf("has-cases.passes"), "ledger.ndjson.gz")).mtimeMs;
+  const firstWritten = statSync(join(reportDir("has-cases.passes"), "ledger.ndjson.gz")).mtimeMs;
   expect(Date.parse(startedAt)).toBeLessThan(firstWritten);
 });
 
@@ -242,12 +242,12 @@ test("judging a stored run again gives the same bytes, also from another place a
 
 test("a run whose ledger was changed afterwards is not judged, reported or merged again", async () => {
   await drillbook("run", "passes", "heals-by-itself");
-  const ledger = join(reportsOf("passes"), "ledger.ndjson.gz");
+  const ledger = join(reportDir("passes"), "ledger.ndjson.gz");
   const written = gunzipSync(readFileSync(ledger)).toString();
   writeFileSync(ledger, gzipSync(written.replace('"rpoMs":0', '"rpoMs":9')));
   const again = [
-    ["judge", reportsOf("passes")],
-    ["report", reportsOf("passes")],
+    ["judge", reportDir("passes")],
+    ["report", reportDir("passes")],
     ["merge", "reports", "--out", "whole"],
   ];
   for (const [index, argv] of again.entries()) {
@@ -273,7 +273,7 @@ describe("controls", () => {
 
   test("a drill whose controls show what they must passes, and each is in the suite", async () => {
     expect(await drillbook("run", "passes", "--controls")).toBe(0);
-    const { drills } = parseSuite(readFileSync(join(reportsOf("suite-"), "suite.json"), "utf8"));
+    const { drills } = parseSuite(readFileSync(join(reportDir("suite-"), "suite.json"), "utf8"));
     expect(drills.flatMap(({ runs }) => runs.map(({ control, outcome }) => `${control} ${outcome}`))).toEqual(
       ["none", "no-fault", "no-recovery", "restart-only", "recovery-only"].map((control) => `${control} passed`),
     );

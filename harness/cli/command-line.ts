@@ -275,8 +275,8 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
       "Copies each run's ledger (its event log), runbook and result. Adds a manifest of digests and an in-toto statement to sign.",
     )
     .argument("[folder]", "the folder to create", "evidence")
-    .option("--from <date>", "first day in UTC, e.g. 2026-10-01 (default: the day of the oldest run)", parseDate)
-    .option("--to <date>", "last day (default: the day of the newest run)", parseDate)
+    .option("--from <date>", "first day in UTC, e.g. 2026-10-01 (default: the day of the oldest run)", validateDate)
+    .option("--to <date>", "last day (default: the day of the newest run)", validateDate)
     .option("--by <name>", "the person or CI job that is responsible")
     .option("--out <dir>", "folder of the runs", "reports")
     .action(async (folder: string, flags: EvidenceCommand) =>
@@ -406,7 +406,7 @@ function addRunOptions(command: Command): Command {
     .option(
       "--with <program=version>",
       "run against this version, e.g. etcd=3.5.21, and build it if needed (repeatable)",
-      parseWithPin,
+      parseWithArg,
     )
     .addOption(
       new Option(
@@ -416,7 +416,7 @@ function addRunOptions(command: Command): Command {
     );
 }
 
-function parseDate(text: string): string {
+function validateDate(text: string): string {
   // `Date` turns February 30 into a day in March, so check that the date is unchanged after parsing.
   if (new Date(text).toJSON()?.slice(0, 10) !== text)
     throw new InvalidArgumentError("Expected a date such as 2026-12-31.");
@@ -452,7 +452,7 @@ function integerParser(label: string, min: number, max: number): (text: string) 
 }
 
 /** Parses one `--with` value, such as `etcd=3.5.21`, and adds it to the `versions` of earlier `--with` options. */
-function parseWithPin(text: string, versions: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
+function parseWithArg(text: string, versions: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
   const [, name = "", version = ""] = /^([a-z][a-z0-9-]*)=v?(\d+\.\d+\.\d+(?:-[0-9A-Za-z.]+)?)$/.exec(text) ?? [];
   if (version === "") throw new InvalidArgumentError("Expected a program and its whole version, such as etcd=3.5.21.");
   if (Object.hasOwn(versions, name)) throw new InvalidArgumentError(`Two versions of ${name}: --matrix runs several.`);
@@ -464,7 +464,7 @@ function parseVersionMatrix(text: string): RunOptions["matrix"] {
   const [program = "", versionList = ""] = text.split("=");
   const versions = versionList
     .split(",")
-    .map((version) => Object.entries(parseWithPin(`${program}=${version}`))[0]?.[1] ?? "");
+    .map((version) => Object.entries(parseWithArg(`${program}=${version}`))[0]?.[1] ?? "");
   if (new Set(versions).size !== versions.length) throw new InvalidArgumentError("A version is given twice.");
   return { program, versions };
 }

@@ -70,10 +70,10 @@ async function runDrill(session: RunSession, drill: CatalogueEntry, isFirst: boo
   for (const version of matrixVersionsOf(session)) {
     for (const seed of session.seeds) {
       if (session.interrupts.graceful.aborted) return runs;
-      const seedRuns = await runWithSeed(session, { drill, seed, version, isFirst: isFirst && runs.length === 0 });
-      runs.push(...seedRuns);
+      const runsOfSeed = await runWithSeed(session, { drill, seed, version, isFirst: isFirst && runs.length === 0 });
+      runs.push(...runsOfSeed);
       // A drill that cannot start with one seed will not start with the other seeds either.
-      if (seedRuns[0]?.runId === null) break;
+      if (runsOfSeed[0]?.runId === null) break;
     }
   }
   return runs;
@@ -95,9 +95,9 @@ async function runWithSeed(
   const runs: SuiteRun[] = [];
   let previousResult: DrillResult | null = null;
   const recordRun = async (control: RunRequest["control"], runbookKind: RunRequest["runbookKind"]): Promise<void> => {
-    const observed = control === "none" ? null : longestRecovery(options.out, drill.id);
+    const pastRecovery = control === "none" ? null : longestRecovery(options.out, drill.id);
     const versions = runSpec.version?.versions ?? options.with ?? {};
-    const request = { ...sharedOptions, drill, seed, substrate, control, runbookKind, observed, with: versions };
+    const request = { ...sharedOptions, drill, seed, substrate, control, runbookKind, pastRecovery, with: versions };
     const runOrError = await runAndPrintDrill(session, request, isFirst && runs.length === 0);
     // Imported late to keep startup fast.
     const { unstartedRun, suiteRun } = await import("../judge/index.ts");
@@ -146,7 +146,7 @@ export async function runAndPrintDrill(
   const { options, interrupts, output, terminal } = session;
   const { drill, seed, control, substrate } = request;
   const typicalMs = usualDurationMs(drill.id, options.out, historyDir(terminal.cwd));
-  await using progress = openProgress(output, { show: progressMode(session), drillId: drill.id, typicalMs });
+  await using progress = openProgress(output, { mode: progressMode(session), drillId: drill.id, typicalMs });
   if (isFirst) void warnAboutLeftovers(progress);
   // This module is slow to load, so import it only after the arguments are validated.
   const { runInWorker } = await import("./supervisor.ts");

@@ -7,7 +7,7 @@ import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 import { statementOf, type Manifest } from "../history/index.ts";
 import { verify } from "./evidence.ts";
 
-const { drillbook, reportsOf, terminal } = setUpCommandLine(["passes", "fails"]);
+const { drillbook, reportDir, terminal } = setUpCommandLine(["passes", "fails"]);
 
 /** Written by release 0.1.0. Never convert it: every later release must check it as it is. */
 const ORIGINAL = join(import.meta.dirname, "../../fixtures/evidence/0.1.0");
@@ -35,7 +35,7 @@ test("a failed run is in the evidence, and deleting it leaves a trace", async ()
   expect([await drillbook("evidence"), await drillbook("verify"), await drillbook("evidence")]).toEqual([0, 0, 2]);
   expect(readFileSync(at("statement.json"), "utf8")).toContain('"result": "FAILED"');
 
-  for (const folder of [at(""), reportsOf("-fails-")]) rmSync(folder, { recursive: true });
+  for (const folder of [at(""), reportDir("-fails-")]) rmSync(folder, { recursive: true });
   expect([await drillbook("evidence", "--to", "2020-01-01"), existsSync(at(""))]).toEqual([2, false]);
   expect(await drillbook("evidence", "--from", "2026-02-30")).toBe(2);
   expect(await drillbook("evidence", "--from", "2026-01-01")).toBe(0);

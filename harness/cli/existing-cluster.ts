@@ -31,12 +31,12 @@ const PROBES: Readonly<Record<string, (client: KubeClient) => Promise<string>>> 
   },
   storage: async ({ config }) => {
     const { items } = await config.makeApiClient(StorageV1Api).listStorageClass();
-    const defaults = items.filter(
+    const defaultClasses = items.filter(
       ({ metadata }) => metadata?.annotations?.["storageclass.kubernetes.io/is-default-class"] === "true",
     );
-    const names = defaults.map(({ metadata }) => metadata?.name).join(", ");
-    if (defaults.length === 0) throw new Error("no storage class is the default, so etcd would get no volumes");
-    if (defaults.some(({ reclaimPolicy }) => reclaimPolicy !== "Delete"))
+    const names = defaultClasses.map(({ metadata }) => metadata?.name).join(", ");
+    if (defaultClasses.length === 0) throw new Error("no storage class is the default, so etcd would get no volumes");
+    if (defaultClasses.some(({ reclaimPolicy }) => reclaimPolicy !== "Delete"))
       throw new Error(`the default class ${names} retains volumes, so they would outlive the drill`);
     return `default class ${names}`;
   },

@@ -7,9 +7,9 @@ import { EXPECTED_FAILURE_DRILLS } from "../../fixtures/workers/expected-failure
 import { parseSuite, type SuiteDrill } from "../judge/index.ts";
 import { runCommandLine } from "./command-line.ts";
 
-const { drillbook, reports, reportsOf, terminal } = setUpCommandLine(EXPECTED_FAILURE_DRILLS);
+const { drillbook, reports, reportDir, terminal } = setUpCommandLine(EXPECTED_FAILURE_DRILLS);
 const verdict = (): SuiteDrill => {
-  const [drill] = parseSuite(readFileSync(join(reportsOf("suite-"), "suite.json"), "utf8")).drills;
+  const [drill] = parseSuite(readFileSync(join(reportDir("suite-"), "suite.json"), "utf8")).drills;
   if (drill === undefined) throw new Error("no drill");
   return drill;
 };
@@ -26,7 +26,7 @@ test("a runbook that fails as expected is green only with its corrected runbook,
   });
 
   // No JUnit file is red.
-  const xmlOf = (name: string): string => readFileSync(join(reportsOf(name), "junit.xml"), "utf8");
+  const xmlOf = (name: string): string => readFileSync(join(reportDir(name), "junit.xml"), "utf8");
   for (const name of reports()) expect(xmlOf(name)).not.toMatch(/<(failure|error)\b/);
   expect(xmlOf("suite-")).not.toContain("<skipped");
   expect(xmlOf(verdict().runs[0]?.runId ?? "none")).toContain("<skipped");

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 
-const { drillbook, reports, reportsOf, terminal } = setUpCommandLine(["passes", "fails"]);
+const { drillbook, reports, reportDir, terminal } = setUpCommandLine(["passes", "fails"]);
 const RUNBOOK = "scenarios/passes/runbook.md";
 
 beforeEach(() => {
@@ -27,7 +27,7 @@ test("compare finds the runbook's drill, and runs each seed with both versions",
 
 test("rto stops when the objective is refuted, and writes the statement", async () => {
   expect(await drillbook("rto", "fails", "--objective=1h", "--percentile=50")).toBe(1);
-  expect(readFileSync(join(reportsOf("rto-"), "statement.html"), "utf8")).toContain(
+  expect(readFileSync(join(reportDir("rto-"), "statement.html"), "utf8")).toContain(
     "fewer than 50 % of recoveries succeed",
   );
 });

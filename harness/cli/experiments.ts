@@ -154,7 +154,7 @@ function createDrillRunner(
     ...session.options,
     control: "none",
     runbookKind: "as-written",
-    observed: null,
+    pastRecovery: null,
   } as const;
   const firstRunbookJsonByPath: Record<string, string> = {};
   return async (runSpec) => {

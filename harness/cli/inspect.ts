@@ -136,7 +136,7 @@ function formatLocation({ file, atByte }: Finding): string {
 function verdictLines(stores: readonly StoreReport[], comparison: Comparison): readonly string[] {
   const { freshest, furthest, reasons, candidates, sameNames } = comparison;
   const bestStore = stores.find(({ folder }) => folder === freshest[0]);
-  const foldersAhead = furthest.filter((folder) => !freshest.includes(folder));
+  const foldersPastFreshest = furthest.filter((folder) => !freshest.includes(folder));
   return [
     bestStore === undefined || bestStore.last === null
       ? "Freshest: cannot tell."
@@ -145,13 +145,13 @@ function verdictLines(stores: readonly StoreReport[], comparison: Comparison): r
     ...(bestStore === undefined && furthest.length > 0
       ? [`  The furthest entry that can be read is in ${furthest.join(" and ")}.`]
       : []),
-    ...(bestStore !== undefined && foldersAhead.length > 0
-      ? [`  Entries beyond it are in ${foldersAhead.join(" and ")}.`]
+    ...(bestStore !== undefined && foldersPastFreshest.length > 0
+      ? [`  Entries beyond it are in ${foldersPastFreshest.join(" and ")}.`]
       : []),
     ...candidates.flatMap(({ folder, loss, droppedByFreshest }) =>
       bestStore === undefined || freshest.includes(folder)
         ? []
-        : candidateLines(folder, bestStore.folder, loss, droppedByFreshest),
+        : lossLines(folder, bestStore.folder, loss, droppedByFreshest),
     ),
     ...sameNames.map(conflictLine),
     ...(stores.length < 2
@@ -162,7 +162,7 @@ function verdictLines(stores: readonly StoreReport[], comparison: Comparison): r
   ];
 }
 
-function candidateLines(folder: string, bestDir: string, loss: Loss | null, bestLoss: Loss | null): readonly string[] {
+function lossLines(folder: string, bestDir: string, loss: Loss | null, bestLoss: Loss | null): readonly string[] {
   return [
     loss === null
       ? `  Choosing ${folder} instead loses: cannot tell.`
@@ -185,8 +185,8 @@ function formatMinimumLoss({ atMost, atLeast: minimum, knownCommitted }: Loss): 
 
 function conflictLine({ file, folders, entriesDiffer }: Comparison["sameNames"][number]): string {
   const [firstFolder, secondFolder] = folders;
-  const entryLabels = { true: "and other entries", false: "but the same entries, written in other batches" } as const;
-  return `  ${file} has the same name in ${firstFolder} and ${secondFolder}, other content${entriesDiffer === null ? "" : `, ${entryLabels[`${entriesDiffer}`]}`}.`;
+  const textIfDiffer = { true: "and other entries", false: "but the same entries, written in other batches" } as const;
+  return `  ${file} has the same name in ${firstFolder} and ${secondFolder}, other content${entriesDiffer === null ? "" : `, ${textIfDiffer[`${entriesDiffer}`]}`}.`;
 }
 
 function formatPosition({ term, index }: { readonly term: bigint; readonly index: bigint }): string {

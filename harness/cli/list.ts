@@ -31,17 +31,17 @@ function toListedDrill(drill: KnownDrill, runs: readonly PastRun[]) {
   const asWrittenRuns = drillRuns.filter((run) => run.runbookKind === "as-written");
   const correctedRuns = drillRuns.filter((run) => run.runbookKind === "corrected");
   const lastRun = asWrittenRuns.at(-1);
-  const asWrittenMs = medianDurationMs(
+  const asWrittenMedianMs = medianDurationMs(
     asWrittenRuns.filter((run) => (drill.expected === "failed" ? run.asExpected : run.outcome === "passed")),
   );
-  const correctedMs = medianDurationMs(correctedRuns.filter((run) => run.outcome === "passed"));
+  const correctedMedianMs = medianDurationMs(correctedRuns.filter((run) => run.outcome === "passed"));
   return {
     drillId,
     title: drill.title ?? null,
     system: drill.system ?? null,
     proves: drill.proves ?? null,
     loadError: drill.loadError ?? null,
-    usualDurationMs: asWrittenMs === null ? null : asWrittenMs + (correctedMs ?? 0),
+    usualDurationMs: asWrittenMedianMs === null ? null : asWrittenMedianMs + (correctedMedianMs ?? 0),
     runs: asWrittenRuns.length,
     lastRunId: lastRun?.runId ?? null,
     lastOutcome: lastRun?.outcome ?? null,

@@ -18,17 +18,17 @@ import {
 } from "../drill/index.ts";
 import { allowsEarlyStop, type ControlKind, type RunbookKind } from "../ledger/index.ts";
 import { defaultBindingPath, formatQuestion, readSource, type Runbook } from "../runbook/index.ts";
-import { folderOf, NAME, SCENARIOS_DIR, MultipleCasesError, displayPath, type CatalogueEntry } from "./catalogue.ts";
+import { scenarioOf, NAME, SCENARIOS_DIR, MultipleCasesError, shortenPath, type CatalogueEntry } from "./catalogue.ts";
 import type { LoadScriptFile } from "./messages.ts";
 import type { WorkerRequest } from "./request.ts";
 
-const LIBRARY_URL = new URL(import.meta.url.endsWith(".ts") ? "../index.ts" : "../index.js", import.meta.url).href;
+const PUBLIC_API_URL = new URL(import.meta.url.endsWith(".ts") ? "../index.ts" : "../index.js", import.meta.url).href;
 
 let registeredHooks: ModuleHooks | undefined;
 
 /** Resolves "drillbook" to this installation, and loads .ts files as ES modules even in a CommonJS project. */
 const resolveScenarioImport: ResolveHookSync = (specifier, context, nextResolve) => {
-  const resolution = nextResolve(specifier === "drillbook" ? LIBRARY_URL : specifier, context);
+  const resolution = nextResolve(specifier === "drillbook" ? PUBLIC_API_URL : specifier, context);
   return resolution.url.endsWith(".ts") ? { ...resolution, format: "module-typescript" } : resolution;
 };
 
@@ -42,19 +42,19 @@ export async function loadScenario({ id, file }: CatalogueEntry): Promise<readon
   try {
     module = (await import(pathToFileURL(file).href)) as { readonly default?: unknown };
   } catch (error) {
-    if (error instanceof DrillError) throw badInput(`${displayPath(file, process.cwd())}: ${error.message}`);
+    if (error instanceof DrillError) throw badInput(`${shortenPath(file, process.cwd())}: ${error.message}`);
     const missingExport = /'drillbook' does not provide an export named '(.+)'/.exec(messageOf(error))?.[1];
     if (missingExport !== undefined) {
-      const names = Object.keys((await import(LIBRARY_URL)) as object);
-      throw badInput(`${displayPath(file, process.cwd())}: ${unknownName("import", missingExport, names)}`);
+      const names = Object.keys((await import(PUBLIC_API_URL)) as object);
+      throw badInput(`${shortenPath(file, process.cwd())}: ${unknownName("import", missingExport, names)}`);
     }
     // The file and line of a syntax error appear only in its stack trace.
     const location = error instanceof SyntaxError ? ` (${error.stack?.split("\n", 1)[0]})` : "";
     const message = `${file} could not be imported: ${messageOf(error)}${location}`;
     throw new DrillError("harness", "load scenario", message, { cause: error });
   }
-  const drills = [module.default].flat().map((drill) => ({ id: folderOf(id), ...(drill as object) }) as Drill);
-  const [problem] = scenarioProblems(drills, folderOf(id));
+  const drills = [module.default].flat().map((drill) => ({ id: scenarioOf(id), ...(drill as object) }) as Drill);
+  const [problem] = scenarioProblems(drills, scenarioOf(id));
   if (problem === undefined) return drills;
   throw new DrillError("harness", "load scenario", `${file} ${problem} (see docs/writing-a-drill.md).`);
 }
@@ -69,7 +69,7 @@ export async function loadDrill(entry: CatalogueEntry): Promise<Drill> {
   const exactMatch = drills.find((drill) => drillName(drill) === entry.id);
   if (exactMatch !== undefined) return exactMatch;
   const names = drills.map(drillName);
-  if (entry.id === folderOf(entry.id)) throw new MultipleCasesError(names);
+  if (entry.id === scenarioOf(entry.id)) throw new MultipleCasesError(names);
   throw badInput(
     `There is no drill ${JSON.stringify(entry.id)}.${didYouMean(entry.id, names)}\nIts scenario has: ${names.join(", ")}.`,
   );
@@ -164,14 +164,14 @@ export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
   const declaredDrill = await loadDrill(request.drill);
   const runbookKind = runbookKindOf(declaredDrill, request.runbookKind, request.runbook !== undefined);
   const drill = drillWithRunbook(declaredDrill, runbookKind);
-  controlPlan(drill, request.control, request.observed);
+  controlPlan(drill, request.control, request.pastRecovery);
   const load = findLoadScript(drill, request);
   if (drill.runbook === null) {
     if (request.runbook === undefined) return { drill, runbookKind, runbook: null, load };
     throw badInput(`${drillName(drill)} heals by itself: it has no runbook for --runbook to replace.`);
   }
   const file = request.runbook ?? resolve(dirname(request.drill.file), drill.runbook);
-  const source = readSource(file, (path) => displayPath(path, process.cwd()));
+  const source = readSource(file, (path) => shortenPath(path, process.cwd()));
   const runEnv = runEnvOf(drill, request.substrate === "process");
   const plan = planFor(drill, source, runEnv);
   if (plan.questions.length === 0) return { ...bindRunbook(drill, source, plan, runEnv), runbookKind, load };
@@ -185,7 +185,7 @@ export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
 function findLoadScript({ load }: Drill, { control, drill, load: loadFile }: WorkerRequest): LoadScriptFile | null {
   const path = loadFile ?? (load === undefined ? null : join(dirname(drill.file), load.k6));
   if (path === null || control !== "none") return null;
-  const shownPath = displayPath(path, process.cwd());
+  const shownPath = shortenPath(path, process.cwd());
   if (statSync(path, { throwIfNoEntry: false })?.isFile() === true) return { path, displayPath: shownPath };
   throw badInput(`There is no k6 script ${shownPath}; nothing was started.`);
 }

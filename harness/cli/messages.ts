@@ -1,7 +1,7 @@
 /** IPC messages between the CLI process (supervisor) and its child process that runs the drill (worker). */
 import { PROGRAM, type DrillErrorCode } from "../core/index.ts";
 import type { LedgerEntry, RunbookKind } from "../ledger/index.ts";
-import type { Address } from "../runbook/index.ts";
+import type { PinnedUrl } from "../runbook/index.ts";
 import type { HostSetup } from "../machine/index.ts";
 import type { ResolvedProgram } from "../tools/index.ts";
 import type { LoadScript } from "../workload/index.ts";
@@ -29,7 +29,7 @@ export type FromWorker =
       /** Program versions that the drill pins. */
       readonly versions: Readonly<Record<string, string>>;
       /** Whether each machine runs its own Docker engine. */
-      readonly ownEngines: boolean;
+      readonly nestedDocker: boolean;
       /** The container images that the system under test needs. */
       readonly images?: readonly string[];
       readonly programImages?: Readonly<Record<string, string>> | undefined;
@@ -48,7 +48,7 @@ export type FromWorker =
       /** True if the drill was skipped but could run in Docker containers. */
       readonly needsContainers?: boolean;
       /** A runbook that is not cached yet. The CLI process downloads it and starts the drill's process again. */
-      readonly download?: Address;
+      readonly download?: PinnedUrl;
     }
   /** The requested folder defines several drills, and the request names none of them. Nothing has started. */
   | { readonly kind: "cases"; readonly drillIds: readonly string[] }

@@ -16,7 +16,7 @@ const REQUEST: WorkerRequest = {
   substrate: "process",
   engine: null,
   control: "none",
-  observed: null,
+  pastRecovery: null,
   runDir: "/nowhere",
   keep: false,
 };

@@ -77,7 +77,7 @@ const DRILL: readonly ProgressEntry[] = [
 async function shown(entries: readonly ProgressEntry[], live: boolean): Promise<string> {
   const to = stream(live);
   {
-    await using progress = openProgress(to.stream, { show: live ? "live" : "lines" });
+    await using progress = openProgress(to.stream, { mode: live ? "live" : "lines" });
     progress.begin(
       [
         { id: "stop", line: 12 },
@@ -108,11 +108,11 @@ test.for([
   ["lines", false, 60_000, "service down; about 40 s left"],
   ["notes", true, 15_000, "service up on 1 of 1; 5 s longer than usual"],
   ["live", false, undefined, "service down; 20 s so far"],
-] as const)("%s: the status names the step, the service and the time left", async ([show, ok, typicalMs, status]) => {
+] as const)("%s: the status names the step, the service and the time left", async ([mode, ok, typicalMs, status]) => {
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
   onTestFinished(() => void vi.useRealTimers());
-  const to = stream(show === "live");
-  await using progress = openProgress(to.stream, { show, typicalMs });
+  const to = stream(mode === "live");
+  await using progress = openProgress(to.stream, { mode, typicalMs });
   progress.begin([step("stop", 12), step("start", 20)], () => 20_000);
   for (const entry of DRILL.slice(0, 6)) progress.entry(entry);
   progress.entry({ kind: "service-probe", atMs: 1, sentAtMs: 0, node: "n1", ok, reason: null });
@@ -152,7 +152,7 @@ test("a terminal gets no sequence from outside", async () => {
 
 test("notes are made printable and keep their lines", async () => {
   const to = stream(false);
-  await using progress = openProgress(to.stream, { show: "lines" });
+  await using progress = openProgress(to.stream, { mode: "lines" });
   progress.note(`one\n${HOSTILE}`);
   expect(to.text().split("\n")[0]).toBe("one");
   expect(to.text().replaceAll("\n", "")).not.toMatch(/[\p{Cc}\p{Cf}]/u);

@@ -37,20 +37,20 @@ const WAITING_TEXT_BY_PHASE: Readonly<Record<Phase, string>> = {
 };
 
 interface ProgressOptions {
-  readonly show: ProgressMode;
+  readonly mode: ProgressMode;
   readonly drillId?: string;
   /** How long earlier runs of this drill took. */
   readonly typicalMs?: number | undefined;
 }
 
 /** Opens a progress display on `stream`. Timestamps are in UTC, like run ids and members' logs. */
-export function openProgress(stream: OutputStream, { drillId, show, typicalMs }: ProgressOptions): Progress {
+export function openProgress(stream: OutputStream, { drillId, mode, typicalMs }: ProgressOptions): Progress {
   const isUpByNode = new Map<string, boolean>();
   let phase: Phase | undefined;
   let remainingSteps: readonly StepLocation[] = [];
   let inRunbook = false;
   let statusTimer: NodeJS.Timeout | undefined;
-  const clearLineCode = show === "live" ? "\r\u001b[K" : "";
+  const clearLineCode = mode === "live" ? "\r\u001b[K" : "";
   const print = (line: string): void =>
     void stream.write(`${clearLineCode}${new Date().toISOString().slice(11, 19)} ${printable(line)}\n`);
 
@@ -64,14 +64,14 @@ export function openProgress(stream: OutputStream, { drillId, show, typicalMs }:
     if (typicalMs === undefined) parts.push(`${Math.round(nowMs / 1000)} s so far`);
     else if (nowMs < typicalMs) parts.push(`about ${Math.ceil((typicalMs - nowMs) / 1000)} s left`);
     else parts.push(`${Math.ceil((nowMs - typicalMs) / 1000)} s longer than usual`);
-    if (show === "live") stream.write(clearLineCode + printable(parts.join("; ")).slice(0, (stream.columns ?? 80) - 1));
-    else print(`${show === "notes" ? `${drillId}:` : " "} ${parts.join("; ")}`);
+    if (mode === "live") stream.write(clearLineCode + printable(parts.join("; ")).slice(0, (stream.columns ?? 80) - 1));
+    else print(`${mode === "notes" ? `${drillId}:` : " "} ${parts.join("; ")}`);
   };
   return {
     note: (text) => void stream.write(`${clearLineCode}${printableLines(text)}\n`),
     begin: (steps, nowMs) => {
       remainingSteps = steps;
-      statusTimer ??= setInterval(() => showStatus(nowMs()), STATUS_INTERVAL_MS[show]).unref();
+      statusTimer ??= setInterval(() => showStatus(nowMs()), STATUS_INTERVAL_MS[mode]).unref();
     },
     entry: (entry) => {
       if (entry.kind === "phase") phase = entry.phase;
@@ -81,7 +81,7 @@ export function openProgress(stream: OutputStream, { drillId, show, typicalMs }:
       if (entry.kind === "service-probe" && entry.ok !== null) isUpByNode.set(entry.node, entry.ok);
       // The members are not probed in these phases, so their last up/down state is stale.
       if (phase === "old-data" || phase === "upgrade" || phase === "teardown") isUpByNode.clear();
-      if (show !== "notes") for (const line of eventLinesOf(entry)) print(entry.kind === "phase" ? line : `  ${line}`);
+      if (mode !== "notes") for (const line of eventLinesOf(entry)) print(entry.kind === "phase" ? line : `  ${line}`);
     },
     [Symbol.asyncDispose]: async () => {
       clearInterval(statusTimer);

@@ -5,7 +5,7 @@ import { diff } from "node:util";
 import { Document, isScalar, parseDocument } from "yaml";
 import { badInput, EXIT_USAGE, PROGRAM } from "../core/index.ts";
 import { fetchHelpTexts, planFor, runEnvOf } from "../drill/index.ts";
-import { knownCommands } from "../measure/index.ts";
+import { checkCommands } from "../measure/index.ts";
 import {
   defaultBindingPath,
   download,
@@ -14,7 +14,7 @@ import {
   formatQuestion,
   lint,
   machineNames,
-  NotCached,
+  NotCachedError,
   passagesOf,
   readCommands,
   readSource,
@@ -132,7 +132,7 @@ async function loadRunbookSource(file: string, cwd: string): Promise<Source> {
   try {
     return readSource(resolve(cwd, file), (path) => relative(cwd, path));
   } catch (error) {
-    if (!(error instanceof NotCached)) throw error;
+    if (!(error instanceof NotCachedError)) throw error;
     await download(error.address);
     return loadRunbookSource(file, cwd);
   }
@@ -152,13 +152,13 @@ async function findUnknownEtcdCommands({
     nowMs: () => 0,
     signal: new AbortController().signal,
   });
-  const unknownFindings = knownCommands(helpOutput).unknown.map(({ command: { line, step }, text: message }): Lint => ({
+  const unknownLints = checkCommands(helpOutput).unknown.map(({ command: { line, step }, text: message }): Lint => ({
     line,
     rule: "unknown-command",
     level: step === "note" ? "note" : "error",
     message: `${message}.`,
   }));
-  return { checkedWith: etcdPrograms[0]?.version ?? null, unknown: unknownFindings };
+  return { checkedWith: etcdPrograms[0]?.version ?? null, unknown: unknownLints };
 }
 
 function machineLabelOf({ how, shells, on, part }: Row): string {
@@ -177,10 +177,10 @@ function table(rows: readonly Row[]): readonly string[] {
   ];
 }
 
-function planSummary({ unusedLines, rows, samples }: Plan): string {
+function planSummary({ unrunLines, rows, samples }: Plan): string {
   const countRows = (status: Row["how"]): number => rows.filter((row) => row.how === status).length;
   const lines = samples.length === 0 ? "" : ` (line ${samples.join(", ")})`;
-  return `Commands: ${countRows("as written")} as written, ${countRows("replaced")} replaced, ${countRows("skipped")} skipped. Other blocks: ${samples.length} of output or settings${lines}, ${unusedLines.length} in sections that are not followed.`;
+  return `Commands: ${countRows("as written")} as written, ${countRows("replaced")} replaced, ${countRows("skipped")} skipped. Other blocks: ${samples.length} of output or settings${lines}, ${unrunLines.length} in sections that are not followed.`;
 }
 
 /** Lists the plan's removed (`-`) and added (`+`) commands. Ignores changed line numbers. */

@@ -60,7 +60,7 @@ export interface RunRequest extends Omit<RunOptions, "control" | "seeds"> {
   readonly control: ControlPlan["kind"];
   readonly runbookKind: WantedRunbook;
   /** The drill's longest recovery in earlier runs, if any. A run that omits the runbook waits at least this long. */
-  readonly observed: ObservedRecovery | null;
+  readonly pastRecovery: ObservedRecovery | null;
 }
 
 /** What the child process that runs the drill receives as JSON, in its only command-line argument. */

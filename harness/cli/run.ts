@@ -27,9 +27,9 @@ export async function run(selectors: readonly string[], options: RunOptions, ter
     !statSync(resolve(terminal.cwd, options.runbook), { throwIfNoEntry: false })?.isFile()
   )
     throw badInput(`--runbook ${options.runbook}: there is no such file. Nothing was started.`);
-  const kubeContext = await existingClusterFor(drills, options, terminal);
-  if (typeof kubeContext === "number") return kubeContext;
-  using session = openSession({ ...options, kubeContext }, seeds, terminal);
+  const contextOrExitCode = await probeKubeContext(drills, options, terminal);
+  if (typeof contextOrExitCode === "number") return contextOrExitCode;
+  using session = openSession({ ...options, kubeContext: contextOrExitCode }, seeds, terminal);
   const suite = await runDrills(drills, session);
   const runs = suite.drills.flatMap((drill) => drill.runs);
   if (runs.length > 0 && runs.every(({ outcome }) => outcome === "refused")) return EXIT_USAGE;
@@ -45,7 +45,7 @@ export async function run(selectors: readonly string[], options: RunOptions, ter
 }
 
 /** With `--context`, probes that cluster. Returns an exit code if no drill may run there. */
-async function existingClusterFor(
+async function probeKubeContext(
   drills: readonly CatalogueEntry[],
   options: RunOptions,
   terminal: Terminal,

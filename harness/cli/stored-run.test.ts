@@ -4,8 +4,8 @@ import { expect, test } from "vitest";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 import { parseSuite, type SuiteResult } from "../judge/index.ts";
 
-const { drillbook, reports, reportsOf, terminal } = setUpCommandLine(["passes", "refuses", "is-killed"]);
-const suiteDir = (): string => reportsOf("suite-");
+const { drillbook, reports, reportDir, terminal } = setUpCommandLine(["passes", "refuses", "is-killed"]);
+const suiteDir = (): string => reportDir("suite-");
 const readSuite = (): SuiteResult => parseSuite(readFileSync(join(suiteDir(), "suite.json"), "utf8"));
 
 test("a drill that is repeated has consecutive seeds and a folder for each run", async () => {
@@ -40,7 +40,7 @@ test("judge gives the same bytes again, from another place, and report writes al
 test("a suite whose runs are gone, or are not its own, is not judged", async () => {
   await drillbook("run", "passes", "--repeat", "2");
   const [first = "none", second = "none"] = readSuite().drills.flatMap(({ runs }) =>
-    runs.map(({ runId }) => reportsOf(runId ?? "none")),
+    runs.map(({ runId }) => reportDir(runId ?? "none")),
   );
   for (const name of ["ledger.ndjson.gz", "result.json"]) cpSync(join(first, name), join(second, name));
   expect(await drillbook("judge", suiteDir())).toBe(3);

@@ -38,17 +38,17 @@ export async function judgeCommand(path: string, { json }: { json: boolean }, te
   const { folder, isSuite } = findRunOrSuite(path, terminal.cwd);
   const stream = json ? terminal.stderr : terminal.stdout;
   const judgement = await (isSuite ? judgeStoredSuite(folder) : judgeStoredRun(folder));
-  const isRun = "result" in judgement;
-  const jsonText = isRun ? judgement.resultText : serializeSuite(judgement);
+  const isOneRun = "result" in judgement;
+  const jsonText = isOneRun ? judgement.resultText : serializeSuite(judgement);
   try {
-    if (isRun) writeResult(folder, judgement);
+    if (isOneRun) writeResult(folder, judgement);
     else writeIfChanged(join(folder, SUITE_FILE), jsonText);
   } catch (error) {
     terminal.stderr.write(`${printableLines(messageOf(error))}\nThe verdict is valid, but the file is unchanged.\n`);
   }
-  await (isRun ? showVerdict(judgement, folder, stream, terminal) : writeText(stream, suiteVerdictText(judgement)));
+  await (isOneRun ? showVerdict(judgement, folder, stream, terminal) : writeText(stream, suiteVerdictText(judgement)));
   if (json) await writeText(terminal.stdout, jsonText);
-  return exitCodeOf((isRun ? judgement.result : judgement).outcome);
+  return exitCodeOf((isOneRun ? judgement.result : judgement).outcome);
 }
 
 /**
@@ -162,10 +162,10 @@ function recordedLedgerDigest(runDir: string): string | null {
  * @throws DrillError `environment` if writing fails.
  */
 function writeResult(runDir: string, { ledger, resultText }: JudgedRun): void {
-  const lostKeys = lostKeysText(ledger);
+  const lostKeysFileText = lostKeysText(ledger);
   writeIfChanged(join(runDir, RESULT_FILE), resultText);
-  if (lostKeys === "") rmSync(join(runDir, LOST_KEYS_FILE), { force: true });
-  else writeIfChanged(join(runDir, LOST_KEYS_FILE), lostKeys);
+  if (lostKeysFileText === "") rmSync(join(runDir, LOST_KEYS_FILE), { force: true });
+  else writeIfChanged(join(runDir, LOST_KEYS_FILE), lostKeysFileText);
 }
 
 /** Writes the result and all report formats. @throws file system errors. */
@@ -262,10 +262,10 @@ export async function merge(
 }
 
 function readShardSuite(path: string, folder: string): SuiteResult {
-  const suites = namesIn(path).filter((name) => existsSync(join(path, name, SUITE_FILE)));
-  const [name, ...otherSuiteNames] = suites;
+  const suiteNames = namesIn(path).filter((name) => existsSync(join(path, name, SUITE_FILE)));
+  const [name, ...otherSuiteNames] = suiteNames;
   if (name !== undefined && otherSuiteNames.length === 0) return readSuite(join(path, name, SUITE_FILE));
-  const contentsText = name === undefined ? "no suite" : `${suites.length} suites (${suites.join(", ")})`;
+  const contentsText = name === undefined ? "no suite" : `${suiteNames.length} suites (${suiteNames.join(", ")})`;
   throw badInput(`${folder} holds ${contentsText}: expected the folder that --out of one sharded \`run\` wrote into.`);
 }
 

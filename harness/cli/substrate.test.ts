@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 
-const { drillbook, reports, reportsOf, terminal } = setUpCommandLine(["passes"]);
+const { drillbook, reports, reportDir, terminal } = setUpCommandLine(["passes"]);
 
 test("without an engine that answers, every drill in containers is skipped for all to see, and nothing passes", async () => {
   vi.stubEnv("DOCKER_HOST", `unix://${join(terminal().cwd, "no-engine.sock")}`);
@@ -12,7 +12,7 @@ test("without an engine that answers, every drill in containers is skipped for a
   expect(terminal().out()).toMatch(/^SKIPPED {2}passes: .*(no Docker engine answers|as root)/m);
   expect(terminal().out()).not.toContain("provision");
   expect(reports()).toHaveLength(1);
-  expect(readFileSync(join(reportsOf(""), "junit.xml"), "utf8")).toContain("<skipped");
+  expect(readFileSync(join(reportDir(""), "junit.xml"), "utf8")).toContain("<skipped");
 });
 
 test("a substrate is one of two, and plain processes need no engine", async () => {

@@ -31,7 +31,7 @@ function requestOf(drillId: string): RunRequest {
     drill: { id: drillId, file: `/${drillId}/drill.ts` },
     control: "none",
     runbookKind: "as-written",
-    observed: null,
+    pastRecovery: null,
     seed: 1,
     out: join(terminal.cwd, "reports"),
     substrate: "process",
@@ -44,7 +44,7 @@ function supervision(): SupervisorDependencies {
   const never = new AbortController().signal;
   return {
     hostSupport: SUBSTRATES.process.find(),
-    progress: openProgress(terminal.stdout, { show: "lines" }),
+    progress: openProgress(terminal.stdout, { mode: "lines" }),
     interrupts: { graceful: never, forced: never, [Symbol.dispose]: () => {} },
   };
 }
@@ -63,7 +63,7 @@ test.each([
 async function interrupted(how: "soft" | "soft, then hard"): Promise<FinishedRun> {
   const soft = new AbortController();
   const hard = new AbortController();
-  const plain = openProgress(terminal.stdout, { show: "lines" });
+  const plain = openProgress(terminal.stdout, { mode: "lines" });
   const progress = {
     ...plain,
     entry: (entry: ProgressEntry) => {

@@ -92,19 +92,19 @@ export async function runInWorker(request: RunRequest, dependencies: SupervisorD
     await registerRun({ runId, workerPid: worker.child.pid ?? 0, engine, context: request.kubeContext });
     hasStarted = true;
     progress.begin(ready.steps, worker.nowMs);
-    using handlers = new DisposableStack();
+    using cleanup = new DisposableStack();
     const stopGracefully = (): void => {
       progress.note("Stopping gracefully. Interrupt again to kill the run.");
       worker.send({ kind: "interrupt" });
       // Kill the drill's child process if it hangs, because CI may never send a second interrupt.
       const reason = `The run was killed because it did not stop within ${formatMs(SHUTDOWN_TIMEOUT_MS)}`;
-      handlers.use(setTimeout(() => worker.kill(reason), SHUTDOWN_TIMEOUT_MS));
+      cleanup.use(setTimeout(() => worker.kill(reason), SHUTDOWN_TIMEOUT_MS));
     };
-    handlers.use(addAbortListener(interrupts.graceful, stopGracefully));
-    handlers.use(addAbortListener(interrupts.forced, () => worker.kill("The run was killed by a second interrupt")));
+    cleanup.use(addAbortListener(interrupts.graceful, stopGracefully));
+    cleanup.use(addAbortListener(interrupts.forced, () => worker.kill("The run was killed by a second interrupt")));
     worker.send({ kind: "start", ...startPayload });
     await worker.finished;
-    handlers.dispose();
+    cleanup.dispose();
     return await finishRun(workerRequest, worker, progress);
   } catch (error) {
     if (!hasStarted) folder.undo();
@@ -140,8 +140,8 @@ async function prepareStartPayload(
   const k6 = programs.find(({ name }) => name === "k6")?.path ?? "k6";
   const load =
     drillInfo.load && (await (await import("../drill/index.ts")).inspectLoad(k6, { ...drillInfo.load, signal }));
-  const { images = [], ownEngines } = drillInfo;
-  return { programs, load, ...(await (await hostSupport).prepare({ images, ownEngines, ...fetchOptions })) };
+  const { images = [], nestedDocker } = drillInfo;
+  return { programs, load, ...(await (await hostSupport).prepare({ images, nestedDocker, ...fetchOptions })) };
 }
 
 /** A judged run, plus any errors that occurred during cleanup or reporting. */
@@ -172,7 +172,7 @@ async function finishRun(
     }
   };
   const secrets = secretFinder(process.env);
-  let crash = crashOf(worker);
+  let crash = describeCrash(worker);
   if (crash !== null) {
     let removedItems: readonly string[] = [];
     await tryOrRecord(async () => (removedItems = await cleanRun(runId)));
@@ -217,7 +217,7 @@ async function finishRun(
 }
 
 /** Describes why the child process that ran the drill ended abnormally, or returns null if it finished normally. */
-function crashOf({
+function describeCrash({
   exitStatus,
   killReason,
   received,

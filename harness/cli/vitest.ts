@@ -24,7 +24,7 @@ export type DrillTestOptions = Pick<RunOptions, "workerModule">;
  */
 export async function testFileOf(file: string, options: DrillTestOptions = {}): Promise<string> {
   const drills = await readScenarios([{ id: basename(dirname(file)), file }]);
-  const tests = drills.map(({ id }) => {
+  const testSourceLines = drills.map(({ id }) => {
     const drill: CatalogueEntry = { id, file };
     return `test(${JSON.stringify(id)}, (context) => runAsTest(${JSON.stringify(drill)}, context, ${JSON.stringify(options)}));`;
   });
@@ -32,7 +32,7 @@ export async function testFileOf(file: string, options: DrillTestOptions = {}): 
     `import { test } from "vitest";`,
     `import { runAsTest } from ${JSON.stringify(import.meta.filename)};`,
   ];
-  return [...imports, ...tests].join("\n");
+  return [...imports, ...testSourceLines].join("\n");
 }
 
 /**

@@ -21,7 +21,7 @@ import {
   type LedgerEntry,
   type ProgramRecord,
 } from "../ledger/index.ts";
-import { isChosen, NotCached, stepsOf } from "../runbook/index.ts";
+import { runsInVariant, NotCachedError, stepsOf } from "../runbook/index.ts";
 import {
   raiseHarnessPriority,
   SUBSTRATES,
@@ -91,11 +91,11 @@ async function runWorker(): Promise<never> {
       programImages: drill.system.programImages,
       flags: drill.system.flags,
       usesSudo: steps.some(({ text }) => /\bsudo\b/.test(text)),
-      ownEngines: drill.system.needs.includes("own-engines"),
+      nestedDocker: drill.system.needs.includes("own-engines"),
       // The user's own cluster pulls its images itself.
       images: request.kubeContext === undefined ? (drill.system.images ?? []) : [],
       runbookKind,
-      steps: steps.filter((step) => isChosen(step, drill.variant ?? null)).map(({ id, line }) => ({ id, line })),
+      steps: steps.filter((step) => runsInVariant(step, drill.variant ?? null)).map(({ id, line }) => ({ id, line })),
     });
     const payload = await Promise.race([startMessage.promise, rejectOnAbort(stopController.signal)]);
     await runWithLedger(runInputs, payload).catch((error: unknown) => send({ kind: "failed", ...errorPayload(error) }));
@@ -115,7 +115,7 @@ async function runWithLedger({ drill, runbook, runbookKind }: PreparedRun, paylo
     ...(rate === undefined ? {} : { writesPerSecond: rate }),
     ...(reaction === undefined ? {} : { assumedReactionMs: reaction }),
   });
-  const control = controlPlan(drill, request.control, request.observed);
+  const control = controlPlan(drill, request.control, request.pastRecovery);
   const evidenceDir = join(runDir, EVIDENCE_FOLDER);
   mkdirSync(evidenceDir, { recursive: true });
   const substrate = SUBSTRATES[request.substrate];
@@ -234,7 +234,7 @@ function errorPayload(error: unknown): Omit<Extract<FromWorker, { readonly kind:
   if (error instanceof SuppressedError) return errorPayload(error.suppressed);
   if (!(error instanceof DrillError)) return { code: "harness", message: stackOf(error) };
   const payload = { code: error.code, message: error.message, needsContainers: error instanceof NeedsContainersError };
-  return error instanceof NotCached ? { ...payload, download: error.address } : payload;
+  return error instanceof NotCachedError ? { ...payload, download: error.address } : payload;
 }
 
 function stackOf(error: unknown): string {

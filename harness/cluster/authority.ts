@@ -35,7 +35,7 @@ const VALID_FOR_MS = 7 * 24 * 3600 * 1000;
 /** How far certificates are backdated, in case a container's clock is behind the host's. */
 const BACKDATE_MS = 3600 * 1000;
 
-const USAGES = { server: x509.ExtendedKeyUsage.serverAuth, client: x509.ExtendedKeyUsage.clientAuth } as const;
+const KEY_USAGE_OIDS = { server: x509.ExtendedKeyUsage.serverAuth, client: x509.ExtendedKeyUsage.clientAuth } as const;
 
 async function createSelfSignedCa(commonName: string): Promise<KeyPair> {
   const keys = await webcrypto.subtle.generateKey(KEY_ALGORITHM, true, ["sign", "verify"]);
@@ -63,7 +63,7 @@ export async function makeAuthority(commonName: string, existingCa?: KeyPair): P
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
       ...(keyId === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(keyId)]),
       await x509.SubjectKeyIdentifierExtension.create(publicKey, false, webcrypto),
-      new x509.ExtendedKeyUsageExtension(subject.usages.map((usage) => USAGES[usage])),
+      new x509.ExtendedKeyUsageExtension(subject.usages.map((usage) => KEY_USAGE_OIDS[usage])),
       ...sanExtensions(subject.addresses ?? []),
     ];
     const issuerFields = { issuer: caCertificate.subjectName, signingKey, signingAlgorithm };

@@ -29,7 +29,7 @@ export interface System {
   readonly files?: readonly string[] | undefined;
   /** The members' data folder, if the drill overrides the default. */
   readonly dataDir?: string | undefined;
-  readonly commandLines: CommandLines;
+  readonly commandLines: CliSyntax;
   /** The optional host features that this kind of cluster requires, e.g. `containers`. */
   readonly needs: readonly Capability[];
   /** Container images to pull if they are missing. Default: none. */
@@ -75,7 +75,7 @@ export interface SystemSettings {
 }
 
 /** Describes the command-line syntax of each program, so that a runbook can be checked before it runs. */
-export interface CommandLines {
+export interface CliSyntax {
   readonly programs: Readonly<Record<string, CommandLineStyle>>;
 }
 
@@ -119,13 +119,13 @@ export interface Cluster extends AsyncDisposable {
    * Starts a stopped member with the next minor version, and does not wait. Undefined if that version is unavailable.
    * @returns false, and starts nothing, if the member no longer runs the drill's original version.
    */
-  startNext?: ((node: string) => Promise<boolean>) | undefined;
+  startUpgraded?: ((node: string) => Promise<boolean>) | undefined;
   /** Lists processes that a shell left running on nodes that this cluster created itself, such as kind's nodes. */
   leftRunning?(): readonly string[];
   /** Whether a log line is a fatal error or a panic. */
   isFatalLogLine(line: string): boolean;
   /** Returns the member's own cluster id if the log line reports an id mismatch, else null. Only etcd has this. */
-  mismatchedClusterId?: ((line: string) => string | null) | undefined;
+  parseMismatchedClusterId?: ((line: string) => string | null) | undefined;
   /** Environment variables for the runbook's shells, e.g. `SURVIVOR_CLIENT_URL`. */
   roleEnvironment(bindings: readonly RoleBinding[]): Readonly<Record<string, string>>;
 }

@@ -2,7 +2,7 @@
 import type * as authority from "./authority.ts";
 
 export type * from "./cluster.ts";
-export { goodAndBehind, goodAndNew, laggingAndHealthy, type SourceStrategy } from "./dqlite/roles.ts";
+export { goodAndBehind, goodAndNew, laggingAndHealthyRoles, type CopySourceStrategy } from "./dqlite/roles.ts";
 export { dqlite, type DqliteOptions } from "./dqlite/dqlite.ts";
 export { microk8s } from "./dqlite/microk8s.ts";
 export { deckhouse, type DeckhouseOptions } from "./deckhouse/deckhouse.ts";
@@ -13,7 +13,7 @@ export { hypershift } from "./hypershift/hypershift.ts";
 export { rke, type RkeOptions } from "./rke/rke.ts";
 export { statefulSet, type StatefulSetOptions } from "./statefulset/statefulset.ts";
 export { openStoreFolder, type OpenedFolder } from "./open-store-folder.ts";
-export { hashValue, nodesByName, readProcessLog, ROLE_VARIABLE, stopMember, variablePrefix } from "./members.ts";
+export { hashValue, numberedNodeRoles, readProcessLog, ROLE_VARIABLE, stopMember, variablePrefix } from "./members.ts";
 export * from "./probes.ts";
 export type * from "./watches.ts";
 

@@ -106,7 +106,7 @@ export function roleEnvironment(
 }
 
 /** Names the nodes `node-1`, `node-2`, ... for the runbook, in name order, including nodes that do not respond. */
-export const nodesByName: RoleBinder = (statuses) =>
+export const numberedNodeRoles: RoleBinder = (statuses) =>
   statuses
     .map(({ node }) => node)
     .sort()

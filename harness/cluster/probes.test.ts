@@ -94,7 +94,7 @@ describe("probes", () => {
       nodes: NODES,
       put: async () => ACKNOWLEDGED,
       status: async (node) => healthyStatus(node),
-      clientClosed: (node) => void closed.push(node),
+      onClientClosed: (node) => void closed.push(node),
     });
     const probes = startProbes({ cluster, plan, run, recorder });
     await clock.advance(100);
@@ -112,7 +112,7 @@ describe("probes", () => {
       nodes: NODES,
       put: async () => ACKNOWLEDGED,
       status: async (node) => healthyStatus(node),
-      clientClosed: (node) => void closed.push(node),
+      onClientClosed: (node) => void closed.push(node),
     });
     const full: Recorder = {
       record: () => {
@@ -134,7 +134,7 @@ describe("probes", () => {
       nodes: NODES,
       put: async (node) => (hanging === "put" && node === "n2" ? never : ACKNOWLEDGED),
       status: async (node) => (hanging === "status" && node === "n2" ? never : healthyStatus(node)),
-      clientClosed: (node) => void closed.push(node),
+      onClientClosed: (node) => void closed.push(node),
     });
     const probes = startProbes({ cluster, plan, run, recorder });
     await clock.advance(100);

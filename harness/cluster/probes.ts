@@ -106,14 +106,14 @@ export function startServiceReads({ cluster, recorder, run }: ClusterContext): A
     await using client = cluster.openClient(node, { timeoutMs: READ_SCHEDULE.timeoutMs });
     // Read the key that the write probes created before the fault.
     const key = `${PROBE_PREFIX}${node}`;
-    const keepReading = async (read: ServiceReadEntry["read"]): Promise<void> =>
+    const probeReads = async (read: ServiceReadEntry["read"]): Promise<void> =>
       runPeriodic(`${read} reads through ${node}`, READ_SCHEDULE, { clock, signal }, async () => {
         const sentAtMs = clock.nowMs();
         const { outcome, reason } = await (read === "local" ? client.getLocal(key) : client.get(key));
         const ok = outcome === "acknowledged";
         recorder.record({ kind: "service-read", atMs: clock.nowMs(), node, sentAtMs, read, ok, reason });
       });
-    await settleAllOrThrow([keepReading("local"), keepReading("linearizable")]);
+    await settleAllOrThrow([probeReads("local"), probeReads("linearizable")]);
   };
   return startTasks(run.signal, (signal) => cluster.nodes.map(async ({ name }) => readFromNode(name, signal)));
 }

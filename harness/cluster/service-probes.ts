@@ -41,12 +41,12 @@ export async function runServiceProbes(
   { stalledMs }: LagMeter,
 ): Promise<void> {
   const probe = async ({ client, node }: ProbedMember): Promise<void> => {
-    const stalledBeforeMs = stalledMs();
+    const stallTotalAtSendMs = stalledMs();
     const sentAtMs = clock.nowMs();
     const { outcome, reason } = await client.put(`${PROBE_PREFIX}${node}`, String(sentAtMs));
     const entry = { kind: "service-probe", atMs: clock.nowMs(), node, sentAtMs } as const;
     if (outcome === "acknowledged") record({ ...entry, ok: true, reason: null });
-    else if (stalledTooLong(stalledMs() - stalledBeforeMs, schedule.timeoutMs))
+    else if (stalledTooLong(stalledMs() - stallTotalAtSendMs, schedule.timeoutMs))
       record({ ...entry, ok: null, reason: HARNESS_STALLED });
     else record({ ...entry, ok: false, reason });
   };

@@ -48,9 +48,9 @@ export async function* streamWatch(
 ): AsyncGenerator<WatchMessage, WatchEnd> {
   if (signal.aborted) return { kind: "not-opened", reason: "client-closed" };
   const queue = new Readable({ objectMode: true, read: () => {} });
-  const fail = (reason: string): void => void queue.push({ kind: "lost", reason });
-  using openTimer = setTimeout(() => fail("deadline"), openWithinMs);
-  using _abort = addAbortListener(signal, () => fail("client-closed"));
+  const reportLost = (reason: string): void => void queue.push({ kind: "lost", reason });
+  using openTimer = setTimeout(() => reportLost("deadline"), openWithinMs);
+  using _abort = addAbortListener(signal, () => reportLost("client-closed"));
   using link = openLink(target);
   let lastHeaders: IncomingHttpHeaders = {};
   link.begin(request, {
@@ -59,8 +59,8 @@ export async function* streamWatch(
       if (onHeaders !== undefined) queue.push(onHeaders(headers));
     },
     data: (chunk) => onData(chunk).forEach((item) => queue.push(item)),
-    ended: () => fail(endReason?.(lastHeaders) ?? "the stream ended"),
-    failed: ({ code }) => fail(code),
+    ended: () => reportLost(endReason?.(lastHeaders) ?? "the stream ended"),
+    failed: ({ code }) => reportLost(code),
   });
   let isOpen = false;
   for await (const item of queue as AsyncIterable<WatchItem>) {

@@ -26,11 +26,11 @@ export function ownFolder(kind: keyof typeof XDG_FOLDERS, environment: NodeJS.Pr
     throw folderError(`${folder} is a link, which is not followed. ${XDG_ADVICE}.`);
   const realPath = realpathSync(folder);
   const ancestors = ancestorsOf(realPath);
-  const otherUsersPath = isOwnedByUser(realPath)
+  const foreignOwnedPath = isOwnedByUser(realPath)
     ? ancestors.find((path) => !isOwnedByUser(path) && !isOwnedByRoot(path))
     : realPath;
-  if (otherUsersPath !== undefined)
-    throw folderError(`${otherUsersPath} belongs to another user, who could change ${folder}. ${XDG_ADVICE}.`);
+  if (foreignOwnedPath !== undefined)
+    throw folderError(`${foreignOwnedPath} belongs to another user, who could change ${folder}. ${XDG_ADVICE}.`);
   const writablePaths = [realPath, ...ancestors].filter((path) => canOthersWrite(path, path !== realPath));
   if (writablePaths.length > 0)
     throw folderError(

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { SECRET_MAX_CHARACTERS, secretFinder, secretStream } from "./secrets.ts";
+import { SECRET_MAX_CHARACTERS, secretFinder, streamRedactor } from "./secrets.ts";
 
 /** Put together here, so that no scanner takes this file for one that holds a key. */
 const pem = (kind: string, body: string): string =>
@@ -94,10 +94,10 @@ const split = (marked: string): readonly string[] => marked.replaceAll("·", "")
 
 test.each(SECRETS)("is replaced, and what stands around it stays: %s", (_kind, marked) => {
   const [before = "", secret = "", after = ""] = split(marked);
-  const { text, replaced } = finder.redact(before + secret + after);
+  const { text, secretCount } = finder.redact(before + secret + after);
   expect(text.replace(/\[secret left out: [\w -]+\]/, "«»")).toBe(`${before}«»${after}`);
-  expect(replaced).toBe(1);
-  expect(finder.redact(text)).toEqual({ text, replaced: 0 });
+  expect(secretCount).toBe(1);
+  expect(finder.redact(text)).toEqual({ text, secretCount: 0 });
 });
 
 test("a secret before another one is replaced, too", () => {
@@ -154,7 +154,7 @@ test.each([
   ["a count of tokens", "tokens: 5\nsecrets=3"],
   ["prose", "the token of the cluster, a secret: no"],
 ])("stays: %s", (_what, text) => {
-  expect(finder.redact(text)).toEqual({ text, replaced: 0 });
+  expect(finder.redact(text)).toEqual({ text, secretCount: 0 });
 });
 
 test("the values of variables with such names are found wherever they stand, in bytes too", () => {
@@ -168,19 +168,19 @@ test("the values of variables with such names are found wherever they stand, in 
   });
   expect(known.redact("x grüße-dich k3y-of-b /etc/key abc /home/me etcd-cluster")).toEqual({
     text: "x [secret left out: value of a variable] [secret left out: value of a variable] /etc/key abc /home/me etcd-cluster",
-    replaced: 2,
+    secretCount: 2,
   });
   const bytes = Buffer.from("x grüße-dich").toString("latin1");
   expect(known.redact(bytes, "latin1").text).toBe("x [secret left out: value of a variable]");
 });
 
 describe("a stream", () => {
-  const through = (bytes: Buffer, chunkBytes: number, over = finder): { text: Buffer; replaced: number } => {
-    const stream = secretStream(over);
+  const through = (bytes: Buffer, chunkBytes: number, over = finder): { text: Buffer; secretCount: number } => {
+    const stream = streamRedactor(over);
     const parts: Buffer[] = [];
     for (let at = 0; at < bytes.length; at += chunkBytes) parts.push(stream.write(bytes.subarray(at, at + chunkBytes)));
     parts.push(stream.end());
-    return { text: Buffer.concat(parts), replaced: stream.redactionCount() };
+    return { text: Buffer.concat(parts), secretCount: stream.redactionCount() };
   };
   const known = secretFinder({ MY_TOKEN: "value-of-the-variable" });
   const part = fc.oneof(
@@ -215,7 +215,7 @@ describe("a stream", () => {
           const expected = known.redact(bytes.toString("latin1"), "latin1");
           const seen = through(bytes, Math.max(chunkBytes, Math.ceil(bytes.length / 2000)), known);
           expect(seen.text.toString("latin1")).toBe(expected.text);
-          expect(seen.replaced).toBe(expected.replaced);
+          expect(seen.secretCount).toBe(expected.secretCount);
           expect(seen.text.toString()).not.toMatch(/hunter2|MIIEvQ|value-of-the-variable/);
         },
       ),
@@ -227,13 +227,13 @@ describe("a stream", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 3000 }), fc.integer({ min: 1, max: 500 }), (bytes, chunkBytes) => {
         const plain = Buffer.from(bytes.filter((byte) => byte < 0x30 || byte > 0x7f));
-        expect(through(plain, chunkBytes)).toEqual({ text: plain, replaced: 0 });
+        expect(through(plain, chunkBytes)).toEqual({ text: plain, secretCount: 0 });
       }),
     );
   });
 
   test("an endless line and a key without an end hold back a bounded part", () => {
-    const stream = secretStream(finder);
+    const stream = streamRedactor(finder);
     let out = 0;
     const chunk = Buffer.alloc(100_000, "A");
     stream.write(Buffer.from(pem("", "").slice(0, 27)));

@@ -5,7 +5,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface Redacted {
   readonly text: string;
-  readonly replaced: number;
+  readonly secretCount: number;
 }
 
 interface SecretSpan {
@@ -26,7 +26,7 @@ export interface SecretFinder {
 export const SECRET_MAX_CHARACTERS = 24_000;
 
 /** A secret environment variable's value is redacted only from this length on. Short values match ordinary words. */
-const KNOWN_VALUE_MIN_CHARACTERS = 6;
+const ENV_SECRET_MIN_CHARACTERS = 6;
 
 /** Name suffixes that mark a value as secret. */
 const NAME =
@@ -36,7 +36,7 @@ const SECRET_VARIABLE = new RegExp(`(?:${NAME}|_KEY|^KEY|PASS|PWD)$`, "i");
 /** Values that are not secrets: variables, paths (but not base64) and placeholders. */
 const NOT_A_SECRET = String.raw`["']?(?:[$~<([{*%${"`"}.]|\\(?!")|/(?![\w+/]{8,}=)|(?:true|false|null|none|string|simple|jwt)(?![^\s"',;&|)}\]]))`;
 const VALUE = String.raw`((?!${NOT_A_SECRET})(?:\\"[^"\\\n]{1,16000}\\"|"(?:[^"\\\n]|\\[^\n]){1,8000}"|'[^'\n]{1,16000}'|[^\s"',;&|)}\]\\]{1,16000}))`;
-const QUOTE = String.raw`(?:\\?["'])?`;
+const OPT_QUOTE = String.raw`(?:\\?["'])?`;
 const PEM_KEY_LABEL = "[A-Z0-9 ]{0,40}PRIVATE KEY[A-Z ]{0,10}-----";
 
 /**
@@ -45,14 +45,14 @@ const PEM_KEY_LABEL = "[A-Z0-9 ]{0,40}PRIVATE KEY[A-Z ]{0,10}-----";
  */
 const SECRET_PATTERNS: readonly { readonly name: string; readonly pattern: RegExp }[] = (
   [
-    ["named a secret", String.raw`${NAME}${QUOTE}(?:=|[ \t]{1,8}=[ \t]{1,8})${VALUE}`, "i"],
-    ["named a secret", String.raw`${NAME}${QUOTE}[ \t]{0,8}:[ \t]{0,8}(?=\\?["'][^"'\n]|[^\s"']{6})${VALUE}`, "i"],
+    ["named a secret", String.raw`${NAME}${OPT_QUOTE}(?:=|[ \t]{1,8}=[ \t]{1,8})${VALUE}`, "i"],
+    ["named a secret", String.raw`${NAME}${OPT_QUOTE}[ \t]{0,8}:[ \t]{0,8}(?=\\?["'][^"'\n]|[^\s"']{6})${VALUE}`, "i"],
     ["named a secret", String.raw`(?<![\w.-])--?[\w.-]{0,64}?${NAME}(?:[ \t]{1,8}|",[ \t]{0,8})(?!-)${VALUE}`, "i"],
     // Match only upper case here, because etcdctl prints "key=" and test runners print "pass=".
     ["named a secret", String.raw`(?:_KEY|PASS|PWD)=(?!\d{1,5}\b)${VALUE}`],
     [
       "named a secret",
-      String.raw`name${QUOTE}[ \t]{0,8}:[ \t]{0,8}${QUOTE}[\w.-]{0,64}?(?:${NAME}|_KEY)${QUOTE}[ \t]{0,8},?[ \t]{0,8}\r?\n?[ \t]{0,64}${QUOTE}value${QUOTE}[ \t]{0,8}:[ \t]{0,8}${VALUE}`,
+      String.raw`name${OPT_QUOTE}[ \t]{0,8}:[ \t]{0,8}${OPT_QUOTE}[\w.-]{0,64}?(?:${NAME}|_KEY)${OPT_QUOTE}[ \t]{0,8},?[ \t]{0,8}\r?\n?[ \t]{0,64}${OPT_QUOTE}value${OPT_QUOTE}[ \t]{0,8}:[ \t]{0,8}${VALUE}`,
       "i",
     ],
 
@@ -76,7 +76,7 @@ const SECRET_PATTERNS: readonly { readonly name: string; readonly pattern: RegEx
     ["bearer token", String.raw`(?<![\w-])Bearer[ \t]{1,8}((?=[^\s\d]{0,4096}\d|\S{20})[\w.~+/-]{8,16000}={0,2})`, "i"],
     [
       "credentials",
-      String.raw`(?:authorization|cookie)${QUOTE}:[ \t]{0,8}${QUOTE}((?![\s[$<])(?:="[^"\r\n]{0,4096}"|[^"'\\\r\n]){1,16000})`,
+      String.raw`(?:authorization|cookie)${OPT_QUOTE}:[ \t]{0,8}${OPT_QUOTE}((?![\s[$<])(?:="[^"\r\n]{0,4096}"|[^"'\\\r\n]){1,16000})`,
       "i",
     ],
     ["credentials", String.raw`(?<![\w-])(?:-b|--cookie)[= \t]{1,8}(?=["']?[\w.-]{1,128}=)${VALUE}`],
@@ -164,7 +164,7 @@ function replaceSpans(text: string, spans: readonly SecretSpan[]): Redacted {
     offset = end;
   }
   parts.push(text.slice(offset));
-  return { text: parts.join(""), replaced: spans.length };
+  return { text: parts.join(""), secretCount: spans.length };
 }
 
 /** Returns the text that replaces a secret. No pattern matches this text, so redacting twice is safe. */
@@ -175,7 +175,7 @@ function placeholder(label: string): string {
 function secretValues(environment: Environment): readonly string[] {
   const nonSecret = new RegExp(`^${NOT_A_SECRET}`);
   return Object.entries(environment).flatMap(([name, value = ""]) =>
-    SECRET_VARIABLE.test(name) && value.length >= KNOWN_VALUE_MIN_CHARACTERS && !nonSecret.test(value) ? [value] : [],
+    SECRET_VARIABLE.test(name) && value.length >= ENV_SECRET_MIN_CHARACTERS && !nonSecret.test(value) ? [value] : [],
   );
 }
 
@@ -198,7 +198,7 @@ function mergeOverlaps(spans: readonly SecretSpan[]): readonly SecretSpan[] {
 }
 
 /** Redacts a byte stream. Holds back up to about 40 KB, because a secret can span chunks. */
-export interface SecretStream {
+export interface StreamRedactor {
   write(chunk: Uint8Array): Buffer;
   end(): Buffer;
   redactionCount(): number;
@@ -207,7 +207,7 @@ export interface SecretStream {
 /** Scan only after this many new bytes, because some commands print one byte at a time. */
 const SCAN_EVERY_BYTES = 8192;
 
-export function secretStream(finder: SecretFinder): SecretStream {
+export function streamRedactor(finder: SecretFinder): StreamRedactor {
   let pendingText = "";
   let unscannedBytes = 0;
   let redactionCount = 0;

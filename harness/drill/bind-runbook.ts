@@ -7,7 +7,7 @@ import {
   resolvePlan,
   runbookOf,
   stepsOf,
-  unknownChoices,
+  unknownChoiceProblems,
   type Plan,
   type Question,
   type Runbook,
@@ -71,7 +71,7 @@ export function planFor(drill: Drill, source: Source, env: RunEnv): Plan {
   const { before, promises } = source.binding;
   const questions: Question[] = [
     ...plan.questions,
-    ...unknownChoices(runbookOf(source, plan, env, 0), drill.choices ?? null),
+    ...unknownChoiceProblems(runbookOf(source, plan, env, 0), drill.choices ?? null),
   ];
   if (before !== undefined && promises?.rpo === undefined && drill.objectives.rpo === "0s") {
     const message = "Writes after the backup are lost, and the drill allows no loss. State your RPO, such as 1h.";

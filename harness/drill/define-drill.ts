@@ -1,7 +1,7 @@
 /** `defineDrill`: validates a drill's definition and fills in the defaults. */
 import { z } from "zod";
 import { badInput, parseInput, unknownName } from "../core/index.ts";
-import { DURATION } from "../runbook/index.ts";
+import { DURATION_SCHEMA } from "../runbook/index.ts";
 import { CAPABILITIES } from "../machine/index.ts";
 import { failedAndHealthy, noRoles, type System } from "../cluster/index.ts";
 import type { Drill } from "./drill.ts";
@@ -23,7 +23,7 @@ export interface DrillDefinition
 }
 
 const text = z.string().min(1);
-const callResultSchema = (exampleCall: string, requiredField: string): z.ZodType =>
+const factoryResultSchema = (exampleCall: string, requiredField: string): z.ZodType =>
   z.custom(
     (value) => typeof value === "object" && value !== null && requiredField in value,
     `expected a call such as ${exampleCall}.`,
@@ -34,9 +34,9 @@ const FIELD_SCHEMAS = {
   title: text,
   proves: text,
   case: text.nullable(),
-  cluster: callResultSchema("etcd({ members: 3 })", "provision"),
-  fault: callResultSchema('loseMajority({ survivor: "leader" })', "arm"),
-  load: callResultSchema('k6("checkout.ts")', "k6"),
+  cluster: factoryResultSchema("etcd({ members: 3 })", "provision"),
+  fault: factoryResultSchema('loseMajority({ survivor: "leader" })', "arm"),
+  load: factoryResultSchema('k6("checkout.ts")', "k6"),
   runbook: text.nullable(),
   needs: z.array(z.enum(CAPABILITIES)),
   choices: z.record(text, z.array(text)),
@@ -50,7 +50,7 @@ const FIELD_SCHEMAS = {
     step: text.optional(),
     description: text,
   }),
-  objectives: z.strictObject({ rto: DURATION, rpo: DURATION.nullable() }).partial(),
+  objectives: z.strictObject({ rto: DURATION_SCHEMA, rpo: DURATION_SCHEMA.nullable() }).partial(),
   membership: z
     .strictObject({
       voters: z.int().positive(),

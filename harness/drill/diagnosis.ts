@@ -36,8 +36,8 @@ export async function diagnose(ctx: Context, prepared: Roles, runbookNamesCluste
   else if (name === cluster.name) target = recordRoles(ctx, prepared, statuses, "");
   else target = await selectCluster(ctx, prepared, name, "the operator believes it is the broken one");
   if (target === null) throw new DrillError("harness", "diagnosis", `suspectedCluster: there is no cluster ${name}`);
-  const point = await findRecoveryPoint(ctx, statuses, target.bindings);
-  ledger.record({ kind: "recovery-point", atMs: run.clock.nowMs(), revision: null, values: null, ...point });
+  const recoveryPoint = await findRecoveryPoint(ctx, statuses, target.bindings);
+  ledger.record({ kind: "recovery-point", atMs: run.clock.nowMs(), revision: null, values: null, ...recoveryPoint });
   return target;
 }
 

@@ -1,6 +1,6 @@
 /** Picks the members to hit, checks that the fault's symptoms are absent, injects it, and checks that they appear. */
 import type { ArmedFault } from "../fault/index.ts";
-import { faultOf } from "./plan.ts";
+import { faultToInject } from "./plan.ts";
 import { statusesOf, type Context } from "./stage.ts";
 
 /** A fault that has been injected. Disposing it releases its resources. */
@@ -18,7 +18,7 @@ export interface InjectedFault extends AsyncDisposable, Pick<ArmedFault, "observ
  */
 export async function injectFault(ctx: Context): Promise<InjectedFault> {
   const { cluster, drill, ledger, plan, run } = ctx;
-  const fault = faultOf(drill, plan.control);
+  const fault = faultToInject(drill, plan.control);
   await using cleanup = new AsyncDisposableStack();
   const statuses = await statusesOf(ctx, { includeStoredLog: true });
   const { electionTimeoutMs } = drill.system;

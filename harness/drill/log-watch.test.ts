@@ -3,7 +3,7 @@ import { seededRandom, type RunContext } from "../core/index.ts";
 import { manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
-import { ID_MISMATCH_EVERY_MS, watchLogs } from "./log-watch.ts";
+import { MISMATCH_RECORD_INTERVAL_MS, watchLogs } from "./log-watch.ts";
 
 interface Watched {
   readonly clock: ManualClock;
@@ -52,7 +52,7 @@ test("what cannot be read is on record and ends nothing", async () => {
 test("that a member is in another cluster than its peers is on record once in a while", async () => {
   let log = Buffer.from("unlike peers: 5d\nunlike peers: 5d\n");
   const { clock, entries, watch } = watching(async (from) => log.subarray(from));
-  await clock.advance(ID_MISMATCH_EVERY_MS + 1);
+  await clock.advance(MISMATCH_RECORD_INTERVAL_MS + 1);
   log = Buffer.concat([log, Buffer.from("unlike peers: 5d\n")]);
   await watch[Symbol.asyncDispose]();
   const said = { kind: "cluster-id-mismatch", node: "n1", clusterId: "5d" };

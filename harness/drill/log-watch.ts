@@ -8,7 +8,7 @@ import { repeat, type Context } from "./stage.ts";
 const POLL_EVERY_MS = 500;
 
 /** A member's cluster id mismatch is recorded at most once in this interval. */
-export const ID_MISMATCH_EVERY_MS = 5000;
+export const MISMATCH_RECORD_INTERVAL_MS = 5000;
 
 /** Maximum length of a recorded line. The evidence folder has the full log. */
 const MAX_LINE_LENGTH = 1000;
@@ -47,8 +47,8 @@ function tailLog({ cluster, ledger, run }: Pick<Context, "cluster" | "ledger" | 
   };
   const scanLine = (line: string, notBeforeMs: number): void => {
     const atMs = run.clock.nowMs();
-    const clusterId = cluster.mismatchedClusterId?.(line) ?? null;
-    if (clusterId !== null && atMs - lastMismatchAtMs >= ID_MISMATCH_EVERY_MS) {
+    const clusterId = cluster.parseMismatchedClusterId?.(line) ?? null;
+    if (clusterId !== null && atMs - lastMismatchAtMs >= MISMATCH_RECORD_INTERVAL_MS) {
       lastMismatchAtMs = atMs;
       ledger.record({ kind: "cluster-id-mismatch", atMs, node: node.name, clusterId });
     }

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
-import { majorityPoweredOff } from "../../fixtures/in-memory/faults.ts";
+import { majorityPowerOffFault } from "../../fixtures/in-memory/faults.ts";
 import type { ControlPlan, Phase } from "../ledger/index.ts";
 import type { System } from "../cluster/index.ts";
 import { controlPlan, type Drill } from "./index.ts";
@@ -51,7 +51,7 @@ async function drive(
     const drill: Drill = {
       ...sound.drill,
       system: change(sound.drill.system),
-      fault: majorityPoweredOff(world),
+      fault: majorityPowerOffFault(world),
       membership: { ...sound.drill.membership, voters: 1 },
     };
     return { ...sound, drill, runbookText: text, control: controlPlan(drill, kind, { runId: "run-1", highMs: 3000 }) };

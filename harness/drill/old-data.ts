@@ -24,7 +24,7 @@ interface RevivedMember {
   /** The log's size before the restart. Null if the member could not start because its configuration is gone. */
   readonly logFromByte: number | null;
   /** The files of the node's current member, which were moved aside to make room for the old data. */
-  readonly displacedPaths: readonly string[];
+  readonly setAsidePaths: readonly string[];
 }
 
 /**
@@ -55,7 +55,7 @@ export async function testOldData(ctx: Context, oldData: OldData | null, keepClu
     ctx,
     revivedMembers.map(({ node }) => node),
   );
-  for (const member of revivedMembers) await stopOldMember(ctx, member);
+  for (const member of revivedMembers) await stopRevivedMember(ctx, member);
 }
 
 type OldDataEvent = Pick<OldDataEntry, "event" | "detail"> & Partial<OldDataEntry>;
@@ -75,14 +75,14 @@ async function swapInOldData(ctx: Context, node: ClusterNode, oldData: SetAsideD
   record(ctx, node, { event: "starting", detail: "its recovered member is stopped first" });
   await stopMember(node, ctx.run, STOP_WITHIN_MS);
   // The data folder and the configuration exist only if the runbook put a new member on this machine.
-  const displacedPaths: string[] = [];
-  for (const path of [dataDir, configuration]) if (await machine.exists(path)) displacedPaths.push(path);
-  for (const path of displacedPaths) await machine.setAside(path, setAsideNameOf(path));
+  const setAsidePaths: string[] = [];
+  for (const path of [dataDir, configuration]) if (await machine.exists(path)) setAsidePaths.push(path);
+  for (const path of setAsidePaths) await machine.setAside(path, setAsideNameOf(path));
   await machine.moveBack(oldData.setAsideAs, dataDir);
   await machine.writeFile(configuration, oldData.configuration);
   const logFromByte = (await readProcessLog(machine, process)).length;
   await machine.start(process, "harness");
-  return { node, logFromByte, displacedPaths };
+  return { node, logFromByte, setAsidePaths };
 }
 
 /** Starts the member of a powered-off machine with its old unit and data. Null if the runbook reused the machine. */
@@ -94,12 +94,12 @@ async function startLostMember(ctx: Context, node: ClusterNode): Promise<Revived
   }
   if (!(await machine.exists(configuration))) {
     record(ctx, node, { event: "nothing-to-start", detail: `/${configuration} no longer exists` });
-    return { node, logFromByte: null, displacedPaths: [] };
+    return { node, logFromByte: null, setAsidePaths: [] };
   }
   const logFromByte = (await readProcessLog(machine, process)).length;
   record(ctx, node, { event: "starting", detail: "from its unit, with its old data" });
   await machine.start(process, "harness");
-  return { node, logFromByte, displacedPaths: [] };
+  return { node, logFromByte, setAsidePaths: [] };
 }
 
 /** Records how members restarted on pre-fault data behave, until each has exited or accepted a write, or time is up. */
@@ -112,7 +112,7 @@ async function observeOldMembers(ctx: Context, nodes: readonly ClusterNode[]): P
     const sentAtMs = run.clock.nowMs();
     const [statuses, ...attempts] = await Promise.all([
       statusesOf(ctx),
-      ...nodes.map((node) => writeAndRead(ctx, node)),
+      ...nodes.map((node) => tryWriteAndLocalRead(ctx, node)),
     ]);
     ledger.record({ kind: "old-data-probe", atMs: run.clock.nowMs(), sentAtMs, statuses, attempts });
     const servingNodes = new Set(attempts.filter(({ write }) => write === "acknowledged").map(({ node }) => node));
@@ -121,7 +121,7 @@ async function observeOldMembers(ctx: Context, nodes: readonly ClusterNode[]): P
 }
 
 /** Tries one write and one local read with a client that is connected only to the given member. */
-async function writeAndRead({ cluster, run }: Context, { name }: ClusterNode): Promise<OldDataAttempt> {
+async function tryWriteAndLocalRead({ cluster, run }: Context, { name }: ClusterNode): Promise<OldDataAttempt> {
   const openClient = cluster.openMemberClient ?? cluster.openClient;
   await using client = openClient(name, { timeoutMs: OPERATION_TIMEOUT_MS });
   const key = `drillbook/old-data/${name}`;
@@ -130,7 +130,7 @@ async function writeAndRead({ cluster, run }: Context, { name }: ClusterNode): P
 }
 
 /** Ends a member restarted on pre-fault data: records any rejection in its log, kills it, restores moved files. */
-async function stopOldMember(ctx: Context, { logFromByte, node, displacedPaths }: RevivedMember): Promise<void> {
+async function stopRevivedMember(ctx: Context, { logFromByte, node, setAsidePaths }: RevivedMember): Promise<void> {
   if (logFromByte === null) return;
   const { machine, process } = node;
   const isRunning = machine.isRunning(process);
@@ -142,8 +142,8 @@ async function stopOldMember(ctx: Context, { logFromByte, node, displacedPaths }
     .map((line) => line.slice(0, MAX_LINE_LENGTH));
   record(ctx, node, { event: "ended", detail: isRunning ? "it still runs" : "it has exited", isRunning, refusals });
   await machine.signal(process, "SIGKILL", "harness");
-  if (displacedPaths.length > 0) await machine.exited(process);
-  for (const path of displacedPaths) {
+  if (setAsidePaths.length > 0) await machine.exited(process);
+  for (const path of setAsidePaths) {
     await machine.remove(path);
     await machine.moveBack(setAsideNameOf(path), path);
   }

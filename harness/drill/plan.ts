@@ -113,7 +113,7 @@ export interface HeaderOptions extends PlanOptions {
 
 /** Builds the ledger's first entry, which describes the run and holds the checks and thresholds to judge it by. */
 export function ledgerHeader(drill: Drill, options: HeaderOptions): LedgerHeader {
-  const fault = faultOf(drill, options.control);
+  const fault = faultToInject(drill, options.control);
   return {
     kind: "header",
     schemaVersion: LEDGER_SCHEMA_VERSION,
@@ -168,7 +168,7 @@ export function controlSkipReason(drill: Drill, kind: ControlPlan["kind"]): stri
 }
 
 /** Returns the drill's fault, or a no-op fault for control runs that omit it. */
-export function faultOf(drill: Drill, control: ControlPlan): Fault {
+export function faultToInject(drill: Drill, control: ControlPlan): Fault {
   return control.kind === "no-fault" || control.kind === "recovery-only" ? noFault : drill.fault;
 }
 

@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { badInput, digestOf, DrillError } from "../core/index.ts";
 import type { LedgerEntry, RunbookCommandsEntry, ProgramHelpEntry } from "../ledger/index.ts";
-import { knownCommands, parseThreshold } from "../measure/index.ts";
+import { checkCommands, parseThreshold } from "../measure/index.ts";
 import { readRunbookCommands, stepsOf } from "../runbook/index.ts";
-import { makeAuthority, type CommandLines } from "../cluster/index.ts";
+import { makeAuthority, type CliSyntax } from "../cluster/index.ts";
 import { runAndCaptureOutput, inspectK6Script } from "../tools/index.ts";
 import { loadEnvironment, type LoadScript } from "../workload/index.ts";
 import type { Drill } from "./drill.ts";
@@ -26,13 +26,13 @@ export async function validateCommands(
 ): Promise<boolean> {
   if (runbook === null || (control.kind !== "none" && control.kind !== "recovery-only")) return true;
   const { commandLines } = drill.system;
-  const parsedRunbook = { steps: stepsOf(runbook).length, commands: readRunbookCommands(runbook, commandLines) };
-  const entries = await fetchHelpTexts(parsedRunbook, commandLines, programs, {
+  const runbookCommands = { steps: stepsOf(runbook).length, commands: readRunbookCommands(runbook, commandLines) };
+  const entries = await fetchHelpTexts(runbookCommands, commandLines, programs, {
     nowMs: () => run.clock.nowMs(),
     signal: run.signal,
   });
   for (const entry of entries) ledger.record(entry);
-  return knownCommands(entries).unknown.length === 0;
+  return checkCommands(entries).unknown.length === 0;
 }
 
 /** Checks flags against `etcd --help`, as etcd ignores unknown keys in its config file. @throws DrillError `usage`. */
@@ -44,21 +44,21 @@ export async function refuseUnknownFlags(flags: readonly string[], etcd: string,
     { etcd },
     { nowMs: () => 0, signal },
   );
-  const { unknown } = knownCommands(entries);
+  const { unknown } = checkCommands(entries);
   if (unknown.length > 0) throw badInput(unknown.map(({ text }) => `flags: ${text}`).join("\n"));
 }
 
 /** Fetches `--help` output until every command can be validated. @returns the commands and the help texts. */
 export async function fetchHelpTexts(
-  parsedRunbook: Pick<RunbookCommandsEntry, "commands" | "steps">,
-  commandLines: CommandLines,
+  runbookCommands: Pick<RunbookCommandsEntry, "commands" | "steps">,
+  commandLines: CliSyntax,
   programPaths: Readonly<Record<string, string>>,
   { nowMs, signal }: { readonly nowMs: () => number; readonly signal: AbortSignal },
 ): Promise<readonly LedgerEntry[]> {
   const programs = Object.entries(commandLines.programs).map(([name, style]) => ({ name, style }));
-  const entries: LedgerEntry[] = [{ kind: "runbook-commands", atMs: nowMs(), programs, ...parsedRunbook }];
+  const entries: LedgerEntry[] = [{ kind: "runbook-commands", atMs: nowMs(), programs, ...runbookCommands }];
   for (let round = 0; round < MAX_HELP_ROUNDS; round++) {
-    const { neededHelp: pendingHelpCalls } = knownCommands(entries);
+    const { neededHelp: pendingHelpCalls } = checkCommands(entries);
     if (pendingHelpCalls.length === 0) break;
     const helpEntries = pendingHelpCalls.map(async ({ program, args }): Promise<ProgramHelpEntry> => {
       const programOutput = await runAndCaptureOutput(programPaths[program], args, signal);

@@ -53,7 +53,7 @@ interface WriteRateWatcher extends Disposable {
    * needed because even a healthy store can stall briefly (dqlite for 0.8 s).
    * @throws the run's abort reason.
    */
-  reached(withinMs: number): Promise<void>;
+  waitUntilReached(withinMs: number): Promise<void>;
 }
 
 export function watchWriteRate(ctx: Pick<Context, "ledger" | "plan" | "run">): WriteRateWatcher {
@@ -61,12 +61,12 @@ export function watchWriteRate(ctx: Pick<Context, "ledger" | "plan" | "run">): W
   const { windowMs, acknowledgedShare } = plan.workload.minimum;
   // Aim halfway between the minimum and the full write rate, since the rate can drop again before the injection.
   const requiredShare = (1 + acknowledgedShare) / 2;
-  const requiredWrites = (requiredShare * plan.workload.writesPerSecond * windowMs) / 1000;
+  const minWriteCount = (requiredShare * plan.workload.writesPerSecond * windowMs) / 1000;
   let scheduledAtMs: number[] = [];
   const isRateReached = (): boolean => {
     const nowMs = run.clock.nowMs();
     scheduledAtMs = scheduledAtMs.filter((atMs) => atMs >= nowMs - windowMs);
-    return scheduledAtMs.length >= requiredWrites;
+    return scheduledAtMs.length >= minWriteCount;
   };
   const subscription = ledger.subscribe((entry) => {
     if (entry.kind !== "operation" || entry.op === "get" || entry.outcome !== "acknowledged") return;
@@ -74,7 +74,7 @@ export function watchWriteRate(ctx: Pick<Context, "ledger" | "plan" | "run">): W
     scheduledAtMs.push(entry.scheduledAtMs);
   });
   return {
-    reached: async (withinMs) => {
+    waitUntilReached: async (withinMs) => {
       // Only an acknowledged write can raise the rate.
       if (!isRateReached()) await awaitEntry(ctx, withinMs, (entry) => entry.kind === "operation" && isRateReached());
     },

@@ -19,7 +19,7 @@ export async function readBack(ctx: Context, pass: ReadBackPass): Promise<void> 
   const marker = await writeMarker(ctx, members, pass);
   if (marker === null) return;
   if (marker.revision === null) await awaitNextProbeRound(ctx, members);
-  for (const node of members) await readMember(ctx, pass, node.name, marker);
+  for (const node of members) await readBackMemberKeys(ctx, pass, node.name, marker);
 }
 
 /** Writes a last key (the marker) that shows when a member has caught up. Tries each member once; null if all fail. */
@@ -44,7 +44,7 @@ async function writeMarker(ctx: Context, members: readonly ClusterNode[], pass: 
   return null;
 }
 
-async function readMember(ctx: Context, pass: ReadBackPass, node: string, marker: Marker): Promise<void> {
+async function readBackMemberKeys(ctx: Context, pass: ReadBackPass, node: string, marker: Marker): Promise<void> {
   const { cluster, ledger, run } = ctx;
   const endEntryFields = { kind: "read-back-end", pass, node } as const;
   if (marker.revision !== null) await waitForRevision(ctx, node, marker.revision);

@@ -18,8 +18,8 @@ export async function runRecovery(
 ): Promise<AsyncDisposable | null> {
   enterPhase(ctx, "detection");
   if (!(await waitForAlert(ctx))) return null;
-  const namesCluster = stepsOf(runbook, "recovery").some((step) => step.namesCluster);
-  const target = await diagnose(ctx, preparationRoles, namesCluster);
+  const runbookNamesCluster = stepsOf(runbook, "recovery").some((step) => step.namesCluster);
+  const target = await diagnose(ctx, preparationRoles, runbookNamesCluster);
   const { ledger, plan, run } = ctx;
   if (plan.control.kind === "no-fault" || plan.control.kind === "no-recovery") return null;
   enterPhase(ctx, "runbook");
@@ -42,17 +42,23 @@ const RESTART_EVERY_MS = 1000;
 
 /** Keeps restarting stopped members, like systemd or a kubelet. */
 function keepRestartingMembers({ cluster, ledger, run }: Context): AsyncDisposable {
-  let message: string | null = null;
+  let firstError: string | null = null;
   const startStoppedMembers = async (signal: AbortSignal): Promise<void> => {
     for (const { machine, process, initialRole } of cluster.nodes) {
       if (initialRole === "spare" || signal.aborted || machine.isRunning(process)) continue;
       // One failed start must not block the others. The node's log has the error.
-      await machine.start(process, "control").catch((error: unknown) => (message ??= messageOf(error)));
+      await machine.start(process, "control").catch((error: unknown) => (firstError ??= messageOf(error)));
     }
   };
   return repeat(run, RESTART_EVERY_MS, startStoppedMembers, () => {
-    if (message !== null)
-      ledger.record({ kind: "run-error", atMs: run.clock.nowMs(), outcome: "broken", phase: "runbook", message });
+    if (firstError !== null)
+      ledger.record({
+        kind: "run-error",
+        atMs: run.clock.nowMs(),
+        outcome: "broken",
+        phase: "runbook",
+        message: firstError,
+      });
   });
 }
 
@@ -63,10 +69,10 @@ async function waitForAlert(ctx: Context): Promise<boolean> {
   if (plan.control.kind === "recovery-only" || plan.detection.kind === "none") return true;
   // Count only probe replies that arrive from now on.
   const rule = alertRule(plan, nodeInfosOf(ctx), { notBeforeMs: run.clock.nowMs() });
-  const hasFired = await awaitEntry(ctx, settings.detectWithinMs, (entry) => {
+  const hasAlertFired = await awaitEntry(ctx, settings.detectWithinMs, (entry) => {
     rule.observe(entry);
     return rule.firedAtMs() !== null;
   });
-  if (hasFired) ledger.record({ kind: "detection", atMs: run.clock.nowMs(), rule: rule.description });
-  return hasFired;
+  if (hasAlertFired) ledger.record({ kind: "detection", atMs: run.clock.nowMs(), rule: rule.description });
+  return hasAlertFired;
 }

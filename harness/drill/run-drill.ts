@@ -92,7 +92,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   // If a step before the fault failed, stop without injecting. The failure is already in the ledger.
   if (preparationRoles === null) return;
   await run.clock.sleep(run.random.fork("injection").next() * settings.injectionJitterMs, run.signal);
-  await writeRateWatcher.reached(settings.steadyWithinMs);
+  await writeRateWatcher.waitUntilReached(settings.steadyWithinMs);
 
   enterPhase(ctx, "fault");
   await using fault = await injectFault(ctx);

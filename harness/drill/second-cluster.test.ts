@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryDrillBuilder, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
 import type { ControlPlan, LedgerEntry } from "../ledger/index.ts";
-import { nodesByName } from "../cluster/index.ts";
+import { numberedNodeRoles } from "../cluster/index.ts";
 import type { Drill } from "./index.ts";
 
 const MACHINES = ["node-1", "node-2", "node-3"];
@@ -31,7 +31,7 @@ function building({ runbook, suspectedCluster, control = { kind: "none" } }: Sta
     const drill: Drill = {
       ...sound.drill,
       preparation: null,
-      roles: nodesByName,
+      roles: numberedNodeRoles,
       recoveryPoint: { kind: "nothing", description: "the runbook begins empty" },
       objectives: { rto: "1m", rpo: null },
       membership: { voters: 3, clusterId: "changed", revisionMayGoBack: true },

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
-import { majorityRestarted } from "../../fixtures/in-memory/faults.ts";
+import { killMajorityTemporarily } from "../../fixtures/in-memory/faults.ts";
 import type { ControlPlan } from "../ledger/index.ts";
 import { controlPlan, type Drill } from "./index.ts";
 
@@ -13,7 +13,7 @@ async function drive(change: Partial<Drill> = {}, kind: ControlPlan["kind"] = "n
     const sound = baselineDrill("survivor", world, run);
     const drill: Drill = {
       ...sound.drill,
-      fault: majorityRestarted(world, LASTS_MS),
+      fault: killMajorityTemporarily(world, LASTS_MS),
       runbook: null,
       recoveryPoint: { kind: "everything", description: "a quorum of the data was never gone for good" },
       controls: { ...sound.drill.controls, selfHealing: "the machines start their members again" },

@@ -31,7 +31,7 @@ export function repeat(
 ): AsyncDisposable {
   const stopController = new AbortController();
   const signal = AbortSignal.any([stopController.signal, run.signal]);
-  const loopDone = (async (): Promise<void> => {
+  const loopPromise = (async (): Promise<void> => {
     while (!signal.aborted) {
       await task(signal);
       await run.clock.sleep(everyMs, signal).catch(() => undefined);
@@ -39,11 +39,11 @@ export function repeat(
     await finish();
   })();
   // If the loop fails, disposal rethrows the error. This handler avoids an unhandled rejection until then.
-  loopDone.catch(() => undefined);
+  loopPromise.catch(() => undefined);
   return {
     [Symbol.asyncDispose]: async () => {
       stopController.abort();
-      await loopDone;
+      await loopPromise;
     },
   };
 }
@@ -56,7 +56,7 @@ export function repeat(
 export async function awaitEntry(
   ctx: Pick<Context, "run" | "ledger">,
   withinMs: number,
-  matches: (entry: LedgerEntry) => boolean,
+  isAwaitedEntry: (entry: LedgerEntry) => boolean,
 ): Promise<boolean> {
   const waitController = new AbortController();
   let hasMatched = false;
@@ -64,7 +64,7 @@ export async function awaitEntry(
   using _subscription = ctx.ledger.subscribe((entry) => {
     if (hasMatched || matcherError !== undefined) return;
     try {
-      hasMatched = matches(entry);
+      hasMatched = isAwaitedEntry(entry);
     } catch (error) {
       matcherError = error;
     }

@@ -38,8 +38,8 @@ test("a member that refuses its data is quoted", async () => {
   let log = "";
   const driven = await drive((cluster) => ({
     ...cluster,
-    startNext: async (node) => {
-      if (node !== "n2") return (await cluster.startNext?.(node)) ?? false;
+    startUpgraded: async (node) => {
+      if (node !== "n2") return (await cluster.startUpgraded?.(node)) ?? false;
       log = "starting\nfatal: too many learners\nbye\n";
       return true;
     },
@@ -57,11 +57,11 @@ test("a member that refuses its data is quoted", async () => {
   );
 });
 
-test.each<readonly [string, Cluster["startNext"], RegExp]>([
+test.each<readonly [string, Cluster["startUpgraded"], RegExp]>([
   ["is not here: the command that gets it is told", undefined, /^skipped: Upgrade not checked: .* run \S+ --upgrade/],
   ["the runbook may have gone beyond", async () => Promise.resolve(false), /^skipped: .*another version/],
-])("a next version that %s", async (_what, startNext, says) => {
-  const driven = await drive((cluster) => ({ ...cluster, startNext }));
+])("a next version that %s", async (_what, startUpgraded, says) => {
+  const driven = await drive((cluster) => ({ ...cluster, startUpgraded }));
   expect(finding(driven)).toMatch(says);
   expect(driven.result.outcome).toBe("passed");
 });

@@ -19,8 +19,8 @@ export async function tryUpgrade(ctx: Context, keepCluster: boolean): Promise<vo
   const recordUpgrade = (skipReason: string | null, members: readonly UpgradedMember[] = []): void =>
     ledger.record({ kind: "upgrade", atMs: run.clock.nowMs(), skipReason, members });
   if (keepCluster) return recordUpgrade("the cluster is kept as the runbook has left it");
-  const { startNext } = cluster;
-  if (startNext === undefined)
+  const { startUpgraded } = cluster;
+  if (startUpgraded === undefined)
     return recordUpgrade(
       `the next minor version is not here. \`${PROGRAM} run ${drillName(drill)} --upgrade\` gets it, once for all drills`,
     );
@@ -30,7 +30,7 @@ export async function tryUpgrade(ctx: Context, keepCluster: boolean): Promise<vo
   await Promise.all(members.map(async ({ machine, process }) => machine.exited(process)));
   const logs = await Promise.all(members.map(async ({ machine, process }) => readProcessLog(machine, process)));
   for (const { name } of members)
-    if (!(await startNext(name))) return recordUpgrade(`the runbook has moved ${name} to another version already`);
+    if (!(await startUpgraded(name))) return recordUpgrade(`the runbook has moved ${name} to another version already`);
   const writeOutcomes = await Promise.all(members.map(async (member) => retryWrite(ctx, member)));
   const upgradedMembers = members.map(async ({ machine, name, process }, index): Promise<UpgradedMember> => {
     const newLogLines = (await readProcessLog(machine, process, logs[index]?.length ?? 0)).toString("utf8").split("\n");

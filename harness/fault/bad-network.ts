@@ -35,7 +35,7 @@ export function badNetwork({ how: impairment, temporary, targets }: BadNetworkOp
     inject: async ({ nodes }) => setImpairment(nodes, impairment),
     temporary,
     lift: async ({ nodes }) => setImpairment(nodes, null),
-    liftedAtExit: true,
+    liftOnDispose: true,
     symptoms: {
       [isLossy ? "packets-to-the-targets-are-lost" : "what-the-targets-send-is-slow"]: onEveryNode(
         async ({ machine }, { run: { signal } }) => probeNetwork({ machine, signal }, impairment),
@@ -51,7 +51,7 @@ const MIN_TRANSFER_BYTES = 64 * 1024;
 /** The time limit for the bandwidth test. It is generous, because the members' own traffic shares the link. */
 const RECEIVE_WITHIN_MS = 3000;
 
-async function probeNetwork(link: Link & Pick<ClusterNode, "machine">, impairment: Impairment): Promise<Observation> {
+async function probeNetwork(link: Target & Pick<ClusterNode, "machine">, impairment: Impairment): Promise<Observation> {
   if (impairment.kind === "lossy") {
     const loss = await measurePacketLoss(link);
     return { seen: loss >= impairment.share * MIN_EFFECT_RATIO, detail: `${Math.round(loss * 100)} % packet loss` };
@@ -64,7 +64,7 @@ async function probeNetwork(link: Link & Pick<ClusterNode, "machine">, impairmen
 
 // The machine whose network is measured. The probes send real traffic and do not read the fault's tc or iptables rules.
 
-interface Link {
+interface Target {
   readonly machine: Pick<Node, "address" | "name" | "openSession">;
   readonly signal: AbortSignal;
 }
@@ -91,8 +91,8 @@ interface TransferOptions {
  * Sends 200 datagrams to the machine and returns the fraction that was lost.
  * @throws Error if the machine's counter is unreadable.
  */
-export async function measurePacketLoss({ machine, signal }: Link): Promise<number> {
-  const initialCount = await countDatagrams(machine, signal);
+export async function measurePacketLoss({ machine, signal }: Target): Promise<number> {
+  const datagramsBefore = await readUdpNoPortsCounter(machine, signal);
   const socket = createSocket("udp4");
   try {
     for (let sentCount = 0; sentCount < DATAGRAM_COUNT; sentCount++) {
@@ -103,7 +103,7 @@ export async function measurePacketLoss({ machine, signal }: Link): Promise<numb
   } finally {
     socket.close();
   }
-  return 1 - ((await countDatagrams(machine, signal)) - initialCount) / DATAGRAM_COUNT;
+  return 1 - ((await readUdpNoPortsCounter(machine, signal)) - datagramsBefore) / DATAGRAM_COUNT;
 }
 
 /**
@@ -111,7 +111,7 @@ export async function measurePacketLoss({ machine, signal }: Link): Promise<numb
  * @throws Error if nothing arrives.
  */
 export async function measureBandwidth(
-  { machine, signal }: Link,
+  { machine, signal }: Target,
   { bytes, harnessAddress, withinMs }: TransferOptions,
 ): Promise<number> {
   let receivedBytes = 0;
@@ -155,7 +155,7 @@ export async function measureBandwidth(
 }
 
 /** Datagrams received on closed ports (`Udp: ... NoPorts`, /proc/net/snmp). */
-async function countDatagrams(machine: Link["machine"], signal: AbortSignal): Promise<number> {
+async function readUdpNoPortsCounter(machine: Target["machine"], signal: AbortSignal): Promise<number> {
   const snmpTable = await runOn(machine, "cat /proc/net/snmp", { signal, timeoutMs: COMMAND_TIMEOUT_MS });
   const lines = snmpTable.split("\n").filter((line) => line.startsWith("Udp:"));
   const [names = [], values = []] = lines.map((line) => line.trim().split(/\s+/));

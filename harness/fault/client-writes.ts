@@ -45,7 +45,7 @@ export async function waitForPuts(putCount: number, clients: WorkloadWriteCounte
 }
 
 /** Enough data for dqlite to take a snapshot (every 1024 entries, src/server.c) and to close one 8 MiB log segment. */
-export const FILLER = { writes: 1200, valueBytes: 10_000 } as const;
+export const FILLER_SIZE = { writes: 1200, valueBytes: 10_000 } as const;
 
 /** The key prefix for bulk data that is written only to grow the raft log. The drill's clients do not use it. */
 export const FILLER_PREFIX = "drillbook/fill";
@@ -63,16 +63,16 @@ export async function writeFillerData(
   members: readonly ClusterNode[],
   { cluster, run }: ClusterRun,
 ): Promise<void> {
-  const value = "x".repeat(FILLER.valueBytes);
+  const value = "x".repeat(FILLER_SIZE.valueBytes);
   const deadlineMs = run.clock.nowMs() + WRITES_TIMEOUT_MS;
   await using stack = new AsyncDisposableStack();
   const clients = members.map(({ name }) => stack.use(cluster.openClient(name, { timeoutMs: PUT_TIMEOUT_MS })));
   let clientIndex = 0;
-  for (let count = 0; count < writeCount;) {
+  for (let acked = 0; acked < writeCount;) {
     run.signal.throwIfAborted();
-    if (run.clock.nowMs() > deadlineMs) throw writeTimeoutError(`${count} of ${writeCount} writes of the fault`);
-    const attempt = await clients[clientIndex % clients.length]?.put(`${FILLER_PREFIX}/${count % KEY_COUNT}`, value);
-    if (attempt?.outcome === "acknowledged") count++;
+    if (run.clock.nowMs() > deadlineMs) throw writeTimeoutError(`${acked} of ${writeCount} writes of the fault`);
+    const attempt = await clients[clientIndex % clients.length]?.put(`${FILLER_PREFIX}/${acked % KEY_COUNT}`, value);
+    if (attempt?.outcome === "acknowledged") acked++;
     else {
       clientIndex++;
       await run.clock.sleep(RETRY_AFTER_MS, run.signal);
@@ -81,8 +81,8 @@ export async function writeFillerData(
 }
 
 function writeTimeoutError(progress: string): DrillError {
-  const timeLimit = formatMs(WRITES_TIMEOUT_MS);
-  return injectionError(`${progress} were acknowledged within ${timeLimit}; the members must serve for this disaster`);
+  const limitText = formatMs(WRITES_TIMEOUT_MS);
+  return injectionError(`${progress} were acknowledged within ${limitText}; the members must serve for this disaster`);
 }
 
 /** The size of a large value. It stays below etcd's default `--max-request-bytes` (1.5 MiB), even in base64. */

@@ -5,7 +5,7 @@ import { eventually } from "./probes.ts";
 import { runOn } from "./steps.ts";
 import { chooseTargets, effectOf, type ChosenTargets, type Targets } from "./targets.ts";
 
-export interface CommandsOptions {
+export interface CommandsFaultOptions {
   /** What is broken, for the report. */
   readonly effect: string;
   readonly targets: Targets;
@@ -19,14 +19,14 @@ export interface CommandsOptions {
   readonly within?: Duration;
 }
 
-const TIMEOUT_MS = 120_000;
+const RUN_TIMEOUT_MS = 120_000;
 
 /** A fault that runs a shell command on the members in `targets`. Services that start or stop count as its effect. */
-export function commands({ effect, repaired, run, symptom, targets, within = "5s" }: CommandsOptions): Fault {
+export function commands({ effect, repaired, run, symptom, targets, within = "5s" }: CommandsFaultOptions): Fault {
   /** Before the fault, the command must fail on every node. Afterwards, it must succeed on every node. */
-  const succeeds = async (command: string, { nodes }: ChosenTargets, context: ProbeContext): Promise<Observation> =>
+  const probeCommand = async (command: string, { nodes }: ChosenTargets, context: ProbeContext): Promise<Observation> =>
     eventually(context, millisecondsOf(within), async () => {
-      const options = { signal: context.run.signal, timeoutMs: TIMEOUT_MS, output: () => {} };
+      const options = { signal: context.run.signal, timeoutMs: RUN_TIMEOUT_MS, output: () => {} };
       const exitCodes = await Promise.all(
         nodes.map(async ({ machine }) => {
           await using shell = await machine.openSession({});
@@ -42,7 +42,7 @@ export function commands({ effect, repaired, run, symptom, targets, within = "5s
       };
     });
   const damage: Probe<ChosenTargets> = async (chosen, context) => {
-    const { detail, seen } = await succeeds(repaired ?? "", chosen, context);
+    const { detail, seen } = await probeCommand(repaired ?? "", chosen, context);
     return { seen: seen === null ? null : !seen, detail };
   };
   return defineFault({
@@ -51,11 +51,11 @@ export function commands({ effect, repaired, run, symptom, targets, within = "5s
     choose: (context) => chooseTargets(targets, context),
     blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: ${effect}`),
     inject: async ({ nodes }, { cluster, run: { signal } }) => {
-      await using attributionScope = new AsyncDisposableStack();
-      for (const { machine } of cluster.nodes) attributionScope.use(machine.attributeShellsTo?.("fault"));
-      await Promise.all(nodes.map(async ({ machine }) => runOn(machine, run, { signal, timeoutMs: TIMEOUT_MS })));
+      await using shellsAttributedToFault = new AsyncDisposableStack();
+      for (const { machine } of cluster.nodes) shellsAttributedToFault.use(machine.attributeShellsTo?.("fault"));
+      await Promise.all(nodes.map(async ({ machine }) => runOn(machine, run, { signal, timeoutMs: RUN_TIMEOUT_MS })));
     },
-    symptoms: { "symptom-command-succeeds": async (chosen, context) => succeeds(symptom, chosen, context) },
+    symptoms: { "symptom-command-succeeds": async (chosen, context) => probeCommand(symptom, chosen, context) },
     damage: repaired === undefined ? undefined : damage,
     hasSlowSymptoms: true,
   });

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { committingMembers } from "../../fixtures/in-memory/committing-members.ts";
+import { fakeCommittingMembers } from "../../fixtures/in-memory/committing-members.ts";
 import { seededRandom } from "../core/index.ts";
 import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
@@ -24,7 +24,7 @@ test.each([
 ])("is injected when the damaged member $what", async ({ ends }) => {
   const clock = manualClock();
   let runs = true;
-  const members = await committingMembers(home, { names: NODES, machine: { isRunning: () => runs } });
+  const members = await fakeCommittingMembers(home, { names: NODES, machine: { isRunning: () => runs } });
   const { cluster, log } = members;
   for (const node of cluster.nodes) {
     const wal = join(dirname(dirname(databasePathOf(node))), "wal");

@@ -11,7 +11,7 @@ import {
   type Probe,
   type ProbeContext,
 } from "./define-fault.ts";
-import { flipBitAt, databasePathOf, logRecords, logSegmentsOf, usedLength, type WalRecord } from "./member-files.ts";
+import { flipBitAt, databasePathOf, walRecordsOf, logSegmentsOf, usedLength, type WalRecord } from "./member-files.ts";
 import { REPLY_TIMEOUT_MS, eventually, processesGone } from "./probes.ts";
 import { waitForExit, injectionError, killAll, waitUntil } from "./steps.ts";
 import { chooseTarget, describeTargets, statusesOf, type ChosenTarget, type SingleTarget } from "./targets.ts";
@@ -78,8 +78,8 @@ const DAMAGE_BY_KIND: Readonly<Record<DamageKind, DamageDefinition>> = {
     effect: "one byte of a value in its database is changed",
     apply: async (node, value) => corruptValueInFile(databasePathOf(node), Buffer.from(value)),
     symptoms: {
-      "target-serves-another-value": whenServing(probeValueDiffers),
-      "target-has-another-hash": whenServing(probeHashDiffers),
+      "target-serves-another-value": canaryProbe(probeValueDiffers),
+      "target-has-another-hash": canaryProbe(probeHashDiffers),
     },
   },
   "damaged-wal": {
@@ -113,10 +113,10 @@ const DAMAGE_BY_KIND: Readonly<Record<DamageKind, DamageDefinition>> = {
     effect: "its write-ahead log is gone",
     apply: async (node) => Promise.all((await logSegmentsOf(node)).map(async (segment) => rm(segment))),
     symptoms: {
-      "log-segments-are-gone": async ({ node, baseline: { segments } }) => {
+      "log-segments-are-gone": async ({ node, baseline: { walPaths } }) => {
         const currentSegments = await logSegmentsOf(node);
-        const remaining = segments.filter((segment) => currentSegments.includes(segment));
-        return { seen: remaining.length === 0, detail: `of ${segments.length} segments ${remaining.length} are there` };
+        const remaining = walPaths.filter((segment) => currentSegments.includes(segment));
+        return { seen: remaining.length === 0, detail: `of ${walPaths.length} segments ${remaining.length} are there` };
       },
       ...CRASH_SYMPTOMS,
     },
@@ -147,7 +147,7 @@ const MIN_RECORD_BYTES = 64;
 async function corruptWalRecord(node: ClusterNode): Promise<void> {
   const file = (await logSegmentsOf(node)).at(-1);
   if (file === undefined) throw new DrillError("harness", "fault", `${node.name} has no write-ahead log`);
-  const records = logRecords(await readFile(file));
+  const records = walRecordsOf(await readFile(file));
   const endOffset = (entry: WalRecord | undefined): number => (entry === undefined ? 0 : entry.offset + entry.bytes);
   const quarterOffset = endOffset(records.at(-1)) / 4;
   const record = records.findLast(
@@ -160,17 +160,17 @@ async function corruptWalRecord(node: ClusterNode): Promise<void> {
 
 interface FileBaseline {
   readonly databaseBytes: number;
-  readonly segments: readonly string[];
+  readonly walPaths: readonly string[];
   /** A hash of the first half of the last WAL segment's data. etcd never rewrites that part. */
   readonly walPrefix: { readonly path: string; readonly bytes: number; readonly hash: string | null };
 }
 
 async function readBaseline(node: ClusterNode): Promise<FileBaseline> {
-  const segments = await logSegmentsOf(node);
-  const path = segments.at(-1) ?? "";
+  const walPaths = await logSegmentsOf(node);
+  const path = walPaths.at(-1) ?? "";
   const bytes = Math.floor(usedLength(path === "" ? Buffer.alloc(0) : await readFile(path)) / 2);
   const { size } = await stat(databasePathOf(node));
-  return { databaseBytes: size, segments, walPrefix: { path, bytes, hash: await hashFilePrefix(path, bytes) } };
+  return { databaseBytes: size, walPaths, walPrefix: { path, bytes, hash: await hashFilePrefix(path, bytes) } };
 }
 
 /** Hashes a prefix of the file. Null if the file is shorter. */
@@ -182,7 +182,7 @@ async function hashFilePrefix(path: string, bytes: number): Promise<string | nul
 /** How long to wait for the restarted member to serve, which takes 1 to 3 s. */
 const READY_TIMEOUT_MS = 4000;
 
-function whenServing(probe: (canary: CanaryValue, context: ProbeContext) => Promise<Observation>): Probe<DamageTarget> {
+function canaryProbe(probe: (canary: CanaryValue, context: ProbeContext) => Promise<Observation>): Probe<DamageTarget> {
   return async ({ canary }, context) => {
     if (canary === null) return { seen: null, detail: "no value was planted" };
     return eventually(context, READY_TIMEOUT_MS, async () => probe(canary, context));

@@ -3,7 +3,7 @@ import { readdir, readFile, rm, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { DrillError, formatMs } from "../core/index.ts";
 import type { ClusterNode } from "../cluster/index.ts";
-import { countWorkloadWrites, FILLER, FILLER_PREFIX, writeFillerData, waitForPuts } from "./client-writes.ts";
+import { countWorkloadWrites, FILLER_SIZE, FILLER_PREFIX, writeFillerData, waitForPuts } from "./client-writes.ts";
 import { defineFault, type Observation, type FaultContext, type Fault } from "./define-fault.ts";
 import { flipBitAt, usedLength } from "./member-files.ts";
 import { processesGone } from "./probes.ts";
@@ -36,7 +36,7 @@ export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
   const { damage, stopMode, temporary = null, survivesCopy = false, target } = options;
   const { file, how } = parseDamage(damage);
   // Closed segments and snapshots only exist after many writes, so those kinds of damage need bulk writes first.
-  const needsFiller = file !== "open-segment" && file !== "metadata";
+  const needsBulkWrites = file !== "open-segment" && file !== "metadata";
   const copyNote = survivesCopy ? ", in a file that a copy of another member's would neither replace nor outrank" : "";
   const restartNote = temporary === null ? "" : `; after ${formatMs(temporary.forMs)} all are started`;
   return defineFault({
@@ -49,13 +49,13 @@ export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
     blastRadius: ({ node, nodes }) => [
       ...nodes.map(({ name, process }) => `${name}: ends ${process} (${stopMode})`),
       `${node.name}: damages its store (${describeDamage(damage)})`,
-      ...(needsFiller ? [`writes keys below ${FILLER_PREFIX}`] : []),
+      ...(needsBulkWrites ? [`writes keys below ${FILLER_PREFIX}`] : []),
     ],
     inject: async ({ files, node, nodes }, context) => {
       const otherMembers = nodes.filter((member) => member !== node);
       const findWhyCopyRepairs = async (): Promise<string | null> =>
         survivesCopy ? whyCopyRepairs(file as MemberSpecificFile, node, otherMembers) : null;
-      if (needsFiller) await writeUntilCopyCannotRepair(nodes, findWhyCopyRepairs, context);
+      if (needsBulkWrites) await writeUntilCopyCannotRepair(nodes, findWhyCopyRepairs, context);
       await Promise.all(nodes.map(async (member) => endMember(member, stopMode, context.run)));
       const reason = await findWhyCopyRepairs();
       if (reason !== null) throw repairableDamageError(reason);
@@ -86,7 +86,7 @@ async function writeUntilCopyCannotRepair(
 ): Promise<void> {
   using workloadWrites = countWorkloadWrites(context);
   for (let round = 0; ; round++) {
-    await writeFillerData(round === 0 ? FILLER.writes : WRITES_PER_EXTRA_ROUND, members, context);
+    await writeFillerData(round === 0 ? FILLER_SIZE.writes : WRITES_PER_EXTRA_ROUND, members, context);
     let reason = await findWhyCopyRepairs();
     // Check again after some more workload writes, because the other members may still be writing their files.
     if (reason === null) {
@@ -113,23 +113,23 @@ interface FileDamageDetector {
 /** Creates a detector for one kind of damage to a member's files. */
 export function fileDamageDetector(damage: StoreDamage, node: ClusterNode): FileDamageDetector {
   const { file, how } = parseDamage(damage);
-  const readAll = async (): Promise<ReadonlyMap<string, Buffer>> => {
+  const readStoreFiles = async (): Promise<ReadonlyMap<string, Buffer>> => {
     const files = new Map<string, Buffer>();
     for (const name of await storeFilesOf(node, file)) files.set(name, await readFile(join(storeFolderOf(node), name)));
     return files;
   };
   let baseline: ReadonlyMap<string, Buffer> | undefined;
   return {
-    takeBaseline: async () => void (baseline = await readAll()),
+    takeBaseline: async () => void (baseline = await readStoreFiles()),
     observe: async () => {
       // Before the fault, no earlier content is saved yet, so compare two consecutive reads. They must show no damage.
-      const originalFiles = baseline ?? (await readAll());
-      const currentFiles = await readAll();
+      const originalFiles = baseline ?? (await readStoreFiles());
+      const currentFiles = await readStoreFiles();
       const damaged = [...originalFiles].flatMap(([name, original]) =>
         classifyChange(original, currentFiles.get(name)) === how ? [name] : [],
       );
-      const total = `of ${originalFiles.size} (${[...originalFiles.keys()].join(", ")})`;
-      return { seen: damaged.length > 0, detail: `${damaged.join(", ") || "none"} ${total}: ${SYMPTOMS[how].label}` };
+      const ofTotal = `of ${originalFiles.size} (${[...originalFiles.keys()].join(", ")})`;
+      return { seen: damaged.length > 0, detail: `${damaged.join(", ") || "none"} ${ofTotal}: ${SYMPTOMS[how].label}` };
     },
   };
 }
@@ -248,8 +248,8 @@ export async function whyCopyRepairs(
   for (const peer of otherMembers) {
     const names = await storeFilesOf(peer, file);
     const peerFile = isSnapshot ? names.at(-1) : names.find((name) => name === targetFile);
-    const isOwnNewer = isSnapshot && targetFile.localeCompare(peerFile ?? "", "en", { numeric: true }) > 0;
-    if (peerFile !== undefined && !isOwnNewer) return `${node.name} has ${targetFile}, and ${peer.name} ${peerFile}`;
+    const isTargetNewer = isSnapshot && targetFile.localeCompare(peerFile ?? "", "en", { numeric: true }) > 0;
+    if (peerFile !== undefined && !isTargetNewer) return `${node.name} has ${targetFile}, and ${peer.name} ${peerFile}`;
   }
   return null;
 }

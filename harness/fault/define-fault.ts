@@ -129,7 +129,7 @@ export interface FaultDefinition<T extends ChosenTargets> extends Omit<Fault, "a
   readonly temporary?: { readonly forMs: number } | null;
   readonly lift?: (targets: T) => Promise<unknown>;
   /** If true, teardown also calls `lift`. Needed for changes that would outlive the machines. */
-  readonly liftedAtExit?: boolean;
+  readonly liftOnDispose?: boolean;
   readonly oldData?: (targets: T) => OldData;
   /** Probes by symptom name. Each symptom must be absent before the injection and present after it. */
   readonly symptoms: Readonly<Record<string, Probe<T>>>;
@@ -144,7 +144,7 @@ export function defineFault<T extends ChosenTargets>(fault: FaultDefinition<T>):
 
 function armFault<T extends ChosenTargets>(fault: FaultDefinition<T>, selection: T, context: FaultContext): ArmedFault {
   const { recorder, run } = context;
-  const { damage, id, inject, temporary = null, lift, liftedAtExit = false, oldData, ready, symptoms } = fault;
+  const { damage, id, inject, temporary = null, lift, liftOnDispose = false, oldData, ready, symptoms } = fault;
   const targets = selection.nodes.map(({ name }) => name);
   const blastRadius = fault.blastRadius(selection);
   const recordEvent = (event: FaultEntry["event"]): void => {
@@ -183,7 +183,7 @@ function armFault<T extends ChosenTargets>(fault: FaultDefinition<T>, selection:
       const probes = Object.entries(when === "recovered" ? { damage } : symptoms);
       await Promise.all(probes.map(async ([name, probe]) => probe && observe(name, probe, probeContext)));
     },
-    [Symbol.asyncDispose]: async () => void (liftedAtExit && (await lift?.(selection))),
+    [Symbol.asyncDispose]: async () => void (liftOnDispose && (await lift?.(selection))),
   };
 }
 

@@ -1,12 +1,13 @@
 /** Stops one member and, after more writes, all other members, so the operator must find the freshest data folder. */
 import type { ClusterNode } from "../cluster/index.ts";
-import { countWorkloadWrites, FILLER, FILLER_PREFIX, writeFillerData, waitForPuts } from "./client-writes.ts";
+import { countWorkloadWrites, FILLER_SIZE, FILLER_PREFIX, writeFillerData, waitForPuts } from "./client-writes.ts";
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
 import { processesGone } from "./probes.ts";
 import { endMember, type StopMode } from "./steps.ts";
 import { chooseTarget, claimsLeadership, membersOf, statusesOf } from "./targets.ts";
 
 export interface FallBehindOptions {
+  /** Which member is stopped, so that it misses writes. */
   readonly behind: "leader" | "a-follower";
   /** How the member that falls behind is stopped. `othersStopMode` applies to the remaining members. */
   readonly stopMode: StopMode;
@@ -24,8 +25,8 @@ const MIN_ENTRIES_BEHIND = 40n;
 
 /** Stops one member, keeps writing to the others, then stops them too. */
 export function fallBehind({ behind, stopMode, missed, othersStopMode }: FallBehindOptions): Fault {
-  const needsFiller = missed === "many";
-  const fillerNote = needsFiller ? ` and ${FILLER.writes} more of ${FILLER.valueBytes} bytes` : "";
+  const needsBulkWrites = missed === "many";
+  const fillerNote = needsBulkWrites ? ` and ${FILLER_SIZE.writes} more of ${FILLER_SIZE.valueBytes} bytes` : "";
   return defineFault({
     id: "fall-behind",
     effect: `${behind} of the members ${stopMode}; when it has missed at least ${MIN_MISSED_WRITES} writes of the clients${fillerNote}, the others ${othersStopMode}`,
@@ -37,12 +38,12 @@ export function fallBehind({ behind, stopMode, missed, othersStopMode }: FallBeh
     blastRadius: ({ node, others }) => [
       `${node.name}: ends ${node.process} first (${stopMode})`,
       ...others.map(({ name, process }) => `${name}: ends ${process} later (${othersStopMode})`),
-      ...(needsFiller ? [`writes keys below ${FILLER_PREFIX}`] : []),
+      ...(needsBulkWrites ? [`writes keys below ${FILLER_PREFIX}`] : []),
     ],
     inject: async ({ node, others }, context) => {
       using workloadWrites = countWorkloadWrites(context);
       await endMember(node, stopMode, context.run);
-      if (needsFiller) await writeFillerData(FILLER.writes, others, context);
+      if (needsBulkWrites) await writeFillerData(FILLER_SIZE.writes, others, context);
       await waitForPuts(MIN_MISSED_WRITES, workloadWrites, context.run);
       if (othersStopMode === "killed")
         await Promise.all(others.map(async (other) => endMember(other, othersStopMode, context.run)));

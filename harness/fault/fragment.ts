@@ -65,8 +65,8 @@ async function databaseSize({ machine }: ClusterNode, { run }: ProbeContext) {
   const options = { signal: run.signal, timeoutMs: STATUS_TIMEOUT_MS };
   const json = await runOn(machine, "etcdctl endpoint status --write-out=json", options);
   // etcdctl 3.7 may quote 64-bit numbers.
-  const numberOf = (field: string): number => Number(new RegExp(`"${field}":\\s*"?(\\d+)`).exec(json)?.[1]);
-  const [size, free] = [numberOf("dbSize"), numberOf("dbSize") - numberOf("dbSizeInUse")];
+  const readNumber = (field: string): number => Number(new RegExp(`"${field}":\\s*"?(\\d+)`).exec(json)?.[1]);
+  const [size, free] = [readNumber("dbSize"), readNumber("dbSize") - readNumber("dbSizeInUse")];
   if (Number.isNaN(free)) throw new Error(`${machine.name} reports no database size`);
   return { size, free, detail: `${(free / 1e6).toFixed(1)} of ${(size / 1e6).toFixed(1)} MB are free pages` };
 }

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { logRecords } from "./member-files.ts";
+import { walRecordsOf } from "./member-files.ts";
 import "../../fixtures/property-seed.ts";
 
 /** A record as etcd frames it (server/storage/wal/encoder.go, encodeFrameSize). */
@@ -17,7 +17,7 @@ test("every whole record is found at its place, and nothing in the zeros behind 
   fc.assert(
     fc.property(records, fc.nat(64), (all, zeros) => {
       const segment = Buffer.concat([...all.map(framed), Buffer.alloc(zeros)]);
-      const found = logRecords(segment).map(({ bytes, offset }) => [...segment.subarray(offset, offset + bytes)]);
+      const found = walRecordsOf(segment).map(({ bytes, offset }) => [...segment.subarray(offset, offset + bytes)]);
       expect(found).toEqual(all.map((one) => [...one]));
     }),
   );
@@ -25,5 +25,5 @@ test("every whole record is found at its place, and nothing in the zeros behind 
 
 test("a record that is cut off is none", () => {
   const segment = Buffer.concat([framed(Buffer.from("whole")), framed(Buffer.from("cut off")).subarray(0, 12)]);
-  expect(logRecords(segment)).toHaveLength(1);
+  expect(walRecordsOf(segment)).toHaveLength(1);
 });

@@ -41,7 +41,7 @@ export function loseMajority({ survivor: selector }: LoseMajorityOptions): Fault
   const isStalest = selector === "stalest";
   const quorumSymptoms = quorumLossSymptoms(isStalest ? PAUSED_STEP_DOWN_MARGIN_MS : STEP_DOWN_MARGIN_MS);
   const recoveryPoint = { kind: "survivor-commit", description: "what the survivor had committed" } as const;
-  return defineFault<LostMajorityWithData>({
+  return defineFault<MajorityTargetsWithConfig>({
     id: "lose-majority-for-good",
     effect: `a majority of the members is killed and its data destroyed; ${SURVIVOR_LABELS[selector]}`,
     choose: async (context) => {
@@ -94,7 +94,7 @@ export function loseMajority({ survivor: selector }: LoseMajorityOptions): Fault
  * until drill/old-data.ts starts them after the recovery.
  */
 export function powerOffMajority({ survivor }: { readonly survivor: "leader" | "a-follower" }): Fault {
-  return defineFault<LostMajority>({
+  return defineFault<MajorityTargets>({
     id: "majority-goes-dark",
     effect: `a majority of the machines goes offline with intact disks and returns at the end of the drill; ${survivor === "leader" ? "the leader" : "a follower"} is left`,
     noRestartReason: "the stopped members are on unreachable machines",
@@ -111,12 +111,12 @@ export function powerOffMajority({ survivor }: { readonly survivor: "leader" | "
 
 const LOST_DATA_SET_ASIDE_NAME = "lost-data";
 
-interface LostMajority extends ChosenTargets {
+interface MajorityTargets extends ChosenTargets {
   readonly survivor: ClusterNode;
   readonly first: ClusterNode;
 }
 
-interface LostMajorityWithData extends LostMajority {
+interface MajorityTargetsWithConfig extends MajorityTargets {
   /** The configuration that `first`, the lost member that is restarted after the recovery, had before the fault. */
   readonly configuration: string;
   /** The steps that make the survivor fall behind. Null unless the survivor must be stale. */
@@ -127,7 +127,7 @@ interface LostMajorityWithData extends LostMajority {
  * Chooses the survivor, and just enough other members that their loss breaks quorum.
  * @throws DrillError `harness` for a single-member cluster.
  */
-function chooseMajority(selector: "leader" | "a-follower", context: FaultContext): LostMajority {
+function chooseMajority(selector: "leader" | "a-follower", context: FaultContext): MajorityTargets {
   const { node: survivor, role } = chooseTarget(selector, context);
   const members = membersOf(context.cluster);
   const quorum = Math.floor(members.length / 2) + 1;
@@ -149,7 +149,7 @@ const STEP_DOWN_MARGIN_MS = 400;
 const PAUSED_STEP_DOWN_MARGIN_MS = 2400;
 const STATUS_TIMEOUT_MS = 500;
 
-function quorumLossSymptoms(marginMs: number): Readonly<Record<string, Probe<LostMajority>>> {
+function quorumLossSymptoms(marginMs: number): Readonly<Record<string, Probe<MajorityTargets>>> {
   return {
     "survivor-has-no-leader": async ({ survivor }, context) =>
       eventually(context, maxElectionMs(context, marginMs), async () => probeNoLeader(survivor, context)),
@@ -204,13 +204,13 @@ export function survivorLagControl(
   return {
     pause: async () => {
       await machine.signal(process, "SIGSTOP", "fault");
-      let startIndex: bigint | undefined;
+      let appliedIndexAtPause: bigint | undefined;
       await waitUntil(run, MAX_PAUSE_MS, async () => {
         const { appliedIndex } = await cluster.status(runningPeer.name, { timeoutMs: REPLY_TIMEOUT_MS });
         // The status query failed; try again at the next poll.
         if (appliedIndex === null) return false;
-        startIndex ??= BigInt(appliedIndex);
-        return BigInt(appliedIndex) - startIndex >= MIN_LAG_ENTRIES;
+        appliedIndexAtPause ??= BigInt(appliedIndex);
+        return BigInt(appliedIndex) - appliedIndexAtPause >= MIN_LAG_ENTRIES;
       });
       await writeThroughPeer("while it hangs");
     },

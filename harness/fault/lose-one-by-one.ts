@@ -28,8 +28,8 @@ export function loseOneByOne(): Fault {
     choose: ({ cluster, run }) => {
       // Shuffle without regard to leadership, so that the leader dies early in some runs and late in others.
       const random = run.random.fork(FAULT_ID);
-      const rankedNodes = cluster.nodes.map((node) => ({ node, rank: random.next() }));
-      const nodes = rankedNodes.toSorted((a, b) => a.rank - b.rank).map(({ node }) => node);
+      const randomlyRankedNodes = cluster.nodes.map((node) => ({ node, rank: random.next() }));
+      const nodes = randomlyRankedNodes.toSorted((a, b) => a.rank - b.rank).map(({ node }) => node);
       return { nodes, rationale: `all, in the order of the seed: ${nodes.map(({ name }) => name).join(", ")}` };
     },
     blastRadius: ({ nodes }) =>
@@ -59,13 +59,13 @@ async function waitForElection(survivors: readonly ClusterNode[], context: Fault
   await waitUntil(run, maxElectionMs(context, ELECTION_MARGIN_MS), async () => {
     const statuses = await statusesOf(survivors, context, { timeoutMs: STATUS_TIMEOUT_MS });
     return (
-      statuses.every((status) => status.answered && status.memberId !== null) && agreeOnLeader(statuses, hasQuorum)
+      statuses.every((status) => status.answered && status.memberId !== null) && leaderFitsQuorum(statuses, hasQuorum)
     );
   });
 }
 
-function agreeOnLeader(statuses: readonly MemberStatus[], hasQuorum: boolean): boolean {
+function leaderFitsQuorum(statuses: readonly MemberStatus[], hasQuorum: boolean): boolean {
   if (!hasQuorum) return statuses.every(({ leaderId }) => leaderId === null);
-  const leaders = new Set(statuses.map(({ leaderId }) => leaderId));
-  return leaders.size === 1 && statuses.some(({ leaderId, memberId }) => memberId === leaderId);
+  const reportedLeaderIds = new Set(statuses.map(({ leaderId }) => leaderId));
+  return reportedLeaderIds.size === 1 && statuses.some(({ leaderId, memberId }) => memberId === leaderId);
 }

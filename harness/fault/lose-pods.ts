@@ -15,19 +15,19 @@ export function losePods({ targets }: { readonly targets: Targets }): Fault {
     noRestartReason: "the kubelet starts the containers again by itself",
     choose: async (context) => {
       const chosen = chooseTargets(targets, context);
-      const claims = chosen.nodes.map(({ name }) => `data-${name}`).join(" ");
-      const listClaims = `kubectl get pvc ${claims} --ignore-not-found --output=custom-columns=:metadata.uid`;
-      const uids = (await onWorkstation(context, listClaims, GONE_WITHIN_MS)).match(/\S+/g) ?? [];
-      return { ...chosen, listClaims, uids };
+      const pvcNames = chosen.nodes.map(({ name }) => `data-${name}`).join(" ");
+      const listPvcsCommand = `kubectl get pvc ${pvcNames} --ignore-not-found --output=custom-columns=:metadata.uid`;
+      const uids = (await onWorkstation(context, listPvcsCommand, GONE_WITHIN_MS)).match(/\S+/g) ?? [];
+      return { ...chosen, listPvcsCommand, uids };
     },
     blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: deletes the pod and the claim data-${name}`),
     inject: async ({ nodes }) => Promise.all(nodes.map(async ({ machine }) => machine.deleteMachine("fault"))),
     symptoms: {
-      "target-claims-are-gone": async ({ listClaims, uids }, context) =>
+      "target-claims-are-gone": async ({ listPvcsCommand, uids }, context) =>
         eventually(context, 3 * GONE_WITHIN_MS, async () => {
-          const listing = await onWorkstation(context, listClaims, GONE_WITHIN_MS);
-          const remaining = uids.filter((uid) => listing.includes(uid));
-          return { seen: remaining.length === 0, detail: `${remaining.length} of ${uids.length} claims remain` };
+          const claimListOutput = await onWorkstation(context, listPvcsCommand, GONE_WITHIN_MS);
+          const keptUids = uids.filter((uid) => claimListOutput.includes(uid));
+          return { seen: keptUids.length === 0, detail: `${keptUids.length} of ${uids.length} claims remain` };
         }),
       "targets-do-not-answer": onEveryNode(async ({ name }, context) =>
         eventually(context, GONE_WITHIN_MS, async () => {

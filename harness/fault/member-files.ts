@@ -25,20 +25,20 @@ export interface WalRecord {
 }
 
 const FRAME_HEADER_BYTES = 8;
-const LENGTH_BITS = 56n;
+const FRAME_LENGTH_BITS = 56n;
 
 /**
  * Parses the complete records of a WAL segment. Each record starts with 8 little-endian bytes: the low 56 bits are its
  * length and, if the top bit is set, the next 3 bits are its padding (server/storage/wal/decoder.go, decodeFrameSize).
  * Zeros follow the last record.
  */
-export function logRecords(segment: Buffer): readonly WalRecord[] {
+export function walRecordsOf(segment: Buffer): readonly WalRecord[] {
   const records: WalRecord[] = [];
   let offset = 0;
   while (offset + FRAME_HEADER_BYTES <= segment.length) {
     const frameHeader = segment.readBigUInt64LE(offset);
-    const bytes = Number(BigInt.asUintN(Number(LENGTH_BITS), frameHeader));
-    const topByte = Number(frameHeader >> LENGTH_BITS);
+    const bytes = Number(BigInt.asUintN(Number(FRAME_LENGTH_BITS), frameHeader));
+    const topByte = Number(frameHeader >> FRAME_LENGTH_BITS);
     const padding = topByte >= 0x80 ? topByte & 0x7 : 0;
     if (bytes === 0 || offset + FRAME_HEADER_BYTES + bytes + padding > segment.length) break;
     records.push({ offset: offset + FRAME_HEADER_BYTES, bytes });

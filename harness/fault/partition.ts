@@ -38,8 +38,8 @@ const EFFECT_BY_MODE: Readonly<Record<PartitionKind, string>> = {
 export function partition({ temporary, mode, targets }: PartitionOptions): Fault {
   const cutMode = mode === "refuse" ? "refuse" : "drop";
   // Symptom probes that run together share one connectivity test.
-  const connectivityByContext = new WeakMap<ProbeContext, Promise<readonly Connectivity[]>>();
-  const measureConnectivityOnce = async (context: ProbeContext): Promise<readonly Connectivity[]> => {
+  const connectivityByContext = new WeakMap<ProbeContext, Promise<readonly NodeConnectivity[]>>();
+  const measureConnectivityOnce = async (context: ProbeContext): Promise<readonly NodeConnectivity[]> => {
     const measurement = connectivityByContext.get(context) ?? probeConnectivity(context);
     connectivityByContext.set(context, measurement);
     return measurement;
@@ -53,7 +53,7 @@ export function partition({ temporary, mode, targets }: PartitionOptions): Fault
       const linkLabels = workingLinks.map(({ from, to }) => `${from.name} to ${to.name}`);
       return { seen: workingLinks.length === 0, detail: `connections were made: ${linkLabels.join(", ") || "none"}` };
     };
-  return defineFault<ChosenTargets & { readonly cuts: readonly Link[] }>({
+  return defineFault<ChosenTargets & { readonly cutLinks: readonly Link[] }>({
     id: "partition",
     effect: effectOf(targets, EFFECT_BY_MODE[mode], temporary),
     needs: ["network-faults"],
@@ -64,27 +64,27 @@ export function partition({ temporary, mode, targets }: PartitionOptions): Fault
         (selection.nodes.includes(from) && mode !== "drop-received") ||
         (selection.nodes.includes(to) && mode !== "drop-sent");
       const links = nodes.flatMap((from) => nodes.filter((to) => to !== from).map((to) => ({ from, to })));
-      return { ...selection, cuts: links.filter(isCut) };
+      return { ...selection, cutLinks: links.filter(isCut) };
     },
-    blastRadius: ({ cuts }) =>
-      cuts.map(({ from, to }) => `${from.name}: drops what it sends to ${to.name} (${cutMode})`),
-    inject: async ({ cuts }) =>
-      Promise.all(cuts.map(async ({ from, to }) => from.machine.network.cut(to.machine.address, cutMode))),
+    blastRadius: ({ cutLinks }) =>
+      cutLinks.map(({ from, to }) => `${from.name}: drops what it sends to ${to.name} (${cutMode})`),
+    inject: async ({ cutLinks }) =>
+      Promise.all(cutLinks.map(async ({ from, to }) => from.machine.network.cut(to.machine.address, cutMode))),
     temporary,
-    lift: async ({ cuts }) =>
-      Promise.all(cuts.map(async ({ from, to }) => from.machine.network.heal(to.machine.address))),
-    liftedAtExit: true,
+    lift: async ({ cutLinks }) =>
+      Promise.all(cutLinks.map(async ({ from, to }) => from.machine.network.heal(to.machine.address))),
+    liftOnDispose: true,
     symptoms: {
       "targets-reach-no-other-node": noConnectionProbe("from"),
       "no-other-node-reaches-the-targets": noConnectionProbe("to"),
       // In a one-way partition, a connection stays half open: the SYN arrives but the reply is lost.
       ...(mode === "drop-sent" && {
         "requests-of-the-others-arrive": async ({ nodes }, context) =>
-          checkHalfOpen((await measureConnectivityOnce(context)).filter(({ node }) => nodes.includes(node))),
+          observeHalfOpen((await measureConnectivityOnce(context)).filter(({ node }) => nodes.includes(node))),
       }),
       ...(mode === "drop-received" && {
         "requests-of-the-targets-arrive": async ({ nodes }, context) =>
-          checkHalfOpen((await measureConnectivityOnce(context)).filter(({ node }) => !nodes.includes(node))),
+          observeHalfOpen((await measureConnectivityOnce(context)).filter(({ node }) => !nodes.includes(node))),
       }),
       // Isolating a majority of the members, or all, leaves no group with a quorum.
       ...((targets === "majority" || targets === "all") && { "no-member-names-a-leader": probeNoLeader }),
@@ -99,7 +99,7 @@ interface Link {
 }
 
 /** A node's successful outbound connections and half-open inbound ones. */
-interface Connectivity {
+interface NodeConnectivity {
   readonly node: ClusterNode;
   readonly outboundLinks: readonly Link[];
   readonly halfOpenFrom: readonly string[];
@@ -107,11 +107,11 @@ interface Connectivity {
 
 /** The connect timeout. Connecting takes about 1 ms, and this stays below the 1 s SYN retransmission timeout (tcp(7)). */
 const CONNECT_WITHIN_S = 0.8;
-const READ_TABLE_AFTER_S = 0.3;
+const TCP_TABLE_DELAY_S = 0.3;
 const COMMAND_TIMEOUT_MS = 5000;
 
 /** On each node, connects to all peers in parallel and reads the TCP table meanwhile. */
-async function probeConnectivity({ cluster: { nodes }, run }: ProbeContext): Promise<readonly Connectivity[]> {
+async function probeConnectivity({ cluster: { nodes }, run }: ProbeContext): Promise<readonly NodeConnectivity[]> {
   const options = { signal: run.signal, timeoutMs: COMMAND_TIMEOUT_MS };
   return Promise.all(
     nodes.map(async (node) => {
@@ -121,7 +121,7 @@ async function probeConnectivity({ cluster: { nodes }, run }: ProbeContext): Pro
           const connectCommand = `bash -c '</dev/tcp/${address}/${new URL(peerUrl).port}'`;
           return `{ timeout ${CONNECT_WITHIN_S} ${connectCommand} 2>/dev/null && echo "reached ${address}"; } &`;
         });
-      const script = [...attempts, `sleep ${READ_TABLE_AFTER_S}`, "sed 's/^/tcp /' /proc/net/tcp", "wait"].join("\n");
+      const script = [...attempts, `sleep ${TCP_TABLE_DELAY_S}`, "sed 's/^/tcp /' /proc/net/tcp", "wait"].join("\n");
       const lines = (await runOn(node.machine, script, options)).split("\n");
       const outboundLinks = nodes
         .filter(({ machine }) => lines.includes(`reached ${machine.address}`))
@@ -144,7 +144,7 @@ function parseHalfOpenPeer(line: string): readonly string[] {
 }
 
 /** Checks that every node whose replies are dropped has a half-open connection. */
-function checkHalfOpen(mutedNodes: readonly Connectivity[]): Observation {
+function observeHalfOpen(mutedNodes: readonly NodeConnectivity[]): Observation {
   const peers = mutedNodes.map(({ halfOpenFrom, node }) => `${node.name} from ${halfOpenFrom.join(", ") || "nobody"}`);
   const seen = mutedNodes.length > 0 && mutedNodes.every(({ halfOpenFrom }) => halfOpenFrom.length > 0);
   return { seen, detail: `half-open connections: ${peers.join("; ")}` };

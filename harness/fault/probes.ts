@@ -47,8 +47,8 @@ export async function rejectsWrites({ name }: ClusterNode, { cluster, run, when 
 
 /** Runs `rejectsWrites` on the first member that the fault does not hit. */
 export const othersAcknowledgeNoWrite: Probe = async ({ nodes }, context) => {
-  const peer = context.cluster.nodes.find((node) => !nodes.includes(node));
-  return peer === undefined ? { seen: null, detail: "there is no other member" } : rejectsWrites(peer, context);
+  const spared = context.cluster.nodes.find((node) => !nodes.includes(node));
+  return spared === undefined ? { seen: null, detail: "there is no other member" } : rejectsWrites(spared, context);
 };
 
 /** Checks that a request reached the member but was not acknowledged. An unreachable member says nothing about quorum. */
@@ -56,8 +56,8 @@ export function observeNotAcknowledged({ outcome, reason }: Attempt, requestLabe
   if (outcome === "acknowledged") return { seen: false, detail: `${requestLabel} was acknowledged` };
   if (outcome === "refused")
     return { seen: null, detail: `${requestLabel} did not reach the member (${reason ?? ""})` };
-  const timeLimit = formatMs(REPLY_TIMEOUT_MS);
-  return { seen: true, detail: `${requestLabel} was not acknowledged within ${timeLimit} (${reason ?? ""})` };
+  const limitText = formatMs(REPLY_TIMEOUT_MS);
+  return { seen: true, detail: `${requestLabel} was not acknowledged within ${limitText} (${reason ?? ""})` };
 }
 
 /**

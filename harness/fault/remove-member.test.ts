@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { committingMembers } from "../../fixtures/in-memory/committing-members.ts";
+import { fakeCommittingMembers } from "../../fixtures/in-memory/committing-members.ts";
 import { seededRandom } from "../core/index.ts";
 import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
@@ -21,7 +21,7 @@ afterEach(async () => rm(home, { recursive: true }));
 async function injecting() {
   const clock = manualClock();
   let runs = true;
-  const members = await committingMembers(home, { names: NODES, machine: { isRunning: () => runs } });
+  const members = await fakeCommittingMembers(home, { names: NODES, machine: { isRunning: () => runs } });
   const { cluster, log } = members;
   const signal = new AbortController().signal;
   const run = { runId: "r", clock, random: seededRandom(1), signal, workDir: "", evidenceDir: "" };

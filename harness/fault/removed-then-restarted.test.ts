@@ -3,7 +3,7 @@ import { createServer, type AddressInfo, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { committingMembers, type CommittingMembers } from "../../fixtures/in-memory/committing-members.ts";
+import { fakeCommittingMembers, type CommittingMembers } from "../../fixtures/in-memory/committing-members.ts";
 import { seededRandom } from "../core/index.ts";
 import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
@@ -40,14 +40,14 @@ async function takeSnapshots({ cluster }: CommittingMembers, name: string): Prom
 }
 
 test("is refused where the member to be removed is not there", async () => {
-  const members = await committingMembers(home, { names: NODES });
+  const members = await fakeCommittingMembers(home, { names: NODES });
   const statuses = [...NODES.slice(0, 2).map((node) => healthyStatus(node)), unreachableStatus("n3")];
   await expect(fault.arm({ ...arming(members), statuses })).rejects.toThrow("n3 has no member to remove");
   expect(members.log).toEqual([]);
 });
 
 test("touches nothing when it is armed, and says what it would touch", async () => {
-  const members = await committingMembers(home, { names: NODES });
+  const members = await fakeCommittingMembers(home, { names: NODES });
   const armed = await fault.arm(arming(members));
   expect(members.log).toEqual(["armed"]);
   expect(armed.targets).toEqual(NODES);
@@ -69,7 +69,7 @@ describe("injecting", () => {
   }
 
   test("waits for a snapshot, removes, waits for the end of the removed, kills the others and starts them", async () => {
-    const members = await committingMembers(home, { names: NODES, putsPerResume: null, exitsOnRemoval: "n3" });
+    const members = await fakeCommittingMembers(home, { names: NODES, putsPerResume: null, exitsOnRemoval: "n3" });
     await inject(members);
     const acts = members.log.filter((line) => !/^SIG(STOP|CONT)|^put|^flush/.test(line));
     expect(acts).toEqual([
@@ -88,7 +88,7 @@ describe("injecting", () => {
   });
 
   test("touches nothing while no snapshot of the raft log is taken", async () => {
-    const members = await committingMembers(home, { names: NODES });
+    const members = await fakeCommittingMembers(home, { names: NODES });
     const clock = manualClock();
     const armed = await fault.arm(arming(members, clock));
     await expect(runToCompletion(clock, armed.inject())).rejects.toThrow("--snapshot-count");
@@ -96,13 +96,13 @@ describe("injecting", () => {
   });
 
   test("kills nobody while the removed member goes on", async () => {
-    const members = await committingMembers(home, { names: NODES });
+    const members = await fakeCommittingMembers(home, { names: NODES });
     await expect(inject(members)).rejects.toThrow("has not ended within");
     expect(members.log.some((line) => line.startsWith("SIG"))).toBe(false);
   });
 
   test("is no such disaster after a later snapshot: that is said, and nobody is started", async () => {
-    const members = await committingMembers(home, {
+    const members = await fakeCommittingMembers(home, {
       names: NODES,
       putsPerResume: null,
       exitsOnRemoval: "n3",
@@ -113,7 +113,7 @@ describe("injecting", () => {
   });
 
   test("leaves nothing on the operator's machine", async () => {
-    await inject(await committingMembers(home, { names: NODES, putsPerResume: null, exitsOnRemoval: "n3" }));
+    await inject(await fakeCommittingMembers(home, { names: NODES, putsPerResume: null, exitsOnRemoval: "n3" }));
     expect(await readdir(join(home, "workstation"))).toEqual([]);
   });
 });
@@ -138,7 +138,7 @@ describe("the witness", () => {
       if (log === null) throw new Error("planted");
       return Buffer.from(log).subarray(fromByte, fromByte + 40);
     };
-    const members = await committingMembers(home, { names: NODES, machine: { readLog } });
+    const members = await fakeCommittingMembers(home, { names: NODES, machine: { readLog } });
     const { port } = server.address() as AddressInfo;
     if (!listens) await new Promise<void>((resolve) => void server.close(() => resolve()));
     const nodes = members.cluster.nodes.map((node) => ({ ...node, clientUrl: `https://127.0.0.1:${port}` }));

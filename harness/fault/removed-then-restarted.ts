@@ -64,8 +64,8 @@ export function removedThenRestarted({ othersPanic, remove: nodeToRemove }: Remo
       await removeMember(removed, memberId, context);
       // Wait for the removed member to exit first. It can only learn of its removal while the others are running.
       if (!(await waitForExit(removed, context.run))) {
-        const timeLimit = formatMs(EXIT_TIMEOUT_MS);
-        throw injectionError(`the member of ${nodeToRemove} was removed and has not ended within ${timeLimit}`);
+        const limitText = formatMs(EXIT_TIMEOUT_MS);
+        throw injectionError(`the member of ${nodeToRemove} was removed and has not ended within ${limitText}`);
       }
       await killBetweenCommits(others, { ...context, clients });
       const newSnapshots = await newestSnapshotNames(others);
@@ -83,7 +83,7 @@ export function removedThenRestarted({ othersPanic, remove: nodeToRemove }: Remo
         eventually(context, SYMPTOM_TIMEOUT_MS, async () =>
           refusesConnections("clientUrl")({ nodes: [removed] }, context),
         ),
-      "others-apply-the-removal-again": probeLoggedAfterRestart(REMOVAL_LOGS),
+      "others-apply-the-removal-again": probeLoggedAfterRestart(REPLAY_LINES),
       ...(othersPanic && { "others-end-with-the-panic": probeLoggedAfterRestart([PANIC_MESSAGE]) }),
     },
   });
@@ -122,20 +122,20 @@ const PANIC_MESSAGE = "unexpected removal of unknown remote peer";
  * What etcd logs when it replays a member removal: the panic in 3.5.0, "removed ..." in 3.5.21, and "skipped ..." in
  * 3.6.14 and 3.7.3.
  */
-const REMOVAL_LOGS: readonly string[] = [PANIC_MESSAGE, "removed remote peer", "skipped removing already removed peer"];
+const REPLAY_LINES: readonly string[] = [PANIC_MESSAGE, "removed remote peer", "skipped removing already removed peer"];
 
 /** How long to wait for the log messages. Replaying the WAL takes a few seconds on a busy host. */
 const SYMPTOM_TIMEOUT_MS = 6000;
 
 /** Checks that each remaining member logged one of these messages after a restart. */
 function probeLoggedAfterRestart(messages: readonly string[]): Probe<RemovalTargets> {
-  const probeLogs = onEveryNode(async ({ machine, process }) => {
+  const logProbe = onEveryNode(async ({ machine, process }) => {
     const restarts = (await readProcessLog(machine, process)).toString("utf8").split(STARTUP_MESSAGE).slice(2);
     const match = messages.find((message) => restarts.some((log) => log.includes(message)));
     return { seen: match !== undefined, detail: `${match ?? "no such message"} after ${restarts.length} restarts` };
   });
   return async ({ others }, context) =>
-    eventually(context, SYMPTOM_TIMEOUT_MS, async () => probeLogs({ nodes: others }, context));
+    eventually(context, SYMPTOM_TIMEOUT_MS, async () => logProbe({ nodes: others }, context));
 }
 
 /**
@@ -145,7 +145,7 @@ function probeLoggedAfterRestart(messages: readonly string[]): Probe<RemovalTarg
 const UNFLUSHED_PUTS = 20;
 
 /** The time limit for all attempts to kill the members between commits. Each attempt takes about 2 s. */
-const KILL_WITHIN_MS = 60_000;
+const KILL_ATTEMPTS_TIMEOUT_MS = 60_000;
 
 /** How long a member runs while the others are paused. It applies its backlog and commits its backend within 100 ms. */
 const RUN_ALONE_FOR_MS = 130;
@@ -184,13 +184,13 @@ interface FlushedMember {
  */
 export async function killBetweenCommits(members: readonly ClusterNode[], options: KillContext): Promise<void> {
   const { run } = options;
-  for (const deadlineMs = run.clock.nowMs() + KILL_WITHIN_MS; run.clock.nowMs() < deadlineMs;) {
+  for (const deadlineMs = run.clock.nowMs() + KILL_ATTEMPTS_TIMEOUT_MS; run.clock.nowMs() < deadlineMs;) {
     await drainBacklog(members, options);
     if (await pauseBetweenCommits(members, options)) return killAll(members);
     await signalAll(members, "SIGCONT");
   }
   throw injectionError(
-    `within ${formatMs(KILL_WITHIN_MS)} there was no instant at which ${UNFLUSHED_PUTS} acknowledged puts were in no database file: the members commit too often, or the machine is too busy`,
+    `within ${formatMs(KILL_ATTEMPTS_TIMEOUT_MS)} there was no instant at which ${UNFLUSHED_PUTS} acknowledged puts were in no database file: the members commit too often, or the machine is too busy`,
   );
 }
 
@@ -200,7 +200,7 @@ async function pauseBetweenCommits(members: readonly ClusterNode[], options: Kil
   await signalAll(members, "SIGSTOP");
   const flushedMembers: FlushedMember[] = [];
   for (const member of members) {
-    const result = await commitAlone(member, options);
+    const result = await runUntilFlushed(member, options);
     if (result === null) return false;
     flushedMembers.push(result);
   }
@@ -217,7 +217,7 @@ async function pauseBetweenCommits(members: readonly ClusterNode[], options: Kil
 }
 
 /** Lets one member run until it has committed its backend. Returns null if it keeps committing or reports no revision. */
-async function commitAlone(member: ClusterNode, { cluster, run }: KillContext): Promise<FlushedMember | null> {
+async function runUntilFlushed(member: ClusterNode, { cluster, run }: KillContext): Promise<FlushedMember | null> {
   await signalAll([member], "SIGCONT");
   await run.clock.sleep(RUN_ALONE_FOR_MS, run.signal);
   const flushedAtNs = await dbMtimeNs(member);

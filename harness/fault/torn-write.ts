@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { open, readFile } from "node:fs/promises";
 import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Fault } from "./define-fault.ts";
-import { logRecords, logSegmentsOf } from "./member-files.ts";
+import { walRecordsOf, logSegmentsOf } from "./member-files.ts";
 import { onEveryNode, processesGone } from "./probes.ts";
 import type { ProcessFaultOptions } from "./process-fault.ts";
 import { killAll, startAll } from "./steps.ts";
@@ -36,7 +36,7 @@ export function tornWrite({ temporary, targets }: ProcessFaultOptions): Fault {
 async function readLastWalRecord(node: ClusterNode): Promise<{ path: string; data: Buffer; endByte: number }> {
   const path = (await logSegmentsOf(node)).at(-1) ?? "";
   const segment = await readFile(path);
-  const { offset = 0, bytes = 0 } = logRecords(segment).at(-1) ?? {};
+  const { offset = 0, bytes = 0 } = walRecordsOf(segment).at(-1) ?? {};
   return { path, data: segment.subarray(offset, offset + bytes), endByte: offset + bytes };
 }
 

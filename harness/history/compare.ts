@@ -1,6 +1,6 @@
 /** Compares two versions of a runbook from pairs of runs with the same seed. */
 import type { DrillResult, StepResult } from "../judge/index.ts";
-import { count, escaped, markdownTable, seconds } from "../report/index.ts";
+import { count, mdEscape, markdownTable, seconds } from "../report/index.ts";
 import { hasVerdict, historyRecordOf } from "./history.ts";
 import { ALPHA, binomialCdf, medianWithCi, type MedianWithCi } from "./statistics.ts";
 
@@ -22,7 +22,7 @@ type Verdict = (typeof VERDICTS)[number];
 /** A difference counts only if its whole confidence interval exceeds this fraction of the old runbook's median. */
 const MIN_RELATIVE_DIFFERENCE = 0.05;
 /** A median difference above this fraction of the old runbook's median is never reported as "no difference". */
-const INCONCLUSIVE_THRESHOLD = 0.25;
+const INCONCLUSIVE_ABOVE_SHARE = 0.25;
 
 interface Difference {
   readonly base: number;
@@ -35,7 +35,7 @@ interface Comparison {
   readonly verdict: Verdict;
   readonly reasons: readonly string[];
   readonly rows: readonly (readonly string[])[];
-  readonly conditions: string;
+  readonly methodNote: string;
 }
 
 /** Whether each of the two runs ended as `passed` or `failed`, so that they can be compared. */
@@ -50,15 +50,15 @@ function differenceOf(pairs: readonly Pair[], readMetric: (result: DrillResult) 
   const median = (side: 0 | 1): number => medianWithCi(values.map((pair) => pair[side]).filter(Number.isFinite)).median;
   const [base, head] = [median(0), median(1)];
   const difference = medianWithCi(values.map(([before, after]) => after - before).filter(Number.isFinite));
-  const verdictApplies = {
+  const holdsByVerdict = {
     worse: difference.low > MIN_RELATIVE_DIFFERENCE * base,
     better: difference.high < -MIN_RELATIVE_DIFFERENCE * base,
     "no difference":
       difference.high <= base &&
-      Math.abs(difference.median) <= (difference.low > 0 ? MIN_RELATIVE_DIFFERENCE : INCONCLUSIVE_THRESHOLD) * base,
+      Math.abs(difference.median) <= (difference.low > 0 ? MIN_RELATIVE_DIFFERENCE : INCONCLUSIVE_ABOVE_SHARE) * base,
   };
   const verdict =
-    VERDICTS.find((candidate) => candidate !== "inconclusive" && verdictApplies[candidate]) ?? "inconclusive";
+    VERDICTS.find((candidate) => candidate !== "inconclusive" && holdsByVerdict[candidate]) ?? "inconclusive";
   return { base, head, difference, verdict };
 }
 
@@ -101,21 +101,21 @@ export function compareRuns(allPairs: readonly Pair[]): Comparison {
       ["recovery time", ...formatCells(timeDiff, seconds)],
       ["lost writes", ...formatCells(lossDiff, count)],
     ],
-    conditions: `${drillId}, ${pairs.length} valid pairs of ${allPairs.length}, seeds from ${seed}. Figures are medians. A difference counts if its whole interval lies beyond ${100 * MIN_RELATIVE_DIFFERENCE} % of the base.`,
+    methodNote: `${drillId}, ${pairs.length} valid pairs of ${allPairs.length}, seeds from ${seed}. Figures are medians. A difference counts if its whole interval lies beyond ${100 * MIN_RELATIVE_DIFFERENCE} % of the base.`,
   };
 }
 
 /** Lists the reasons why these runs could hide a regression in the new runbook. */
 function findCaveats(pairs: readonly Pair[]): readonly string[] {
   const countInvalid = (side: keyof Pair): number => pairs.filter((pair) => !hasVerdict(pair[side].result)).length;
-  const objectivesOf = (side: keyof Pair): string =>
+  const limitsTextOf = (side: keyof Pair): string =>
     String(pairs[0]?.[side].result.objectives.map(({ limit }) => limit));
-  const isHeadLessValid = binomialCdf(countInvalid("base"), countInvalid("base") + countInvalid("head"), 0.5) <= ALPHA;
+  const headLacksVerdict = binomialCdf(countInvalid("base"), countInvalid("base") + countInvalid("head"), 0.5) <= ALPHA;
   return [
-    ...(isHeadLessValid
+    ...(headLacksVerdict
       ? [`${countInvalid("head")} runs of the head had no verdict, and ${countInvalid("base")} of the base.`]
       : []),
-    ...(objectivesOf("base") === objectivesOf("head") ? [] : ["The versions promise different objectives."]),
+    ...(limitsTextOf("base") === limitsTextOf("head") ? [] : ["The versions promise different objectives."]),
   ];
 }
 
@@ -183,9 +183,9 @@ function stepDifferences({ base, head }: Pair): readonly { name: string; ms: num
 
 /** Renders the comparison as a Markdown comment for a pull request. */
 export function renderComparison(
-  { conditions, reasons, rows, verdict }: Comparison,
+  { methodNote, reasons, rows, verdict }: Comparison,
   names: Record<"runbook" | keyof Pair, string>,
 ): string {
   const table = markdownTable(["", `base: ${names.base}`, `head: ${names.head}`, "difference", "95 % interval"], rows);
-  return `${[`### ${escaped(names.runbook)}: ${verdict}`, ...reasons.map(escaped), table.join("\n"), escaped(conditions)].join("\n\n")}\n`;
+  return `${[`### ${mdEscape(names.runbook)}: ${verdict}`, ...reasons.map(mdEscape), table.join("\n"), mdEscape(methodNote)].join("\n\n")}\n`;
 }

@@ -56,14 +56,14 @@ export function statementOf(
     missing.filter(({ outcome }) => (outcome === "failed") === hasFailed).map(({ runId }) => runId);
   const failedTests = [...runIdsWithOutcome("failed"), ...missingRunIds(true)];
   const warnedTests = [...runIdsWithOutcome("broken", "interrupted", "inconclusive"), ...missingRunIds(false)];
-  const runbooks = Object.entries(files).filter(([name]) => name.endsWith("/runbook.md"));
+  const runbookDigests = Object.entries(files).filter(([name]) => name.endsWith("/runbook.md"));
   const statement = {
     _type: "https://in-toto.io/Statement/v1",
     subject: [{ name: "manifest.json", digest: { sha256: manifestSha256 } }],
     predicateType: "https://in-toto.io/attestation/test-result/v0.1",
     predicate: {
       result: failedTests.length > 0 ? "FAILED" : warnedTests.length > 0 ? "WARNED" : "PASSED",
-      configuration: runbooks.map(([name, sha256]) => ({ name, digest: { sha256 } })),
+      configuration: runbookDigests.map(([name, sha256]) => ({ name, digest: { sha256 } })),
       passedTests: runIdsWithOutcome("passed"),
       warnedTests,
       failedTests,

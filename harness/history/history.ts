@@ -72,20 +72,20 @@ export const ALARM = { recentNights: 7, baselineNights: 28, falseAlarmRate: 0.00
 interface RecoveryTimeShift {
   /** The index of the night on which the change was detected. */
   readonly night: number;
-  readonly fromMs: number;
-  readonly toMs: number;
+  readonly oldMs: number;
+  readonly newMs: number;
 }
 
 /** Finds shifts in the nightly recovery times. Nights up to a shift are then dropped, so it is reported only once. */
-export function findRecoveryTimeShifts(nightsMs: readonly number[]): readonly RecoveryTimeShift[] {
+export function findRecoveryTimeShifts(mediansMs: readonly number[]): readonly RecoveryTimeShift[] {
   const changes: RecoveryTimeShift[] = [];
-  for (let night = 0, baselineStart = 0; night < nightsMs.length; night++) {
-    const window = nightsMs.slice(baselineStart, night + 1).slice(-ALARM.recentNights - ALARM.baselineNights);
+  for (let night = 0, baselineStart = 0; night < mediansMs.length; night++) {
+    const window = mediansMs.slice(baselineStart, night + 1).slice(-ALARM.recentNights - ALARM.baselineNights);
     const [baseline, recentNightsMs] = [window.slice(0, -ALARM.recentNights), window.slice(-ALARM.recentNights)];
     if (mannWhitneyPValue(baseline, recentNightsMs) > ALARM.falseAlarmRate) continue;
-    const [fromMs, toMs] = [medianWithCi(baseline).median, medianWithCi(recentNightsMs).median];
-    if (Math.abs(toMs - fromMs) < ALARM.minShift * fromMs) continue;
-    changes.push({ night, fromMs, toMs });
+    const [oldMs, newMs] = [medianWithCi(baseline).median, medianWithCi(recentNightsMs).median];
+    if (Math.abs(newMs - oldMs) < ALARM.minShift * oldMs) continue;
+    changes.push({ night, oldMs, newMs });
     baselineStart = night + 1;
   }
   return changes;
@@ -99,7 +99,7 @@ export interface Trend {
   readonly lastValid: HistoryRecord | undefined;
   /** The first failure after the last pass. */
   readonly failingSince: HistoryRecord | undefined;
-  /** How often the verdict changed between runs of an unchanged runbook: `flippedPerRerun` times in `of` reruns. */
+  /** How often the verdict changed between runs of an unchanged runbook: `didFlipPerRerun` times in `of` reruns. */
   readonly flaky: { readonly flips: number; readonly of: number };
   /** The median recovery time over the last four weeks, or since the last detected change. */
   readonly recoveryMs: MedianWithCi;
@@ -121,7 +121,7 @@ export function trendsOf(records: readonly HistoryRecord[]): readonly Trend[] {
 
 function trendOf(runs: readonly HistoryRecord[]): Trend {
   const validRuns = runs.filter(hasVerdict);
-  const flippedPerRerun = validRuns
+  const didFlipPerRerun = validRuns
     .slice(1)
     .flatMap((run, index) =>
       run.runbookSha256 === validRuns[index]?.runbookSha256 && run.bindingSha256 === validRuns[index].bindingSha256
@@ -131,16 +131,16 @@ function trendOf(runs: readonly HistoryRecord[]): Trend {
   // Use one median per night, because runs of the same night share a host and are not independent.
   const timedRuns = validRuns.filter(({ recoveryMs }) => recoveryMs !== null);
   const nights = [...Map.groupBy(timedRuns, dayOf)];
-  const nightsMs = nights.map(([, night]) => medianWithCi(night.flatMap((run) => run.recoveryMs?.high ?? [])).median);
-  const change = findRecoveryTimeShifts(nightsMs).at(-1);
+  const mediansMs = nights.map(([, night]) => medianWithCi(night.flatMap((run) => run.recoveryMs?.high ?? [])).median);
+  const change = findRecoveryTimeShifts(mediansMs).at(-1);
   const firstCurrentNight = change === undefined ? 0 : change.night + 1 - ALARM.recentNights;
   return {
     runs,
     last: runs.reduce((_, run) => run),
     lastValid: validRuns.at(-1),
     failingSince: validRuns[validRuns.findLastIndex(({ outcome }) => outcome === "passed") + 1],
-    flaky: { flips: flippedPerRerun.filter(Boolean).length, of: flippedPerRerun.length },
-    recoveryMs: medianWithCi(nightsMs.slice(firstCurrentNight).slice(-ALARM.baselineNights)),
+    flaky: { flips: didFlipPerRerun.filter(Boolean).length, of: didFlipPerRerun.length },
+    recoveryMs: medianWithCi(mediansMs.slice(firstCurrentNight).slice(-ALARM.baselineNights)),
     change: change && { ...change, day: nights[change.night]?.[0] ?? "" },
   };
 }

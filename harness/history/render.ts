@@ -18,7 +18,7 @@ function verdictOf({ expectsFailure, outcome }: HistoryRecord): string {
   return expectsFailure && outcome === "passed" ? "failed as expected" : outcome;
 }
 
-function formatTime({ recoveryMs }: HistoryRecord): string {
+function recoveryText({ recoveryMs }: HistoryRecord): string {
   return recoveryMs === null
     ? "not measured"
     : `${seconds(recoveryMs.low, "down")} to ${seconds(recoveryMs.high, "up")}`;
@@ -27,16 +27,16 @@ function formatTime({ recoveryMs }: HistoryRecord): string {
 function factsOf({ change, failingSince, flaky, last, lastValid, recoveryMs }: Trend, now: Date): [string, string][] {
   const { high, low, median } = recoveryMs;
   const ageDays = Math.floor((now.getTime() - Date.parse(lastValid?.startedAt ?? "")) / 86_400_000);
-  const interval = high === Infinity ? "an interval needs 6 nights" : `95 %: ${seconds(low)} to ${seconds(high)}`;
+  const ciText = high === Infinity ? "an interval needs 6 nights" : `95 %: ${seconds(low)} to ${seconds(high)}`;
   const facts = {
     "failing since": failingSince && `${dayOf(failingSince)}; ${lastValid?.reason}`,
-    [change && change.toMs < change.fromMs ? "faster" : "slower"]:
-      change && `from ${seconds(change.fromMs)} to ${seconds(change.toMs)}, flagged on ${change.day}`,
-    "last run": `${verdictOf(last)} on ${dayOf(last)}; recovery ${formatTime(last)}; lost writes: ${count(last.lostWrites)}`,
+    [change && change.newMs < change.oldMs ? "faster" : "slower"]:
+      change && `from ${seconds(change.oldMs)} to ${seconds(change.newMs)}, flagged on ${change.day}`,
+    "last run": `${verdictOf(last)} on ${dayOf(last)}; recovery ${recoveryText(last)}; lost writes: ${count(last.lostWrites)}`,
     "last valid run": lastValid
       ? new Intl.RelativeTimeFormat("en", { numeric: "auto" }).format(-ageDays, "day")
       : "never",
-    "median recovery": Number.isNaN(median) ? undefined : `${seconds(median)} (${interval})`,
+    "median recovery": Number.isNaN(median) ? undefined : `${seconds(median)} (${ciText})`,
     flakiness:
       flaky.of === 0
         ? undefined
@@ -57,7 +57,7 @@ export function renderHistory(trends: readonly Trend[], now: Date): string {
 export function renderHistoryPage(trends: readonly Trend[], now: Date): string {
   const sections = trends.map((trend) => {
     const runs = trend.runs.slice(-RUNS_SHOWN);
-    const rows = runs.toReversed().map((run) => [run.runId, verdictOf(run), formatTime(run), count(run.lostWrites)]);
+    const rows = runs.toReversed().map((run) => [run.runId, verdictOf(run), recoveryText(run), count(run.lostWrites)]);
     return h("section", [
       h("h2", [html.outcomeChip((trend.failingSince ?? trend.last).outcome), " ", nameOf(trend.last)]),
       html.terms(factsOf(trend, now)),
@@ -81,7 +81,7 @@ function drawChart(runs: readonly HistoryRecord[]): readonly Element[] {
     return s(
       "rect",
       { x, y: 1 - height, width: 0.8, height, style },
-      s("title", `${dayOf(run)}: ${verdictOf(run)}, ${formatTime(run)}`),
+      s("title", `${dayOf(run)}: ${verdictOf(run)}, ${recoveryText(run)}`),
     );
   });
   const viewBox = `0 0 ${Math.max(runs.length, ALARM.baselineNights)} 1`;

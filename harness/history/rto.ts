@@ -45,18 +45,18 @@ export function decideRto(results: readonly DrillResult[], { objectiveMs, percen
     ) === true;
   const validRuns = results.filter((run) => hasVerdict(run) && !hasEarlyStepTimeout(run));
   const times = validRuns.map(totalRecoveryMs);
-  const misses = times.filter((ms) => ms > objectiveMs).length;
+  const missTotal = times.filter((ms) => ms > objectiveMs).length;
   const slowInvalid = results.filter(
     (run) => !validRuns.includes(run) && run.fault.proof === "confirmed" && totalRecoveryMs(run) > objectiveMs,
   ).length;
   const countedRunCount = times.length + slowInvalid;
   const chanceOfAtMostMisses = (missCount: number): number => binomialCdf(missCount, runs, 1 - percentile / 100);
-  const isClaimProven = countedRunCount >= runs && chanceOfAtMostMisses(misses + slowInvalid) <= ALPHA;
-  const isClaimRefuted = 1 - chanceOfAtMostMisses(misses - 1) <= ALPHA;
+  const isClaimProven = countedRunCount >= runs && chanceOfAtMostMisses(missTotal + slowInvalid) <= ALPHA;
+  const isClaimRefuted = 1 - chanceOfAtMostMisses(missTotal - 1) <= ALPHA;
   const outcome = isClaimProven ? "passed" : isClaimRefuted ? "failed" : "inconclusive";
   const claimText = `${percentile} % of recoveries succeed within ${objectiveMs / 1000} s`;
   const formatTime = (ms: number): string => (Number.isFinite(ms) ? seconds(ms, "up") : "no successful recovery");
-  const losses = results.flatMap(({ measurements }) => measurements.writes.lost?.low ?? []);
+  const lostWriteCounts = results.flatMap(({ measurements }) => measurements.writes.lost?.low ?? []);
   return {
     outcome,
     isFinal: isClaimRefuted || countedRunCount >= runs || results.length - countedRunCount >= runs,
@@ -66,11 +66,11 @@ export function decideRto(results: readonly DrillResult[], { objectiveMs, percen
       inconclusive: `These runs neither prove nor refute that ${claimText}.`,
     }[outcome],
     facts: [
-      ["runs", `${runs} planned; ${times.length - misses} met the objective, ${misses} missed it or failed`],
+      ["runs", `${runs} planned; ${times.length - missTotal} met the objective, ${missTotal} missed it or failed`],
       ["invalid runs", `${results.length - times.length}, of which ${slowInvalid} were slow and count against a pass`],
       ["median recovery", formatTime(medianWithCi(times).median)],
       ["longest recovery", formatTime(Math.max(...times))],
-      ["most lost writes", count(losses.length === 0 ? null : Math.max(...losses))],
+      ["most lost writes", count(lostWriteCounts.length === 0 ? null : Math.max(...lostWriteCounts))],
     ],
   };
 }

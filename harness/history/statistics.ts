@@ -11,11 +11,11 @@ export interface MedianWithCi {
   readonly high: number;
 }
 
-/** Returns the probability of at most `hits` successes in `trials` trials with success probability `p`. */
-export function binomialCdf(hits: number, trials: number, p: number): number {
+/** Returns the probability of at most `maxSuccesses` successes in `trials` trials with success probability `p`. */
+export function binomialCdf(maxSuccesses: number, trials: number, p: number): number {
   let sum = 0;
   // Compute the terms as logarithms, because the first ones underflow at about a thousand trials.
-  for (let k = 0, logTerm = trials * Math.log1p(-p); k <= hits; k++) {
+  for (let k = 0, logTerm = trials * Math.log1p(-p); k <= maxSuccesses; k++) {
     sum += Math.exp(logTerm);
     logTerm += Math.log(((trials - k) / (k + 1)) * (p / (1 - p)));
   }
@@ -37,9 +37,9 @@ export function medianWithCi(values: readonly number[]): MedianWithCi {
 
 /** The two-sided p-value of the Mann-Whitney test (Ann. Math. Stat. 18 (1947) 50). Ties count against a difference. */
 export function mannWhitneyPValue(sampleA: readonly number[], sampleB: readonly number[]): number {
-  const countPairsAtLeast = (values: readonly number[], others: readonly number[]): number =>
+  const countWinsAndTies = (values: readonly number[], others: readonly number[]): number =>
     values.reduce((sum, value) => sum + others.filter((other) => value >= other).length, 0);
-  const uStatistic = Math.min(countPairsAtLeast(sampleA, sampleB), countPairsAtLeast(sampleB, sampleA));
+  const uStatistic = Math.min(countWinsAndTies(sampleA, sampleB), countWinsAndTies(sampleB, sampleA));
   // Count the orderings that give each value of U. The counts are the coefficients of a Gaussian binomial.
   const orderingsByU = Array.from({ length: uStatistic + 1 }, (_, k): number => (k === 0 ? 1 : 0));
   let totalOrderings = 1;

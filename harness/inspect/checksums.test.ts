@@ -41,7 +41,7 @@ describe("against the definitions, bit by bit", () => {
 describe("LZ4", () => {
   test("a frame as the fixture writes it", () => {
     const unpacked = unpackLz4Frame(lz4Frame(snapshotContent()));
-    expect(unpacked).toEqual({ content: snapshotContent(), isChecked: true });
+    expect(unpacked).toEqual({ content: snapshotContent(), hasChecksum: true });
   });
 
   // Made with lz4 1.9.4 of a text that repeats itself (`printf 'abcabcabcabcabcabcabcabcabc12345' | lz4 -c -BX --content-size`).

@@ -20,6 +20,7 @@ export interface Comparison {
   /** If no store is the freshest, the reasons for that. Otherwise, warnings about the ranking. */
   readonly reasons: readonly string[];
   readonly candidates: readonly Candidate[];
+  /** Files that have the same name but different content in two folders. */
   readonly sameNames: readonly FileConflict[];
   /** True if two logs contradict each other, so that they cannot come from one healthy cluster. */
   readonly contradicts: boolean;
@@ -155,10 +156,12 @@ function contradictionOf(a: StoreReport, b: StoreReport): string | null {
 
 /** How many raft entries recovering from one data folder loses. A range, since snapshots hide their entries. */
 export interface Loss {
+  /** The upper bound on the number of raft entries lost; `atLeast` is the lower bound. */
   readonly atMost: bigint;
   readonly atLeast: bigint;
   /** How many of the `atLeast` entries are known to be committed. */
   readonly knownCommitted: bigint;
+  /** The first raft index that may be lost. Null if none is. */
   readonly fromIndex: bigint | null;
   readonly toIndex: bigint | null;
   readonly reason: string;
@@ -169,13 +172,13 @@ function lossOf(chosenStore: StoreReport, other: StoreReport, otherLogEnd: Posit
   if (otherLogEnd === null) return null;
   const chosenEndIndex = chosenStore.last?.index ?? 0n;
   const [commonIndex, reason] = lastCommonIndex(chosenStore, other);
-  const retainedIndex = min(commonIndex, chosenEndIndex);
+  const lastKeptIndex = min(commonIndex, chosenEndIndex);
   return {
-    atMost: max(otherLogEnd.index - retainedIndex, 0n),
+    atMost: max(otherLogEnd.index - lastKeptIndex, 0n),
     atLeast: max(otherLogEnd.index - chosenEndIndex, 0n),
     knownCommitted: max(min(other.committedAtLeast ?? 0n, otherLogEnd.index) - chosenEndIndex, 0n),
-    fromIndex: otherLogEnd.index > retainedIndex ? retainedIndex + 1n : null,
-    toIndex: otherLogEnd.index > retainedIndex ? otherLogEnd.index : null,
+    fromIndex: otherLogEnd.index > lastKeptIndex ? lastKeptIndex + 1n : null,
+    toIndex: otherLogEnd.index > lastKeptIndex ? otherLogEnd.index : null,
     reason: commonIndex > chosenEndIndex ? `its entries after ${chosenEndIndex} are unusable` : reason,
   };
 }

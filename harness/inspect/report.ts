@@ -16,6 +16,7 @@ export interface Finding {
   readonly file: string | null;
   /** The offset in the file, or null if the finding concerns the whole file. */
   readonly atByte: number | null;
+  /** One sentence that describes the finding. */
   readonly what: string;
 }
 
@@ -64,9 +65,11 @@ export interface StoreReport {
   readonly currentTerm: bigint | null;
   /** The last entry before any gap or damage. */
   readonly last: Position | null;
+  /** The name of the log or snapshot file that holds `last`. */
   readonly lastIn: string | null;
   /** The last readable entry after a gap or damage. */
   readonly beyond: Position | null;
+  /** A lower bound of the raft commit index, or null if the files show none. */
   readonly committedAtLeast: bigint | null;
   /** The raft index of the last forced membership change, or null if none was detected. */
   readonly forcedReconfigIndex: bigint | null;

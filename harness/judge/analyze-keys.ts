@@ -64,8 +64,8 @@ export function analyzeKeys(members: readonly MemberReadBack[], rules: Rules): K
     const location = `${node} ${pass}`;
     const addAnomaly = (kind: Anomaly["kind"], key: string, description: string): number =>
       combined.anomalies.push({ kind, key, text: `${location} holds ${description}` });
-    const firstPass = members.find((member) => member.node === node)?.stored ?? storedKeys;
-    const ruledOutDeletes = firstPass === storedKeys ? [] : deletesBeforeFirstPass(firstPass, storedKeys, rules);
+    const firstKeys = members.find((member) => member.node === node)?.stored ?? storedKeys;
+    const ruledOutDeletes = firstKeys === storedKeys ? [] : deletesBeforeFirstPass(firstKeys, storedKeys, rules);
     const analysis =
       ruledOutDeletes.length === 0 ? analyzeCached(storedKeys) : analyzeMemberKeys(storedKeys, rules, ruledOutDeletes);
     for (const [key, verdict] of analysis.verdicts) {
@@ -92,7 +92,7 @@ function analyzeMemberKeys(keys: Keys, rules: Rules, disprovedDeletes: readonly 
   let canDetectDuplicates = false;
   let unvisitedKeyCount = keys.size;
   // The send time of the newest write that was acknowledged before the runbook and is still stored.
-  let newestKeptWriteMs = 0;
+  let newestKeptWriteSentAtMs = 0;
   for (const [key, history] of histories.byKey) {
     const storedKey = keys.get(key) ?? null;
     const verdict = explainKey(history, storedKey, ignoredDeletes);
@@ -104,13 +104,13 @@ function analyzeMemberKeys(keys: Keys, rules: Rules, disprovedDeletes: readonly 
     if (duplicate !== null) duplicates.set(key, duplicate.text);
     for (const { atMs, outcome, sentAtMs, valueHash } of history.writes)
       if (outcome === "acknowledged" && atMs < runbookStartMs && storedKey.valueHash === valueHash)
-        newestKeptWriteMs = Math.max(newestKeptWriteMs, sentAtMs);
+        newestKeptWriteSentAtMs = Math.max(newestKeptWriteSentAtMs, sentAtMs);
   }
   for (const [key, storedKey] of unvisitedKeyCount > 0 ? keys : [])
     if (!histories.byKey.has(key)) verdicts.set(key, explainKey({ key, writes: [] }, storedKey));
 
   const mayBeLost = (write: WriteEntry): boolean =>
-    isAfterPoint(write) || (write.atMs > newestKeptWriteMs && write.atMs < runbookStartMs);
+    isAfterPoint(write) || (write.atMs > newestKeptWriteSentAtMs && write.atMs < runbookStartMs);
   const historyOf = (key: string): KeyHistory => histories.byKey.get(key) ?? { key, writes: [] };
   // A write that was later overwritten counts as neither present nor missing.
   const isPresent = (write: WriteEntry): boolean => isApplied(write, keys, histories, mayBeLost);
@@ -122,14 +122,14 @@ function analyzeMemberKeys(keys: Keys, rules: Rules, disprovedDeletes: readonly 
   // If a transaction was lost, its deletes never happened, so the keys that they deleted must still exist. Repeat the
   // analysis without those deletes, because that can reveal more lost transactions.
   for (let newVerdicts = verdicts; newVerdicts.size > 0;) {
-    const deletes = suspectTransactions(newVerdicts.values(), histories)
+    const lostDeletes = suspectTransactions(newVerdicts.values(), histories)
       .filter(({ parts }) => !parts.some((part) => !ignoredDeletes.has(part) && isPresent(part)))
       .filter(({ parts }) => parts.some((part) => isMissing(part, ignoredDeletes)))
       .flatMap(({ parts }) =>
         parts.filter((part) => part.op === "delete" && !keys.has(part.key) && !ignoredDeletes.has(part)),
       );
-    for (const deletion of deletes) ignoredDeletes.add(deletion);
-    newVerdicts = new Map(deletes.map(({ key }) => [key, explainKey(historyOf(key), null, ignoredDeletes)]));
+    for (const deletion of lostDeletes) ignoredDeletes.add(deletion);
+    newVerdicts = new Map(lostDeletes.map(({ key }) => [key, explainKey(historyOf(key), null, ignoredDeletes)]));
     for (const [key, verdict] of newVerdicts) verdicts.set(key, verdict);
   }
 

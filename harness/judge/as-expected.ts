@@ -81,7 +81,7 @@ export function asExpected(
   }
   const stopText = didStopEarly && stop.known && stop.at !== null ? ` The runbook stops at ${stop.at.id}.` : "";
   const matchSummary = `Exactly what is expected failed: ${failures.map(({ checkId }) => checkId).join(", ")}.${stopText}`;
-  const otherOutcomes = [...reasons, ...unexplainedUndecided].flatMap(({ outcome }) =>
+  const undecidedOutcomes = [...reasons, ...unexplainedUndecided].flatMap(({ outcome }) =>
     outcome === "skipped" ? [] : [outcome],
   );
   const { findings: expectedToFail, reason, docsHeading } = expected;
@@ -92,7 +92,7 @@ export function asExpected(
     docsHeading,
     asExpected: isAsExpected,
     countsAs:
-      isAsExpected === null ? worstOutcome(["inconclusive", ...otherOutcomes]) : isAsExpected ? "passed" : "failed",
+      isAsExpected === null ? worstOutcome(["inconclusive", ...undecidedOutcomes]) : isAsExpected ? "passed" : "failed",
     undecidedChecks: explainedUndecided.map(({ checkId }) => checkId),
     details: isAsExpected === true ? [matchSummary] : [...mismatches, ...uncertainties],
   };

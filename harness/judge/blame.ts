@@ -1,6 +1,6 @@
 /** Decides whether the runbook is responsible for a failure, or whether the harness or the host may have caused it. */
 import { formatMs } from "../core/index.ts";
-import { preFaultWindow, type Span } from "../measure/index.ts";
+import { replayPreFaultProbes, type Span } from "../measure/index.ts";
 import type { CheckResult } from "./check.ts";
 import type { Evidence } from "./evidence.ts";
 import type { FaultProof } from "./result.ts";
@@ -34,10 +34,10 @@ export function describeOverload({ all }: Evidence, { fromMs, untilMs }: Span): 
   const samples = all("processor-wait").filter(({ atMs, sinceMs }) => atMs >= fromMs && sinceMs <= untilMs);
   if (samples.length === 0 || all("processor-wait").every(({ timeslices }) => timeslices === 0))
     return "the members' CPU wait was not measured";
-  const waitMs = Math.max(...samples.map(({ timeslices, waitedMs }) => waitedMs / Math.max(1, timeslices)));
-  return waitMs <= MAX_CPU_WAIT_MS
+  const worstCpuWaitMs = Math.max(...samples.map(({ timeslices, waitedMs }) => waitedMs / Math.max(1, timeslices)));
+  return worstCpuWaitMs <= MAX_CPU_WAIT_MS
     ? null
-    : `the host was overloaded (in the worst second, the members' average wait for a CPU was ${formatMs(waitMs, "up")}; the limit is ${MAX_CPU_WAIT_MS} ms). Run the drill with fewer parallel jobs, or on a bigger machine`;
+    : `the host was overloaded (in the worst second, the members' average wait for a CPU was ${formatMs(worstCpuWaitMs, "up")}; the limit is ${MAX_CPU_WAIT_MS} ms). Run the drill with fewer parallel jobs, or on a bigger machine`;
 }
 
 export function spanAfterFault({ recovery, timeline }: Evidence): Span {
@@ -50,7 +50,7 @@ function describeFailedPrecondition(evidence: Evidence): string | null {
   if (ledgerProblems(evidence).length > 0) return "its ledger is inconsistent";
   if (evidence.all("run-error").some(({ outcome }) => outcome === "broken"))
     return "the harness or its host failed during the run";
-  const preFaultStatus = preFaultWindow(evidence.ledger).status;
+  const preFaultStatus = replayPreFaultProbes(evidence.ledger).status;
   if (evidence.timeline.injectedAtMs !== null && !preFaultStatus.steady && preFaultStatus.sawFailedProbe)
     return "the cluster was not steady when the fault was injected";
   return faultProof(evidence) === "mismatch" ? "the probes contradict the injector" : null;
@@ -85,17 +85,17 @@ export function proveFault({ all, timeline }: Evidence, symptoms: readonly strin
   const missingObservations: string[] = [];
   for (const symptom of symptoms) {
     const observations = all("witness").filter((entry) => entry.symptom === symptom && entry.seen !== null);
-    const beforeFault = observations.findLast(
+    const preFaultObservation = observations.findLast(
       (observation) => observation.when === "before" && observation.atMs <= injectedAtMs,
     );
-    const afterFault = observations.findLast(
+    const observationAfterFault = observations.findLast(
       (observation) =>
         observation.when === "after" && observation.sentAtMs >= injectedAtMs && observation.atMs <= observationEndMs,
     );
-    if (beforeFault?.seen === true) contradictions.push(`${symptom}: seen before the injection`);
-    if (afterFault?.seen === false) contradictions.push(`${symptom}: not there after the injection`);
-    if (beforeFault === undefined) missingObservations.push(`${symptom}: not observed before the injection`);
-    if (afterFault === undefined)
+    if (preFaultObservation?.seen === true) contradictions.push(`${symptom}: seen before the injection`);
+    if (observationAfterFault?.seen === false) contradictions.push(`${symptom}: not there after the injection`);
+    if (preFaultObservation === undefined) missingObservations.push(`${symptom}: not observed before the injection`);
+    if (observationAfterFault === undefined)
       missingObservations.push(`${symptom}: not observed between the injection and the runbook or the fault's end`);
   }
   if (contradictions.length > 0) return { proof: "mismatch", unproven: [...contradictions, ...missingObservations] };

@@ -44,9 +44,9 @@ export interface Evidence {
 /** Derives the checks' input from a ledger. Cached, because a million operations take seconds to process. */
 export const evidenceOf = memoize((ledger: Ledger): Evidence => {
   const recovery = measureRecovery(ledger);
-  const recoveryLedger = { ...ledger, entries: recovery.windowEntries };
+  const ledgerDuringRecovery = { ...ledger, entries: recovery.windowEntries };
   const nodeInfos = nodeInfosOf(ledger);
-  const memberNodesPerProbe = entriesOf(recoveryLedger, "cluster-probe").map((probe) =>
+  const memberNodesPerProbe = entriesOf(ledgerDuringRecovery, "cluster-probe").map((probe) =>
     isInconclusiveProbe(probe) ? null : memberNodes(probe.statuses, nodeInfos),
   );
   const nodes = memberNodesPerProbe.findLast((members) => members !== null) ?? startingNodes(nodeInfos);
@@ -61,7 +61,7 @@ export const evidenceOf = memoize((ledger: Ledger): Evidence => {
     timeline: recovery.timeline,
     audit: auditWrites(ledger, recovery.timeline, nodes),
     all: (kind) => entriesOf(ledger, kind),
-    inRecovery: (kind) => entriesOf(recoveryLedger, kind),
+    inRecovery: (kind) => entriesOf(ledgerDuringRecovery, kind),
   };
 });
 
@@ -98,9 +98,9 @@ function isFailedStep({ exitCode, status }: StepEntry): boolean {
 
 export function describeLoss({ write, missingOn, afterRecoveryPoint, rollbackProblem }: LostWrite): string {
   const problemText = rollbackProblem === null ? "" : `, and not by design: ${escapeNonAscii(rollbackProblem)}`;
-  const suffix = afterRecoveryPoint ? ", after the recovery point" : problemText;
+  const causeText = afterRecoveryPoint ? ", after the recovery point" : problemText;
   const revision = write.revision === null ? "" : ` at revision ${write.revision}`;
-  return `${printable(write.key)}: ${write.op} #${write.id}${revision} is missing on ${missingOn.map(escapeNonAscii).join(", ")}${suffix}`;
+  return `${printable(write.key)}: ${write.op} #${write.id}${revision} is missing on ${missingOn.map(escapeNonAscii).join(", ")}${causeText}`;
 }
 
 /** Builds lost-keys.txt, the file in a run's folder that lists the lost writes. */

@@ -13,7 +13,7 @@ export interface DataGap {
   readonly gap: Gap;
 }
 
-export function gapOfRestart(ledger: Ledger): Gap {
+export function restartGapReason(ledger: Ledger): Gap {
   const events = entriesOf(ledger, "restart").map(({ event }) => event);
   const didRestartBegin =
     events.length > 0 ||
@@ -26,12 +26,12 @@ export function gapOfRestart(ledger: Ledger): Gap {
 
 /** Returns why the keys were not read back at all. Before the rolling restart, only the harness can be at fault. */
 export function gapOfPass(ledger: Ledger, pass: ReadBackPass): Gap {
-  return pass === "after-restart" ? gapOfRestart(ledger) : "unexplained";
+  return pass === "after-restart" ? restartGapReason(ledger) : "unexplained";
 }
 
 export function gapOfMember(ledger: Ledger, pass: ReadBackPass, isUnhealthy: boolean): Gap {
   if (pass === "after-convergence") return isUnhealthy ? "member-unwell" : "unexplained";
-  const restartGap = gapOfRestart(ledger);
+  const restartGap = restartGapReason(ledger);
   return restartGap === "restart-not-survived" && !isUnhealthy ? "unexplained" : restartGap;
 }
 

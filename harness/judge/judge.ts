@@ -124,12 +124,12 @@ function longestLagMs({ all, timeline }: Evidence): number | null {
 function runbookResult({ all, ledger }: Evidence): RunbookResult | null {
   const { runbook } = ledger.header;
   if (runbook === null) return null;
-  const lastEntry = all("runbook").at(-1);
-  const blocks = lastEntry && {
-    total: lastEntry.blocks,
-    preparation: lastEntry.preparationSteps,
-    steps: lastEntry.steps,
-    prose: lastEntry.proseBlocks,
+  const runbookEntry = all("runbook").at(-1);
+  const blocks = runbookEntry && {
+    total: runbookEntry.blocks,
+    preparation: runbookEntry.preparationSteps,
+    steps: runbookEntry.steps,
+    prose: runbookEntry.proseBlocks,
   };
   return { file: runbook.file, sha256: runbook.sha256, blocks: blocks ?? null, steps: all("step").map(stepResult) };
 }

@@ -84,16 +84,16 @@ export function possiblyLateWrites(ledger: Ledger, writes: readonly WriteEntry[]
   if (stoppedMs === undefined || !startingNodes(nodeInfosOf(ledger)).every(hasProcessEvents))
     return new Set(unansweredWrites);
   // When the oldest process that outlived the workload was started. -Infinity if only its exit is recorded.
-  let oldestStartMs = Infinity;
+  let oldestProcessStartMs = Infinity;
   for (const processEvents of Map.groupBy(events, ({ node, pid, process }) => `${node} ${process} ${pid}`).values()) {
     for (const [index, { atMs, event }] of processEvents.entries()) {
       const [previous, next] = [processEvents[index - 1], processEvents[index + 1]];
       if (event === "started" && (next?.event !== "exited" || next.atMs >= stoppedMs))
-        oldestStartMs = Math.min(oldestStartMs, atMs);
-      if (event === "exited" && previous?.event !== "started" && atMs >= stoppedMs) oldestStartMs = -Infinity;
+        oldestProcessStartMs = Math.min(oldestProcessStartMs, atMs);
+      if (event === "exited" && previous?.event !== "started" && atMs >= stoppedMs) oldestProcessStartMs = -Infinity;
     }
   }
-  return new Set(unansweredWrites.filter((write) => write.atMs >= oldestStartMs));
+  return new Set(unansweredWrites.filter((write) => write.atMs >= oldestProcessStartMs));
 }
 
 export interface KeyVerdict {
@@ -138,18 +138,18 @@ export function explainKey(
   const phantom = storedKey !== null && index < 0;
   const lost = writes.filter((write, position) => write.outcome === "acknowledged" && position > index);
   const lastWrite = writes.at(-1);
-  const sourceWrite = storedKey === null ? undefined : writes[index];
+  const writeOfStoredValue = storedKey === null ? undefined : writes[index];
   const revisionDiffers =
-    sourceWrite?.outcome === "acknowledged" &&
-    sourceWrite.revision !== null &&
-    sourceWrite.revision !== storedKey?.revision;
+    writeOfStoredValue?.outcome === "acknowledged" &&
+    writeOfStoredValue.revision !== null &&
+    writeOfStoredValue.revision !== storedKey?.revision;
   return {
     index,
     lost,
     resurrected: storedKey !== null && !phantom && lost.length > 0,
     phantom,
     refusedButApplied,
-    rewritten: revisionDiffers ? (sourceWrite ?? null) : null,
+    rewritten: revisionDiffers ? (writeOfStoredValue ?? null) : null,
     unknown: lastWrite?.outcome === "unknown" ? { write: lastWrite, applied: index === writes.length - 1 } : null,
   };
 }

@@ -1,6 +1,6 @@
 /** Histories from the literature, and every small history against a search that tries all orders. */
 import {
-  linearizability,
+  checkLinearizability,
   minimalCounterexample,
   type RegisterHistory,
   type RegisterOperation,
@@ -50,7 +50,7 @@ describe("a register", () => {
     ["a delete of unknown outcome takes effect late", "w1@0-1 w-?@2 r1@5-6 r-@9-10"],
     ["equal times are no order", "w1@0-5 r-@5-6"],
   ])("is in order: %s", (_what, text) => {
-    expect(linearizability(history(text))).toBe("linearizable");
+    expect(checkLinearizability(history(text))).toBe("linearizable");
   });
 
   test.each<readonly [string, string]>([
@@ -64,27 +64,27 @@ describe("a register", () => {
     ["a write of unknown outcome takes effect twice", "w1@0-1 w2?@2 r2@5-6 r1@7-8 r2@9-10"],
     ["nobody wrote it", "w1@0-1 r7@2-3"],
   ])("is not: %s", (_what, text) => {
-    expect(linearizability(history(text))).toBe("not-linearizable");
+    expect(checkLinearizability(history(text))).toBe("not-linearizable");
   });
 
   test("held something unknown at first: one value that nobody writes, and only one", () => {
-    expect(linearizability(history("r7@0-1 r7@2-3", {}))).toBe("linearizable");
-    expect(linearizability(history("r-@0-1 w1@2-3 r1@4-5", {}))).toBe("linearizable");
-    expect(linearizability(history("r7@0-1 r8@2-3", {}))).toBe("not-linearizable");
-    expect(linearizability(history("r1@0-1 w1@2-3", {}))).toBe("not-linearizable");
-    expect(linearizability(history("w1@0-1 r7@2-3", {}))).toBe("not-linearizable");
+    expect(checkLinearizability(history("r7@0-1 r7@2-3", {}))).toBe("linearizable");
+    expect(checkLinearizability(history("r-@0-1 w1@2-3 r1@4-5", {}))).toBe("linearizable");
+    expect(checkLinearizability(history("r7@0-1 r8@2-3", {}))).toBe("not-linearizable");
+    expect(checkLinearizability(history("r1@0-1 w1@2-3", {}))).toBe("not-linearizable");
+    expect(checkLinearizability(history("w1@0-1 r7@2-3", {}))).toBe("not-linearizable");
   });
 
   test("beside another one of the same transaction: half of it is seen, though each register is in order", () => {
     const torn = "w1&y2@0-10 r1@1-2 y:r-@3-4";
-    expect(linearizability(history(torn))).toBe("not-linearizable");
-    expect(linearizability(history("w1@0-10 r1@1-2"))).toBe("linearizable");
-    expect(linearizability(history("y:w2@0-10 y:r-@3-4"))).toBe("linearizable");
-    expect(linearizability(history("w1&y2@0-10 r-@1-2 y:r2@3-4"))).toBe("linearizable");
+    expect(checkLinearizability(history(torn))).toBe("not-linearizable");
+    expect(checkLinearizability(history("w1@0-10 r1@1-2"))).toBe("linearizable");
+    expect(checkLinearizability(history("y:w2@0-10 y:r-@3-4"))).toBe("linearizable");
+    expect(checkLinearizability(history("w1&y2@0-10 r-@1-2 y:r2@3-4"))).toBe("linearizable");
   });
 
   test("that would take too long is not decided", () => {
-    expect(linearizability(history("w1@0-9 w2@0-9 r1@10-11"), 1)).toBe("undecided");
+    expect(checkLinearizability(history("w1@0-9 w2@0-9 r1@10-11"), 1)).toBe("undecided");
   });
 });
 
@@ -135,7 +135,7 @@ test("says what a search through all orders says", () => {
     fc.property(small, (one) => {
       const expected = byAllOrders(one);
       said[expected ? "yes" : "no"]++;
-      expect(linearizability(one)).toBe(expected ? "linearizable" : "not-linearizable");
+      expect(checkLinearizability(one)).toBe(expected ? "linearizable" : "not-linearizable");
     }),
     { numRuns: 3000 },
   );
@@ -145,13 +145,13 @@ test("says what a search through all orders says", () => {
 test("knowing less accuses no more: a write without its answer", () => {
   fc.assert(
     fc.property(small, fc.nat(), (one, which) => {
-      fc.pre(linearizability(one) === "linearizable");
+      fc.pre(checkLinearizability(one) === "linearizable");
       const operations = one.operations.map((operation, index) =>
         index === which % one.operations.length && operation.action.kind === "write"
           ? { ...operation, optional: true, returnMs: Infinity }
           : operation,
       );
-      expect(linearizability({ ...one, operations })).toBe("linearizable");
+      expect(checkLinearizability({ ...one, operations })).toBe("linearizable");
     }),
   );
 });
@@ -165,10 +165,10 @@ describe("the shortest explanation", () => {
   test("is not linearizable itself, whatever it was made from", () => {
     fc.assert(
       fc.property(small, (one) => {
-        fc.pre(linearizability(one) === "not-linearizable");
+        fc.pre(checkLinearizability(one) === "not-linearizable");
         const left = minimalCounterexample(one);
         expect(left.length).toBeLessThanOrEqual(one.operations.length);
-        expect(linearizability({ ...one, operations: left })).toBe("not-linearizable");
+        expect(checkLinearizability({ ...one, operations: left })).toBe("not-linearizable");
       }),
     );
   });

@@ -19,15 +19,15 @@ type State = ReadonlyMap<string, Value>;
 
 interface SearchState {
   /** The index of the first acknowledged operation that the search has not yet placed in the order. */
-  readonly from: number;
-  /** The sorted indexes above `from` of operations that are already placed. */
+  readonly firstUnplacedIndex: number;
+  /** The sorted indexes above `firstUnplacedIndex` of operations that are already placed. */
   readonly placedAhead: readonly number[];
   /** A bit mask of the unanswered writes that are already placed. */
   readonly optional: number;
   readonly state: State;
 }
 
-export function linearizability({ operations, initial }: RegisterHistory, maxSteps = MAX_STEPS): Linearizability {
+export function checkLinearizability({ operations, initial }: RegisterHistory, maxSteps = MAX_STEPS): Linearizability {
   const requiredOps = operations.filter((op) => !op.optional).toSorted((a, b) => a.callMs - b.callMs);
   const optionalOps = operations.filter((op) => op.optional);
   if (optionalOps.length === 0 && isValidSequentially(requiredOps, initial)) return "linearizable";
@@ -36,18 +36,18 @@ export function linearizability({ operations, initial }: RegisterHistory, maxSte
     operations.flatMap(({ action }) => (action.kind === "read" ? action.key : action.writes.map(({ key }) => key))),
   );
   const writtenValueIds = new Set(
-    operations.flatMap(({ action }) => (action.kind === "write" ? action.writes.map(idOf) : [])),
+    operations.flatMap(({ action }) => (action.kind === "write" ? action.writes.map(valueIdOf) : [])),
   );
   const visitedStates = new Set<string>();
-  const stack: SearchState[] = [{ from: 0, placedAhead: [], optional: 0, state: initial }];
+  const stack: SearchState[] = [{ firstUnplacedIndex: 0, placedAhead: [], optional: 0, state: initial }];
   for (let steps = 0; stack.length > 0; steps++) {
     if (steps >= maxSteps) return "undecided";
     const order = placeMatchingReads(stack.pop() as SearchState, requiredOps);
-    if (order.from === requiredOps.length) return "linearizable";
+    if (order.firstUnplacedIndex === requiredOps.length) return "linearizable";
     const cacheKey = JSON.stringify({ ...order, state: keys.map((key) => ({ value: order.state.get(key) })) });
     if (visitedStates.has(cacheKey)) continue;
     visitedStates.add(cacheKey);
-    const { next: nextOps, untilMs: earliestReturnMs } = findCandidates(order, requiredOps);
+    const { next: nextOps, untilMs: earliestReturnMs } = findNextOps(order, requiredOps);
     for (const [index, op] of optionalOps.entries()) {
       if ((order.optional & (1 << index)) !== 0 || op.callMs > earliestReturnMs) continue;
       const state = stateAfter(order.state, op, writtenValueIds);
@@ -79,17 +79,17 @@ function placeMatchingReads(order: SearchState, requiredOps: readonly RegisterOp
   const isMatchingRead = ({ action }: RegisterOperation): boolean =>
     action.kind === "read" && order.state.get(action.key) === action.value;
   for (let extendedOrder = order; ;) {
-    const read = findCandidates(extendedOrder, requiredOps).next.find(({ operation }) => isMatchingRead(operation));
+    const read = findNextOps(extendedOrder, requiredOps).next.find(({ operation }) => isMatchingRead(operation));
     if (read === undefined) return extendedOrder;
     extendedOrder = placeOperation(extendedOrder, read.at);
   }
 }
 
 /** The operations that can come next: those called before the earliest return of any unplaced operation. */
-function findCandidates({ from, placedAhead }: SearchState, requiredOps: readonly RegisterOperation[]) {
+function findNextOps({ firstUnplacedIndex, placedAhead }: SearchState, requiredOps: readonly RegisterOperation[]) {
   const nextOps = [];
   let earliestReturnMs = Infinity;
-  for (let index = from; ; index++) {
+  for (let index = firstUnplacedIndex; ; index++) {
     const op = requiredOps[index];
     if (op === undefined || op.callMs > earliestReturnMs) return { next: nextOps, untilMs: earliestReturnMs };
     if (placedAhead.includes(index)) continue;
@@ -100,12 +100,12 @@ function findCandidates({ from, placedAhead }: SearchState, requiredOps: readonl
 
 function placeOperation(order: SearchState, index: number): SearchState {
   const placedIndexes = [...order.placedAhead, index].sort((a, b) => a - b);
-  let { from: firstUnplaced } = order;
+  let { firstUnplacedIndex: firstUnplaced } = order;
   while (placedIndexes[0] === firstUnplaced) {
     placedIndexes.shift();
     firstUnplaced++;
   }
-  return { ...order, from: firstUnplaced, placedAhead: placedIndexes };
+  return { ...order, firstUnplacedIndex: firstUnplaced, placedAhead: placedIndexes };
 }
 
 /** Returns the next state, or null if the operation cannot come here. */
@@ -113,7 +113,7 @@ function stateAfter(state: State, { action }: RegisterOperation, writtenValueIds
   if (action.kind === "write")
     return action.writes.reduce((copy, { key, value }) => copy.set(key, value), new Map(state));
   // If the key's initial value is unknown, the first read defines it, unless a write in this history produces it.
-  if (state.has(action.key) || (action.value !== null && writtenValueIds.has(idOf(action)))) return null;
+  if (state.has(action.key) || (action.value !== null && writtenValueIds.has(valueIdOf(action)))) return null;
   return new Map(state).set(action.key, action.value);
 }
 
@@ -144,11 +144,11 @@ export interface RegisterHistory {
 }
 
 export function wasReadPredicate(operations: readonly RegisterOperation[]): (write: RegisterWrite) => boolean {
-  const readValueIds = new Set(operations.flatMap(({ action }) => (action.kind === "read" ? [idOf(action)] : [])));
-  return (write) => readValueIds.has(idOf(write));
+  const readValueIds = new Set(operations.flatMap(({ action }) => (action.kind === "read" ? [valueIdOf(action)] : [])));
+  return (write) => readValueIds.has(valueIdOf(write));
 }
 
-export function idOf({ key, value }: RegisterWrite): string {
+export function valueIdOf({ key, value }: RegisterWrite): string {
   return JSON.stringify([key, value]);
 }
 
@@ -158,7 +158,7 @@ const MAX_OPS_TO_MINIMIZE = 100;
 /** Shrinks a non-linearizable history by removing reads and unread writes. Removing those cannot create a violation. */
 export function minimalCounterexample(history: RegisterHistory): readonly RegisterOperation[] {
   const isViolation = (operations: readonly RegisterOperation[]): boolean =>
-    linearizability({ ...history, operations }) === "not-linearizable";
+    checkLinearizability({ ...history, operations }) === "not-linearizable";
   let keptOps = shortestFailingPrefix(history.operations, isViolation);
   if (keptOps.length > MAX_OPS_TO_MINIMIZE) return keptOps.slice(-MAX_OPS_TO_MINIMIZE);
   // Try to remove the reads first, because a write can only be removed once no read depends on it.

@@ -24,14 +24,14 @@ export interface MemberReadBack {
   readonly reason: string | null;
   readonly gap: Gap | null;
   /** Whether the ledger entries of this read-back contradict each other, which means a harness bug. */
-  readonly contradiction: boolean;
+  readonly isContradictory: boolean;
   /** The member's keys. If a key occurs several times, the map holds its newest row. */
   readonly stored: ReadonlyMap<string, StoredKey>;
   /** Keys that the member returned more than once. This can happen only in a store without revisions. */
   readonly duplicateKeys: readonly string[];
   readonly stateHash: StateHash | null;
   /** The revision of the harness's last write before reading all keys, as acknowledged and as stored on this member. */
-  readonly marker: { readonly acknowledgedAt: string; readonly storedAt: string } | null;
+  readonly marker: { readonly ackedRev: string; readonly storedRev: string } | null;
   /** True if the member reached the revision of that last write but lacks the write itself. */
   readonly lacksMarker: boolean;
 }
@@ -47,22 +47,22 @@ export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly Me
     const pages = entriesOf(ledger, "read-back").flatMap((entry) => (isThisReadBack(entry) ? [entry.items] : []));
     const [end, ...duplicateEnds] = entriesOf(ledger, "read-back-end").filter(isThisReadBack);
     const marker = entriesOf(ledger, "marker").findLast((entry) => entry.pass === pass);
-    const [acknowledgedAt, storedAt] = [marker?.revision ?? null, end?.revision ?? null];
+    const [ackedRev, storedRev] = [marker?.revision ?? null, end?.revision ?? null];
     // Members with identical pages share one map to save memory.
     const keys = pageIndexCache.find((cached) => isDeepStrictEqual(cached.pages, pages)) ?? { pages, ...keyMap(pages) };
     pageIndexCache.push(keys);
 
     // A store with revisions never returns a key twice or without a revision. Only a corrupt SQL store has duplicates.
     const hasBadRows = hasRevisions(ledger) && (keys.duplicateKeys.length > 0 || keys.lacksRevision);
-    // The last write's revisions `storedAt` and `acknowledgedAt` may differ, because members may have diverged.
-    const isInconsistent = hasBadRows || end?.keys !== keys.rows || (storedAt === null) !== (acknowledgedAt === null);
-    const contradiction = duplicateEnds.length > 0 || (end?.complete === true && isInconsistent);
-    const reason = contradiction
+    // The last write's revisions `storedRev` and `ackedRev` may differ, because members may have diverged.
+    const isInconsistent = hasBadRows || end?.keys !== keys.rows || (storedRev === null) !== (ackedRev === null);
+    const isContradictory = duplicateEnds.length > 0 || (end?.complete === true && isInconsistent);
+    const reason = isContradictory
       ? "its entries do not agree with their own count or with the marker write"
       : whyIncomplete(ledger, end, marker);
 
     const span = { fromMs: marker?.atMs ?? 0, untilMs: (end ?? marker)?.atMs ?? 0 };
-    const hasCaughtUp = acknowledgedAt === null ? null : hasReachedRevision(ledger, node, acknowledgedAt, span);
+    const hasCaughtUp = ackedRev === null ? null : hasReachedRevision(ledger, node, ackedRev, span);
     const lacksMarker = end?.reason === MARKER_MISSING && marker?.acknowledged === true && hasCaughtUp === true;
     /** Explains an incomplete read-back. If the member was healthy, the harness may be at fault. */
     const findGap = (): Gap => {
@@ -70,7 +70,7 @@ export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly Me
       const isUnhealthy = marker.acknowledged
         ? lacksMarker || hasCaughtUp === false || allWritesFailed(ledger, node, span)
         : nodes.every((name) => allWritesFailed(ledger, name, span));
-      return contradiction ? "unexplained" : gapOfMember(ledger, pass, isUnhealthy);
+      return isContradictory ? "unexplained" : gapOfMember(ledger, pass, isUnhealthy);
     };
     return {
       pass,
@@ -78,11 +78,11 @@ export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly Me
       complete: reason === null,
       reason,
       gap: reason === null ? null : findGap(),
-      contradiction,
+      isContradictory,
       stored: keys.stored,
       duplicateKeys: keys.duplicateKeys,
       stateHash: end?.stateHash ?? null,
-      marker: acknowledgedAt === null || storedAt === null ? null : { acknowledgedAt, storedAt },
+      marker: ackedRev === null || storedRev === null ? null : { ackedRev, storedRev },
       lacksMarker,
     };
   }

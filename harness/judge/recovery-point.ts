@@ -36,15 +36,15 @@ export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histor
     return { revision, isKnown: false, ...allMustSurvive(runbookStartedAtMs !== null) };
   const isAfter = (write: WriteEntry): boolean => write.atMs < runbookStartedAtMs && isNewerThanPoint(write);
   // Find the earliest time at which the store had certainly moved past the state that the recovery must keep.
-  let pastPointMs = entry.atMs;
+  let pointPassedMs = entry.atMs;
   for (const write of histories.writes)
-    if (write.outcome === "acknowledged" && write.atMs < pastPointMs && isAfter(write)) pastPointMs = write.atMs;
+    if (write.outcome === "acknowledged" && write.atMs < pointPassedMs && isAfter(write)) pointPassedMs = write.atMs;
   return {
     revision,
     isKnown: true,
     isAfter,
     sidesOf: ({ sentAtMs, atMs }) => ({
-      guaranteed: sentAtMs <= pastPointMs || atMs >= runbookStartedAtMs,
+      guaranteed: sentAtMs <= pointPassedMs || atMs >= runbookStartedAtMs,
       afterRecoveryPoint: sentAtMs < runbookStartedAtMs,
     }),
   };
@@ -76,8 +76,8 @@ function afterPointPredicate(
 ): RecoveryPoint["isAfter"] | null {
   if (hasRevisions(ledger)) {
     if (point.revision === null) return null;
-    const pointRevision = revisionOf(point.revision);
-    return ({ revision }) => revision !== null && revisionOf(revision) > pointRevision;
+    const recoveryPointRevision = revisionOf(point.revision);
+    return ({ revision }) => revision !== null && revisionOf(revision) > recoveryPointRevision;
   }
   // If the drill allows any data loss, no write has to survive.
   if (ledger.header.plan.recoveryPoint.kind === "nothing") return () => true;
@@ -87,7 +87,7 @@ function afterPointPredicate(
   const items = entriesOf(ledger, "recovery-point-keys").flatMap((entry) =>
     entry.node === values.node ? entry.items : [],
   );
-  const survivorKeys = new Map<string, StoredKey>(items.map((item) => [item.key, item]));
+  const survivorKeys = new Map<string, StoredKey>(items.map((storedKey) => [storedKey.key, storedKey]));
   if (items.length !== values.keys || survivorKeys.size !== values.keys) return null;
   return (write) => {
     const history = byKey.get(write.key);
@@ -108,7 +108,7 @@ export interface RollbackChecks {
  * Finds losses that a restore cannot explain. A restore rolls the store back, so it loses all writes after some point.
  * Any other pattern of loss is a failure, even among writes that are newer than the backup.
  */
-export function rollbackChecks(
+export function createRollbackChecks(
   ledger: Ledger,
   { runbookEndedAtMs }: Timeline,
   members: readonly MemberReadBack[],
@@ -122,19 +122,19 @@ export function rollbackChecks(
   const orderOf = (write: WriteEntry, time: "sentAtMs" | "atMs"): Revision =>
     hasRevisions(ledger) ? revisionOf(write.revision ?? "0") : write[time];
   /** Finds the newest put from before the runbook that is still stored. No rollback can have gone further back. */
-  const newestSurvivingPut = memoize((storedKeys: MemberReadBack["stored"]) => {
+  const findNewestSurvivingPut = memoize((storedKeys: MemberReadBack["stored"]) => {
     let newestWrite: WriteEntry | null = null;
     for (const write of histories.writes) {
       const { outcome, op, atMs, revision, key, valueHash } = write;
       if (outcome !== "acknowledged" || op !== "put" || atMs >= runbookStartMs) continue;
-      const item = storedKeys.get(key);
-      if (item?.valueHash !== valueHash || item.revision !== revision || isPreReset(write)) continue;
+      const storedKey = storedKeys.get(key);
+      if (storedKey?.valueHash !== valueHash || storedKey.revision !== revision || isPreReset(write)) continue;
       if (newestWrite === null || orderOf(write, "sentAtMs") > orderOf(newestWrite, "sentAtMs")) newestWrite = write;
     }
     return newestWrite;
   });
   const findLaterPut = (storedKeys: MemberReadBack["stored"], write: WriteEntry): WriteEntry | null => {
-    const put = newestSurvivingPut(storedKeys);
+    const put = findNewestSurvivingPut(storedKeys);
     return put !== null && orderOf(put, "sentAtMs") > orderOf(write, "atMs") ? put : null;
   };
   return {

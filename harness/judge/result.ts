@@ -73,7 +73,9 @@ const writeTotals = z.strictObject({
   resurrected: count.nullable(),
   /** The number of keys with a write that was applied twice, not counting rewrites that the drill allows. */
   duplicated: count.nullable(),
+  /** The number of writes with an unknown outcome that were not found to be lost. */
   unknownKept: count.nullable(),
+  /** The number of writes of unknown outcome that are missing from the stored data. */
   unknownLost: count.nullable(),
 });
 /**
@@ -114,6 +116,7 @@ const objective = z.strictObject({
   limit: ms.nullable(),
   /** The upper bound of the recovery time (RTO), or `lostTimeMs` (RPO). Null if it could not be measured. */
   measured: ms.nullable(),
+  /** Whether the objective was met. Null if that could not be decided. */
   met: z.boolean().nullable(),
 });
 /** An objective and its measured value, in milliseconds. */
@@ -151,6 +154,7 @@ const RESULT = z.strictObject({
     /** The consecutive parts of the recovery time, which add up to `recoveryTimeMs.high`. Empty without a recovery. */
     parts: z.array(RECOVERY_PART),
     writes: writeTotals,
+    /** How many times the cluster failed again after it had become steady. */
     laterOutages: count,
     maxLoopLagMs: ms.nullable(),
     /** A breakdown of the run's total duration. */

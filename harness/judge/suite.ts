@@ -64,7 +64,7 @@ const SUITE_REQUEST = z.strictObject({
   controls: z.boolean(),
 });
 
-const SUITE = z.strictObject({
+const SUITE_SCHEMA = z.strictObject({
   schemaVersion: z.literal(SUITE_SCHEMA_VERSION),
   suiteId: text,
   startedAt: z.iso.datetime(),
@@ -77,7 +77,7 @@ const SUITE = z.strictObject({
 export type SuiteRun = z.infer<typeof SUITE_RUN>;
 export type SuiteDrill = z.infer<typeof SUITE_DRILL>;
 /** The content of `suite.json`: the combined result of several runs. */
-export type SuiteResult = z.infer<typeof SUITE>;
+export type SuiteResult = z.infer<typeof SUITE_SCHEMA>;
 
 type Reason = readonly [Outcome, string];
 
@@ -182,7 +182,7 @@ function judgeDrill(
   ];
   const runOutcomes = runs.flatMap((run) => (run.outcome === "skipped" ? [] : [run.outcome]));
   const recoveryRuns = runs.filter((run) => run.control === "none" && !run.expectsFailure && run.runId !== null);
-  const losses = recoveryRuns.flatMap(({ lostWrites }) => lostWrites ?? []);
+  const lossRanges = recoveryRuns.flatMap(({ lostWrites }) => lostWrites ?? []);
   return {
     ...drill,
     outcome:
@@ -195,9 +195,9 @@ function judgeDrill(
     reasons: reasons.map(([, reason]) => reason),
     recovery: recoveryStatistics(recoveryRuns, request.seeds),
     lostWrites:
-      losses.length === 0 || losses.length < recoveryRuns.length
+      lossRanges.length === 0 || lossRanges.length < recoveryRuns.length
         ? null
-        : { low: Math.max(...losses.map(({ low }) => low)), high: Math.max(...losses.map(({ high }) => high)) },
+        : { low: Math.max(...lossRanges.map(({ low }) => low)), high: Math.max(...lossRanges.map(({ high }) => high)) },
     runs,
   };
 }
@@ -242,8 +242,8 @@ function findRunbookChange(runs: readonly SuiteRun[]): readonly Reason[] {
     runs.flatMap(({ runbook }) => runbook ?? []),
     ({ kind }) => kind,
   );
-  const isChanged = [...runbooksByKind.values()].some((group) => new Set(group.map(({ sha256 }) => sha256)).size > 1);
-  return isChanged
+  const wasEdited = [...runbooksByKind.values()].some((group) => new Set(group.map(({ sha256 }) => sha256)).size > 1);
+  return wasEdited
     ? [["broken", "The runbook was changed between the runs, so their results cannot be combined."]]
     : [];
 }
@@ -265,14 +265,14 @@ function recoveryStatistics(runs: readonly SuiteRun[], seeds: number): SuiteDril
 }
 
 export function serializeSuite(result: SuiteResult): string {
-  return `${JSON.stringify(SUITE.parse(result), undefined, 2)}\n`;
+  return `${JSON.stringify(SUITE_SCHEMA.parse(result), undefined, 2)}\n`;
 }
 
 export function parseSuite(json: string): SuiteResult {
-  return SUITE.parse(JSON.parse(json));
+  return SUITE_SCHEMA.parse(JSON.parse(json));
 }
 
 /** The JSON Schema of suite.json, as published in docs/. */
 export function suiteJsonSchema(): object {
-  return z.toJSONSchema(SUITE);
+  return z.toJSONSchema(SUITE_SCHEMA);
 }

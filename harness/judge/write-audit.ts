@@ -13,7 +13,7 @@ import {
 } from "./key-histories.ts";
 import { lossRanges, lostTimeMs, type LostWrite } from "./loss-ranges.ts";
 import { readBacks, type MemberReadBack } from "./read-backs.ts";
-import { rollbackChecks, pointOf, type RecoveryPoint } from "./recovery-point.ts";
+import { createRollbackChecks, pointOf, type RecoveryPoint } from "./recovery-point.ts";
 import type { WriteTotals } from "./result.ts";
 
 /** What happened to each write, according to all members whose keys could be read completely. */
@@ -52,16 +52,16 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
   };
   const fullyReadMembers = isWorkloadValid ? memberReadBacks.filter((member) => member.complete) : [];
   const analysis = analyzeKeys(fullyReadMembers, rules);
-  const rollback = rollbackChecks(ledger, timeline, fullyReadMembers, rules);
+  const rollback = createRollbackChecks(ledger, timeline, fullyReadMembers, rules);
   const lostWrites = [...analysis.lost].map(([write, missingOn]): LostWrite => {
     const isAfterPoint = recoveryPoint.isAfter(write);
     const rollbackProblem = isAfterPoint ? rollback.whyNotRolledBack(write, missingOn) : null;
     return { write, missingOn, afterRecoveryPoint: isAfterPoint && rollbackProblem === null, rollbackProblem };
   });
   lostWrites.sort((a, b) => a.write.id - b.write.id);
-  const isRolledBackByWrite = new Map(lostWrites.map((loss) => [loss.write, loss.afterRecoveryPoint]));
+  const rolledBackFlags = new Map(lostWrites.map((loss) => [loss.write, loss.afterRecoveryPoint]));
   const isExpectedLoss = (write: WriteEntry): boolean =>
-    recoveryPoint.isAfter(write) && (isRolledBackByWrite.get(write) ?? !rollback.wasPresent(write));
+    recoveryPoint.isAfter(write) && (rolledBackFlags.get(write) ?? !rollback.wasPresent(write));
   const reads = entriesOf(ledger, "operation").filter(({ op, outcome }) => op === "get" && outcome === "acknowledged");
   const gaps = isWorkloadValid ? gapsOfReadBacks(ledger, memberReadBacks) : (["unexplained"] as const);
   const isComplete = gaps.length === 0;
@@ -75,7 +75,7 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
     histories,
     lost: lostWrites,
     anomalies: analysis.anomalies.filter(({ key, kind }) => kind !== "resurrected" || wronglyLostKeys.has(key)),
-    invalidReads: isWorkloadValid ? reads.flatMap((read) => checkRead(read, rules, isExpectedLoss) ?? []) : [],
+    invalidReads: isWorkloadValid ? reads.flatMap((read) => asInvalidRead(read, rules, isExpectedLoss) ?? []) : [],
     late: rules.late,
     violations,
     complete: isComplete,
@@ -127,9 +127,9 @@ function gapsOfReadBacks(ledger: Ledger, memberReadBacks: readonly MemberReadBac
 
 /** Lists writes answered after the harness's last write (`marker`). The keys that were read back may lack them. */
 function writesAfterMarker(ledger: Ledger): readonly string[] {
-  const markerMs = entriesOf(ledger, "marker")[0]?.atMs ?? Infinity;
+  const firstMarkerAtMs = entriesOf(ledger, "marker")[0]?.atMs ?? Infinity;
   return entriesOf(ledger, "operation")
-    .filter(({ atMs, op }) => op !== "get" && atMs > markerMs)
+    .filter(({ atMs, op }) => op !== "get" && atMs > firstMarkerAtMs)
     .map(({ id, key }) => `${key}: operation ${id} ended after the marker write of the read-back`);
 }
 
@@ -146,10 +146,10 @@ export interface InvalidRead {
   readonly read: OperationEntry;
   readonly kind: "absent" | "old" | "foreign" | "refused" | "rewritten";
   /** The acknowledged write that the read should have seen. */
-  readonly missed: WriteEntry | null;
+  readonly missedWrite: WriteEntry | null;
 }
 
-function checkRead(
+function asInvalidRead(
   read: OperationEntry,
   rules: Rules,
   isExpectedLoss: (write: WriteEntry) => boolean,
@@ -161,16 +161,16 @@ function checkRead(
     .map((write): WriteEntry =>
       write.outcome === "acknowledged" && write.atMs >= read.sentAtMs ? { ...write, outcome: "unknown" } : write,
     );
-  const readValue = valueHash === null ? null : { valueHash, revision: read.revision ?? "" };
-  const verdict = explainKey({ key, writes }, readValue);
+  const valueSeen = valueHash === null ? null : { valueHash, revision: read.revision ?? "" };
+  const verdict = explainKey({ key, writes }, valueSeen);
   // Before the runbook starts, no write may be lost or change its revision.
   const isBeforeRunbook = read.atMs < rules.runbookStartMs;
   const missedWrite = verdict.lost.find((write) => isBeforeRunbook || !isExpectedLoss(write)) ?? null;
-  if (verdict.phantom) return { read, kind: "foreign", missed: missedWrite };
-  if (verdict.refusedButApplied !== null) return { read, kind: "refused", missed: null };
-  if (missedWrite !== null) return { read, kind: readValue === null ? "absent" : "old", missed: missedWrite };
+  if (verdict.phantom) return { read, kind: "foreign", missedWrite };
+  if (verdict.refusedButApplied !== null) return { read, kind: "refused", missedWrite: null };
+  if (missedWrite !== null) return { read, kind: valueSeen === null ? "absent" : "old", missedWrite };
   const { rewritten } = verdict;
   return rewritten !== null && read.revision !== null && (isBeforeRunbook || !rules.isPreReset(rewritten))
-    ? { read, kind: "rewritten", missed: rewritten }
+    ? { read, kind: "rewritten", missedWrite: rewritten }
     : null;
 }

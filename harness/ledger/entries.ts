@@ -111,7 +111,7 @@ const loadSample = z.tuple([atMs, atMs, z.number()]);
 /** One k6 sample: the iteration's start, the sample's time, and the value (milliseconds, or 0 or 1 for a rate). */
 export type LoadSample = Infer<typeof loadSample>;
 
-const staleMemberAccess = z.strictObject({
+const oldDataAttempt = z.strictObject({
   node: text,
   write: outcome,
   /** Why the write was not acknowledged; null when it was. */
@@ -122,7 +122,7 @@ const staleMemberAccess = z.strictObject({
   readReason: text.nullable(),
 });
 /** The results of a write and a read through a lost member that was restarted on its data from before the fault. */
-export type OldDataAttempt = Infer<typeof staleMemberAccess>;
+export type OldDataAttempt = Infer<typeof oldDataAttempt>;
 
 const upgradedMember = z.strictObject({
   node: text,
@@ -233,6 +233,7 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
     revision: decimal.nullable(),
     /** Hash of the marker key's value on this member, or null if absent. Shows whether the member had caught up. */
     markerValueHash: text.nullable(),
+    /** How many keys were read from this member. */
     keys: id,
     complete: z.boolean(),
     reason: text.nullable(),
@@ -321,6 +322,7 @@ export const ENTRIES = {
       event: z.enum(["started", "ended"]),
       /** The number of code blocks in the runbook. Each must be either a step or marked as prose. */
       blocks: id,
+      /** The number of steps that run before the fault. */
       preparationSteps: id,
       /** The number of recovery steps. */
       steps: id,
@@ -472,7 +474,7 @@ export const ENTRIES = {
       refusals: z.array(text),
     },
     /** All members' statuses while lost members run on their pre-fault data, plus a write and a read through those. */
-    "old-data-probe": { sentAtMs: atMs, statuses: z.array(memberStatus), attempts: z.array(staleMemberAccess) },
+    "old-data-probe": { sentAtMs: atMs, statuses: z.array(memberStatus), attempts: z.array(oldDataAttempt) },
     /** The result of upgrading the recovered members to the next minor version, or why that was skipped. */
     upgrade: { skipReason: text.nullable(), members: z.array(upgradedMember) },
     /** Wraps an entry about a bystander cluster, e.g. a separate etcd for events, which the drill must not harm. */

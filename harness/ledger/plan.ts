@@ -33,6 +33,7 @@ const workload = z.strictObject({
 export type WorkloadPlan = Infer<typeof workload>;
 
 const promisedService = z.strictObject({
+  /** How many members are lost. */
   lost: id,
   /**
    * - `writable`: every remaining member serves reads and writes.
@@ -68,6 +69,7 @@ const PARAMETERS = tagged("id")({
   "second-cluster-unharmed": {
     /** The cluster's name, e.g. `events`. */
     cluster: text,
+    /** How many voting members that cluster must have. */
     voters: id,
     serviceProbe: probeSchedule,
     workload,
@@ -323,7 +325,9 @@ const runbook = z.strictObject({
       file: text.nullable(),
       /** The digest of the settings in the `.drill.yaml` file and of the scripts that they refer to. */
       sha256: text.exactOptional(),
+      /** The number of commands in the plan of the runbook. */
       commands: id,
+      /** The commands that the `.drill.yaml` replaces or skips. */
       exceptions: z.array(
         z.strictObject({ line: id, how: z.enum(["replaced", "skipped"]), quote: text, answer: text }),
       ),

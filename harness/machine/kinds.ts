@@ -37,7 +37,7 @@ export interface OpenOptions extends SubstrateOptions, Pick<HostSupport, "engine
 
 interface PrepareOptions {
   /** Whether each machine runs a Docker engine (`NodeOptions.hasDocker`). */
-  readonly ownEngines: boolean;
+  readonly nestedDocker: boolean;
   /** Extra images to pull. Default: none. */
   readonly images?: readonly string[];
   readonly progress: (line: string) => void;
@@ -62,10 +62,10 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
         // The process that runs the drill keeps the host's network, because it must reach the containers.
         isolation: { kind: "mounts" },
         engine: { client: engine.client, host: engine.host },
-        prepare: async ({ images = [], ownEngines, ...options }) => {
+        prepare: async ({ images = [], nestedDocker, ...options }) => {
           for (const image of images) await ensureImagePulled(engine, image, options);
           // The Dockerfiles of both images are in fixtures/images/.
-          const { id, reference } = await ensureImageBuilt(engine, ownEngines ? "vm" : "node", options);
+          const { id, reference } = await ensureImageBuilt(engine, nestedDocker ? "vm" : "node", options);
           const [name = "", version = ""] = reference.split(":");
           return { image: { name, version, source: "docker", sha256: id.replace("sha256:", "") } };
         },

@@ -52,7 +52,7 @@ export function shellSession(connection: ShellConnection): ShellSession {
 
   const runBlock = async (block: string, options: BlockOptions): Promise<BlockResult> => {
     const interruption = Promise.withResolvers<"deadline" | "abort">();
-    const completion = Promise.withResolvers<number>();
+    const commandExit = Promise.withResolvers<number>();
     using _deadline = setTimeout(() => interruption.resolve("deadline"), options.timeoutMs);
     using _abort = addAbortListener(options.signal, () => interruption.resolve("abort"));
     const token = randomBytes(16).toString("hex");
@@ -64,17 +64,17 @@ export function shellSession(connection: ShellConnection): ShellSession {
         if (status === null) return;
         sink = backgroundOutput.keep;
         backgroundOutput.keep(rest);
-        completion.resolve(status);
+        commandExit.resolve(status);
       } catch (error) {
         sink = () => {};
-        completion.reject(error);
+        commandExit.reject(error);
       }
     };
     try {
       const earlierOutput = backgroundOutput.take();
       if (earlierOutput.length > 0) options.output(earlierOutput);
       connection.requests.write(`${block}\0${token}\0`);
-      const outcome = await Promise.race([completion.promise, interruption.promise, shellExit]);
+      const outcome = await Promise.race([commandExit.promise, interruption.promise, shellExit]);
       if (typeof outcome === "number") return { status: "ran", exitCode: outcome };
       if (outcome !== undefined) {
         await killShell();
@@ -167,8 +167,8 @@ export function endMarkerFinder(token: string): (chunk: Buffer) => MarkedOutput 
       if (PARTIAL_EXIT_STATUS_PATTERN.test(statusText)) return holdBackFrom(start);
     }
     // Hold back the end of the chunk if it could be the start of a marker.
-    const cutAt = bytes.lastIndexOf(MARKER_DELIMITER);
-    return holdBackFrom(cutAt >= 0 && markerPrefix.indexOf(bytes.subarray(cutAt)) === 0 ? cutAt : bytes.length);
+    const cutByte = bytes.lastIndexOf(MARKER_DELIMITER);
+    return holdBackFrom(cutByte >= 0 && markerPrefix.indexOf(bytes.subarray(cutByte)) === 0 ? cutByte : bytes.length);
 
     function holdBackFrom(offset: number): MarkedOutput {
       heldBytes = bytes.subarray(offset);

@@ -53,13 +53,13 @@ export function clusterProblems(probe: ClusterProbeEntry, expected: ClusterExpec
 export function missingFields(probe: ClusterProbeEntry, { unsupported, nodes }: ClusterExpectation): readonly string[] {
   return probe.statuses.flatMap((status) => {
     if (!status.answered || !nodes.includes(status.node)) return [];
-    const fieldNames = [
+    const unreportedFields = [
       ...(status.clusterId === null && unsupported["cluster-id"] === undefined ? ["its cluster id"] : []),
       ...(status.memberId === null ? ["its own id"] : []),
       ...(status.alarms === null && unsupported.alarms === undefined ? ["its alarms"] : []),
       ...(status.members === null ? ["its member list"] : []),
     ];
-    return fieldNames.map((field) => `${status.node} does not report ${field}`);
+    return unreportedFields.map((field) => `${status.node} does not report ${field}`);
   });
 }
 
@@ -80,16 +80,16 @@ function statusProblems(status: MemberStatus, { unsupported, voters }: ClusterEx
   const { node, members } = status;
   const problems: string[] = [];
   // A member reports its leader together with its ids. If the ids are missing too, the status is just incomplete.
-  const hasId = status.clusterId !== null || unsupported["cluster-id"] !== undefined;
-  if (status.leaderId === null && hasId && status.memberId !== null) problems.push(`${node} has no leader`);
+  const hasClusterId = status.clusterId !== null || unsupported["cluster-id"] !== undefined;
+  if (status.leaderId === null && hasClusterId && status.memberId !== null) problems.push(`${node} has no leader`);
   if (status.alarms !== null && status.alarms.length > 0)
     problems.push(`${node} has alarms: ${status.alarms.join(", ")}`);
   if (members === null) return problems;
   if (members.length !== voters) problems.push(`${node} lists ${members.length} members, not ${voters}`);
   const learners = members.filter((member) => member.isLearner);
   if (learners.length > 0) problems.push(`${node} lists ${plural(learners.length, "learner")}`);
-  const hasNames = unsupported["member-names"] === undefined;
-  const neverStarted = members.filter((member) => hasNames && member.name === "");
+  const storeHasMemberNames = unsupported["member-names"] === undefined;
+  const neverStarted = members.filter((member) => storeHasMemberNames && member.name === "");
   if (neverStarted.length > 0)
     problems.push(`${node} lists ${plural(neverStarted.length, "member")} that never started`);
   const ids = new Set(members.map((member) => member.memberId));
@@ -165,21 +165,21 @@ export interface LoopLag {
   /** The longest event-loop lag in the period, or null if it was not measured. */
   readonly maxMs: number | null;
   /** The longest stretch of the period in which the lag was not measured. */
-  readonly uncoveredMs: number;
+  readonly unwatchedMs: number;
 }
 
 export function loopLag(entries: readonly LedgerEntry[], loop: EntryOf<"loop-lag">["loop"], span: Span): LoopLag {
   const { fromMs, untilMs } = span;
   let maxMs: number | null = null;
   let coveredUntilMs = fromMs;
-  let uncoveredMs = 0;
+  let unwatchedMs = 0;
   for (const entry of entries) {
     if (entry.kind !== "loop-lag" || entry.loop !== loop || entry.atMs < fromMs || entry.sinceMs > untilMs) continue;
     maxMs = Math.max(maxMs ?? 0, entry.maxLagMs);
-    uncoveredMs = Math.max(uncoveredMs, entry.sinceMs - coveredUntilMs);
+    unwatchedMs = Math.max(unwatchedMs, entry.sinceMs - coveredUntilMs);
     coveredUntilMs = Math.max(coveredUntilMs, entry.atMs);
   }
-  return { maxMs, uncoveredMs: Math.max(uncoveredMs, untilMs - coveredUntilMs) };
+  return { maxMs, unwatchedMs: Math.max(unwatchedMs, untilMs - coveredUntilMs) };
 }
 
 export interface Span {

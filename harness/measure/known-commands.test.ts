@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { LedgerEntry, RunbookCommand } from "../ledger/index.ts";
-import { knownCommands } from "./known-commands.ts";
+import { checkCommands } from "./known-commands.ts";
 
 /** The three forms of help that etcd's programs have, as 3.5.21, 3.6.14 and 3.7.3 write them, shortened. */
 const HELP: Readonly<Record<string, string>> = {
@@ -55,7 +55,7 @@ function examined(line: string, unread: string | null = null) {
   ];
   const asked: string[] = [];
   for (;;) {
-    const known = knownCommands(entries);
+    const known = checkCommands(entries);
     if (known.neededHelp.length === 0) {
       const texts = (list: typeof known.unknown) => list.map(({ text }) => text);
       return {
@@ -146,5 +146,5 @@ test("no question can act: each has --help, and no flag of cobra's comes before 
 });
 
 test("without a runbook nothing is known, and nothing is asked", () => {
-  expect(knownCommands([])).toEqual({ runbook: null, neededHelp: [], unknown: [], deprecated: [], open: [] });
+  expect(checkCommands([])).toEqual({ runbook: null, neededHelp: [], unknown: [], deprecated: [], open: [] });
 });

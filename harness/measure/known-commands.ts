@@ -29,7 +29,7 @@ export interface CommandValidation {
 }
 
 /** Validates each runbook command against the `--help` output that the ledger holds so far. */
-export function knownCommands(entries: readonly LedgerEntry[]): CommandValidation {
+export function checkCommands(entries: readonly LedgerEntry[]): CommandValidation {
   const runbook = entries.find((entry) => entry.kind === "runbook-commands") ?? null;
   const helpOutputs = new Map(
     entries.filter((entry) => entry.kind === "program-help").map((entry) => [keyOf(entry), entry]),
@@ -67,7 +67,7 @@ function checkCommand(
   function subcommandHelp(): ProgramHelp | null {
     const path: string[] = [];
     let help = helpOf(path);
-    for (let index = 0; help?.isGroup === true && help.path !== null && index < command.words.length; index++) {
+    for (let index = 0; help?.hasSubcommands === true && help.path !== null && index < command.words.length; index++) {
       const word = command.words[index] ?? "";
       if (word.startsWith("-")) {
         const flag = lookUpFlag(flagNameOf(word, style), path, help);
@@ -105,8 +105,8 @@ function checkCommand(
     if (flag.includes(EXPANSION_MARK)) addNote("open", `not read: the flag ${flag} depends on shell expansion`);
     const flagInfo = lookUpFlag(flag, help.path ?? [], help);
     if (flagInfo === "unknown") {
-      const replacement = stableFlagHint(flag, help) ?? similarFlagsHint(flag, help.flags);
-      addNote("unknown", `${[program, ...(help.path ?? [])].join(" ")} knows no flag ${flag}${replacement}`);
+      const hint = stableFlagHint(flag, help) ?? similarFlagsHint(flag, help.flags);
+      addNote("unknown", `${[program, ...(help.path ?? [])].join(" ")} knows no flag ${flag}${hint}`);
     } else if (flagInfo?.deprecated) addNote("deprecated", `${flag}: ${flagInfo.deprecated}`);
   }
 
@@ -129,10 +129,10 @@ function checkCommand(
   }
 
   function outputOf(query: HelpQuery): string | null {
-    const answer = helpOutputs.get(keyOf(query));
-    if (answer?.exitCode === null) return addNote("open", `${query.program} could not be asked: ${answer.output}`);
-    if (answer === undefined && !results.neededHelp.map(keyOf).includes(keyOf(query))) results.neededHelp.push(query);
-    return answer?.output ?? null;
+    const helpRun = helpOutputs.get(keyOf(query));
+    if (helpRun?.exitCode === null) return addNote("open", `${query.program} could not be asked: ${helpRun.output}`);
+    if (helpRun === undefined && !results.neededHelp.map(keyOf).includes(keyOf(query))) results.neededHelp.push(query);
+    return helpRun?.output ?? null;
   }
 
   function addNote(category: "unknown" | "deprecated" | "open", text: string): null {

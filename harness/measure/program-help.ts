@@ -3,7 +3,7 @@
 export interface ProgramHelp {
   /** The subcommand that this help describes, e.g. `["member", "add"]`. Null if the text is not a help text. */
   readonly path: readonly string[] | null;
-  readonly isGroup: boolean;
+  readonly hasSubcommands: boolean;
   /** The subcommands that the help lists, e.g. `member add` or `restore`. */
   readonly subcommands: readonly string[];
   readonly flags: ReadonlyMap<string, FlagHelp>;
@@ -19,16 +19,16 @@ export interface FlagHelp {
 
 const DEPRECATED = /\b(deprecated|decommissioned)\b/i;
 /** How many lines at the top of a help text are searched for a deprecation notice. Later notices concern flags. */
-const TITLE_LINES = 12;
+const TOP_LINE_COUNT = 12;
 
 export function parseHelp(program: string, text: string): ProgramHelp {
   const lines = text.split(/\r?\n/);
   const subcommandLines = linesUnderHeading(lines, /^\s*([\w -]+ )?commands:?\s*$/i);
   const usageLine = findUsageLine(program, lines);
-  const deprecationLine = lines.slice(0, TITLE_LINES).find((line) => DEPRECATED.test(line) && !/^\s*-/.test(line));
+  const deprecationLine = lines.slice(0, TOP_LINE_COUNT).find((line) => DEPRECATED.test(line) && !/^\s*-/.test(line));
   return {
     path: usageLine === null ? null : subcommandPathOf(usageLine),
-    isGroup: subcommandLines.length > 0 || /\[command\]|<subcommand>/.test(usageLine ?? ""),
+    hasSubcommands: subcommandLines.length > 0 || /\[command\]|<subcommand>/.test(usageLine ?? ""),
     subcommands: subcommandLines.flatMap(
       (line) => /^\s+([a-z][\w-]*(?: [a-z][\w-]*)?)(?:\t|\s{2,}|$| (?=[A-Z]))/.exec(line)?.[1] ?? [],
     ),

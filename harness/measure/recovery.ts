@@ -70,12 +70,12 @@ export interface Recovery {
 
 export function measureRecovery(ledger: Ledger): Recovery {
   const { entries } = ledger;
-  const injectedIndex = entries.findIndex(isInjectionStart);
-  const injection = entries[injectedIndex];
+  const injectionStartIndex = entries.findIndex(isInjectionStart);
+  const injection = entries[injectionStartIndex];
   const injectedAtMs = injection?.atMs ?? null;
-  const endIndex = entries.findIndex((entry, index) => index > injectedIndex && endsRecoveryWait(entry));
+  const endIndex = entries.findIndex((entry, index) => index > injectionStartIndex && endsRecoveryWait(entry));
   const waitEntries =
-    injection === undefined ? [] : entries.slice(injectedIndex + 1, endIndex < 0 ? undefined : endIndex);
+    injection === undefined ? [] : entries.slice(injectionStartIndex + 1, endIndex < 0 ? undefined : endIndex);
   const nodeInfos = nodeInfosOf(ledger);
   const tracker = injection && steadyTracker(ledger.header.plan, nodeInfos, { notBeforeMs: injection.atMs });
   for (const entry of waitEntries) tracker?.observe(entry);
@@ -118,7 +118,7 @@ export function measureRecovery(ledger: Ledger): Recovery {
     windowEntries: waitEntries,
     waitDurationMs: injectedAtMs === null ? null : waitEndedAtMs - injectedAtMs,
     // If the teardown follows the wait directly, the drill was cut short.
-    waitCompleted: injectedIndex >= 0 && endEntry?.kind === "phase" && endEntry.phase !== "teardown",
+    waitCompleted: injectionStartIndex >= 0 && endEntry?.kind === "phase" && endEntry.phase !== "teardown",
   };
 }
 
@@ -138,15 +138,15 @@ export function firstFailureAtMs(
   nodeInfos: readonly NodeInfo[],
 ): number | null {
   const spareNodes = new Set(nodeInfos.flatMap(({ node, initialRole }) => (initialRole === "spare" ? [node] : [])));
-  let firstMs: number | null = null;
+  let earliestSentAtMs: number | null = null;
   for (const entry of entries) {
     const isFailure =
       (entry.kind === "operation" && !wasServed(entry)) ||
       (entry.kind === "service-probe" && entry.ok === false && !spareNodes.has(entry.node));
     if (!isFailure || entry.sentAtMs < injectedAtMs) continue;
-    if (firstMs === null || entry.sentAtMs < firstMs) firstMs = entry.sentAtMs;
+    if (earliestSentAtMs === null || entry.sentAtMs < earliestSentAtMs) earliestSentAtMs = entry.sentAtMs;
   }
-  return firstMs;
+  return earliestSentAtMs;
 }
 
 /** Returns when the first write probe succeeded after an outage that was longer than the probe timeout. */
@@ -176,7 +176,7 @@ export function recoveryParts(timeline: Timeline, steps: readonly StepEntry[] = 
   const executedSteps = steps
     .filter(({ part, startMs }) => part === "recovery" && startMs !== null)
     .toSorted((a, b) => (a.startMs ?? 0) - (b.startMs ?? 0));
-  const stepDurations = (fromUs: number, untilUs: number): RecoveryPart["steps"] => {
+  const stepDurationsBetween = (fromUs: number, untilUs: number): RecoveryPart["steps"] => {
     let [coveredUs, betweenStepsUs] = [fromUs, untilUs - fromUs];
     const stepTimes = executedSteps.map(({ atMs, endMs, id, line, startMs }) => {
       const beginUs = Math.max(sinceInjectionUs(startMs ?? atMs), coveredUs);
@@ -200,7 +200,7 @@ export function recoveryParts(timeline: Timeline, steps: readonly StepEntry[] = 
     if (endMs === null) continue;
     const untilUs = Math.max(sinceInjectionUs(endMs), fromUs);
     const durationMs = (untilUs - fromUs) / 1000;
-    parts.push({ part, durationMs, steps: part === "runbook" ? stepDurations(fromUs, untilUs) : [] });
+    parts.push({ part, durationMs, steps: part === "runbook" ? stepDurationsBetween(fromUs, untilUs) : [] });
     fromUs = untilUs;
   }
   return parts;
@@ -214,17 +214,17 @@ export interface SteadyWindow {
 }
 
 /** Replays the probes from before the fault, and returns the steady state that they show for the initial members. */
-export const preFaultWindow = memoize((ledger: Ledger) =>
-  replayProbes(ledger, ledger.entries.findIndex(isInjectionStart), 0, startingNodes(nodeInfosOf(ledger)).length),
+export const replayPreFaultProbes = memoize((ledger: Ledger) =>
+  steadyWindowUntil(ledger, ledger.entries.findIndex(isInjectionStart), 0, startingNodes(nodeInfosOf(ledger)).length),
 );
 
 /** Evaluates the cluster's health after the fault, for the runs that omit the runbook and expect it to stay down. */
-export function steadyWhileWaiting(ledger: Ledger): SteadyWindow | null {
+export function healthWithoutRunbook(ledger: Ledger): SteadyWindow | null {
   const index = ledger.entries.findIndex(isInjectionStart);
   const injection = ledger.entries[index];
   if (injection === undefined) return null;
   const endIndex = ledger.entries.findIndex((entry, position) => position > index && endsRecoveryWait(entry));
-  return replayProbes(ledger, endIndex, injection.atMs);
+  return steadyWindowUntil(ledger, endIndex, injection.atMs);
 }
 
 /** The ledger entry that says whether the cluster became healthy again after the rolling restart. */
@@ -236,11 +236,11 @@ export function restartEndEntry(ledger: Ledger): EntryOf<"restart"> | undefined 
 export const steadyAfterRestart = memoize((ledger: Ledger) => {
   const lastRestart = entriesOf(ledger, "restart").findLast(({ event }) => event === "restarted");
   const end = restartEndEntry(ledger);
-  return lastRestart && end ? replayProbes(ledger, ledger.entries.lastIndexOf(end), lastRestart.atMs) : null;
+  return lastRestart && end ? steadyWindowUntil(ledger, ledger.entries.lastIndexOf(end), lastRestart.atMs) : null;
 });
 
 /** Evaluates the cluster's health from the ledger entries before `endIndex`, or from all if it is -1. */
-function replayProbes(ledger: Ledger, endIndex: number, notBeforeMs: number, voters?: number): SteadyWindow {
+function steadyWindowUntil(ledger: Ledger, endIndex: number, notBeforeMs: number, voters?: number): SteadyWindow {
   const { plan } = ledger.header;
   const entries = endIndex < 0 ? ledger.entries : ledger.entries.slice(0, endIndex);
   const endMs = (ledger.entries[endIndex] ?? entries.at(-1))?.atMs ?? notBeforeMs;
@@ -290,7 +290,7 @@ export function timeSpent(
   const preparationEnd = entries.find(
     (entry) => entry.kind === "runbook" && entry.part === "preparation" && entry.event === "ended",
   );
-  const survivedRestart = entries.some((entry) => entry.kind === "restart" && entry.event === "steady-again");
+  const isSteadyAfterRestart = entries.some((entry) => entry.kind === "restart" && entry.event === "steady-again");
   const spentUs = { runbook: 0, cluster: 0, waits: 0 };
   for (const [index, { phase, atMs: fromMs }] of phases.entries()) {
     const untilMs = phases[index + 1]?.atMs ?? totalUs / 1000;
@@ -304,7 +304,7 @@ export function timeSpent(
         Math.max(0, (faultEndedAtMs ?? fromMs) - fromMs) +
         Math.min(plan.holdForMs, untilMs - (steadyAgainSinceMs ?? untilMs)),
       watches: plan.checks.find((check) => check.id === "watches-told")?.deliverWithinMs ?? 0,
-      "rolling-restart": survivedRestart ? plan.holdForMs : 0,
+      "rolling-restart": isSteadyAfterRestart ? plan.holdForMs : 0,
     };
     let stepsUs = 0;
     for (const { atMs, endMs, startMs } of steps)

@@ -63,9 +63,9 @@ export function steadyTracker(
   }
 
   /** The tracker has no clock, so it takes the time of the latest probe as the current time. */
-  const nowMs = (): number => Math.max(...streams.map((stream) => stream.lastSeenMs ?? notBeforeMs));
+  const nowMs = (): number => Math.max(...streams.map((stream) => stream.lastProbeAtMs ?? notBeforeMs));
   const isSilent = (stream: ProbeStream): boolean =>
-    nowMs() - (stream.lastSeenMs ?? notBeforeMs) > stream.silentAfterMs;
+    nowMs() - (stream.lastProbeAtMs ?? notBeforeMs) > stream.silentAfterMs;
 
   const notSteadyBeforeMs = (): number => Math.max(notBeforeMs, ...streams.map((stream) => sentAt(stream.lastBad)));
 
@@ -96,7 +96,7 @@ export function steadyTracker(
       if (entry.kind === "service-probe") {
         const { atMs, node, ok, reason, sentAtMs } = entry;
         const problems = ok === true ? [] : [`a write through ${node} was not acknowledged: ${reason ?? "?"}`];
-        addSample(serviceStreams.get(node), { sentAtMs, atMs, errors: problems, missing: [], provesAgreement: false });
+        addSample(serviceStreams.get(node), { sentAtMs, atMs, errors: problems, missing: [], hashesComparable: false });
       } else if (entry.kind === "cluster-probe") {
         const listedNodes = memberNodes(entry.statuses, nodeInfos);
         if (listedNodes !== null && entry.sentAtMs >= notBeforeMs) {
@@ -106,12 +106,12 @@ export function steadyTracker(
         const nodes = listedNodes ?? members;
         const expected = { ...plan.steadyState, unsupported, nodes };
         const problems = clusterProblems(entry, expected);
-        const provesAgreement = hashesAreComparable(entry, nodes);
+        const hashesComparable = hashesAreComparable(entry, nodes);
         addSample(clusterStream, {
           ...entry,
           errors: problems,
           missing: missingFields(entry, expected),
-          provesAgreement,
+          hashesComparable,
         });
       } else if (
         entry.kind === "step" &&
@@ -134,7 +134,7 @@ export function steadyTracker(
       );
       // Require one probe in which all members' data hashes match. Without hashes, the keys are compared later.
       const hashesAgree =
-        unsupported["state-hash"] !== undefined || clusterStream.streak.some((sample) => sample.provesAgreement);
+        unsupported["state-hash"] !== undefined || clusterStream.streak.some((sample) => sample.hashesComparable);
       if (problems.length === 0 && !hashesAgree) problems.push("the hashes of the members could not be compared yet");
       return {
         steady: steadyStart !== null,
@@ -150,7 +150,7 @@ export function steadyTracker(
     endProblems: (endMs) => {
       const failures = streams.flatMap((stream) => {
         const last = stream.lastBad;
-        const lastReplyMs = stream.lastSeenMs ?? notBeforeMs;
+        const lastReplyMs = stream.lastProbeAtMs ?? notBeforeMs;
         if (last === null || endMs - lastReplyMs > stream.silentAfterMs) return [];
         // The failure may be over if a later probe was incomplete, because that probe may have been healthy.
         const ongoing = stream.streak.length === 0 && last.sentAtMs > sentAt(stream.lastIncomplete);
@@ -174,7 +174,7 @@ interface ProbeSample {
   readonly errors: readonly string[];
   /** The fields that members did not report. With any missing, the probe counts as neither healthy nor unhealthy. */
   readonly missing: readonly string[];
-  readonly provesAgreement: boolean;
+  readonly hashesComparable: boolean;
 }
 
 /** How many probes in a row may be missing without interrupting steady state. This allows for timer jitter. */
@@ -188,7 +188,7 @@ class ProbeStream {
   readonly probeTimeoutMs: number;
   lastBad: ProbeSample | null = null;
   lastIncomplete: ProbeSample | null = null;
-  lastSeenMs: number | null = null;
+  lastProbeAtMs: number | null = null;
   /** The healthy probes since the last failed or incomplete probe, in the order in which they were sent. */
   streak: ProbeSample[] = [];
 
@@ -200,7 +200,7 @@ class ProbeStream {
 
   add(sample: ProbeSample): void {
     const { atMs, errors, missing, sentAtMs } = sample;
-    this.lastSeenMs = Math.max(this.lastSeenMs ?? atMs, atMs);
+    this.lastProbeAtMs = Math.max(this.lastProbeAtMs ?? atMs, atMs);
     if (errors.length + missing.length > 0) {
       const field = errors.length > 0 ? "lastBad" : "lastIncomplete";
       if (sentAtMs > sentAt(this[field])) this[field] = sample;

@@ -17,7 +17,7 @@ import { OUTCOMES_WORST_FIRST, type Outcome } from "../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import type { EnvironmentRecord, Ledger, StepEntry } from "../ledger/index.ts";
 import { stepOutcome, ciOutcome, type RunReport } from "./run-report.ts";
-import { escaped } from "./summary.ts";
+import { mdEscape } from "./summary.ts";
 import { escapeControls, escapeLine, escapeOutput } from "./escape.ts";
 import { reportWriteError } from "./write.ts";
 
@@ -85,7 +85,7 @@ function allureTestOfRun({ logs, problems, remarks, result, summary }: RunReport
   const { environment, measurements, seed, system, timeline } = result;
   const startMs = timeline.injectedAtMs ?? 0;
   const { high } = measurements.recoveryTimeMs;
-  const runEndedMs = Object.values(measurements.timeSpentMs).reduce((sum, ms) => sum + ms, 0);
+  const runDurationMs = Object.values(measurements.timeSpentMs).reduce((sum, ms) => sum + ms, 0);
   const versions = environment.programs.map(({ name, version }) => `${name} ${version}`).join(", ");
   return {
     ...allureTestWithOutcome({ id: result.runId, name: allureTestNameOf(result) }, ciOutcome(result, result), [
@@ -94,9 +94,9 @@ function allureTestOfRun({ logs, problems, remarks, result, summary }: RunReport
       ...remarks,
       ...problems.map((problem) => `check ${problem.checkId} ${problem.outcome}: ${problem.summary}`),
     ]),
-    description: `${escaped(result.title)}. A pass proves ${escaped(result.proves)}.\n\n${escaped(summary)}`,
+    description: `${mdEscape(result.title)}. A pass proves ${mdEscape(result.proves)}.\n\n${mdEscape(summary)}`,
     start: toEpochMs(result, startMs),
-    stop: toEpochMs(result, high === null ? runEndedMs : startMs + high),
+    stop: toEpochMs(result, high === null ? runDurationMs : startMs + high),
     labels: [{ name: LabelName.SUITE, value: escapeLine(system) }],
     // Exclude the seed and the versions from Allure's history id, so that all runs of a drill share one history.
     parameters: [

@@ -5,5 +5,5 @@ export { renderVerdict, type VerdictOptions } from "./verdict.ts";
 export { writeReports, writeSkippedReports, type WriteReportsOptions } from "./write.ts";
 export { renderDocument } from "./html/document.ts";
 export * as html from "./html/parts.ts";
-export { escaped, table as markdownTable } from "./summary.ts";
+export { mdEscape, table as markdownTable } from "./summary.ts";
 export { count, RECOVERY_TIME_CAVEAT, seconds } from "./format.ts";

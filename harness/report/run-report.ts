@@ -152,8 +152,8 @@ function describeStepCoverage({ entries, header }: Ledger): readonly string[] {
   if (header.runbook?.binding === undefined) return [];
   const { commands, exceptions } = header.runbook.binding;
   const steps = entries.filter((entry) => entry.kind === "step");
-  const ranAll = steps.some(({ part }) => part === "recovery") && steps.every((step) => stepOutcome(step).ok);
-  return ranAll ? [`${commands - exceptions.length} of ${commands} steps ran as written.`] : [];
+  const allStepsOk = steps.some(({ part }) => part === "recovery") && steps.every((step) => stepOutcome(step).ok);
+  return allStepsOk ? [`${commands - exceptions.length} of ${commands} steps ran as written.`] : [];
 }
 
 function blockingStartNote(failedStep: FailedStep | null): string | null {
@@ -165,8 +165,8 @@ function blockingStartNote(failedStep: FailedStep | null): string | null {
 }
 
 function skippedUpgradeNote({ findings, outcome }: DrillResult): string | null {
-  const upgrade = findings.find(({ checkId }) => checkId === "can-be-upgraded");
-  return outcome === "passed" && upgrade?.outcome === "skipped" ? upgrade.summary : null;
+  const upgradeFinding = findings.find(({ checkId }) => checkId === "can-be-upgraded");
+  return outcome === "passed" && upgradeFinding?.outcome === "skipped" ? upgradeFinding.summary : null;
 }
 
 interface MemberEvent {
@@ -191,8 +191,8 @@ export function toMemberEvent(entry: LedgerEntry): MemberEvent | null {
     text: `${entry.process} on ${entry.node} ${text}`,
   });
   if (entry.kind === "log-line") {
-    const fields = [...entry.line.matchAll(/"(?:msg|error)":"((?:[^"\\]|\\.)*)/g)].map(([, text]) => text);
-    return event("error", `exited: ${fields.join(": ").replaceAll('\\"', '"') || entry.line}`);
+    const messages = [...entry.line.matchAll(/"(?:msg|error)":"((?:[^"\\]|\\.)*)/g)].map(([, text]) => text);
+    return event("error", `exited: ${messages.join(": ").replaceAll('\\"', '"') || entry.line}`);
   }
   if (entry.event !== "exited") return entry.event === "started" ? event("start", "started") : null;
   if (entry.actor !== null) return event("stop", `was stopped by the ${entry.actor}`);
@@ -230,10 +230,10 @@ function harmfulStepNote({ entries, header }: Ledger, { outcome, timeline }: Dri
   const suspectSteps = steps
     .filter(({ endMs }) => (endMs ?? 0) >= lastWriteMs - periodMs)
     .filter(({ startMs }, index) => startMs !== null && startMs <= lastWriteMs + (index === 0 ? timeoutMs : periodMs));
-  const isDown = entries.some(
+  const failsLater = entries.some(
     (entry) => entry.kind === "service-probe" && entry.ok === false && entry.sentAtMs > lastWriteMs + timeoutMs,
   );
-  if (suspectSteps.length === 0 || !isDown || lastWriteMs < (timeline.injectedAtMs ?? 0) + timeoutMs) return null;
+  if (suspectSteps.length === 0 || !failsLater || lastWriteMs < (timeline.injectedAtMs ?? 0) + timeoutMs) return null;
   const stepNames = suspectSteps.map(({ id, line }) => `${id} (${header.runbook?.file}:${line})`).join(" or ");
   return `The runbook made it worse: the cluster took writes until step ${stepNames}, and none after it.`;
 }
@@ -246,8 +246,8 @@ function explainOutcome(
 ): { readonly reasons: readonly string[]; readonly notes: readonly string[] } {
   const { measurements, notes, outcome } = result;
   const { lost, lostGuaranteed } = measurements.writes;
-  const isCensored = measurements.recoveryTimeMs.censored;
-  const hasForbiddenLoss = !isCensored && lost !== null && lost.low > 0 && lostGuaranteed?.low !== 0;
+  const notRecovered = measurements.recoveryTimeMs.censored;
+  const hasForbiddenLoss = !notRecovered && lost !== null && lost.low > 0 && lostGuaranteed?.low !== 0;
   const facts = [describeRecovery(result), describeLoss(result)];
   const figures = hasForbiddenLoss ? facts.toReversed() : facts;
   if (outcome === "passed") return { reasons: figures, notes };
@@ -259,12 +259,12 @@ function explainOutcome(
   if (outcome === "failed") {
     const [firstProblem] = problems;
     if (firstProblem === undefined || hasForbiddenLoss) return { reasons: figures, notes };
-    return { reasons: [toSentence(firstProblem.summary), ...(isCensored ? [describeLoss(result)] : figures)], notes };
+    return { reasons: [toSentence(firstProblem.summary), ...(notRecovered ? [describeLoss(result)] : figures)], notes };
   }
   const [reason = problems[0]?.summary, ...otherNotes] = notes;
-  const meaning = outcome === "inconclusive" ? [] : [OUTCOME_MEANING[outcome]];
+  const outcomeExplanation = outcome === "inconclusive" ? [] : [OUTCOME_MEANING[outcome]];
   return {
-    reasons: [...(reason === undefined ? [] : [toSentence(reason)]), ...meaning, ...figures],
+    reasons: [...(reason === undefined ? [] : [toSentence(reason)]), ...outcomeExplanation, ...figures],
     notes: otherNotes,
   };
 }
@@ -408,11 +408,11 @@ function describeLostWriteCounts({ measurements: { writes } }: DrillResult): str
   if (lost === null)
     return `${UNKNOWN_TEXT}, since not every member could be read; ${count(acknowledged)} were acknowledged`;
   const lostTimeNote = lost.low === 0 || lostTimeMs === null ? "" : ` (${seconds(lostTimeMs, "up")} of data)`;
-  const loss = `${count(lost.low)} of ${count(acknowledged)}${lostTimeNote}`;
-  if (lost.low === 0) return loss;
-  if (lostGuaranteed === null) return `${loss}; how many should have survived is ${UNKNOWN_TEXT}`;
-  if (lostGuaranteed.low === 0) return `${loss}, as the recovery point allows`;
-  return `${loss}; ${lostGuaranteed.low === lost.low ? "all" : count(lostGuaranteed.low)} of the lost writes should have survived`;
+  const lossText = `${count(lost.low)} of ${count(acknowledged)}${lostTimeNote}`;
+  if (lost.low === 0) return lossText;
+  if (lostGuaranteed === null) return `${lossText}; how many should have survived is ${UNKNOWN_TEXT}`;
+  if (lostGuaranteed.low === 0) return `${lossText}, as the recovery point allows`;
+  return `${lossText}; ${lostGuaranteed.low === lost.low ? "all" : count(lostGuaranteed.low)} of the lost writes should have survived`;
 }
 
 /** Describes the writes that got no reply. They do not count as lost, because they may never have been applied. */

@@ -30,18 +30,18 @@ export function renderSummary(report: RunReport): string {
     keepFirstItems(finding.details, MAX_DETAILS_PER_CHECK).map((text) => [finding.checkId, text]),
   );
   return joinMarkdownBlocks([
-    `## ${report.verdict.toUpperCase()}: ${escaped(result.title)}`,
-    `**${escaped(report.summary)}**`,
+    `## ${report.verdict.toUpperCase()}: ${mdEscape(result.title)}`,
+    `**${mdEscape(report.summary)}**`,
     codeBlock(report.source?.lines),
     codeBlock(failedStep?.output.split("\n")),
     codeBlock(report.logs),
-    ...report.remarks.map((text) => `> ${escaped(text)}`),
-    ...problems.map((item) => `- check ${escaped(item.checkId)} **${item.outcome}**: ${escaped(item.summary)}`),
+    ...report.remarks.map((text) => `> ${mdEscape(text)}`),
+    ...problems.map((item) => `- check ${mdEscape(item.checkId)} **${item.outcome}**: ${mdEscape(item.summary)}`),
     foldedTable("Details", ["check", "detail"], details),
     table(["measurement", "value"], report.facts).join("\n"),
     foldedTable("Other checks that did not pass", ["check", "outcome", "reason"], otherCheckRows),
     foldedTable("Steps", ["step", "line", "node", "result", "duration"], stepRows),
-    `Fault: ${escaped(result.fault.effect)} (${result.fault.proof}). Run ${escaped(result.runId)}, seed ${result.seed}, ${escaped(result.system)} on ${escaped(result.substrate)}.`,
+    `Fault: ${mdEscape(result.fault.effect)} (${result.fault.proof}). Run ${mdEscape(result.runId)}, seed ${result.seed}, ${mdEscape(result.system)} on ${mdEscape(result.substrate)}.`,
   ]);
 }
 
@@ -62,12 +62,12 @@ function foldedTable(title: string, columnTitles: readonly string[], rows: reado
 
 /** Renders the lines of a Markdown table, and escapes its cells. */
 export function table(columnTitles: readonly string[], rows: readonly (readonly string[])[]): readonly string[] {
-  const formatRow = (cells: readonly string[]): string => `| ${cells.map(escaped).join(" | ")} |`;
+  const formatRow = (cells: readonly string[]): string => `| ${cells.map(mdEscape).join(" | ")} |`;
   return [formatRow(columnTitles), `| ${columnTitles.map(() => "---").join(" | ")} |`, ...rows.map(formatRow)];
 }
 
 /** Escapes Markdown and HTML in one line of text. Also encodes `@` and `://`, which GitHub would turn into mentions and links. */
-export function escaped(text: string): string {
+export function mdEscape(text: string): string {
   return escapeLine(keepFirstChars(text, MAX_TEXT_CHARS))
     .replace(/[\\`*_{}[\]()#+!|~$^]/g, "\\$&")
     .replaceAll("&", "&amp;")

@@ -10,7 +10,7 @@ import { badInput, DrillError, messageOf, ownFolder, parseInput, type Duration }
 export const UNANSWERED = "?";
 
 /** The schema of a duration such as `90s` or `5m`. */
-export const DURATION = z
+export const DURATION_SCHEMA = z
   .string()
   .regex(/^\d+(?:\.\d+)?(?:ms|s|m|h)$/, "expected a duration such as 90s or 5m.") as z.ZodType<Duration>;
 
@@ -46,8 +46,8 @@ const BINDING_SCHEMA = z
         quota: z.literal("raised"),
         settings: z.array(textField).describe("Flags that members have changed afterwards."),
         members: z.coerce.number().int().positive().describe("The number of members afterwards."),
-        rto: DURATION,
-        rpo: DURATION,
+        rto: DURATION_SCHEMA,
+        rpo: DURATION_SCHEMA,
       })
       .partial()
       .describe("Intended differences after the recovery, and the runbook's own objectives."),
@@ -84,7 +84,7 @@ export function defaultBindingPath(runbook: string): string {
 /**
  * Loads a runbook and its binding, given the path of either.
  * @param formatPath formats a path for messages.
- * @throws DrillError `usage` if either is unreadable; NotCached if a URL has not been downloaded.
+ * @throws DrillError `usage` if either is unreadable; NotCachedError if a URL has not been downloaded.
  */
 export function readSource(path: string, formatPath: (path: string) => string): Source {
   const loadFile = <T>(file: string, parseText: (text: string) => T): T => {
@@ -117,21 +117,21 @@ export function readSource(path: string, formatPath: (path: string) => string): 
     return { ...bindingFields, file: formatPath(siblingPath(location)), text: loadFile(siblingPath(location), String) };
   const cacheFile = cachePathOf(location);
   if (!existsSync(cacheFile) || hash("sha256", readFileSync(cacheFile)) !== location.sha256)
-    throw new NotCached(location);
+    throw new NotCachedError(location);
   return { ...bindingFields, file: location.url, text: loadFile(cacheFile, String) };
 }
 
 /** The URL of a runbook on the web, and the expected hash of its content. */
-export interface Address {
+export interface PinnedUrl {
   readonly url: string;
   readonly sha256: string;
 }
 
 /** Thrown if a runbook's URL is not in the cache. Drills have no internet access, so the caller must download it. */
-export class NotCached extends DrillError {
-  readonly address: Address;
+export class NotCachedError extends DrillError {
+  readonly address: PinnedUrl;
 
-  constructor(address: Address) {
+  constructor(address: PinnedUrl) {
     super("environment", "read runbook", `${address.url} is not in the cache.`);
     this.address = address;
   }
@@ -141,7 +141,7 @@ export class NotCached extends DrillError {
  * Downloads a runbook into the cache, within 30 s.
  * @throws DrillError `environment` if the URL cannot be reached; `usage` if the content has a different hash.
  */
-export async function download(address: Address): Promise<void> {
+export async function download(address: PinnedUrl): Promise<void> {
   const { sha256, url } = address;
   const rawUrl = url.replace(/^(https:\/\/github\.com\/[^/]+\/[^/]+)\/blob\//, "$1/raw/");
   let bytes: Uint8Array;
@@ -161,6 +161,6 @@ export async function download(address: Address): Promise<void> {
   renameSync(tempFile, cachePathOf(address));
 }
 
-function cachePathOf({ sha256 }: Address): string {
+function cachePathOf({ sha256 }: PinnedUrl): string {
   return join(ownFolder("cache"), `runbook-${sha256}`);
 }

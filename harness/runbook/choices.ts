@@ -6,7 +6,7 @@ import { stepsOf, type Runbook, type RunbookProblem } from "./runbook.ts";
  * Reports steps whose `if=CHOICE:VALUE` uses a choice or value that the drill does not declare.
  * @param choices the decisions that the drill leaves to the operator, with their possible values, or null.
  */
-export function unknownChoices(
+export function unknownChoiceProblems(
   runbook: Pick<Runbook, "blocks" | "file">,
   choices: Choices | null,
 ): readonly RunbookProblem[] {

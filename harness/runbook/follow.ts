@@ -4,7 +4,7 @@ import { DrillError, secretFinder, type RunContext, type SecretFinder } from "..
 import type { RunbookPart, Variant, Recorder, StepEntry } from "../ledger/index.ts";
 import { UNSET_LIST_VARIABLE, type BlockResult, type Machine, type ShellSession } from "../machine/index.ts";
 import type { Cluster, RoleBinding } from "../cluster/index.ts";
-import { formatProblem, isChosen, stepsOf, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
+import { formatProblem, runsInVariant, stepsOf, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
 import { openStepOutput } from "./step-output.ts";
 
 /** The cluster that the steps operate on. */
@@ -60,7 +60,7 @@ export async function followRunbook(options: FollowOptions): Promise<boolean> {
   await using machineShells = new MachineShells(options);
   let allStepsSucceeded = true;
   for (const [index, step] of steps.entries()) {
-    if (!isChosen(step, options.variant)) {
+    if (!runsInVariant(step, options.variant)) {
       recorder.record(notRunEntry(step, "not-chosen", run.clock.nowMs()));
       continue;
     }
@@ -138,13 +138,13 @@ class MachineShells implements AsyncDisposable {
   }
 
   async on({ name, machine }: NamedMachine): Promise<NamedShell> {
-    const openShell = this.#open.get(name);
-    if (openShell !== undefined) return openShell;
+    const existingShell = this.#open.get(name);
+    if (existingShell !== undefined) return existingShell;
     const { cluster, bindings } = this.currentTarget;
     const nodeNamesAsRoles = cluster.nodes.map((node) => ({ role: node.name, node: node.name, reason: "" }));
     const environment = {
       ...cluster.roleEnvironment([...nodeNamesAsRoles, ...bindings]),
-      ...variablesToUnset(this.#options.runbook),
+      ...unsetListEnvironment(this.#options.runbook),
     };
     const session = this.#stack.use(await machine.openSession(environment));
     // The shell does not inherit the harness's environment. Redact the secrets in it anyway, in case they get printed.
@@ -160,7 +160,7 @@ class MachineShells implements AsyncDisposable {
 }
 
 /** Lists the ETCDCTL_* variables to unset because the runbook passes them as flags. etcdctl rejects the duplicate. */
-function variablesToUnset(runbook: Runbook): Readonly<Record<string, string>> {
+function unsetListEnvironment(runbook: Runbook): Readonly<Record<string, string>> {
   const commands = stepsOf(runbook)
     .map(({ command = "" }) => command)
     .filter((command) => !/\b(?:curl|exec) /.test(command));

@@ -2,11 +2,11 @@
 export {
   defaultBindingPath,
   download,
-  DURATION,
-  NotCached,
+  DURATION_SCHEMA,
+  NotCachedError,
   readSource,
   UNANSWERED,
-  type Address,
+  type PinnedUrl,
   type Source,
 } from "./binding.ts";
 export { findEtcdCalls, lint, type Lint } from "./lint.ts";
@@ -17,9 +17,9 @@ export { dataDirsIn, resolvePlan, machineNames, type RunEnv } from "./values.ts"
 export { followRunbook, type FollowOptions, type Target } from "./follow.ts";
 export { readCommands, readRunbookCommands } from "./commands/read.ts";
 export { parseRunbook } from "./parse.ts";
-export { unknownChoices } from "./choices.ts";
+export { unknownChoiceProblems } from "./choices.ts";
 export {
-  isChosen,
+  runsInVariant,
   stepsOf,
   type ProseBlock,
   type Runbook,

@@ -55,12 +55,12 @@ const ERROR_RULES: Readonly<Record<string, LintRule>> = {
       : commandsWithoutNamespace.map(({ line }) => [line, message]);
   },
   "unclosed-fence": ({ passages }) =>
-    passages.flatMap(({ line, unclosedAt }) =>
-      unclosedAt === undefined ? [] : [[unclosedAt, `The block of line ${line} has no closing fence.`] as const],
+    passages.flatMap(({ line, unclosedLine }) =>
+      unclosedLine === undefined ? [] : [[unclosedLine, `The block of line ${line} has no closing fence.`] as const],
     ),
 };
 
-const NOTE_RULES: Readonly<Record<string, LintRule>> = {
+const NOTE_LEVEL_RULES: Readonly<Record<string, LintRule>> = {
   "fence-as-text": ({ isPlainText, lines }) => {
     const blocks = isPlainText
       ? lines
@@ -104,14 +104,14 @@ const NOTE_RULES: Readonly<Record<string, LintRule>> = {
     ];
   },
   "similar-name": ({ lines }) => {
-    const NAME = /(?:\/[\w-]+){3}(?![\w/-])|\b[a-z]+(?:-\w+){2,}|\b[a-z]{5,}\d[a-z]*\b/g;
+    const NAME_LIKE_TOKEN = /(?:\/[\w-]+){3}(?![\w/-])|\b[a-z]+(?:-\w+){2,}|\b[a-z]{5,}\d[a-z]*\b/g;
     const occurrencesByName = Map.groupBy(
-      lines.flatMap(({ text }) => text.match(NAME) ?? []),
+      lines.flatMap(({ text }) => text.match(NAME_LIKE_TOKEN) ?? []),
       String,
     );
     const sortLetters = (name: string): string => name.split("").sort().join("");
     const withoutNumbering = (name: string): string => name.replaceAll(/\d|-[A-Za-z]\b|-|s$/g, "");
-    return findHits(lines, NAME, (name) => {
+    return findHits(lines, NAME_LIKE_TOKEN, (name) => {
       const isTypo = (otherName: string, count: number): boolean =>
         otherName !== name &&
         (sortLetters(otherName) === sortLetters(name) ||
@@ -137,7 +137,7 @@ export function lint(source: string, file: string): readonly Lint[] {
     commands: passages.flatMap(({ commands }) => commands),
     isPlainText: file.endsWith(".txt"),
   };
-  return Object.entries({ ...ERROR_RULES, ...NOTE_RULES }).flatMap(([rule, applyRule]) =>
+  return Object.entries({ ...ERROR_RULES, ...NOTE_LEVEL_RULES }).flatMap(([rule, applyRule]) =>
     [...new Map(applyRule(text))].map(([line, message]): Lint => ({
       line,
       rule,

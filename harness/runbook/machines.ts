@@ -48,37 +48,37 @@ export function wholeWord(phrase: string): string {
  * @param confirmMentions whether a mere mention ("Now wipe etcd-2") needs the user's confirmation.
  */
 export function findMachineInProse(
-  texts: readonly string[],
+  proseTexts: readonly string[],
   machines: Readonly<Record<string, string>>,
   confirmMentions = true,
 ): MachineRef | null {
   const knownRefs = Object.entries(machines)
     .map(([phrase, machine]) => ({ words: stripMarkup(phrase), on: machine }))
     .toSorted((a, b) => b.words.length - a.words.length);
-  for (const sentence of texts.flatMap((text) =>
+  for (const sentence of proseTexts.flatMap((text) =>
     sentencesOf(text.replace(/^[-=#\s]{2,}/, "").replace(REMARK_AFTER_HOST, "")).toReversed(),
   )) {
-    const openingRef = knownRefs.find(({ words }) => {
+    const refAtSentenceStart = knownRefs.find(({ words }) => {
       const label = words.split(" ").length > 2 ? "" : String.raw`\W*$|^\(${wholeWord(words)}|^${wholeWord(words)}:`;
       return new RegExp(`^${wholeWord(words)}(?!${EXCEPT}|${LIST_SEPARATOR}${HOST})${label}`, "i").test(sentence);
     });
-    if (openingRef !== undefined) return openingRef;
+    if (refAtSentenceStart !== undefined) return refAtSentenceStart;
     const label = new RegExp(`^${HOST}(?:${LIST_SEPARATOR}${HOST})*(?=:)`).exec(sentence)?.[0];
     if (label !== undefined) return resolvePhrase(label, sentence, knownRefs);
     if (/^(?:do not|don't|never)\b/i.test(sentence)) continue;
     const locationRefs = [...sentence.matchAll(MACHINE_LOCATION_PHRASE)].map(({ 1: phrase = "" }) =>
       resolvePhrase(phrase, sentence, knownRefs),
     );
-    const findRefsAfter = (prefix: string): readonly MachineRef[] =>
+    const refsPrecededBy = (prefix: string): readonly MachineRef[] =>
       knownRefs.filter(({ words }) => new RegExp(prefix + wholeWord(words), "i").test(sentence));
     const openingPhrase = OPENING_PHRASE.exec(sentence)?.[1];
     const [
-      firstRef = findRefsAfter(`${LOCATION_PREPOSITION} (?:the )?`)[0] ??
+      firstRef = refsPrecededBy(`${LOCATION_PREPOSITION} (?:the )?`)[0] ??
         (openingPhrase === undefined ? undefined : { words: openingPhrase, on: null }),
     ] = locationRefs;
     const unmappedRef = [firstRef, ...locationRefs].find((ref) => ref?.on === null);
     if (unmappedRef !== undefined) return unmappedRef;
-    const otherRefs = findRefsAfter(String.raw`(?<!\b(?:to|from|of) (?:the )?(?:\S+${LIST_SEPARATOR})*)`).filter(
+    const otherRefs = refsPrecededBy(String.raw`(?<!\b(?:to|from|of) (?:the )?(?:\S+${LIST_SEPARATOR})*)`).filter(
       ({ on, words }) =>
         firstRef?.on?.includes(on ?? "") !== true &&
         firstRef?.words.includes(words) !== true &&
@@ -105,7 +105,7 @@ function resolvePhrase(phrase: string, sentence: string, knownRefs: readonly Mac
   if (mappedMachines.includes(undefined) && ALL_MACHINES.test(phrase))
     return { words: phrase, on: knownRefs.find(({ words }) => ALL_MACHINES.test(words))?.on ?? null };
   const unknownName = names[mappedMachines.indexOf(undefined)];
-  if (unknownName !== undefined && names.every(isHost)) return { words: unknownName, on: null };
+  if (unknownName !== undefined && names.every(looksLikeHost)) return { words: unknownName, on: null };
   return { words: phrase, on: mappedMachines.includes(undefined) ? null : mappedMachines.join(", ") };
 }
 
@@ -117,13 +117,13 @@ export function suggestMachine(phrase: string): string | undefined {
 }
 
 /** Whether the phrase looks like a host name or IP address, and so may also appear in commands. */
-export function isHost(phrase: string): boolean {
+export function looksLikeHost(phrase: string): boolean {
   return /^[\w.-]+$/.test(phrase) && /[\d.-]/.test(phrase);
 }
 
 /** Maps IP addresses to host names, using the runbook's table rows and list items that have exactly one of each. */
 export function parseHostTable(text: string): ReadonlyMap<string, string> {
-  const pairs = (text.match(/^\s*(?:\||[-*] ).*/gm) ?? []).flatMap((row) => {
+  const addressNamePairs = (text.match(/^\s*(?:\||[-*] ).*/gm) ?? []).flatMap((row) => {
     const cells = row
       .replace(/^\s*-/, "")
       .split(/[|`*():,]/)
@@ -132,5 +132,5 @@ export function parseHostTable(text: string): ReadonlyMap<string, string> {
     const [address = "", name = ""] = hosts;
     return hosts.length === 2 && /^\d/.test(address) && /^\D/.test(name) ? [[address, name] as const] : [];
   });
-  return new Map(pairs);
+  return new Map(addressNamePairs);
 }

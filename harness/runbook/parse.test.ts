@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { DEFAULT_STEP_TIMEOUT_MS } from "./attributes.ts";
 import { readMarkdown } from "./markdown.ts";
-import { unknownChoices } from "./choices.ts";
+import { unknownChoiceProblems } from "./choices.ts";
 import { parseRunbook } from "./parse.ts";
 import { formatProblem, stepsOf, type RunbookProblemCode } from "./runbook.ts";
 
@@ -124,12 +124,12 @@ describe("a step of one reading of a runbook", () => {
     [{ order: ["down", "sideways"] }, /order:up, and the scenario knows down, sideways/],
     [{ constructor: ["up"] }, /does not declare/],
   ])("is a problem where the scenario declares %j", (choices, said) => {
-    expect(unknownChoices(runbook, choices).map(formatProblem)).toEqual([expect.stringMatching(said)]);
+    expect(unknownChoiceProblems(runbook, choices).map(formatProblem)).toEqual([expect.stringMatching(said)]);
   });
 
   test("is none where the scenario declares it", () => {
-    expect(unknownChoices(runbook, { order: ["aloft", "down", "up"] })).toEqual([]);
-    expect(unknownChoices(runbook, { order: ["down", "up"] })).toHaveLength(1);
+    expect(unknownChoiceProblems(runbook, { order: ["aloft", "down", "up"] })).toEqual([]);
+    expect(unknownChoiceProblems(runbook, { order: ["down", "up"] })).toHaveLength(1);
   });
 });
 

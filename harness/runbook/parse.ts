@@ -33,7 +33,7 @@ export function parseRunbook(text: string, file: string): Runbook {
     );
 
   let hasSeenRecoveryStep = false;
-  let clusterNamingStepLine: number | null = null;
+  let clusterNamedOnLine: number | null = null;
   const lineByStepId = new Map<string, number>();
   const blocks = runbook.blocks.map((block): RunbookBlock => {
     const { line, text: commands } = block;
@@ -49,13 +49,13 @@ export function parseRunbook(text: string, file: string): Runbook {
       return proseBlock;
     }
     const { id, namesCluster, part } = parsedFence.attributes;
-    if (namesCluster && clusterNamingStepLine !== null)
+    if (namesCluster && clusterNamedOnLine !== null)
       report(
         "repeated-naming",
         line,
-        `the cluster is named on line ${clusterNamingStepLine} already; a runbook is about one cluster`,
+        `the cluster is named on line ${clusterNamedOnLine} already; a runbook is about one cluster`,
       );
-    else if (namesCluster) clusterNamingStepLine = line;
+    else if (namesCluster) clusterNamedOnLine = line;
     if (part === "recovery") hasSeenRecoveryStep = true;
     else if (hasSeenRecoveryStep)
       report("late-preparation", line, `step "${id}" is of the preparation and follows one that is not; move it up`);

@@ -19,11 +19,11 @@ export interface Passage {
   /** The commands in a code block. Empty for a paragraph, and for a block of sample output or settings. */
   readonly commands: readonly Command[];
   /** Set only if the block has no closing fence: the line number of the next fence, or of the file's last line. */
-  readonly unclosedAt?: number;
+  readonly unclosedLine?: number;
 }
 
 const FENCE = /^([\s>]*(?:(?:[-+*]|\d+[.)])\s+)?)(`{3,}|~{3,})([^`]*)$/;
-const ITEM = /^(?:[-+*]|\d+[.)]|[a-z][.)])\s+/;
+const BULLET = /^(?:[-+*]|\d+[.)]|[a-z][.)])\s+/;
 /** Matches the start of a tab in Docusaurus, Hugo, MkDocs or MyST. */
 const TAB_START =
   /^(?:(?:<Tab(?:Item)?|\{\{[<%]\s*tab)\s(?:.*?\b(?:value|label|title|name|header)=)?|===\+? )"([^"]+)"|^[`:]{3,}\{(?:tab-item|group-tab|tab)\}\s*(.+)/;
@@ -31,12 +31,12 @@ const TAB_END = /^(?:<\/Tab(?:Item)?>|\{\{[<%]\s*\/tab\b)/;
 /** A MyST directive whose body is Markdown. */
 const MYST_DIRECTIVE = /^(`{3,}|:{3,})\{(?!code|sourcecode|terminal)[\w-]+\}/;
 const MARKUP_ONLY_LINE = /^(?::{3}|!!!|\?{3}|\{\{[<%]|<\/?(?!pre)[A-Za-z][^>]*>$|[-*_]{3,}$)/;
-const SAMPLE_LANGUAGE =
+const NON_SHELL_LANGUAGE =
   /^(?:ya?ml|jsonc?|log|output|toml|ini|env|properties|conf|systemd|mermaid|diff|python|go|ruby|sql|xml|hcl|promql)$/i;
 /** Matches the content of etcd's environment file. These lines would have no effect if run as commands. */
-const SETTINGS =
+const ETCD_ENV =
   /^(?=[^]*ETCD_(?:INITIAL_CLUSTER_STATE|FORCE))(?:(?:ETCD_(?:INITIAL|FORCE|LISTEN|ADVERTISE|NAME|DATA_DIR)\w*=.*|#.*)(?:\n+|$))+$/;
-const SHELL = /^(?:(?:ba|z)?sh|shell)$/i;
+const SHELL_RE = /^(?:(?:ba|z)?sh|shell)$/i;
 
 /** Splits a runbook into passages. A `.txt` file is read as text saved from a browser, any other file as Markdown. */
 export function passagesOf(text: string, file: string): readonly Passage[] {
@@ -50,7 +50,7 @@ function splitMarkdown(lines: readonly string[]): readonly Passage[] {
   const openDirectives: string[] = [];
   let enclosingHeadings: readonly { readonly depth: number; readonly text: string }[] = [];
   let items: readonly { readonly indent: number; readonly text: string }[] = [];
-  let tab: { readonly name: string; readonly indent: number; readonly directives: number } | null = null;
+  let tab: { readonly name: string; readonly indent: number; readonly nestingLevel: number } | null = null;
   let headings: readonly string[] = [];
   const addPassage = (passage: Omit<Passage, "headings" | "items" | "tab">): void => {
     const currentHeadings = [...enclosingHeadings.map(({ text }) => text), ...(tab === null ? [] : [tab.name])];
@@ -65,16 +65,16 @@ function splitMarkdown(lines: readonly string[]): readonly Passage[] {
 
   for (let index = 0; index < lines.length; index++) {
     const rawLine = lines[index] ?? "";
-    const [content, indent, line] = [contentOf(rawLine), indentOf(rawLine), index + 1];
+    const [content, indent, line] = [trimLine(rawLine), indentOf(rawLine), index + 1];
     if (content === "") continue;
     items = items.filter((item) => item.indent < indent);
-    if (tab !== null && (indent <= tab.indent || TAB_END.test(content) || openDirectives.length < tab.directives))
+    if (tab !== null && (indent <= tab.indent || TAB_END.test(content) || openDirectives.length < tab.nestingLevel))
       tab = null;
     const directive = MYST_DIRECTIVE.exec(content)?.[1];
     if (directive !== undefined) openDirectives.push(directive);
     const tabName = TAB_START.exec(content)?.slice(1).join("");
     if (tabName !== undefined)
-      tab = { name: tabName, indent: content.startsWith("=") ? indent : -1, directives: openDirectives.length };
+      tab = { name: tabName, indent: content.startsWith("=") ? indent : -1, nestingLevel: openDirectives.length };
     const [, margin = "", fence, fenceInfo = ""] = FENCE.exec(rawLine) ?? [];
     const underline = /^(=+|-{2,})\s*$/.exec(lines[index + 1] ?? "")?.[1];
     const heading = /^(#{1,6})\s+(.*?)(?:\s+#+|\s*\{#.*\})?$/.exec(content);
@@ -84,8 +84,8 @@ function splitMarkdown(lines: readonly string[]): readonly Passage[] {
     else if (directive !== undefined || tabName !== undefined || MARKUP_ONLY_LINE.test(content))
       items = [...items, { indent, text: "" }];
     else if (fence !== undefined) {
-      const end = findLineIndex(line, (row) => contentOf(row).startsWith(fence));
-      const isClosed = /^[`~]+\s*$/.test(contentOf(lines[end] ?? ""));
+      const end = findLineIndex(line, (row) => trimLine(row).startsWith(fence));
+      const isClosed = /^[`~]+\s*$/.test(trimLine(lines[end] ?? ""));
       const rawBody = lines.slice(line, end).map((row) => (margin.includes(">") ? row.replace(/^(?:\s*>)+/, "") : row));
       const body = rawBody.map((row) =>
         fenceInfo.startsWith("{") ? row.replace(/^(\s*):input:/, "$1$$").replace(/^\s*:[\w-]+:.*/, "") : row,
@@ -97,13 +97,13 @@ function splitMarkdown(lines: readonly string[]): readonly Passage[] {
           ? codePassage(body, line + 1, language)
           : addTitleToFirstComment(codePassage(body, line + 1, language), title)),
         line,
-        ...(isClosed ? {} : { unclosedAt: Math.min(end + 1, lines.length) }),
+        ...(isClosed ? {} : { unclosedLine: Math.min(end + 1, lines.length) }),
       });
       index = isClosed ? end : end - 1;
     } else if (isIndentedCode(content, indent, items.at(-1)?.indent)) {
-      index = findLineIndex(line, (row) => contentOf(row) !== "" && indentOf(row) < indent) - 1;
+      index = findLineIndex(line, (row) => trimLine(row) !== "" && indentOf(row) < indent) - 1;
       addPassage({ ...codePassage(lines.slice(line - 1, index + 1), line, ""), line });
-    } else if (heading !== null || (underline !== undefined && !ITEM.test(content))) {
+    } else if (heading !== null || (underline !== undefined && !BULLET.test(content))) {
       const depth = heading?.[1]?.length ?? (underline?.startsWith("=") === true ? 1 : 2);
       enclosingHeadings = [
         ...enclosingHeadings.filter((title) => title.depth < depth),
@@ -113,14 +113,14 @@ function splitMarkdown(lines: readonly string[]): readonly Passage[] {
     } else {
       index =
         findLineIndex(line, (row) =>
-          [/^$|^#+ |^<!--|^\|/, FENCE, ITEM, MARKUP_ONLY_LINE, TAB_START].some((start) => start.test(contentOf(row))),
+          [/^$|^#+ |^<!--|^\|/, FENCE, BULLET, MARKUP_ONLY_LINE, TAB_START].some((start) => start.test(trimLine(row))),
         ) - 1;
       const text = lines
         .slice(line - 1, index + 1)
-        .map(contentOf)
+        .map(trimLine)
         .join(" ");
       addPassage({ kind: "text", line, text, commands: [] });
-      if (ITEM.test(content)) items = [...items, { indent, text }];
+      if (BULLET.test(content)) items = [...items, { indent, text }];
     }
   }
   return passages;
@@ -128,7 +128,7 @@ function splitMarkdown(lines: readonly string[]): readonly Passage[] {
 
 /** Indented text under a list item continues the item, unless it starts with a command. */
 function isIndentedCode(content: string, indent: number, itemIndent: number | undefined): boolean {
-  if (ITEM.test(content) || indent < (itemIndent ?? 0) + 4) return false;
+  if (BULLET.test(content) || indent < (itemIndent ?? 0) + 4) return false;
   return itemIndent === undefined || indent >= itemIndent + 6 || STARTS_WITH_PROGRAM.test(content);
 }
 
@@ -146,7 +146,9 @@ function codePassage(
     kind: "code",
     text,
     commands:
-      SAMPLE_LANGUAGE.test(language) || SETTINGS.test(text) ? [] : commandsOf(text, firstLine, SHELL.test(language)),
+      NON_SHELL_LANGUAGE.test(language) || ETCD_ENV.test(text)
+        ? []
+        : commandsOf(text, firstLine, SHELL_RE.test(language)),
   };
 }
 
@@ -181,7 +183,7 @@ function splitPlainText(lines: readonly string[]): readonly Passage[] {
   return passages;
 }
 
-function contentOf(line: string): string {
+function trimLine(line: string): string {
   return line.replace(/^[\s>]+/, "").trimEnd();
 }
 
@@ -203,5 +205,5 @@ export function stripMarkup(text: string): string {
 
 /** The sentences of a paragraph, without its list marker. */
 export function sentencesOf(text: string): readonly string[] {
-  return stripMarkup(text.replace(ITEM, "")).split(/(?<=[.!?])\s+(?=[A-Z])/);
+  return stripMarkup(text.replace(BULLET, "")).split(/(?<=[.!?])\s+(?=[A-Z])/);
 }

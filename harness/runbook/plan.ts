@@ -50,9 +50,9 @@ export function formatQuestion({ answer, line, message }: Question, { bindingFil
 export interface Plan {
   readonly rows: readonly Row[];
   readonly questions: readonly Question[];
-  /** The lines of blocks that hold sample output or settings. `unusedLines`: blocks in sections that are not run. */
+  /** The lines of blocks that hold sample output or settings. `unrunLines`: blocks in sections that are not run. */
   readonly samples: readonly number[];
-  readonly unusedLines: readonly number[];
+  readonly unrunLines: readonly number[];
 }
 
 /** Whether the runbook was written for Drillbook, with attributes on its fences. */
@@ -65,7 +65,7 @@ const SHELL_OPENING_COMMAND =
   /^(?:sudo(?: -u \S+)? (?:-[is]|(?:ba)?sh)|sudo -iu \S+|(?:sudo )?su(?: -l?)?(?: \w+)?|ssh(?: -[iplJoF] \S+| -\w+)* [^\s-]\S*|oc rsh(?: -[nc] \S+| -\S+)* [^\s-]\S*|(?:sudo )?(?:kubectl|oc|d8 k|docker|podman|crictl|nerdctl)\b.* (?:rsh|exec .*?-(?:it?|ti))\b.* (?:\S*\/)?(?:ba)?sh)(?:\s+#.*)?$/;
 
 const OPTIONAL_HEADING = /^[\d. ]*(?:roll(?:ing)? ?back|undo|troubleshooting|if\b.*(?:fails?|wrong|not|n't))\b/i;
-const RUN_EVERYTHING_ON_PHRASE =
+const DEFAULT_MACHINE_PHRASE =
   /\b(?:run (?:everything|all commands)|run(?=[^.]* unless (?:stated|noted|otherwise))|(?:everything|all commands)(?: \w+){0,2} runs?)(?: as root)? (?:from|on) ((?:the |your )?[\w-]+)/i;
 const REMOTE = /^(?:\w+=\$\(|cat <<.*\| *)?(?:sudo )?(?:kubectl|oc|d8 k|helm|talosctl|ssh) /;
 const ASSIGNMENT = /^(?:export )?\w+=(?:"[^"(]*"|'[^']*'|[^\s(]*)$/;
@@ -88,7 +88,7 @@ export function planOf(source: Source): Plan {
     const questions = missingHeadings.map((path) =>
       bindingError(`There is no heading "${path}".${suggestLines(path, headings)}`),
     );
-    return { rows: [], questions, samples: [], unusedLines: [] };
+    return { rows: [], questions, samples: [], unrunLines: [] };
   }
   const passagesUnder = (headingPaths: readonly string[]): Passage[] =>
     headingPaths.flatMap((path) => allPassages.filter((passage) => isUnder(path, passage)));
@@ -115,7 +115,7 @@ export function planOf(source: Source): Plan {
   const isAllRemote = activePassages.every(({ commands }) => commands.every((command) => REMOTE.test(command.text)));
   for (const section of Map.groupBy(activePassages, ({ headings }) => headings).values()) {
     const part = section.some((passage) => backupPassages.has(passage)) ? "preparation" : "recovery";
-    planSection(section, { binding, allOverrides: overrides, isAllRemote, part, questions, rows });
+    planSection(section, { binding, overridesByTarget: overrides, isAllRemote, part, questions, rows });
     questions.push(...proseQuestions(section, overrides, file));
   }
   const tabBlocksByHeading = Map.groupBy(
@@ -143,7 +143,7 @@ export function planOf(source: Source): Plan {
     rows,
     questions: questions.map((question) => generalizeMachineQuestion(question, text)),
     samples: unusedBlocks.filter((passage) => activePassages.includes(passage)).map(({ line }) => line),
-    unusedLines: unusedBlocks.filter((passage) => !activePassages.includes(passage)).map(({ line }) => line),
+    unrunLines: unusedBlocks.filter((passage) => !activePassages.includes(passage)).map(({ line }) => line),
   };
 }
 
@@ -193,7 +193,7 @@ function planOfAnnotatedRunbook({ binding, file, text }: Source): Plan {
     rows,
     questions,
     samples: runbook.blocks.flatMap(({ kind, line }) => (kind === "prose" ? [line] : [])),
-    unusedLines: [],
+    unrunLines: [],
   };
 }
 
@@ -284,7 +284,7 @@ function overridesOf({ binding, text }: Source, activePassages: readonly Passage
 
 interface PlanContext {
   readonly binding: Binding;
-  readonly allOverrides: Overrides;
+  readonly overridesByTarget: Overrides;
   readonly part: RunbookPart;
   /** Whether every command uses a remote client such as kubectl or ssh, and so can run on the workstation. */
   readonly isAllRemote: boolean;
@@ -295,7 +295,7 @@ interface PlanContext {
 /** Plans one section's commands. Each runs on the same machine as the previous one, until the prose names another. */
 function planSection(
   section: readonly Passage[],
-  { binding, allOverrides, isAllRemote, part, questions, rows }: PlanContext,
+  { binding, overridesByTarget, isAllRemote, part, questions, rows }: PlanContext,
 ): void {
   const { machines = {} } = binding;
   const previousRow = rows.at(-1);
@@ -308,7 +308,7 @@ function planSection(
   for (const [index, passage] of section.entries()) {
     const { commands, headings, items, kind, line, text } = passage;
     if (kind === "text" && !text.startsWith("|")) precedingParagraphs.unshift(text);
-    const overrides = allOverrides.get(passage) ?? [];
+    const overrides = overridesByTarget.get(passage) ?? [];
     if (overrides[0]?.repeats !== undefined) {
       rows.push(...copyRowsForRepeat(rows, overrides[0].repeats, machines));
       [currentRef, shell, precedingParagraphs] = [null, { on: null, shells: [] }, []];
@@ -347,14 +347,14 @@ function planSection(
       ref = { words: leadInSentence, on: null };
     if (ref === null && shell.shells.length === 0) {
       const fallbackMachine = headingMachine?.on ?? binding.on;
-      const isAmbiguous: boolean =
+      const isMachineAmbiguous: boolean =
         currentRef === null
           ? wasLoggedIn && !isRemote && !REMOTE.test(passageCommands[0]?.text ?? "") && headingMachine === null
           : currentRef.on !== null &&
             fallbackMachine !== undefined &&
             fallbackMachine !== currentRef.on &&
             !/\bthere(?:,|$)/.test(leadInSentence);
-      ref = isAmbiguous ? { words: leadInSentence, on: null } : (currentRef ?? headingMachine);
+      ref = isMachineAmbiguous ? { words: leadInSentence, on: null } : (currentRef ?? headingMachine);
     }
     if (kind === "code" || overridesNextBlock) precedingParagraphs = [];
 
@@ -373,7 +373,7 @@ function planSection(
         isRemote || (SHELL_OPENING_COMMAND.test(command.text) && REMOTE.test(command.text)) ? WORKSTATION_ROLE : null;
       const target = staysInShell ? shell : { on: ref === null ? (binding.on ?? defaultMachine) : ref.on, shells: [] };
       const noOverride = { command: command.text, how: "as written", on: null } as const;
-      for (const override of allOverrides.get(kind === "text" ? passage : command) ?? [noOverride]) {
+      for (const override of overridesByTarget.get(kind === "text" ? passage : command) ?? [noOverride]) {
         const bypassesCurrentShell = override.how === "skipped" || override.on !== null;
         // If the `.drill.yaml` only repeats the paragraph's inline command, the step still counts as run "as written".
         const effectiveHow =
@@ -456,7 +456,7 @@ function machineQuestion(line: number, words: string, wordsNameMachine: boolean)
 
 /** If the runbook says e.g. "Run everything from the bastion", asks once about that machine, not per command. */
 function generalizeMachineQuestion(question: Question, text: string): Question {
-  const [sentence, machine = ""] = RUN_EVERYTHING_ON_PHRASE.exec(stripMarkup(text)) ?? [];
+  const [sentence, machine = ""] = DEFAULT_MACHINE_PHRASE.exec(stripMarkup(text)) ?? [];
   if (sentence === undefined || !question.message.includes("names no machine")) return question;
   return {
     line: question.line,
@@ -483,8 +483,8 @@ function proseQuestions(section: readonly Passage[], overrides: Overrides, file:
   const askChoice = (line: number, words: string): readonly Question[] =>
     hasSkippedAlternative ? [] : askAbout(line, words, "leaves a choice. Skip the way that you do not take.", "skip");
   return section.flatMap((passage, index): readonly Question[] => {
-    const { commands, kind, line, text, unclosedAt } = passage;
-    if (unclosedAt !== undefined) return [{ line, message: "The block has no closing fence." }];
+    const { commands, kind, line, text, unclosedLine } = passage;
+    if (unclosedLine !== undefined) return [{ line, message: "The block has no closing fence." }];
     if (kind === "code")
       return commands.flatMap((command) => (CHOICE.test(command.comment) ? askChoice(command.line, command.text) : []));
     if (overrides.has(passage)) return [];
@@ -540,14 +540,14 @@ function bindingError(message: string): Question {
 /** Returns a hint for an error message: the two runbook lines most similar to a quote that matches nothing. */
 function suggestLines(quote: string, text: string): string {
   const normalizedQuote = stripMarkup(quote).toLowerCase();
-  const scoredLines = text.split("\n").flatMap((rawLine, index) => {
+  const linesWithDistance = text.split("\n").flatMap((rawLine, index) => {
     const line = stripMarkup(rawLine);
     const scores = [...line.matchAll(/\S+/g)].map(({ index: offset }) =>
       distance(normalizedQuote, line.slice(offset, offset + normalizedQuote.length).toLowerCase()),
     );
     return line === "" ? [] : [{ edits: Math.min(...scores), hint: `\n    line ${index + 1}: ${line.slice(0, 100)}` }];
   });
-  return ` The nearest:${scoredLines
+  return ` The nearest:${linesWithDistance
     .sort((a, b) => a.edits - b.edits)
     .slice(0, 2)
     .map(({ hint }) => hint)

@@ -1,5 +1,5 @@
 /** Detects manual instructions in a runbook's prose. English only. */
-import { PROGRAMS } from "./commands/split.ts";
+import { PROGRAM_PATTERN } from "./commands/split.ts";
 import { stripMarkup, sentencesOf, type Passage } from "./passages.ts";
 
 const SENTENCE_LEAD_IN =
@@ -11,9 +11,9 @@ const MANUAL_INSTRUCTION = new RegExp(
 const RUN_INSTRUCTION = new RegExp(String.raw`${SENTENCE_LEAD_IN}(?:run|execute|type)\b`, "i");
 const EDIT_INSTRUCTION = new RegExp(String.raw`${SENTENCE_LEAD_IN}(?:edit|open)\b`, "i");
 const TIMED_WAIT_INSTRUCTION = /\b(?:wait|give it)\b[^,.]*(?:\b(?:seconds?|minutes?)|\d ?(?:s|min))\b/i;
-const INLINE_COMMAND = new RegExp(String.raw`(?:\x60|<pre>|<code>)\s*((?:${PROGRAMS}) .+?)(?:\x60|</)`, "g");
+const INLINE_COMMAND = new RegExp(String.raw`(?:\x60|<pre>|<code>)\s*((?:${PROGRAM_PATTERN}) .+?)(?:\x60|</)`, "g");
 const UNMARKED_COMMAND = new RegExp(
-  String.raw`(?:\b(?:with|run|running|using|issue|or|via|use|an?) (?:the |')?|: ?|^[#\x60].*? )((?:${PROGRAMS}|microk\w+)(?: .+?)?)(?=[,.'](?: |$)| or | on each|$)`,
+  String.raw`(?:\b(?:with|run|running|using|issue|or|via|use|an?) (?:the |')?|: ?|^[#\x60].*? )((?:${PROGRAM_PATTERN}|microk\w+)(?: .+?)?)(?=[,.'](?: |$)| or | on each|$)`,
   "gi",
 );
 

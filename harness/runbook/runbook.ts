@@ -99,6 +99,6 @@ export function stepsOf(runbook: Pick<Runbook, "blocks">, part: RunbookPart | nu
 }
 
 /** Whether a step runs: it has no `if=CHOICE:VALUE`, or `variant` selects that value. */
-export function isChosen({ onlyIf }: Pick<RunbookStep, "onlyIf">, variant: Variant | null): boolean {
+export function runsInVariant({ onlyIf }: Pick<RunbookStep, "onlyIf">, variant: Variant | null): boolean {
   return onlyIf === null || onlyIf.values.includes(variant?.[onlyIf.choice] ?? "");
 }

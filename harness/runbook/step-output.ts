@@ -6,7 +6,7 @@ import { createWriteStream, type WriteStream } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { finished } from "node:stream/promises";
-import { messageOf, secretStream, type SecretFinder } from "../core/index.ts";
+import { messageOf, streamRedactor, type SecretFinder } from "../core/index.ts";
 
 /** The file size limit, so that a runaway loop cannot fill the disk. */
 export const MAX_OUTPUT_BYTES = 10_000_000;
@@ -51,14 +51,14 @@ export async function openStepOutput(
     recordError(error);
   }
 
-  const redactor = secretStream(secrets);
+  const redactor = streamRedactor(secrets);
   let bytes = 0;
   let tailChunks: Buffer[] = [];
-  let tailBytes = 0;
+  let bufferedBytes = 0;
   const trimTailBuffer = (): Buffer => {
     const tail = Buffer.concat(tailChunks).subarray(-TAIL_BYTES);
     tailChunks = [tail];
-    tailBytes = tail.length;
+    bufferedBytes = tail.length;
     return tail;
   };
   return {
@@ -70,9 +70,9 @@ export async function openStepOutput(
       // Backpressure can be ignored, because `maxBytes` bounds the pending data.
       if (remainingBytes > 0 && writeError === null) file?.write(redactor.write(copy.subarray(0, remainingBytes)));
       tailChunks.push(copy);
-      tailBytes += copy.length;
+      bufferedBytes += copy.length;
       // Trim the buffer only occasionally, because trimming copies it and some commands print one byte at a time.
-      if (tailBytes > 16 * TAIL_BYTES) trimTailBuffer();
+      if (bufferedBytes > 16 * TAIL_BYTES) trimTailBuffer();
     },
     close: async () => {
       const droppedBytes = bytes - maxBytes;
@@ -86,7 +86,7 @@ export async function openStepOutput(
       return {
         bytes,
         tail: decodeTail(Buffer.from(redactedTail.text, "latin1")),
-        redactions: redactor.redactionCount() + (isTailInFile ? 0 : redactedTail.replaced),
+        redactions: redactor.redactionCount() + (isTailInFile ? 0 : redactedTail.secretCount),
         error: writeError,
       };
     },

@@ -59,10 +59,10 @@ export function runbookOf(source: Source, plan: Plan, env: RunEnv, timeoutMs: nu
     // `systemctl start etcd` blocks until there is a quorum. Add --no-block, as if the operator used another terminal.
     if (index < lastMemberStartIndex && part === "recovery" && !startsMembersOneByOne)
       script = script.replace(ETCD_START_VERB, "$& --no-block");
-    const changesShell = shellsAfter(row).length !== row.shells.length;
-    const isInitialCheck = part === "recovery" && index < firstMutationIndex && !command.startsWith("cd ");
+    const entersOrLeavesShell = shellsAfter(row).length !== row.shells.length;
+    const precedesFirstMutation = part === "recovery" && index < firstMutationIndex && !command.startsWith("cd ");
     // Exit codes of 126 and above still fail the step: the program could not run, or was killed.
-    if (!changesShell && !mayChangeState(row) && (isInitialCheck || QUERY_COMMAND.test(command)))
+    if (!entersOrLeavesShell && !mayChangeState(row) && (precedesFirstMutation || QUERY_COMMAND.test(command)))
       script = `{ ${script}\n} || { set -- $?; [ $1 -lt 126 ] && echo "exit $1 ${TOLERATED_FAILURE_NOTE}"; }`;
     script = script.replace(/^((?:\[\[?|test) [^&|\n]*)&&([^|\n]*)$/, "if $1; then $2\nfi");
     const dataPath = MOVE_REMOVE_OR_COPY.exec(command)?.[1];
@@ -93,7 +93,7 @@ export function runbookOf(source: Source, plan: Plan, env: RunEnv, timeoutMs: nu
     )
     .map((step) => ({ ...step, id: `${step.id}-returns`, command: AWAIT_ETCD, text: AWAIT_ETCD, mutates: false }));
   steps.splice(lastMemberStartIndex + 1, 0, ...waitSteps);
-  const prose = [...plan.samples, ...plan.unusedLines].map((line) => ({ kind: "prose", line, text: "" }) as const);
+  const notRun = [...plan.samples, ...plan.unrunLines].map((line) => ({ kind: "prose", line, text: "" }) as const);
   const exceptions = plan.rows.flatMap(({ command, how, line, quote = "" }) =>
     how === "as written" ? [] : [{ line, how, quote, answer: command }],
   );
@@ -102,7 +102,7 @@ export function runbookOf(source: Source, plan: Plan, env: RunEnv, timeoutMs: nu
     text,
     title: file,
     sha256: hash("sha256", text),
-    blocks: [...steps, ...prose],
+    blocks: [...steps, ...notRun],
     problems: [],
     changes,
     binding: {
@@ -169,13 +169,13 @@ const STEP_FUNCTION = `__drillbook_step() { [ -z "\${BASH-}" ] || trap 'return $
 function wrapForShell(row: Row, command: string): string {
   const [depthBefore, depthAfter] = [row.shells.length, shellsAfter(row).length];
   const sendToShell = (text: string): string => `__drillbook_type ${shellQuote(text)}`;
-  const echoStatus = `echo ${EXIT_MARKER} $?`;
+  const echoExitCode = `echo ${EXIT_MARKER} $?`;
   if (depthAfter < depthBefore) return sendToShell("exit 0");
   // Outside a nested shell, `exit` means logging out of the machine. Make it a no-op, so that the session survives.
   if (depthAfter === 0) return /^(?:exit|logout)$/.test(command) ? ":" : command;
   if (depthAfter === depthBefore)
-    return sendToShell(`${STEP_FUNCTION}; __drillbook_step ${shellQuote(command)} </dev/null; ${echoStatus}`);
-  const enterCommand = `{ ${command}\n} && ${echoStatus} || ${echoStatus}`;
+    return sendToShell(`${STEP_FUNCTION}; __drillbook_step ${shellQuote(command)} </dev/null; ${echoExitCode}`);
+  const enterCommand = `{ ${command}\n} && ${echoExitCode} || ${echoExitCode}`;
   const shellInitCommand = `"unset _ \${${UNSET_LIST_VARIABLE}-}; echo ${EXIT_MARKER} 0"`;
   if (depthBefore > 0) return `${sendToShell(`${enterCommand}\n`)}${shellInitCommand}`;
   // The nested shell opens the pipes itself: ssh makes its descriptors non-blocking, which would break shared ones.

@@ -4,10 +4,10 @@ import type { Variant, RunbookPart } from "../ledger/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../cluster/index.ts";
 import type { Source } from "./binding.ts";
 import { programsIn } from "./commands/read.ts";
-import { PLACEHOLDER, syntaxOf } from "./commands/split.ts";
-import { parseHostTable, isHost, wholeWord } from "./machines.ts";
+import { PLACEHOLDER, syntaxNodes } from "./commands/split.ts";
+import { parseHostTable, looksLikeHost, wholeWord } from "./machines.ts";
 import { hasStepAttributes, planOf, type Plan, type Question, type Row } from "./plan.ts";
-import { isChosen, WORKSTATION_ROLE } from "./runbook.ts";
+import { runsInVariant, WORKSTATION_ROLE } from "./runbook.ts";
 import { quoteOf } from "./prose.ts";
 
 /** What a drill offers a runbook: its machines, their names, and the files and programs on them. */
@@ -78,8 +78,8 @@ export function resolvePlan(originalSource: Source, env: RunEnv | null): Plan {
     const row = needsValues
       ? withVariables({ ...rawRow, ...markReplaced(rawRow, source), command: fillValues(rawRow, source) }, rows, source)
       : rawRow;
-    if (needsValues) questions.push(...questionsOf(row, rawRow.quote ?? quoteOf(rawRow.command), rows, env));
-    if (env !== null && row.on !== null && isChosen({ onlyIf: row.onlyIf ?? null }, env.variant ?? null)) {
+    if (needsValues) questions.push(...rowQuestions(row, rawRow.quote ?? quoteOf(rawRow.command), rows, env));
+    if (env !== null && row.on !== null && runsInVariant({ onlyIf: row.onlyIf ?? null }, env.variant ?? null)) {
       const names = machineNames(env, row.part);
       const phasePrefix = row.part === "preparation" ? "Before the fault: " : "";
       for (const name of (usesBinding ? expandMachineNames(row.on, env) : [row.on]).filter(
@@ -112,14 +112,14 @@ export function resolvePlan(originalSource: Source, env: RunEnv | null): Plan {
     const message = `The members keep their data in ${dataDir}, not in ${firstDataDir}. Give the drill etcd({ dataDir }), or map the path.`;
     questions.push({ line, message, answer: ["values", firstDataDir], suggestion: dataDir });
   }
-  const questionsNamingHosts = questions.map((question): Question => {
+  const rewordedQuestions = questions.map((question): Question => {
     const machinePhrase = question.answer?.[0] === "machines" ? question.answer[1] : undefined;
     const [address, name] = [...hostNameByAddress].find((host) => host.some((word) => word === machinePhrase)) ?? [];
     return name === undefined
       ? question
       : { ...question, message: `Which machine is meant by "${name}" (${address})?`, answer: ["machines", name] };
   });
-  const duplicateQuestionGroups = Map.groupBy(questionsNamingHosts, ({ answer, line, message }) =>
+  const duplicateQuestionGroups = Map.groupBy(rewordedQuestions, ({ answer, line, message }) =>
     answer === undefined ? `${line} ${message}` : message,
   );
   return {
@@ -177,8 +177,8 @@ function toRolePlaceholders(value: string, { text }: Source): string {
 /** Substitutes all values in one pass, longest key first, so that substituted text is never replaced again. */
 function fillValues({ command, how }: Row, source: Source): string {
   const { machines = {}, values = {} } = source.binding;
-  const hosts = Object.entries(machines).filter(
-    ([words, target]) => isHost(words) && !/[ ,]/.test(target) && !(words in values),
+  const hostMappings = Object.entries(machines).filter(
+    ([words, target]) => looksLikeHost(words) && !/[ ,]/.test(target) && !(words in values),
   );
   const substitutions = [
     ...Object.entries(values).map(([key, value]) =>
@@ -190,7 +190,7 @@ function fillValues({ command, how }: Row, source: Source): string {
           }
         : { key, from: wholeWord(key), to: toRolePlaceholders(value, source) },
     ),
-    ...hosts.flatMap(([key, target]) => {
+    ...hostMappings.flatMap(([key, target]) => {
       const hostReplacement = (suffix: string): string =>
         target === WORKSTATION_ROLE ? target : `{{${variablePrefix(target)}_${suffix}}}`;
       return [
@@ -230,7 +230,7 @@ function findUnsetVariables(row: Row, previousRows: readonly Row[]): readonly st
     (on === row.on || /each |,|null/.test(`${on}${row.on}`));
   const script = [...previousRows.filter(mayShareShell), row].map(({ command }) => command).join("\n");
   if (/(?:^|[;&] *)(?:source|\.|eval|export "?\$\S*) /m.test(script)) return [];
-  const usedVariables = syntaxOf(row.command).flatMap((node) => {
+  const usedVariables = syntaxNodes(row.command).flatMap((node) => {
     if (node.type === "SimpleExpansion") return [node.text.slice(1)];
     return node.type === "ParameterExpansion" && node.operation?.type !== "Default" ? [node.parameter] : [];
   });
@@ -241,7 +241,7 @@ function findUnsetVariables(row: Row, previousRows: readonly Row[]): readonly st
   );
 }
 
-function questionsOf(row: Row, quote: string, previousRows: readonly Row[], env: RunEnv | null): readonly Question[] {
+function rowQuestions(row: Row, quote: string, previousRows: readonly Row[], env: RunEnv | null): readonly Question[] {
   const { line, part } = row;
   const command = row.command.replace(/\s+# [^"'\n]*$/, "");
   const questions: Question[] = [];
@@ -278,15 +278,15 @@ function questionsOf(row: Row, quote: string, previousRows: readonly Row[], env:
   const priorText = previousRows.map((earlierRow) => earlierRow.command).join("\n");
   for (const host of [...command.matchAll(HOST_REFERENCES)].map((match) => match.slice(1).join("")))
     if (![...nodes, WORKSTATION_ROLE, "localhost", "127.0.0.1", "0.0.0.0"].includes(host))
-      addQuestion(`Which machine is meant by "${host}"?`, isHost(host) ? "machines" : "values", host);
+      addQuestion(`Which machine is meant by "${host}"?`, looksLikeHost(host) ? "machines" : "values", host);
   for (const [user] of command.matchAll(/(?<=\b(?:ssh|scp|rsync)\b.* )(?!root@)[\w-]+@/g))
     addQuestion(`Only root@ can log in to the drill's machines, not ${user}.`, "values", user);
   for (const path of [...command.matchAll(CERTIFICATE_AND_CONFIG_PATHS)].map((match) => match.slice(1).join(""))) {
-    const isCreated = new RegExp(
+    const isCreatedByRunbook = new RegExp(
       String.raw`(?:[^>]> ?|tee |-out |mkdir .*|\b(?:s?cp|mv) .*[ :])${RegExp.escape(path)}(?:\s*$| <)`,
       "m",
     ).test(`${priorText}\n${command}`);
-    if (!isCreated && !files.some((file) => file.startsWith(path)))
+    if (!isCreatedByRunbook && !files.some((file) => file.startsWith(path)))
       addQuestion(`The drill's machines have no ${path}. They have ${files.join(", ")}.`, "values", path);
   }
   if (/http:\/\/\S+:23(?:79|80)\b/.test(command))

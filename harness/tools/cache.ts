@@ -29,7 +29,7 @@ import type {
   ToolHost,
 } from "./program.ts";
 
-const STAMPS_FILE = "programs.json";
+const PROGRAM_METADATA_FILE = "programs.json";
 const TEMP_PREFIX = ".unfinished-";
 /** A temporary folder older than this was left by a killed run, since no build takes that long. */
 const TEMP_MAX_AGE_MS = 6 * 3_600_000;
@@ -121,7 +121,7 @@ function writeStamps(file: string, stamps: readonly ProgramStamp[]): void {
 export async function readCachedPrograms({ family, machine, name, source }: CacheEntry): Promise<Programs | undefined> {
   const folder = join(machine.cacheDir, name);
   const paths = Object.fromEntries(family.programs.map((program) => [program.name, join(folder, program.name)]));
-  const stamps = await readValidStamps(join(folder, STAMPS_FILE), paths);
+  const stamps = await readValidStamps(join(folder, PROGRAM_METADATA_FILE), paths);
   return stamps?.map((stamp) => toResolvedProgram(stamp, source, join(folder, stamp.name)));
 }
 
@@ -149,7 +149,7 @@ export async function addToCache(entry: CacheEntry, options: ObtainOptions, inst
         throw new DrillError("harness", "programs", `Built ${kind.name} ${version}, but it reports ${stamp.version}.`);
       stamps.push(stamp);
     }
-    writeStamps(join(tempDir, STAMPS_FILE), stamps);
+    writeStamps(join(tempDir, PROGRAM_METADATA_FILE), stamps);
     return (
       (await moveIntoPlace(tempDir, folder, entry)) ??
       stamps.map((stamp) => toResolvedProgram(stamp, source, join(folder, stamp.name)))

@@ -126,7 +126,7 @@ export async function installedPackageInfo(
   program: string,
   packages: readonly string[] = [],
 ): Promise<PackageInfo> {
-  const owner = (await dpkgQuery(host, "-S", program))?.split(": ")[0]?.split(",")[0];
+  const pkgName = (await dpkgQuery(host, "-S", program))?.split(": ")[0]?.split(",")[0];
   const libraryRecords: LibraryRecord[] = [];
   for (const name of packages) {
     const [version, files] = [await versionOf(host, name), await dpkgQuery(host, "-L", name)];
@@ -134,7 +134,7 @@ export async function installedPackageInfo(
     const libraries = files.split("\n").filter((file) => /\/lib[^/]*\.so\.[^/]*$/.test(file));
     libraryRecords.push({ name, version, sha256: digestOfFiles(libraries) });
   }
-  return { version: owner === undefined ? undefined : await versionOf(host, owner), libraries: libraryRecords };
+  return { version: pkgName === undefined ? undefined : await versionOf(host, pkgName), libraries: libraryRecords };
 }
 
 export function digestOfFiles(names: readonly string[]): string {

@@ -123,8 +123,8 @@ export async function resolveFamily(
     const lookup = await SOURCES[source].lookUp(family, machine, version);
     if (lookup.kind === "absent") return `${lookup.reason}. Remedy: ${lookup.remedy}.`;
     if (lookup.kind === "ready") {
-      const mismatch = lookup.programs.find((program) => version !== undefined && program.version !== version);
-      return mismatch === undefined ? lookup.programs : `${mismatch.name} is ${mismatch.version} there.`;
+      const mismatched = lookup.programs.find((program) => version !== undefined && program.version !== version);
+      return mismatched === undefined ? lookup.programs : `${mismatched.name} is ${mismatched.version} there.`;
     }
     if (version !== undefined && source !== "cache") return "skipped, because it offers no choice of version.";
     return lookup.obtain(options).catch((error: unknown) => {

@@ -146,12 +146,12 @@ export interface KnownVersion {
 export function knownVersions(family: ProgramFamily, machine: ToolHost): readonly KnownVersion[] {
   if (family.go === undefined) return [];
   const pinnedList = pinnedVersions(family, machine);
-  const builtList = cachedFolders(machine, `${family.name}-`).flatMap(
+  const builtVersions = cachedFolders(machine, `${family.name}-`).flatMap(
     (name) => /^\w+-(\d+\.\d+\.\d+(?:-[a-z]+\.\d+)?)-(?:[0-9a-f]{12}|unpinned)-go/.exec(name)?.[1] ?? [],
   );
-  return [...new Set([...pinnedList, ...builtList])]
+  return [...new Set([...pinnedList, ...builtVersions])]
     .toSorted((a, b) => a.localeCompare(b, "en", { numeric: true }))
-    .map((version) => ({ version, built: builtList.includes(version), pinned: pinnedList.includes(version) }));
+    .map((version) => ({ version, built: builtVersions.includes(version), pinned: pinnedList.includes(version) }));
 }
 
 async function build(target: BuildTarget, folder: string, { progress, signal }: ObtainOptions): Promise<void> {
@@ -169,11 +169,11 @@ async function build(target: BuildTarget, folder: string, { progress, signal }: 
   const programsLabel = `${family.programs.map(({ name }) => name).join(", ")} ${version}`;
   progress(`building ${programsLabel} with Go ${go.version}: only the first time, ${family.go?.buildTime}`);
   const startedMs = performance.now();
-  const elapsed = (): string => formatMs(performance.now() - startedMs);
+  const elapsedText = (): string => formatMs(performance.now() - startedMs);
   let moduleCount = 0;
   let packageCount = 0;
   const reportProgress = (): void =>
-    progress(`  ${moduleCount} modules downloaded, ${packageCount} packages compiled, ${elapsed()}`);
+    progress(`  ${moduleCount} modules downloaded, ${packageCount} packages compiled, ${elapsedText()}`);
   using _progressTimer = setInterval(reportProgress, PROGRESS_PERIOD_MS);
   const cLibrariesDir = join(folder, "apt");
   const result = await runCommand(machine, go.path, ["build", "-v", ...flags, "-o", folder, ...packages], {
@@ -191,12 +191,12 @@ async function build(target: BuildTarget, folder: string, { progress, signal }: 
   }
   if (family.go?.assets !== undefined) {
     const options = { cwd: pins?.folder ?? folder, environment: GO_ENVIRONMENT, signal };
-    const listing = await runCommand(machine, go.path, ["list", "-m", "-f={{.Dir}}", family.go.module], options);
-    const source = join(outputOf("go list", listing).trim(), family.go.assets);
+    const goListResult = await runCommand(machine, go.path, ["list", "-m", "-f={{.Dir}}", family.go.module], options);
+    const source = join(outputOf("go list", goListResult).trim(), family.go.assets);
     // Copy file by file: folders in Go's module cache are read-only, and so a copied folder could not be removed.
     for (const file of globSync("**/*.*", { cwd: source })) cpSync(join(source, file), join(folder, "assets", file));
   }
-  progress(`built ${programsLabel} in ${elapsed()}`);
+  progress(`built ${programsLabel} in ${elapsedText()}`);
 }
 
 /** Unpacks the C libraries for a build into `folder`. Returns the variables that make Go link them statically. */
@@ -207,15 +207,16 @@ async function cgoEnvironment(
 ): Promise<Readonly<Record<string, string>>> {
   const cgo = family.go?.cgo;
   if (cgo === undefined) return {};
-  const unpacked = await unpackPackages(machine, { ...cgo, folder, signal });
-  const find = (pattern: string): string[] => globSync(unpacked.map((item) => join(item.folder, "usr", pattern)));
+  const cgoPackages = await unpackPackages(machine, { ...cgo, folder, signal });
+  const globInUsr = (pattern: string): string[] =>
+    globSync(cgoPackages.map((item) => join(item.folder, "usr", pattern)));
   // Remove the packages' `.so` symlinks: they dangle or point to the host's libraries, and the build must be static.
-  for (const link of find("lib/*/*.so")) rmSync(link);
+  for (const link of globInUsr("lib/*/*.so")) rmSync(link);
   const flags = (flag: string, values: readonly string[]): string =>
     values.map((value) => `'${flag}${value}'`).join(" ");
   return {
     CGO_ENABLED: "1",
-    CGO_CFLAGS: `-O2 ${flags("-I", find("include"))}`,
-    CGO_LDFLAGS: `${flags("-L", find("lib/*-linux-*"))} ${flags("-l", [...cgo.archives, "m"])}`,
+    CGO_CFLAGS: `-O2 ${flags("-I", globInUsr("include"))}`,
+    CGO_LDFLAGS: `${flags("-L", globInUsr("lib/*-linux-*"))} ${flags("-l", [...cgo.archives, "m"])}`,
   };
 }

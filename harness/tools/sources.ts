@@ -58,7 +58,7 @@ export const SOURCES = {
   path: {
     title: "on PATH",
     reason: "second, because it needs no download; the report records the version",
-    lookUp: lookUpPath,
+    lookUp: lookUpOnPath,
   },
   debian: {
     title: "unpacked from Debian's packages",
@@ -91,7 +91,7 @@ async function lookUpConda(family: ProgramFamily, host: ToolHost): Promise<Looku
   });
 }
 
-async function lookUpPath({ debian, minimum, programs: kinds }: ProgramFamily, host: ToolHost): Promise<Lookup> {
+async function lookUpOnPath({ debian, minimum, programs: kinds }: ProgramFamily, host: ToolHost): Promise<Lookup> {
   const installHint = debian ? ` (Debian ${debian.release}: apt-get install ${debian.packages.join(" ")})` : "";
   const remedy = `put ${kinds.map(({ name }) => name).join(", ")} ${minimum.version} or later on PATH${installHint}`;
   const absent = (reason: string): Lookup => ({ kind: "absent", reason, remedy });
@@ -193,7 +193,7 @@ function moveLibraries(packageDir: string, targetDir: string): readonly string[]
 }
 
 /** The folders that hold the binaries in the images of etcd, Kubernetes, OpenShift and Bitnami. */
-const IMAGE_FOLDERS = ["/usr/local/bin", "/usr/bin", "/opt/bitnami/etcd/bin"];
+const IMAGE_BIN_DIRS = ["/usr/local/bin", "/usr/bin", "/opt/bitnami/etcd/bin"];
 
 /**
  * Copies programs out of the user's container image, to run them on the drill's machines.
@@ -216,10 +216,10 @@ export async function copyProgramsFromImage(
     try {
       for (const program of family.programs) {
         const targetPath = join(folder, program.name);
-        for (const imageDir of IMAGE_FOLDERS)
+        for (const imageDir of IMAGE_BIN_DIRS)
           if (!existsSync(targetPath))
             await dockerCommand(engine, ["cp", "-L", `${container}:${imageDir}/${program.name}`, targetPath]);
-        if (!existsSync(targetPath)) throw badInput(`${image} has no ${program.name} in ${IMAGE_FOLDERS.join(", ")}.`);
+        if (!existsSync(targetPath)) throw badInput(`${image} has no ${program.name} in ${IMAGE_BIN_DIRS.join(", ")}.`);
       }
     } finally {
       await dockerCommand(engine, ["rm", "--volumes", container]);

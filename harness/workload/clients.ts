@@ -3,7 +3,7 @@ import type { UnsupportedFeatures } from "../ledger/index.ts";
 import type { Attempt, Cluster, ClusterNode, Transaction } from "../cluster/index.ts";
 
 /** The nodes that one of the drill's clients can use: its own member first, then the spare machines if that fails. */
-export interface Endpoint {
+export interface FailoverEndpoint {
   readonly nodes: readonly string[];
   current(): string;
   /** Switches from the failed `node` to the next one, unless another operation has already switched. */
@@ -14,7 +14,7 @@ export function nodeNames({ nodes }: Cluster, initialRole: ClusterNode["initialR
   return nodes.filter((node) => node.initialRole === initialRole).map(({ name }) => name);
 }
 
-export function failoverEndpointFor(cluster: Cluster, member: string): Endpoint {
+export function failoverEndpointFor(cluster: Cluster, member: string): FailoverEndpoint {
   const nodes = [member, ...nodeNames(cluster, "spare")];
   let nodeIndex = 0;
   const currentNode = (): string => nodes[nodeIndex % nodes.length] ?? member;
@@ -55,7 +55,7 @@ export interface ClientKeys {
   planWrite(): PlannedRequest;
   planRead(): string | null;
   /** Picks one of this client's keys for another client to read. The key may have a write in flight. */
-  planForeignRead(): string | null;
+  planCrossClientRead(): string | null;
   /** Records a request's outcome and releases its keys. Keys with an unknown outcome are never written again. */
   settle(request: PlannedRequest, attempt: Pick<Attempt, "outcome" | "revision">, comparedKey: Attempt | null): void;
 }
@@ -102,7 +102,7 @@ export function clientKeys(client: string, random: Random, unsupported: Unsuppor
       return conditionalWrite ?? { writes: [planSingleWrite()], onlyIf: null };
     },
     planRead: () => idleKeys[random.integer(idleKeys.length)] ?? null,
-    planForeignRead: () => {
+    planCrossClientRead: () => {
       const picksNewest = random.next() < NEWEST_KEY_READ_SHARE;
       return writtenKeys[picksNewest ? writtenKeys.length - 1 : random.integer(writtenKeys.length)] ?? null;
     },

@@ -90,11 +90,11 @@ describe("clientKeys", () => {
 
   it("lets others read every key that was answered, also one of unknown fate", () => {
     const keys = clientKeys("c1", seededRandom(3));
-    expect(keys.planForeignRead()).toBeNull();
+    expect(keys.planCrossClientRead()).toBeNull();
     const request = keys.planWrite();
-    expect(keys.planForeignRead()).toBeNull();
+    expect(keys.planCrossClientRead()).toBeNull();
     keys.settle(request, { outcome: "unknown", revision: null }, null);
-    expect(keysOf(request)).toContain(keys.planForeignRead());
+    expect(keysOf(request)).toContain(keys.planCrossClientRead());
     expect(keys.planRead()).toBeNull();
   });
 

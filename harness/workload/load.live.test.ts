@@ -17,8 +17,8 @@ async function members(context: TestContext, cleanup: AsyncDisposableStack): Pro
 }
 
 async function apiServer(context: TestContext, cleanup: AsyncDisposableStack): Promise<Served> {
-  const { cluster, etcdRun } = await apiOnEtcd({ cleanup, programs: await apiProgramsOrSkip(context) });
-  return { cluster, run: etcdRun.run };
+  const { cluster, etcdFixture } = await apiOnEtcd({ cleanup, programs: await apiProgramsOrSkip(context) });
+  return { cluster, run: etcdFixture.run };
 }
 
 test.for([

@@ -157,7 +157,7 @@ export function k6OutputParser(
   const wantedMetrics = new Set(["checks", "iteration_duration", ...selectors.map(({ metric }) => metric)]);
   const typeByMetric = new Map<string, LoadMetricType>();
   const pendingSamplesByVirtualUser = new Map<string, PendingSample[]>();
-  const iterationEndedAtMs = new Map<string, number>();
+  const iterationEndMsByVirtualUser = new Map<string, number>();
   let readyBatchByMetric = new Map<string, { type: LoadMetricType; samples: LoadSample[] }>();
 
   /** Adds the iteration's start time to a virtual user's samples. k6 only reports that time when the iteration ends. */
@@ -196,12 +196,12 @@ export function k6OutputParser(
       for (const name of names) pendingSamples.push([name, typeByMetric.get(line.metric) ?? "trend", atMs, value]);
       if (line.metric !== "iteration_duration") return;
       finishIteration(virtualUser, atMs - value);
-      iterationEndedAtMs.set(virtualUser, atMs);
+      iterationEndMsByVirtualUser.set(virtualUser, atMs);
     },
     take: (includeUnfinished = false) => {
       if (includeUnfinished)
         for (const virtualUser of [...pendingSamplesByVirtualUser.keys()])
-          finishIteration(virtualUser, iterationEndedAtMs.get(virtualUser) ?? startedAtMs);
+          finishIteration(virtualUser, iterationEndMsByVirtualUser.get(virtualUser) ?? startedAtMs);
       const entries = [...readyBatchByMetric].map(([metric, { samples, type }]) => ({ metric, type, samples }));
       readyBatchByMetric = new Map();
       return entries;

@@ -64,16 +64,16 @@ async function runWatch(context: ClusterContext, watches: Watches, member: strin
   const watchOnce = async (node: string, attempt: number): Promise<void> => {
     const request = { kind: "watch-open", sentAtMs: clock.nowMs(), watcher, node, attempt, fromRevision } as const;
     const stream = watches.open(node, { prefix: WORKLOAD_PREFIX, fromRevision, openWithinMs: OPEN_TIMEOUT_MS, signal });
-    let step = await stream.next();
-    for (; step.done !== true; step = await stream.next()) {
-      if (step.value.kind === "events") addToBatch(step.value.events, clock.nowMs());
+    let item = await stream.next();
+    for (; item.done !== true; item = await stream.next()) {
+      if (item.value.kind === "events") addToBatch(item.value.events, clock.nowMs());
       else {
-        recorder.record({ ...request, atMs: clock.nowMs(), opened: true, revision: step.value.revision, reason: null });
+        recorder.record({ ...request, atMs: clock.nowMs(), opened: true, revision: item.value.revision, reason: null });
         // Until the first event, resume from the store's revision, as etcd's client does.
-        fromRevision ??= step.value.revision;
+        fromRevision ??= item.value.revision;
       }
     }
-    const [watchEnd, atMs] = [step.value, clock.nowMs()];
+    const [watchEnd, atMs] = [item.value, clock.nowMs()];
     recordBatch();
     if (watchEnd.kind === "not-opened") {
       recorder.record({ ...request, atMs, opened: false, revision: null, reason: watchEnd.reason });

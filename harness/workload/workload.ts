@@ -11,7 +11,7 @@ import {
   type StoreClient,
   type TransactionAttempt,
 } from "../cluster/index.ts";
-import { clientKeys, failoverEndpointFor, nodeNames, type ClientKeys, type Endpoint } from "./clients.ts";
+import { clientKeys, failoverEndpointFor, nodeNames, type ClientKeys, type FailoverEndpoint } from "./clients.ts";
 
 /** The size of each value: small, but large enough to make every value unique. */
 const VALUE_BYTES = 128;
@@ -33,8 +33,8 @@ export type Workload = Stoppable;
 interface WorkloadClient {
   readonly name: string;
   readonly node: string;
-  readonly endpoint: Endpoint;
-  readonly stores: ReadonlyMap<string, StoreClient>;
+  readonly endpoint: FailoverEndpoint;
+  readonly storeClientByNode: ReadonlyMap<string, StoreClient>;
   readonly keys: ClientKeys;
 }
 
@@ -47,16 +47,16 @@ export function startWorkload(options: WorkloadOptions): Workload {
   let sentCount = 0;
   let skippedTicks = 0;
   /** Keeps the first unexpected error, for stop() to throw. */
-  const firstError = new AbortController();
+  const errorLatch = new AbortController();
 
   /** Sends one request. Returns its result and a function that records each of its operations in the ledger. */
   const send = async (
-    { endpoint, name, stores }: WorkloadClient,
+    { endpoint, name, storeClientByNode }: WorkloadClient,
     request: Pick<OperationEntry, "scheduledAtMs" | "transaction">,
     call: (store: StoreClient) => Promise<TransactionAttempt>,
   ) => {
     const node = endpoint.current();
-    const store = stores.get(node);
+    const store = storeClientByNode.get(node);
     if (store === undefined) throw new RangeError(`no client was opened for ${node}`);
     const sentAtMs = clock.nowMs();
     const result = await call(store);
@@ -115,7 +115,7 @@ export function startWorkload(options: WorkloadOptions): Workload {
       if (signal.aborted) return;
       if (operationsInFlight.size >= MAX_IN_FLIGHT) skippedTicks++;
       else {
-        const operation = runOperation(client, scheduledAtMs).catch((error: unknown) => firstError.abort(error));
+        const operation = runOperation(client, scheduledAtMs).catch((error: unknown) => errorLatch.abort(error));
         operationsInFlight.add(operation);
         void operation.then(() => operationsInFlight.delete(operation));
       }
@@ -127,10 +127,10 @@ export function startWorkload(options: WorkloadOptions): Workload {
     const drainTimeoutMs = plan.timeoutMs + STOP_GRACE_MS;
     const isDrained = await finishesWithin(clock, Promise.all(operationsInFlight), drainTimeoutMs);
     const disposals = clients
-      .flatMap(({ stores }) => [...stores.values()])
+      .flatMap(({ storeClientByNode }) => [...storeClientByNode.values()])
       .map(async (store) => store[Symbol.asyncDispose]());
     const isClosed = await finishesWithin(clock, Promise.all(disposals), STOP_GRACE_MS);
-    firstError.signal.throwIfAborted();
+    errorLatch.signal.throwIfAborted();
     if (isDrained && isClosed)
       return recorder.record({ kind: "workload-stopped", atMs: clock.nowMs(), sent: sentCount, skippedTicks });
     const message = isDrained
@@ -148,20 +148,20 @@ function openClients({ cluster, plan, store }: WorkloadOptions, random: Random):
     if (node === undefined) throw new RangeError("a workload needs a cluster with at least one node");
     const name = `c${index + 1}`;
     const endpoint = failoverEndpointFor(cluster, node);
-    const stores = new Map(
+    const storeClientByNode = new Map(
       endpoint.nodes.map((target) => [target, cluster.openClient(target, { timeoutMs: plan.timeoutMs })]),
     );
-    return { name, node, endpoint, stores, keys: clientKeys(name, random.fork(name), store.unsupported) };
+    return { name, node, endpoint, storeClientByNode, keys: clientKeys(name, random.fork(name), store.unsupported) };
   });
 }
 
 /** The share of reads that target another client's keys. Only those can reveal stale data on a member. */
-const FOREIGN_READ_SHARE = 0.6;
+const PEER_KEY_READ_SHARE = 0.6;
 
 function keyToRead(client: WorkloadClient, clients: readonly WorkloadClient[], random: Random): string | null {
-  const otherClients = random.next() < FOREIGN_READ_SHARE ? clients.filter((peer) => peer.node !== client.node) : [];
+  const otherClients = random.next() < PEER_KEY_READ_SHARE ? clients.filter((peer) => peer.node !== client.node) : [];
   const otherClient = otherClients[random.integer(otherClients.length)];
-  return otherClient === undefined ? client.keys.planRead() : otherClient.keys.planForeignRead();
+  return otherClient === undefined ? client.keys.planRead() : otherClient.keys.planCrossClientRead();
 }
 
 /** Each write gets a unique value, so that a stored value identifies the write. */

@@ -1,7 +1,7 @@
 /** The disk of one of three dqlite members fills up. The runbook frees space and restarts the member. */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { fillDisk } from "../../harness/fault/fill-disk.ts";
-import { dqlite, laggingAndHealthy } from "../../harness/cluster/index.ts";
+import { dqlite, laggingAndHealthyRoles } from "../../harness/cluster/index.ts";
 import { FAILED_MEMBER_CONTROLS } from "../shared.ts";
 
 /** The disk's size. It fits dqlite's three preallocated 8 MiB segments, the drill's writes and a snapshot. */
@@ -27,7 +27,7 @@ export default defineCases(SHARED, {
     title: "a follower in a three-member dqlite cluster runs out of disk space",
     proves: "that freeing disk space and restarting the member recovers a follower whose disk was full",
     fault: fillDisk({ targets: "a-follower", writes: LARGE_WRITE_COUNT }),
-    roles: laggingAndHealthy,
+    roles: laggingAndHealthyRoles,
     detection: {
       kind: "none",
       reason: "a disk space alert starts the runbook, because all probes of the store still succeed",

@@ -1,12 +1,12 @@
 /** All etcd machines are deleted. The cluster is rebuilt on new machines from one machine's backup. */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
-import { backedUpAndNew, etcd } from "../../harness/cluster/index.ts";
+import { backedUpAndNewRoles, etcd } from "../../harness/cluster/index.ts";
 import { ALL_MACHINES_LOST } from "../shared.ts";
 
 const SHARED: Partial<DrillDefinition> = {
   cluster: etcd({ members: 3, spares: 3 }),
   ...ALL_MACHINES_LOST,
-  preparation: backedUpAndNew,
+  preparation: backedUpAndNewRoles,
   recoveryPoint: { kind: "backup", step: "copy-machine", description: "one machine's backup from before the fault" },
   // The RTO is four times the recovery time measured on two cores, including 3 member joins and 4 graceful stops.
   objectives: { rto: "4m", rpo: "1m" },

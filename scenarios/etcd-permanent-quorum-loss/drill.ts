@@ -1,11 +1,11 @@
 /** Most or all etcd members lose their disks. The runbook wipes every member and rebuilds the cluster from one. */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { loseDisks } from "../../harness/fault/lose-machines.ts";
-import { etcd, nodesByName } from "../../harness/cluster/index.ts";
+import { etcd, numberedNodeRoles } from "../../harness/cluster/index.ts";
 
 const SHARED: Partial<DrillDefinition> = {
   cluster: etcd({ members: 3 }),
-  roles: nodesByName,
+  roles: numberedNodeRoles,
   detection: { kind: "no-member-serves" },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader" } },
   membership: { voters: 3, clusterId: "changed", revisionMayGoBack: true },

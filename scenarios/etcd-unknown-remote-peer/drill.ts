@@ -4,7 +4,7 @@
  */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { removedThenRestarted } from "../../harness/fault/removed-then-restarted.ts";
-import { etcd, nodesByName } from "../../harness/cluster/index.ts";
+import { etcd, numberedNodeRoles } from "../../harness/cluster/index.ts";
 
 /** An etcd version that panics, and a fixed version that can read the data which the buggy one wrote. */
 const BUGGY_VERSION = "3.5.0";
@@ -17,7 +17,7 @@ const FIXED_VERSION = "3.6.14";
 const FREQUENT_SNAPSHOT_FLAGS = ["--snapshot-count=6000"];
 
 const SHARED: Partial<DrillDefinition> = {
-  roles: nodesByName,
+  roles: numberedNodeRoles,
   objectives: { rto: "2m", rpo: "0s" },
 };
 

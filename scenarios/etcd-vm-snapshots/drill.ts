@@ -1,6 +1,6 @@
 /** All etcd machines are deleted, then restored from VM snapshots taken at different times. */
 import { defineCases, type Drill, type DrillDefinition } from "../../harness/drill/index.ts";
-import { etcd, nodesByName } from "../../harness/cluster/index.ts";
+import { etcd, numberedNodeRoles } from "../../harness/cluster/index.ts";
 import { ALL_MACHINES_LOST } from "../shared.ts";
 
 /** Whether the leader, and so the term, changes between the second and third snapshot. */
@@ -13,7 +13,7 @@ const SHARED: Partial<DrillDefinition> = {
   choices: CHOICES,
   variant: { leader: "stays" },
   ...ALL_MACHINES_LOST,
-  preparation: nodesByName,
+  preparation: numberedNodeRoles,
   // The RTO exceeds the drill's wait for a healthy cluster, so that a stuck cluster does not also miss the RTO.
   objectives: { rto: "160s", rpo: "1m" },
   membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },

@@ -4,12 +4,12 @@
  */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
 import { loseDisks } from "../../harness/fault/lose-machines.ts";
-import { etcd, nodesByName } from "../../harness/cluster/index.ts";
+import { etcd, numberedNodeRoles } from "../../harness/cluster/index.ts";
 
 const SHARED: Partial<DrillDefinition> = {
   cluster: etcd({ name: "main", members: 3, secondCluster: { name: "events", members: 3 } }),
   fault: loseDisks({ targets: "majority" }),
-  roles: nodesByName,
+  roles: numberedNodeRoles,
   // The operator picks the wrong cluster. A runbook that diagnoses which cluster is broken ignores this choice.
   suspectedCluster: "events",
   detection: { kind: "no-member-serves" },

@@ -4,7 +4,7 @@
  */
 import { allVariants, caseOfVariant, defineDrill, type Drill } from "../../harness/drill/index.ts";
 import { loseMachines } from "../../harness/fault/lose-machines.ts";
-import { goodAndNew, nodesByName } from "../../harness/cluster/index.ts";
+import { goodAndNew, numberedNodeRoles } from "../../harness/cluster/index.ts";
 import { MICROK8S_DRILL_DEFAULTS } from "../microk8s-runbook.ts";
 
 const CHOICES = {
@@ -33,7 +33,7 @@ export default allVariants(CHOICES).map((variant) => {
     fault: loseMachines({ targets: "followers" }),
     choices: CHOICES,
     variant,
-    preparation: keepsOldMachineFiles ? nodesByName : null,
+    preparation: keepsOldMachineFiles ? numberedNodeRoles : null,
     roles: goodAndNew,
     expected: keepsOldMachineFiles ? { kind: "passed" } : EXPECTED_FAILURE,
   });

@@ -1,6 +1,6 @@
 /** All VMs of an RKE cluster are deleted. One host is restored from backup, and the other hosts join it. */
 import { defineDrill, type Drill, type DrillDefinition } from "../../harness/drill/index.ts";
-import { backedUpAndNew, type RkeOptions } from "../../harness/cluster/index.ts";
+import { backedUpAndNewRoles, type RkeOptions } from "../../harness/cluster/index.ts";
 import { RANCHEROS_PREFIX, rkeHosts } from "../rke-hosts.ts";
 import { ALL_MACHINES_LOST } from "../shared.ts";
 
@@ -70,7 +70,7 @@ export default CASES.map(({ workloadKind, variant, ...fields }) =>
     choices: CHOICES,
     variant,
     ...ALL_MACHINES_LOST,
-    preparation: backedUpAndNew,
+    preparation: backedUpAndNewRoles,
     recoveryPoint: { kind: "backup", step: "save-folders", description: "one host's backup from before the fault" },
     objectives: { rto: "5m", rpo: "1m" },
     membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },

@@ -16,7 +16,7 @@ export interface PutOptions {
   /** Splits the run into this many time slices, which alternate between ledger on and ledger off. Default: 1. */
   readonly slices?: number;
   /** How many extra ledger entries to append, in bursts of 1,000. Default: none. */
-  readonly burstEntries?: number;
+  readonly extraEntryCount?: number;
 }
 
 export type PutReport = typeof report;
@@ -26,7 +26,7 @@ const {
   connections,
   durationMs,
   slices = 1,
-  burstEntries = 0,
+  extraEntryCount = 0,
 } = JSON.parse(process.argv[2] ?? "") as PutOptions;
 using ledger = openLedger(join(folder, `ledger-${process.pid}.ndjson`), HEADER);
 const report = { putsPerSlice: Array.from({ length: slices }, () => 0), appended: 0, appendMs: 0, elapsedMs: 0 };
@@ -47,9 +47,9 @@ async function sendPuts(connection: ReturnType<typeof connectToN1>, index: numbe
     const { outcome, revision, reason } = await store.put(key, value);
     if (outcome !== "acknowledged") throw new Error(`a put was not acknowledged: ${reason}`);
     const atMs = nowMs();
-    const slice = Math.min(slices - 1, Math.floor((atMs / durationMs) * slices));
-    report.putsPerSlice[slice] = (report.putsPerSlice[slice] ?? 0) + 1;
-    if (slice % 2 === 1) continue;
+    const sliceIndex = Math.min(slices - 1, Math.floor((atMs / durationMs) * slices));
+    report.putsPerSlice[sliceIndex] = (report.putsPerSlice[sliceIndex] ?? 0) + 1;
+    if (sliceIndex % 2 === 1) continue;
     const valueHash = hashValue(value);
     lastEntry = {
       ...commonFields,
@@ -68,7 +68,7 @@ async function sendPuts(connection: ReturnType<typeof connectToN1>, index: numbe
 }
 
 async function appendBursts(): Promise<void> {
-  while (report.appended < burstEntries && nowMs() < durationMs) {
+  while (report.appended < extraEntryCount && nowMs() < durationMs) {
     const fromMs = nowMs();
     for (let entry = 0; entry < 1000 && lastEntry !== undefined; entry++, report.appended++) ledger.record(lastEntry);
     report.appendMs += nowMs() - fromMs;

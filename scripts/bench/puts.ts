@@ -18,8 +18,8 @@ const K6_SCRIPT = fileURLToPath(new URL("../../fixtures/k6/puts.js", import.meta
 export async function benchAppend(folder: string, rounds: number): Promise<readonly string[]> {
   await using _etcd = await startEtcd(folder);
   const { cost: lostThroughputPercent, rate } = await measureRounds(rounds, async () => {
-    const { appended, appendMs } = await runWorkload({ folder, durationMs: 2000, burstEntries: 200_000 });
-    const { putsPerSlice } = await runWorkload({ folder, durationMs: 5000, slices: 20 });
+    const { appended, appendMs } = await runPutWorker({ folder, durationMs: 2000, extraEntryCount: 200_000 });
+    const { putsPerSlice } = await runPutWorker({ folder, durationMs: 5000, slices: 20 });
     // The first two slices are the warm-up.
     const puts = (parity: number): number => sum(putsPerSlice.filter((_, slice) => slice > 1 && slice % 2 === parity));
     return { rate: appended / (appendMs / 1000), cost: 100 * (1 - puts(0) / puts(1)) };
@@ -46,7 +46,7 @@ export async function benchK6(folder: string, rounds: number): Promise<readonly 
     GODEBUG: "http2client=0",
   };
   const { cpu: cpuRatio, rate } = await measureRounds(rounds, async () => {
-    const workloadReport = await runWorkload({ folder, durationMs: 5000 });
+    const workloadReport = await runPutWorker({ folder, durationMs: 5000 });
     const command = [k6?.path ?? "k6", "run", "--quiet", "--no-usage-report", K6_SCRIPT];
     const k6Report = await runTimed<{ acknowledged: number; others: number; elapsedMs: number }>(command, env);
     if (k6Report.others !== 0) throw new Error(`${k6Report.others} puts of k6 were not acknowledged`);
@@ -64,7 +64,7 @@ export async function benchK6(folder: string, rounds: number): Promise<readonly 
   ];
 }
 
-async function runWorkload(options: Omit<PutOptions, "connections">): Promise<PutReport & { cpuMs: number }> {
+async function runPutWorker(options: Omit<PutOptions, "connections">): Promise<PutReport & { cpuMs: number }> {
   return runTimed<PutReport>([process.execPath, WORKER_PATH, JSON.stringify({ ...options, connections: CONNECTIONS })]);
 }
 

@@ -19,21 +19,23 @@ export async function benchRecovery(outDir: string, rounds: number): Promise<rea
   const drillRounds: StepTimes[] = [];
   for (let round = 1; round <= rounds; round++) {
     bareRounds.push(withTimeBetweenSteps(await timeBareRecovery(join(outDir, `bare-${round}`))));
-    drillRounds.push(withTimeBetweenSteps(await timedDrill(outDir, round)));
+    drillRounds.push(withTimeBetweenSteps(await timeDrillSteps(outDir, round)));
     console.log(`round ${round}:`, { bare: bareRounds.at(-1), drill: drillRounds.at(-1) });
   }
   let [drillMs, bareMs] = [0, 0];
   for (const step of Object.keys({ ...drillRounds[0], ...bareRounds[0] })) {
     const durationsPerRunner = [drillRounds, bareRounds].map((samples) =>
-      samples.flatMap((times) => times[step] ?? []),
+      samples.flatMap((msByStep) => msByStep[step] ?? []),
     );
     const minMsWithElection = Math.min(...durationsPerRunner.flat()) + ELECTION_THRESHOLD_MS;
-    const withoutElection = durationsPerRunner.map((samples) => samples.filter((ms) => ms < minMsWithElection));
-    const withElection = durationsPerRunner.map((samples) => samples.filter((ms) => ms >= minMsWithElection));
+    const timesWithoutElection = durationsPerRunner.map((samples) => samples.filter((ms) => ms < minMsWithElection));
+    const timesWithElection = durationsPerRunner.map((samples) => samples.filter((ms) => ms >= minMsWithElection));
     const smallerSampleSize = (samplesPerRunner: number[][]): number =>
       Math.min(...samplesPerRunner.map(({ length }) => length));
     const [drillTimes = [], bareTimes = []] =
-      smallerSampleSize(withElection) > smallerSampleSize(withoutElection) ? withElection : withoutElection;
+      smallerSampleSize(timesWithElection) > smallerSampleSize(timesWithoutElection)
+        ? timesWithElection
+        : timesWithoutElection;
     drillMs += median(drillTimes);
     bareMs += median(bareTimes);
   }
@@ -47,10 +49,10 @@ function withTimeBetweenSteps({ total = NaN, ...steps }: StepTimes): StepTimes {
 }
 
 /** Runs the etcd-quorum-loss drill and returns the duration of each runbook step. Throws unless the drill passes. */
-async function timedDrill(outDir: string, seed: number): Promise<StepTimes> {
+async function timeDrillSteps(outDir: string, seed: number): Promise<StepTimes> {
   const args = ["harness/cli/drillbook.js", "run", "etcd-quorum-loss", `--seed=${seed}`, `--out=${outDir}`, "--json"];
   const { runbook, timeline } = parseResult((await execa(process.execPath, args)).stdout);
-  const times: StepTimes = { total: (timeline.runbookEndedAtMs ?? NaN) - (timeline.runbookStartedAtMs ?? NaN) };
-  for (const { id, startMs, endMs } of runbook?.steps ?? []) times[id] = (endMs ?? NaN) - (startMs ?? NaN);
-  return times;
+  const msByStep: StepTimes = { total: (timeline.runbookEndedAtMs ?? NaN) - (timeline.runbookStartedAtMs ?? NaN) };
+  for (const { id, startMs, endMs } of runbook?.steps ?? []) msByStep[id] = (endMs ?? NaN) - (startMs ?? NaN);
+  return msByStep;
 }

@@ -55,6 +55,6 @@ export async function ensureBaseImage(
   const archive = join(workDir, "base.tar");
   const excludeFlags = [...EXCLUDED_DOC_GLOBS, ...APT_CACHE_GLOBS].map((pattern) => `--exclude=${pattern}`);
   await runOrThrow("tar", "--create", "--file", archive, "--directory", rootfsDir, ...excludeFlags, ".");
-  const imported = await dockerCommand(engine, ["import", archive, image], { signal });
-  if (!imported.ok) throw new Error(`docker import failed: ${imported.error}`);
+  const importResult = await dockerCommand(engine, ["import", archive, image], { signal });
+  if (!importResult.ok) throw new Error(`docker import failed: ${importResult.error}`);
 }

@@ -202,9 +202,9 @@ async function preloadComponentImages({ docker, engine, tmpDir }: BuildContext):
       ...["--volume", `${join(tmpDir, IMAGE_ARCHIVE_NAME)}:/${IMAGE_ARCHIVE_NAME}:ro`, BARE_NODE_IMAGE, "containerd"],
     );
     for (const untilMs = performance.now() + CONTAINERD_START_TIMEOUT_MS; ; await delay(500)) {
-      const answer = await dockerCommand(engine, ["exec", name, "ctr", "version"]);
-      if (answer.ok) break;
-      if (performance.now() > untilMs) throw new Error(`containerd: ${answer.error}`);
+      const versionResult = await dockerCommand(engine, ["exec", name, "ctr", "version"]);
+      if (versionResult.ok) break;
+      if (performance.now() > untilMs) throw new Error(`containerd: ${versionResult.error}`);
     }
     const importFlags = ["--all-platforms", "--no-unpack", "--digests"];
     await docker(

@@ -36,8 +36,8 @@ const ACCEPT_BRIDGED_RULE = [
  * @throws if the bridge name or its addresses are in use, or a command fails.
  */
 export async function setUpNetwork(run: CommandRunner): Promise<void> {
-  const routes = await run("ip", "-4", "route", "show", "root", BRIDGE_RANGE);
-  const conflicts = routes.stdout.split("\n").filter((line) => line.trim() !== "");
+  const ipRouteResult = await run("ip", "-4", "route", "show", "root", BRIDGE_RANGE);
+  const conflicts = ipRouteResult.stdout.split("\n").filter((line) => line.trim() !== "");
   if (conflicts.length > 0 || (await hasBridge(run, DEFAULT_BRIDGE))) {
     throw new Error(
       `The interface ${DEFAULT_BRIDGE} or addresses of ${BRIDGE_RANGE} are taken: ${conflicts.join("; ") || DEFAULT_BRIDGE}. ` +
@@ -55,8 +55,8 @@ export async function setUpNetwork(run: CommandRunner): Promise<void> {
   for (const iptables of iptablesVariants()) {
     const policy = await run(iptables, "-w", "-S", "FORWARD");
     if (!/^-P FORWARD (DROP|REJECT)/m.test(policy.stdout)) continue;
-    const added = await run(iptables, "-w", "-I", "FORWARD", ...ACCEPT_BRIDGED_RULE);
-    if (!added.ok) throw new Error(`${iptables} refuses a rule: ${added.error}`);
+    const insertResult = await run(iptables, "-w", "-I", "FORWARD", ...ACCEPT_BRIDGED_RULE);
+    if (!insertResult.ok) throw new Error(`${iptables} refuses a rule: ${insertResult.error}`);
   }
 }
 
@@ -97,7 +97,7 @@ async function hasBridge(run: CommandRunner, name: string): Promise<boolean> {
 
 /** The iptables commands to run. Includes iptables-legacy only if it is in use, since it would load a kernel module. */
 function iptablesVariants(): readonly string[] {
-  const legacyTables = "/proc/net/ip_tables_names";
-  const hasLegacy = existsSync(legacyTables) && readFileSync(legacyTables, "utf8").split("\n").includes("filter");
-  return ["iptables-nft", ...(hasLegacy ? ["iptables-legacy"] : [])];
+  const tableListPath = "/proc/net/ip_tables_names";
+  const usesLegacy = existsSync(tableListPath) && readFileSync(tableListPath, "utf8").split("\n").includes("filter");
+  return ["iptables-nft", ...(usesLegacy ? ["iptables-legacy"] : [])];
 }

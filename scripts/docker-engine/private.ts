@@ -31,11 +31,11 @@ const POLL_MS = 200;
 const SHIM_FOLDER = "/run/containerd";
 
 /** Contains the Docker engine's socket, state and log. */
-const runFolder = join(PRIVATE_DOCKER_HOST.replace("unix://", ""), "..");
+const runtimeFolder = join(PRIVATE_DOCKER_HOST.replace("unix://", ""), "..");
 /** This file identifies the process that is starting the engine. It is removed once the engine is up. */
-const starterPidFile = join(runFolder, "starter.json");
-const stateFile = join(runFolder, "state.json");
-const logFile = join(runFolder, "dockerd.log");
+const starterPidFile = join(runtimeFolder, "starter.json");
+const stateFile = join(runtimeFolder, "state.json");
+const logFile = join(runtimeFolder, "dockerd.log");
 
 /** What state.json records about the started dockerd: its process and its data root. */
 interface EngineState extends ProcessIdentity {
@@ -54,7 +54,7 @@ export function engineStatus(): EngineStatus {
     return { kind: "starting" };
   const pids = enginePids(KERNEL_FOLDERS);
   if (state !== undefined && isAlive(state) && pids.includes(state.pid)) return { kind: "running", state };
-  return existsSync(runFolder) || pids.length > 0 ? { kind: "crashed", state } : { kind: "stopped" };
+  return existsSync(runtimeFolder) || pids.length > 0 ? { kind: "crashed", state } : { kind: "stopped" };
 }
 
 /** Starts Drillbook's own Docker engine, which must be fully stopped. Cleans up and throws on failure or abort. */
@@ -64,7 +64,7 @@ export async function startPrivateEngine(options: {
 }): Promise<DockerEngine> {
   await fetchPrograms(localHost(), options);
   mkdirSync(defaultDataRoot(), { recursive: true });
-  mkdirSync(runFolder, { mode: 0o700 });
+  mkdirSync(runtimeFolder, { mode: 0o700 });
   writeFileSync(starterPidFile, JSON.stringify(identityOf(process.pid)));
   try {
     await setUpNetwork(commandRunner());
@@ -81,7 +81,7 @@ export async function startPrivateEngine(options: {
 
 async function launchDockerd(signal: AbortSignal): Promise<DockerEngine> {
   const dataFolder = defaultDataRoot();
-  const settingsFile = join(runFolder, "daemon.json");
+  const settingsFile = join(runtimeFolder, "daemon.json");
   writeFileSync(settingsFile, JSON.stringify(daemonSettings(dataFolder), null, 2));
   mkdirSync(SHIM_FOLDER, { recursive: true });
   const logDescriptor = openSync(logFile, "a");
@@ -118,8 +118,8 @@ async function launchDockerd(signal: AbortSignal): Promise<DockerEngine> {
 function daemonSettings(dataFolder: string): object {
   return {
     "data-root": dataFolder,
-    "exec-root": join(runFolder, "exec"),
-    pidfile: join(runFolder, "docker.pid"),
+    "exec-root": join(runtimeFolder, "exec"),
+    pidfile: join(runtimeFolder, "docker.pid"),
     hosts: [PRIVATE_DOCKER_HOST],
     bridge: DEFAULT_BRIDGE,
     "default-address-pools": [ADDRESS_POOL],
@@ -159,14 +159,14 @@ export async function stopPrivateEngine(): Promise<void> {
     ...remainingBridges,
     ...mounts
       .map((line) => line.split(" ")[1] ?? "")
-      .filter((mountPoint) => mountPoint.startsWith(`${dataFolder}/`) || mountPoint.startsWith(`${runFolder}/`)),
+      .filter((mountPoint) => mountPoint.startsWith(`${dataFolder}/`) || mountPoint.startsWith(`${runtimeFolder}/`)),
   ];
   if (leftovers.length > 0) {
     throw new Error(`The private engine left behind: ${leftovers.join(", ")}. Run stop again.`);
   }
   // Delete Docker's network database, or the next start would recreate the old bridges.
   rmSync(join(dataFolder, "network"), { recursive: true, force: true });
-  rmSync(runFolder, { recursive: true, force: true });
+  rmSync(runtimeFolder, { recursive: true, force: true });
   // Fails harmlessly if another containerd uses the folder.
   tryOr(() => rmdirSync(SHIM_FOLDER), undefined);
 }

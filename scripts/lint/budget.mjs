@@ -3,8 +3,8 @@ import { globSync, readFileSync } from "node:fs";
 import process from "node:process";
 
 const BUDGET = [
-  { folders: ["harness"], lines: 38_000, files: 300 },
-  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 49_500, files: 470 },
+  { folders: ["harness"], lines: 37_800, files: 300 },
+  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 49_560, files: 465 },
 ];
 
 for (const { files: maxFiles, folders, lines: maxLines } of BUDGET) {
@@ -14,6 +14,6 @@ for (const { files: maxFiles, folders, lines: maxLines } of BUDGET) {
   const lines = files.reduce((sum, file) => sum + readFileSync(file, "utf8").split("\n").length - 1, 0);
   const isOverBudget = lines > maxLines || files.length > maxFiles;
   if (isOverBudget) process.exitCode = 1;
-  const size = `${lines} of ${maxLines} lines, ${files.length} of ${maxFiles} files`;
-  process.stdout.write(`${folders.join(", ")}: ${size}${isOverBudget ? ": OVER BUDGET, delete something" : ""}\n`);
+  const usageText = `${lines} of ${maxLines} lines, ${files.length} of ${maxFiles} files`;
+  process.stdout.write(`${folders.join(", ")}: ${usageText}${isOverBudget ? ": OVER BUDGET, delete something" : ""}\n`);
 }

@@ -1,6 +1,6 @@
 /** Formats the results of repeated runs of all drills as a table for docs/track-record.md. */
 import { z } from "zod";
-import { folderOf } from "../../harness/cli/catalogue.ts";
+import { scenarioOf } from "../../harness/cli/catalogue.ts";
 
 /** How `npm run campaign:catalogue` runs each drill: normally, with `--controls`, or with an empty runbook. */
 export const RUN_KINDS = ["drill", "controls", "empty runbook"] as const;
@@ -29,7 +29,7 @@ export function parseRow(line: string): CatalogueRow {
 
 /** One row per scenario: how many runs met expectations, the cases covered, and any unexpected results. */
 export function catalogueTable(rows: readonly CatalogueRow[]): string {
-  const runsByScenario = Map.groupBy(rows, ({ drillId }) => folderOf(drillId));
+  const runsByScenario = Map.groupBy(rows, ({ drillId }) => scenarioOf(drillId));
   return [
     "| drill | as expected | with its controls | empty runbook found out | cases | recovery time (high end) | not so |",
     "|---|---|---|---|---|---|---|",
@@ -38,13 +38,13 @@ export function catalogueTable(rows: readonly CatalogueRow[]): string {
 }
 
 function tableRow(scenario: string, rows: readonly CatalogueRow[]): string {
-  const unexpected = rows.filter(({ asExpected }) => !asExpected);
+  const unexpectedRuns = rows.filter(({ asExpected }) => !asExpected);
   const cells = [
     `\`${scenario}\``,
     ...RUN_KINDS.map((runKind) => asExpectedText(rows.filter((row) => row.runKind === runKind))),
     String(new Set(rows.map(({ drillId }) => drillId)).size),
     timeRangeText(rows.filter((row) => row.asExpected).flatMap((row) => row.recoveryHighMs ?? [])),
-    unexpected.map(unexpectedRunText).join("; "),
+    unexpectedRuns.map(unexpectedRunText).join("; "),
   ];
   return `| ${cells.join(" | ")} |`;
 }

@@ -91,16 +91,16 @@ async function provisionDeckhouse(
   await writeFile(d8Path, D8_SCRIPT, { mode: 0o755 });
   const workstationPrograms = { d8: d8Path, kubectl: programs["kubectl"] ?? "" };
   const workstation = await substrate.createWorkstation({ name: "workstation", programs: workstationPrograms });
-  await cluster.logIn(workstation);
+  await cluster.grantAdminAccess(workstation);
   for (const { rootDir } of cluster.nodes)
     for (const name of ["d8", ...NODE_PROGRAMS])
       await copyFile(programs[name] ?? d8Path, join(rootDir, "usr/local/bin", name));
   if (privateRegistry) await startRegistry(cluster, engine, run);
 
-  using watchers = new DisposableStack();
+  using processWatchers = new DisposableStack();
   const { harnessAddress } = cluster.network;
   const machines = cluster.nodes.map((node) =>
-    watchers.use(controlPlane(node, { engine, harnessAddress, recorder, run })),
+    processWatchers.use(controlPlane(node, { engine, harnessAddress, recorder, run })),
   );
   const nodes = machines.map((machine): ClusterNode => {
     const clientUrl = `https://${machine.address}:2379`;
@@ -143,7 +143,7 @@ async function provisionDeckhouse(
     admin: { certificate: pemField("client-certificate-data"), key: pemField("client-key-data") },
     run,
   });
-  const runningWatchers = watchers.move();
+  const runningWatchers = processWatchers.move();
   return {
     ...kubernetesCluster,
     restart: async (name) => restartStaticPod(nodeNamed(nodes, name), run),

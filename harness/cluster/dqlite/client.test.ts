@@ -4,28 +4,28 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Worker } from "node:worker_threads";
 import { expect, test } from "vitest";
-import { dqliteClient, OUTCOME_TABLE, readAttempt, failureOf, writeAttempt, writeLock } from "./client.ts";
+import { dqliteClient, OUTCOME_TABLE, readResult, failureOf, writeResult, writeLock } from "./client.ts";
 import { isFatalLogLine } from "./dqlite-cluster.ts";
 import type { HttpExchange } from "./http.ts";
 
 const whole = (text: string, status = 200): HttpExchange => ({ kind: "whole", status, text });
 
 test("a write is acknowledged by one word alone", () => {
-  expect(writeAttempt(whole("done\n"))).toMatchObject({ outcome: "acknowledged", revision: null });
+  expect(writeResult(whole("done\n"))).toMatchObject({ outcome: "acknowledged", revision: null });
   for (const other of ["done", "", "value\n", "Error: database is locked\n", "done\ndone\n"])
-    expect(writeAttempt(whole(other)).outcome, other).toBe("unknown");
-  expect(writeAttempt(whole("done\n", 500)).outcome).toBe("unknown");
+    expect(writeResult(whole(other)).outcome, other).toBe("unknown");
+  expect(writeResult(whole("done\n", 500)).outcome).toBe("unknown");
 });
 
 test("a read finds a value, or that there is none, or nothing", () => {
-  expect(readAttempt(whole("v 1\n"))).toMatchObject({ outcome: "acknowledged", value: "v 1" });
-  expect(readAttempt(whole("\n"))).toMatchObject({ outcome: "acknowledged", value: "" });
-  expect(readAttempt(whole("Error: sql: no rows in result set\n"))).toMatchObject({
+  expect(readResult(whole("v 1\n"))).toMatchObject({ outcome: "acknowledged", value: "v 1" });
+  expect(readResult(whole("\n"))).toMatchObject({ outcome: "acknowledged", value: "" });
+  expect(readResult(whole("Error: sql: no rows in result set\n"))).toMatchObject({
     outcome: "acknowledged",
     value: null,
   });
   for (const other of ["Error: no available dqlite leader server found\n", "v 1", "404 page not found"])
-    expect(readAttempt(whole(other)).outcome, other).toBe("unknown");
+    expect(readResult(whole(other)).outcome, other).toBe("unknown");
 });
 
 test.each([
@@ -44,7 +44,7 @@ test("only what was never sent is refused", () => {
   const refused = OUTCOME_TABLE.filter(({ outcome }) => outcome === "refused").map(({ reason }) => reason);
   expect(refused).toEqual(["connection-refused", "unreachable", "connect-failed", "handshake-failed"]);
   const nobody = { kind: "failure", stage: "connecting", code: "ECONNREFUSED" } as const;
-  expect(writeAttempt(nobody)).toMatchObject({ outcome: "refused", reason: "connection-refused" });
+  expect(writeResult(nobody)).toMatchObject({ outcome: "refused", reason: "connection-refused" });
 });
 
 test("keys are told apart whatever is in them, and each attempt is one request", async () => {

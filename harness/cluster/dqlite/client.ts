@@ -35,9 +35,9 @@ export function dqliteClient({ clientUrl, readLocal, timeoutMs, lock }: DqliteCl
       const remainingMs = Math.max(1, timeoutMs - (lockGuard?.waitedMs ?? 0));
       const reply = await http.exchange(urlPathOf(key), remainingMs, value);
       isUnresponsive = reply.kind !== "whole";
-      return writeAttempt(reply);
+      return writeResult(reply);
     },
-    get: async (key) => readAttempt(await http.exchange(urlPathOf(key), timeoutMs)),
+    get: async (key) => readResult(await http.exchange(urlPathOf(key), timeoutMs)),
     getLocal: readLocal,
     delete: async () => throwUnsupported("deletes"),
     transact: async () => throwUnsupported("transactions"),
@@ -49,14 +49,14 @@ function urlPathOf(key: string): string {
   return `/${key.split("/").map(encodeURIComponent).join("/")}`;
 }
 
-export function writeAttempt(reply: HttpExchange): Attempt {
+export function writeResult(reply: HttpExchange): Attempt {
   return reply.kind === "whole" && reply.status === 200 && reply.text === "done\n"
     ? acknowledged(null)
     : notAcknowledged(failureOf(reply));
 }
 
 /** Interprets the reply to a read. An `Error: ` prefix marks a failure; no workload value starts with that. */
-export function readAttempt(reply: HttpExchange): Attempt {
+export function readResult(reply: HttpExchange): Attempt {
   if (reply.kind !== "whole" || reply.status !== 200 || !reply.text.endsWith("\n"))
     return notAcknowledged(failureOf(reply));
   if (reply.text === NO_SUCH_KEY_REPLY) return acknowledged(null);

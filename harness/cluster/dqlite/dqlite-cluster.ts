@@ -10,7 +10,7 @@ import { openInspectorThread } from "./inspector-thread.ts";
 import {
   LEADER_REQUEST,
   MEMBERS_REQUEST,
-  callNode,
+  sendRequests,
   parseLeader,
   parseMembers,
   classifyWireFailure,
@@ -64,7 +64,7 @@ function peerAddress({ peerUrl }: Peer): { readonly host: string; readonly port:
 
 /** Reads a member's status over the wire protocol; the `dqlite` shell would ask the leader instead. Never throws. */
 export async function fetchStatus(node: Peer, timeoutMs: number): Promise<MemberStatus> {
-  return parseStatus(await callNode(peerAddress(node), [LEADER_REQUEST, MEMBERS_REQUEST], timeoutMs), node);
+  return parseStatus(await sendRequests(peerAddress(node), [LEADER_REQUEST, MEMBERS_REQUEST], timeoutMs), node);
 }
 
 export function parseStatus(reply: WireReply, node: Peer): MemberStatus {
@@ -89,8 +89,8 @@ function toListedMember({ address, id, role }: WireMember): ListedMember {
 }
 
 /** Matches fatal log lines: Go panics, fatal signals, failed C assertions, and the CLI's error message. */
-const FATAL = [/^(panic|fatal error): /, /^SIG(ABRT|SEGV|BUS|ILL|FPE): /, /: Assertion `.*' failed\.$/, /^Error: /];
+const FATAL_LOG = [/^(panic|fatal error): /, /^SIG(ABRT|SEGV|BUS|ILL|FPE): /, /: Assertion `.*' failed\.$/, /^Error: /];
 
 export function isFatalLogLine(line: string): boolean {
-  return FATAL.some((pattern) => pattern.test(line));
+  return FATAL_LOG.some((pattern) => pattern.test(line));
 }

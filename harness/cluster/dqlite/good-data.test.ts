@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { MemberStatus, StoredLog } from "../../ledger/index.ts";
 import { unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
-import { goodAndBehind, type SourceStrategy } from "./roles.ts";
+import { goodAndBehind, type CopySourceStrategy } from "./roles.ts";
 
 /** A node that is down, with a store that ends there; `named` is the highest number in its names. */
 function down(
@@ -22,7 +22,7 @@ function down(
   return { ...unreachableStatus(node), stored };
 }
 
-const roles = (by: SourceStrategy, statuses: readonly MemberStatus[]): Readonly<Record<string, string | null>> =>
+const roles = (by: CopySourceStrategy, statuses: readonly MemberStatus[]): Readonly<Record<string, string | null>> =>
   Object.fromEntries(goodAndBehind(by)(statuses).map(({ role, node }) => [role, node]));
 
 test("by the log the longest of the highest term is good, whatever the names say", () => {

@@ -13,7 +13,7 @@ import { memberAddressOf, toClusterNode, dqlite, DQLITE_SERVICE, snapUnit, type 
 /** The systemd service that runs kube-apiserver. In real MicroK8s, it also runs the kubelet and the controllers. */
 const API_SERVICE = "snap.microk8s.daemon-kubelite";
 const API_PORT = 16443;
-const CERTS = "/var/snap/microk8s/current/certs";
+const PKI_DIR = "/var/snap/microk8s/current/certs";
 const KUBECONFIG = "/var/snap/microk8s/current/credentials/client.config";
 
 /** The timeout for a dqlite member's first start, which takes a second on an idle host. */
@@ -94,15 +94,15 @@ async function makeCredentials(runId: string, nodes: readonly ClusterNode[]) {
   const server = await ca.issue({ name: "kube-apiserver", addresses, usages: ["server"] });
   const admin = await ca.issue({ name: "admin", organization: "system:masters", usages: ["client"] });
   const keyPairFiles = (name: string, { certificate, key }: KeyPair) => ({
-    [`${CERTS}/${name}.crt`]: certificate,
-    [`${CERTS}/${name}.key`]: key,
+    [`${PKI_DIR}/${name}.crt`]: certificate,
+    [`${PKI_DIR}/${name}.key`]: key,
   });
-  const paths = { authority: `${CERTS}/ca.crt`, certificate: `${CERTS}/client.crt`, key: `${CERTS}/client.key` };
+  const paths = { authority: `${PKI_DIR}/ca.crt`, certificate: `${PKI_DIR}/client.crt`, key: `${PKI_DIR}/client.key` };
   const files = {
     ...keyPairFiles("ca", ca),
     ...keyPairFiles("server", server),
     ...keyPairFiles("client", admin),
-    [`${CERTS}/serviceaccount.key`]: toSec1((await ca.issue({ name: "service-accounts", usages: ["client"] })).key),
+    [`${PKI_DIR}/serviceaccount.key`]: toSec1((await ca.issue({ name: "service-accounts", usages: ["client"] })).key),
     [KUBECONFIG]: kubeconfig("admin", paths, `https://127.0.0.1:${API_PORT}`),
   };
   return { admin, authority: ca.certificate, files };
@@ -117,23 +117,23 @@ async function installServices(node: ClusterNode, joinTarget: ClusterNode | unde
   const joinFlag = joinTarget === undefined ? "" : ` --join=${memberAddressOf(joinTarget.machine).db}`;
   const member = `kine-dqlite --storage-dir=/${dataDir} --db=${db}${joinFlag}`;
   await machine.writeFile(configuration, snapUnit(DQLITE_SERVICE, member));
-  const apiServer = [
+  const apiServerArgv = [
     "kube-apiserver",
     `--advertise-address=${machine.address}`,
     `--secure-port=${API_PORT}`,
     `--etcd-servers=unix:///${kineSocketPath(node)}`,
-    `--client-ca-file=${CERTS}/ca.crt`,
-    `--tls-cert-file=${CERTS}/server.crt`,
-    `--tls-private-key-file=${CERTS}/server.key`,
+    `--client-ca-file=${PKI_DIR}/ca.crt`,
+    `--tls-cert-file=${PKI_DIR}/server.crt`,
+    `--tls-private-key-file=${PKI_DIR}/server.key`,
     "--service-account-issuer=https://kubernetes.default.svc",
-    `--service-account-key-file=${CERTS}/serviceaccount.key`,
-    `--service-account-signing-key-file=${CERTS}/serviceaccount.key`,
+    `--service-account-key-file=${PKI_DIR}/serviceaccount.key`,
+    `--service-account-signing-key-file=${PKI_DIR}/serviceaccount.key`,
     "--service-cluster-ip-range=10.152.183.0/24",
     // Without this flag, the drill's open watches delay every shutdown by a minute.
     "--shutdown-watch-termination-grace-period=1s",
   ];
   // Restart on failure: an API server exits if dqlite has no quorum yet, as on the first node to be started again.
-  const unit = snapUnit(API_SERVICE, apiServer.join(" "), "on-failure");
+  const unit = snapUnit(API_SERVICE, apiServerArgv.join(" "), "on-failure");
   await machine.writeFile(`etc/systemd/system/${API_SERVICE}.service`, unit);
 }
 

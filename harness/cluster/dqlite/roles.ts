@@ -6,7 +6,7 @@ import type { RoleBinder } from "../cluster.ts";
  * How a person following the runbook picks the node to copy from. `names`: by the highest number in a file name, then
  * by mtime. `log`: by the last Raft term and index among undamaged folders. `mistaken`: picks the shortest log.
  */
-export type SourceStrategy = "names" | "log" | "mistaken";
+export type CopySourceStrategy = "names" | "log" | "mistaken";
 
 interface RankedNode {
   readonly status: MemberStatus;
@@ -15,7 +15,7 @@ interface RankedNode {
 }
 
 /** Names nodes for the runbook: `good` (to copy data from), `behind` (the most outdated), `other`. Ties go by name. */
-export function goodAndBehind(strategy: SourceStrategy): RoleBinder {
+export function goodAndBehind(strategy: CopySourceStrategy): RoleBinder {
   return (statuses) => {
     const ranking = statuses
       .map((status): RankedNode => ({ status, ...rankOf(status, strategy) }))
@@ -24,7 +24,7 @@ export function goodAndBehind(strategy: SourceStrategy): RoleBinder {
     const goodNode = strategy === "mistaken" ? nodesWithData.at(-1) : nodesWithData[0];
     const otherNodes = ranking.filter((entry) => entry !== goodNode);
     const nodeSummary = ranking.map(({ summary, status }) => `${status.node} ${summary}`).join(", ");
-    const middleNodes = otherNodes.slice(0, -1);
+    const remainingNodes = otherNodes.slice(0, -1);
     return [
       {
         role: "good",
@@ -32,7 +32,7 @@ export function goodAndBehind(strategy: SourceStrategy): RoleBinder {
         reason: goodNode ? REASON_BY_STRATEGY[strategy] : "no node has a store",
       },
       { role: "behind", node: otherNodes.at(-1)?.status.node ?? null, reason: "the shortest log among the others" },
-      ...middleNodes.map(({ status }, index) => ({
+      ...remainingNodes.map(({ status }, index) => ({
         role: index === 0 ? "other" : `other-${index + 1}`,
         node: status.node,
         reason: "the remaining node",
@@ -41,13 +41,13 @@ export function goodAndBehind(strategy: SourceStrategy): RoleBinder {
   };
 }
 
-const REASON_BY_STRATEGY: Readonly<Record<SourceStrategy, string>> = {
+const REASON_BY_STRATEGY: Readonly<Record<CopySourceStrategy, string>> = {
   names: "the highest number in a file's name",
   log: "the highest term and index among undamaged stores",
   mistaken: "chosen by mistake, with the shortest log",
 };
 
-function rankOf({ stored }: MemberStatus, strategy: SourceStrategy): Omit<RankedNode, "status"> {
+function rankOf({ stored }: MemberStatus, strategy: CopySourceStrategy): Omit<RankedNode, "status"> {
   if (stored === null) return { rank: [-1n], summary: "has no store" };
   const { flaws, lastIndex, lastTerm, fileNameIndex, writtenAtUnixMs } = stored;
   if (strategy === "names") {
@@ -95,7 +95,7 @@ const ROLE_RENAMES: Readonly<Record<string, string>> = { behind: "failed", good:
  * Assigns `failed` to the member with the shortest log and `healthy` to the one with the longest. Even healthy members'
  * logs differ slightly in length, so the runbook must confirm that the `failed` member has really failed.
  */
-export const laggingAndHealthy: RoleBinder = (statuses) =>
+export const laggingAndHealthyRoles: RoleBinder = (statuses) =>
   goodAndBehind("log")(statuses).flatMap(({ reason, node, role }) => {
     const newRole = ROLE_RENAMES[role];
     return newRole === undefined ? [] : [{ role: newRole, node, reason }];

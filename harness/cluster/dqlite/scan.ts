@@ -10,7 +10,7 @@ import { MARKER_MISSING, type StoredKey } from "../../ledger/index.ts";
 import type { Attempt, ScanResult, ScanOptions } from "../cluster.ts";
 import { hashValue, incompleteScan, PAGE_KEYS } from "../members.ts";
 import { acknowledged, notAcknowledged, type Failure } from "../outcomes.ts";
-import { dumpRequest, callNode, parseDump, classifyWireFailure } from "./wire.ts";
+import { dumpRequest, sendRequests, parseDump, classifyWireFailure } from "./wire.ts";
 
 export interface DumpTarget {
   readonly host: string;
@@ -61,7 +61,7 @@ interface DumpedTable {
 }
 
 async function dumpTable(target: DumpTarget, timeoutMs: number): Promise<DumpedTable | Failure> {
-  const reply = await callNode(target, [dumpRequest(DATABASE_NAME)], timeoutMs);
+  const reply = await sendRequests(target, [dumpRequest(DATABASE_NAME)], timeoutMs);
   if (reply.kind !== "answers") return classifyWireFailure(reply);
   await mkdir(target.folder, { recursive: true });
   const folder = await mkdtemp(join(target.folder, "dump-"));

@@ -7,7 +7,7 @@ import {
   LEADER_REQUEST,
   MEMBERS_REQUEST,
   dumpRequest,
-  callNode,
+  sendRequests,
   parseDump,
   parseLeader,
   parseMembers,
@@ -23,31 +23,31 @@ describe("a node", () => {
       { 0: DQLITE_REPLIES.leader("1", "127.0.0.1:9001"), 16: members },
       { chunkBytes: 3 },
     );
-    const reply = await callNode(node, [LEADER_REQUEST, MEMBERS_REQUEST], 5000);
+    const reply = await sendRequests(node, [LEADER_REQUEST, MEMBERS_REQUEST], 5000);
     const bodies = reply.kind === "answers" ? reply.bodies : [];
     expect(bodies.map((body, index) => (index === 0 ? parseLeader(body) : parseMembers(body)))).toEqual([
       { id: "1" },
       [{ id: "1", address: "127.0.0.1:9001", role: "voter" }],
     ]);
-    expect(node.connections()).toBe(1);
+    expect(node.connectionCount()).toBe(1);
   });
 
   test("that says what went wrong is quoted", async () => {
     await using node = await fakeDqliteNode({ 15: DQLITE_REPLIES.failure(5n, "failed to dump database") });
-    const reply = await callNode(node, [dumpRequest("demo")], 5000);
+    const reply = await sendRequests(node, [dumpRequest("demo")], 5000);
     expect(reply).toEqual({ kind: "error", message: "failed to dump database" });
   });
 
   test("that says nothing is given up at the deadline", async () => {
     await using node = await fakeDqliteNode({});
-    expect(await callNode(node, [LEADER_REQUEST], 50)).toEqual({ kind: "deadline" });
+    expect(await sendRequests(node, [LEADER_REQUEST], 50)).toEqual({ kind: "deadline" });
   });
 
   test("that closes the connection, and one that nobody is at", async () => {
     const node = await fakeDqliteNode({}, { closesAtOnce: true });
-    expect(await callNode(node, [LEADER_REQUEST], 5000)).toMatchObject({ kind: "failure", stage: "sent" });
+    expect(await sendRequests(node, [LEADER_REQUEST], 5000)).toMatchObject({ kind: "failure", stage: "sent" });
     await node[Symbol.asyncDispose]();
-    expect(await callNode(node, [LEADER_REQUEST], 5000)).toEqual({
+    expect(await sendRequests(node, [LEADER_REQUEST], 5000)).toEqual({
       kind: "failure",
       stage: "connecting",
       code: "ECONNREFUSED",

@@ -61,7 +61,7 @@ const HEADER_BYTES = 8;
 const FAILURE_RESPONSE_TYPE = 0;
 
 /** Sends the requests in order over one new connection, with a shared deadline. Never throws or retries. */
-export async function callNode(
+export async function sendRequests(
   { host, port }: { readonly host: string; readonly port: number },
   requests: readonly WireMessage[],
   timeoutMs: number,

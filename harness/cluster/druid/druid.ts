@@ -11,9 +11,10 @@ import { recorderOfSecondCluster } from "../../ledger/index.ts";
 import { runDocker } from "../../machine/index.ts";
 import type { Cluster, ProvisionOptions, System } from "../cluster.ts";
 import {
-  createHost,
+  createKindHost,
   ETCD_IMAGE,
   hostedEtcd,
+  LOW_RATE_SETTINGS,
   startApiServers,
   startEtcd,
   tlsSecret,
@@ -23,9 +24,9 @@ import {
 
 /** etcd-druid's runbook needs the default namespace, because some of its commands name none. */
 const NAMESPACE = "default";
-const ETCD_MAIN = { name: "etcd-main", memberNames: ["etcd-main-0", "etcd-main-1", "etcd-main-2"] };
+const MAIN_ETCD = { name: "etcd-main", memberNames: ["etcd-main-0", "etcd-main-1", "etcd-main-2"] };
 /** The etcd cluster for Kubernetes events. One member saves CPU, and is enough to show whether a runbook harms it. */
-const ETCD_EVENTS = { name: "etcd-events", memberNames: ["etcd-events-0"] };
+const EVENTS_ETCD = { name: "etcd-events", memberNames: ["etcd-events-0"] };
 
 const IMAGE = "drillbook/druid:latest";
 const IMAGE_PROGRAMS = ["etcd", "etcdctl", "etcdutl", "etcd-druid", "druid-stand-in"];
@@ -36,52 +37,43 @@ const BACKUP_BUCKET_DIR = "etc/gardener/local-backupbuckets/backups";
 
 /** The etcd-druid operator on kind, with two etcd clusters: etcd-main (three members) and etcd-events (one). */
 export function druid({ workloadKind }: HostedEtcdOptions): System {
-  const system = hostedEtcd(workloadKind, ETCD_MAIN.memberNames);
+  const system = hostedEtcd(workloadKind, MAIN_ETCD.memberNames);
   return {
     ...system,
     id: "druid",
     programs: [...system.programs, ...IMAGE_PROGRAMS],
-    secondCluster: ETCD_EVENTS,
+    secondCluster: EVENTS_ETCD,
     // A recovery under etcd-druid takes minutes, so the drill can afford lower rates and longer timeouts.
-    settings: {
-      ...system.settings,
-      writesPerSecond: 20,
-      readsPerSecond: 5,
-      serviceProbePeriodMs: 500,
-      clusterProbePeriodMs: 1000,
-      operationTimeoutMs: 3000,
-      serviceProbeTimeoutMs: 3000,
-      clusterProbeTimeoutMs: 3000,
-    },
+    settings: { ...system.settings, ...LOW_RATE_SETTINGS },
     provision: async (options) => provision(workloadKind, options),
   };
 }
 
 async function provision(workloadKind: HostedEtcdOptions["workloadKind"], options: ProvisionOptions): Promise<Cluster> {
-  const host = await createHost(options, NAMESPACE);
+  const host = await createKindHost(options, NAMESPACE);
   await loadImage(host, options.programs);
   mkdirSync(join(host.cluster.rootDir, BACKUP_BUCKET_DIR), { recursive: true });
   await installChart(host, join(dirname(options.programs["etcd-druid"] ?? ""), "assets"));
   // Create the `Etcd` resources before etcd-druid starts: once running, it sometimes never reconciled a new one.
-  await Promise.all([createEtcd(host, ETCD_MAIN), createEtcd(host, ETCD_EVENTS)]);
+  await Promise.all([createEtcd(host, MAIN_ETCD), createEtcd(host, EVENTS_ETCD)]);
   const [SHELL_REPOSITORY = "", SHELL_TAG = ""] = ETCD_IMAGE.split(":");
   const [store, secondCluster] = await Promise.all([
-    awaitMembers(host, ETCD_MAIN),
-    awaitMembers({ ...host, recorder: recorderOfSecondCluster(host.recorder, ETCD_EVENTS.name) }, ETCD_EVENTS),
+    awaitMembers(host, MAIN_ETCD),
+    awaitMembers({ ...host, recorder: recorderOfSecondCluster(host.recorder, EVENTS_ETCD.name) }, EVENTS_ETCD),
     host.applyFile(new URL("operator.yaml", MANIFESTS_DIR), { IMAGE, SHELL_REPOSITORY, SHELL_TAG }),
   ]);
-  const main =
+  const mainCluster =
     workloadKind === "keys"
       ? store
       : await (
-          await startApiServers(host, store, `${ETCD_MAIN.name}-client`, store.nodes.length)
+          await startApiServers(host, store, `${MAIN_ETCD.name}-client`, store.nodes.length)
         )();
   return {
-    ...main,
+    ...mainCluster,
     secondCluster,
     [Symbol.asyncDispose]: async () => {
       await secondCluster[Symbol.asyncDispose]();
-      await main[Symbol.asyncDispose]();
+      await mainCluster[Symbol.asyncDispose]();
     },
   };
 }
@@ -111,8 +103,8 @@ async function loadImage({ cluster, run }: Host, programs: ProvisionOptions["pro
 
 /** Installs the CRDs, permissions and webhook rules from etcd-druid's Helm chart, without running Helm. */
 async function installChart(host: Host, chart: string): Promise<void> {
-  const templates = "{charts/crds/templates/*,templates/{clusterrole,rolebinding,serviceaccount,validating-*}}.yaml";
-  const manifests = globSync(join(chart, templates)).map((file) =>
+  const templateGlob = "{charts/crds/templates/*,templates/{clusterrole,rolebinding,serviceaccount,validating-*}}.yaml";
+  const manifests = globSync(join(chart, templateGlob)).map((file) =>
     readFileSync(file, "utf8")
       // Render the templates by hand: drop the `{{ if }}` lines, which all hold here, and fill in the few values.
       .replaceAll(/^ *\{\{.*\}\}$/gm, "")
@@ -126,7 +118,7 @@ async function installChart(host: Host, chart: string): Promise<void> {
 }
 
 /** Creates an `Etcd` custom resource, from which etcd-druid builds a cluster, and the Secrets with its certificates. */
-async function createEtcd(host: Host, { memberNames, name }: typeof ETCD_MAIN): Promise<void> {
+async function createEtcd(host: Host, { memberNames, name }: typeof MAIN_ETCD): Promise<void> {
   const peerDnsNames = memberNames.map((pod) => `${pod}.${name}-peer.${NAMESPACE}.svc`);
   await host.apply([
     await tlsSecret(host, `${name}-tls`, ["127.0.0.1", host.cluster.address, `${name}-client`]),
@@ -136,7 +128,7 @@ async function createEtcd(host: Host, { memberNames, name }: typeof ETCD_MAIN): 
 }
 
 /** Waits until etcd-druid has started the members of an `Etcd` custom resource, and returns them as a cluster. */
-async function awaitMembers(host: Host, { memberNames: members, name }: typeof ETCD_MAIN): Promise<Cluster> {
+async function awaitMembers(host: Host, { memberNames: members, name }: typeof MAIN_ETCD): Promise<Cluster> {
   const processTagOf = (pod: string): string => `/var/etcd/data/${host.run.runId}-${pod}.json`;
   const layout = { name, members, service: `${name}-peer`, claim: name, dataDir: "new.etcd", processTagOf };
   return startEtcd(host, layout, async () => host.awaitReady(name, members.length));

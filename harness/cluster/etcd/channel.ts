@@ -70,9 +70,9 @@ export function grpcError(headers: IncomingHttpHeaders): { readonly code: number
 
 /** Returns a function that takes a stream's chunks and returns the completed messages, with null for bad ones. */
 export function messageReader(responseType: Type): (chunk: Buffer) => readonly (Message | null)[] {
-  let unparsedBytes: Buffer = Buffer.alloc(0);
+  let unparsedTail: Buffer = Buffer.alloc(0);
   return (chunk) => {
-    const bytes = unparsedBytes.length === 0 ? chunk : Buffer.concat([unparsedBytes, chunk]);
+    const bytes = unparsedTail.length === 0 ? chunk : Buffer.concat([unparsedTail, chunk]);
     const messages: (Message | null)[] = [];
     let offset = 0;
     while (bytes.length - offset >= HEAD_BYTES) {
@@ -81,7 +81,7 @@ export function messageReader(responseType: Type): (chunk: Buffer) => readonly (
       messages.push(bytes[offset] === 0 ? decode(responseType, bytes.subarray(offset + HEAD_BYTES, end)) : null);
       offset = end;
     }
-    unparsedBytes = bytes.subarray(offset);
+    unparsedTail = bytes.subarray(offset);
     return messages;
   };
 }

@@ -17,12 +17,12 @@ import { FAILED_TXN_RESPONSE, parseReply, RANGE_RESPONSE, HEADER_ONLY_RESPONSE, 
 export function etcdClient(channel: Channel, timeoutMs: number): StoreClient {
   return {
     put: async (key, value) =>
-      writeAttempt(await channel.call(RPC.put, { key: Buffer.from(key), value: Buffer.from(value) }, timeoutMs)),
+      writeResult(await channel.call(RPC.put, { key: Buffer.from(key), value: Buffer.from(value) }, timeoutMs)),
     // etcd also acknowledges deleting a missing key, with the current revision.
-    delete: async (key) => writeAttempt(await channel.call(RPC.deleteRange, { key: Buffer.from(key) }, timeoutMs)),
-    get: async (key) => readAttempt(await channel.call(RPC.range, { key: Buffer.from(key) }, timeoutMs)),
+    delete: async (key) => writeResult(await channel.call(RPC.deleteRange, { key: Buffer.from(key) }, timeoutMs)),
+    get: async (key) => readResult(await channel.call(RPC.range, { key: Buffer.from(key) }, timeoutMs)),
     getLocal: async (key) =>
-      readAttempt(await channel.call(RPC.range, { key: Buffer.from(key), serializable: true }, timeoutMs)),
+      readResult(await channel.call(RPC.range, { key: Buffer.from(key), serializable: true }, timeoutMs)),
     transact: async (transaction) =>
       transactionAttempt(await channel.call(RPC.txn, transactionRequest(transaction), timeoutMs)),
     [Symbol.asyncDispose]: async () => channel[Symbol.dispose](),
@@ -30,12 +30,12 @@ export function etcdClient(channel: Channel, timeoutMs: number): StoreClient {
 }
 
 /** Interprets etcd's reply to a write. The write counts as acknowledged only if the reply has a revision. */
-function writeAttempt(reply: Reply): Attempt {
+function writeResult(reply: Reply): Attempt {
   const revision = parseReply(HEADER_ONLY_RESPONSE, reply)?.header.revision ?? null;
   return revision === null ? notAcknowledged(failureOf(reply)) : acknowledged(revision);
 }
 
-function readAttempt(reply: Reply): Attempt {
+function readResult(reply: Reply): Attempt {
   const range = parseReply(RANGE_RESPONSE, reply);
   return range === undefined ? notAcknowledged(failureOf(reply)) : readResultOf(range.kvs);
 }
@@ -57,13 +57,13 @@ function transactionRequest({ writes, onlyIf }: Transaction): Message {
 }
 
 function transactionAttempt(reply: Reply): TransactionAttempt {
-  if (reply.kind === "answer" && reply.body["succeeded"] === true) return { attempt: writeAttempt(reply), found: null };
+  if (reply.kind === "answer" && reply.body["succeeded"] === true) return { attempt: writeResult(reply), found: null };
   const currentKvs = parseReply(FAILED_TXN_RESPONSE, reply)?.responses[0].response_range.kvs;
   if (currentKvs === undefined) return { attempt: notAcknowledged(failureOf(reply)), found: null };
   return { attempt: notAcknowledged({ outcome: "refused", reason: COMPARE_FAILED }), found: readResultOf(currentKvs) };
 }
 
-function matchGrpcError(codes: readonly number[], message?: string): (reply: Reply) => boolean {
+function grpcErrorMatcher(codes: readonly number[], message?: string): (reply: Reply) => boolean {
   return (reply) =>
     reply.kind === "error" && codes.includes(reply.code) && (message === undefined || reply.message === message);
 }
@@ -75,19 +75,19 @@ export const OUTCOME_TABLE: readonly OutcomeRule<Reply>[] = [
   unknown("unreadable-answer", ({ kind }) => kind === "unreadable" || kind === "answer"),
   // etcd rejects the write before proposing it (server/etcdserver/v3_server.go, processInternalRaftRequestOnce). The
   // docs say code 8, but 3.6.14 sends code 2 (server/etcdserver/api/v3rpc/util.go, toGRPCErrorMap).
-  refused("too-many-requests", matchGrpcError([2, 8], "etcdserver: too many requests")),
+  refused("too-many-requests", grpcErrorMatcher([2, 8], "etcdserver: too many requests")),
   // The write may have been applied: etcd returns this error both before proposing a write and while applying it.
-  unknown("no-space", matchGrpcError([8], "etcdserver: mvcc: database space exceeded")),
+  unknown("no-space", grpcErrorMatcher([8], "etcdserver: mvcc: database space exceeded")),
   // The request is malformed, so no member can apply it.
-  refused("invalid-argument", matchGrpcError([3])),
+  refused("invalid-argument", grpcErrorMatcher([3])),
   // etcd rejects the request before proposing it to raft.
-  refused("unauthenticated", matchGrpcError([16])),
+  refused("unauthenticated", grpcErrorMatcher([16])),
   // Every member checks permissions again while applying, so none applies the write.
-  refused("permission-denied", matchGrpcError([7])),
+  refused("permission-denied", grpcErrorMatcher([7])),
   // The write may already have been proposed to raft.
-  unknown("server-deadline", matchGrpcError([4])),
+  unknown("server-deadline", grpcErrorMatcher([4])),
   // After a leader loss, a leader change or a timeout, the proposal may still be in some member's log.
-  unknown("unavailable", matchGrpcError([14])),
+  unknown("unavailable", grpcErrorMatcher([14])),
 ];
 
 export const failureOf = (reply: Reply): Failure => classify(OUTCOME_TABLE, reply);

@@ -69,9 +69,9 @@ export function etcdCluster(options: EtcdClusterOptions): Cluster {
       return yield* scanKeys(channel, scanOptions);
     },
     restart: async (name) => restartMember(nodeOf(name), run, GRACEFUL_STOP_TIMEOUT_MS),
-    startNext: canUpgrade ? async (name) => startNextVersion(nodeOf(name)) : undefined,
+    startUpgraded: canUpgrade ? async (name) => startNextVersion(nodeOf(name)) : undefined,
     isFatalLogLine,
-    mismatchedClusterId,
+    parseMismatchedClusterId,
     roleEnvironment: (bindings) => roleEnvironment(bindings, nodes),
     [Symbol.asyncDispose]: async () => {
       for (const channel of openChannels) channel[Symbol.dispose]();
@@ -106,6 +106,6 @@ export function isFatalLogLine(line: string): boolean {
 }
 
 /** Returns the local cluster id from a mismatch line (rafthttp, `errClusterIDMismatch`), else null. */
-export function mismatchedClusterId(line: string): string | null {
+export function parseMismatchedClusterId(line: string): string | null {
   return line.includes("cluster ID mismatch") ? (/"local-member-cluster-id":"([^"]+)"/.exec(line)?.[1] ?? null) : null;
 }

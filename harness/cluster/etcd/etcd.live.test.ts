@@ -314,7 +314,7 @@ describe("a healthy cluster", () => {
     const next = async (): Promise<void> => {
       await machine.signal("etcd", "SIGKILL", "harness");
       await machine.exited("etcd");
-      await cluster.startNext?.(name);
+      await cluster.startUpgraded?.(name);
     };
     await next();
     await using client = cluster.openClient(name, { timeoutMs: 5000 });

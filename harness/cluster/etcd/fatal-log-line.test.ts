@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { mismatchedClusterId, isFatalLogLine } from "./etcd-cluster.ts";
+import { parseMismatchedClusterId, isFatalLogLine } from "./etcd-cluster.ts";
 
 test.each([
   '{"level":"fatal","ts":"2026-01-02T03:04:05.000Z","caller":"etcdmain/etcd.go:204","msg":"discovery failed"}',
@@ -27,4 +27,4 @@ test.each([
     "8869db2307bcb527",
   ],
   ['{"level":"info","msg":"added member","local-member-cluster-id":"8869db2307bcb527"}', null],
-])("%s names the cluster %s", (line, id) => expect(mismatchedClusterId(line)).toBe(id));
+])("%s names the cluster %s", (line, id) => expect(parseMismatchedClusterId(line)).toBe(id));

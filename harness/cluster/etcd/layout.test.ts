@@ -111,12 +111,12 @@ test("the next version is started as the member is, but for settings that it has
   const { cluster, files, started } = await onPaper({ members: 1, flags });
   const own = files["n1"] ?? {};
   const before = own[LAYOUT.configuration];
-  expect(await cluster.startNext?.("n1")).toBe(true);
+  expect(await cluster.startUpgraded?.("n1")).toBe(true);
   expect(own[LAYOUT.unit]).toBe(ETCD_UNIT.replace("/etcd --config", "/etcd-next --config"));
   expect(own[LAYOUT.configuration]).toBe(before?.replace("experimental-corrupt-check-time: 3600000000000\n", ""));
   expect(started).toEqual(["n1 etcd", "n1 etcd"]);
   own[LAYOUT.unit] = ETCD_UNIT.replace("/etcd --config", "/etcd-3.6.14 --config");
-  expect(await cluster.startNext?.("n1")).toBe(false);
+  expect(await cluster.startUpgraded?.("n1")).toBe(false);
   expect(started).toHaveLength(2);
 });
 

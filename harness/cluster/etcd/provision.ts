@@ -48,15 +48,15 @@ export async function provisionEtcd(
   const secondRecorder = secondCluster === null ? recorder : recorderOfSecondCluster(recorder, secondCluster.name);
   // The certificate library is slow to import, so load it while the machines boot.
   const [nodes, { makeCertificates }] = await Promise.all([createNodes(primary, options), import("./certificates.ts")]);
-  const otherNodes =
+  const secondNodes =
     secondCluster === null ? [] : await createNodes(secondCluster, { ...options, recorder: secondRecorder });
   for (const node of nodes) recordNode(node, { ...options, recorder });
-  for (const node of otherNodes) recordNode(node, { ...options, recorder: secondRecorder });
+  for (const node of secondNodes) recordNode(node, { ...options, recorder: secondRecorder });
   // Boot the machine for client tools while the members start. After an error, await that boot before the teardown.
   const workstationBoot = substrate.createWorkstation({ name: "workstation", programs });
   const workstationBootSettled = Promise.allSettled([workstationBoot]);
   await using _waitForBootOnExit = { [Symbol.asyncDispose]: async () => void (await workstationBootSettled) };
-  const allNodes = [...nodes, ...otherNodes];
+  const allNodes = [...nodes, ...secondNodes];
   const certificates = await makeCertificates({
     runId: run.runId,
     authority: primary.authority && {
@@ -80,7 +80,7 @@ export async function provisionEtcd(
   };
   await startMembers(primary, nodes, run.runId);
   // A different cluster token keeps the two clusters apart.
-  if (secondCluster !== null) await startMembers(secondCluster, otherNodes, `${run.runId}-${secondCluster.name}`);
+  if (secondCluster !== null) await startMembers(secondCluster, secondNodes, `${run.runId}-${secondCluster.name}`);
   const workstation = await workstationBoot;
   await writeCredentials(workstation, clientCredentials(certificates));
   await copyFiles(primary, workstation);
@@ -92,7 +92,7 @@ export async function provisionEtcd(
           ...ETCDCTL_TLS_VARIABLES,
           ...multiClusterEnv({
             [primary.name]: endpoints,
-            [secondCluster.name]: otherNodes.map((node) => node.clientUrl),
+            [secondCluster.name]: secondNodes.map((node) => node.clientUrl),
           }),
         },
   );
@@ -110,7 +110,7 @@ export async function provisionEtcd(
   };
   const cluster = connectToCluster(primary, nodes);
   await generateData(cluster, primary.data?.gigabytes ?? 0, run);
-  return secondCluster === null ? cluster : pairClusters(cluster, connectToCluster(secondCluster, otherNodes));
+  return secondCluster === null ? cluster : pairClusters(cluster, connectToCluster(secondCluster, secondNodes));
 }
 
 async function copyFiles({ files = {} }: ClusterSpec, { disk }: Machine): Promise<void> {
@@ -168,7 +168,7 @@ async function generateData(cluster: Cluster, gigabytes: number, { clock, signal
 
 /** Sets `cluster.secondCluster`. Each of the two gives the runbook its own `CLUSTER` and `CLUSTER_ENDPOINTS`. */
 function pairClusters(cluster: Cluster, secondCluster: Cluster): Cluster {
-  const withClusterEnv = (target: Cluster): Pick<Cluster, "roleEnvironment"> => ({
+  const roleEnvOverrideFor = (target: Cluster): Pick<Cluster, "roleEnvironment"> => ({
     roleEnvironment: (bindings) => ({
       ...target.roleEnvironment(bindings),
       CLUSTER: target.name,
@@ -177,8 +177,8 @@ function pairClusters(cluster: Cluster, secondCluster: Cluster): Cluster {
   });
   return {
     ...cluster,
-    ...withClusterEnv(cluster),
-    secondCluster: { ...secondCluster, ...withClusterEnv(secondCluster) },
+    ...roleEnvOverrideFor(cluster),
+    secondCluster: { ...secondCluster, ...roleEnvOverrideFor(secondCluster) },
     [Symbol.asyncDispose]: async () => {
       await secondCluster[Symbol.asyncDispose]();
       await cluster[Symbol.asyncDispose]();

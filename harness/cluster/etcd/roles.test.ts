@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { MemberStatus } from "../../ledger/index.ts";
 import { roleEnvironment } from "../members.ts";
-import { backedUpAndNew, membersAndNew, survivorAndReplacements } from "./roles.ts";
+import { backedUpAndNewRoles, membersAndNew, survivorAndReplacements } from "./roles.ts";
 
 const silent = (node: string): MemberStatus => ({
   node,
@@ -70,19 +70,19 @@ test("a role that is not bound has no variables", () => {
 });
 
 describe("roles of a runbook that prepares", () => {
-  const byRole = (bindings: ReturnType<typeof backedUpAndNew>): Readonly<Record<string, string | null>> =>
+  const byRole = (bindings: ReturnType<typeof backedUpAndNewRoles>): Readonly<Record<string, string | null>> =>
     Object.fromEntries(bindings.map(({ role, node }) => [role, node]));
 
   test("the first member by name is backed up, and who has no member is new", () => {
     const statuses = [silent("n5"), answering("n2"), silent("n4"), answering("n1")];
-    expect(byRole(backedUpAndNew(statuses))).toEqual({ "backed-up": "n1", "new-1": "n4", "new-2": "n5" });
+    expect(byRole(backedUpAndNewRoles(statuses))).toEqual({ "backed-up": "n1", "new-1": "n4", "new-2": "n5" });
     const slow = { ...silent("n3"), reason: "deadline" };
-    expect(byRole(backedUpAndNew([answering("n1"), slow, silent("n4")]))).toEqual({
+    expect(byRole(backedUpAndNewRoles([answering("n1"), slow, silent("n4")]))).toEqual({
       "backed-up": "n1",
       "new-1": null,
       "new-2": null,
     });
-    expect(byRole(backedUpAndNew([silent("n1")]))).toEqual({ "backed-up": null, "new-1": "n1" });
+    expect(byRole(backedUpAndNewRoles([silent("n1")]))).toEqual({ "backed-up": null, "new-1": "n1" });
   });
 
   test("every member has its number by name, and who has no member is new", () => {

@@ -33,8 +33,8 @@ export const leaderAndReplacements: RoleBinder = (statuses) => {
 };
 
 function unassignedRoles(statuses: Statuses, reason: string): readonly RoleBinding[] {
-  const emptyBinding = { node: null, reason };
-  return [{ role: "survivor", ...emptyBinding }, ...numberedRoles("replacement", statuses.slice(1), emptyBinding)];
+  const withoutNode = { node: null, reason };
+  return [{ role: "survivor", ...withoutNode }, ...numberedRoles("replacement", statuses.slice(1), withoutNode)];
 }
 
 function numberedRoles(role: string, statuses: Statuses, overrides: Partial<RoleBinding> = {}): readonly RoleBinding[] {
@@ -50,7 +50,7 @@ function numberedRoles(role: string, statuses: Statuses, overrides: Partial<Role
 export const noRoles: RoleBinder = () => [];
 
 /** Names nodes for the runbook, before the fault: `backed-up` (first member), `new-1`, `new-2`... (spare machines). */
-export const backedUpAndNew: RoleBinder = (statuses) => {
+export const backedUpAndNewRoles: RoleBinder = (statuses) => {
   const firstMember = sortedByNode(statuses).find(reportsMemberId);
   const reason = firstMember === undefined ? "no member answers" : describeStatus(firstMember);
   return [{ role: "backed-up", node: firstMember?.node ?? null, reason }, ...spareMachines(statuses)];
@@ -107,29 +107,29 @@ function withLostRoles(bind: RoleBinder): RoleBinder {
 export const failedAndHealthy: RoleBinder = (statuses) => {
   const [downStatus, ...otherDownStatuses] = statuses.filter((status) => !reportsMemberId(status));
   if (otherDownStatuses.length > 0 && downStatus !== undefined)
-    return bindFailed(statuses, `more than one does not answer: ${joinNodeNames([downStatus, ...otherDownStatuses])}`);
-  if (downStatus !== undefined) return bindFailed(statuses, `only ${describeStatus(downStatus)}`, downStatus);
+    return assignRoles(statuses, `more than one does not answer: ${joinNodeNames([downStatus, ...otherDownStatuses])}`);
+  if (downStatus !== undefined) return assignRoles(statuses, `only ${describeStatus(downStatus)}`, downStatus);
   const hashes = statuses.map(
     ({ stateHash: hashInfo }) => hashInfo && `${hashInfo.revision}/${hashInfo.compactRevision}/${hashInfo.hash}`,
   );
-  if (hashes.includes(null)) return bindFailed(statuses, "all members answer, but not all report a data hash");
+  if (hashes.includes(null)) return assignRoles(statuses, "all members answer, but not all report a data hash");
   // Find the one member whose hash differs from all the others. This needs at least three members.
   const [outlier, ...moreOutliers] = statuses.filter(
     (_, index) => hashes.filter((hash) => hash === hashes[index]).length === 1,
   );
   if (outlier === undefined || moreOutliers.length > 0 || new Set(hashes).size !== 2)
-    return bindFailed(statuses, "all members answer, and no single hash differs");
+    return assignRoles(statuses, "all members answer, and no single hash differs");
   const reason = `all answer, and ${outlier.node} alone has different data (the hash at revision ${outlier.stateHash?.revision})`;
-  return bindFailed(statuses, reason, outlier);
+  return assignRoles(statuses, reason, outlier);
 };
 
 /** For a healthy cluster: makes the leader the node that the runbook calls `failed`. */
 export const leaderAsFailed: RoleBinder = (statuses) => {
   const leader = statuses.find(isLeader);
-  return bindFailed(statuses, leader === undefined ? "no member leads" : `${leader.node} leads`, leader);
+  return assignRoles(statuses, leader === undefined ? "no member leads" : `${leader.node} leads`, leader);
 };
 
-function bindFailed(statuses: Statuses, reason: string, failedStatus?: MemberStatus): readonly RoleBinding[] {
+function assignRoles(statuses: Statuses, reason: string, failedStatus?: MemberStatus): readonly RoleBinding[] {
   if (failedStatus === undefined) return ["failed", "healthy"].map((role) => ({ role, node: null, reason }));
   const healthyStatus = sortedByNode(statuses).find((status) => status !== failedStatus && reportsMemberId(status));
   return [

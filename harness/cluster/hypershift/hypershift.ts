@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Cluster, ProvisionOptions, System } from "../cluster.ts";
 import {
-  createHost,
+  createKindHost,
   ETCD_IMAGE,
   hostedEtcd,
   resource,
@@ -51,7 +51,7 @@ export function hypershift({ workloadKind }: HostedEtcdOptions): System {
 async function provision(workloadKind: HostedEtcdOptions["workloadKind"], options: ProvisionOptions): Promise<Cluster> {
   const rsh = join(options.run.workDir, "kubectl-rsh");
   await writeFile(rsh, RSH_PLUGIN_SCRIPT, { mode: 0o755 });
-  const host = await createHost(options, NAMESPACE, { oc: options.programs["kubectl"] ?? "", "kubectl-rsh": rsh });
+  const host = await createKindHost(options, NAMESPACE, { oc: options.programs["kubectl"] ?? "", "kubectl-rsh": rsh });
   const service = `etcd-discovery.${NAMESPACE}.svc`;
   const addresses = [
     ...["localhost", "127.0.0.1", host.cluster.address, "etcd-client", `etcd-client.${NAMESPACE}.svc`, `*.${service}`],
@@ -76,7 +76,7 @@ async function provision(workloadKind: HostedEtcdOptions["workloadKind"], option
     await host.applyFile(new URL("etcd.yaml", MANIFESTS_DIR), { ETCD_IMAGE });
     await host.awaitReady("etcd", MEMBERS.length);
   });
-  const withApi = await startApiServers(host, store, "etcd-client", workloadKind === "objects" ? MEMBERS.length : 1);
+  const viaApi = await startApiServers(host, store, "etcd-client", workloadKind === "objects" ? MEMBERS.length : 1);
   await host.cluster.kubectl(["apply", "-f", fileURLToPath(new URL("hosted-cluster.yaml", MANIFESTS_DIR))]);
-  return workloadKind === "objects" ? withApi() : store;
+  return workloadKind === "objects" ? viaApi() : store;
 }

@@ -59,6 +59,17 @@ export function hostedEtcd(
   };
 }
 
+/** Few requests and long timeouts, for clusters that are short of CPU or far away. */
+export const LOW_RATE_SETTINGS: System["settings"] = {
+  writesPerSecond: 20,
+  readsPerSecond: 5,
+  serviceProbePeriodMs: 500,
+  clusterProbePeriodMs: 1000,
+  operationTimeoutMs: 3000,
+  serviceProbeTimeoutMs: 3000,
+  clusterProbeTimeoutMs: 3000,
+};
+
 /** A kind cluster, and the namespace in it where the etcd under test and its API servers run as pods. */
 export interface Host extends Pick<ProvisionOptions, "recorder" | "run"> {
   readonly cluster: KindCluster;
@@ -74,7 +85,7 @@ export interface Host extends Pick<ProvisionOptions, "recorder" | "run"> {
 }
 
 /** Creates a kind cluster, and a machine for the runbook with a kubeconfig, kubectl and the extra programs `tools`. */
-export async function createHost(
+export async function createKindHost(
   { programs, recorder, run, substrate }: ProvisionOptions,
   namespace: string,
   tools: Readonly<Record<string, string>> = {},
@@ -84,7 +95,7 @@ export async function createHost(
     name: "workstation",
     programs: { kubectl: programs["kubectl"] ?? "", ...tools },
   });
-  await cluster.logIn(workstation);
+  await cluster.grantAdminAccess(workstation);
   const apply: Host["apply"] = async (items) => {
     const text = typeof items === "string" ? items : JSON.stringify({ apiVersion: "v1", kind: "List", items });
     return cluster.kubectl(["apply", `--namespace=${namespace}`, "-f", "-"], text);
@@ -96,8 +107,8 @@ export async function createHost(
       apply(readFileSync(file, "utf8").replaceAll(/\$\{(\w+)\}/g, (text, name: string) => values[name] ?? text)),
     awaitReady: async (name, pods) => {
       const waitArgs = ["wait", `statefulset/${name}`, `--namespace=${namespace}`, "--timeout=170s"];
-      for (const state of ["create", `jsonpath={.status.readyReplicas}=${pods}`])
-        await cluster.kubectl([...waitArgs, `--for=${state}`]);
+      for (const condition of ["create", `jsonpath={.status.readyReplicas}=${pods}`])
+        await cluster.kubectl([...waitArgs, `--for=${condition}`]);
     },
   };
 }
@@ -126,7 +137,7 @@ export async function startEtcd(host: Host, layout: EtcdLayout, deploy: () => Pr
   using disposeOnError = new DisposableStack();
   const processes = disposeOnError.use(watchPodProcesses({ ...host, pods: members, process: ETCD_PROCESS }));
   await deploy();
-  const urls = await expose(host, members, 2379);
+  const nodePortUrls = await expose(host, members, 2379);
   const nodes = members.map((name): ClusterNode => ({
     name,
     clientUrl: `https://${name}.${service}.${namespace}.svc:2379`,
@@ -136,16 +147,16 @@ export async function startEtcd(host: Host, layout: EtcdLayout, deploy: () => Pr
     process: ETCD_PROCESS,
     configuration: "",
     processTag: layout.processTagOf?.(name) ?? name,
-    machine: podNode({ name, cluster, processes, volume: `${namespace}_${claim}-${name}` }),
+    machine: podNode({ name, cluster, processes, volumeDirSuffix: `${namespace}_${claim}-${name}` }),
   }));
   for (const node of nodes) recordNode(node, host);
   const client = await authority.issue({ name: "drillbook", usages: ["client"] });
-  const access = {
+  const clientAccess = {
     authority: authority.certificate,
     client,
-    dialUrlOf: (node: ClusterNode) => urls[nodes.indexOf(node)] ?? "",
+    dialUrlOf: (node: ClusterNode) => nodePortUrls[nodes.indexOf(node)] ?? "",
   };
-  const store = etcdCluster({ name: layout.name, nodes, workstation, run, ...access });
+  const store = etcdCluster({ name: layout.name, nodes, workstation, run, ...clientAccess });
   const processWatcher = disposeOnError.move();
   return {
     ...store,
@@ -186,11 +197,11 @@ export async function startApiServers(
   await host.awaitReady(name, count);
   return async () => {
     const pods = store.nodes.map((_, ordinal) => `${name}-${ordinal}`);
-    const urls = await expose(host, pods, 6443);
+    const nodePortUrls = await expose(host, pods, 6443);
     const admin = await authority.issue({ name: "admin", organization: "system:masters", usages: ["client"] });
     // Import the Kubernetes client only when needed, because it is slow to load.
     const { objectCluster } = await import("../kubernetes/object-cluster.ts");
-    const apiUrlOf = (node: ClusterNode): string => urls[store.nodes.indexOf(node)] ?? "";
+    const apiUrlOf = (node: ClusterNode): string => nodePortUrls[store.nodes.indexOf(node)] ?? "";
     return objectCluster({ store, apiUrlOf, authority: authority.certificate, admin, run });
   };
 }

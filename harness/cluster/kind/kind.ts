@@ -61,7 +61,7 @@ export interface KindCluster extends KindNode {
   readonly kubeconfig: string;
   kubectl(args: readonly string[], input?: string): Promise<string>;
   /** Makes the Kubernetes API reachable from the given machine, and gives root there an admin kubeconfig. */
-  logIn(workstation: Machine): Promise<void>;
+  grantAdminAccess(workstation: Machine): Promise<void>;
 }
 
 /** Returns the host names of the control plane nodes: master-0, master-1... */
@@ -164,7 +164,7 @@ exec flock --shared "$0" "$docker" "\${args[@]}"
     network,
     kubeconfig,
     kubectl: async (args, input) => runTool("kubectl", args, KUBECTL_TIMEOUT_MS, input),
-    logIn: async (workstation) => {
+    grantAdminAccess: async (workstation) => {
       // kind has its own Docker network, so also connect its API endpoint to the network of the drill's machines.
       const address = workstation.address.replace(/\d+$/, "200");
       const apiContainer = controlPlanes === 1 ? firstNode.containerId : loadBalancer.container;

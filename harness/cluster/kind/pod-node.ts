@@ -22,7 +22,7 @@ export interface PodNodeOptions {
   readonly name: string;
   readonly cluster: Pick<KindCluster, "address" | "rootDir">;
   /** The suffix of the folder name of the pod's persistent volume: `<namespace>_<PVC name>`. */
-  readonly volume: string;
+  readonly volumeDirSuffix: string;
   readonly processes: PodProcesses;
 }
 
@@ -30,26 +30,26 @@ export interface PodNodeOptions {
 const VOLUMES_DIR = "var/local-path-provisioner";
 
 /** Wraps a pod as a drill node whose disk is the pod's volume. The disk's path changes when the PVC is recreated. */
-export function podNode({ cluster, name, processes, volume }: PodNodeOptions): Node {
+export function podNode({ cluster, name, processes, volumeDirSuffix }: PodNodeOptions): Node {
   const volumesDir = join(cluster.rootDir, VOLUMES_DIR);
   const currentVolumePath = (): string => {
     const ctimeOf = (folder: string): number =>
       statSync(join(volumesDir, folder), { throwIfNoEntry: false })?.ctimeMs ?? 0;
-    const folders = readdirSync(volumesDir).filter((folder) => folder.endsWith(`_${volume}`));
+    const folders = readdirSync(volumesDir).filter((folder) => folder.endsWith(`_${volumeDirSuffix}`));
     const [newestFolder] = folders.toSorted((a, b) => ctimeOf(b) - ctimeOf(a));
-    return join(volumesDir, newestFolder ?? `none_${volume}`);
+    return join(volumesDir, newestFolder ?? `none_${volumeDirSuffix}`);
   };
-  return kubeletNode({ name, address: cluster.address, processes, diskOf: currentVolumePath });
+  return kubeletNode({ name, address: cluster.address, processes, getDisk: currentVolumePath });
 }
 
 interface KubeletNodeOptions extends Pick<Node, "address" | "name"> {
   readonly processes: PodProcesses;
-  readonly diskOf: () => string;
+  readonly getDisk: () => string;
 }
 
 /** Creates a drill node whose etcd the kubelet starts. It has files and a process, but no shell or network faults. */
-export function kubeletNode({ address, diskOf, name, processes }: KubeletNodeOptions): Node {
-  const hostPath = (path: string): string => join(diskOf(), path);
+export function kubeletNode({ address, getDisk, name, processes }: KubeletNodeOptions): Node {
+  const hostPath = (path: string): string => join(getDisk(), path);
   const rejectAsUnsupported = async (): Promise<never> => {
     throw new DrillError(
       "harness",
@@ -62,7 +62,7 @@ export function kubeletNode({ address, diskOf, name, processes }: KubeletNodeOpt
     address,
     network: { harnessAddress: "", cut: rejectAsUnsupported, heal: rejectAsUnsupported, impair: rejectAsUnsupported },
     get disk() {
-      return diskOf();
+      return getDisk();
     },
     engine: () => null,
     readFile: async (path) => readFile(hostPath(path), "utf8"),
@@ -114,7 +114,7 @@ export interface PodProcesses extends Disposable {
 /** How often to scan /proc. The interval is shorter than a container restart, so that no restart is missed. */
 const POLL_INTERVAL_MS = 100;
 /** How long a new process is rechecked, in case it is a startup shell that has yet to exec the watched program. */
-const EXEC_TIMEOUT_MS = 3000;
+const RECHECK_NEW_PID_FOR_MS = 3000;
 
 export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
   const { cluster, isStatic = false, namespace, pods, process: name, recorder, run } = options;
@@ -170,9 +170,9 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
     const pids = new Set(processIds());
     for (const pid of firstSeenMsByPid.keys()) if (!pids.has(pid)) firstSeenMsByPid.delete(pid);
     for (const pid of pids) {
-      const seenAtMs = firstSeenMsByPid.get(pid) ?? nowMs;
-      if (watchedPids.has(pid) || nowMs - seenAtMs > EXEC_TIMEOUT_MS) continue;
-      firstSeenMsByPid.set(pid, seenAtMs);
+      const firstSeenAtMs = firstSeenMsByPid.get(pid) ?? nowMs;
+      if (watchedPids.has(pid) || nowMs - firstSeenAtMs > RECHECK_NEW_PID_FOR_MS) continue;
+      firstSeenMsByPid.set(pid, firstSeenAtMs);
       if (readProc(pid, "comm").trim() === name && readProc(pid, "cgroup").includes(cluster.containerId)) onStart(pid);
     }
   };

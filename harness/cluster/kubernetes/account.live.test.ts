@@ -28,8 +28,8 @@ const PLAN = {
 const placeOf = (key: string): string => `/registry/podtemplates/default/${objectNameOf(key)}`;
 
 test("a workload's objects are all kept; one that is taken away is lost, and one that is put back as it was is resurrected", async (context) => {
-  const { client, cluster, etcdRun } = await apiOnEtcd({ cleanup, programs: await apiProgramsOrSkip(context) });
-  const { entries, recorder, run } = etcdRun;
+  const { client, cluster, etcdFixture } = await apiOnEtcd({ cleanup, programs: await apiProgramsOrSkip(context) });
+  const { entries, recorder, run } = etcdFixture;
   const workload = startWorkload({
     cluster,
     plan: PLAN,

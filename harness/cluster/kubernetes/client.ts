@@ -13,7 +13,7 @@ import {
   type OutcomeRule,
 } from "../outcomes.ts";
 import type { Api, CallOptions, Reply } from "./api.ts";
-import { NAMESPACE, objectNameOf, objectOf, RESOURCE, parseObject } from "./object.ts";
+import { NAMESPACE, objectNameOf, podTemplateOf, RESOURCE, parseObject } from "./object.ts";
 
 export function objectClient(api: Api, timeoutMs: number): StoreClient {
   return {
@@ -21,12 +21,12 @@ export function objectClient(api: Api, timeoutMs: number): StoreClient {
     put: async (key, value) => {
       const patchOptions = { name: objectNameOf(key), namespace: NAMESPACE, fieldManager: "drillbook", force: true };
       const applyObject = async (core: CoreV1Api) =>
-        core.patchNamespacedPodTemplate({ ...patchOptions, body: objectOf(key, value) });
-      return writeAttempt(await api.call(applyObject, { timeoutMs, contentType: PatchStrategy.ServerSideApply }));
+        core.patchNamespacedPodTemplate({ ...patchOptions, body: podTemplateOf(key, value) });
+      return writeResult(await api.call(applyObject, { timeoutMs, contentType: PatchStrategy.ServerSideApply }));
     },
     delete: async (key) => {
       const target = { name: objectNameOf(key), namespace: NAMESPACE };
-      return writeAttempt(await api.call(async (core) => core.deleteNamespacedPodTemplate(target), { timeoutMs }));
+      return writeResult(await api.call(async (core) => core.deleteNamespacedPodTemplate(target), { timeoutMs }));
     },
     // A read without a resourceVersion is a quorum read from etcd.
     get: async (key) => readObject(api, key, { timeoutMs }),
@@ -40,17 +40,17 @@ export function objectClient(api: Api, timeoutMs: number): StoreClient {
 
 async function readObject(api: Api, key: string, options: CallOptions): Promise<Attempt> {
   const target = { name: objectNameOf(key), namespace: NAMESPACE };
-  return readAttempt(await api.call(async (core) => core.readNamespacedPodTemplate(target), options), target.name);
+  return readResult(await api.call(async (core) => core.readNamespacedPodTemplate(target), options), target.name);
 }
 
 /** Interprets the API's reply to a write. The write counts as acknowledged only if the reply has a revision. */
-export function writeAttempt(reply: Reply<V1PodTemplate>): Attempt {
+export function writeResult(reply: Reply<V1PodTemplate>): Attempt {
   const storedObject = reply.kind === "answer" ? parseObject(reply.body) : null;
   if (storedObject === null) return notAcknowledged(failureOf(reply));
   return acknowledged(storedObject.revision);
 }
 
-export function readAttempt(reply: Reply<V1PodTemplate>, name: string): Attempt {
+export function readResult(reply: Reply<V1PodTemplate>, name: string): Attempt {
   if (missingObjectName(reply) === name) return acknowledged(null);
   const storedObject = reply.kind === "answer" ? parseObject(reply.body) : null;
   if (storedObject === null) return notAcknowledged(failureOf(reply));
@@ -61,7 +61,7 @@ export function readAttempt(reply: Reply<V1PodTemplate>, name: string): Attempt 
 // pkg/storage/etcd3/store.go) that is never sent twice (etcd client/v3/retry.go, `nonRepeatable`). So only errors
 // raised before that transaction are `refused`.
 
-function matchStatus(...codes: readonly number[]): (reply: Reply<unknown>) => boolean {
+function statusMatcher(...codes: readonly number[]): (reply: Reply<unknown>) => boolean {
   return (reply) => reply.kind === "refusal" && codes.includes(reply.code);
 }
 
@@ -80,22 +80,22 @@ export const OUTCOME_TABLE: readonly OutcomeRule<Reply<unknown>>[] = [
   // The object to delete did not exist.
   refused(KEY_NOT_FOUND, (reply) => missingObjectName(reply) !== null),
   // Unknown path or namespace. Both are checked before the write.
-  refused("nobody-handles-it", matchStatus(404)),
+  refused("nobody-handles-it", statusMatcher(404)),
   // The request is malformed, so no server can apply it.
-  refused("invalid", matchStatus(400, 405, 413, 415, 422)),
-  refused("unauthenticated", matchStatus(401)),
+  refused("invalid", statusMatcher(400, 405, 413, 415, 422)),
+  refused("unauthenticated", statusMatcher(401)),
   // Authorization and admission come before the write.
-  refused("permission-denied", matchStatus(403)),
+  refused("permission-denied", statusMatcher(403)),
   // The server rejects the request before handling it (apiserver, pkg/server/filters).
-  refused("too-many-requests", matchStatus(429)),
+  refused("too-many-requests", statusMatcher(429)),
   // The server retries a patch internally and reports only the last attempt, so an earlier one may have applied.
-  unknown("conflict", matchStatus(409)),
+  unknown("conflict", statusMatcher(409)),
   // The API server timed out while waiting for etcd or for the request to finish.
-  unknown("server-deadline", matchStatus(504)),
+  unknown("server-deadline", statusMatcher(504)),
   // A 503 does not prove that the write was not applied.
-  unknown("unavailable", matchStatus(503)),
+  unknown("unavailable", statusMatcher(503)),
   // The server reports etcd errors, such as a timeout or a leader change, as 500.
-  unknown("server-error", matchStatus(500)),
+  unknown("server-error", statusMatcher(500)),
 ];
 
 export const failureOf = (reply: Reply<unknown>): Failure => classify(OUTCOME_TABLE, reply);

@@ -7,7 +7,7 @@ import type { Cluster, ClusterNode, ScanResult, ScanOptions } from "../cluster.t
 import { hashValue, incompleteScan, nodeNamed, PAGE_KEYS } from "../members.ts";
 import { openApi, type Api } from "./api.ts";
 import { objectClient, failureOf } from "./client.ts";
-import { keyOf, NAMESPACE, parseObject } from "./object.ts";
+import { keyOfObjectName, NAMESPACE, parseObject } from "./object.ts";
 import { openObjectWatch } from "./watch.ts";
 
 export interface ObjectClusterOptions {
@@ -85,15 +85,15 @@ async function* scanObjects(
   if (reply.kind !== "answer")
     return incompleteScan(reply.kind === "refusal" ? reply.message : failureOf(reply).reason);
   const keys = reply.body.items.flatMap(toStoredKeys);
-  const markerKey = keys.find(({ key }) => key === marker.key);
-  if (markerKey?.valueHash !== hashValue(marker.value)) return incompleteScan(MARKER_MISSING, markerKey?.valueHash);
+  const markerEntry = keys.find(({ key }) => key === marker.key);
+  if (markerEntry?.valueHash !== hashValue(marker.value)) return incompleteScan(MARKER_MISSING, markerEntry?.valueHash);
   const matchingKeys = keys.filter(({ key }) => key.startsWith(prefix));
   for (let offset = 0; offset < matchingKeys.length; offset += PAGE_KEYS)
     yield matchingKeys.slice(offset, offset + PAGE_KEYS);
   return {
     complete: true,
-    revision: markerKey.revision,
-    markerValueHash: markerKey.valueHash,
+    revision: markerEntry.revision,
+    markerValueHash: markerEntry.valueHash,
     reason: null,
     stateHash: null,
   };
@@ -105,5 +105,5 @@ function toStoredKeys(object: Parameters<typeof parseObject>[0]): readonly Store
   const name = object.metadata?.name;
   if (storedObject === null || name === undefined) return [];
   const { revision, value, version } = storedObject;
-  return [{ key: keyOf(name), valueHash: hashValue(value ?? ""), revision, version }];
+  return [{ key: keyOfObjectName(name), valueHash: hashValue(value ?? ""), revision, version }];
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { keyOf, objectNameOf } from "./object.ts";
+import { keyOfObjectName, objectNameOf } from "./object.ts";
 
 test.each([
   ["drillbook/key/c1/0000012", "drillbook.key.c1.0000012"],
@@ -7,7 +7,7 @@ test.each([
   ["k", "k"],
 ])("%s is %s", (key, name) => {
   expect(objectNameOf(key)).toBe(name);
-  expect(keyOf(name)).toBe(key);
+  expect(keyOfObjectName(name)).toBe(key);
 });
 
 test.each(["", "/k", "k/", "a//b", "a.b", "Key", "a_b", "-a", "a-/b", "é", "a".repeat(254)])(

@@ -22,7 +22,7 @@ export interface StoredObject {
 }
 
 /** Builds the PodTemplate that stores a value. The API requires a container, but it never runs. */
-export function objectOf(key: string, value: string): V1PodTemplate {
+export function podTemplateOf(key: string, value: string): V1PodTemplate {
   return {
     apiVersion: "v1",
     kind: "PodTemplate",
@@ -51,14 +51,14 @@ const DNS_LABEL = "[a-z0-9](?:[-a-z0-9]*[a-z0-9])?";
 const KEY_PATTERN = new RegExp(`^${DNS_LABEL}(?:/${DNS_LABEL})*$`);
 const MAX_NAME_LENGTH = 253;
 
-/** Converts a key to an object name by replacing slashes with dots. Keys have no dots, so `keyOf` can undo this. */
+/** Converts a key to an object name by replacing slashes with dots. Keys have no dots, so `keyOfObjectName` can undo this. */
 export function objectNameOf(key: string): string {
   if (key.length > MAX_NAME_LENGTH || !KEY_PATTERN.test(key))
     throw new RangeError(`no object can be named after the key ${key}`);
   return key.replaceAll("/", ".");
 }
 
-export function keyOf(name: string): string {
+export function keyOfObjectName(name: string): string {
   return name.replaceAll(".", "/");
 }
 

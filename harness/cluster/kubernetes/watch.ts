@@ -9,7 +9,7 @@ import type { TlsTarget } from "../http2/connections.ts";
 import { streamWatch, type WatchEnd, type WatchItem, type WatchMessage, type WatchOptions } from "../watches.ts";
 import { parseJson, toApiError, type Api } from "./api.ts";
 import { failureOf } from "./client.ts";
-import { keyOf, NAMESPACE, RESOURCE } from "./object.ts";
+import { keyOfObjectName, NAMESPACE, RESOURCE } from "./object.ts";
 
 export async function* openObjectWatch(
   link: TlsTarget,
@@ -89,7 +89,7 @@ export function readWatchLine(line: string, fromRevision: string): WatchLine | n
   }
   const { name, resourceVersion: revision } = data.object.metadata;
   // A deleted object comes with the revision of its deletion.
-  return { event: { op: data.type === "DELETED" ? "delete" : "put", key: keyOf(name), revision } };
+  return { event: { op: data.type === "DELETED" ? "delete" : "put", key: keyOfObjectName(name), revision } };
 }
 
 /** Returns the oldest revision that can still be watched, from an error like `too old resource version: 5 (12)`. */

@@ -36,7 +36,7 @@ const INSPECT_FORMAT =
   "[{{.RestartCount}}, {{.State.Restarting}}, {{.State.Pid}}, {{json .Path}}, {{json .Args}}, {{json .Config.Env}}]";
 type StringList = readonly string[] | null;
 type Inspection = readonly [number, boolean, number, path: string | null, args: StringList, environment: StringList];
-const EMPTY_INSPECTION_JSON = "[0, false, 0, null, null, null]";
+const FALLBACK_DOCKER_INSPECT_JSON = "[0, false, 0, null, null, null]";
 
 /** Starts tracking etcd's containers. Containers that are already running are not seen. */
 export function watchMemberContainers(options: NodeContext & { readonly engine: EngineAddress }): MemberContainers {
@@ -59,7 +59,7 @@ export function watchMemberContainers(options: NodeContext & { readonly engine: 
 
   const recordStart = async (id: string, name: string, startedAtUnixNs: number): Promise<void> => {
     const inspectionJson = await runDocker(engine, ["inspect", "--format", INSPECT_FORMAT, id]).catch(
-      () => EMPTY_INSPECTION_JSON,
+      () => FALLBACK_DOCKER_INSPECT_JSON,
     );
     const [restartCount, isRestarting, pid, path, args, environment] = JSON.parse(inspectionJson) as Inspection;
     const isAutomatic = restarts.isAutomatic(id, { restarts: restartCount, isRestarting });

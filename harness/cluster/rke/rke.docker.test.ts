@@ -10,7 +10,7 @@ import { KUBERNETES_PROGRAMS } from "./services.ts";
 import { rke } from "./rke.ts";
 
 const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
-const preparing = { progress: () => {}, signal: new AbortController().signal, ownEngines: true };
+const preparing = { progress: () => {}, signal: new AbortController().signal, nestedDocker: true };
 const image = typeof hostSupport === "string" ? null : (await hostSupport.prepare(preparing)).image;
 const fixture = (name: string): string => fileURLToPath(new URL(`../../../fixtures/rke/${name}`, import.meta.url));
 

@@ -43,9 +43,9 @@ export interface ServiceOptions {
 /** Returns the definitions of a host's containers, in the order in which they start. */
 export function servicesOf(options: ServiceOptions): readonly Service[] {
   const { images, prefix } = options;
-  const toolVolumes = ["--volumes-from=service-sidekick"];
-  const commonOptions = [`--volume=${prefix}/etc/kubernetes:/etc/kubernetes:z`, ...toolVolumes, "--restart=always"];
-  const component = (name: string, extras: readonly string[], flags: Readonly<Record<string, string>>): Service => ({
+  const sidekickVolumes = ["--volumes-from=service-sidekick"];
+  const commonOptions = [`--volume=${prefix}/etc/kubernetes:/etc/kubernetes:z`, ...sidekickVolumes, "--restart=always"];
+  const kubeService = (name: string, extras: readonly string[], flags: Readonly<Record<string, string>>): Service => ({
     name,
     image: images.hyperkube,
     options: ["--network=host", ...commonOptions, ...extras],
@@ -56,26 +56,26 @@ export function servicesOf(options: ServiceOptions): readonly Service[] {
   return [
     { name: "service-sidekick", image: images.tools, options: ["--network=none"], command: ["/bin/bash"] },
     etcdService(options),
-    component("kube-apiserver", [], apiserverFlags(options)),
-    component("kube-proxy", hostAccessOptions, {
+    kubeService("kube-apiserver", [], apiserverFlags(options)),
+    kubeService("kube-proxy", hostAccessOptions, {
       "cluster-cidr": POD_CIDR,
       "hostname-override": options.host.name,
       kubeconfig: kubeconfigPath("kube-proxy"),
     }),
-    component("kubelet", [...hostAccessOptions, kubeletVolumeOption, "--volume=/var/run:/var/run:rw,rprivate"], {
+    kubeService("kubelet", [...hostAccessOptions, kubeletVolumeOption, "--volume=/var/run:/var/run:rw,rprivate"], {
       address: "0.0.0.0",
       "hostname-override": options.host.name,
       kubeconfig: kubeconfigPath("kube-node"),
       "node-ip": options.host.address,
     }),
-    component("kube-scheduler", [], {
+    kubeService("kube-scheduler", [], {
       "authentication-kubeconfig": kubeconfigPath("kube-scheduler"),
       "authorization-kubeconfig": kubeconfigPath("kube-scheduler"),
       kubeconfig: kubeconfigPath("kube-scheduler"),
       "leader-elect": "true",
       profiling: "false",
     }),
-    component("kube-controller-manager", [], {
+    kubeService("kube-controller-manager", [], {
       "allocate-node-cidrs": "true",
       "authentication-kubeconfig": kubeconfigPath("kube-controller-manager"),
       "authorization-kubeconfig": kubeconfigPath("kube-controller-manager"),

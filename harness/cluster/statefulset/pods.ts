@@ -24,14 +24,14 @@ const PID_MAX = 2 ** 22;
 
 /** Records each start and exit as soon as the kubelet reports it, and copies the logs. Sends no signals. */
 export function watchPods({ client, kubectl, namespace, recorder, run }: PodsOptions): PodProcesses {
-  const runningByPod = new Map<string, TrackedProcess & { readonly containerId: string }>();
+  const processByPod = new Map<string, TrackedProcess & { readonly containerId: string }>();
   const seenContainers = new Set<string>();
   const logFollowers: ChildProcess[] = [];
-  const statusOf = (pod?: V1Pod) => pod?.status?.containerStatuses?.find(({ name }) => name === ETCD);
+  const etcdContainerStatusOf = (pod?: V1Pod) => pod?.status?.containerStatuses?.find(({ name }) => name === ETCD);
 
   const onStart = (node: string, pod: V1Pod, containerId: string): void => {
     const member = trackProcess({ node, recorder, run }, ETCD, PID_MAX + seenContainers.add(containerId).size);
-    runningByPod.set(node, { ...member, containerId });
+    processByPod.set(node, { ...member, containerId });
     const { args = [], command = [], env = [], envFrom } = pod.spec?.containers.find(({ name }) => name === ETCD) ?? {};
     // The API does not show values that come from a ConfigMap or Secret, so record where they come from.
     const variables = env.map(({ name, value, valueFrom }) => `${name}=${value ?? JSON.stringify(valueFrom)}`);
@@ -46,14 +46,14 @@ export function watchPods({ client, kubectl, namespace, recorder, run }: PodsOpt
     logFollowers.push(spawn(kubectl.program, logArgs, { env: kubectl.env, stdio: ["ignore", log.fd, "ignore"] }));
   };
   const onPods = (pods: readonly V1Pod[]): void => {
-    for (const [node, { containerId, killedBy, record }] of runningByPod) {
-      const status = statusOf(pods.find(({ metadata }) => metadata?.name === node));
+    for (const [node, { containerId, killedBy, record }] of processByPod) {
+      const status = etcdContainerStatusOf(pods.find(({ metadata }) => metadata?.name === node));
       if (status?.containerID === containerId && status.state?.running !== undefined) continue;
-      runningByPod.delete(node);
+      processByPod.delete(node);
       record("exited", { actor: killedBy() });
     }
     for (const pod of pods) {
-      const containerId = statusOf(pod)?.containerID;
+      const containerId = etcdContainerStatusOf(pod)?.containerID;
       if (containerId && !seenContainers.has(containerId)) onStart(pod.metadata?.name ?? "", pod, containerId);
     }
   };
@@ -72,17 +72,17 @@ export function watchPods({ client, kubectl, namespace, recorder, run }: PodsOpt
     );
   }
   return {
-    pidOf: (pod) => runningByPod.get(pod)?.pid ?? null,
-    exited: async (pod) => runningByPod.get(pod)?.exited,
+    pidOf: (pod) => processByPod.get(pod)?.pid ?? null,
+    exited: async (pod) => processByPod.get(pod)?.exited,
     signal: () => {
       throw new DrillError("harness", "pod", "Kubernetes' API cannot signal a process");
     },
-    markDeleted: (pod, actor) => runningByPod.get(pod)?.record("signalled", { actor, signal: "SIGTERM" }),
+    markDeleted: (pod, actor) => processByPod.get(pod)?.record("signalled", { actor, signal: "SIGTERM" }),
     logFileOf: (pod) => serviceLogPath(run, pod, ETCD),
     [Symbol.dispose]: () => {
       clearTimeout(timer ?? undefined);
       timer = null;
-      for (const follower of logFollowers) follower.kill("SIGKILL");
+      for (const logFollower of logFollowers) logFollower.kill("SIGKILL");
     },
   };
 }

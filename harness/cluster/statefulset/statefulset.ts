@@ -10,7 +10,7 @@ import { gatewayOf, labelValueOf, openKubeContext, removeRunNamespaces, RUN_LABE
 import type { KubeClient, KubeContext, Machine } from "../../machine/index.ts";
 import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
 import { etcdCluster } from "../etcd/etcd-cluster.ts";
-import { hostedEtcd, restartPod, tlsSecret } from "../kind/hosted-etcd.ts";
+import { hostedEtcd, LOW_RATE_SETTINGS, restartPod, tlsSecret } from "../kind/hosted-etcd.ts";
 import { createKindCluster } from "../kind/kind.ts";
 import { kubeletNode } from "../kind/pod-node.ts";
 import { recordNode } from "../members.ts";
@@ -23,7 +23,7 @@ export interface StatefulSetOptions {
 
 const DEFAULT_IMAGE = "registry.k8s.io/etcd:3.6.5-0";
 const MEMBERS = ["etcd-0", "etcd-1", "etcd-2"];
-const MANIFEST = new URL("../../../fixtures/kind/etcd-statefulset.yaml", import.meta.url);
+const MANIFEST_URL = new URL("../../../fixtures/kind/etcd-statefulset.yaml", import.meta.url);
 
 /**
  * Three etcd pods (etcd-0 to etcd-2) with 1 GiB volumes, in a new namespace that is deleted after the drill. They run on
@@ -38,13 +38,7 @@ export function statefulSet({ image = DEFAULT_IMAGE }: StatefulSetOptions = {}):
     settings: {
       ...system.settings,
       // Every request passes through the API server and the kubelet, perhaps in another region.
-      writesPerSecond: 20,
-      readsPerSecond: 5,
-      serviceProbePeriodMs: 300,
-      clusterProbePeriodMs: 1000,
-      operationTimeoutMs: 3000,
-      serviceProbeTimeoutMs: 3000,
-      clusterProbeTimeoutMs: 3000,
+      ...LOW_RATE_SETTINGS,
       // Pulling the image and attaching the volumes can take minutes in a cloud.
       steadyWithinMs: 300_000,
       restartWithinMs: 120_000,
@@ -75,17 +69,17 @@ async function provision(image: string, options: ProvisionOptions): Promise<Clus
   const processes = cleanup.use(watchPods({ client, namespace, kubectl: { program, flags, env }, recorder, run }));
   const authority = await (await import("../authority.ts")).makeAuthority("etcd-ca");
   const secret = await tlsSecret({ authority }, "etcd-tls", ["127.0.0.1", `*.${domain}`]);
-  const manifest = readFileSync(MANIFEST, "utf8").replaceAll("${IMAGE}", image).replaceAll("${DOMAIN}", domain);
+  const manifest = readFileSync(MANIFEST_URL, "utf8").replaceAll("${IMAGE}", image).replaceAll("${DOMAIN}", domain);
   await kubectl(["apply", "--filename=-"], `${manifest}---\n${JSON.stringify(secret)}`);
 
   const workstation = await substrate.createWorkstation({ name: "workstation", programs: { kubectl: program } });
   const token = (await kubectl(["create", "token", "runbook", "--duration=24h"])).trim();
-  cleanup.use(await logIn(workstation, client, { namespace, token }));
+  cleanup.use(await installKubeconfig(workstation, client, { namespace, token }));
 
   const portForward = new (await import("@kubernetes/client-node")).PortForward(client.config);
   const dialUrls = new Map<string, string>();
   const nodes = MEMBERS.map((name): ClusterNode => {
-    const machine = Object.assign(kubeletNode({ name, address: `${name}.${domain}`, processes, diskOf: () => "" }), {
+    const machine = Object.assign(kubeletNode({ name, address: `${name}.${domain}`, processes, getDisk: () => "" }), {
       deleteMachine: async (actor) => {
         processes.markDeleted(name, actor);
         await kubectl(["delete", `pvc/data-${name}`, `pod/${name}`, "--wait=false"]);
@@ -116,12 +110,12 @@ async function provision(image: string, options: ProvisionOptions): Promise<Clus
     });
     dialUrls.set(node.name, cleanup.use(relay).url);
   }
-  const access = {
+  const tlsOptions = {
     authority: authority.certificate,
     client: await authority.issue({ name: "drillbook", usages: ["client"] }),
     dialUrlOf: ({ name }: ClusterNode) => dialUrls.get(name) ?? "",
   };
-  const store = cleanup.use(etcdCluster({ name: ETCD, nodes, workstation, run, ...access }));
+  const store = cleanup.use(etcdCluster({ name: ETCD, nodes, workstation, run, ...tlsOptions }));
   const resources = cleanup.move();
   return {
     ...store,
@@ -136,7 +130,7 @@ async function startKind({ programs, run, substrate: { engine } }: ProvisionOpti
 }
 
 /** Gives the workstation a kubeconfig. Its network has no route out, so a relay carries its TLS to the API server. */
-async function logIn(
+async function installKubeconfig(
   workstation: Machine,
   { config }: KubeClient,
   { namespace, token }: { readonly namespace: string; readonly token: string },
@@ -152,8 +146,8 @@ async function logIn(
       .pipe(socket);
   });
   const authority = caData ?? btoa(caFile ? readFileSync(caFile, "latin1") : rootCertificates.join("\n"));
-  const trust = skipTLSVerify ? { "insecure-skip-tls-verify": true } : { "certificate-authority-data": authority };
-  const cluster = { server: relay.url + pathname, "tls-server-name": tlsServerName ?? host, ...trust };
+  const tlsFields = skipTLSVerify ? { "insecure-skip-tls-verify": true } : { "certificate-authority-data": authority };
+  const cluster = { server: relay.url + pathname, "tls-server-name": tlsServerName ?? host, ...tlsFields };
   const kubeconfig = {
     clusters: [{ name: "drill", cluster }],
     users: [{ name: "drill", user: { token } }],

@@ -110,10 +110,10 @@ function readCurrentTerm(folder: Inspection): bigint | null {
   for (const file of folder.view.files.filter(({ name }) => METADATA_FILE_PATTERN.test(name)))
     folder.read(file, (bytes) => {
       const { name } = file;
-      const sizeText = `has ${bytes.length} bytes of 32`;
+      const wrongSizeText = `has ${bytes.length} bytes of 32`;
       if (bytes.length < 32)
-        return folder.report("cannot-tell", name, `${sizeText}: a torn write, or damage; dqlite removes it`);
-      check(bytes.length === 32, `${sizeText}; dqlite does not start`);
+        return folder.report("cannot-tell", name, `${wrongSizeText}: a torn write, or damage; dqlite removes it`);
+      check(bytes.length === 32, `${wrongSizeText}; dqlite does not start`);
       const [format, version] = [bytes.readBigUInt64LE(0), bytes.readBigUInt64LE(8)];
       check(format === 1n, `has the unknown format ${format}; dqlite does not start`);
       check(version > 0n, "has version 0; dqlite does not start");

@@ -46,7 +46,7 @@ export function readSegments(folder: Inspection, snapshotIndex: bigint): readonl
       folder.report("damage", file.name, `overlaps ${closedSegments[i - 1]?.name}; its entries are ignored`);
     nextIndex = lastIndex + 1n;
     folder.read(file, (bytes) => {
-      const { endByte, entries, error } = readSegment(bytes);
+      const { endByte, entries, error } = parseSegment(bytes);
       const effect = file === closedSegments.at(-1) ? AUTO_RECOVERY_EFFECT : "dqlite does not start";
       const damage = (description: string, atByte?: number): void =>
         folder.report("damage", file.name, `${description}; ${effect}`, atByte);
@@ -70,7 +70,7 @@ export function readSegments(folder: Inspection, snapshotIndex: bigint): readonl
 }
 
 function readOpenSegment(folder: Inspection, { name, sizeBytes }: ViewedFile, bytes: Buffer): Batches {
-  const segment = readSegment(bytes);
+  const segment = parseSegment(bytes);
   const { endByte, error } = segment;
   if (sizeBytes < OPEN_SEGMENT_BYTES) {
     const description = `is ${sizeBytes} bytes long; dqlite allocates ${OPEN_SEGMENT_BYTES}: truncated, or left by a crash`;
@@ -106,7 +106,7 @@ interface Batches {
 }
 
 /** Parses a segment: an 8-byte format version, then batches of entries (canonical/raft src/uv_segment.c). */
-function readSegment(bytes: Buffer): Batches {
+function parseSegment(bytes: Buffer): Batches {
   const format = bytes.length < WORD_BYTES ? null : bytes.readBigUInt64LE(0);
   // Released dqlite versions write only format 1. Format 2 had two incompatible drafts.
   const error = format === null ? "the file ends within its header" : `has the unknown format ${format}`;

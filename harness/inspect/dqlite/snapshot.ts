@@ -18,10 +18,10 @@ export function readSnapshots(folder: Inspection): readonly (StoredSnapshot & { 
       return [];
     }
     const servers = folder.read(meta, readMetaFile);
-    const isChecked = folder.read(data, (bytes) => checkSnapshotData(folder, file, bytes));
-    if (isChecked === false)
+    const hasChecksum = folder.read(data, (bytes) => checkSnapshotData(folder, file, bytes));
+    if (hasChecksum === false)
       folder.unchecked.push({ file, fromByte: 0, toByte: data.sizeBytes, what: "the databases have no checksum" });
-    if (servers === undefined || isChecked === undefined) return [];
+    if (servers === undefined || hasChecksum === undefined) return [];
     folder.unchecked.push({ file: meta.name, fromByte: 0, toByte: 0, what: "only the name has the term and index" });
     const [term = 0n, index = 0n] = file.split("-").slice(1).map(BigInt);
     return [{ file, position: { term, index }, servers }];
@@ -43,7 +43,7 @@ function readMetaFile(bytes: Buffer): readonly StoredServer[] {
 /** Validates a snapshot's data. Returns whether a checksum was verified; otherwise at most the sizes were checked. */
 function checkSnapshotData(folder: Inspection, file: string, bytes: Buffer): boolean {
   const isCompressed = bytes.length >= 4 && bytes.readUInt32LE(0) === LZ4_MAGIC;
-  const { content, isChecked } = isCompressed ? unpackLz4Frame(bytes) : { content: bytes, isChecked: false };
+  const { content, hasChecksum } = isCompressed ? unpackLz4Frame(bytes) : { content: bytes, hasChecksum: false };
   if (content === null) {
     folder.report("cannot-tell", file, `not checked: it unpacks to more than ${WHOLE_FILE_LIMIT_BYTES} bytes`);
     return false;
@@ -52,15 +52,15 @@ function checkSnapshotData(folder: Inspection, file: string, bytes: Buffer): boo
   const [format, databaseCount] = [content.readBigUInt64LE(0), content.readBigUInt64LE(8)];
   check(format === 1n, `holds data of the unknown format ${format}`);
   let offset = 16;
-  for (let database = 1; database <= databaseCount; database++) {
-    const truncationError = `ends within database ${database} of ${databaseCount}`;
+  for (let databaseNumber = 1; databaseNumber <= databaseCount; databaseNumber++) {
+    const truncationError = `ends within database ${databaseNumber} of ${databaseCount}`;
     const sizesOffset = Math.ceil((content.indexOf(0, offset) + 1) / 8) * 8;
     check(sizesOffset > 0 && sizesOffset + 16 <= content.length, truncationError);
     offset = sizesOffset + 16 + Number(content.readBigUInt64LE(sizesOffset) + content.readBigUInt64LE(sizesOffset + 8));
     check(offset <= content.length, truncationError);
   }
   check(offset === content.length, `holds ${content.length - offset} bytes more than its databases`);
-  return isChecked;
+  return hasChecksum;
 }
 
 /**
@@ -83,7 +83,7 @@ export function decodeMembership(bytes: Buffer): readonly StoredServer[] | undef
 const LZ4_MAGIC = 0x184d2204;
 const UNCOMPRESSED_BLOCK_FLAG = 0x80000000;
 
-function checkLz4(condition: boolean, reason: string): void {
+function assertLz4(condition: boolean, reason: string): void {
   check(condition, `cannot be unpacked (LZ4): ${reason}`);
 }
 
@@ -96,19 +96,19 @@ function checkLz4(condition: boolean, reason: string): void {
  *
  * @returns the unpacked content (null if it is too large), and whether its checksum was verified.
  */
-export function unpackLz4Frame(bytes: Buffer): { content: Buffer | null; isChecked: boolean } {
+export function unpackLz4Frame(bytes: Buffer): { content: Buffer | null; hasChecksum: boolean } {
   let offset = 4;
   const takeBytes = (length: number): Buffer => {
     offset += length;
-    checkLz4(offset <= bytes.length, "it is truncated");
+    assertLz4(offset <= bytes.length, "it is truncated");
     return bytes.subarray(offset - length, offset);
   };
   const header = takeBytes(10);
   const [flags, contentSize] = [header.readUInt8(0), header.readBigUInt64LE(2)];
-  const [hasBlockChecksums, hasContentSize, isChecked] = [(flags & 0x10) !== 0, (flags & 8) !== 0, (flags & 4) !== 0];
-  checkLz4(flags >> 6 === 1 && (flags & 3) === 0 && hasContentSize, `its flags are ${flags.toString(16)}`);
-  checkLz4(takeBytes(1)[0] === ((xxhash32(header) >>> 8) & 0xff), "header checksum mismatch");
-  if (contentSize > WHOLE_FILE_LIMIT_BYTES) return { content: null, isChecked: false };
+  const [hasBlockChecksums, hasContentSize, hasChecksum] = [(flags & 0x10) !== 0, (flags & 8) !== 0, (flags & 4) !== 0];
+  assertLz4(flags >> 6 === 1 && (flags & 3) === 0 && hasContentSize, `its flags are ${flags.toString(16)}`);
+  assertLz4(takeBytes(1)[0] === ((xxhash32(header) >>> 8) & 0xff), "header checksum mismatch");
+  if (contentSize > WHOLE_FILE_LIMIT_BYTES) return { content: null, hasChecksum: false };
   const content = Buffer.alloc(Number(contentSize));
   let filledBytes = 0;
   for (let length = takeBytes(4).readUInt32LE(); length !== 0; length = takeBytes(4).readUInt32LE()) {
@@ -117,13 +117,13 @@ export function unpackLz4Frame(bytes: Buffer): { content: Buffer | null; isCheck
       length >= UNCOMPRESSED_BLOCK_FLAG
         ? filledBytes + block.copy(content, filledBytes)
         : unpackBlock(block, content, filledBytes);
-    checkLz4(filledBytes !== -1, `invalid block before byte ${offset}`);
-    if (hasBlockChecksums) checkLz4(takeBytes(4).readUInt32LE() === xxhash32(block), "block checksum mismatch");
+    assertLz4(filledBytes !== -1, `invalid block before byte ${offset}`);
+    if (hasBlockChecksums) assertLz4(takeBytes(4).readUInt32LE() === xxhash32(block), "block checksum mismatch");
   }
-  checkLz4(filledBytes === content.length, `it holds ${filledBytes} bytes of ${content.length}`);
-  if (isChecked) checkLz4(takeBytes(4).readUInt32LE() === xxhash32(content), "content checksum mismatch");
-  checkLz4(offset === bytes.length, `${bytes.length - offset} bytes follow its end`);
-  return { content, isChecked };
+  assertLz4(filledBytes === content.length, `it holds ${filledBytes} bytes of ${content.length}`);
+  if (hasChecksum) assertLz4(takeBytes(4).readUInt32LE() === xxhash32(content), "content checksum mismatch");
+  assertLz4(offset === bytes.length, `${bytes.length - offset} bytes follow its end`);
+  return { content, hasChecksum };
 }
 
 /** Unpacks a block into `content`. Returns the new filled length, or -1 if invalid (lz4 doc/lz4_Block_format.md). */

@@ -34,8 +34,8 @@ type KeyValueVisitor = (bucket: string, key: Buffer, value: Buffer) => void;
 
 /** The size of a page header, of a page element and of a bucket header (bbolt internal/common/page.go). */
 const HEADER_BYTES = 16;
-const BRANCH_PAGE = 1;
-const LEAF_PAGE = 2;
+const BRANCH_TYPE = 1;
+const LEAF_TYPE = 2;
 const BUCKET_FLAG = 1;
 
 /** Walks a bbolt database from the newer of its two meta pages, and calls `visit` for every key. */
@@ -83,7 +83,7 @@ function parsePageElements(page: Buffer, pageLabel: string) {
   check(page.length >= HEADER_BYTES, `${pageLabel} is truncated`);
   const [type, elementCount] = [page.readUInt16LE(8), page.readUInt16LE(10)];
   check(
-    type === BRANCH_PAGE || type === LEAF_PAGE,
+    type === BRANCH_TYPE || type === LEAF_TYPE,
     `${pageLabel} has the flags ${type}, and is neither branch nor leaf`,
   );
   check((elementCount + 1) * HEADER_BYTES <= page.length, `${pageLabel} has ${elementCount} keys, more than fit`);
@@ -91,7 +91,7 @@ function parsePageElements(page: Buffer, pageLabel: string) {
   return Array.from({ length: elementCount }, (_, index) => {
     const elementOffset = (index + 1) * HEADER_BYTES;
     const words = [0, 4, 8, 12].map((offset) => page.readUInt32LE(elementOffset + offset));
-    const [flags = 0, offset = 0, keyBytes = 0, valueBytes = 0] = type === LEAF_PAGE ? words : [0, words[0], words[1]];
+    const [flags = 0, offset = 0, keyBytes = 0, valueBytes = 0] = type === LEAF_TYPE ? words : [0, words[0], words[1]];
     const valueOffset = elementOffset + offset + keyBytes;
     check(
       flags <= BUCKET_FLAG && valueOffset + valueBytes <= page.length,
@@ -100,7 +100,7 @@ function parsePageElements(page: Buffer, pageLabel: string) {
     const key = page.subarray(elementOffset + offset, valueOffset);
     check(previousKey === undefined || previousKey.compare(key) < 0, `${pageLabel}: key ${index + 1} is out of order`);
     previousKey = key;
-    const child = type === BRANCH_PAGE ? page.readBigUInt64LE(elementOffset + 8) : null;
+    const child = type === BRANCH_TYPE ? page.readBigUInt64LE(elementOffset + 8) : null;
     return { key, value: page.subarray(valueOffset, valueOffset + valueBytes), isBucket: flags === BUCKET_FLAG, child };
   });
 }
@@ -112,9 +112,9 @@ const META_BYTES = 64;
 
 function readNewerMetaPage(folder: Inspection, file: string) {
   const metaPageAt = (byte: number) => parseMetaPage(folder.view.read(file, byte + HEADER_BYTES, META_BYTES));
-  const firstMeta = metaPageAt(0);
-  const candidates = (typeof firstMeta === "string" ? PAGE_SIZES : [firstMeta.pageBytes]).map(metaPageAt);
-  const metaPages = [firstMeta, candidates.find((candidate) => typeof candidate !== "string") ?? candidates[0]];
+  const firstMetaOrError = metaPageAt(0);
+  const candidates = (typeof firstMetaOrError === "string" ? PAGE_SIZES : [firstMetaOrError.pageBytes]).map(metaPageAt);
+  const metaPages = [firstMetaOrError, candidates.find((candidate) => typeof candidate !== "string") ?? candidates[0]];
   const validMetas = metaPages.filter((candidate) => typeof candidate === "object");
   for (const [page, error] of metaPages.entries()) {
     if (typeof error !== "string") continue;

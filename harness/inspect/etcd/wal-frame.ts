@@ -27,7 +27,7 @@ export interface WalRecord {
   readonly anomaly: string | null;
 }
 
-/** What etcd does at startup when it meets an invalid WAL frame; see `STARTUP` in wal.ts. */
+/** What etcd does at startup when it meets an invalid WAL frame; see `EFFECT_TEXT` in wal.ts. */
 type StartupAction = "end" | "truncated" | DecodeError;
 
 interface InvalidFrame {

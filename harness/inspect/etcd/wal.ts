@@ -68,7 +68,7 @@ export function readWal(folder: Inspection, prefix: string): WalLog {
 }
 
 /** What etcd does at startup for each kind of WAL damage. It never checks whether valid records follow. */
-const STARTUP: Readonly<Record<WalDamage["atStart"], string>> = {
+const EFFECT_TEXT: Readonly<Record<WalDamage["atStart"], string>> = {
   truncated: "etcd assumes a torn write, truncates the file here at startup",
   end: "etcd assumes the end of the log, zeroes the rest at startup",
   "unexpected-eof": "etcd 3.7 does not start; 3.5 and 3.6 truncate the file here",
@@ -81,7 +81,7 @@ function reportDamage(folder: Inspection, file: string, damage: WalDamage, isLas
   const atStart = isLast ? damage.atStart : "refused";
   log.truncatesOnStart = atStart !== "refused";
   const losesEntries = log.truncatesOnStart && later.some(({ type }) => type === ENTRY_RECORD);
-  const effect = STARTUP[atStart] + (losesEntries ? `, and silently drops the entries up to ${log.lastIndex}` : "");
+  const effect = EFFECT_TEXT[atStart] + (losesEntries ? `, and silently drops the entries up to ${log.lastIndex}` : "");
   const text = `corrupt record (${reason})${later.length > 0 ? `, and ${later.length} valid records follow` : ""}`;
   // A power loss can leave an incomplete last record, or a hole of zeros.
   const mayBeCrash = later.length === 0 ? isTorn || reason.startsWith("the file ends") : isTorn && atStart === "end";
@@ -117,28 +117,28 @@ export class WalLog {
 
   /** Replays one record. Throws if it contradicts earlier records, which is the only sign of a corrupt record type. */
   apply({ type, data }: WalRecord, file: string): void {
-    const decodeError = `invalid record of type ${type}`;
+    const errorText = `invalid record of type ${type}`;
     if (type === ENTRY_RECORD) {
-      const shape = { kind: "number", term: "number", index: "number", payload: "bytes" } as const;
-      const { kind, term, index, payload } = readMessage(data, shape, decodeError);
-      check(term > 0n && index > 0n && kind <= HIGHEST_ENTRY_KIND, decodeError);
+      const entryFieldTypes = { kind: "number", term: "number", index: "number", payload: "bytes" } as const;
+      const { kind, term, index, payload } = readMessage(data, entryFieldTypes, errorText);
+      check(term > 0n && index > 0n && kind <= HIGHEST_ENTRY_KIND, errorText);
       this.#append({ term, index, file, digest: logEntryDigest(Number(kind), payload) });
     } else if (type === STATE_RECORD) {
-      const { term, commit } = readMessage(data, { term: "number", vote: "number", commit: "number" }, decodeError);
+      const { term, commit } = readMessage(data, { term: "number", vote: "number", commit: "number" }, errorText);
       const highestTerm = max(1n, this.term, this.entries.at(-1)?.term ?? 0n);
       check(term >= highestTerm, `the term drops from ${highestTerm} to ${term}`);
       check(commit >= this.committed, `the commit index drops from ${this.committed} to ${commit}`);
       this.term = term;
       this.committed = commit;
     } else if (type === METADATA_RECORD) {
-      const { member, cluster } = readMessage(data, { member: "number", cluster: "number" }, decodeError);
+      const { member, cluster } = readMessage(data, { member: "number", cluster: "number" }, errorText);
       this.memberId ??= member;
       this.clusterId ??= cluster;
       const owner = `member ${member.toString(16)} of cluster ${cluster.toString(16)}`;
       check(this.memberId === member && this.clusterId === cluster, `belongs to ${owner}, unlike earlier files`);
     } else if (type === SNAPSHOT_RECORD) {
-      this.snapshots.push(readMessage(data, { index: "number", term: "number", confState: "bytes" }, decodeError));
-    } else check(type === CHECKSUM_RECORD && data.length === 0, decodeError);
+      this.snapshots.push(readMessage(data, { index: "number", term: "number", confState: "bytes" }, errorText));
+    } else check(type === CHECKSUM_RECORD && data.length === 0, errorText);
   }
 
   #append(entry: LogEntry): void {

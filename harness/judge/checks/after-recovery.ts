@@ -14,7 +14,7 @@ import {
   type CheckResult,
 } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
-import { gapOfRestart, type Gap, type DataGap } from "../gaps.ts";
+import { restartGapReason, type Gap, type DataGap } from "../gaps.ts";
 import { quietPeriodsEndMs, quietPeriods } from "./quiet-periods.ts";
 
 export const AFTER_RECOVERY_CHECKS = {
@@ -81,22 +81,22 @@ export const AFTER_RECOVERY_CHECKS = {
       const entries = all("old-data");
       const [firstEntry] = entries;
       if (firstEntry === undefined)
-        return inconclusive("No lost member was started on its old data.", [], [gapOfRestart(evidence.ledger)]);
+        return inconclusive("No lost member was started on its old data.", [], [restartGapReason(evidence.ledger)]);
       if (firstEntry.event === "none") return skipped(`No old data was tried: ${firstEntry.detail}.`);
       const baselineProbe = quietPeriods(evidence).at(-1)?.probes.at(-1);
-      const oldNodes = unique(entries.flatMap(({ event, node }) => (event === "in-use" ? [] : (node ?? []))));
-      const harm = unique(oldDataHarm(evidence, oldNodes, baselineProbe));
+      const revived = unique(entries.flatMap(({ event, node }) => (event === "in-use" ? [] : (node ?? []))));
+      const harm = unique(oldDataHarm(evidence, revived, baselineProbe));
       if (harm.length > 0) return failed("A member with old data became active again or disrupted the others.", harm);
       const errors = entries.flatMap(({ detail, event, node }) => (event === "failed" ? [`${node}: ${detail}`] : []));
       if (errors.length > 0) return inconclusive(`Old data could not be tried: ${errors.join("; ")}.`);
-      const unfinishedNodes = oldNodes.filter(
+      const unfinishedNodes = revived.filter(
         (node) => entries.findLast((entry) => entry.node === node)?.event === "starting",
       );
       if (unfinishedNodes.length > 0 || baselineProbe === undefined)
         return inconclusive("The test of the old data did not finish.", unfinishedNodes);
-      const otherNodes = nodes.filter((node) => !oldNodes.includes(node));
+      const otherNodes = nodes.filter((node) => !revived.includes(node));
       const silentNodes = otherNodes.filter((node) => !statusOf(all("old-data-probe").at(-1), node)?.members);
-      if (oldNodes.length > 0 && (silentNodes.length > 0 || otherNodes.length === 0))
+      if (revived.length > 0 && (silentNodes.length > 0 || otherNodes.length === 0))
         return inconclusive("Not every other member answered the last probe.", silentNodes);
       const starts = all("process").filter(({ event }) => event === "started");
       const didStart = ({ atMs, node, process }: OldDataEntry): boolean =>
@@ -122,7 +122,7 @@ export const AFTER_RECOVERY_CHECKS = {
     parameters: ({ triesUpgrade }) => (triesUpgrade ? {} : null),
     judge: ({ all, ledger }) => {
       const upgrade = all("upgrade").at(-1);
-      if (upgrade === undefined) return inconclusive("The upgrade was not attempted.", [], [gapOfRestart(ledger)]);
+      if (upgrade === undefined) return inconclusive("The upgrade was not attempted.", [], [restartGapReason(ledger)]);
       const { members, skipReason } = upgrade;
       if (skipReason !== null) return skipped(`Upgrade not checked: ${skipReason}.`);
       const { programs } = ledger.header.environment;
@@ -167,12 +167,12 @@ function findLogScanGap(evidence: Evidence, node: string, sinceMs: number): Data
   const restartEnd = restartEndEntry(ledger);
   const untilMs = quietPeriodsEndMs(evidence);
   // The log scan must last until the restart and the last probe have ended. One poll interval is tolerated.
-  const endsEarly =
+  const scanEndsEarly =
     scan.untilMs < Math.max(restartEnd?.atMs ?? 0, untilMs - LOG_POLL_INTERVAL_MS) ||
     [...all("service-probe"), ...all("cluster-probe")].some(({ atMs }) => atMs > scan.untilMs && atMs <= untilMs);
-  if (scan.fromMs > sinceMs || endsEarly) return makeGap("its log was not scanned from convergence until the end");
+  if (scan.fromMs > sinceMs || scanEndsEarly) return makeGap("its log was not scanned from convergence until the end");
   // If the rolling restart did not finish, the member could still have panicked later.
-  return restartEnd ? null : makeGap("its log does not cover a complete restart", gapOfRestart(ledger));
+  return restartEnd ? null : makeGap("its log does not cover a complete restart", restartGapReason(ledger));
 }
 
 function judgeOldMember({ all, nodes }: Evidence, { event, node, refusals, isRunning }: OldDataEntry): CheckResult {
@@ -199,15 +199,15 @@ function judgeOldMember({ all, nodes }: Evidence, { event, node, refusals, isRun
 }
 
 /** Describes the harm done by lost members restarted on pre-fault data. `before` is the last probe before that. */
-function* oldDataHarm(evidence: Evidence, oldNodes: readonly string[], before?: ClusterProbeEntry): Generator<string> {
+function* oldDataHarm(evidence: Evidence, revived: readonly string[], before?: ClusterProbeEntry): Generator<string> {
   for (const { attempts, statuses } of evidence.all("old-data-probe")) {
     for (const { node, read, write } of attempts) {
       if (write === "acknowledged") yield `a write through ${node} was acknowledged`;
       if (read === "acknowledged") yield `a read through ${node} was answered`;
     }
-    const liveStatuses = [...statuses, ...(before?.statuses ?? [])].filter(({ node }) => !oldNodes.includes(node));
+    const otherStatuses = [...statuses, ...(before?.statuses ?? [])].filter(({ node }) => !revived.includes(node));
     for (const status of statuses) {
-      if (oldNodes.includes(status.node)) yield* describeRejoin(status, liveStatuses, evidence);
+      if (revived.includes(status.node)) yield* describeRejoin(status, otherStatuses, evidence);
       else yield* describeMemberChanges(status, statusOf(before, status.node) ?? status);
     }
   }
@@ -215,22 +215,22 @@ function* oldDataHarm(evidence: Evidence, oldNodes: readonly string[], before?: 
 
 /** Reports a lost member, restarted on pre-fault data, that has a leader: it rejoined or formed its own cluster. */
 function describeRejoin(
-  oldStatus: MemberStatus,
-  liveStatuses: readonly MemberStatus[],
+  revivedStatus: MemberStatus,
+  otherStatuses: readonly MemberStatus[],
   { unsupported }: Evidence,
 ): string[] {
-  const { clusterId, leaderId, memberId, node } = oldStatus;
-  const hasIds = unsupported["cluster-id"] === undefined;
-  if ((hasIds && clusterId === null) || leaderId === null || memberId === null) return [];
-  const isListed = liveStatuses.some(
+  const { clusterId, leaderId, memberId, node } = revivedStatus;
+  const hasClusterId = unsupported["cluster-id"] === undefined;
+  if ((hasClusterId && clusterId === null) || leaderId === null || memberId === null) return [];
+  const isInLiveMemberList = otherStatuses.some(
     (status) => status.members?.some((member) => member.memberId === memberId) === true,
   );
-  const isSameCluster = !hasIds || liveStatuses.some((status) => status.clusterId === clusterId);
+  const isSameCluster = !hasClusterId || otherStatuses.some((status) => status.clusterId === clusterId);
   const leaderClause = `with a leader, ${leaderId}`;
-  return isListed && isSameCluster
-    ? [`${node} is the listed member ${memberId} of the cluster${hasIds ? ` ${clusterId}` : ""}, ${leaderClause}`]
+  return isInLiveMemberList && isSameCluster
+    ? [`${node} is the listed member ${memberId} of the cluster${hasClusterId ? ` ${clusterId}` : ""}, ${leaderClause}`]
     : [
-        `${node} is the member ${memberId} of a separate cluster${hasIds ? ` with the id ${clusterId}` : ""}, ${leaderClause}`,
+        `${node} is the member ${memberId} of a separate cluster${hasClusterId ? ` with the id ${clusterId}` : ""}, ${leaderClause}`,
       ];
 }
 

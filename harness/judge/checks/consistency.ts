@@ -6,7 +6,7 @@ import { inconclusive, notRecoveredResult, passed, proven, skipped, FULL_RUNS, t
 import { printable, type Evidence } from "../evidence.ts";
 import type { Gap } from "../gaps.ts";
 import type { WriteEntry } from "../key-histories.ts";
-import { historyOf, linearizability, minimalCounterexample, type Epoch } from "../linearizability.ts";
+import { historyOf, checkLinearizability, minimalCounterexample, type Epoch } from "../linearizability.ts";
 import { READ_BACK_PASSES, type MemberReadBack } from "../read-backs.ts";
 import { revisionOf, type Revision } from "../revision.ts";
 
@@ -26,9 +26,9 @@ export const CONSISTENCY_CHECKS = {
       if (evidence.audit.violations.length > 0)
         return inconclusive("The ledger is inconsistent, so linearizability was not checked.");
       const { injectedAtMs, runbookStartedAtMs, runbookEndedAtMs, steadyAgainSinceMs } = evidence.timeline;
-      const faultMs = Math.min(injectedAtMs ?? Infinity, runbookStartedAtMs ?? Infinity);
+      const faultAtMs = Math.min(injectedAtMs ?? Infinity, runbookStartedAtMs ?? Infinity);
       const epochs: Epoch[] = [
-        { name: "before the fault", fromMs: -Infinity, untilMs: faultMs, durableFromMs: -Infinity },
+        { name: "before the fault", fromMs: -Infinity, untilMs: faultAtMs, durableFromMs: -Infinity },
       ];
       // Writes from before the runbook's end have an unknown effect, because a restore may have dropped them.
       const durableFromMs = runbookEndedAtMs ?? Infinity;
@@ -44,7 +44,7 @@ export const CONSISTENCY_CHECKS = {
       const epochsWithNoRead = epochResults.filter((result) => result.keys === 0).map(({ epoch }) => epoch.name);
       if (epochsWithNoRead.length > 0) return inconclusive(`No read was answered ${epochsWithNoRead.join(" or ")}.`);
       if (undecidedCount > 0) return inconclusive(`${undecidedCount} histories are too large to be searched.`);
-      if (faultMs !== Infinity && steadyAgainSinceMs === null) return notRecoveredResult();
+      if (faultAtMs !== Infinity && steadyAgainSinceMs === null) return notRecoveredResult();
       return passed(
         `The reads of ${keyCount} keys are linearizable, per key and per transaction; the order across unrelated keys was not checked.`,
       );
@@ -74,9 +74,9 @@ export const CONSISTENCY_CHECKS = {
         gaps.push(...readBackGaps);
         // All members must report the same revision for the harness's last write (`marker`), which happened once.
         for (const { marker, node } of completeReadBacks)
-          if (marker !== null && marker.storedAt !== marker.acknowledgedAt)
+          if (marker !== null && marker.storedRev !== marker.ackedRev)
             differences.push(
-              `the marker write ${pass}: acknowledged at revision ${marker.acknowledgedAt}, held at ${marker.storedAt} on ${node}`,
+              `the marker write ${pass}: acknowledged at revision ${marker.ackedRev}, held at ${marker.storedRev} on ${node}`,
             );
         for (const { lacksMarker, node } of members)
           if (lacksMarker) differences.push(`the marker write ${pass}: ${node} reached its revision, but lacks it`);
@@ -163,7 +163,7 @@ export const CONSISTENCY_CHECKS = {
       const acksBefore = acks.filter(({ by }) => by.atMs < recoveryStartMs);
       const acksAfter = acks.filter((ack) => sentAt(ack) >= recoveryStartMs);
       const maxBefore = acksBefore.reduce<Revision | null>((a, { revision: b }) => (a === null || b > a ? b : a), null);
-      const violations = mayGoBack ? [...outOfOrder(acksBefore), ...outOfOrder(acksAfter)] : outOfOrder(acks);
+      const violations = mayGoBack ? [...orderErrors(acksBefore), ...orderErrors(acksAfter)] : orderErrors(acks);
       if (violations.length > 0) {
         const note = mayGoBack ? ", other than when the runbook began, as the drill declares" : "";
         return proven(`The revision went back or was reused ${plural(violations.length, "time")}${note}.`, violations);
@@ -192,7 +192,7 @@ function checkEpoch({ audit: { histories }, all }: Evidence, epoch: Epoch) {
   let undecidedCount = 0;
   const checkKeys = (keys: readonly string[]): void => {
     const history = historyOf(keys, readsByKey, histories, epoch);
-    const verdict = linearizability(history);
+    const verdict = checkLinearizability(history);
     if (verdict === "undecided") undecidedCount++;
     if (verdict !== "not-linearizable") return;
     for (const key of keys) failedKeys.add(key);
@@ -269,7 +269,7 @@ function sentAt({ by: entry }: AcknowledgedRevision): number {
 }
 
 /** Names a write for a message. All writes of a transaction get the same name, so that they are reported once. */
-function nameOf({ by: entry }: AcknowledgedRevision): string {
+function writeLabel({ by: entry }: AcknowledgedRevision): string {
   if (entry.kind === "marker") return `the marker write ${entry.pass}`;
   return entry.transaction === null ? `operation ${entry.id}` : `transaction ${entry.id}`;
 }
@@ -278,22 +278,22 @@ function nameOf({ by: entry }: AcknowledgedRevision): string {
  * Finds writes whose revision is too low. A write that is sent after another was acknowledged must get a higher
  * revision.
  */
-function outOfOrder(acks: readonly AcknowledgedRevision[]): readonly string[] {
+function orderErrors(acks: readonly AcknowledgedRevision[]): readonly string[] {
   const acksByReplyTime = acks.toSorted((a, b) => a.by.atMs - b.by.atMs);
   const violations: string[] = [];
   let replyIndex = 0;
-  let maxAck: AcknowledgedRevision | null = null;
+  let highestAck: AcknowledgedRevision | null = null;
   for (const ack of acks.toSorted((a, b) => sentAt(a) - sentAt(b))) {
     for (let earlierAck = acksByReplyTime[replyIndex]; earlierAck !== undefined && earlierAck.by.atMs < sentAt(ack);) {
-      if (maxAck === null || earlierAck.revision > maxAck.revision) maxAck = earlierAck;
+      if (highestAck === null || earlierAck.revision > highestAck.revision) highestAck = earlierAck;
       earlierAck = acksByReplyTime[++replyIndex];
     }
-    if (maxAck === null) continue;
-    if (ack.revision > maxAck.revision) continue;
+    if (highestAck === null) continue;
+    if (ack.revision > highestAck.revision) continue;
     // Equal revisions are fine for deleting a missing key. Two puts with the same revision are reported separately.
-    if (ack.revision === maxAck.revision && (!ack.makesRevision || maxAck.makesRevision)) continue;
+    if (ack.revision === highestAck.revision && (!ack.makesRevision || highestAck.makesRevision)) continue;
     violations.push(
-      `${nameOf(ack)} has revision ${ack.revision}, and ${nameOf(maxAck)} before it had ${maxAck.revision}`,
+      `${writeLabel(ack)} has revision ${ack.revision}, and ${writeLabel(highestAck)} before it had ${highestAck.revision}`,
     );
   }
   return [...violations, ...findSharedRevisions(acks)];
@@ -306,6 +306,8 @@ function findSharedRevisions(acks: readonly AcknowledgedRevision[]): readonly st
     ({ revision }, index) =>
       sortedAcks[index - 1]?.revision === revision || sortedAcks[index + 1]?.revision === revision,
   );
-  const groups = Map.groupBy(collidingAcks, ({ revision }) => revision);
-  return [...groups].map(([revision, group]) => `${group.map(nameOf).join(" and ")} share revision ${revision}`);
+  const byRevision = Map.groupBy(collidingAcks, ({ revision }) => revision);
+  return [...byRevision].map(
+    ([revision, group]) => `${group.map(writeLabel).join(" and ")} share revision ${revision}`,
+  );
 }

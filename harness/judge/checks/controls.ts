@@ -1,7 +1,7 @@
 /** Checks for control runs, which omit the fault or the runbook to show that the drill's result depends on both. */
 import { formatMs, unique } from "../../core/index.ts";
 import type { CheckId, LedgerEntry } from "../../ledger/index.ts";
-import { endsRecoveryWait, longestProbeGap, steadyWhileWaiting, type Recovery } from "../../measure/index.ts";
+import { endsRecoveryWait, longestProbeGap, healthWithoutRunbook, type Recovery } from "../../measure/index.ts";
 import { spanAfterFault } from "../blame.ts";
 import { broken, failed, inconclusive, passed, type Checks, type CheckResult } from "../check.ts";
 import { couldNotRun, findStoppingStep, type Evidence } from "../evidence.ts";
@@ -87,13 +87,13 @@ export const CONTROL_CHECKS = {
     judge: (evidence) => {
       const { audit, recovery } = evidence;
       if (recovery.status === null) return inconclusive("No fault was injected.");
-      const starts = controlRunStarts(evidence);
-      if (starts.missing.length > 0 || starts.lastMs === null)
+      const starts = summarizeRestarts(evidence);
+      if (starts.missing.length > 0 || starts.lastAtMs === null)
         return inconclusive(
           "Not everything that had stopped was started: the control is invalid.",
           starts.missing.map((node) => `${node} was not started`),
         );
-      if (!everConverged(evidence)) return judgeStayedDown(evidence, starts.lastMs);
+      if (!everConverged(evidence)) return judgeStayedDown(evidence, starts.lastAtMs);
       const recoveryText = `It recovered after a restart alone, ${describeDowntime(recovery)}`;
       const wasClusterDown = clusterDownPredicate(evidence);
       // Ignore writes that were sent while all members were down.
@@ -103,9 +103,9 @@ export const CONTROL_CHECKS = {
         return passed(`It recovered after a restart alone, but with ${lostWrites.length} acknowledged writes lost.`);
       if (!audit.complete || audit.lost.length > lostWrites.length)
         return inconclusive(`${recoveryText}; what it lost is not known.`);
-      const missingCount = [...audit.unknownLost].filter((write) => !wasClusterDown(write.sentAtMs)).length;
-      if (missingCount > 0)
-        return inconclusive(`${recoveryText}; ${missingCount} of the writes that got no reply may have been lost.`);
+      const maybeLostCount = [...audit.unknownLost].filter((write) => !wasClusterDown(write.sentAtMs)).length;
+      if (maybeLostCount > 0)
+        return inconclusive(`${recoveryText}; ${maybeLostCount} of the writes that got no reply may have been lost.`);
       return failed(
         `${recoveryText}, with ${lostWrites.length} acknowledged writes lost, which the objective allows. So this drill does not show that the runbook is needed.`,
       );
@@ -135,33 +135,33 @@ export const CONTROL_CHECKS = {
       const summaries = results
         .filter(({ outcome }) => outcome !== "passed")
         .map(({ id, outcome, summary }) => `${id}: ${outcome}: ${summary}`);
-      const idsOf = (...outcomes: CheckResult["outcome"][]): CheckId[] =>
+      const idsWith = (...outcomes: CheckResult["outcome"][]): CheckId[] =>
         results.filter(({ outcome }) => outcomes.includes(outcome)).map(({ id }) => id);
       // On a healthy cluster every lost write is harm, even one that a real recovery would be allowed to lose.
       const loss: CheckId[] = evidence.audit.lost.length > 0 ? ["acknowledged-writes-kept"] : [];
-      const harm = unique([...idsOf("failed"), ...loss]);
+      const harm = unique([...idsWith("failed"), ...loss]);
       const declaredHarm = expected.kind === "harmful" ? expected.findings : [];
-      const undeclaredHarm = harm.filter((id) => !declaredHarm.includes(id));
-      if (undeclaredHarm.length > 0)
-        return failed(`The runbook does harm that is not expected: ${undeclaredHarm.join(", ")}.`, summaries);
+      const undeclaredHarmIds = harm.filter((id) => !declaredHarm.includes(id));
+      if (undeclaredHarmIds.length > 0)
+        return failed(`The runbook does harm that is not expected: ${undeclaredHarmIds.join(", ")}.`, summaries);
       if (failedStepId !== expected.stopsAt)
         return failed(
-          `The runbook ${describeProgress(failedStepId)}, and the scenario says that it ${describeProgress(expected.stopsAt)}.`,
+          `The runbook ${describeEnding(failedStepId)}, and the scenario says that it ${describeEnding(expected.stopsAt)}.`,
           summaries,
         );
-      const unseenHarm = declaredHarm.filter((id) => !harm.includes(id) && idsOf("passed").includes(id));
+      const unseenHarm = declaredHarm.filter((id) => !harm.includes(id) && idsWith("passed").includes(id));
       const disprovedHarm = unseenHarm.filter(
         (id) => evidence.audit.totals.unknown === 0 || runner.checks[id].ignoresUnansweredWrites !== true,
       );
       if (disprovedHarm.length > 0)
         return failed(`Expected harm did not occur: ${disprovedHarm.join(", ")}.`, summaries);
-      if (idsOf("broken").length > 0) return broken("The harness failed while the runbook was followed.", summaries);
+      if (idsWith("broken").length > 0) return broken("The harness failed while the runbook was followed.", summaries);
       if (unseenHarm.length > 0)
         return inconclusive(`It is not known whether expected harm occurred: ${unseenHarm.join(", ")}.`, summaries);
-      const undecidedIds = idsOf("inconclusive", "interrupted");
+      const undecidedIds = idsWith("inconclusive", "interrupted");
       if (undecidedIds.length > 0)
         return inconclusive(`It is not known what else the runbook does: ${undecidedIds.join(", ")}.`, summaries);
-      const impactText = `it ${describeProgress(failedStepId)}; ${evidence.audit.lost.length} acknowledged writes lost; ${describeDowntime(evidence.recovery)}`;
+      const impactText = `it ${describeEnding(failedStepId)}; ${evidence.audit.lost.length} acknowledged writes lost; ${describeDowntime(evidence.recovery)}`;
       return expected.kind === "harmless"
         ? passed(`The runbook does a healthy cluster no harm: ${impactText}.`)
         : passed(`The runbook harms a healthy cluster as expected (${harm.join(", ")}): ${impactText}.`, summaries);
@@ -189,29 +189,29 @@ function belongsToLaterPhase(entry: LedgerEntry): boolean {
 }
 
 /** For the run that replaces the runbook with a plain restart: when the last node was started, and which never were. */
-function controlRunStarts({ all, startingNodes, timeline }: Evidence): { lastMs: number | null; missing: string[] } {
+function summarizeRestarts({ all, startingNodes, timeline }: Evidence): { lastAtMs: number | null; missing: string[] } {
   const processEvents = all("process").filter(({ event }) => event !== "signalled");
-  const controlStarts = processEvents.filter((entry) => entry.event === "started" && entry.actor === "control");
-  const firstStartMs = controlStarts[0]?.atMs ?? Infinity;
+  const restartEvents = processEvents.filter((entry) => entry.event === "started" && entry.actor === "control");
+  const firstStartMs = restartEvents[0]?.atMs ?? Infinity;
   const stoppedNodes = startingNodes.filter((node) => {
     const lastEvent = processEvents.findLast((entry) => entry.node === node && entry.atMs < firstStartMs);
     return lastEvent?.event === "exited" && lastEvent.atMs >= (timeline.injectedAtMs ?? 0);
   });
-  const runbookPhaseMs = all("phase").find(({ phase }) => phase === "runbook")?.atMs;
+  const runbookPhaseStartMs = all("phase").find(({ phase }) => phase === "runbook")?.atMs;
   const waitEndMs = all("phase").find(endsRecoveryWait)?.atMs ?? -Infinity;
   const keptRunning = (node: string): boolean =>
     processEvents.findLast((entry) => entry.node === node && entry.atMs <= waitEndMs)?.event === "started";
   if (
-    controlStarts.length === 0 &&
-    runbookPhaseMs !== undefined &&
+    restartEvents.length === 0 &&
+    runbookPhaseStartMs !== undefined &&
     startingNodes.length > 0 &&
     startingNodes.every(keptRunning)
   )
-    return { missing: [], lastMs: runbookPhaseMs };
-  const firstStartMsByNode = new Map(controlStarts.toReversed().map((entry) => [entry.node, entry.atMs]));
+    return { missing: [], lastAtMs: runbookPhaseStartMs };
+  const firstStartMsByNode = new Map(restartEvents.toReversed().map((entry) => [entry.node, entry.atMs]));
   return {
     missing: stoppedNodes.filter((node) => !firstStartMsByNode.has(node)),
-    lastMs: firstStartMsByNode.size === 0 ? null : Math.max(...firstStartMsByNode.values()),
+    lastAtMs: firstStartMsByNode.size === 0 ? null : Math.max(...firstStartMsByNode.values()),
   };
 }
 
@@ -221,7 +221,7 @@ function isLossAllowed({ audit, plan }: Evidence, revision: string | null): bool
   return pointRevision !== null && revision !== null && BigInt(revision) > BigInt(pointRevision);
 }
 
-function describeProgress(failedStepId: string | null): string {
+function describeEnding(failedStepId: string | null): string {
   return failedStepId === null ? "was followed to its end" : `stopped at its step ${failedStepId}`;
 }
 
@@ -242,7 +242,7 @@ function clusterDownPredicate({ all, startingNodes, timeline }: Evidence): (atMs
 
 /** Whether the cluster became steady after the fault, even if it later failed again. */
 function everConverged({ ledger, timeline }: Evidence): boolean {
-  return timeline.steadyAgainSinceMs !== null || steadyWhileWaiting(ledger)?.wasSteady === true;
+  return timeline.steadyAgainSinceMs !== null || healthWithoutRunbook(ledger)?.wasSteady === true;
 }
 
 /**
@@ -258,16 +258,16 @@ function judgeStayedDown(evidence: Evidence, sinceMs: number): CheckResult {
   if (!recovery.waitCompleted) return inconclusive("The wait was cut short.");
   const { fromMs, untilMs } = spanAfterFault(evidence);
   const waitedMs = untilMs - sinceMs;
-  const requiredWait = `${formatMs(control.waitMs, "up")} are needed: ${control.waitReason}`;
+  const minWaitText = `${formatMs(control.waitMs, "up")} are needed: ${control.waitReason}`;
   if (waitedMs < control.waitMs)
-    return inconclusive(`It was awaited for ${formatMs(waitedMs, "down")} only; ${requiredWait}.`);
+    return inconclusive(`It was awaited for ${formatMs(waitedMs, "down")} only; ${minWaitText}.`);
   const { longestMs } = longestProbeGap(ledger.entries, plan, { nodes, fromMs, untilMs });
   // The cluster could have recovered unnoticed during a gap in the probes.
   if (longestMs > plan.holdForMs / 2)
     return inconclusive(`No probe ran for ${formatMs(longestMs)}, in which it could have converged.`);
   if (endProblems.ongoing.length === 0) return inconclusive("No probe was failing at the end of the wait.");
   const waitSpan = { fromMs: sinceMs, untilMs };
-  return passed(`The cluster did not converge within ${formatMs(waitedMs, "down")}; ${requiredWait}.`, [], waitSpan);
+  return passed(`The cluster did not converge within ${formatMs(waitedMs, "down")}; ${minWaitText}.`, [], waitSpan);
 }
 
 function describeDowntime({ recoveryTimeMs: { low, high } }: Pick<Recovery, "recoveryTimeMs">): string {

@@ -20,9 +20,9 @@ export const DATA_CHECKS = {
     appliesTo: FULL_RUNS,
     judge: ({ audit: { readBacks }, nodes }) => {
       const describeReadBack = ({ node, pass, reason }: MemberReadBack): string => `${node} ${pass}: ${reason}`;
-      const contradictions = readBacks.filter((readBack) => readBack.contradiction);
-      if (contradictions.length > 0)
-        return broken("The read-back contradicts itself.", contradictions.map(describeReadBack));
+      const contradictoryReadBacks = readBacks.filter((readBack) => readBack.isContradictory);
+      if (contradictoryReadBacks.length > 0)
+        return broken("The read-back contradicts itself.", contradictoryReadBacks.map(describeReadBack));
       const incompleteReadBacks = readBacks.filter((readBack) => !readBack.complete);
       if (nodes.length === 0) return inconclusive("No node is recorded.");
       const gaps = incompleteReadBacks.flatMap(({ gap }) => gap ?? []);
@@ -87,14 +87,14 @@ export const DATA_CHECKS = {
         resurrected = [],
       } = Object.groupBy(anomalies, (anomaly) => anomaly.kind);
       // Count only reads of an outdated or unknown value here. Other checks report the other kinds of bad reads.
-      const reads = badReads(audit, "old", "foreign");
-      const violations = [...resurrected, ...phantom, ...ambiguous, ...reads];
+      const wrongReads = badReads(audit, "old", "foreign");
+      const violations = [...resurrected, ...phantom, ...ambiguous, ...wrongReads];
       if (violations.length > 0) {
         const countTexts = [
           `${plural(countKeys(resurrected), "key")} reverted to an old value`,
           `${plural(countKeys(phantom), "key")} held a value that nobody wrote`,
           `${plural(countKeys(ambiguous), "key")} held several values at once`,
-          `${plural(reads.length, "read")} returned a value that was outdated or never written`,
+          `${plural(wrongReads.length, "read")} returned a value that was outdated or never written`,
         ].filter((text) => !text.startsWith("0 "));
         return proven(`${countTexts.join("; ")}.`, violations.map(describeAnomaly));
       }
@@ -146,13 +146,13 @@ export const DATA_CHECKS = {
     needs: "transactions",
     judge: ({ audit }) => {
       const multiKeyTransactions = [...audit.histories.transactions.values()].filter((parts) => parts.length > 1);
-      const txnCount = multiKeyTransactions.filter(([first]) => first?.outcome === "acknowledged").length;
+      const ackedTxnCount = multiKeyTransactions.filter(([first]) => first?.outcome === "acknowledged").length;
       const tornCount = new Set(audit.torn.map(({ id }) => id)).size;
-      const summary = `${tornCount} of ${txnCount} transactions are partly applied, or not at one revision.`;
+      const summary = `${tornCount} of ${ackedTxnCount} transactions are partly applied, or not at one revision.`;
       if (tornCount > 0) return proven(summary, audit.torn.map(describeTornTransaction));
-      if (txnCount === 0) return inconclusive("No transaction over several keys was acknowledged.");
+      if (ackedTxnCount === 0) return inconclusive("No transaction over several keys was acknowledged.");
       if (!audit.complete) return incompleteReadBackResult(audit, "partial transactions cannot be ruled out");
-      return passed(`All ${txnCount} acknowledged transactions over several keys are atomic.`);
+      return passed(`All ${ackedTxnCount} acknowledged transactions over several keys are atomic.`);
     },
   },
 
@@ -197,11 +197,11 @@ function badReads({ invalidReads }: WriteAudit, ...kinds: InvalidRead["kind"][])
   return invalidReads.filter(({ kind }) => kinds.includes(kind)).map(describeInvalidRead);
 }
 
-function describeInvalidRead({ read, kind, missed }: InvalidRead): Omit<Anomaly, "kind"> {
-  const [readRevision, writeRevision] = [read, missed].map((operation) =>
+function describeInvalidRead({ read, kind, missedWrite }: InvalidRead): Omit<Anomaly, "kind"> {
+  const [readRevision, writeRevision] = [read, missedWrite].map((operation) =>
     operation?.revision ? ` at revision ${operation.revision}` : "",
   );
-  const write = `${missed?.op} ${missed?.id}${writeRevision}`;
+  const write = `${missedWrite?.op} ${missedWrite?.id}${writeRevision}`;
   const textByKind: Readonly<Record<InvalidRead["kind"], string>> = {
     absent: `found nothing, and ${write} had been acknowledged`,
     old: `found an old value${readRevision}, and ${write} had been acknowledged`,
@@ -221,8 +221,8 @@ function describeAnomaly({ key, text }: Omit<Anomaly, "kind">): string {
 }
 
 function describeTornTransaction({ id, on: location, present, missing }: WriteAudit["torn"][number]): string {
-  const listWrites = (writes: readonly WriteEntry[]): string =>
+  const describeWrites = (writes: readonly WriteEntry[]): string =>
     writes.map((write) => `${write.op} ${write.id} of ${printable(write.key)}`).join(" and ");
-  const problem = missing.length === 0 ? "at different revisions" : `and lacks ${listWrites(missing)}`;
-  return `transaction ${id}: ${location} holds ${listWrites(present)} ${problem}`;
+  const problem = missing.length === 0 ? "at different revisions" : `and lacks ${describeWrites(missing)}`;
+  return `transaction ${id}: ${location} holds ${describeWrites(present)} ${problem}`;
 }

@@ -98,7 +98,7 @@ const planted: readonly PlantedBugCase[] = [
     "fault-confirmed",
     "the fault was being ended while the witness looked",
     withEntries(healthy, [
-      { ...(entriesOf(healthy, "fault")[0] as FaultEntry), atMs: AT.witnessed - 1, event: "lifting" },
+      { ...(entriesOf(healthy, "fault")[0] as FaultEntry), atMs: AT.symptomsSeen - 1, event: "lifting" },
     ]),
     "inconclusive",
     /between the injection and the runbook or the fault's end/,

@@ -107,8 +107,8 @@ export const MEMBER_CHECKS = {
     judge: (evidence) => {
       const mismatches = findInQuietPeriods(evidence, (statuses) => {
         const replies = statuses.filter((status) => status.members !== null);
-        const lists = Map.groupBy(replies, memberListText);
-        const listTexts = [...lists].map(
+        const repliesByMemberList = Map.groupBy(replies, memberListText);
+        const listTexts = [...repliesByMemberList].map(
           ([list, reporters]) => `${reporters.map(({ node }) => node).join(", ")}: ${list}`,
         );
         return listTexts.length <= 1 ? [] : [listTexts.join("; ")];
@@ -151,9 +151,9 @@ export const MEMBER_CHECKS = {
         (members ?? []).flatMap((member) =>
           member.isLearner ? `${node} lists ${member.name || member.memberId} as a learner` : [],
         );
-      const learners = findInQuietPeriods(evidence, (statuses) => statuses.flatMap(describeLearners));
-      if (learners.length > 0)
-        return failed("A member is still a learner: it has no vote until somebody promotes it.", learners);
+      const learnerMessages = findInQuietPeriods(evidence, (statuses) => statuses.flatMap(describeLearners));
+      if (learnerMessages.length > 0)
+        return failed("A member is still a learner: it has no vote until somebody promotes it.", learnerMessages);
       return passIfReported(evidence, "members", "No member listed a learner after the recovery or after the restart.");
     },
   },

@@ -1,7 +1,7 @@
 /** Preconditions of every verdict: the cluster was healthy, the fault happened, and the harness did not interfere. */
 import { formatMs, plural } from "../../core/index.ts";
 import { isFirstOfRequest, type LedgerEntry, type ProcessEntry } from "../../ledger/index.ts";
-import { loopLag, preFaultWindow } from "../../measure/index.ts";
+import { loopLag, replayPreFaultProbes } from "../../measure/index.ts";
 import { spanBeforeFault, proveFault } from "../blame.ts";
 import { broken, ALL_RUN_KINDS, inconclusive, passed, skipped, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
@@ -19,7 +19,7 @@ export const PRECONDITION_CHECKS = {
     judge: (evidence) => {
       const { ledger, timeline, plan } = evidence;
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
-      const { status, wasSteady } = preFaultWindow(ledger);
+      const { status, wasSteady } = replayPreFaultProbes(ledger);
       if (!status.steady)
         return status.sawFailedProbe
           ? broken(
@@ -151,8 +151,8 @@ function checkLateReplies({ all, plan }: Evidence): CheckResult | null {
   for (const entry of all("operation")) {
     const lateMs = entry.atMs - entry.sentAtMs - timeoutMs;
     if (entry.outcome !== "acknowledged" || lateMs <= DEADLINE_TOLERANCE_MS) continue;
-    const { maxMs, uncoveredMs } = loopLag(lags, "drill", { fromMs: entry.sentAtMs + timeoutMs, untilMs: entry.atMs });
-    if (maxMs === null || uncoveredMs > DEADLINE_TOLERANCE_MS || lateMs <= 2 * maxMs + DEADLINE_TOLERANCE_MS) continue;
+    const { maxMs, unwatchedMs } = loopLag(lags, "drill", { fromMs: entry.sentAtMs + timeoutMs, untilMs: entry.atMs });
+    if (maxMs === null || unwatchedMs > DEADLINE_TOLERANCE_MS || lateMs <= 2 * maxMs + DEADLINE_TOLERANCE_MS) continue;
     return inconclusive(
       `Through ${entry.node}, an operation that is given ${formatMs(timeoutMs)} was acknowledged ${formatMs(lateMs)} later than that, and the loop stalled for ${formatMs(maxMs)} at most: it was retried, or its timeout is not enforced.`,
       [`operation ${entry.id} of ${entry.key}`],
@@ -186,25 +186,25 @@ function checkWorkloadVolume({ audit, all, plan, timeline }: Evidence): CheckRes
   if (ackedCount === 0 || ackedCount < acknowledgedShare * plannedCount) {
     return inconclusive(`Only ${countText} were acknowledged; ${acknowledgedShare * 100} % are needed.`);
   }
-  const lastAckMs = writes.reduce(
+  const lastAckAtMs = writes.reduce(
     (latestMs, write) => (write.atMs <= injectedAtMs ? Math.max(latestMs, write.atMs) : latestMs),
     -Infinity,
   );
-  if (injectedAtMs - lastAckMs > lastWriteWithinMs) {
+  if (injectedAtMs - lastAckAtMs > lastWriteWithinMs) {
     return inconclusive(
-      `The last write before the injection was acknowledged ${formatMs(injectedAtMs - lastAckMs)} before it; at most ${formatMs(lastWriteWithinMs)} are allowed.`,
+      `The last write before the injection was acknowledged ${formatMs(injectedAtMs - lastAckAtMs)} before it; at most ${formatMs(lastWriteWithinMs)} are allowed.`,
     );
   }
-  return passed(`${countText} were acknowledged, the last one ${formatMs(injectedAtMs - lastAckMs)} before it.`);
+  return passed(`${countText} were acknowledged, the last one ${formatMs(injectedAtMs - lastAckAtMs)} before it.`);
 }
 
 /** Finds starts and signals that the fault issued while it was being neither injected nor lifted. */
 function strayFaultActions(entries: readonly LedgerEntry[]): readonly ProcessEntry[] {
-  let isActionAllowed = true;
+  let isInjectingOrLifting = true;
   return entries.flatMap((entry) => {
-    if (entry.kind === "fault") isActionAllowed = entry.event === "injecting" || entry.event === "lifting";
+    if (entry.kind === "fault") isInjectingOrLifting = entry.event === "injecting" || entry.event === "lifting";
     const isFaultAction = entry.kind === "process" && entry.event !== "exited" && entry.actor === "fault";
-    return isFaultAction && !isActionAllowed ? [entry] : [];
+    return isFaultAction && !isInjectingOrLifting ? [entry] : [];
   });
 }
 
@@ -231,9 +231,9 @@ export function findRepliesWithoutProcess(entries: readonly LedgerEntry[]): read
     }
     if (entry.kind !== "cluster-probe") continue;
     for (const { node, answered } of entry.statuses) {
-      const exitMs = exitMsByNode.get(node);
-      if (!answered || exitMs === undefined || entry.sentAtMs <= exitMs || messages.has(node)) continue;
-      const [exit, answer] = [exitMs, entry.atMs].map((atMs) => formatMs(atMs));
+      const exitedAtMs = exitMsByNode.get(node);
+      if (!answered || exitedAtMs === undefined || entry.sentAtMs <= exitedAtMs || messages.has(node)) continue;
+      const [exit, answer] = [exitedAtMs, entry.atMs].map((atMs) => formatMs(atMs));
       messages.set(node, `${node} exited ${exit} into the run, yet answered at ${answer} with no restart recorded`);
     }
   }

@@ -4,7 +4,7 @@ import { declaredChanges, type EntryOf, type MemberStatus, type ProcessEntry } f
 import { steadyAfterRestart, statusOf } from "../../measure/index.ts";
 import { broken, failed, inconclusive, passed, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
-import { gapOfRestart } from "../gaps.ts";
+import { restartGapReason } from "../gaps.ts";
 import { quietPeriodsEndMs, phaseAtMs } from "./quiet-periods.ts";
 
 export const RESTART_CHECKS = {
@@ -24,9 +24,9 @@ export const RESTART_CHECKS = {
       const starts = (readBackMs === null ? [] : [readBackMs, quietPeriodsEndMs(evidence)])
         .flatMap((untilMs) => lastStarts(evidence, untilMs))
         .filter(({ node }) => nodes.includes(node));
-      const comparisons = starts.map((start) => changedSettings(start, evidence));
+      const changesOrErrors = starts.map((start) => changedSettings(start, evidence));
       const changes = [
-        ...comparisons.flatMap((comparison) => (typeof comparison === "string" ? [] : comparison)),
+        ...changesOrErrors.flatMap((comparison) => (typeof comparison === "string" ? [] : comparison)),
         ...all("left-running").flatMap(({ processes }) => processes.map(strayProcessChange)),
       ];
       const { runbook } = ledger.header;
@@ -50,13 +50,13 @@ export const RESTART_CHECKS = {
       const unrecordedNodes = nodes.filter((node) => starts.every((start) => start.node !== node));
       if (unrecordedNodes.length > 0 || nodes.length === 0)
         return inconclusive("Not every member's start command is recorded.", unrecordedNodes);
-      const errors = comparisons.filter((comparison) => typeof comparison === "string");
+      const errors = changesOrErrors.filter((comparison) => typeof comparison === "string");
       if (errors.length > 0) return inconclusive("The settings of a member are not known.", [...new Set(errors)]);
       if (all("left-running").length === 0)
         return inconclusive("The scan for processes that steps left running is missing.");
       const unrestartedNodes = findUnrestartedNodes(evidence).join(", ");
       const summary = `The configuration on disk is not known: the drill did not restart ${unrestartedNodes}.`;
-      if (unrestartedNodes !== "") return inconclusive(summary, [], [gapOfRestart(ledger)]);
+      if (unrestartedNodes !== "") return inconclusive(summary, [], [restartGapReason(ledger)]);
       const exceptClause = details.length === 0 ? "" : ", but for what the runbook announces";
       return passed(`Every member has the settings from before the fault${exceptClause}.`, details);
     },
@@ -84,36 +84,36 @@ export const RESTART_CHECKS = {
           untilMs: restarts.at(-1)?.atMs ?? 0,
         });
       if (describeEvents("failed").length > 0) return restartFailure(describeEvents("failed"));
-      const afterRestart = steadyAfterRestart(ledger);
+      const postRestartHealth = steadyAfterRestart(ledger);
       const unsteadyEntry = restarts.findLast((entry) => entry.event === "not-steady");
       if (unsteadyEntry !== undefined) {
-        const ongoingProblems = afterRestart?.endProblems.ongoing ?? [];
-        const knownIdentities = (identitiesAroundRestart(evidence, unsteadyEntry.atMs) ?? []).filter(
+        const ongoingProblems = postRestartHealth?.endProblems.ongoing ?? [];
+        const knownIdPairs = (identitiesAroundRestart(evidence, unsteadyEntry.atMs) ?? []).filter(
           ({ newId, oldId }) => oldId !== null && newId !== null,
         );
-        const idFailure = failIfIdentityChanged(knownIdentities, [...ongoingProblems, ...describeEvents("not-steady")]);
+        const idFailure = failIfIdentityChanged(knownIdPairs, [...ongoingProblems, ...describeEvents("not-steady")]);
         if (idFailure !== null) return idFailure;
         if (ongoingProblems.length > 0) return restartFailure([...ongoingProblems, ...describeEvents("not-steady")]);
         return inconclusive("It is not known whether steady state returned after the restart: no probe was failing.", [
           ...describeEvents("not-steady"),
-          ...(afterRestart?.status.problems ?? ["the ledger does not show that a member was restarted"]),
+          ...(postRestartHealth?.status.problems ?? ["the ledger does not show that a member was restarted"]),
         ]);
       }
       if (nodes.length === 0) return inconclusive("No node is recorded.");
-      if (restarts.length === 0) return inconclusive("No member was restarted.", [], [gapOfRestart(ledger)]);
+      if (restarts.length === 0) return inconclusive("No member was restarted.", [], [restartGapReason(ledger)]);
       const unrestartedNodes = findUnrestartedNodes(evidence);
       if (unrestartedNodes.length > 0)
         return inconclusive(`The ledger does not show that ${unrestartedNodes.join(", ")} was restarted.`);
-      const steadyMs = restarts.findLast((entry) => entry.event === "steady-again")?.atMs;
-      if (steadyMs === undefined || afterRestart === null)
+      const steadyAgainAtMs = restarts.findLast((entry) => entry.event === "steady-again")?.atMs;
+      if (steadyAgainAtMs === undefined || postRestartHealth === null)
         return inconclusive("The ledger does not show whether steady state returned after the restart.");
-      const { isSteadyLongEnough, steady, problems } = afterRestart.status;
+      const { isSteadyLongEnough, steady, problems } = postRestartHealth.status;
       if (!isSteadyLongEnough)
         return (steady ? inconclusive : broken)(
           "The drill says that steady state returned after the restart, and the probes do not confirm it.",
           problems,
         );
-      const memberIdentities = identitiesAroundRestart(evidence, steadyMs);
+      const memberIdentities = identitiesAroundRestart(evidence, steadyAgainAtMs);
       if (memberIdentities === null || memberIdentities.some(({ oldId }) => oldId === null))
         return inconclusive("The members before the restart are not known.");
       const summary = `All ${nodes.length} members were restarted in turn; the same members in the same cluster were steady again.`;
@@ -184,7 +184,7 @@ function changedSettings(start: ProcessEntry, evidence: Evidence): readonly Sett
     const [wasOff, isOff] = [oldValue, newValue].map((value) => isSwitchedOff(setting, value));
     if (oldValue === newValue || (wasOff && isOff) || BOOTSTRAP_SETTINGS.test(setting)) return [];
     if (isNewMember && NEW_MEMBER_SETTINGS.test(setting)) return [];
-    if (setting === "force-new-cluster" && isRereadAtNextStart(start, evidence)) return [];
+    if (setting === "force-new-cluster" && wasForceFlagOverridden(start, evidence)) return [];
     const effect = DANGEROUS_SETTING_EFFECTS[`${setting} ${isOff ? "off" : "on"}`];
     const change =
       setting === "force-new-cluster" && !isOff
@@ -199,11 +199,11 @@ function changedSettings(start: ProcessEntry, evidence: Evidence): readonly Sett
  * Whether `force-new-cluster` came from a file that is read again at every start, so that a later start overrides it.
  * This does not hold for a flag in the unit file: systemd caches the unit and may reuse the flag after a crash.
  */
-function isRereadAtNextStart(start: ProcessEntry, evidence: Evidence): boolean {
-  const isInUnitFile =
+function wasForceFlagOverridden(start: ProcessEntry, evidence: Evidence): boolean {
+  const mayBeInUnitFile =
     String(start.command).includes("force-new-cluster") ||
     JSON.stringify(evidence.ledger.header.runbook).includes("Environment=");
-  return !isInUnitFile && !lastStarts(evidence, quietPeriodsEndMs(evidence)).includes(start);
+  return !mayBeInUnitFile && !lastStarts(evidence, quietPeriodsEndMs(evidence)).includes(start);
 }
 
 /** Returns where the runbook mentions the setting, as ` (runbook.md:73)`, or "". Prefers a step on `node`. */
@@ -230,14 +230,14 @@ function settingsOf(start: ProcessEntry | undefined, node: string, { all }: Evid
     all("node").flatMap((entry) => (entry.node === name ? nodeSpecificNames(entry) : []));
   const [sourceNames, targetNames] = [namesOfNode(start.node), namesOfNode(node)];
   const namePattern = new RegExp(`\\b(?:${sourceNames.map((word) => RegExp.escape(word)).join("|")})\\b`, "g");
-  const toTargetNode = (text: string): string =>
+  const swapNames = (text: string): string =>
     text.replace(namePattern, (word) => targetNames[sourceNames.indexOf(word)] ?? word);
-  const [program = "", ...args] = start.command.map(toTargetNode);
+  const [program = "", ...args] = start.command.map(swapNames);
   const flags = new Map([
     ["program", program.split("/").at(-1) ?? ""],
     ...start.variables.flatMap((variable) => {
       // Ignore variables such as ETCD_CLIENT_SERVICE_HOST, which Kubernetes sets for a service named etcd-client.
-      const [, name, value = ""] = /^ETCD_(?!(?:\w+_)?(?:SERVICE|PORT))(\w+)=(.*)$/s.exec(toTargetNode(variable)) ?? [];
+      const [, name, value = ""] = /^ETCD_(?!(?:\w+_)?(?:SERVICE|PORT))(\w+)=(.*)$/s.exec(swapNames(variable)) ?? [];
       return name === undefined ? [] : [[name.toLowerCase().replaceAll("_", "-"), value] as const];
     }),
     ...args.flatMap((word, index) => {
@@ -249,7 +249,7 @@ function settingsOf(start: ProcessEntry | undefined, node: string, { all }: Evid
   // A configuration file overrides all flags and variables (https://etcd.io/docs/v3.6/op-guide/configuration/).
   return start.configuration === undefined
     ? flags
-    : new Map([["program", flags.get("program") ?? ""], ...settingsInConfigFile(toTargetNode(start.configuration))]);
+    : new Map([["program", flags.get("program") ?? ""], ...settingsInConfigFile(swapNames(start.configuration))]);
 }
 
 /** Flattens `etcd.conf.yml` to flag names: `cert-file` in `peer-transport-security` is `peer-cert-file`. */
@@ -300,14 +300,14 @@ function findUnrestartedNodes({ all, nodes }: Evidence): readonly string[] {
   });
 }
 
-interface Identities {
+interface IdsAroundRestart {
   readonly node: string;
   readonly oldId: string | null;
   readonly newId: string | null;
 }
 
 /** Returns each member's ids before the rolling restart and at `untilMs`. Null if either probe is missing. */
-function identitiesAroundRestart(evidence: Evidence, untilMs: number): readonly Identities[] | null {
+function identitiesAroundRestart(evidence: Evidence, untilMs: number): readonly IdsAroundRestart[] | null {
   const probeBefore = evidence.inRecovery("cluster-probe").at(-1);
   const probeAfter = evidence.all("cluster-probe").findLast((entry) => entry.atMs <= untilMs);
   if (probeBefore === undefined || probeAfter === undefined) return null;
@@ -318,7 +318,7 @@ function identitiesAroundRestart(evidence: Evidence, untilMs: number): readonly 
   }));
 }
 
-function failIfIdentityChanged(members: readonly Identities[], details: readonly string[]): CheckResult | null {
+function failIfIdentityChanged(members: readonly IdsAroundRestart[], details: readonly string[]): CheckResult | null {
   const changes = members.flatMap(({ newId, node, oldId }) =>
     oldId === newId ? [] : [`${node}: was ${oldId}, is ${newId}`],
   );

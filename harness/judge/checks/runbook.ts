@@ -1,6 +1,6 @@
 /** Checks the runbook itself: its commands exist, each machine that it names is one node, and every step ran. */
 import type { EntryOf, MemberStatus, Variant, RunbookPart, StepCondition, StepEntry } from "../../ledger/index.ts";
-import { knownCommands, statusOf, type CommandNote } from "../../measure/index.ts";
+import { checkCommands, statusOf, type CommandNote } from "../../measure/index.ts";
 import { broken, failed, inconclusive, passed, proven, skipped, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 
@@ -15,7 +15,7 @@ export const RUNBOOK_CHECKS = {
     appliesTo: ["none", "recovery-only"],
     parameters: ({ hasRunbook }) => (hasRunbook ? {} : null),
     judge: ({ all, ledger }) => {
-      const { runbook, neededHelp, unknown, deprecated, open: unparsed } = knownCommands(ledger.entries);
+      const { runbook, neededHelp, unknown, deprecated, open: unparsed } = checkCommands(ledger.entries);
       if (unknown.length > 0) {
         const errors = unknown.map(formatNote);
         const countText = `The programs do not know ${unknown.length} of the runbook's commands`;
@@ -28,14 +28,14 @@ export const RUNBOOK_CHECKS = {
         .filter(({ exitCode }) => exitCode === null)
         .map(({ args, output, program }) => `${program} ${args.join(" ")}: ${output}`);
       if (failedHelpCalls.length > 0) return inconclusive("A program did not print its help.", failedHelpCalls);
-      const parsedCount = runbook.commands.filter(({ program }) => program !== null).length;
-      if (parsedCount + unparsed.length === 0)
+      const parsedCommandCount = runbook.commands.filter(({ program }) => program !== null).length;
+      if (parsedCommandCount + unparsed.length === 0)
         return skipped("The runbook calls no program whose --help can be checked.");
       const summaryClauses = [
         ...(deprecated.length === 0 ? [] : [`; ${deprecated.length} out of date`]),
         ...(unparsed.length === 0 ? [] : [`; ${unparsed.length} not read whole`]),
       ];
-      return passed(`All ${parsedCount} commands match their program's --help${summaryClauses.join("")}.`, [
+      return passed(`All ${parsedCommandCount} commands match their program's --help${summaryClauses.join("")}.`, [
         ...deprecated.map((note) => `out of date: ${formatNote(note)}`),
         ...unparsed.map(formatNote),
       ]);
@@ -80,7 +80,7 @@ export const RUNBOOK_CHECKS = {
       const recordedSteps = all("step");
       const variantConflicts = recordedSteps
         .filter((step) => isInVariant(step, plan.variant) !== (step.status !== "not-chosen"))
-        .map(({ id, line, onlyIf, status }) => `${id} (line ${line}, ${conditionOf(onlyIf)}) is recorded as ${status}`);
+        .map(({ id, line, onlyIf, status }) => `${id} (line ${line}, ${onlyIfText(onlyIf)}) is recorded as ${status}`);
       if (variantConflicts.length > 0)
         return broken(
           `${variantConflicts.length} of ${recordedSteps.length} steps are recorded in conflict with the chosen variant of the runbook.`,
@@ -107,9 +107,9 @@ export const RUNBOOK_CHECKS = {
         );
       const stepCount = preparationSteps + runbookEnd.steps;
       if (recordedSteps.length === 0) return inconclusive(`The runbook has ${stepCount} steps, and none is recorded.`);
-      const prepCount = recordedSteps.filter((step) => step.part === "preparation").length;
+      const recordedPrep = recordedSteps.filter((step) => step.part === "preparation").length;
       const ids = new Set(recordedSteps.map((step) => step.id));
-      if (recordedSteps.length !== stepCount || prepCount !== preparationSteps || ids.size !== recordedSteps.length)
+      if (recordedSteps.length !== stepCount || recordedPrep !== preparationSteps || ids.size !== recordedSteps.length)
         return broken(`The runbook has ${stepCount} steps, and ${recordedSteps.length} are recorded.`);
       if (!steps.some(({ part }) => part === "recovery"))
         return failed("In this variant the runbook has no step: it cannot recover anything.");
@@ -162,11 +162,11 @@ function whyUncertain(node: string, status: MemberStatus | undefined, { unsuppor
       : [];
   }
   // A member reports its id, revision and member list even without a leader. If one is missing, a request failed.
-  const isPartial =
+  const isStatusIncomplete =
     status.memberId === null ||
     (status.revision === null && unsupported.revisions === undefined) ||
     status.members === null;
-  return isPartial ? [`${node} answered in part only`] : [];
+  return isStatusIncomplete ? [`${node} answered in part only`] : [];
 }
 
 /** Whether the step runs with the chosen runbook options (`variant`). A step without a condition always runs. */
@@ -174,7 +174,7 @@ function isInVariant({ onlyIf }: StepEntry, variant: Variant | null): boolean {
   return onlyIf === null || onlyIf.values.includes(variant?.[onlyIf.choice] ?? "");
 }
 
-function conditionOf(onlyIf: StepCondition | null): string {
+function onlyIfText(onlyIf: StepCondition | null): string {
   return onlyIf === null ? "for every variant" : `only if ${onlyIf.choice} is ${onlyIf.values.join(" or ")}`;
 }
 

@@ -80,10 +80,10 @@ function judgeService(clusterEvidence: Evidence, outage: Outage, limitMs: number
 
 /** Compares each member's identity with the last probe before the fault. Missing values are ignored. */
 function identityChanges({ all, timeline }: Evidence): readonly string[] {
-  const faultMs = timeline.injectedAtMs ?? 0;
-  const before = all("cluster-probe").findLast(({ atMs }) => atMs < faultMs);
+  const faultAtMs = timeline.injectedAtMs ?? 0;
+  const before = all("cluster-probe").findLast(({ atMs }) => atMs < faultAtMs);
   const changes = new Set<string>();
-  for (const status of all("cluster-probe").flatMap(({ atMs, statuses }) => (atMs < faultMs ? [] : statuses))) {
+  for (const status of all("cluster-probe").flatMap(({ atMs, statuses }) => (atMs < faultAtMs ? [] : statuses))) {
     const oldIdentity = identityOf(statusOf(before, status.node) ?? status);
     for (const [field, current] of Object.entries(identityOf(status))) {
       const previous = oldIdentity[field] ?? current;
@@ -112,15 +112,15 @@ function longestOutage({ recovery, timeline: { injectedAtMs }, nodes, startingNo
   const probes = recovery.windowEntries.filter((entry) => entry.kind === "service-probe");
   const ackTimesMs = probes.filter(({ ok }) => ok === true).map(({ atMs }) => atMs);
   const failedProbes = probes.filter(({ ok }) => ok === false);
-  const lastReplyMs = probes.reduce((latestMs, { atMs }) => Math.max(latestMs, atMs), injectedAtMs ?? 0);
-  const outageEndsMs = [...ackTimesMs, lastReplyMs].sort((a, b) => a - b);
+  const lastProbeAtMs = probes.reduce((latestMs, { atMs }) => Math.max(latestMs, atMs), injectedAtMs ?? 0);
+  const gapEndsMs = [...ackTimesMs, lastProbeAtMs].sort((a, b) => a - b);
   const members = [...new Set([...nodes, ...startingNodes])];
   let [lowMs, highMs, fromMs] = [0, 0, injectedAtMs ?? 0];
-  for (const untilMs of outageEndsMs) {
+  for (const untilMs of gapEndsMs) {
     highMs = Math.max(highMs, untilMs - fromMs);
     if (untilMs - fromMs > lowMs) {
-      const gapProbes = failedProbes.filter(({ sentAtMs }) => sentAtMs >= fromMs && sentAtMs <= untilMs);
-      lowMs = Math.max(lowMs, Math.min(untilMs - fromMs, ...members.map((node) => failureSpanMs(gapProbes, node))));
+      const gapFailures = failedProbes.filter(({ sentAtMs }) => sentAtMs >= fromMs && sentAtMs <= untilMs);
+      lowMs = Math.max(lowMs, Math.min(untilMs - fromMs, ...members.map((node) => failureSpanMs(gapFailures, node))));
     }
     fromMs = untilMs;
   }

@@ -49,8 +49,8 @@ export const SERVICE_CHECKS = {
               `Steady state held for ${holdText}${laterOutages === 0 ? "" : ` after ${plural(laterOutages, "relapse")}`}.`,
             );
       }
-      const didWaitBegin = evidence.inRecovery("phase").some((entry) => entry.phase === "convergence");
-      if (!recovery.waitCompleted || !didWaitBegin)
+      const reachedConvergencePhase = evidence.inRecovery("phase").some((entry) => entry.phase === "convergence");
+      if (!recovery.waitCompleted || !reachedConvergencePhase)
         return inconclusive("The wait for convergence was cut short.", status.problems);
       if (endProblems.late.length > 0) {
         const ongoingProblems = [...describeMembersOfOtherClusters(evidence), ...endProblems.ongoing];
@@ -103,10 +103,10 @@ export const SERVICE_CHECKS = {
       const results = evaluateThresholds(evidence, thresholds);
       const details = results.map(({ text }) => text);
       const regressions = results.filter(({ after, before }) => after === "broken" && before === "held");
-      const listThresholds = (selectedResults: readonly ThresholdResult[]): string =>
+      const formatThresholds = (selectedResults: readonly ThresholdResult[]): string =>
         selectedResults.map(({ shortText }) => shortText).join("; ");
       if (regressions.length > 0)
-        return failed(`Broken after the recovery: ${listThresholds(regressions)}.`, details, {
+        return failed(`Broken after the recovery: ${formatThresholds(regressions)}.`, details, {
           fromMs,
           untilMs: evidence.all("load-ended").at(-1)?.atMs ?? Infinity,
         });
@@ -115,7 +115,7 @@ export const SERVICE_CHECKS = {
       details.push(...k6Errors.map((error) => `k6 ended with ${error.exitCode ?? "a signal"}: ${error.stderrTail}`));
       return uncertainties.length > 0
         ? inconclusive(`Not decided: ${uncertainties.join("; ")}.`, details)
-        : passed(`After the recovery the load met all its thresholds: ${listThresholds(results)}.`);
+        : passed(`After the recovery the load met all its thresholds: ${formatThresholds(results)}.`);
     },
   },
 
@@ -182,16 +182,16 @@ function* checkServiceLevel(
         (probe) => probe.node === node && probe.sentAtMs >= begin.atMs && probe.sentAtMs <= end.atMs,
       );
       // Ignore replies that arrived after this measurement window ended.
-      const successes = requests.filter((request) => request.ok === true && request.atMs <= end.atMs).length;
+      const successCount = requests.filter((request) => request.ok === true && request.atMs <= end.atMs).length;
       // If requests must succeed, ignore failures after the window: the member may have been killed by then.
       const failures = requests.filter(
         (request) => request.ok === false && (!mustSucceed || request.atMs <= end.atMs),
       ).length;
       const subject = `${lost} lost (${end.lost.join(", ")}), promised ${service}: ${label} through ${node}`;
       if (failures > 0 && mustSucceed)
-        yield ["unanswered", `${subject} failed ${failures} times of ${failures + successes}`];
-      else if (successes > 0 && !mustSucceed) yield ["wrong", `${subject} were answered ${successes} times`];
-      else if (successes + failures === 0) yield ["unknown", `${subject} are not recorded`];
+        yield ["unanswered", `${subject} failed ${failures} times of ${failures + successCount}`];
+      else if (successCount > 0 && !mustSucceed) yield ["wrong", `${subject} were answered ${successCount} times`];
+      else if (successCount + failures === 0) yield ["unknown", `${subject} are not recorded`];
     }
   }
 }
@@ -204,7 +204,7 @@ function evaluateThresholds({ ledger, timeline }: Evidence, thresholds: readonly
     const parsedThreshold = parseThreshold(expression);
     const valueIn = (phase: LoadPhaseName): number | null =>
       parsedThreshold?.valueIn(metric, loadByPhase[phase]) ?? null;
-    const stateIn = (phase: LoadPhaseName): "held" | "broken" | "unknown" => {
+    const thresholdStateIn = (phase: LoadPhaseName): "held" | "broken" | "unknown" => {
       const value = valueIn(phase);
       if (parsedThreshold === null || loadByPhase[phase].metrics.size === 0) return "unknown";
       if (value !== null) return parsedThreshold.isMet(value) ? "held" : "broken";
@@ -214,8 +214,8 @@ function evaluateThresholds({ ledger, timeline }: Evidence, thresholds: readonly
     const formatValue = (phase: LoadPhaseName): string => formatMeasurement(valueIn(phase));
     const threshold = `${metric} ${expression}`;
     return {
-      before: stateIn("before"),
-      after: stateIn("after"),
+      before: thresholdStateIn("before"),
+      after: thresholdStateIn("after"),
       threshold,
       shortText: `${threshold} (measured ${formatValue("after")})`,
       text: `${threshold}: ${LOAD_PHASES.map((phase) => `${phase} ${formatValue(phase)}`).join(", ")}`,
@@ -262,9 +262,9 @@ function judgeNodeWrites({ all, plan }: Evidence, node: string, { fromMs, untilM
   if (lastProbe.ok === true) return { verdict: "some", detail: "" };
   // A probe with an unknown result may have succeeded, so count only the failures after it.
   const failureStreak = trimmedProbes.slice(trimmedProbes.findLastIndex((probe) => probe.ok !== false) + 1);
-  const spanMs = lastProbe.sentAtMs - (failureStreak[0]?.sentAtMs ?? lastProbe.sentAtMs);
-  const message = `none of the last ${failureStreak.length} writes in ${formatMs(spanMs)} was acknowledged (${lastProbe.reason ?? "no reason is recorded"})`;
-  return { verdict: spanMs >= plan.serviceProbe.timeoutMs ? "none" : "unknown", detail: message };
+  const failingForMs = lastProbe.sentAtMs - (failureStreak[0]?.sentAtMs ?? lastProbe.sentAtMs);
+  const message = `none of the last ${failureStreak.length} writes in ${formatMs(failingForMs)} was acknowledged (${lastProbe.reason ?? "no reason is recorded"})`;
+  return { verdict: failingForMs >= plan.serviceProbe.timeoutMs ? "none" : "unknown", detail: message };
 }
 
 /** Describes the members that belong to another cluster, judging by the cluster id mismatches logged most recently. */
@@ -272,7 +272,7 @@ function describeMembersOfOtherClusters({ inRecovery, recovery }: Evidence): rea
   const sinceMs = (recovery.windowEntries.at(-1)?.atMs ?? 0) - MISMATCH_LOOKBACK_MS;
   const mismatches = inRecovery("cluster-id-mismatch").filter(({ atMs }) => atMs >= sinceMs);
   const clusterIdByNode = new Map(mismatches.map(({ clusterId, node }) => [node, clusterId]));
-  const clusters = [...Map.groupBy(clusterIdByNode.keys(), (node) => clusterIdByNode.get(node)).values()];
-  const [mainCluster = [], ...strays] = clusters.map((nodes) => nodes.sort()).sort((a, b) => b.length - a.length);
+  const nodeGroups = [...Map.groupBy(clusterIdByNode.keys(), (node) => clusterIdByNode.get(node)).values()];
+  const [mainCluster = [], ...strays] = nodeGroups.map((nodes) => nodes.sort()).sort((a, b) => b.length - a.length);
   return strays.map((nodes) => `${nodes.join(" and ")} belongs to another cluster than ${mainCluster.join(" and ")}`);
 }

@@ -29,18 +29,18 @@ export const TIME_CHECKS = {
     source: "https://csrc.nist.gov/glossary/term/recovery_time_objective",
     judge: (evidence) => {
       const { low, high, censored } = evidence.recovery.recoveryTimeMs;
-      const limitMs = evidence.plan.objectives.rtoMs;
-      const objectiveText = `the objective is ${formatMs(limitMs)}`;
+      const rtoMs = evidence.plan.objectives.rtoMs;
+      const objectiveText = `the objective is ${formatMs(rtoMs)}`;
       if (low === null) return inconclusive(`No recovery time was measured; ${objectiveText}.`);
       const reliability = judgeTimeReliability(evidence);
       if (reliability.outcome !== "passed")
         return inconclusive(`The recovery time cannot be trusted; ${objectiveText}.`, [reliability.summary]);
-      const minText = formatMs(low, "down");
-      const durationText = high === null ? `more than ${minText}` : `between ${minText} and ${formatMs(high, "up")}`;
+      const lowText = formatMs(low, "down");
+      const durationText = high === null ? `more than ${lowText}` : `between ${lowText} and ${formatMs(high, "up")}`;
       const summary = `The recovery took ${durationText}; ${objectiveText}.`;
-      if (low > limitMs) return failed(summary);
+      if (low > rtoMs) return failed(summary);
       if (censored) return inconclusive(summary, [], ["never-steady-again"]);
-      return high === null || high > limitMs ? inconclusive(summary) : passed(summary);
+      return high === null || high > rtoMs ? inconclusive(summary) : passed(summary);
     },
   },
 } satisfies Partial<Checks>;
@@ -55,17 +55,17 @@ function judgeTimeReliability(evidence: Evidence): CheckResult {
   const overloadReason = describeOverload(evidence, span);
   if (overloadReason !== null) return inconclusive(`The recovery time is unreliable: ${overloadReason}.`);
 
-  const { maxMs, uncoveredMs } = loopLag(all("loop-lag"), "drill", span);
+  const { maxMs, unwatchedMs } = loopLag(all("loop-lag"), "drill", span);
   if (maxMs === null) return inconclusive("The harness's event loop was not watched.");
-  if (uncoveredMs > MAX_MAIN_THREAD_LAG_MS)
-    return inconclusive(`The harness's event loop was not watched for ${formatMs(uncoveredMs)} of the recovery.`);
+  if (unwatchedMs > MAX_MAIN_THREAD_LAG_MS)
+    return inconclusive(`The harness's event loop was not watched for ${formatMs(unwatchedMs)} of the recovery.`);
   if (maxMs > MAX_MAIN_THREAD_LAG_MS)
     return inconclusive(
       `The harness's event loop stalled for ${formatMs(maxMs)}, more than the ${formatMs(MAX_MAIN_THREAD_LAG_MS)} by which it may delay the runbook.`,
     );
 
-  const holdSpan = { nodes, fromMs: fromMs + (low ?? 0), untilMs: span.untilMs + plan.holdForMs };
-  const probeGap = high === null ? null : longestProbeGap(ledger.entries, plan, holdSpan);
+  const steadySpan = { nodes, fromMs: fromMs + (low ?? 0), untilMs: span.untilMs + plan.holdForMs };
+  const probeGap = high === null ? null : longestProbeGap(ledger.entries, plan, steadySpan);
   if (probeGap !== null && probeGap.longestMs > MAX_PROBE_GAP_MS) {
     const target = probeGap.node === null ? "the whole cluster" : `writes through ${probeGap.node}`;
     return inconclusive(
@@ -115,11 +115,11 @@ function describePrematureAlert({ all, nodeInfos, plan, recovery, startingNodes,
  */
 function describeLateProbe({ all, plan }: Evidence, { fromMs, untilMs }: Span): string | null {
   const { periodMs, timeoutMs } = plan.serviceProbe;
-  const lags = all("loop-lag");
+  const loopLagEntries = all("loop-lag");
   const probe = all("service-probe").find(({ atMs, ok, sentAtMs }) => {
     const dueAtMs = sentAtMs + timeoutMs;
     if (ok !== true || sentAtMs > untilMs || atMs < fromMs || atMs <= dueAtMs + periodMs) return false;
-    const { maxMs } = loopLag(lags, "probes", { fromMs: dueAtMs, untilMs: atMs });
+    const { maxMs } = loopLag(loopLagEntries, "probes", { fromMs: dueAtMs, untilMs: atMs });
     return atMs > dueAtMs + periodMs + 2 * (maxMs ?? 0);
   });
   if (probe === undefined) return null;

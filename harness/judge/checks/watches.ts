@@ -37,15 +37,15 @@ export const WATCH_CHECKS = {
           ? []
           : `${watcher} waited for a future revision after the store's revision went back: ${describeMissing(missedBelowStart)}`,
       );
-      const faults = [...strays, ...results.flatMap((finding) => finding.faults), ...(mayGoBack ? [] : strandedNotes)];
+      const errors = [...strays, ...results.flatMap((finding) => finding.errors), ...(mayGoBack ? [] : strandedNotes)];
       const silences = results.flatMap((finding) => finding.silences);
       const stallReason = silences.length === 0 ? null : describeHarnessStall(evidence, deliverWithinMs);
-      const provenFaults = stallReason === null ? [...faults, ...silences] : faults;
-      const waitSpan = faults.length === 0 ? spanAfterFault(evidence) : undefined;
-      if (provenFaults.length > 0)
+      const provenErrors = stallReason === null ? [...errors, ...silences] : errors;
+      const waitSpan = errors.length === 0 ? spanAfterFault(evidence) : undefined;
+      if (provenErrors.length > 0)
         return failed(
-          `Watchers missed events or received wrong ones in ${plural(provenFaults.length, "case")}.`,
-          provenFaults,
+          `Watchers missed events or received wrong ones in ${plural(provenErrors.length, "case")}.`,
+          provenErrors,
           waitSpan,
         );
       if (stallReason !== null) return inconclusive(`Watchers stopped receiving events, but ${stallReason}.`, silences);
@@ -86,8 +86,8 @@ function countEvents(batches: readonly EntryOf<"watch-events">[]): number {
 
 /** Describes a mismatch between the ledger and the watcher's own counts, or returns null. */
 function describeCountMismatch({ attempts, events, sessions, stopped, watcher }: WatchRecord): string | null {
-  const orphanCount = events - countEvents(sessions.flatMap(({ batches }) => batches));
-  if (orphanCount !== 0) return `${watcher}: ${orphanCount} events belong to no watch that was opened`;
+  const orphanEventCount = events - countEvents(sessions.flatMap(({ batches }) => batches));
+  if (orphanEventCount !== 0) return `${watcher}: ${orphanEventCount} events belong to no watch that was opened`;
   if (stopped === null) return null;
   if (stopped.attempts !== attempts)
     return `${watcher}: it made ${stopped.attempts} attempts, and ${attempts} are recorded`;
@@ -101,12 +101,12 @@ function describeCountMismatch({ attempts, events, sessions, stopped, watcher }:
 function evidenceGaps(evidence: Evidence, watchers: readonly JudgedWatcher[]): readonly DataGap[] {
   const { ledger, nodes, startingNodes, timeline } = evidence;
   // The watches must be open before the fault. In a run without a fault, there is no such limit.
-  const openBeforeMs = timeline.injectedAtMs ?? Infinity;
+  const mustOpenByMs = timeline.injectedAtMs ?? Infinity;
   const endedAtMs = timeline.runbookEndedAtMs ?? timeline.injectedAtMs ?? -Infinity;
   const gaps: DataGap[] = [];
   const addGap = (description: string, isUnhealthy = false): number =>
     gaps.push({ description, gap: gapOfMember(ledger, "after-convergence", isUnhealthy) });
-  const ackedNoWriteAt = (node: string, untilMs: number): boolean =>
+  const isFailingWrites = (node: string, untilMs: number): boolean =>
     allWritesFailed(ledger, node, { fromMs: untilMs, untilMs });
   if (startingNodes.length === 0) addGap("no member is recorded");
   for (const node of startingNodes)
@@ -115,17 +115,17 @@ function evidenceGaps(evidence: Evidence, watchers: readonly JudgedWatcher[]): r
   for (const { watcher, sessions, stopped, dueCountOfLastWatch, ...record } of watchers) {
     const [firstWatch] = sessions;
     const lastWatch = sessions.at(-1);
-    if (firstWatch === undefined || firstWatch.open.atMs > openBeforeMs)
+    if (firstWatch === undefined || firstWatch.open.atMs > mustOpenByMs)
       addGap(`${watcher} was not open before the fault`);
     else if (stopped === null) addGap(`${watcher} did not stop cleanly, so its record may be incomplete`);
     // Skip nodes that no longer host a member: their watchers got a connection error.
     else if (!nodes.includes(record.node)) continue;
     else if (lastWatch !== undefined && lastWatch.end?.how !== "ended" && (lastWatch.end?.atMs ?? Infinity) < endedAtMs)
-      addGap(`${watcher} could not watch again once the runbook was over`, ackedNoWriteAt(record.node, stopped.atMs));
+      addGap(`${watcher} could not watch again once the runbook was over`, isFailingWrites(record.node, stopped.atMs));
     else if (lastWatch?.end?.how === "ended" && dueCountOfLastWatch === 0)
       addGap(
         `${watcher} was open in the end, but nothing was acknowledged that it had to receive`,
-        workloadEnd !== undefined && nodes.every((node) => ackedNoWriteAt(node, workloadEnd.atMs)),
+        workloadEnd !== undefined && nodes.every((node) => isFailingWrites(node, workloadEnd.atMs)),
       );
   }
   return gaps;
@@ -141,15 +141,15 @@ function describeHarnessStall({ all }: Evidence, deadlineMs: number): string | n
 
 function describeWatcher({ watcher, sessions, attempts }: WatchRecord): string {
   const ends = sessions.map((session) => session.end);
-  const disconnects = ends.filter((end) => end?.how === "lost").length;
-  const compactions = ends.filter((end) => end?.how === "cancelled" && end.compactRevision !== null).length;
-  const cancellations = ends.filter((end) => end?.how === "cancelled").length - compactions;
-  const refusals = attempts - sessions.length;
+  const disconnectCount = ends.filter((end) => end?.how === "lost").length;
+  const compactionCount = ends.filter((end) => end?.how === "cancelled" && end.compactRevision !== null).length;
+  const otherCancelCount = ends.filter((end) => end?.how === "cancelled").length - compactionCount;
+  const refusedCount = attempts - sessions.length;
   const parts = [
-    ...(disconnects > 0 ? [`lost its connection ${plural(disconnects, "time")}`] : []),
-    ...(cancellations > 0 ? [`was cancelled ${plural(cancellations, "time")}`] : []),
-    ...(compactions > 0 ? [`hit a compacted revision ${plural(compactions, "time")}`] : []),
-    ...(refusals > 0 ? [`was refused ${plural(refusals, "time")}`] : []),
+    ...(disconnectCount > 0 ? [`lost its connection ${plural(disconnectCount, "time")}`] : []),
+    ...(otherCancelCount > 0 ? [`was cancelled ${plural(otherCancelCount, "time")}`] : []),
+    ...(compactionCount > 0 ? [`hit a compacted revision ${plural(compactionCount, "time")}`] : []),
+    ...(refusedCount > 0 ? [`was refused ${plural(refusedCount, "time")}`] : []),
   ];
   const wasOpenAtEnd = ends.at(-1)?.how === "ended";
   if (parts.length === 0) return `${watcher} stayed open.`;
@@ -162,7 +162,7 @@ function describeWatcher({ watcher, sessions, attempts }: WatchRecord): string {
  */
 function judgeWatcher(record: WatchRecord, expected: readonly ExpectedEvent[], withinMs: number, resetAtMs: number) {
   /** Duplicates, gaps and wrong order among the delivered events. */
-  const faults: string[] = [];
+  const errors: string[] = [];
   /** Open watches that stopped delivering events. They count as failures only if the harness itself did not stall. */
   const silences: string[] = [];
   /** Writes that the watch missed because revisions went back below its start revision. */
@@ -175,15 +175,15 @@ function judgeWatcher(record: WatchRecord, expected: readonly ExpectedEvent[], w
     // A watch without a start revision does not resume the previous watch.
     if (startRevision === null) seenEvents = createRevisionKeySet();
     let maxRevision: Revision = -1;
-    const addFault = (event: WatchEvent, problem: string): number =>
-      faults.push(`${describeEvent(record, event)} came ${problem}`);
+    const addViolation = (event: WatchEvent, problem: string): number =>
+      errors.push(`${describeEvent(record, event)} came ${problem}`);
     for (const { events } of batches) {
       for (const event of events) {
         const revision = revisionOf(event.revision);
-        if (seenEvents.add(revision, event.key)) addFault(event, "twice");
-        else if (revision < maxRevision) addFault(event, `after revision ${maxRevision}`);
+        if (seenEvents.add(revision, event.key)) addViolation(event, "twice");
+        else if (revision < maxRevision) addViolation(event, `after revision ${maxRevision}`);
         else if (startRevision !== null && revision < startRevision)
-          addFault(event, `to a watch from revision ${startRevision} on`);
+          addViolation(event, `to a watch from revision ${startRevision} on`);
         if (revision > maxRevision) maxRevision = revision;
       }
     }
@@ -191,10 +191,10 @@ function judgeWatcher(record: WatchRecord, expected: readonly ExpectedEvent[], w
     // A watch must deliver every write up to its last delivered revision and, if it stayed open, every overdue write.
     const deadlineMs = end?.how === "ended" && openEntry.atMs <= end.atMs - withinMs ? end.atMs - withinMs : -Infinity;
     const dueEvents = expected.filter(({ write, revision }) => {
-      const isRequested = write.sentAtMs > openEntry.atMs || (startRevision !== null && revision >= startRevision);
+      const isInWatchRange = write.sentAtMs > openEntry.atMs || (startRevision !== null && revision >= startRevision);
       // Ignore writes sent after the watch ended. After a restore they can reuse revisions that the watch had passed.
       const isAfterWatch = end !== null && write.sentAtMs >= end.atMs;
-      return isRequested && !isAfterWatch && (revision <= maxRevision || write.atMs <= deadlineMs);
+      return isInWatchRange && !isAfterWatch && (revision <= maxRevision || write.atMs <= deadlineMs);
     });
     if (end?.how === "ended") finalDueCount = dueEvents.length;
     const unseenEvents = dueEvents.filter(({ revision, write }) => !seenEvents.has(revision, write.key));
@@ -204,13 +204,13 @@ function judgeWatcher(record: WatchRecord, expected: readonly ExpectedEvent[], w
       (revision < startRevision || (openEntry.atMs >= resetAtMs && write.sentAtMs < resetAtMs));
     eventsBeforeWatchStart.push(...unseenEvents.filter(isBeforeWatchStart));
     const missedEvents = unseenEvents.filter((expectedEvent) => !isBeforeWatchStart(expectedEvent));
-    const skippedEvents = missedEvents.filter(({ revision }) => revision <= maxRevision);
+    const eventsInGap = missedEvents.filter(({ revision }) => revision <= maxRevision);
     const watchLabel = `${record.watcher}: the watch of attempt ${openEntry.attempt}, from ${startRevision === null ? "now" : `revision ${startRevision}`} on,`;
     const silenceText = maxRevision < 0 ? "was accepted and then silent" : `fell silent after revision ${maxRevision}`;
-    if (skippedEvents.length > 0) faults.push(`${watchLabel} has a gap: ${describeMissing(skippedEvents)}`);
+    if (eventsInGap.length > 0) errors.push(`${watchLabel} has a gap: ${describeMissing(eventsInGap)}`);
     else if (missedEvents.length > 0) silences.push(`${watchLabel} ${silenceText}: ${describeMissing(missedEvents)}`);
   }
-  return { ...record, faults, silences, missedBelowStart: eventsBeforeWatchStart, dueCountOfLastWatch: finalDueCount };
+  return { ...record, errors, silences, missedBelowStart: eventsBeforeWatchStart, dueCountOfLastWatch: finalDueCount };
 }
 
 function describeEvent({ watcher }: WatchRecord, { key, op, revision }: WatchEvent): string {
@@ -221,16 +221,16 @@ function describeEvent({ watcher }: WatchRecord, { key, op, revision }: WatchEve
 function* describeForeignEvents({ audit, all }: Evidence, records: readonly WatchRecord[], mayGoBack: boolean) {
   // Skip this if the workload never stopped cleanly, because the ledger may then lack some writes.
   if (all("workload-stopped").length === 0) return;
-  const explainEvent = (event: WatchEvent): string | null =>
-    whyForeign(event, audit.histories.byKey.get(event.key), mayGoBack);
+  const foreignReason = (event: WatchEvent): string | null =>
+    whyPhantom(event, audit.histories.byKey.get(event.key), mayGoBack);
   // Identical batches share one array (ledger/reader.ts), so cache the result per array.
-  const findForeignEvents = memoize((events: readonly WatchEvent[]) => events.filter(explainEvent));
+  const findForeignEvents = memoize((events: readonly WatchEvent[]) => events.filter(foreignReason));
   for (const record of records)
     for (const { events } of record.sessions.flatMap(({ batches }) => batches))
-      for (const event of findForeignEvents(events)) yield `${describeEvent(record, event)} ${explainEvent(event)}`;
+      for (const event of findForeignEvents(events)) yield `${describeEvent(record, event)} ${foreignReason(event)}`;
 }
 
-function whyForeign({ op, revision }: WatchEvent, history: KeyHistory | undefined, mayGoBack: boolean): string | null {
+function whyPhantom({ op, revision }: WatchEvent, history: KeyHistory | undefined, mayGoBack: boolean): string | null {
   if (history === undefined) return "is of a key that nobody wrote";
   const mayBeCause = (write: WriteEntry): boolean =>
     write.op === op && (write.revision === revision || write.revision === null || write.outcome !== "acknowledged");

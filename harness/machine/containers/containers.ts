@@ -59,7 +59,7 @@ function containerSlot({ engine, image, run }: DockerSubstrateOptions, network: 
     });
     return {
       ...machine,
-      ...(hasDocker ? { engine: await waitForEngine(machine.init, engine) } : {}),
+      ...(hasDocker ? { engine: await waitForEngine(machine.initPid, engine) } : {}),
       [Symbol.asyncDispose]: async () => {
         await machine[Symbol.asyncDispose]();
         await removeContainer(engine, name);

@@ -12,7 +12,7 @@ const here = typeof hostSupport === "string" ? null : hostSupport.engine;
 const image =
   typeof hostSupport === "string"
     ? null
-    : (await hostSupport.prepare({ progress: () => {}, signal: new AbortController().signal, ownEngines: false }))
+    : (await hostSupport.prepare({ progress: () => {}, signal: new AbortController().signal, nestedDocker: false }))
         .image;
 
 async function inDocker(runId: string): Promise<DockerResources> {

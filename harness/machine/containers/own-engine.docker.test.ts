@@ -13,7 +13,7 @@ import { runDocker } from "./engine.ts";
 
 const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
 const here = typeof hostSupport === "string" ? null : hostSupport.engine;
-const preparing = { progress: () => {}, signal: new AbortController().signal, ownEngines: true };
+const preparing = { progress: () => {}, signal: new AbortController().signal, nestedDocker: true };
 const image = typeof hostSupport === "string" ? null : (await hostSupport.prepare(preparing)).image;
 
 const under: SubstrateUnderTest = {

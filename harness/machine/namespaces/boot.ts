@@ -26,7 +26,7 @@ export interface BootOptions {
   /** Grants host root privileges, which a nested Docker engine needs. Default: false. */
   readonly isPrivileged?: boolean;
   /** Connects the machine to the network. Called with the pid of its init process, before any program runs. */
-  readonly attach: (init: number) => Promise<void>;
+  readonly attach: (initPid: number) => Promise<void>;
 }
 
 /**
@@ -119,7 +119,7 @@ const POLL_INTERVAL_MS = 5;
 /** A running machine. Disposing kills all its processes. */
 export interface BootedMachine extends AsyncDisposable {
   /** The pid of the machine's init process (systemd), in the PID namespace of the process that runs the drill. */
-  readonly init: number;
+  readonly initPid: number;
   /** Resolves when the machine's init process exits. */
   readonly ended: Promise<void>;
   /** The machine's Docker engine, if any. */
@@ -161,26 +161,26 @@ export async function bootMachine(options: BootOptions): Promise<BootedMachine> 
   let stderr = "";
   child.stderr.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
   const isUp = await Promise.race([once(child.stdout, "data").then(() => true), ended.then(() => false)]);
-  const [init] = child.pid === undefined ? [] : childrenOf(child.pid);
-  if (!isUp || init === undefined)
+  const [initPid] = child.pid === undefined ? [] : childrenOf(child.pid);
+  if (!isUp || initPid === undefined)
     throw new DrillError("environment", "provision", `the machine ${name} could not be booted: ${stderr.trim()}`);
   try {
-    await attach(init);
+    await attach(initPid);
   } catch (error) {
-    process.kill(init, "SIGKILL");
+    process.kill(initPid, "SIGKILL");
     await ended;
     throw error;
   }
   child.stdin.end("\n");
   // systemd accepts commands once this socket exists.
-  while (!existsSync(`/proc/${init}/root/run/systemd/private`)) await delay(POLL_INTERVAL_MS);
-  const initIdentity = identityOf(init) ?? { pid: init, startTime: "" };
+  while (!existsSync(`/proc/${initPid}/root/run/systemd/private`)) await delay(POLL_INTERVAL_MS);
+  const initIdentity = identityOf(initPid) ?? { pid: initPid, startTime: "" };
   return {
-    init,
+    initPid,
     ended,
     [Symbol.asyncDispose]: async () => {
       // Kill the machine's init explicitly. It has entered a user namespace, so it does not die with its parent.
-      if (isAlive(initIdentity)) process.kill(init, "SIGKILL");
+      if (isAlive(initIdentity)) process.kill(initPid, "SIGKILL");
       await ended;
     },
   };

@@ -17,7 +17,7 @@ export function enterMachinePrefix(initPid: number): readonly [string, ...string
 }
 
 /** The nsenter prefix that runs a host program in the machine's network namespace. */
-export function inNetworkOf(initPid: number): readonly [string, ...string[]] {
+export function enterNetnsPrefix(initPid: number): readonly [string, ...string[]] {
   return [...nsenterPrefix(initPid), "-n", "--"];
 }
 
@@ -28,7 +28,7 @@ function nsenterPrefix(initPid: number): readonly [string, ...string[]] {
 }
 
 interface ShellTarget {
-  readonly init: number;
+  readonly initPid: number;
   /** The cgroup for shell sessions. Default: the harness's own. */
   readonly group?: string;
   /** A host folder that machines cannot access. */
@@ -51,21 +51,21 @@ export async function connectShell(
   const writeFd = openSync(fifo, constants.O_WRONLY);
   await rm(fifo);
   const joinCgroupScript = '[ -z "$0" ] || echo 0 >"$0/cgroup.procs"; exec "$@"';
-  const bash = ["env", "--chdir=/root", "bash", "--noprofile", "--norc", "-c", SHELL_DRIVER, "bash"];
+  const bashCommand = ["env", "--chdir=/root", "bash", "--noprofile", "--norc", "-c", SHELL_DRIVER, "bash"];
   const command = inNewSession("bash", [
     "--norc",
     "-c",
     joinCgroupScript,
     target.group ?? "",
-    ...enterMachinePrefix(target.init),
-    ...bash,
+    ...enterMachinePrefix(target.initPid),
+    ...bashCommand,
   ]);
   const child = atNormalPriority(() => spawn(...command, { env: environment, stdio: ["pipe", writeFd, writeFd] }));
   closeSync(writeFd);
   const ended = once(child, "exit").then(() => {});
   if (child.stdin === null || child.pid === undefined) throw new Error("bash could not be started");
-  const processGroup = -child.pid;
+  const negatedPgid = -child.pid;
   // Wait until the shell has its own process group, or a later `kill` would miss it.
   await waitForSetsid(child.pid);
-  return { requests: child.stdin, output, ended, kill: () => sendSignal(processGroup, "SIGKILL") };
+  return { requests: child.stdin, output, ended, kill: () => sendSignal(negatedPgid, "SIGKILL") };
 }

@@ -167,14 +167,14 @@ function openMachine({ controlDir, folder, group, hosts, key, options, slot, rec
     const bootOptions = { name, runId: run.runId, disk, group: cgroup, libraries, local, programs: programsDir };
     const bootedMachine = await slot.boot(bootOptions, { mounted: mountPoints, hasDocker: options.hasDocker === true });
     const exec = async (command: readonly string[]): Promise<string> => {
-      const [nsenter, ...nsenterArgs] = enterMachinePrefix(bootedMachine.init);
+      const [nsenter, ...nsenterArgs] = enterMachinePrefix(bootedMachine.initPid);
       return (await promisify(execFile)(nsenter, [...nsenterArgs, ...command], { env: { PATH } })).stdout;
     };
     const watchOptions = { node: name, run, recorder: options.recorder ?? recorder, group: cgroup, disk, exec };
     liveMachine = { ...bootedMachine, services: watchServices(watchOptions) };
     void bootedMachine.ended.then(async () => {
       // Nothing to do if the harness itself powered the machine off.
-      if (isClosed || liveMachine?.init !== bootedMachine.init) return;
+      if (isClosed || liveMachine?.initPid !== bootedMachine.initPid) return;
       await switchOff("runbook");
       if (await rebootRequested(disk)) await boot();
     });
@@ -217,7 +217,7 @@ function openMachine({ controlDir, folder, group, hosts, key, options, slot, rec
     engine: () => liveMachine?.engine ?? null,
     ...diskFileOperations(disk, join(run.workDir, "set-aside", name)),
     environment,
-    enter: () => enterMachinePrefix(requireRunning().init),
+    enter: () => enterMachinePrefix(requireRunning().initPid),
     export: async (variables) => {
       Object.assign(environment, variables);
       await writeBashrc();
@@ -232,7 +232,7 @@ function openMachine({ controlDir, folder, group, hosts, key, options, slot, rec
         [RUN_LABEL_VARIABLE]: run.runId,
       };
       const shell = await connectShell(
-        { init: requireRunning().init, group: join(cgroup, SESSIONS_CGROUP), controlDir },
+        { initPid: requireRunning().initPid, group: join(cgroup, SESSIONS_CGROUP), controlDir },
         { ...baseEnv, ...environment, ...extraEnv },
       );
       shells.add(shell);

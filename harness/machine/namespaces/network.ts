@@ -2,7 +2,7 @@
 import { DrillError } from "../../core/index.ts";
 import { runOnHost } from "../process/paths.ts";
 import type { PartitionMode, Impairment, NodeNetwork } from "../substrate.ts";
-import { inNetworkOf } from "./enter.ts";
+import { enterNetnsPrefix } from "./enter.ts";
 
 /** A machine's network port. A replacement machine inherits the port's address and partitions. */
 export interface NetworkPort {
@@ -20,7 +20,7 @@ const SUBNET_PREFIX = "198.18.50";
 const HARNESS_ADDRESS = `${SUBNET_PREFIX}.254`;
 
 /** ip(8) commands that create the machines' bridge. It lives in the drill's network namespace, hidden from the host. */
-export const CREATE_BRIDGE: string = `link add ${BRIDGE_NAME} type bridge
+export const BRIDGE_COMMANDS: string = `link add ${BRIDGE_NAME} type bridge
 addr add ${HARNESS_ADDRESS}/24 dev ${BRIDGE_NAME}
 link set ${BRIDGE_NAME} up
 `;
@@ -29,7 +29,7 @@ let vethCount = 0;
 
 /** Creates the bridge that connects the machines. @throws DrillError `environment` if that fails. */
 export async function openBridge(): Promise<AsyncDisposable & { newPort(): NetworkPort }> {
-  await ip([], CREATE_BRIDGE);
+  await ip([], BRIDGE_COMMANDS);
   let machineCount = 0;
   const newPort = (): NetworkPort => {
     const port = networkPort(`${SUBNET_PREFIX}.${++machineCount}`, HARNESS_ADDRESS, { canImpair: false });
@@ -71,8 +71,8 @@ export function networkPort(
   const setPartition = async (peer: string, mode?: PartitionMode): Promise<void> => {
     const previousMode = partitions.get(peer);
     if (previousMode === mode) return;
-    const healCommands = previousMode === undefined ? [] : [cutCommands(peer, previousMode).heal];
-    await ip(inNetworkOf(initPid), ...healCommands, ...(mode === undefined ? [] : [cutCommands(peer, mode).cut]));
+    const healCommands = previousMode === undefined ? [] : [linkCommands(peer, previousMode).heal];
+    await ip(enterNetnsPrefix(initPid), ...healCommands, ...(mode === undefined ? [] : [linkCommands(peer, mode).cut]));
     if (mode === undefined) partitions.delete(peer);
     else partitions.set(peer, mode);
   };
@@ -87,9 +87,9 @@ export function networkPort(
     network: { harnessAddress, impair, cut: setPartition, heal: async (peer) => setPartition(peer) },
     attach: async (newInitPid) => {
       initPid = newInitPid;
-      const partitionCommands = [...partitions].map(([peer, mode]) => cutCommands(peer, mode).cut);
+      const partitionCommands = [...partitions].map(([peer, mode]) => linkCommands(peer, mode).cut);
       await ip(
-        inNetworkOf(initPid),
+        enterNetnsPrefix(initPid),
         "link set lo up",
         `addr add ${address}/24 dev eth0`,
         "link set eth0 up",
@@ -101,7 +101,7 @@ export function networkPort(
 }
 
 /** Returns the ip(8) commands that cut and restore the link to a peer. Both modes also affect open connections. */
-function cutCommands(peer: string, mode: PartitionMode): { readonly cut: string; readonly heal: string } {
+function linkCommands(peer: string, mode: PartitionMode): { readonly cut: string; readonly heal: string } {
   return mode === "drop"
     ? { cut: `neigh replace ${peer} lladdr ${UNUSED_MAC} nud permanent dev eth0`, heal: `neigh del ${peer} dev eth0` }
     : { cut: `route add unreachable ${peer}/32`, heal: `route del unreachable ${peer}/32` };
@@ -113,17 +113,17 @@ export async function ip(nsenterArgs: readonly string[], ...commands: readonly s
 }
 
 /** The size of the rate limiter's token bucket: only a few packets, so bursts cannot bypass the limit (tc-tbf(8)). */
-const BURST = "16kb";
+const BURST_SIZE = "16kb";
 /** How long a packet may wait in the rate limiter's queue before it is dropped. */
 const MAX_QUEUE_DELAY = "400ms";
 
 /** Builds the tc or iptables command. Loss applies to incoming packets, since a sender would notice outgoing drops. */
 export function impairmentCommand(impairment: Impairment, action: "start" | "end"): readonly [string, ...string[]] {
   if (impairment.kind === "slow") {
-    const queue = ["tbf", "rate", `${impairment.bitsPerSecond}bit`, "burst", BURST, "latency", MAX_QUEUE_DELAY];
+    const tbfArgs = ["tbf", "rate", `${impairment.bitsPerSecond}bit`, "burst", BURST_SIZE, "latency", MAX_QUEUE_DELAY];
     const rootQdisc = ["dev", "eth0", "root"];
-    return action === "start" ? ["tc", "qdisc", "add", ...rootQdisc, ...queue] : ["tc", "qdisc", "del", ...rootQdisc];
+    return action === "start" ? ["tc", "qdisc", "add", ...rootQdisc, ...tbfArgs] : ["tc", "qdisc", "del", ...rootQdisc];
   }
-  const randomMatch = ["-m", "statistic", "--mode", "random", "--probability", String(impairment.share)];
-  return ["iptables", "--wait", action === "start" ? "-A" : "-D", "INPUT", "-i", "eth0", ...randomMatch, "-j", "DROP"];
+  const lossRuleArgs = ["-m", "statistic", "--mode", "random", "--probability", String(impairment.share)];
+  return ["iptables", "--wait", action === "start" ? "-A" : "-D", "INPUT", "-i", "eth0", ...lossRuleArgs, "-j", "DROP"];
 }

@@ -82,18 +82,18 @@ export function watchServices(options: ServicesOptions): Services {
   const logFileOf = (name: string): string => serviceLogPath(run, node, name);
 
   /** Records events one at a time, so that the ledger keeps their order. */
-  let queue = Promise.resolve();
+  let recording = Promise.resolve();
   let recorderError: Error | undefined;
   const enqueue = (recordEvent: () => Promise<void>): void =>
-    void (queue = queue.then(recordEvent).catch((error: unknown) => void (recorderError ??= error as Error)));
+    void (recording = recording.then(recordEvent).catch((error: unknown) => void (recorderError ??= error as Error)));
 
   /** Waits for journald to write its pending messages, which can take seconds on a busy host. */
-  const exitAfterSync = async (invocation: string): Promise<ServiceExit | null> => {
+  const syncAndReadExit = async (invocation: string): Promise<ServiceExit | null> => {
     await exec(["journalctl", "--sync"]).catch(() => {});
     return readServiceExit(disk, invocation);
   };
   const wasRestartedBySystemd = async (invocation: string): Promise<boolean> =>
-    (await exitAfterSync(invocation))?.isRestarted === true;
+    (await syncAndReadExit(invocation))?.willRestart === true;
   const onStart = (name: string, main: ProcessIdentity): void => {
     const command = commandLineOf(main.pid);
     const variables = readProcList(main.pid, "environ");
@@ -130,13 +130,13 @@ export function watchServices(options: ServicesOptions): Services {
     enqueue(async () => {
       const exit =
         poweredOffBy === null
-          ? ((await awaitServiceExit(disk, invocation)) ?? (await exitAfterSync(invocation)))
+          ? ((await awaitServiceExit(disk, invocation)) ?? (await syncAndReadExit(invocation)))
           : null;
-      const { exitCode = null, isStopped = false, signal = poweredOffBy === null ? null : "SIGKILL" } = exit ?? {};
+      const { exitCode = null, wasStopped = false, signal = poweredOffBy === null ? null : "SIGKILL" } = exit ?? {};
       const actor = service.killedBy() ?? poweredOffBy;
       // If the service was stopped or killed and the harness did not do it, attribute that to a shell command.
-      const isEndedByShell = actor === null && (isStopped || signal !== null);
-      if (isEndedByShell) service.record("signalled", { actor: shellActor, signal: isStopped ? "SIGTERM" : signal });
+      const isEndedByShell = actor === null && (wasStopped || signal !== null);
+      if (isEndedByShell) service.record("signalled", { actor: shellActor, signal: wasStopped ? "SIGTERM" : signal });
       service.record("exited", { actor: isEndedByShell ? shellActor : actor, exitCode, signal });
     });
   };
@@ -152,9 +152,9 @@ export function watchServices(options: ServicesOptions): Services {
     const { count, toByte } = loggedExitsByService.get(name) ?? { count: 0, toByte: 0 };
     const text = Buffer.from(await readLogFrom(logFileOf(name), toByte)).toString("latin1");
     const lines = text.slice(0, text.lastIndexOf("\n") + 1);
-    const progress = { toByte: toByte + lines.length, count: count + (lines.match(EXIT_MESSAGE_PATTERN)?.length ?? 0) };
-    loggedExitsByService.set(name, progress);
-    return progress.count;
+    const exitScan = { toByte: toByte + lines.length, count: count + (lines.match(EXIT_MESSAGE_PATTERN)?.length ?? 0) };
+    loggedExitsByService.set(name, exitScan);
+    return exitScan.count;
   };
 
   const timer = setInterval(poll, POLL_INTERVAL_MS);
@@ -165,8 +165,8 @@ export function watchServices(options: ServicesOptions): Services {
       if (runningServices.has(name) || pendingStarts.has(name)) throw startError("it is running already");
       const pendingStart = { ...Promise.withResolvers<Actor>(), actor };
       pendingStarts.set(name, pendingStart);
-      const giveUp = (): void => pendingStart.reject(startError(`nothing runs after ${START_TIMEOUT_MS} ms`));
-      using _deadline = setTimeout(giveUp, START_TIMEOUT_MS);
+      const onStartTimeout = (): void => pendingStart.reject(startError(`nothing runs after ${START_TIMEOUT_MS} ms`));
+      using _deadline = setTimeout(onStartTimeout, START_TIMEOUT_MS);
       try {
         // Reload the unit in case the runbook changed it. The first start does not need that.
         if (lastInvocationByService.has(name)) await exec(["systemctl", "daemon-reload"]);
@@ -187,7 +187,7 @@ export function watchServices(options: ServicesOptions): Services {
     pidOf: (name) => runningServices.get(name)?.main.pid ?? null,
     exited: async (name) => {
       await runningServices.get(name)?.exited;
-      await queue;
+      await recording;
     },
     readLog: async (name, fromByte) => {
       const file = logFileOf(name);
@@ -202,7 +202,7 @@ export function watchServices(options: ServicesOptions): Services {
       return {
         [Symbol.asyncDispose]: async () => {
           poll();
-          await queue;
+          await recording;
           shellActor = "runbook";
         },
       };
@@ -213,7 +213,7 @@ export function watchServices(options: ServicesOptions): Services {
       poll();
       clearInterval(timer);
       for (const log of logFollowers.values()) log.kill("SIGKILL");
-      await queue;
+      await recording;
       if (recorderError !== undefined) throw recorderError;
     },
   };
@@ -264,9 +264,9 @@ function commandLineOf(pid: number): readonly string[] {
 /** How one run of a service ended, according to systemd's journal. */
 interface ServiceExit {
   /** Whether systemd was asked to stop the service. */
-  readonly isStopped: boolean;
+  readonly wasStopped: boolean;
   /** Whether systemd will restart the service because of the unit's `Restart=`. */
-  readonly isRestarted: boolean;
+  readonly willRestart: boolean;
   /** The exit code. Null after a clean exit or a signal. */
   readonly exitCode: number | null;
   /** The terminating signal, e.g. `SIGKILL`. */
@@ -315,8 +315,8 @@ async function readServiceExit(disk: string, invocation: string): Promise<Servic
   const { EXIT_CODE, EXIT_STATUS = "" } = messages.find(({ MESSAGE_ID }) => MESSAGE_ID === PROCESS_EXITED_ID) ?? {};
   const [signal = null] = Object.entries(constants.signals).find(([, number]) => number === Number(EXIT_STATUS)) ?? [];
   return {
-    isStopped: hasMessage(UNIT_STOPPING_ID),
-    isRestarted: hasMessage(RESTART_SCHEDULED_ID),
+    wasStopped: hasMessage(UNIT_STOPPING_ID),
+    willRestart: hasMessage(RESTART_SCHEDULED_ID),
     exitCode: EXIT_CODE === "exited" ? Number(EXIT_STATUS) : null,
     signal: EXIT_CODE === "killed" || EXIT_CODE === "dumped" ? signal : null,
   };
@@ -324,8 +324,8 @@ async function readServiceExit(disk: string, invocation: string): Promise<Servic
 
 /** Distinguishes reboot from poweroff by the last target that systemd reached. */
 export async function rebootRequested(disk: string): Promise<boolean> {
-  const targetMatches = ["UNIT=reboot.target", "+", "UNIT=poweroff.target", "+", "UNIT=halt.target"];
-  return (await readJournal(disk, "--output=cat", "--lines=1", ...targetMatches)).includes("reboot.target");
+  const journalFilter = ["UNIT=reboot.target", "+", "UNIT=poweroff.target", "+", "UNIT=halt.target"];
+  return (await readJournal(disk, "--output=cat", "--lines=1", ...journalFilter)).includes("reboot.target");
 }
 
 async function readJournal(disk: string, ...args: readonly string[]): Promise<string> {

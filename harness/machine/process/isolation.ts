@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { promisify } from "node:util";
 import { DrillError, messageOf, PROGRAM } from "../../core/index.ts";
 import { CGROUP_REMEDY, whyNoCgroup } from "../namespaces/group.ts";
-import { CREATE_BRIDGE } from "../namespaces/network.ts";
+import { BRIDGE_COMMANDS } from "../namespaces/network.ts";
 import { isOnSystemPath, STATE_FOLDER_VARIABLE, stateFolder } from "./paths.ts";
 
 export type WorkerIsolation =
@@ -48,7 +48,7 @@ export async function detectIsolation(): Promise<WorkerIsolation> {
   const failureReasons: string[] = [];
   for (const userNamespace of process.getuid?.() === 0 ? [false, true] : [true]) {
     const isolation = { kind: "namespaces", userNamespace } as const;
-    const [program, ...args] = isolationCommand(isolation, ["sh", "-c", `ip -batch - <<'.'\n${CREATE_BRIDGE}.`]);
+    const [program, ...args] = isolationCommand(isolation, ["sh", "-c", `ip -batch - <<'.'\n${BRIDGE_COMMANDS}.`]);
     try {
       await promisify(execFile)(program, args, { timeout: CHECK_TIMEOUT_MS, killSignal: "SIGKILL" });
       return isolation;
@@ -71,8 +71,8 @@ export function isolationCommand(
 ): readonly [string, ...string[]] {
   if (isolation.kind === "mounts") return ["unshare", "--mount", "--", ...command];
   const userFlags = isolation.userNamespace ? ["--map-root-user"] : [];
-  const namespaces = ["--pid", "--net", "--mount", "--fork", "--kill-child", "--mount-proc"];
-  return ["unshare", ...userFlags, ...namespaces, "--", "sh", "-c", INIT, "drillbook-init", stateFolder(), ...command];
+  const nsFlags = ["--pid", "--net", "--mount", "--fork", "--kill-child", "--mount-proc"];
+  return ["unshare", ...userFlags, ...nsFlags, "--", "sh", "-c", INIT, "drillbook-init", stateFolder(), ...command];
 }
 
 export function skippedError(reason: string): DrillError {

@@ -37,14 +37,14 @@ export function isAlive(identity: ProcessIdentity): boolean {
 }
 
 /** Kills the run's processes, including new forks, but not this process or its ancestors. Returns any survivors. */
-export async function killLabelled(runId: string, timeoutMs: number): Promise<readonly LabelledProcess[]> {
+export async function killProcessesOfRun(runId: string, timeoutMs: number): Promise<readonly LabelledProcess[]> {
   const ancestorPids = new Set(selfAndAncestorPids());
   const deadlineMs = performance.now() + timeoutMs;
   for (;;) {
-    const survivors = labelledProcesses(runId).filter(({ pid }) => !ancestorPids.has(pid));
-    if (survivors.length === 0 || performance.now() > deadlineMs) return survivors;
+    const stillAlive = labelledProcesses(runId).filter(({ pid }) => !ancestorPids.has(pid));
+    if (stillAlive.length === 0 || performance.now() > deadlineMs) return stillAlive;
     // Check again, because the pid may have been reused.
-    for (const proc of survivors) if (isAlive(proc) && hasRunLabel(proc.pid, runId)) sendSignal(proc.pid, "SIGKILL");
+    for (const proc of stillAlive) if (isAlive(proc) && hasRunLabel(proc.pid, runId)) sendSignal(proc.pid, "SIGKILL");
     await delay(5);
   }
 }
@@ -62,7 +62,7 @@ export function processGroupOf(pid: number): number | null {
   return group === undefined ? null : Number(group);
 }
 
-export function statesOfGroup(pgid: number): readonly string[] {
+export function statesOfPgid(pgid: number): readonly string[] {
   const groupPids = processIds().filter((pid) => processGroupOf(pid) === pgid);
   return groupPids.flatMap((pid) =>
     processIds(`/proc/${pid}/task`).flatMap((id) => statFields(`${pid}/task/${id}`)[0] ?? []),
@@ -76,7 +76,7 @@ const STOP_TIMEOUT_MS = 2000;
 export async function waitUntilSuspended(pgid: number): Promise<void> {
   const deadlineMs = performance.now() + STOP_TIMEOUT_MS;
   // Wait until each thread is stopped (T, t) or dead (Z, X); see proc_pid_stat(5).
-  while (statesOfGroup(pgid).some((state) => !["T", "t", "Z", "X"].includes(state)) && performance.now() < deadlineMs)
+  while (statesOfPgid(pgid).some((state) => !["T", "t", "Z", "X"].includes(state)) && performance.now() < deadlineMs)
     await delay(1);
 }
 

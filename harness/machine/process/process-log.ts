@@ -2,7 +2,7 @@
 import { closeSync, createReadStream, mkdirSync, openSync, writeSync } from "node:fs";
 import { open, readdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { codeOf, DrillError, messageOf, secretStream, type RunContext, type SecretFinder } from "../../core/index.ts";
+import { codeOf, DrillError, messageOf, streamRedactor, type RunContext, type SecretFinder } from "../../core/index.ts";
 import type { Actor, ProcessEntry, Recorder } from "../../ledger/index.ts";
 
 /** One running process of a node, whether systemd, Docker or the kubelet started it. */
@@ -101,7 +101,7 @@ async function streamRedacted(
   secretFinder: SecretFinder,
   onChunk: (bytes: Buffer, redactionCount: number) => Promise<void>,
 ): Promise<void> {
-  const stream = secretStream(secretFinder);
+  const stream = streamRedactor(secretFinder);
   for await (const chunk of createReadStream(file))
     await onChunk(stream.write(chunk as Buffer), stream.redactionCount());
   await onChunk(stream.end(), stream.redactionCount());

@@ -18,7 +18,7 @@ import {
   childrenOf,
   identityOf,
   isAlive,
-  killLabelled,
+  killProcessesOfRun,
   labelledProcesses,
   readProcList,
   formatProcess,
@@ -109,7 +109,7 @@ export async function leftovers(): Promise<readonly Leftover[]> {
     if (state === "going on") continue;
     const folder = runFolder(runId);
     const processes = labelledProcesses(runId).map(formatProcess);
-    runs.push({ runId, state, processes, folder, bytes: await diskUsage(folder), inDocker: await inDocker(runId) });
+    runs.push({ runId, state, processes, folder, bytes: await folderBytes(folder), inDocker: await inDocker(runId) });
   }
   return runs;
 }
@@ -135,7 +135,7 @@ export async function cleanRun(runId: string): Promise<readonly string[]> {
     throw new DrillError("usage", "clean", `run ${runId} is still going on; end its process ${entry.owner.pid}`);
   }
   const processes = labelledProcesses(runId);
-  const survivorList = (await killLabelled(runId, KILL_TIMEOUT_MS)).map(formatProcess).join(", ");
+  const survivorList = (await killProcessesOfRun(runId, KILL_TIMEOUT_MS)).map(formatProcess).join(", ");
   if (survivorList !== "")
     throw new DrillError("environment", "clean", `cannot kill processes of run ${runId}: ${survivorList}`);
   const removedItems = processes.map((process) => `process ${formatProcess(process)}`);
@@ -175,7 +175,7 @@ async function inDocker(runId: string): Promise<readonly string[]> {
   }
 }
 
-async function inKubernetes(runId: string): Promise<readonly string[]> {
+async function leftoverKubernetesNamespaces(runId: string): Promise<readonly string[]> {
   const context = (await readEntry(runId))?.context;
   try {
     const names = context ? await listRunNamespaces(await openKubeContext(context), runId) : [];
@@ -202,7 +202,7 @@ async function writeEntry(entry: RunEntry): Promise<void> {
   await rename(tempFile, file);
 }
 
-async function diskUsage(folder: string): Promise<number> {
+async function folderBytes(folder: string): Promise<number> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true }).catch(() => []);
   const files = entries.filter((entry) => entry.isFile()).map(({ name, parentPath }) => join(parentPath, name));
   // Count a file as empty if it has vanished since the listing.
@@ -216,7 +216,7 @@ export async function auditResidue(runId: string): Promise<Omit<ResidueEntry, "k
     processes: [
       ...labelledProcesses(runId).map(formatProcess),
       ...(await inDocker(runId)),
-      ...(await inKubernetes(runId)),
+      ...(await leftoverKubernetesNamespaces(runId)),
     ],
     folders: [workDirOf(runId), ...cgroupsOfRun(runId)].filter((path) => existsSync(path)),
   };

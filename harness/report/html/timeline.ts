@@ -56,10 +56,10 @@ export function timelineSection(ledger: Ledger, result: DrillResult): Element {
   const axis = timeAxis(ledger, result);
   const { writesPerSecond } = ledger.header.plan.workload;
   const groups = [
-    serviceGroup(ledger, result, axis),
-    ...trafficGroups("writes", bucketWrites(ledger.entries, { ...axis, writesPerSecond })),
-    ...trafficGroups("k6 requests", bucketLoadRequests(ledger.entries, axis)),
-    logGroup(ledger, axis),
+    serviceRowGroup(ledger, result, axis),
+    ...trafficRowGroups("writes", bucketWrites(ledger.entries, { ...axis, writesPerSecond })),
+    ...trafficRowGroups("k6 requests", bucketLoadRequests(ledger.entries, axis)),
+    logRowGroup(ledger, axis),
     stepGroup(result, axis),
   ];
   const originLabel = result.timeline.injectedAtMs === null ? "start" : "fault";
@@ -82,7 +82,7 @@ function timeAxis({ entries, header }: Ledger, { timeline }: DrillResult): TimeA
   return { fromMs, toMs: Math.max(endMs, fromMs + 1000), zeroMs };
 }
 
-function serviceGroup({ entries, header }: Ledger, { measurements }: DrillResult, axis: TimeAxis): RowGroup {
+function serviceRowGroup({ entries, header }: Ledger, { measurements }: DrillResult, axis: TimeAxis): RowGroup {
   const spareNodes = new Set(
     entries.flatMap((entry) => (entry.kind === "node" && entry.initialRole === "spare" ? entry.node : [])),
   );
@@ -108,7 +108,7 @@ function serviceGroup({ entries, header }: Ledger, { measurements }: DrillResult
   return { title: "Service", legend: { good: "accepts writes", bad: "down", none: "not probed" }, rows };
 }
 
-function trafficGroups(label: string, buckets: readonly WriteBucket[]): readonly RowGroup[] {
+function trafficRowGroups(label: string, buckets: readonly WriteBucket[]): readonly RowGroup[] {
   /** Overlays the series in one row, scaled to the highest value. Returns no row if all values are zero. */
   const chartRows = (unit: string, series: readonly [Tone, (bucket: WriteBucket) => number][]): readonly Row[] => {
     const points = series.flatMap(([tone, readValue]) =>
@@ -127,18 +127,18 @@ function trafficGroups(label: string, buckets: readonly WriteBucket[]): readonly
     ["bad", (bucket) => ratePerSecond(bucket, bucket.acknowledged + bucket.refused)],
     ["good", (bucket) => ratePerSecond(bucket, bucket.acknowledged)],
   ]);
-  const latency = chartRows("ms", [
+  const latencyRows = chartRows("ms", [
     ["none", (bucket) => bucket.latencyMs?.max ?? 0],
     ["pale", (bucket) => bucket.latencyMs?.p99 ?? 0],
     ["info", (bucket) => bucket.latencyMs?.p50 ?? 0],
   ]);
   return [
     { title: "Throughput", legend: { good: "acknowledged", bad: "refused", warn: "no reply" }, rows: throughput },
-    { title: "Latency, log scale", legend: { info: "p50", pale: "p99", none: "max" }, rows: latency },
+    { title: "Latency, log scale", legend: { info: "p50", pale: "p99", none: "max" }, rows: latencyRows },
   ];
 }
 
-function logGroup({ entries }: Ledger, axis: TimeAxis): RowGroup {
+function logRowGroup({ entries }: Ledger, axis: TimeAxis): RowGroup {
   const events = entries.flatMap((entry) => toMemberEvent(entry) ?? []).filter(({ atMs }) => spanContains(axis, atMs));
   const rows = groupByNode(events).map(([node, nodeEvents]): Row => ({
     label: node,
@@ -150,7 +150,7 @@ function logGroup({ entries }: Ledger, axis: TimeAxis): RowGroup {
 }
 
 function stepGroup({ runbook, timeline }: DrillResult, axis: TimeAxis): RowGroup {
-  const eventRows = (label: string, atMs: number | null): readonly Row[] =>
+  const milestoneRows = (label: string, atMs: number | null): readonly Row[] =>
     atMs === null
       ? []
       : [{ label, value: `at ${sinceFault(atMs, timeline)}`, bars: [{ fromMs: atMs, toMs: atMs, tone: "warn" }] }];
@@ -162,10 +162,10 @@ function stepGroup({ runbook, timeline }: DrillResult, axis: TimeAxis): RowGroup
     return [{ label: `${id} · ${node}`, value, bars: [{ fromMs, toMs, tone: ok ? "info" : "bad" }] }];
   });
   const rows = [
-    ...eventRows("alert fired", timeline.detectedAtMs),
-    ...eventRows("fault ended", timeline.faultEndedAtMs),
+    ...milestoneRows("alert fired", timeline.detectedAtMs),
+    ...milestoneRows("fault ended", timeline.faultEndedAtMs),
     ...stepRows,
-    ...eventRows("writes possible again", timeline.firstServiceAtMs),
+    ...milestoneRows("writes possible again", timeline.firstServiceAtMs),
   ].toSorted((a, b) => (a.bars[0]?.fromMs ?? 0) - (b.bars[0]?.fromMs ?? 0));
   return { title: "Steps", legend: { info: "succeeded", bad: "failed", warn: "event" }, rows };
 }

@@ -15,8 +15,8 @@ import { labelOf, outcomeReasons } from "./suite.ts";
 export function writeSuiteAllure({ drills }: SuiteResult, dir: string, shardFolders: readonly string[]): void {
   const sourceFolders = [...shardFolders, ...drills.flatMap(({ runs }) => runs.flatMap(({ runId }) => runId ?? []))];
   writeAllure(dir, (writer) => {
-    const runTests = sourceFolders.flatMap((name) => takeAllureResults(join(dirname(dir), name), dir));
-    for (const drill of drills) writer.writeResult(allureTestOfDrill(drill, runTests));
+    const testsOfRuns = sourceFolders.flatMap((name) => takeAllureResults(join(dirname(dir), name), dir));
+    for (const drill of drills) writer.writeResult(allureTestOfDrill(drill, testsOfRuns));
   });
 }
 
@@ -36,9 +36,9 @@ function takeAllureResults(fromDir: string, toDir: string): readonly TestResult[
 }
 
 /** Builds a drill's Allure test. If the drill has several runs, each run becomes a step of that test. */
-function allureTestOfDrill(drill: SuiteDrill, runTests: readonly TestResult[]): TestResult {
+function allureTestOfDrill(drill: SuiteDrill, testsOfRuns: readonly TestResult[]): TestResult {
   const { outcome, runs } = drill;
-  const tests = runs.flatMap(({ runId }) => runTests.filter(({ uuid }) => runId !== null && uuid === md5(runId)));
+  const tests = runs.flatMap(({ runId }) => testsOfRuns.filter(({ uuid }) => runId !== null && uuid === md5(runId)));
   const [firstTest] = tests;
   const isSingleRun = tests.length === 1;
   if (isSingleRun && firstTest?.statusDetails.message?.startsWith(`${outcome}:`) === true) return firstTest;

@@ -3,7 +3,7 @@ import { OUTCOMES_WORST_FIRST } from "../../core/index.ts";
 import type { SuiteDrill, SuiteResult, SuiteRun } from "../../judge/index.ts";
 import { addTestCase, newJunitReport } from "../junit.ts";
 import { count, UNKNOWN_TEXT, formatRecoveryTime, seconds } from "../format.ts";
-import { joinMarkdownBlocks, escaped, table } from "../summary.ts";
+import { joinMarkdownBlocks, mdEscape, table } from "../summary.ts";
 import { escapeLine } from "../escape.ts";
 import { writeReport } from "../write.ts";
 
@@ -66,11 +66,11 @@ export function lossText({ lostWrites }: SuiteDrill): string {
 
 /** Renders the result of several runs for a terminal: the overall verdict, then each drill with its reasons. */
 export function renderSuiteVerdict(suite: SuiteResult): string {
-  const width = Math.max(...suite.drills.map((drill) => labelOf(drill).length));
+  const labelWidth = Math.max(...suite.drills.map((drill) => labelOf(drill).length));
   return [
     `${suite.outcome.toUpperCase()}  ${suiteHeadline(suite)}`,
     ...sortWorstFirst(suite.drills).flatMap((drill) => [
-      `  ${labelOf(drill).padEnd(width)}  ${drill.outcome.padEnd(12)}  ${drill.outcome === "skipped" ? "" : describeRecoveryTime(drill)}`.trimEnd(),
+      `  ${labelOf(drill).padEnd(labelWidth)}  ${drill.outcome.padEnd(12)}  ${drill.outcome === "skipped" ? "" : describeRecoveryTime(drill)}`.trimEnd(),
       ...outcomeReasons(drill).map((reason) => `    ${reason}`),
     ]),
     "",
@@ -82,11 +82,11 @@ export function renderSuiteSummary(suite: SuiteResult): string {
   const drills = sortWorstFirst(suite.drills);
   const rows = drills.map((drill) => [labelOf(drill), drill.outcome, describeRecoveryTime(drill), lossText(drill)]);
   const formatReasons = (drill: SuiteDrill): string => {
-    const reasons = outcomeReasons(drill).map((text) => `\n  - ${escaped(text)}`);
-    return reasons.length === 0 ? "" : `- **${drill.outcome}** ${escaped(labelOf(drill))}${reasons.join("")}`;
+    const reasons = outcomeReasons(drill).map((text) => `\n  - ${mdEscape(text)}`);
+    return reasons.length === 0 ? "" : `- **${drill.outcome}** ${mdEscape(labelOf(drill))}${reasons.join("")}`;
   };
   return joinMarkdownBlocks([
-    `## ${suite.outcome.toUpperCase()}: ${escaped(suiteHeadline(suite))}`,
+    `## ${suite.outcome.toUpperCase()}: ${mdEscape(suiteHeadline(suite))}`,
     ...drills.filter(needsAttention).map(formatReasons),
     table(["drill", "outcome", "recovery time", "lost writes"], rows).join("\n"),
     ...drills.filter((drill) => !needsAttention(drill)).map(formatReasons),

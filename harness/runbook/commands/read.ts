@@ -2,10 +2,10 @@
 import { posix } from "node:path";
 import { forEachChild, parse, type Command, type SyntaxNode } from "unbash";
 import type { RunbookCommand } from "../../ledger/index.ts";
-import type { CommandLines } from "../../cluster/index.ts";
+import type { CliSyntax } from "../../cluster/index.ts";
 import { stepsOf, type Runbook, type RunbookStep } from "../runbook.ts";
 import { ELLIPSIS, readWord, type ParsedWord } from "./word.ts";
-import { syntaxOf } from "./split.ts";
+import { syntaxNodes } from "./split.ts";
 
 /** The ledger's copy of a command is truncated to this length. */
 const MAX_TEXT_LENGTH = 200;
@@ -18,7 +18,7 @@ const COMMAND_RUNNERS: ReadonlySet<string> = new Set(
 );
 
 /** Finds the runbook's calls to the programs that `syntax` describes, in document order. */
-export function readRunbookCommands(runbook: Pick<Runbook, "blocks">, syntax: CommandLines): readonly RunbookCommand[] {
+export function readRunbookCommands(runbook: Pick<Runbook, "blocks">, syntax: CliSyntax): readonly RunbookCommand[] {
   return stepsOf(runbook).flatMap(({ command, id, line, text }) =>
     readCommands(command === undefined ? { id, line: line + 1, text } : { id, line, text: command }, syntax),
   );
@@ -26,14 +26,14 @@ export function readRunbookCommands(runbook: Pick<Runbook, "blocks">, syntax: Co
 
 /** Lists the programs that a shell command calls by name, leaving out those called by path. */
 export function programsIn(text: string): readonly string[] {
-  const programWords = syntaxOf(text).flatMap((node) => (node.type === "Command" ? wordsOf(node).slice(0, 1) : []));
+  const programWords = syntaxNodes(text).flatMap((node) => (node.type === "Command" ? wordsOf(node).slice(0, 1) : []));
   return programWords.map((word) => word.text).filter((name) => /^[\w.-]+$/.test(name));
 }
 
 /** Finds one step's calls to the programs that `syntax` describes. */
 export function readCommands(
   step: Pick<RunbookStep, "id" | "line" | "text">,
-  syntax: CommandLines,
+  syntax: CliSyntax,
 ): readonly RunbookCommand[] {
   const commands: RunbookCommand[] = [];
   const addCommand = (
@@ -80,7 +80,7 @@ function wordsOf(command: Command): readonly ParsedWord[] {
 }
 
 /** Returns null if the command calls none of `programs`. */
-function readCommand(command: Command, { programs }: CommandLines): ParsedCommand | null {
+function readCommand(command: Command, { programs }: CliSyntax): ParsedCommand | null {
   const [head, ...args] = wordsOf(command);
   if (head === undefined) return null;
   const program = posix.basename(head.text);

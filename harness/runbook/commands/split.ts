@@ -12,12 +12,12 @@ export interface Command {
 }
 
 /** Programs that often appear in runbooks and cannot be mistaken for English words. */
-export const PROGRAMS =
+export const PROGRAM_PATTERN =
   "kubectl|oc|d8|helm|talosctl|kubeadm|etcdctl|etcdutl|microk8s|rke2|k3s|systemctl|journalctl|docker|crictl|sudo|ssh|scp|rsync|rm|cp|mv|ls|cd|tar|sed|mkdir|chown|chmod|bash|curl|jq|pkill|killall|ln|dd|openssl|apt-get|yum|dnf";
 
 /** Recognizes a command outside a shell code block. */
 export const STARTS_WITH_PROGRAM: RegExp = new RegExp(
-  String.raw`^(?:(?:\[.*?\])?[$#] )?(?:(?:${PROGRAMS}) \S|(?:export )?\w+=\S|for \w+ in |cat <<)`,
+  String.raw`^(?:(?:\[.*?\])?[$#] )?(?:(?:${PROGRAM_PATTERN}) \S|(?:export )?\w+=\S|for \w+ in |cat <<)`,
 );
 
 /** Matches the placeholders `<name>` and `{{ name }}`. */
@@ -27,7 +27,7 @@ export const PLACEHOLDER: RegExp = /(?<!<)<[A-Za-z/](?:[\w ./:@'-]*[\w/])?>|\{\{
 const SHELL_PROMPT =
   /^\s*(?:\[(?:[\w.-]+@)?([\w.-]+)[^\]]*\][$#]|(?:ba)?sh-[\d.]+[$#]|(?:[\w.-]+@)?([\w.-]+)(?::\S*?)?(?: ?\$|#)|[$%])\s+(?=\S)/;
 /** Matches a command that has no prompt, ignoring case. Does not match output such as `etcdctl version: 3.5`. */
-const COMMAND = new RegExp(String.raw`^\s*(?:${PROGRAMS}|service(?= \S+ (?:re)?st(?:art|op)$)) (?!\S+: )`, "i");
+const BARE_CMD = new RegExp(String.raw`^\s*(?:${PROGRAM_PATTERN}|service(?= \S+ (?:re)?st(?:art|op)$)) (?!\S+: )`, "i");
 const OUTPUT_TABLE_HEADER = /^\s*(?:[A-Z][A-Z-]+(?:\s+|$)){2,}$/;
 /** Matches sample output: `Snapshot saved`, `key: value`, `+---+`, `8e9e05c5, started`, `INFO[0000]`, `--flag`. */
 const OUTPUT =
@@ -55,13 +55,13 @@ export function commandsOf(block: string, firstLine: number, isShell = true): re
     }
     if (
       prompt === null &&
-      !COMMAND.test(lineText) &&
+      !BARE_CMD.test(lineText) &&
       ((hasPrompts && lines.slice(0, row).some((earlierLine) => SHELL_PROMPT.test(earlierLine))) ||
         isInOutputTable ||
         OUTPUT.test(lineText))
     ) {
       const startsWithSampleOutput = !isShell && !hasPrompts && commands.length === 0;
-      if (startsWithSampleOutput && !lines.some((line) => COMMAND.test(line))) break;
+      if (startsWithSampleOutput && !lines.some((line) => BARE_CMD.test(line))) break;
       continue;
     }
     const line = firstLine + row;
@@ -79,7 +79,7 @@ export function commandsOf(block: string, firstLine: number, isShell = true): re
 function normalizeRootPrompts(lines: readonly string[], isShell: boolean): readonly string[] {
   const commands = lines.filter(
     (line) =>
-      STARTS_WITH_PROGRAM.test(line) || COMMAND.test(line) || (isShell && /^[a-z./]/.test(line) && !OUTPUT.test(line)),
+      STARTS_WITH_PROGRAM.test(line) || BARE_CMD.test(line) || (isShell && /^[a-z./]/.test(line) && !OUTPUT.test(line)),
   );
   const isHashRootPrompt = commands[0] === lines[0] && commands.every((line) => line.startsWith("# "));
   return isHashRootPrompt ? lines.map((line) => line.replace(/^# (?![A-Z][a-z])/, "$ ")) : lines;
@@ -88,7 +88,7 @@ function normalizeRootPrompts(lines: readonly string[], isShell: boolean): reado
 /** Whether the command continues on the next line, e.g. after a backslash, an open quote or a here-document. */
 export function isUnfinished(text: string): boolean {
   if (/\\\s*$/.test(text)) return true;
-  return syntaxOf(text).some((node) =>
+  return syntaxNodes(text).some((node) =>
     node.type === "Script"
       ? /^(?:expected (?:'|command)|unterminated)/.test(node.errors?.[0]?.message ?? "")
       : node.type === "HereDoc" && node.closing === undefined,
@@ -96,7 +96,7 @@ export function isUnfinished(text: string): boolean {
 }
 
 /** Every node of the command's syntax tree, parents first. A placeholder counts as a word. */
-export function syntaxOf(text: string): readonly SyntaxNode[] {
+export function syntaxNodes(text: string): readonly SyntaxNode[] {
   const nodes: SyntaxNode[] = [];
   const visit = (node: SyntaxNode): void => {
     nodes.push(node);
