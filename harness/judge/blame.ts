@@ -30,7 +30,8 @@ export function spanBeforeFault({ plan, timeline }: Evidence): Span {
 }
 
 /** Describes how the members were starved of CPU in this span, or that this was not measured. Otherwise null. */
-export function describeOverload({ all }: Evidence, { fromMs, untilMs }: Span): string | null {
+export function describeOverload({ all, unsupported }: Evidence, { fromMs, untilMs }: Span): string | null {
+  if (unsupported["cpu-wait"] !== undefined) return null;
   const samples = all("processor-wait").filter(({ atMs, sinceMs }) => atMs >= fromMs && sinceMs <= untilMs);
   if (samples.length === 0 || all("processor-wait").every(({ timeslices }) => timeslices === 0))
     return "the members' CPU wait was not measured";

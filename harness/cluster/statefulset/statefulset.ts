@@ -34,6 +34,7 @@ export function statefulSet({ image = DEFAULT_IMAGE }: StatefulSetOptions = {}):
   return {
     ...system,
     id: "statefulset",
+    unsupported: { "cpu-wait": "the Kubernetes API does not show whether a node is overloaded" },
     existingCluster: { faults: ["lose-pods"] },
     settings: {
       ...system.settings,
