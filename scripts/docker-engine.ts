@@ -15,7 +15,7 @@ import { whyEngineUnavailable } from "./docker-engine/programs.ts";
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
 const interruption = new AbortController();
-// Keep the listeners (`on`, not `once`), because execa exits the process if its own listener is the only one.
+// Use `on`, not `once`. Without a listener of ours, a second Ctrl-C would exit before the cleanup is done.
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => interruption.abort());
 const options = { progress: log, signal: interruption.signal };
 

@@ -99,7 +99,7 @@ export interface Trend {
   readonly lastValid: HistoryRecord | undefined;
   /** The first failure after the last pass. */
   readonly failingSince: HistoryRecord | undefined;
-  /** How often the verdict changed between runs of an unchanged runbook: `didFlipPerRerun` times in `of` reruns. */
+  /** How often the verdict changed between runs of an unchanged runbook: `flips` times in `of` reruns. */
   readonly flaky: { readonly flips: number; readonly of: number };
   /** The median recovery time over the last four weeks, or since the last detected change. */
   readonly recoveryMs: MedianWithCi;

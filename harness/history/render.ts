@@ -27,7 +27,7 @@ function recoveryText({ recoveryMs }: HistoryRecord): string {
 function factsOf({ change, failingSince, flaky, last, lastValid, recoveryMs }: Trend, now: Date): [string, string][] {
   const { high, low, median } = recoveryMs;
   const ageDays = Math.floor((now.getTime() - Date.parse(lastValid?.startedAt ?? "")) / 86_400_000);
-  const ciText = high === Infinity ? "an interval needs 6 nights" : `95 %: ${seconds(low)} to ${seconds(high)}`;
+  const confidenceText = high === Infinity ? "an interval needs 6 nights" : `95 %: ${seconds(low)} to ${seconds(high)}`;
   const facts = {
     "failing since": failingSince && `${dayOf(failingSince)}; ${lastValid?.reason}`,
     [change && change.newMs < change.oldMs ? "faster" : "slower"]:
@@ -36,7 +36,7 @@ function factsOf({ change, failingSince, flaky, last, lastValid, recoveryMs }: T
     "last valid run": lastValid
       ? new Intl.RelativeTimeFormat("en", { numeric: "auto" }).format(-ageDays, "day")
       : "never",
-    "median recovery": Number.isNaN(median) ? undefined : `${seconds(median)} (${ciText})`,
+    "median recovery": Number.isNaN(median) ? undefined : `${seconds(median)} (${confidenceText})`,
     flakiness:
       flaky.of === 0
         ? undefined

@@ -333,6 +333,7 @@ describe("a declaration that the record contradicts excuses nothing", () => {
     "alarms",
     "quota",
     "state-hash",
+    "cpu-wait",
   ];
 
   test.each(shown)("%s", (feature) => {

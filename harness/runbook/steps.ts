@@ -61,7 +61,7 @@ export function runbookOf(source: Source, plan: Plan, env: RunEnv, timeoutMs: nu
       script = script.replace(ETCD_START_VERB, "$& --no-block");
     const entersOrLeavesShell = shellsAfter(row).length !== row.shells.length;
     const precedesFirstMutation = part === "recovery" && index < firstMutationIndex && !command.startsWith("cd ");
-    // Exit codes of 126 and above still fail the step: the program could not run, or was killed.
+    // A query, or a look before the first change, may fail. Exit codes from 126 up (cannot run, killed) may not.
     if (!entersOrLeavesShell && !mayChangeState(row) && (precedesFirstMutation || QUERY_COMMAND.test(command)))
       script = `{ ${script}\n} || { set -- $?; [ $1 -lt 126 ] && echo "exit $1 ${TOLERATED_FAILURE_NOTE}"; }`;
     script = script.replace(/^((?:\[\[?|test) [^&|\n]*)&&([^|\n]*)$/, "if $1; then $2\nfi");

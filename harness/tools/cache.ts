@@ -21,7 +21,7 @@ import type {
   LibraryRecord,
   Lookup,
   ObtainOptions,
-  ProgramFamily,
+  ProgramGroup,
   ProgramSpec,
   Programs,
   ProgramSourceId,
@@ -100,7 +100,7 @@ export function trySaveStamps(file: string, stamps: readonly ProgramStamp[]): vo
 
 /** One folder in the cache of built or downloaded programs. */
 export interface CacheEntry {
-  readonly family: ProgramFamily;
+  readonly family: ProgramGroup;
   readonly machine: ToolHost;
   readonly name: string;
   readonly source: ProgramSourceId;

@@ -1,8 +1,8 @@
 /** Every program that a drill may need: its sources, and how to read its version. */
-import type { ProgramFamily, ProgramSpec } from "./program.ts";
+import type { ProgramGroup, ProgramSpec } from "./program.ts";
 
 /** etcd and its tools. fixtures/programs/etcd/go.mod pins the default version. */
-export const ETCD: ProgramFamily = {
+export const ETCD: ProgramGroup = {
   name: "etcd",
   programs: [
     {
@@ -31,7 +31,7 @@ export const ETCD: ProgramFamily = {
 };
 
 /** go-dqlite's demo server and SQL shell. Neither reports a version, so their Debian package's version is used. */
-export const DQLITE: ProgramFamily = {
+export const DQLITE: ProgramGroup = {
   name: "dqlite",
   programs: ["dqlite-demo", "dqlite"].map((name) => ({ name, versionArguments: ["--help"] })),
   minimum: { version: "1.11", reason: "the drills depend on that library's behaviour" },
@@ -47,7 +47,7 @@ export const DQLITE: ProgramFamily = {
 };
 
 /** kine (etcd's API on SQL) with an embedded dqlite member, like MicroK8s' k8s-dqlite (fixtures/programs/kine). */
-const KINE: ProgramFamily = {
+const KINE: ProgramGroup = {
   name: "kine",
   programs: [
     {
@@ -76,7 +76,7 @@ const KINE: ProgramFamily = {
 };
 
 /** The Kubernetes programs. fixtures/programs/kubernetes/go.mod pins the version. */
-export const KUBERNETES: ProgramFamily = {
+export const KUBERNETES: ProgramGroup = {
   name: "kubernetes",
   programs: [
     ...["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy", "kubelet"].map((name) =>
@@ -117,7 +117,7 @@ function kubernetesProgram(name: string, versionArguments: readonly string[], ve
 }
 
 /** kind, which runs Kubernetes nodes as Docker containers (https://kind.sigs.k8s.io). */
-const KIND: ProgramFamily = {
+const KIND: ProgramGroup = {
   name: "kind",
   programs: [
     { name: "kind", goPackage: "sigs.k8s.io/kind", versionArguments: ["version"], versionPattern: /^kind v(\S+)/m },
@@ -129,7 +129,7 @@ const KIND: ProgramFamily = {
 };
 
 /** crictl, the CLI for a Kubernetes node's container runtime (https://github.com/kubernetes-sigs/cri-tools). */
-const CRICTL: ProgramFamily = {
+const CRICTL: ProgramGroup = {
   name: "crictl",
   programs: [
     {
@@ -150,7 +150,7 @@ const CRICTL: ProgramFamily = {
 };
 
 /** Gardener's etcd operator, and a stand-in for the containers in its etcd pods (fixtures/programs/etcd-druid). */
-const DRUID: ProgramFamily = {
+const DRUID: ProgramGroup = {
   name: "etcd-druid",
   programs: [
     { name: "etcd-druid", goPackage: "github.com/gardener/etcd-druid", versionArguments: [] },
@@ -163,7 +163,7 @@ const DRUID: ProgramFamily = {
 };
 
 /** The load generator (https://k6.io). Only drills with a k6 script and the benchmark need it. */
-const K6: ProgramFamily = {
+const K6: ProgramGroup = {
   name: "k6",
   programs: [{ name: "k6", goPackage: "go.k6.io/k6", versionArguments: ["version"], versionPattern: /^k6 v(\S+)/m }],
   minimum: { version: "1.0", reason: "scripts are written for it" },
@@ -174,7 +174,7 @@ const K6: ProgramFamily = {
 };
 
 /** OpenSSH's server, which every machine of a run has. */
-const OPENSSH: ProgramFamily = {
+const OPENSSH: ProgramGroup = {
   name: "openssh",
   programs: [{ name: "sshd", versionArguments: ["-V"], versionPattern: /OpenSSH_([\d.]+)/ }],
   minimum: { version: "8.0", reason: "older ones know no SetEnv" },
@@ -189,7 +189,7 @@ const OPENSSH: ProgramFamily = {
 };
 
 /** sudo, for runbooks that use it. It cannot run on the host, so its Debian package's version is used. */
-const SUDO: ProgramFamily = {
+const SUDO: ProgramGroup = {
   name: "sudo",
   programs: [{ name: "sudo", versionArguments: [] }],
   minimum: { version: "1.9", reason: "older ones have no audit plugin" },
@@ -205,7 +205,7 @@ const SUDO: ProgramFamily = {
 };
 
 /** All external programs that Drillbook can provide, grouped by project. */
-export const FAMILIES: readonly ProgramFamily[] = [
+export const FAMILIES: readonly ProgramGroup[] = [
   ETCD,
   DQLITE,
   KINE,

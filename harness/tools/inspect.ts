@@ -2,7 +2,7 @@
 import { messageOf } from "../core/index.ts";
 import { BASE_IMAGE, dockerClient, findEngine, imageId, type DockerEngine, type NoDockerEngine } from "./docker.ts";
 import { FAMILIES } from "./families.ts";
-import { localHost, type Lookup, type ProgramFamily, type ToolHost } from "./program.ts";
+import { localHost, type Lookup, type ProgramGroup, type ToolHost } from "./program.ts";
 import { knownVersions } from "./source-go.ts";
 import { SOURCES } from "./sources.ts";
 
@@ -12,7 +12,7 @@ export async function inspectTools(host: ToolHost = localHost()): Promise<readon
   return Promise.all(FAMILIES.map(async (family) => inspectFamily(family, host)));
 }
 
-async function inspectFamily(family: ProgramFamily, host: ToolHost) {
+async function inspectFamily(family: ProgramGroup, host: ToolHost) {
   const failedLookup = (error: unknown): Lookup => ({
     kind: "absent",
     reason: messageOf(error),

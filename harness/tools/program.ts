@@ -35,7 +35,7 @@ export interface ObtainOptions {
 }
 
 /** A group of programs that must come from the same source, such as etcd, etcdctl and etcdutl. */
-export interface ProgramFamily {
+export interface ProgramGroup {
   /** The group's name, e.g. `etcd`. It is also the name of its folder in fixtures/programs/. */
   readonly name: string;
   readonly programs: readonly ProgramSpec[];

@@ -5,7 +5,7 @@ import {
   isAtLeast,
   nextMinor,
   localHost,
-  type ProgramFamily,
+  type ProgramGroup,
   type Programs,
   type ResolvedProgram,
   type ToolHost,
@@ -83,7 +83,7 @@ async function findNextMinorRelease(
   return undefined;
 }
 
-function familyOf(name: string): ProgramFamily {
+function familyOf(name: string): ProgramGroup {
   const family = FAMILIES.find(({ programs }) => programs.some((program) => program.name === name));
   if (family === undefined) throw new DrillError("harness", "programs", `Unknown program ${name}.`);
   return family;
@@ -111,7 +111,7 @@ function validateVersions(versions: Readonly<Record<string, string>>, names: rea
 
 /** Finds, builds or downloads a group of related programs. Throws the same errors as `resolvePrograms`. */
 export async function resolveFamily(
-  family: ProgramFamily,
+  family: ProgramGroup,
   machine: ToolHost,
   options: ResolveOptions,
 ): Promise<Programs> {

@@ -16,14 +16,7 @@ import { DrillError, formatMs, tryOr } from "../core/index.ts";
 import { cachedFolders, obtainable, readCachedPrograms, type CacheEntry } from "./cache.ts";
 import { outputOf, runCommand } from "./command.ts";
 import { unpackPackages, whyAptUnavailable } from "./debian-packages.ts";
-import {
-  findOnPath,
-  isAtLeast,
-  type Lookup,
-  type ObtainOptions,
-  type ProgramFamily,
-  type ToolHost,
-} from "./program.ts";
+import { findOnPath, isAtLeast, type Lookup, type ObtainOptions, type ProgramGroup, type ToolHost } from "./program.ts";
 
 const LIST_VERSIONS_TIMEOUT_MS = 60_000;
 
@@ -68,7 +61,7 @@ async function assertPublished({ family, go, machine, version }: BuildTarget, si
 }
 
 /** `-trimpath` and `-buildvcs=false` make builds reproducible. `-s -w` strips debug symbols. */
-function buildFlags({ go }: ProgramFamily, version: string): readonly string[] {
+function buildFlags({ go }: ProgramGroup, version: string): readonly string[] {
   const linkerFlags = ["-s", "-w", ...(go?.linkerFlags?.(version) ?? [])];
   const tags = go?.cgo === undefined ? [] : [`-tags=${go.cgo.tags}`];
   return ["-mod=readonly", "-trimpath", "-buildvcs=false", ...tags, `-ldflags=${linkerFlags.join(" ")}`];
@@ -86,7 +79,7 @@ interface PinnedModules {
 }
 
 /** Reads the pinned go.mod and go.sum. `subfolder` selects a non-default version. */
-export function readPins(family: ProgramFamily, machine: ToolHost, subfolder = ""): PinnedModules {
+export function readPins(family: ProgramGroup, machine: ToolHost, subfolder = ""): PinnedModules {
   const folder = join(machine.pinsDir, family.name, subfolder);
   const [goMod = "", goSum = ""] = ["go.mod", "go.sum"].map((file) => readFileSync(join(folder, file), "utf8"));
   const requireLine = goMod.split("\n").find((line) => line.trim().startsWith(`${family.go?.module} v`));
@@ -101,7 +94,7 @@ export function readPins(family: ProgramFamily, machine: ToolHost, subfolder = "
 }
 
 /** Lists the versions that have a checked-in go.mod, the default version first. */
-function pinnedVersions(family: ProgramFamily, machine: ToolHost): readonly string[] {
+function pinnedVersions(family: ProgramGroup, machine: ToolHost): readonly string[] {
   const { folder, version } = readPins(family, machine);
   const others = readdirSync(folder).filter((name) => name !== version && existsSync(join(folder, name, "go.mod")));
   return [version, ...others.toSorted()];
@@ -109,7 +102,7 @@ function pinnedVersions(family: ProgramFamily, machine: ToolHost): readonly stri
 
 const PROGRESS_PERIOD_MS = 3_000;
 
-export async function lookUpGoBuild(family: ProgramFamily, machine: ToolHost, wantedVersion?: string): Promise<Lookup> {
+export async function lookUpGoBuild(family: ProgramGroup, machine: ToolHost, wantedVersion?: string): Promise<Lookup> {
   let pins: PinnedModules | undefined = readPins(family, machine);
   const { minGoVersion } = pins;
   const version = wantedVersion ?? pins.version;
@@ -143,7 +136,7 @@ export interface KnownVersion {
 }
 
 /** Lists the pinned and the cached versions. Cached versions are taken from folder names and are not verified. */
-export function knownVersions(family: ProgramFamily, machine: ToolHost): readonly KnownVersion[] {
+export function knownVersions(family: ProgramGroup, machine: ToolHost): readonly KnownVersion[] {
   if (family.go === undefined) return [];
   const pinnedList = pinnedVersions(family, machine);
   const builtVersions = cachedFolders(machine, `${family.name}-`).flatMap(

@@ -37,7 +37,7 @@ import {
   isAtLeast,
   type Lookup,
   type ObtainOptions,
-  type ProgramFamily,
+  type ProgramGroup,
   type ProgramSpec,
   type ResolvedProgram,
   type ToolHost,
@@ -67,7 +67,7 @@ export const SOURCES = {
   },
 };
 
-async function lookUpConda(family: ProgramFamily, host: ToolHost): Promise<Lookup> {
+async function lookUpConda(family: ProgramGroup, host: ToolHost): Promise<Lookup> {
   const { sha256 = {}, version } = family.conda ?? {};
   const entry: CacheEntry = { family, machine: host, source: "conda", name: `${family.name}-${version}-conda` };
   const programs = await readCachedPrograms(entry);
@@ -91,7 +91,7 @@ async function lookUpConda(family: ProgramFamily, host: ToolHost): Promise<Looku
   });
 }
 
-async function lookUpOnPath({ debian, minimum, programs: kinds }: ProgramFamily, host: ToolHost): Promise<Lookup> {
+async function lookUpOnPath({ debian, minimum, programs: kinds }: ProgramGroup, host: ToolHost): Promise<Lookup> {
   const installHint = debian ? ` (Debian ${debian.release}: apt-get install ${debian.packages.join(" ")})` : "";
   const remedy = `put ${kinds.map(({ name }) => name).join(", ")} ${minimum.version} or later on PATH${installHint}`;
   const absent = (reason: string): Lookup => ({ kind: "absent", reason, remedy });
@@ -117,7 +117,7 @@ async function lookUpOnPath({ debian, minimum, programs: kinds }: ProgramFamily,
   return absent(`${tooOldProgram.path} is ${tooOldProgram.version}; ${minimum.version} is needed: ${minimum.reason}`);
 }
 
-async function lookUpDebian(family: ProgramFamily, host: ToolHost): Promise<Lookup> {
+async function lookUpDebian(family: ProgramGroup, host: ToolHost): Promise<Lookup> {
   if (family.debian === undefined) throw new DrillError("harness", "programs", `${family.name} has no Debian package.`);
   const { reason: note, release } = family.debian;
   const entry: CacheEntry = { family, machine: host, source: "debian", name: `${family.name}-debian-${release}` };
@@ -144,7 +144,7 @@ LD_LIBRARY_PATH="$here/libraries" exec "$here/programs/$(basename -- "$0")" "$@"
 
 /** Moves the programs and libraries out of the packages and returns their metadata. Throws if a program is missing. */
 export function extract(
-  { programs, debian }: ProgramFamily,
+  { programs, debian }: ProgramGroup,
   packages: readonly UnpackedPackage[],
   folder: string,
 ): ReadonlyMap<string, PackageInfo> {
@@ -200,7 +200,7 @@ const IMAGE_BIN_DIRS = ["/usr/local/bin", "/usr/bin", "/opt/bitnami/etcd/bin"];
  * @throws DrillError `skipped` without an engine or the image; `usage` when the image lacks a program.
  */
 export async function copyProgramsFromImage(
-  family: ProgramFamily,
+  family: ProgramGroup,
   image: string,
   host: ToolHost,
   options: ObtainOptions,

@@ -12,7 +12,7 @@ import { KIND_NODE_IMAGE, LOAD_BALANCER_IMAGE } from "../../harness/cluster/kind
 import { runCommand, type CommandResult } from "../../harness/tools/command.ts";
 import { unpackPackages } from "../../harness/tools/debian-packages.ts";
 import { dockerCommand, imageId, type DockerEngine } from "../../harness/tools/docker.ts";
-import type { GoBuild, ProgramFamily, ProgramSpec } from "../../harness/tools/program.ts";
+import type { GoBuild, ProgramGroup, ProgramSpec } from "../../harness/tools/program.ts";
 import { resolveFamily, resolvePrograms } from "../../harness/tools/resolve.ts";
 import { ensureBaseImage } from "./base.ts";
 
@@ -38,7 +38,7 @@ const ETCD_PROGRAMS = ["etcd", "etcdctl", "etcdutl"];
 const CONTAINERD_START_TIMEOUT_MS = 60_000;
 
 /** Describes how to build a Go program that only kind's node image needs. */
-function singleProgramFamily({ program, ...go }: { readonly program: ProgramSpec } & GoBuild): ProgramFamily {
+function singleProgramFamily({ program, ...go }: { readonly program: ProgramSpec } & GoBuild): ProgramGroup {
   return {
     name: program.name,
     programs: [program],

@@ -51,7 +51,7 @@ const DNS_LABEL = "[a-z0-9](?:[-a-z0-9]*[a-z0-9])?";
 const KEY_PATTERN = new RegExp(`^${DNS_LABEL}(?:/${DNS_LABEL})*$`);
 const MAX_NAME_LENGTH = 253;
 
-/** Converts a key to an object name by replacing slashes with dots. Keys have no dots, so `keyOfObjectName` can undo this. */
+/** Converts a key to an object name by replacing slashes with dots. Keys have no dots, so this is reversible. */
 export function objectNameOf(key: string): string {
   if (key.length > MAX_NAME_LENGTH || !KEY_PATTERN.test(key))
     throw new RangeError(`no object can be named after the key ${key}`);

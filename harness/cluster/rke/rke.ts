@@ -70,18 +70,18 @@ export function rke(options: RkeOptions): System {
 /** Creates the machines and starts the members. Spare machines get Docker, images and files, but no containers. */
 async function provisionRke(
   { memberNames, nodeNames }: System,
-  spec: RkeOptions,
-  options: ProvisionOptions,
+  options: RkeOptions,
+  context: ProvisionOptions,
 ): Promise<Cluster> {
-  const { programs, recorder, run, substrate } = options;
-  const { workloadKind, etcdImage = "rancher/mirrored-coreos-etcd", nodeCommands, prefix = "" } = spec;
+  const { programs, recorder, run, substrate } = context;
+  const { workloadKind, etcdImage = "rancher/mirrored-coreos-etcd", nodeCommands, prefix = "" } = options;
   const images = serviceImagesFor(etcdImage);
   const nodeOptions = { programs: { ...programs, ...nodeCommands }, hasDocker: true, recorder };
   const machines = await Promise.all(nodeNames.map(async (name) => substrate.createNode({ name, ...nodeOptions })));
   const installImages = oneMachineAtATime(async (machine: Node) => buildServiceImages(machine, images, run.signal));
-  const dockerNodes = machines.map((machine) => withDockerServices(machine, options, installImages));
+  const dockerNodes = machines.map((machine) => withDockerServices(machine, context, installImages));
   const nodes = dockerNodes.map((machine) => toClusterNode(machine, prefix, memberNames.includes(machine.name)));
-  for (const node of nodes) recordNode(node, options);
+  for (const node of nodes) recordNode(node, context);
   const workstation = await substrate.createWorkstation({ name: "workstation", programs });
   const pki = await makePki(run.runId, machines);
   const members = nodes.filter(({ initialRole }) => initialRole === "member");

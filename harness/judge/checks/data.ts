@@ -162,7 +162,7 @@ export const DATA_CHECKS = {
    */
   "loss-within-objective": {
     proves:
-      "No acknowledged write up to the recovery point is lost, and later ones from no longer before the fault than the RPO allows.",
+      "No acknowledged write up to the recovery point is lost, and later writes are lost only within the RPO before the fault.",
     reason:
       "A recovery from one member's data or a snapshot can lose what only the others had; how much is allowed is declared as a time, and every lost write is counted.",
     source: "https://etcd.io/docs/v3.6/op-guide/recovery/",

@@ -64,8 +64,8 @@ function judgeTimeReliability(evidence: Evidence): CheckResult {
       `The harness's event loop stalled for ${formatMs(maxMs)}, more than the ${formatMs(MAX_MAIN_THREAD_LAG_MS)} by which it may delay the runbook.`,
     );
 
-  const steadySpan = { nodes, fromMs: fromMs + (low ?? 0), untilMs: span.untilMs + plan.holdForMs };
-  const probeGap = high === null ? null : longestProbeGap(ledger.entries, plan, steadySpan);
+  const relapseSpan = { nodes, fromMs: fromMs + (low ?? 0), untilMs: span.untilMs + plan.holdForMs };
+  const probeGap = high === null ? null : longestProbeGap(ledger.entries, plan, relapseSpan);
   if (probeGap !== null && probeGap.longestMs > MAX_PROBE_GAP_MS) {
     const target = probeGap.node === null ? "the whole cluster" : `writes through ${probeGap.node}`;
     return inconclusive(

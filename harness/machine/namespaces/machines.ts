@@ -69,11 +69,11 @@ export async function openMachines({ group, recorder, run, host }: MachinesOptio
   const controlDir = join(run.workDir, "control");
   await mkdir(controlDir, { recursive: true });
   const hosts = new Map<string, string>();
-  const machineHandles: Handle[] = [];
-  const nodeHandles: Handle[] = [];
+  const machineHandles: MachineHandle[] = [];
+  const nodeHandles: MachineHandle[] = [];
   let isClosed = false;
 
-  const createMachine = async (options: NodeOptions): Promise<Handle> => {
+  const createMachine = async (options: NodeOptions): Promise<MachineHandle> => {
     const { name } = options;
     if (isClosed) throw new DrillError("harness", "provision", "the run is being ended");
     if (!SAFE_NAME_PATTERN.test(name) || hosts.has(name))
@@ -118,7 +118,7 @@ export async function openMachines({ group, recorder, run, host }: MachinesOptio
   };
 }
 
-interface Handle extends AsyncDisposable {
+interface MachineHandle extends AsyncDisposable {
   readonly disk: string;
   readonly node: Node;
   install(): Promise<void>;
@@ -134,7 +134,17 @@ interface OpenOptions extends Omit<MachinesOptions, "host"> {
   readonly controlDir: string;
 }
 
-function openMachine({ controlDir, folder, group, hosts, key, options, slot, recorder, run }: OpenOptions): Handle {
+function openMachine({
+  controlDir,
+  folder,
+  group,
+  hosts,
+  key,
+  options,
+  slot,
+  recorder,
+  run,
+}: OpenOptions): MachineHandle {
   const { name, programs } = options;
   const disk = join(folder, "disk");
   const cgroup = join(group, name);
