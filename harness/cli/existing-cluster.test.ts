@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
 import { startDrillbook } from "../../fixtures/live/drillbook-process.ts";
 import { defineDrill, kill, statefulSet } from "../index.ts";
-import { labelValueOf } from "../machine/index.ts";
+import { labelValueOf, openKubeContext } from "../machine/index.ts";
 
 afterEach(() => void vi.unstubAllEnvs());
 
@@ -25,7 +25,7 @@ test.each([
 ])("run %s exits with %i", async (args, exitCode, message) => {
   using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-test-"));
   writeFileSync(join(folder.path, "config"), KUBECONFIG);
-  vi.stubEnv("KUBECONFIG", "config");
+  vi.stubEnv("KUBECONFIG", "missing:config:config");
   await using run = startDrillbook(["run", ...args.split(" ")], { cwd: folder.path, stateDir: folder.path });
   expect(await run.ended).toMatchObject({ exitCode });
   expect(run.out() + run.err()).toContain(message);
@@ -40,4 +40,13 @@ test("long run ids give different, valid label values", () => {
   const labels = ["a1b2", "c3d4"].map((suffix) => labelValueOf(`20260101T000000Z-${"long-".repeat(20)}${suffix}`));
   expect(labels.map(({ length }) => length)).toEqual([63, 63]);
   expect(new Set(labels).size).toBe(2);
+});
+
+test("a broken kubeconfig is refused without quoting it, and so is a context that has moved", async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-test-"));
+  const context = { name: "staging", kubeconfig: join(folder.path, "config") };
+  writeFileSync(context.kubeconfig, "users:\n- user:\n    token: SECRET\n   name: [me\n");
+  await expect(openKubeContext(context)).rejects.toThrow(/^(?![^]*SECRET).*cannot be loaded/);
+  writeFileSync(context.kubeconfig, KUBECONFIG);
+  await expect(openKubeContext({ ...context, server: "https://127.0.0.1:3" })).rejects.toThrow("no longer points to");
 });

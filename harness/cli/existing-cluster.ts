@@ -2,19 +2,22 @@
 import { homedir } from "node:os";
 import { resolve } from "node:path";
 import { AuthorizationV1Api, StorageV1Api, VersionApi } from "@kubernetes/client-node";
-import { badInput, exitCodeOf, finishesWithin, formatMs, messageOf, systemClock } from "../core/index.ts";
+import { badInput, exitCodeOf, finishesWithin, messageOf, systemClock } from "../core/index.ts";
 import { openKubeContext, type KubeClient, type KubeContext } from "../machine/index.ts";
 import type { RunOptions } from "./request.ts";
 import { printable, type OutputStream, type Terminal } from "./terminal.ts";
 
-const PROBE_TIMEOUT_MS = 15_000;
+/** Long enough for a login in the browser, which the first request may start. */
+const PROBE_TIMEOUT_MS = 60_000;
 
 /** What a drill does with the context's rights, as `VERB RESOURCE[/SUBRESOURCE][.GROUP]`. */
-const REQUIRED_RIGHTS = [
-  ...["create", "list", "delete"].map((verb) => `${verb} namespaces`),
-  ...["statefulsets.apps", "rolebindings.rbac.authorization.k8s.io"].map((resource) => `create ${resource}`),
-  ...["secrets", "serviceaccounts/token", "pods/portforward"].map((resource) => `create ${resource}`),
-];
+const REQUIRED_RIGHTS = Object.entries({
+  create:
+    "namespaces resourcequotas secrets services serviceaccounts serviceaccounts/token statefulsets.apps rolebindings.rbac.authorization.k8s.io",
+  get: "pods/log pods/portforward",
+  list: "namespaces pods",
+  delete: "namespaces pods persistentvolumeclaims",
+}).flatMap(([verb, resources]) => resources.split(" ").map((resource) => `${verb} ${resource}`));
 
 /** Read-only probes. Each returns what it found, or throws the reason why no drill can run. */
 const PROBES: Readonly<Record<string, (client: KubeClient) => Promise<string>>> = {
@@ -73,22 +76,22 @@ export async function probeExistingCluster(
     );
   const print = (line: string): boolean => output.write(`${printable(line)}\n`);
   print(`Cluster ${cluster} at ${server}`);
-  const results = await Promise.allSettled(
-    Object.values(PROBES).map(async (probe) => {
+  let hasFailed = false;
+  for (const [subject, probe] of Object.entries(PROBES)) {
+    try {
       const finding = probe(client);
-      if (await finishesWithin(systemClock(), finding, PROBE_TIMEOUT_MS)) return finding;
-      throw new Error(`no answer in ${formatMs(PROBE_TIMEOUT_MS)}`);
-    }),
-  );
-  for (const [index, result] of results.entries()) {
-    const [mark, text] = result.status === "fulfilled" ? ["ok    ", result.value] : ["failed", reasonOf(result.reason)];
-    print(`  ${mark}  ${Object.keys(PROBES)[index]}: ${text}`);
+      if (!(await finishesWithin(systemClock(), finding, PROBE_TIMEOUT_MS))) throw new Error("no answer");
+      print(`  ok      ${subject}: ${await finding}`);
+    } catch (error) {
+      hasFailed = true;
+      print(`  failed  ${subject}: ${reasonOf(error)}`);
+    }
   }
-  if (results.some(({ status }) => status === "rejected")) {
+  if (hasFailed) {
     print("BROKEN  No drill can run on this cluster. Nothing was changed.");
     return exitCodeOf("broken");
   }
-  if (allowDestructive !== undefined) return context;
+  if (allowDestructive !== undefined) return { ...context, server };
   print("SKIPPED  Only the probes ran. Nothing was changed.");
   print(`To start etcd in a new namespace there, break it and delete it, add: --allow-destructive ${cluster}`);
   return exitCodeOf("inconclusive");

@@ -104,7 +104,7 @@ export function connectionLines(
   return [
     "The cluster is still up:",
     ...connection.nodes.map(({ name, clientUrl }) => `  ${name}  ${clientUrl}`),
-    "A shell on its workstation, from which `ssh` reaches every machine by its name:",
+    "A shell on its workstation, from which `ssh` reaches the machines and `kubectl` the pods:",
     `  ${shellCommand.join(" ")}`,
     `${PROGRAM} clean ${runId} takes it down.`,
   ];

@@ -100,7 +100,8 @@ async function runWorker(): Promise<never> {
     const payload = await Promise.race([startMessage.promise, rejectOnAbort(stopController.signal)]);
     await runWithLedger(runInputs, payload).catch((error: unknown) => send({ kind: "failed", ...errorPayload(error) }));
     // The parent (CLI) process normally takes the run off the list that `clean` reads. If it is gone, do that here.
-    if (!process.connected) await unregisterRun(request.runId);
+    // A run on the user's cluster stays listed, because its namespace may have survived.
+    if (!process.connected && request.kubeContext === undefined) await unregisterRun(request.runId);
   } catch (error) {
     if (error instanceof MultipleCasesError) await send({ kind: "cases", drillIds: error.drillIds });
     else await send({ kind: "refused", ...errorPayload(error) });

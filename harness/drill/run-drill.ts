@@ -153,7 +153,7 @@ async function restartEveryMember(ctx: Context): Promise<boolean> {
       log("failed", node.name, messageOf(error));
       return false;
     }
-    log("restarted", node.name, "stopped by SIGTERM, started by systemd");
+    log("restarted", node.name, "stopped by SIGTERM, and started again");
     const isLast = index === members.length - 1;
     if (isLast) log("all-restarted", null, "");
     const steadyResult = await awaitSteady(ctx, {

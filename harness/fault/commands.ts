@@ -13,7 +13,7 @@ export interface CommandsFaultOptions {
   readonly run: string;
   /** A read-only command that confirms the fault: on each of `targets`, it must fail before `run` and succeed after. */
   readonly symptom: string;
-  /** A read-only command that must succeed on each of `targets` after the recovery. Default: none. */
+  /** A read-only command that must succeed on each of `targets`, fail after `run`, and succeed after the recovery. */
   readonly repaired?: string;
   /** How long `symptom` and `repaired` may take to succeed. Default: `5s`, enough for two elections. */
   readonly within?: Duration;
@@ -42,7 +42,9 @@ export function commands({ effect, repaired, run, symptom, targets, within = "5s
       };
     });
   const damage: Probe<ChosenTargets> = async (chosen, context) => {
-    const { detail, seen } = await probeCommand(repaired ?? "", chosen, context);
+    // Right after the fault the command must fail, so do not wait for it to succeed.
+    const when = context.when === "after" ? "before" : context.when;
+    const { detail, seen } = await probeCommand(repaired ?? "", chosen, { ...context, when });
     return { seen: seen === null ? null : !seen, detail };
   };
   return defineFault({

@@ -138,8 +138,10 @@ export interface FaultDefinition<T extends ChosenTargets> extends Omit<Fault, "a
 }
 
 export function defineFault<T extends ChosenTargets>(fault: FaultDefinition<T>): Fault {
-  const arm: Fault["arm"] = async (context) => armFault(fault, await fault.choose(context), context);
-  return { ...fault, symptoms: Object.keys(fault.symptoms), hasDamageProbe: fault.damage !== undefined, arm };
+  // Damage is a symptom too, or a probe that never sees any would pass every runbook.
+  const symptoms = { ...fault.symptoms, ...(fault.damage && { damage: fault.damage }) };
+  const arm: Fault["arm"] = async (context) => armFault({ ...fault, symptoms }, await fault.choose(context), context);
+  return { ...fault, symptoms: Object.keys(symptoms), hasDamageProbe: "damage" in symptoms, arm };
 }
 
 function armFault<T extends ChosenTargets>(fault: FaultDefinition<T>, selection: T, context: FaultContext): ArmedFault {

@@ -43,7 +43,11 @@ async function staged(said: Readonly<Record<string, string>>, nodes: readonly st
   const armed = await fragment({ freeBytes: 2 * 1024 * 1024 }).arm({ cluster, run, recorder, statuses: [] });
   const look = async (when: "before" | "after" | "recovered") => {
     await armed.observe(when);
-    return entries.flatMap((one) => (one.kind === "witness" && one.when === when ? [one.seen] : []));
+    return entries.flatMap((one) =>
+      one.kind === "witness" && one.when === when && (one.symptom === "damage") === (when === "recovered")
+        ? [one.seen]
+        : [],
+    );
   };
   return { armed, commands, deletes, look, puts };
 }

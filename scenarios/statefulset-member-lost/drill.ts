@@ -5,7 +5,7 @@ import { losePods } from "../../harness/fault/lose-pods.ts";
 
 export default defineDrill({
   title: "one of three etcd pods loses its volume",
-  proves: "that the member is replaced while the others serve, and that no acknowledged write is lost",
+  proves: "that the member is replaced, and that no acknowledged write is lost",
   cluster: statefulSet(),
   fault: losePods({ targets: "one" }),
   membership: { clusterId: "kept" },

@@ -19,8 +19,8 @@ export const ETCD_IMAGE = "quay.io/openshift/origin-etcd:4.20";
 const ETCD_PROCESS = "etcd";
 const API_SERVERS_MANIFEST = new URL("../../../fixtures/kind/api-servers.yaml", import.meta.url);
 
-/** The timeout for restarting an etcd pod, which usually takes 3 to 12 s. */
-const RESTART_TIMEOUT_MS = 90_000;
+/** The timeout for restarting an etcd pod, which takes 3 to 12 s on kind, and minutes if a cloud moves its volume. */
+const RESTART_TIMEOUT_MS = 300_000;
 const POLL_INTERVAL_MS = 200;
 
 export interface HostedEtcdOptions {

@@ -15,6 +15,16 @@ export interface PodsOptions extends Pick<ProvisionOptions, "recorder" | "run"> 
   readonly kubectl: { readonly program: string; readonly flags: readonly string[]; readonly env: NodeJS.ProcessEnv };
 }
 
+export interface Pods extends PodProcesses {
+  /** Marks the run as broken, so that the failure of a Kubernetes API call is not charged to the runbook. */
+  reportApiFailure(error: unknown): void;
+  /** The same for a call to a pod, unless that pod's container turns out to have ended. */
+  reportUnlessEnded(pod: string, error: unknown): void;
+}
+
+/** The kubelet reports that a container has ended within this time. */
+const EXIT_REPORT_DELAY_MS = 15_000;
+
 /** The name of the container and of the process. */
 export const ETCD = "etcd";
 
@@ -23,11 +33,24 @@ const POLL_INTERVAL_MS = 300;
 const PID_MAX = 2 ** 22;
 
 /** Records each start and exit as soon as the kubelet reports it, and copies the logs. Sends no signals. */
-export function watchPods({ client, kubectl, namespace, recorder, run }: PodsOptions): PodProcesses {
+export function watchPods({ client, kubectl, namespace, recorder, run }: PodsOptions): Pods {
   const processByPod = new Map<string, TrackedProcess & { readonly containerId: string }>();
   const seenContainers = new Set<string>();
   const logFollowers: ChildProcess[] = [];
   const etcdContainerStatusOf = (pod?: V1Pod) => pod?.status?.containerStatuses?.find(({ name }) => name === ETCD);
+  let isDisposed = false;
+  let hasApiFailed = false;
+  const reportApiFailure = (error: unknown): void => {
+    if (isDisposed || hasApiFailed || run.signal.aborted) return;
+    hasApiFailed = true;
+    const message = `a call to the Kubernetes API failed: ${messageOf(error)}`;
+    recorder.record({ kind: "run-error", atMs: run.clock.nowMs(), outcome: "broken", phase: "run", message });
+  };
+  const reportUnlessEnded = (pod: string, error: unknown, member = processByPod.get(pod)): void =>
+    void setTimeout(
+      () => member && processByPod.get(pod) === member && reportApiFailure(error),
+      EXIT_REPORT_DELAY_MS,
+    ).unref();
 
   const onStart = (node: string, pod: V1Pod, containerId: string): void => {
     const member = trackProcess({ node, recorder, run }, ETCD, PID_MAX + seenContainers.add(containerId).size);
@@ -43,7 +66,11 @@ export function watchPods({ client, kubectl, namespace, recorder, run }: PodsOpt
     });
     using log = openLogWithStartLine({ node, recorder, run }, ETCD);
     const logArgs = [...kubectl.flags, "logs", "--follow", `--container=${ETCD}`, node];
-    logFollowers.push(spawn(kubectl.program, logArgs, { env: kubectl.env, stdio: ["ignore", log.fd, "ignore"] }));
+    const follower = spawn(kubectl.program, logArgs, { env: kubectl.env, stdio: ["ignore", log.fd, "ignore"] });
+    const container = processByPod.get(node);
+    logFollowers.push(
+      follower.on("exit", () => container && reportUnlessEnded(node, `${node}'s log broke off`, container)),
+    );
   };
   const onPods = (pods: readonly V1Pod[]): void => {
     for (const [node, { containerId, killedBy, record }] of processByPod) {
@@ -57,21 +84,18 @@ export function watchPods({ client, kubectl, namespace, recorder, run }: PodsOpt
       if (containerId && !seenContainers.has(containerId)) onStart(pod.metadata?.name ?? "", pod, containerId);
     }
   };
-  let timer: NodeJS.Timeout | null = setTimeout(poll);
-  function poll(): void {
-    // An unhandled rejection ends the run as broken. Without the API, no outage could be charged to the runbook.
-    void client.core.listNamespacedPod({ namespace, labelSelector: `app=${ETCD}` }).then(
-      ({ items }) => {
-        if (timer === null) return;
-        onPods(items);
-        timer = setTimeout(poll, POLL_INTERVAL_MS);
-      },
-      (error: unknown) => {
-        if (timer !== null) throw new DrillError("environment", "run", `Kubernetes' API failed: ${messageOf(error)}`);
-      },
-    );
-  }
+  const poll = async (): Promise<void> => {
+    const list = await client.core
+      .listNamespacedPod({ namespace, labelSelector: `app=${ETCD}` })
+      .catch(reportApiFailure);
+    if (isDisposed) return;
+    if (list) onPods(list.items);
+    setTimeout(() => void poll(), POLL_INTERVAL_MS);
+  };
+  void poll();
   return {
+    reportApiFailure,
+    reportUnlessEnded,
     pidOf: (pod) => processByPod.get(pod)?.pid ?? null,
     exited: async (pod) => processByPod.get(pod)?.exited,
     signal: () => {
@@ -80,8 +104,7 @@ export function watchPods({ client, kubectl, namespace, recorder, run }: PodsOpt
     markDeleted: (pod, actor) => processByPod.get(pod)?.record("signalled", { actor, signal: "SIGTERM" }),
     logFileOf: (pod) => serviceLogPath(run, pod, ETCD),
     [Symbol.dispose]: () => {
-      clearTimeout(timer ?? undefined);
-      timer = null;
+      isDisposed = true;
       for (const logFollower of logFollowers) logFollower.kill("SIGKILL");
     },
   };

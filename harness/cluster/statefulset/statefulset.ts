@@ -42,7 +42,8 @@ export function statefulSet({ image = DEFAULT_IMAGE }: StatefulSetOptions = {}):
       ...LOW_RATE_SETTINGS,
       // Pulling the image and attaching the volumes can take minutes in a cloud.
       steadyWithinMs: 300_000,
-      restartWithinMs: 120_000,
+      convergeWithinMs: 180_000,
+      restartWithinMs: 180_000,
     },
     provision: async (options) => provision(image, options),
   };
@@ -59,6 +60,7 @@ async function provision(image: string, options: ProvisionOptions): Promise<Clus
   const kubectl = async (args: readonly string[], input = ""): Promise<string> => {
     const execution = promisify(execFile)(program, [...flags, ...args], { env, signal: run.signal });
     execution.child.stdin?.end(input);
+    execution.catch(processes.reportApiFailure);
     return (await execution).stdout;
   };
 
@@ -103,7 +105,9 @@ async function provision(image: string, options: ProvisionOptions): Promise<Clus
     const relay = await listen("127.0.0.1", async (socket) => {
       // Spare the API server the clients' attempts to reach a member that is down.
       if (processes.pidOf(node.name) === null) return void socket.destroy();
-      const tunnel = await portForward.portForward(namespace, node.name, [2379], socket, null, socket);
+      const opening = portForward.portForward(namespace, node.name, [2379], socket, null, socket);
+      opening.catch((error: Error) => processes.reportUnlessEnded(node.name, `port forwarding: ${error.message}`));
+      const tunnel = await opening;
       if (typeof tunnel === "function") return;
       tunnel.on("close", () => socket.destroy());
       if (socket.destroyed) tunnel.terminate();

@@ -1,4 +1,5 @@
 /** Access to the user's own Kubernetes cluster. A run owns one namespace there, which carries the run's label. */
+import { statSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import type { CoreV1Api, KubeConfig } from "@kubernetes/client-node";
 import { badInput, DrillError, messageOf, unknownName } from "../../core/index.ts";
@@ -9,6 +10,8 @@ export interface KubeContext {
   readonly name: string;
   /** Absolute paths of kubeconfig files, in the format of KUBECONFIG. */
   readonly kubeconfig: string;
+  /** The API server's URL when the run began. A context that points elsewhere later is refused. */
+  readonly server?: string | undefined;
 }
 
 export interface KubeClient {
@@ -17,22 +20,27 @@ export interface KubeClient {
 }
 
 /** Loads the context's credentials. Sends no request. @throws DrillError `usage` if there is no such context. */
-export async function openKubeContext({ kubeconfig, name }: KubeContext): Promise<KubeClient> {
+export async function openKubeContext({ kubeconfig, name, server }: KubeContext): Promise<KubeClient> {
   // Import the Kubernetes client only when needed, because it is slow to load.
   const { CoreV1Api, KubeConfig } = await import("@kubernetes/client-node");
+  // As kubectl does, skip files that are missing or empty. Of two entries with the same name, the first counts.
+  const files = kubeconfig.split(":").filter((file) => statSync(file, { throwIfNoEntry: false })?.size);
   const config = new KubeConfig();
-  for (const file of kubeconfig.split(":")) {
+  for (const file of files) {
     const part = new KubeConfig();
     try {
       part.loadFromFile(file);
-      config.mergeConfig(part);
     } catch (error) {
-      throw badInput(`The kubeconfig ${file} cannot be loaded: ${messageOf(error)}`);
+      // The rest of the message quotes the file, which holds credentials.
+      throw badInput(`The kubeconfig ${file} cannot be loaded: ${messageOf(error).split("\n", 1).join()}`);
     }
+    for (const list of ["clusters", "contexts", "users"] as const) config[list].push(...(part[list] as never[]));
   }
   const names = config.getContexts().map((context) => context.name);
   if (!names.includes(name)) throw badInput(`--context: ${unknownName("context", name, names)}`);
   config.setCurrentContext(name);
+  if (server !== undefined && server !== config.getCurrentCluster()?.server)
+    throw badInput(`The context ${name} no longer points to ${server}, where the run has a namespace.`);
   return { config, core: config.makeApiClient(CoreV1Api) };
 }
 

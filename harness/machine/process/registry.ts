@@ -42,7 +42,7 @@ const RUN_ENTRY_SCHEMA = z.object({
   /** The Docker engine, with `host` in the format of DOCKER_HOST. Null without Docker. */
   engine: z.object({ host: z.string().nullable() }).nullable(),
   /** The user's own Kubernetes cluster, if the run has a namespace there. */
-  context: z.object({ name: z.string(), kubeconfig: z.string() }).optional(),
+  context: z.object({ name: z.string(), kubeconfig: z.string(), server: z.string().optional() }).optional(),
 });
 type RunEntry = z.infer<typeof RUN_ENTRY_SCHEMA>;
 
