@@ -1,4 +1,4 @@
-/** Each fault on Kubernetes is a mismatch when its injector does nothing, and confirmed when it acts. */
+/** Each fault on Kubernetes is a mismatch when its injector does nothing. The first then acts, as a control. */
 import { expect, test } from "vitest";
 import { injectInIsolatedWorker } from "../fixtures/live/isolated-fault.ts";
 import { listScenariosIn } from "../harness/cli/catalogue.ts";
@@ -13,21 +13,18 @@ const allDrills = await Promise.all(
   ),
 );
 const drillsOnKind = allDrills.flat().filter(({ system }) => system.programs.includes("kind"));
-/** One drill for each fault of each system. */
-const drills = new Map(drillsOnKind.map((drill) => [`${drill.system.id} ${drill.fault.id}`, drill]));
+/** Drills of the same size share a cluster, because one takes minutes to start. */
+const groups = Map.groupBy(drillsOnKind, ({ system }) => `${system.id} with ${system.memberNames.length}`);
 
-test.for([...drills.values()])("the fault of $entry.id", async ({ entry, system }) => {
+test.for([...groups])("the faults of %s", async ([, drills]) => {
+  const faults = [...new Map(drills.map((drill) => [drill.fault.effect, drill])).values()];
+  const { entry, system } = faults[0] ?? expect.unreachable();
   const options = { progress: console.error, signal: new AbortController().signal };
   const resolved = await resolvePrograms(["sshd", ...system.programs], { ...options, versions: system.versions });
   const programs = Object.fromEntries(resolved.map(({ name, path }) => [name, path]));
   const { engine, isolation, prepare } = await SUBSTRATES.docker.find();
   const { image } = await prepare({ ...options, nestedDocker: false, images: system.images ?? [] });
-  // One idle round only, because a probe waits up to a minute for its symptom.
-  const assignment = {
-    drill: entry,
-    programs,
-    host: { substrate: "docker", engine, image },
-    stubbedRounds: 1,
-  } as const;
-  expect(await injectInIsolatedWorker(assignment, isolation)).toEqual(["mismatch", "confirmed"]);
+  const idleDrills = faults.map((drill) => drill.entry);
+  const assignment = { drill: entry, programs, host: { substrate: "docker", engine, image }, idleDrills } as const;
+  expect(await injectInIsolatedWorker(assignment, isolation)).toEqual([...faults.map(() => "mismatch"), "confirmed"]);
 });
