@@ -18,7 +18,7 @@ import { seededRandom } from "../harness/core/index.ts";
 import { judge, type DrillResult, type SuiteResult } from "../harness/judge/index.ts";
 import { readLedger, resolveLedgerFile } from "../harness/ledger/index.ts";
 import { runReport } from "../harness/report/run-report.ts";
-import { labelledProcesses } from "../harness/machine/process/labelled-processes.ts";
+import { labelledProcesses, sendSignal } from "../harness/machine/process/labelled-processes.ts";
 import { writeTrackRecord } from "./record/track-record.ts";
 import { parseScriptOptions } from "./script-options.ts";
 
@@ -148,9 +148,7 @@ async function runParallelPairs(pairs: number): Promise<SummaryRow> {
   let passed = 0;
   for (let pair = 0; pair < pairs; pair++) {
     for (const result of await Promise.all([runDrill(["--seed", "1"]), runDrill(["--seed", "2"])])) {
-      const failures = result.findings
-        .filter(({ outcome }) => outcome !== "passed" && outcome !== "skipped")
-        .map(({ checkId }) => checkId);
+      const failures = unpassedCheckIds(result);
       console.log(`pair ${pair + 1}: ${result.outcome} ${failures.join(", ")}`);
       if (result.outcome === "passed") passed++;
       if (failures.every((checkId) => TIMING_CHECK_IDS.has(checkId))) passedIgnoringTimingCount++;
@@ -211,8 +209,6 @@ async function runInterrupted(
   const interrupted = await pendingInterruptions;
   const runsByOutcome = Object.entries(Object.groupBy(interrupted, ({ outcome }) => outcome));
   const passed = parallelRuns.filter(({ outcome }) => outcome === "passed").length;
-  const unpassedCheckIds = ({ findings }: DrillResult): readonly string[] =>
-    findings.filter(({ outcome }) => outcome !== "passed" && outcome !== "skipped").map(({ checkId }) => checkId);
   for (const run of parallelRuns)
     if (run.outcome !== "passed") console.log(`beside: ${run.outcome} ${unpassedCheckIds(run).join(", ")}`);
   return [
@@ -249,7 +245,7 @@ async function runAndInterruptDrill(
   })`${process.execPath} ${CLI} run ${DRILL_ID} ${LOW_RATE_ARGS} --seed ${index + 1} --out ${folder}`;
   const afterMs = 500 + random.integer(drillDurationMs);
   const killsWholeRun = signal === "SIGKILL" && index % 2 === 1;
-  const timer = setTimeout(() => sendSignal(cliProcess.pid ?? 0, signal, killsWholeRun ? folder : null), afterMs);
+  const timer = setTimeout(() => signalRun(cliProcess.pid ?? 0, signal, killsWholeRun ? folder : null), afterMs);
   const { exitCode } = await cliProcess;
   clearTimeout(timer);
   await waitForWorkerExit(folder);
@@ -264,15 +260,10 @@ async function runAndInterruptDrill(
 }
 
 /** Signals the CLI process and, if `folder` is given, all processes of the runs in it, as the OOM killer might. */
-function sendSignal(pid: number, signal: "SIGINT" | "SIGKILL", folder: string | null): void {
-  const runs = folder === null ? [] : readdirSync(folder);
-  for (const item of [pid, ...runs.flatMap((run) => labelledProcesses(run).map((labelled) => labelled.pid))]) {
-    try {
-      process.kill(item, signal);
-    } catch {
-      // The process has already exited.
-    }
-  }
+function signalRun(pid: number, signal: "SIGINT" | "SIGKILL", folder: string | null): void {
+  const runProcesses = folder === null ? [] : readdirSync(folder).flatMap((run) => labelledProcesses(run));
+  sendSignal(pid, signal);
+  for (const labelled of runProcesses) sendSignal(labelled.pid, signal);
 }
 
 /** Returns the verdict of a run that was ended by a signal, and any problems with that verdict. */
@@ -308,6 +299,10 @@ async function runDrill(args: readonly string[]): Promise<DrillResult> {
   const { stdout, stderr } = await $`${process.execPath} ${CLI} run ${DRILL_ID} ${args} --out ${outDir} --json`;
   if (stdout === "") throw new Error(`the drill printed no result:\n${stderr}`);
   return JSON.parse(stdout) as DrillResult;
+}
+
+function unpassedCheckIds({ findings }: DrillResult): readonly string[] {
+  return findings.filter(({ outcome }) => outcome !== "passed" && outcome !== "skipped").map(({ checkId }) => checkId);
 }
 
 function formatSeconds(durationMs: number): string {

@@ -483,6 +483,13 @@ function parseAgeMs(text: string): number {
   return durationMs;
 }
 
+const OUTCOME_BY_ERROR_CODE = {
+  environment: "broken",
+  harness: "broken",
+  interrupted: "interrupted",
+  skipped: "inconclusive",
+} as const;
+
 function reportError(error: unknown, terminal: Terminal): number {
   if (error instanceof CommanderError) {
     // Commander also throws for --help and --version, and has already printed its message.
@@ -490,23 +497,9 @@ function reportError(error: unknown, terminal: Terminal): number {
   }
   if (error instanceof DrillError) {
     terminal.stderr.write(`drillbook: ${printableLines(error.message)}\n`);
-    return exitCodeOfError(error);
+    return error.code === "usage" ? EXIT_USAGE : exitCodeOf(OUTCOME_BY_ERROR_CODE[error.code]);
   }
   const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
   terminal.stderr.write(`drillbook: a defect of Drillbook itself: ${printableLines(text)}\n`);
   return exitCodeOf("broken");
-}
-
-function exitCodeOfError(error: DrillError): number {
-  switch (error.code) {
-    case "usage":
-      return EXIT_USAGE;
-    case "environment":
-    case "harness":
-      return exitCodeOf("broken");
-    case "interrupted":
-      return exitCodeOf("interrupted");
-    case "skipped":
-      return exitCodeOf("inconclusive");
-  }
 }

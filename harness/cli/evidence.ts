@@ -186,21 +186,9 @@ async function verifyRun(dir: string, run: Manifest["runs"][number], version: st
 
 /** Picks the fields of a result that must be reproducible. Messages are left out, since their wording changes. */
 function reproducibleFieldsOf(result: DrillResult): unknown {
-  const fields = [
-    "drillId",
-    "title",
-    "startedAt",
-    "environment",
-    "fault",
-    "objectives",
-    "measurements",
-    "runbook",
-  ] as const;
-  return [
-    result.runId,
-    fields.map((field) => result[field]),
-    result.findings.map(({ checkId, outcome }) => [checkId, outcome]),
-  ];
+  const { runId, drillId, title, startedAt, environment, fault, objectives, measurements, runbook } = result;
+  const findings = result.findings.map(({ checkId, outcome }) => ({ checkId, outcome }));
+  return { runId, drillId, title, startedAt, environment, fault, objectives, measurements, runbook, findings };
 }
 
 function dayOf(runId: string): string {

@@ -31,9 +31,10 @@ export async function inspect({ folders, json }: InspectCommand, terminal: Termi
   if (duplicate !== undefined) throw badInput(`${duplicate} is given twice.`);
   const stores = folders.map((folder, index) => inspectFolder(paths[index] ?? "", folder));
   const comparison = compareStores(stores);
+  const lines = [...stores.flatMap((store) => [...storeLines(store), ""]), ...verdictLines(stores, comparison)];
   const text = json
     ? `${JSON.stringify(inspectionDocument(stores, comparison), null, 2)}\n`
-    : `${inspectionLines(stores, comparison).map(printable).join("\n")}\n`;
+    : `${lines.map(printable).join("\n")}\n`;
   await writeText(terminal.stdout, text);
   return inspectionExitCode(stores, comparison);
 }
@@ -82,10 +83,6 @@ const LABELS: Readonly<Record<Finding["kind"], string>> = {
   "cannot-tell": "cannot tell",
   note: "note",
 };
-
-function inspectionLines(stores: readonly StoreReport[], comparison: Comparison): readonly string[] {
-  return [...stores.flatMap((store) => [...storeLines(store), ""]), ...verdictLines(stores, comparison)];
-}
 
 function storeLines(store: StoreReport): readonly string[] {
   const { folder, snapshots, backend } = store;

@@ -53,13 +53,10 @@ export function usualDurationMs(drillId: string, outDir: string, historyDir: str
 
 /** The longest recovery time among a drill's passing runs in `outDir`, or null. */
 export function longestRecovery(outDir: string, drillId: string): ObservedRecovery | null {
-  return pastRuns(outDir)
+  const recoveries = pastRuns(outDir)
     .filter((run) => run.drillId === drillId && run.control === "none" && run.outcome === "passed")
-    .flatMap(({ runId, recoveryHighMs }) => (recoveryHighMs === null ? [] : [{ runId, highMs: recoveryHighMs }]))
-    .reduce<ObservedRecovery | null>(
-      (longest, run) => (longest === null || run.highMs > longest.highMs ? run : longest),
-      null,
-    );
+    .flatMap(({ runId, recoveryHighMs }) => (recoveryHighMs === null ? [] : [{ runId, highMs: recoveryHighMs }]));
+  return recoveries.toSorted((a, b) => b.highMs - a.highMs)[0] ?? null;
 }
 
 /**
@@ -100,10 +97,7 @@ function readPastRun(outDir: string, runId: string): PastRun | null {
   };
 }
 
-function readJsonOrNull<T>(file: string): Partial<T> | null {
-  try {
-    return JSON.parse(readFileSync(file, "utf8")) as Partial<T> | null;
-  } catch {
-    return null;
-  }
+/** Returns null if the file is unreadable or not JSON. */
+export function readJsonOrNull<T>(file: string): Partial<T> | null {
+  return tryOr(() => JSON.parse(readFileSync(file, "utf8")) as Partial<T> | null, null);
 }

@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { DrillError, messageOf } from "../core/index.ts";
+import { DrillError, messageOf, tryOr } from "../core/index.ts";
 
 export const LEDGER_FILE = "ledger.ndjson";
 export const RESULT_FILE = "result.json";
@@ -33,12 +33,8 @@ export function makeRunFolder(outDir: string, name: string): { readonly runDir: 
 /** Removes a run's folder, and also `createdOutDir` unless another run is using it by now. */
 function removeRunFolder(runDir: string, createdOutDir: string | null): void {
   rmSync(runDir, { recursive: true, force: true });
-  if (createdOutDir === null) return;
-  try {
-    rmdirSync(createdOutDir);
-  } catch {
-    // The folder is not empty, so leave it.
-  }
+  // rmdir fails if the folder is not empty, which leaves it in place.
+  if (createdOutDir !== null) tryOr(() => rmdirSync(createdOutDir), undefined);
 }
 
 /** Lists the names of a folder's entries. Returns an empty list if `dir` does not exist or is a file. */

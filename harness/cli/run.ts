@@ -2,7 +2,7 @@
 import { randomInt } from "node:crypto";
 import { statSync } from "node:fs";
 import { resolve } from "node:path";
-import { badInput, DrillError, EXIT_USAGE, exitCodeOf } from "../core/index.ts";
+import { badInput, EXIT_USAGE, exitCodeOf } from "../core/index.ts";
 import type { HostSupport, KubeContext, SubstrateKind } from "../machine/index.ts";
 import { knownScenarios, selectDrills, type CatalogueEntry } from "./catalogue.ts";
 import { runDrills, type RunSession } from "./each-drill.ts";
@@ -124,12 +124,12 @@ function pickOneCasePerScenario(
 
 function rejectEmptyShard({ shard }: RunOptions, { length }: readonly CatalogueEntry[]): void {
   if (shard === undefined || shard.of <= length) return;
-  const message = `--shard ${shard.index}/${shard.of}: ${length} drills were asked for, and some of ${shard.of} shards would have none.`;
-  throw new DrillError("usage", "command line", message);
+  throw badInput(
+    `--shard ${shard.index}/${shard.of}: ${length} drills were asked for, and some of ${shard.of} shards would have none.`,
+  );
 }
 
 function rejectConflictingVersions({ matrix, with: versions = {} }: RunOptions): void {
   if (matrix === undefined || !Object.hasOwn(versions, matrix.program)) return;
-  const message = `--with and --matrix both give versions of ${matrix.program}: leave one of them out.`;
-  throw new DrillError("usage", "command line", message);
+  throw badInput(`--with and --matrix both give versions of ${matrix.program}: leave one of them out.`);
 }

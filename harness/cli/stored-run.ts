@@ -16,7 +16,7 @@ import {
 } from "../judge/index.ts";
 import { ledgerDigest, readLedger, resolveLedgerFile, type Ledger, type LedgerEntry } from "../ledger/index.ts";
 import { renderSuiteVerdict, renderVerdict, runReport, writeReports, writeSuiteReports } from "../report/index.ts";
-import { pastRuns } from "./past-runs.ts";
+import { pastRuns, readJsonOrNull } from "./past-runs.ts";
 import {
   LEDGER_FILE,
   LOST_KEYS_FILE,
@@ -141,20 +141,11 @@ export async function judgeStoredRun(runDir: string): Promise<JudgedRun> {
 /** Checks the ledger against the digest in result.json. @throws DrillError `environment` if they differ. */
 export async function assertLedgerUnchanged(runDir: string): Promise<void> {
   const file = resolveLedgerFile(join(runDir, LEDGER_FILE));
-  const sha256 = recordedLedgerDigest(runDir);
+  // There is no digest if result.json is unreadable or too old to have one.
+  const sha256 = readJsonOrNull<DrillResult>(join(runDir, RESULT_FILE))?.ledgerSha256 ?? null;
   if (sha256 === null || !existsSync(file) || (await ledgerDigest(file).catch(() => "unreadable")) === sha256) return;
   const message = `${file} was changed after the run: its SHA-256 is not the one in ${RESULT_FILE} (${sha256}). It proves nothing and is not judged; put the original back.`;
   throw new DrillError("environment", "judge", message);
-}
-
-/** Returns the ledger digest in result.json, or null if the file is unreadable or too old to have one. */
-function recordedLedgerDigest(runDir: string): string | null {
-  try {
-    const result = JSON.parse(readFileSync(join(runDir, RESULT_FILE), "utf8")) as Partial<DrillResult>;
-    return result.ledgerSha256 ?? null;
-  } catch {
-    return null;
-  }
 }
 
 /**

@@ -13,7 +13,7 @@ export { hypershift } from "./hypershift/hypershift.ts";
 export { rke, type RkeOptions } from "./rke/rke.ts";
 export { statefulSet, type StatefulSetOptions } from "./statefulset/statefulset.ts";
 export { openStoreFolder, type OpenedFolder } from "./open-store-folder.ts";
-export { hashValue, numberedNodeRoles, readProcessLog, ROLE_VARIABLE, stopMember, variablePrefix } from "./members.ts";
+export * from "./members.ts";
 export * from "./probes.ts";
 export type * from "./watches.ts";
 

@@ -3,12 +3,17 @@ import { hash } from "node:crypto";
 import { DrillError, formatMs, type RunContext } from "../core/index.ts";
 import type { MemberStatus } from "../ledger/index.ts";
 import type { Node } from "../machine/index.ts";
-import type { ClusterNode, ScanResult, ProvisionOptions, RoleBinder, RoleBinding } from "./cluster.ts";
+import type { Cluster, ClusterNode, ScanResult, ProvisionOptions, RoleBinder, RoleBinding } from "./cluster.ts";
 
 export function nodeNamed(nodes: readonly ClusterNode[], name: string): ClusterNode {
   const node = nodes.find((candidate) => candidate.name === name);
   if (node === undefined) throw new DrillError("harness", "cluster", `this cluster has no node ${name}`);
   return node;
+}
+
+/** Returns the nodes that start as cluster members, without the spare machines. */
+export function membersOf({ nodes }: Pick<Cluster, "nodes">): readonly ClusterNode[] {
+  return nodes.filter(({ initialRole }) => initialRole === "member");
 }
 
 /** The status of a member that reports nothing. */

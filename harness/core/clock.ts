@@ -79,3 +79,18 @@ export async function sleepUnlessAborted(clock: Clock, ms: number, signal: Abort
     if (!signal.aborted) throw error;
   });
 }
+
+/** Polls until the condition holds. @returns false on timeout. */
+export async function waitUntil(
+  { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
+  withinMs: number,
+  condition: () => boolean | Promise<boolean>,
+  everyMs = 50,
+): Promise<boolean> {
+  const deadlineMs = clock.nowMs() + withinMs;
+  while (!(await condition())) {
+    if (clock.nowMs() >= deadlineMs) return false;
+    await clock.sleep(everyMs, signal);
+  }
+  return true;
+}

@@ -2,7 +2,7 @@
 import { lstatSync, mkdirSync, realpathSync, statSync } from "node:fs";
 import { homedir, userInfo } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";
-import { DrillError, messageOf } from "./error.ts";
+import { DrillError, messageOf, tryOr } from "./error.ts";
 
 /** The variables and default paths from the XDG Base Directory Specification. */
 const XDG_FOLDERS = {
@@ -43,11 +43,8 @@ export function ownFolder(kind: keyof typeof XDG_FOLDERS, environment: NodeJS.Pr
 function ownHome(): string {
   const home = homedir();
   if (isOwnedByUser(home)) return home;
-  try {
-    return userInfo().homedir;
-  } catch {
-    return home; // the uid has no passwd(5) entry, as is common in containers
-  }
+  // userInfo throws if the uid has no passwd(5) entry, as is common in containers.
+  return tryOr(() => userInfo().homedir, home);
 }
 
 function ancestorsOf(path: string): readonly string[] {

@@ -14,7 +14,7 @@ import {
   type RunEnv,
   type Source,
 } from "../runbook/index.ts";
-import { variablePrefix, type RoleBinder } from "../cluster/index.ts";
+import { EMPTY_STATUS, variablePrefix, type RoleBinder } from "../cluster/index.ts";
 import type { Drill } from "./drill.ts";
 
 const SHELL_BUILTIN =
@@ -50,19 +50,7 @@ export function runEnvOf({ fault, preparation, variant, roles, system }: Drill, 
 }
 
 function placeholderStatus(node: string, answered: boolean): MemberStatus {
-  const nullFields = { clusterId: null, leaderId: null, term: null, appliedIndex: null, revision: null, alarms: null };
-  const memberId = answered ? node : null;
-  return {
-    ...nullFields,
-    node,
-    answered,
-    memberId,
-    reason: null,
-    members: null,
-    quotaBytes: null,
-    stateHash: null,
-    stored: null,
-  };
+  return { ...EMPTY_STATUS, node, answered, memberId: answered ? node : null, reason: null };
 }
 
 /** Builds the runbook's plan for this drill, with the open questions that prevent the runbook from running. */

@@ -1,8 +1,8 @@
 /** Checks the runbook's commands (see measure/known-commands.ts) and the k6 script before anything starts. */
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { badInput, digestOf, DrillError } from "../core/index.ts";
+import { badInput, digestOf } from "../core/index.ts";
 import type { LedgerEntry, RunbookCommandsEntry, ProgramHelpEntry } from "../ledger/index.ts";
 import { checkCommands, parseThreshold } from "../measure/index.ts";
 import { readRunbookCommands, stepsOf } from "../runbook/index.ts";
@@ -79,33 +79,24 @@ export async function inspectLoad(
   program: string,
   { path, displayPath, signal }: { readonly path: string; readonly displayPath: string; readonly signal: AbortSignal },
 ): Promise<LoadScript> {
-  const folder = await mkdtemp(join(tmpdir(), "drillbook-load-"));
-  try {
-    const { certificate: authority, issue } = await makeAuthority("drillbook");
-    const { certificate, key: privateKey } = await issue({ name: "client", usages: ["client"] });
-    const dummyAccess = { clientUrl: "https://127.0.0.1:1", authority, certificate, privateKey };
-    const environment = await loadEnvironment(folder, [dummyAccess]);
-    const inspection = await inspectK6Script(program, path, { environment, signal });
-    if ("refusal" in inspection)
-      throw usageError(`k6 refuses ${displayPath}; nothing was started.\n${inspection.refusal}`);
-    const thresholds = Object.entries(inspection.options.thresholds ?? {}).flatMap(([metric, definitions]) =>
-      definitions.map((definition) => ({
-        metric,
-        expression: typeof definition === "string" ? definition : definition.threshold,
-      })),
+  await using folder = await mkdtempDisposable(join(tmpdir(), "drillbook-load-"));
+  const { certificate: authority, issue } = await makeAuthority("drillbook");
+  const { certificate, key: privateKey } = await issue({ name: "client", usages: ["client"] });
+  const dummyAccess = { clientUrl: "https://127.0.0.1:1", authority, certificate, privateKey };
+  const environment = await loadEnvironment(folder.path, [dummyAccess]);
+  const inspection = await inspectK6Script(program, path, { environment, signal });
+  if ("refusal" in inspection) throw badInput(`k6 refuses ${displayPath}; nothing was started.\n${inspection.refusal}`);
+  const thresholds = Object.entries(inspection.options.thresholds ?? {}).flatMap(([metric, definitions]) =>
+    definitions.map((definition) => ({
+      metric,
+      expression: typeof definition === "string" ? definition : definition.threshold,
+    })),
+  );
+  const badThreshold = thresholds.find(({ expression }) => parseThreshold(expression) === null);
+  if (badThreshold !== undefined)
+    throw badInput(
+      `${displayPath}: the threshold ${badThreshold.metric} ${badThreshold.expression} cannot be judged on a part of the run: how much is counted depends on how long that lasts. Use \`rate\`, which is per second; nothing was started.`,
     );
-    const badThreshold = thresholds.find(({ expression }) => parseThreshold(expression) === null);
-    if (badThreshold !== undefined)
-      throw usageError(
-        `${displayPath}: the threshold ${badThreshold.metric} ${badThreshold.expression} cannot be judged on a part of the run: how much is counted depends on how long that lasts. Use \`rate\`, which is per second; nothing was started.`,
-      );
-    const sha256 = await digestOf(path);
-    return { path, plan: { script: { file: displayPath, sha256 }, thresholds } };
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
-}
-
-function usageError(message: string): DrillError {
-  return new DrillError("usage", "read load", message);
+  const sha256 = await digestOf(path);
+  return { path, plan: { script: { file: displayPath, sha256 }, thresholds } };
 }

@@ -1,6 +1,8 @@
 /** Measures how long the members wait for a CPU, so that an overloaded host is not blamed on the runbook. */
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { basename } from "node:path";
+import { tryOr } from "../core/index.ts";
+import { readProc } from "../machine/index.ts";
 import { repeat, type Context } from "./stage.ts";
 
 /** How often to sample. One sample reads about 40 files in /proc and takes about 1 ms. */
@@ -54,10 +56,10 @@ interface SchedStats {
 /** Finds a process's PIDs on the host. In a nested Docker engine, `pid` belongs to another PID namespace. */
 function hostPids(pid: number, program: string): readonly number[] {
   // The kernel truncates /proc/PID/comm to 15 characters.
-  const isProgram = (hostPid: number): boolean => readProcFile(`${hostPid}/comm`).trim() === program.slice(0, 15);
+  const isProgram = (hostPid: number): boolean => readProc(hostPid, "comm").trim() === program.slice(0, 15);
   if (isProgram(pid)) return [pid];
   const hasNamespacedPid = (hostPid: number): boolean =>
-    (/^NSpid:(.*)$/m.exec(readProcFile(`${hostPid}/status`))?.[1] ?? "").split("\t").includes(String(pid));
+    (/^NSpid:(.*)$/m.exec(readProc(hostPid, "status"))?.[1] ?? "").split("\t").includes(String(pid));
   return readdirSync("/proc")
     .map(Number)
     .filter((hostPid) => hostPid > 0 && isProgram(hostPid) && hasNamespacedPid(hostPid));
@@ -65,21 +67,9 @@ function hostPids(pid: number, program: string): readonly number[] {
 
 /** Run queue delay and timeslice count per thread (`schedstat`, see the kernel's sched-stats.rst). */
 function readThreadStats(pid: number): readonly (readonly [string, SchedStats])[] {
-  try {
-    return readdirSync(`/proc/${pid}/task`).map((thread) => {
-      const [, waitedNs = 0, timeslices = 0] = readProcFile(`${pid}/task/${thread}/schedstat`).split(" ").map(Number);
-      return [thread, { waitedMs: waitedNs / 1e6, timeslices }] as const;
-    });
-  } catch {
-    return []; // The process has exited.
-  }
-}
-
-/** Returns an empty string if the process has exited. */
-function readProcFile(file: string): string {
-  try {
-    return readFileSync(`/proc/${file}`, "latin1");
-  } catch {
-    return "";
-  }
+  // A process that has exited has no threads.
+  return tryOr(() => readdirSync(`/proc/${pid}/task`), []).map((thread) => {
+    const [, waitedNs = 0, timeslices = 0] = readProc(pid, `task/${thread}/schedstat`).split(" ").map(Number);
+    return [thread, { waitedMs: waitedNs / 1e6, timeslices }] as const;
+  });
 }

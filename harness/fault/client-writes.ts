@@ -1,9 +1,9 @@
 /** Counts the workload's writes during a fault injection, and writes filler: bulk data that grows the raft log. */
-import { formatMs, type DrillError, type RunContext } from "../core/index.ts";
-import type { Attempt, Cluster, ClusterNode, StoreClient } from "../cluster/index.ts";
+import { formatMs, waitUntil, type DrillError, type RunContext } from "../core/index.ts";
+import { membersOf, type Attempt, type Cluster, type ClusterNode, type StoreClient } from "../cluster/index.ts";
 import type { ClusterRun, FaultContext } from "./define-fault.ts";
-import { injectionError, waitUntil } from "./steps.ts";
-import { membersOf, type ChosenTargets } from "./targets.ts";
+import { injectionError } from "./steps.ts";
+import type { ChosenTargets } from "./targets.ts";
 
 /** Counts the workload's acknowledged puts until disposed. */
 export interface WorkloadWriteCounter extends Disposable {

@@ -1,7 +1,7 @@
 /** Kills one etcd member, corrupts its files and restarts it. */
 import { hash } from "node:crypto";
 import { readFile, rm, stat, truncate } from "node:fs/promises";
-import { DrillError } from "../core/index.ts";
+import { DrillError, waitUntil } from "../core/index.ts";
 import type { ClusterNode } from "../cluster/index.ts";
 import {
   defineFault,
@@ -13,7 +13,7 @@ import {
 } from "./define-fault.ts";
 import { flipBitAt, databasePathOf, walRecordsOf, logSegmentsOf, usedLength, type WalRecord } from "./member-files.ts";
 import { REPLY_TIMEOUT_MS, eventually, processesGone } from "./probes.ts";
-import { waitForExit, injectionError, killAll, waitUntil } from "./steps.ts";
+import { waitForExit, injectionError, killAll } from "./steps.ts";
 import { chooseTarget, describeTargets, statusesOf, type ChosenTarget, type SingleTarget } from "./targets.ts";
 
 /**

@@ -2,13 +2,13 @@
 import { readdir, readFile, rm, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { DrillError, formatMs } from "../core/index.ts";
-import type { ClusterNode } from "../cluster/index.ts";
+import { membersOf, type ClusterNode } from "../cluster/index.ts";
 import { countWorkloadWrites, FILLER_SIZE, FILLER_PREFIX, writeFillerData, waitForPuts } from "./client-writes.ts";
 import { defineFault, type Observation, type FaultContext, type Fault } from "./define-fault.ts";
 import { flipBitAt, usedLength } from "./member-files.ts";
 import { processesGone } from "./probes.ts";
 import { endMember, injectionError, startAll, type StopMode } from "./steps.ts";
-import { chooseTarget, membersOf, describeTargets, type SingleTarget } from "./targets.ts";
+import { chooseTarget, describeTargets, type SingleTarget } from "./targets.ts";
 
 export interface DamagedWhileDownOptions {
   /** The member to corrupt. */

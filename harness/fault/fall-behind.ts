@@ -1,10 +1,10 @@
 /** Stops one member and, after more writes, all other members, so the operator must find the freshest data folder. */
-import type { ClusterNode } from "../cluster/index.ts";
+import { membersOf, type ClusterNode } from "../cluster/index.ts";
 import { countWorkloadWrites, FILLER_SIZE, FILLER_PREFIX, writeFillerData, waitForPuts } from "./client-writes.ts";
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
 import { processesGone } from "./probes.ts";
 import { endMember, type StopMode } from "./steps.ts";
-import { chooseTarget, claimsLeadership, membersOf, statusesOf } from "./targets.ts";
+import { chooseTarget, claimsLeadership, statusesOf } from "./targets.ts";
 
 export interface FallBehindOptions {
   /** Which member is stopped, so that it misses writes. */

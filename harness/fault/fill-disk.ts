@@ -3,13 +3,13 @@ import { execFile } from "node:child_process";
 import { open, rm, stat, statfs, writeFile, type FileHandle } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { DrillError } from "../core/index.ts";
-import type { ClusterNode } from "../cluster/index.ts";
+import { codeOf, DrillError } from "../core/index.ts";
+import { membersOf, type ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Fault, type FaultDefinition, type Observation } from "./define-fault.ts";
 import { putLargeValue } from "./client-writes.ts";
 import { onEveryNode } from "./probes.ts";
 import { injectionError } from "./steps.ts";
-import { chooseTargets, effectOf, membersOf, type ChosenTargets, type Targets } from "./targets.ts";
+import { chooseTargets, effectOf, type ChosenTargets, type Targets } from "./targets.ts";
 
 export interface FillDiskOptions {
   readonly targets: Targets;
@@ -101,13 +101,9 @@ async function tryAppendChunk(file: FileHandle, chunk: Buffer): Promise<boolean>
     const { bytesWritten } = await file.write(chunk);
     return bytesWritten === chunk.length;
   } catch (error) {
-    if (isNoSpaceError(error)) return false;
+    if (codeOf(error) === "ENOSPC") return false;
     throw error;
   }
-}
-
-function isNoSpaceError(error: unknown): boolean {
-  return error instanceof Error && "code" in error && error.code === "ENOSPC";
 }
 
 /** A disk with less free space than this counts as full. A store needs far more to work (dqlite: 8 MiB). */
@@ -125,7 +121,7 @@ async function probeNoRoomForFile(node: ClusterNode): Promise<Observation> {
     await writeFile(file, "x".repeat(MIN_FREE_BYTES));
     return { seen: false, detail: `wrote ${MIN_FREE_BYTES} bytes` };
   } catch (error) {
-    if (!isNoSpaceError(error)) throw error;
+    if (codeOf(error) !== "ENOSPC") throw error;
     return { seen: true, detail: `no room for a file of ${MIN_FREE_BYTES} bytes (ENOSPC)` };
   } finally {
     await rm(file, { force: true });

@@ -1,6 +1,6 @@
 /** Sudden, permanent loss of a majority: either its data is gone or its machines stay off. */
-import { DrillError } from "../core/index.ts";
-import { leaderAndReplacements, survivorAndReplacements, type ClusterNode } from "../cluster/index.ts";
+import { DrillError, waitUntil } from "../core/index.ts";
+import { leaderAndReplacements, membersOf, survivorAndReplacements, type ClusterNode } from "../cluster/index.ts";
 import {
   defineFault,
   type ClusterRun,
@@ -19,8 +19,8 @@ import {
   PROBE_KEY,
   processesGone,
 } from "./probes.ts";
-import { killAll, waitUntil } from "./steps.ts";
-import { chooseTarget, maxElectionMs, membersOf, type ChosenTargets } from "./targets.ts";
+import { killAll } from "./steps.ts";
+import { chooseTarget, maxElectionMs, type ChosenTargets } from "./targets.ts";
 
 export interface LoseMajorityOptions {
   /**

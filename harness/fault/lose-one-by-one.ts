@@ -2,11 +2,12 @@
  * Kills the members one by one, measures the remaining service after each loss (judge/checks/service.ts), then restarts
  * all.
  */
+import { waitUntil } from "../core/index.ts";
 import type { MemberStatus } from "../ledger/index.ts";
 import { startServiceReads, type ClusterNode } from "../cluster/index.ts";
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
 import { CLOSED_PORT_SYMPTOMS } from "./probes.ts";
-import { killAll, startAll, waitUntil } from "./steps.ts";
+import { killAll, startAll } from "./steps.ts";
 import { maxElectionMs, statusesOf } from "./targets.ts";
 
 const FAULT_ID = "lose-one-by-one";

@@ -5,10 +5,9 @@ import { get, type IncomingMessage } from "node:http";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { formatMs } from "../core/index.ts";
+import { formatMs, waitUntil } from "../core/index.ts";
 import type { Attempt, ClusterNode } from "../cluster/index.ts";
 import type { Observation, Probe, ProbeContext } from "./define-fault.ts";
-import { waitUntil } from "./steps.ts";
 
 /** Checks for a symptom once before the fault. After the fault, repeats the check until it appears or time runs out. */
 export async function eventually(

@@ -1,8 +1,9 @@
 /** Shrinks a control plane to one node in the order that Deckhouse documents: labels, then static pods, then etcd members. */
+import { waitUntil } from "../core/index.ts";
 import { defineFault, type Fault } from "./define-fault.ts";
 import { eventually, othersAcknowledgeNoWrite, processesGone } from "./probes.ts";
 import { memberIdOf, removeMember } from "./remove-member.ts";
-import { injectionError, runOn, waitUntil } from "./steps.ts";
+import { injectionError, runOn } from "./steps.ts";
 import { chooseTarget, chooseTargets } from "./targets.ts";
 
 const CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane";

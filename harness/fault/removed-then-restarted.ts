@@ -4,23 +4,14 @@
  */
 import { copyFile, readdir, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { DrillError, formatMs } from "../core/index.ts";
+import { DrillError, formatMs, waitUntil } from "../core/index.ts";
 import { readProcessLog, type ClusterNode } from "../cluster/index.ts";
 import { countWorkloadWrites, type WorkloadWriteCounter } from "./client-writes.ts";
 import { defineFault, type ClusterRun, type Fault, type FaultContext, type Probe } from "./define-fault.ts";
 import { databasePathOf } from "./member-files.ts";
 import { eventually, onEveryNode, refusesConnections } from "./probes.ts";
 import { memberIdOf, removeMember } from "./remove-member.ts";
-import {
-  EXIT_TIMEOUT_MS,
-  waitForExit,
-  injectionError,
-  killAll,
-  onWorkstation,
-  signalAll,
-  startAll,
-  waitUntil,
-} from "./steps.ts";
+import { EXIT_TIMEOUT_MS, waitForExit, injectionError, killAll, onWorkstation, signalAll, startAll } from "./steps.ts";
 import type { ChosenTargets } from "./targets.ts";
 
 export interface RemovedThenRestartedOptions {

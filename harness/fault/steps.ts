@@ -1,5 +1,5 @@
 /** Shared injection steps: stopping members and running commands. */
-import { DrillError, formatMs, finishesWithin, type RunContext } from "../core/index.ts";
+import { DrillError, finishesWithin, formatMs, waitUntil, type RunContext } from "../core/index.ts";
 import type { Machine } from "../machine/index.ts";
 import type { ClusterNode } from "../cluster/index.ts";
 import type { ClusterRun } from "./define-fault.ts";
@@ -7,21 +7,6 @@ import type { ClusterRun } from "./define-fault.ts";
 /** Creates the error for a fault that could not be injected. Running the drill again may succeed. */
 export function injectionError(message: string): DrillError {
   return new DrillError("environment", "fault", message);
-}
-
-/** Polls until the condition holds. @returns false on timeout. */
-export async function waitUntil(
-  { clock, signal }: RunContext,
-  withinMs: number,
-  condition: () => boolean | Promise<boolean>,
-  everyMs = 50,
-): Promise<boolean> {
-  const deadlineMs = clock.nowMs() + withinMs;
-  while (!(await condition())) {
-    if (clock.nowMs() >= deadlineMs) return false;
-    await clock.sleep(everyMs, signal);
-  }
-  return true;
 }
 
 /** SIGKILL, or a graceful stop by SIGTERM. */

@@ -1,7 +1,7 @@
 /** Resolves selectors such as `leader` to nodes just before the injection. If several match, the run's seed picks one. */
 import { DrillError, formatMs, type Random, type RunContext } from "../core/index.ts";
 import type { MemberStatus } from "../ledger/index.ts";
-import type { Cluster, ClusterNode } from "../cluster/index.ts";
+import { nodeNamed, type Cluster, type ClusterNode } from "../cluster/index.ts";
 import type { FaultContext } from "./define-fault.ts";
 
 /**
@@ -52,11 +52,6 @@ export function describeTargets(targets: Targets): string {
   return typeof targets === "string" ? targets : targets.nodes.join(", ");
 }
 
-/** Returns the nodes that start as cluster members, without the spare machines. */
-export function membersOf({ nodes }: Pick<Cluster, "nodes">): readonly ClusterNode[] {
-  return nodes.filter(({ initialRole }) => initialRole === "member");
-}
-
 /**
  * Resolves a selector or node names to nodes. A selector matches only members that respond, never spare machines.
  * @throws DrillError `harness` if nothing matches or a named node does not exist.
@@ -64,7 +59,7 @@ export function membersOf({ nodes }: Pick<Cluster, "nodes">): readonly ClusterNo
 export function chooseTargets(targets: Targets, { cluster: { nodes }, run, statuses }: TargetContext): ChosenTargets {
   if (typeof targets !== "string")
     return {
-      nodes: targets.nodes.map((name) => nodeOf(nodes, name)),
+      nodes: targets.nodes.map((name) => nodeNamed(nodes, name)),
       rationale: `${describeTargets(targets)}, by name`,
     };
   const members = statuses
@@ -76,7 +71,8 @@ export function chooseTargets(targets: Targets, { cluster: { nodes }, run, statu
   const pickedStatuses = new Set(shuffle(candidates, run.random.fork("targets")).slice(0, count));
   const names = candidates.filter((status) => pickedStatuses.has(status)).map(({ node }) => node);
   const seedNote = candidates.length > count ? `; the seed chose ${names.join(", ")}` : "";
-  const selection = { nodes: names.map((name) => nodeOf(nodes, name)), rationale: `${targets}: ${reason}${seedNote}` };
+  const rationale = `${targets}: ${reason}${seedNote}`;
+  const selection = { nodes: names.map((name) => nodeNamed(nodes, name)), rationale };
   const [node] = selection.nodes;
   const isChosenByRole = node !== undefined && (targets === "leader" || targets === "a-follower");
   return isChosenByRole ? { ...selection, role: { node, selector: targets } } : selection;
@@ -154,10 +150,4 @@ function shuffle<T>(items: readonly T[], random: Random): readonly T[] {
     [result[index], result[swapIndex]] = [result[swapIndex] as T, result[index] as T];
   }
   return result;
-}
-
-function nodeOf(nodes: readonly ClusterNode[], name: string): ClusterNode {
-  const node = nodes.find((candidate) => candidate.name === name);
-  if (node === undefined) throw new DrillError("harness", "fault", `there is no node ${name}`);
-  return node;
 }

@@ -2,7 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { hash } from "node:crypto";
 import { z } from "zod";
-import { DrillError, memoize, messageOf } from "../core/index.ts";
+import { DrillError, memoize, messageOf, tryOr } from "../core/index.ts";
 import { ENTRIES, type EntryKind, type EntryOf, type LedgerEntry } from "./entries.ts";
 import { LineTooLong, readLines } from "./lines.ts";
 import { HEADER, LEDGER_SCHEMA_VERSION, type LedgerHeader } from "./plan.ts";
@@ -91,11 +91,7 @@ function parseWithListCache(line: Buffer, listCache: Map<string, unknown>): obje
 
 /** Parses JSON. Returns undefined if it is invalid, including invalid UTF-8, which lenient decoding would hide. */
 function parseJson(bytes: Buffer): unknown {
-  try {
-    return isUtf8(bytes) ? JSON.parse(bytes.toString()) : undefined;
-  } catch {
-    return undefined;
-  }
+  return isUtf8(bytes) ? tryOr((): unknown => JSON.parse(bytes.toString()), undefined) : undefined;
 }
 
 function badLineError(path: string, lineNumber: number, reason: string): DrillError {

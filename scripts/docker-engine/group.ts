@@ -1,10 +1,12 @@
 /**
  * The cgroup that tracks all processes of the private Docker engine, regardless of forks and pid reuse. It has two
- * child cgroups: `daemons` for dockerd and containerd, and `containers` for the containers.
+ * child cgroups: `daemons` for dockerd and containerd, and `containers` for the containers. Many errors are
+ * ignored, since cgroups, processes and files can vanish at any time.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { tryOr } from "../../harness/core/index.ts";
 
 /** Mount points of cgroupfs and procfs. Tests pass fakes. */
 export interface KernelFolders {
@@ -99,13 +101,4 @@ function subfolders(folder: string): readonly string[] {
 
 function readOrEmpty(file: string): string {
   return tryOr(() => readFileSync(file, "utf8"), "");
-}
-
-/** Returns the fallback on any error, since cgroups, processes and files can vanish at any time. */
-export function tryOr<T>(action: () => T, fallback: T): T {
-  try {
-    return action();
-  } catch {
-    return fallback;
-  }
 }

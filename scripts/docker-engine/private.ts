@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { tryOr } from "../../harness/core/index.ts";
 import { identityOf, isAlive, type ProcessIdentity } from "../../harness/machine/process/labelled-processes.ts";
 import { runCommand } from "../../harness/tools/command.ts";
 import { dockerCommand, findEngine, PRIVATE_DOCKER_HOST, type DockerEngine } from "../../harness/tools/docker.ts";
@@ -15,7 +16,6 @@ import {
   enginePids,
   removeEngineCgroups,
   thawEngineCgroups,
-  tryOr,
 } from "./group.ts";
 import { ADDRESS_POOL, DEFAULT_BRIDGE, tearDownNetwork, setUpNetwork, type CommandRunner } from "./network.ts";
 import { engineEnvironment, fetchPrograms } from "./programs.ts";

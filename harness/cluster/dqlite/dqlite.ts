@@ -1,7 +1,7 @@
 /** dqlite as a system under test. Members run `dqlite-demo`, built on go-dqlite like MicroK8s (docs/fidelity.md). */
 import { mkdir, symlink } from "node:fs/promises";
 import { join, relative } from "node:path";
-import { DrillError, formatMs, type RunContext } from "../../core/index.ts";
+import { DrillError, formatMs, waitUntil, type RunContext } from "../../core/index.ts";
 import type { UnsupportedFeatures } from "../../ledger/index.ts";
 import { serviceCgroupSuffix, type Node } from "../../machine/index.ts";
 import type { Cluster, ClusterNode, ProvisionOptions, System, SystemSettings } from "../cluster.ts";
@@ -132,18 +132,14 @@ const REQUEST_TIMEOUT_MS = 500;
 /** Waits for a member's HTTP port, which opens only after the member has found a leader and created its table. */
 export async function waitUntilReady(
   { clientUrl, name }: Pick<ClusterNode, "clientUrl" | "name">,
-  { clock, signal }: Pick<RunContext, "clock" | "signal">,
+  run: Pick<RunContext, "clock" | "signal">,
 ): Promise<void> {
   using http = openHttp(clientUrl);
-  const deadlineMs = clock.nowMs() + START_TIMEOUT_MS;
   // Any HTTP reply shows that the port is open.
-  while ((await http.exchange("/", REQUEST_TIMEOUT_MS)).kind !== "whole") {
-    if (clock.nowMs() >= deadlineMs) {
-      const message = `${name} does not listen for clients ${formatMs(START_TIMEOUT_MS)} after its start; see its log in the run's evidence`;
-      throw new DrillError("environment", "provision", message);
-    }
-    await clock.sleep(POLL_INTERVAL_MS, signal);
-  }
+  const isPortOpen = async (): Promise<boolean> => (await http.exchange("/", REQUEST_TIMEOUT_MS)).kind === "whole";
+  if (await waitUntil(run, START_TIMEOUT_MS, isPortOpen, POLL_INTERVAL_MS)) return;
+  const message = `${name} does not listen for clients ${formatMs(START_TIMEOUT_MS)} after its start; see its log in the run's evidence`;
+  throw new DrillError("environment", "provision", message);
 }
 
 /** The name of the member's systemd service, the same as in MicroK8s. */

@@ -1,7 +1,7 @@
 /** A MicroK8s control plane. Each node's kube-apiserver stores its data in dqlite through kine, an etcd shim. */
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { DrillError, formatMs, type RunContext } from "../../core/index.ts";
+import { DrillError, formatMs, waitUntil, type RunContext } from "../../core/index.ts";
 import type { KeyPair } from "../authority.ts";
 import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
 import { KUBE_API_SETTINGS, UNSUPPORTED_FOR_OBJECTS } from "../kubernetes/object.ts";
@@ -142,13 +142,8 @@ function kineSocketPath({ dataDir }: ClusterNode): string {
 }
 
 /** Waits for the socket of kine (dqlite's etcd API), which appears once the member has joined and its table exists. */
-async function waitForSocket(node: ClusterNode, { clock, signal }: RunContext): Promise<void> {
-  const deadlineMs = clock.nowMs() + START_TIMEOUT_MS;
-  while (!(await node.machine.exists(kineSocketPath(node)))) {
-    if (clock.nowMs() >= deadlineMs) {
-      const message = `${node.name} has no kine.sock ${formatMs(START_TIMEOUT_MS)} after its start; see its log in the run's evidence`;
-      throw new DrillError("environment", "provision", message);
-    }
-    await clock.sleep(20, signal);
-  }
+async function waitForSocket(node: ClusterNode, run: RunContext): Promise<void> {
+  if (await waitUntil(run, START_TIMEOUT_MS, async () => node.machine.exists(kineSocketPath(node)), 20)) return;
+  const message = `${node.name} has no kine.sock ${formatMs(START_TIMEOUT_MS)} after its start; see its log in the run's evidence`;
+  throw new DrillError("environment", "provision", message);
 }

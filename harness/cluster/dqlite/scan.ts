@@ -2,7 +2,7 @@
  * Reads a member's keys from its in-memory database, using dqlite's `dump` request (src/gateway.c). The copy on disk is
  * verified later, by reading again after a restart.
  */
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtempDisposable, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { codeOf, type RunContext } from "../../core/index.ts";
@@ -64,18 +64,16 @@ async function dumpTable(target: DumpTarget, timeoutMs: number): Promise<DumpedT
   const reply = await sendRequests(target, [dumpRequest(DATABASE_NAME)], timeoutMs);
   if (reply.kind !== "answers") return classifyWireFailure(reply);
   await mkdir(target.folder, { recursive: true });
-  const folder = await mkdtemp(join(target.folder, "dump-"));
+  await using folder = await mkdtempDisposable(join(target.folder, "dump-"));
   try {
     // Accept only the expected file names, so that a member's reply cannot write to other paths.
     for (const { bytes, name } of parseDump(reply.bodies[0]) ?? [])
-      if (name === DATABASE_NAME || name === `${DATABASE_NAME}-wal`) await writeFile(join(folder, name), bytes);
-    using database = new DatabaseSync(join(folder, DATABASE_NAME));
+      if (name === DATABASE_NAME || name === `${DATABASE_NAME}-wal`) await writeFile(join(folder.path, name), bytes);
+    using database = new DatabaseSync(join(folder.path, DATABASE_NAME));
     const rows = database.prepare("SELECT key, value FROM model").all();
     return { rows: rows.map(({ key, value }) => ({ key: String(key), value: String(value) })) };
   } catch (error) {
     if (codeOf(error) === "ERR_SQLITE_ERROR") return { outcome: "unknown", reason: "the dump is not a valid database" };
     throw error;
-  } finally {
-    await rm(folder, { recursive: true, force: true });
   }
 }

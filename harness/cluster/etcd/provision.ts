@@ -6,9 +6,9 @@ import { join, normalize } from "node:path";
 import { promisify } from "node:util";
 import { DrillError, type RunContext } from "../../core/index.ts";
 import { recorderOfSecondCluster } from "../../ledger/index.ts";
-import { serviceCgroupSuffix, type Machine, type Node } from "../../machine/index.ts";
+import { serviceCgroupSuffix, type Machine } from "../../machine/index.ts";
 import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
-import { recordNode } from "../members.ts";
+import { membersOf, recordNode } from "../members.ts";
 import type { Certificates } from "./certificates.ts";
 import { etcdCluster, NEXT_ETCD_PROGRAM } from "./etcd-cluster.ts";
 import type { EtcdOptions } from "./etcd.ts";
@@ -66,7 +66,7 @@ export async function provisionEtcd(
     nodes: allNodes.map(({ machine }) => machine),
   });
   const startMembers = async (cluster: ClusterSpec, hosts: readonly ClusterNode[], token: string): Promise<void> => {
-    const members = membersOf(hosts);
+    const members = membersOf({ nodes: hosts });
     await Promise.all(hosts.map(async (node) => configureNode(node, { cluster, members, token }, certificates)));
     for (const { machine } of hosts) await copyFiles(cluster, machine);
     if (cluster.data?.snapshot !== undefined) await restoreSnapshot(cluster.data.snapshot, members, token, options);
@@ -84,7 +84,7 @@ export async function provisionEtcd(
   const workstation = await workstationBoot;
   await writeCredentials(workstation, clientCredentials(certificates));
   await copyFiles(primary, workstation);
-  const endpoints = membersOf(nodes).map((node) => node.clientUrl);
+  const endpoints = membersOf({ nodes }).map((node) => node.clientUrl);
   await workstation.export(
     secondCluster === null
       ? etcdctlEnvironment(endpoints)
@@ -126,23 +126,13 @@ async function restoreSnapshot(
 ): Promise<void> {
   const initialCluster = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
   for (const { dataDir, machine, name, peerUrl } of members) {
-    const memberFlags = [
-      "--name",
-      name,
-      "--data-dir",
-      join(machine.disk, dataDir),
-      "--initial-advertise-peer-urls",
-      peerUrl,
-    ];
     const args = [
-      "snapshot",
-      "restore",
-      snapshot,
-      ...memberFlags,
-      "--initial-cluster",
-      initialCluster,
-      "--initial-cluster-token",
-      token,
+      ...["snapshot", "restore", snapshot],
+      `--name=${name}`,
+      `--data-dir=${join(machine.disk, dataDir)}`,
+      `--initial-advertise-peer-urls=${peerUrl}`,
+      `--initial-cluster=${initialCluster}`,
+      `--initial-cluster-token=${token}`,
     ];
     await promisify(execFile)(programs["etcdutl"] ?? "etcdutl", args, { env: {}, signal: run.signal });
   }
@@ -186,10 +176,6 @@ function pairClusters(cluster: Cluster, secondCluster: Cluster): Cluster {
   };
 }
 
-function membersOf(nodes: readonly ClusterNode[]): readonly ClusterNode[] {
-  return nodes.filter((node) => node.initialRole === "member");
-}
-
 /** Creates the machines, without recording them in the ledger or starting etcd. */
 async function createNodes(
   { dataDir, environmentFile, memberNames, nodeNames }: ClusterSpec,
@@ -197,24 +183,16 @@ async function createNodes(
 ): Promise<readonly ClusterNode[]> {
   const machines = await Promise.all(nodeNames.map(async (name) => substrate.createNode({ name, programs, recorder })));
   return machines.map((machine) => ({
-    ...toClusterNode(machine, run, memberNames.includes(machine.name)),
-    ...(dataDir !== undefined && { dataDir: dataDir.slice(1) }),
-    ...(environmentFile !== undefined && { configuration: environmentFile.slice(1) }),
-  }));
-}
-
-function toClusterNode(machine: Node, { runId }: Pick<RunContext, "runId">, isMember: boolean): ClusterNode {
-  return {
     name: machine.name,
     clientUrl: `https://${machine.address}:2379`,
     peerUrl: `https://${machine.address}:2380`,
-    initialRole: isMember ? "member" : "spare",
-    dataDir: LAYOUT.dataDir,
-    configuration: LAYOUT.configuration,
+    initialRole: memberNames.includes(machine.name) ? "member" : "spare",
+    dataDir: dataDir?.slice(1) ?? LAYOUT.dataDir,
+    configuration: environmentFile?.slice(1) ?? LAYOUT.configuration,
     process: ETCD_SERVICE,
-    processTag: serviceCgroupSuffix(runId, machine.name, ETCD_SERVICE),
+    processTag: serviceCgroupSuffix(run.runId, machine.name, ETCD_SERVICE),
     machine,
-  };
+  }));
 }
 
 interface NodeSetup {

@@ -1,7 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
-  zeroPadded,
   closedSegmentName,
   closedSegment,
   snapshotContent,
@@ -315,7 +314,7 @@ describe("any byte, any length", () => {
   // Open segments are small here, so that there are few zeros to choose; that this is a finding is taken out.
   const small: FileContents = {
     ...WHOLE,
-    "open-1": zeroPadded(closedSegment(entriesOfTerm(2, 3, 31), entriesOfTerm(3, 2, 34)), 1024),
+    "open-1": Buffer.concat([closedSegment(entriesOfTerm(2, 3, 31), entriesOfTerm(3, 2, 34))], 1024),
     "open-2": Buffer.alloc(512),
   };
   const usual = read(small);

@@ -7,7 +7,7 @@ import { DrillError, RUN_LABEL_VARIABLE } from "../../core/index.ts";
 import type { EngineAddress } from "../containers/engine.ts";
 import { childrenOf, identityOf, isAlive } from "../process/labelled-processes.ts";
 import { atNormalPriority } from "../process/own-session.ts";
-import { PATH } from "./disk.ts";
+import { SYSTEM_PATH } from "../process/paths.ts";
 
 export interface BootOptions {
   readonly name: string;
@@ -135,27 +135,10 @@ export async function bootMachine(options: BootOptions): Promise<BootedMachine> 
   const bashFlags = ["--norc", "-c"];
   const runLabelAssignment = `${RUN_LABEL_VARIABLE}=${runId}`;
   const args = [disk, name, programs, local, runLabelAssignment, isPrivileged ? "yes" : "", ...libraries];
+  const bootCommand = [...prefix, ...unshare, "bash", ...bashFlags, BOOT_SCRIPT, "boot", ...args];
+  const env = { PATH: SYSTEM_PATH, [RUN_LABEL_VARIABLE]: runId };
   const child = atNormalPriority(() =>
-    spawn(
-      "bash",
-      [
-        ...bashFlags,
-        joinCgroupScript,
-        "boot",
-        group,
-        ...prefix,
-        ...unshare,
-        "bash",
-        ...bashFlags,
-        BOOT_SCRIPT,
-        "boot",
-        ...args,
-      ],
-      {
-        env: { PATH, [RUN_LABEL_VARIABLE]: runId },
-        stdio: ["pipe", "pipe", "pipe"],
-      },
-    ),
+    spawn("bash", [...bashFlags, joinCgroupScript, "boot", group, ...bootCommand], { env, stdio: "pipe" }),
   );
   const ended = once(child, "exit").then(() => {});
   let stderr = "";

@@ -7,8 +7,6 @@ import { removeTree, SYSTEM_PATH } from "../process/paths.ts";
 import { UNSET_LIST_VARIABLE } from "../shell-driver.ts";
 import type { Node } from "../substrate.ts";
 
-export const PATH = SYSTEM_PATH;
-
 /** The run's SSH key pair. All machines use it as their host key and as root's key. */
 export interface SshKey {
   readonly secret: string;
@@ -79,7 +77,7 @@ const SSH_CONFIG = `Host *
 `;
 
 /** The sudoers file. It preserves the `ETCDCTL_*` variables, so that `sudo etcdctl` finds its credentials. */
-const SUDOERS = `Defaults env_keep += "ETCDCTL_* ${UNSET_LIST_VARIABLE} ${RUN_LABEL_VARIABLE}", secure_path="${PATH}", preserve_groups
+const SUDOERS = `Defaults env_keep += "ETCDCTL_* ${UNSET_LIST_VARIABLE} ${RUN_LABEL_VARIABLE}", secure_path="${SYSTEM_PATH}", preserve_groups
 root ALL=(ALL:ALL) NOPASSWD: ALL
 `;
 
@@ -126,7 +124,7 @@ export async function populateDisk(disk: string, name: string, runId: string, ke
     // Turn off the journal's rate limit, which would drop log lines.
     writeToDisk("etc/systemd/journald.conf.d/all.conf", "[Journal]\nStorage=persistent\nRateLimitIntervalSec=0\n"),
     writeToDisk("etc/systemd/system.conf.d/run.conf", `[Manager]\nDefaultEnvironment=${RUN_LABEL_VARIABLE}=${runId}\n`),
-    writeToDisk("etc/ssh/sshd_config", `${SSHD_CONFIG}SetEnv PATH=${PATH}\n`),
+    writeToDisk("etc/ssh/sshd_config", `${SSHD_CONFIG}SetEnv PATH=${SYSTEM_PATH}\n`),
     writeToDisk("etc/ssh/ssh_config", SSH_CONFIG),
     writeToDisk("etc/ssh/ssh_host_ed25519_key", key.secret, 0o600),
     writeToDisk("etc/ssh/ssh_known_hosts", `* ${key.public}`),

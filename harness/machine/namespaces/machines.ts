@@ -24,10 +24,12 @@ import { SHELL_DRIVER, UNSET_LIST_VARIABLE } from "../shell-driver.ts";
 import { shellSession, type ShellConnection } from "../shell-session.ts";
 import type { Machine, MachineOptions, Node, NodeDisk, NodeOptions } from "../substrate.ts";
 import type { BootedMachine, BootOptions } from "./boot.ts";
-import { diskFileOperations, PATH, populateDisk, SESSIONS_CGROUP, type SshKey } from "./disk.ts";
+import { diskFileOperations, populateDisk, SESSIONS_CGROUP, type SshKey } from "./disk.ts";
 import { connectShell, enterMachinePrefix } from "./enter.ts";
 import type { NetworkPort } from "./network.ts";
 import { pidsInCgroup, rebootRequested, watchServices, type Services } from "./services.ts";
+
+const execFileAsync = promisify(execFile);
 
 /** The backend that runs the machines, in either Linux namespaces or containers. */
 export interface MachineHost extends AsyncDisposable {
@@ -178,7 +180,7 @@ function openMachine({
     const bootedMachine = await slot.boot(bootOptions, { mounted: mountPoints, hasDocker: options.hasDocker === true });
     const exec = async (command: readonly string[]): Promise<string> => {
       const [nsenter, ...nsenterArgs] = enterMachinePrefix(bootedMachine.initPid);
-      return (await promisify(execFile)(nsenter, [...nsenterArgs, ...command], { env: { PATH } })).stdout;
+      return (await execFileAsync(nsenter, [...nsenterArgs, ...command], { env: { PATH: SYSTEM_PATH } })).stdout;
     };
     const watchOptions = { node: name, run, recorder: options.recorder ?? recorder, group: cgroup, disk, exec };
     liveMachine = { ...bootedMachine, services: watchServices(watchOptions) };
@@ -234,7 +236,7 @@ function openMachine({
     },
     openSession: async (extraEnv) => {
       const baseEnv = {
-        PATH,
+        PATH: SYSTEM_PATH,
         HOME: "/root",
         USER: "root",
         LANG: "C.UTF-8",
@@ -289,7 +291,7 @@ function openMachine({
 /** Generates the run's SSH key pair. */
 async function generateSshKey(workDir: string): Promise<SshKey> {
   const file = join(workDir, "ssh-key");
-  await promisify(execFile)("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "drillbook", "-f", file]);
+  await execFileAsync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "drillbook", "-f", file]);
   return { secret: await readFile(file, "utf8"), public: await readFile(`${file}.pub`, "utf8") };
 }
 
@@ -333,8 +335,6 @@ async function linkPrograms(folder: string, programs: Readonly<Record<string, st
   }
   return [...libraryFolders];
 }
-
-const execFileAsync = promisify(execFile);
 
 /** A tmpfs disk. Disposing unmounts it and discards its contents. */
 interface MountedDisk extends AsyncDisposable {
