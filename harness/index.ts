@@ -25,7 +25,7 @@ type OptionSchemas<Options> = Readonly<Record<keyof Options, z.ZodType>>;
 
 const text = z.string().min(1);
 const targets = z.union([z.enum(TARGET_SELECTORS), z.strictObject({ nodes: z.array(text).min(1) })]);
-const temporarySchema = z.strictObject({ forMs: z.number().positive() }).nullable();
+const temporaryFaultSchema = z.strictObject({ forMs: z.number().positive() }).nullable();
 
 /**
  * An etcd cluster with TLS, each member a systemd service on a machine of its own. Paths are relative to the calling file.
@@ -108,13 +108,13 @@ export const losePods = fault("losePods", podFaults.losePods, { targets });
 /** Kills a member, damages its data, and starts it again. */
 export const damageData = fault("damageData", damage.damageData, { target: targets, how: z.enum(damage.DAMAGE_KINDS) });
 /** Kills the members that `targets` selects (SIGKILL), and starts them again when the fault ends. */
-export const kill = fault("kill", processFaults.kill, { targets, temporary: temporarySchema });
+export const kill = fault("kill", processFaults.kill, { targets, temporary: temporaryFaultSchema });
 /** Freezes the members that `targets` selects (SIGSTOP) until the fault ends. */
-export const pause = fault("pause", processFaults.pause, { targets, temporary: temporarySchema });
+export const pause = fault("pause", processFaults.pause, { targets, temporary: temporaryFaultSchema });
 /** Cuts each member that `targets` selects off from all other members until the fault ends. */
 export const partition = fault("partition", networkFaults.partition, {
   targets,
-  temporary: temporarySchema,
+  temporary: temporaryFaultSchema,
   mode: z.enum(networkFaults.PARTITION_KINDS),
 });
 /** Runs your own command on the members in `targets`. The `symptom` command confirms that the fault took effect. */

@@ -1,6 +1,6 @@
 /** The faults that take a substrate of its own kind, on containers: confirmed as they are, and a mismatch each time that their injector does nothing. */
 import { describe, expect, test } from "vitest";
-import { injectInIsolatedWorker, EXPECTED_PROOFS } from "../fixtures/live/isolated-fault.ts";
+import { injectInIsolatedWorker, EXPECTED_OBSERVATIONS } from "../fixtures/live/isolated-fault.ts";
 import { systemProgramsOrSkip } from "../fixtures/live/programs.ts";
 import { listScenariosIn, scenarioOf } from "../harness/cli/catalogue.ts";
 import { loadDrill } from "../harness/cli/load-scenario.ts";
@@ -30,6 +30,6 @@ describe.skipIf(none !== null)(`faults on containers${none === null ? "" : ` (${
     });
     const host = { substrate: "docker", engine: hostSupport.engine, image } as const;
     const assignment = { drill, programs, host };
-    expect(await injectInIsolatedWorker(assignment, hostSupport.isolation)).toEqual(EXPECTED_PROOFS);
+    expect(await injectInIsolatedWorker(assignment, hostSupport.isolation)).toEqual(EXPECTED_OBSERVATIONS);
   });
 });

@@ -3,7 +3,7 @@
  * mismatch, every time. A new scenario is in this table without anybody having to think of it.
  */
 import { expect, test, type TestContext } from "vitest";
-import { drillProgramsOrSkip, injectInIsolatedWorker, EXPECTED_PROOFS } from "../fixtures/live/isolated-fault.ts";
+import { drillProgramsOrSkip, injectInIsolatedWorker, EXPECTED_OBSERVATIONS } from "../fixtures/live/isolated-fault.ts";
 import { listScenariosIn, type CatalogueEntry } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
 import { drillName } from "../harness/drill/index.ts";
@@ -29,7 +29,7 @@ const drills = [
 async function provesItself(context: TestContext, drill: CatalogueEntry): Promise<void> {
   const programs = await drillProgramsOrSkip(context, drill);
   const host = { substrate: "process", engine: null, image: null } as const;
-  expect(await injectInIsolatedWorker({ drill, programs, host })).toEqual(EXPECTED_PROOFS);
+  expect(await injectInIsolatedWorker({ drill, programs, host })).toEqual(EXPECTED_OBSERVATIONS);
 }
 
 const TITLE = "the fault of $id is a mismatch each time that its injector does nothing, and confirmed when it acts";

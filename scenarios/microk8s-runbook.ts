@@ -45,12 +45,12 @@ export function withApiServer(folder: string, drills: readonly DeclaredDrill[], 
     title: `${title}, with its API`,
     system: microk8s({ members: 3, nodeCommands: MICROK8S_COMMANDS }),
     runbook: runbook && sourcePath(runbook),
-    expected: expected.kind === "passed" ? expected : failureWithApi(expected, sourcePath(expected.corrected.runbook)),
+    expected: expected.kind === "passed" ? expected : withApiFailures(expected, sourcePath(expected.corrected.runbook)),
   };
 }
 
 /** Adds the checks that also fail with an API server: lost revisions are reused, so watchers may miss events. */
-function failureWithApi(expected: ExpectedFailure, correctedRunbook: string): ExpectedFailure {
+function withApiFailures(expected: ExpectedFailure, correctedRunbook: string): ExpectedFailure {
   const { mayAlsoFail = [], corrected, findings } = expected;
   const failure = { ...expected, corrected: { ...corrected, runbook: correctedRunbook } };
   if (!findings.includes("acknowledged-writes-kept")) return failure;

@@ -5,14 +5,14 @@ import { basename, dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { listScenariosIn } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
-import { bindRunbook, drillName, drillWithRunbook, planFor, runEnvOf, type Drill } from "../harness/drill/index.ts";
+import { bindRunbook, drillName, drillWithRunbook, drillPlan, runEnvOf, type Drill } from "../harness/drill/index.ts";
 import {
   NotCachedError,
   parseRunbook,
   readSource,
   stepsOf,
   type RunbookStep,
-  type Source,
+  type RunbookSource,
 } from "../harness/runbook/index.ts";
 
 /** The runbooks that each scenario's drills are about, and the corrected ones, by the scenario's folder. */
@@ -52,7 +52,7 @@ const runbooks = [...declared]
 const NOT_DOWNLOADED = "the vendor's runbook is not in the cache; `drillbook read` of its binding downloads it";
 
 /** Null for a runbook on the web that was not downloaded. */
-function cachedSource(file: string): Source | null {
+function cachedSource(file: string): RunbookSource | null {
   try {
     return readSource(file, basename);
   } catch (error) {
@@ -73,7 +73,7 @@ test.each([...declared])("the runbooks in %s are those that its drills declare",
 
 test.for(fitted)("%s: its runbook leaves nothing open", ([, drill, file], { skip }) => {
   const source = cachedSource(file) ?? skip(NOT_DOWNLOADED);
-  expect(planFor(drill, source, runEnvOf(drill, false)).questions).toEqual([]);
+  expect(drillPlan(drill, source, runEnvOf(drill, false)).questions).toEqual([]);
 });
 
 test.each(stories)("the expected failure of %s has its story: %s", (_drill, docsHeading) => {
@@ -89,7 +89,7 @@ test.for(stops)(
       runEnvOf(drill, false),
       drill.variant ?? {},
     ];
-    const steps = stepsOf(bindRunbook(drill, source, planFor(drill, source, site), site).runbook, "recovery");
+    const steps = stepsOf(bindRunbook(drill, source, drillPlan(drill, source, site), site).runbook, "recovery");
     const step = steps.find((one) => one.id === id);
     expect(step).toBeDefined();
     const { onlyIf } = step ?? { onlyIf: null };

@@ -16,7 +16,7 @@ export const FAILED_MEMBER_CONTROLS: Drill["controls"] = {
   recoveryOnly: { kind: "not-applicable", reason: "a healthy cluster has no failed member to run the runbook on" },
 };
 
-/** Fields for drills that delete every machine. The runbook can use only machine names assigned before the fault. */
+/** Shared by drills that delete every machine. No roles are assigned after the fault, since no member is left. */
 export const ALL_MACHINES_LOST = {
   fault: loseMachines({ targets: "all" }),
   roles: noRoles,

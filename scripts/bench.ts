@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { benchJudging } from "./bench/judging.ts";
 import { benchAppend, benchK6 } from "./bench/puts.ts";
 import { benchRecovery } from "./bench/recovering.ts";
-import { benchStart } from "./bench/starting.ts";
-import { writeTrackRecord } from "./record/track-record.ts";
+import { benchStartup } from "./bench/starting.ts";
+import { writeTrackRecordSection } from "./record/track-record.ts";
 import { parseScriptOptions } from "./script-options.ts";
 
 const BENCHMARKS: Readonly<Record<string, (folder: string, rounds: number) => Promise<readonly string[]>>> = {
@@ -17,7 +17,7 @@ const BENCHMARKS: Readonly<Record<string, (folder: string, rounds: number) => Pr
   append: benchAppend,
   k6: benchK6,
   recovery: benchRecovery,
-  start: benchStart,
+  start: benchStartup,
 };
 /** The fewest rounds that `--write` accepts. */
 const MIN_ROUNDS = 5;
@@ -39,5 +39,5 @@ for (const name of options.only.split(",")) {
   const rows = await benchmark(folder.path, rounds);
   const text = [caption, "", "| figure | measured | aim | |", "|---|---|---|---|", ...rows].join("\n");
   console.log(`\n${text}\n`);
-  if (updatesTrackRecord) await writeTrackRecord(`bench-${name}`, text);
+  if (updatesTrackRecord) await writeTrackRecordSection(`bench-${name}`, text);
 }

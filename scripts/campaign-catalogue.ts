@@ -17,7 +17,7 @@ import { drillName } from "../harness/drill/index.ts";
 import type { DrillResult, SuiteResult } from "../harness/judge/index.ts";
 import { outcomeReasons } from "../harness/report/index.ts";
 import { catalogueTable, RUN_KINDS, parseRow, type CatalogueRow } from "./record/catalogue-table.ts";
-import { writeTrackRecord } from "./record/track-record.ts";
+import { writeTrackRecordSection } from "./record/track-record.ts";
 import { parseScriptOptions } from "./script-options.ts";
 
 type PlannedRun = Pick<CatalogueRow, "drillId" | "runKind" | "seed">;
@@ -45,7 +45,7 @@ await writeFile(emptyRunbook, "```sh step=nothing on=workstation\ntrue\n```\n");
 const recordedKeys = new Set(readRecordedRows(options.record).map(runKeyOf));
 const pendingRuns = (await plannedRuns()).filter((run) => !recordedKeys.has(runKeyOf(run)));
 await mapConcurrently(pendingRuns, Number(options.jobs), async (run) => {
-  const row = await runOnce(run);
+  const row = await runDrill(run);
   appendFileSync(options.record, `${JSON.stringify(row)}\n`);
   console.log(
     `${row.asExpected ? "ok " : "BAD"} ${row.drillId} ${row.runKind} ${row.seed}: ${row.outcome} ${row.summary}`,
@@ -54,7 +54,7 @@ await mapConcurrently(pendingRuns, Number(options.jobs), async (run) => {
 const rows = readRecordedRows(options.record);
 const table = catalogueTable(rows);
 console.log(table);
-if (options.write) await writeTrackRecord("catalogue", table);
+if (options.write) await writeTrackRecordSection("catalogue", table);
 process.exitCode = rows.every(({ asExpected }) => asExpected) ? 0 : 1;
 
 /** Lists the runs to make, ordered by seed, so that every drill is covered even if this script is interrupted. */
@@ -79,7 +79,7 @@ async function plannedRuns(): Promise<readonly PlannedRun[]> {
   );
 }
 
-async function runOnce({ drillId, runKind, seed }: PlannedRun): Promise<CatalogueRow> {
+async function runDrill({ drillId, runKind, seed }: PlannedRun): Promise<CatalogueRow> {
   const extraArgs = { drill: [], controls: ["--controls"], "empty runbook": ["--runbook", emptyRunbook] }[runKind];
   const { exitCode, stdout, stderr } =
     await $`${process.execPath} harness/cli/drillbook.js run ${drillId} ${extraArgs} --seed ${seed} --out ${reportsDir} --json`;

@@ -19,11 +19,11 @@ import { judge, type DrillResult, type SuiteResult } from "../harness/judge/inde
 import { readLedger, resolveLedgerFile } from "../harness/ledger/index.ts";
 import { runReport } from "../harness/report/run-report.ts";
 import { labelledProcesses, sendSignal } from "../harness/machine/process/labelled-processes.ts";
-import { writeTrackRecord } from "./record/track-record.ts";
+import { writeTrackRecordSection } from "./record/track-record.ts";
 import { parseScriptOptions } from "./script-options.ts";
 
 const DRILL_ID = "etcd-quorum-loss";
-const CLI = ["harness/cli/drillbook.js"];
+const CLI_PATH = ["harness/cli/drillbook.js"];
 
 /** A low write rate, so that three parallel runs fit on two cores. */
 const LOW_RATE_ARGS = ["--rate", "20"];
@@ -65,17 +65,17 @@ const timingSeed = Number(options["timing-seed"]);
 console.log(`the times of kills and interrupts are drawn with --timing-seed ${timingSeed}`);
 const random = seededRandom(timingSeed);
 try {
-  const savedFiles = options.from.split(",").filter((file) => file !== "");
+  const savedSummaryFiles = options.from.split(",").filter((file) => file !== "");
   const rows = [
     ...(
-      await Promise.all(savedFiles.map(async (file) => JSON.parse(await readFile(file, "utf8")) as SummaryRow[]))
+      await Promise.all(savedSummaryFiles.map(async (file) => JSON.parse(await readFile(file, "utf8")) as SummaryRow[]))
     ).flat(),
     await runSeeds(Number(options.first), Number(options.seeds)),
     ...(await runControls(Number(options.controls))),
     await runParallelPairs(Number(options.pairs)),
-    await runJudgedRunbooks(Number(options.runbooks)),
-    ...(await runInterrupted("Ctrl-C at a random instant", "SIGINT", Number(options.interrupts))),
-    ...(await runInterrupted(
+    await runRunbooksWithKnownVerdicts(Number(options.runbooks)),
+    ...(await runAndInterruptDrills("Ctrl-C at a random instant", "SIGINT", Number(options.interrupts))),
+    ...(await runAndInterruptDrills(
       "SIGKILL at a random instant, of the command or of everything in turn",
       "SIGKILL",
       Number(options.kills),
@@ -84,7 +84,7 @@ try {
   if (options.save !== "") await writeFile(options.save, JSON.stringify(rows));
   const table = markdownTable(rows);
   console.log(table);
-  if (options.write) await writeTrackRecord("campaign", table);
+  if (options.write) await writeTrackRecordSection("campaign", table);
   process.exitCode = rows.every((row) => row.asExpected === row.runs) ? 0 : 1;
 } finally {
   await rm(outDir, { recursive: true, force: true });
@@ -122,7 +122,7 @@ async function runControls(rounds: number): Promise<readonly SummaryRow[]> {
   const rows = new Map<string, { asExpected: number; summary: string }>();
   for (let seed = 1; seed <= rounds; seed++) {
     const { stdout, stderr } =
-      await $`${process.execPath} ${CLI} run ${DRILL_ID} --controls --seed ${seed} --out ${outDir} --json`;
+      await $`${process.execPath} ${CLI_PATH} run ${DRILL_ID} --controls --seed ${seed} --out ${outDir} --json`;
     if (stdout === "") throw new Error(`the controls printed no result:\n${stderr}`);
     const { drills, outcome: verdict } = JSON.parse(stdout) as SuiteResult;
     console.log(`controls, seed ${seed}: ${verdict} ${drills.flatMap(({ reasons }) => reasons).join(" ")}`);
@@ -148,7 +148,7 @@ async function runParallelPairs(pairs: number): Promise<SummaryRow> {
   let passed = 0;
   for (let pair = 0; pair < pairs; pair++) {
     for (const result of await Promise.all([runDrill(["--seed", "1"]), runDrill(["--seed", "2"])])) {
-      const failures = unpassedCheckIds(result);
+      const failures = problemCheckIds(result);
       console.log(`pair ${pair + 1}: ${result.outcome} ${failures.join(", ")}`);
       if (result.outcome === "passed") passed++;
       if (failures.every((checkId) => TIMING_CHECK_IDS.has(checkId))) passedIgnoringTimingCount++;
@@ -163,12 +163,12 @@ async function runParallelPairs(pairs: number): Promise<SummaryRow> {
 }
 
 /** Runs the faulty and the alternative runbooks in fixtures/runbooks/judged. Each must get its expected verdict. */
-async function runJudgedRunbooks(rounds: number): Promise<SummaryRow> {
+async function runRunbooksWithKnownVerdicts(rounds: number): Promise<SummaryRow> {
   const failures: string[] = [];
   const checkRunbookVerdict = async ({ drillId, file, outcome, message }: JudgedRunbook): Promise<void> => {
     const runbook = `fixtures/runbooks/judged/${file}`;
     const folder = join(options.keep === "" ? outDir : options.keep, file.replace(".md", ""));
-    await $`${process.execPath} ${CLI} run ${drillId} --runbook ${runbook} --substrate ${options.substrate} --rate 50 --seed 1 --out ${folder}`;
+    await $`${process.execPath} ${CLI_PATH} run ${drillId} --runbook ${runbook} --substrate ${options.substrate} --rate 50 --seed 1 --out ${folder}`;
     const [run = ""] = await readdir(folder);
     const ledger = await readLedger(join(folder, run, "ledger.ndjson"));
     const result = judge(ledger);
@@ -190,7 +190,7 @@ async function runJudgedRunbooks(rounds: number): Promise<SummaryRow> {
  * Interrupts runs with a signal, two at a time. Normal runs go on in parallel and must still pass. An interrupted run
  * must have a readable ledger and a correct verdict, and `clean` must remove all its leftovers.
  */
-async function runInterrupted(
+async function runAndInterruptDrills(
   label: string,
   signal: "SIGINT" | "SIGKILL",
   count: number,
@@ -200,17 +200,17 @@ async function runInterrupted(
   await runDrill(LOW_RATE_ARGS);
   const drillDurationMs = Date.now() - startedMs;
   let areInterruptionsDone = false;
-  const pendingInterruptions = mapConcurrently([...Array(count).keys()], 2, async (index) =>
+  const interruptedRunsPromise = mapConcurrently([...Array(count).keys()], 2, async (index) =>
     runAndInterruptDrill(signal, index, drillDurationMs),
   ).finally(() => (areInterruptionsDone = true));
   const parallelRuns: DrillResult[] = [];
   while (!areInterruptionsDone)
     parallelRuns.push(await runDrill([...LOW_RATE_ARGS, "--seed", String(parallelRuns.length + 1)]));
-  const interrupted = await pendingInterruptions;
+  const interrupted = await interruptedRunsPromise;
   const runsByOutcome = Object.entries(Object.groupBy(interrupted, ({ outcome }) => outcome));
   const passed = parallelRuns.filter(({ outcome }) => outcome === "passed").length;
   for (const run of parallelRuns)
-    if (run.outcome !== "passed") console.log(`beside: ${run.outcome} ${unpassedCheckIds(run).join(", ")}`);
+    if (run.outcome !== "passed") console.log(`beside: ${run.outcome} ${problemCheckIds(run).join(", ")}`);
   return [
     {
       label,
@@ -221,7 +221,7 @@ async function runInterrupted(
     {
       label: `whole runs beside these (${signal})`,
       runs: parallelRuns.length,
-      asExpected: parallelRuns.filter((run) => unpassedCheckIds(run).every((checkId) => TIMING_CHECK_IDS.has(checkId)))
+      asExpected: parallelRuns.filter((run) => problemCheckIds(run).every((checkId) => TIMING_CHECK_IDS.has(checkId)))
         .length,
       notes: `${passed} passed; the others were inconclusive about the time alone`,
     },
@@ -242,16 +242,16 @@ async function runAndInterruptDrill(
   // Start the CLI without a shell, because a shell could swallow an early signal.
   const cliProcess = execa({
     reject: false,
-  })`${process.execPath} ${CLI} run ${DRILL_ID} ${LOW_RATE_ARGS} --seed ${index + 1} --out ${folder}`;
-  const afterMs = 500 + random.integer(drillDurationMs);
+  })`${process.execPath} ${CLI_PATH} run ${DRILL_ID} ${LOW_RATE_ARGS} --seed ${index + 1} --out ${folder}`;
+  const delayMs = 500 + random.integer(drillDurationMs);
   const killsWholeRun = signal === "SIGKILL" && index % 2 === 1;
-  const timer = setTimeout(() => signalRun(cliProcess.pid ?? 0, signal, killsWholeRun ? folder : null), afterMs);
+  const timer = setTimeout(() => signalRun(cliProcess.pid ?? 0, signal, killsWholeRun ? folder : null), delayMs);
   const { exitCode } = await cliProcess;
   clearTimeout(timer);
   await waitForWorkerExit(folder);
-  await $`${process.execPath} ${CLI} clean`;
+  await $`${process.execPath} ${CLI_PATH} clean`;
   const interrupted = await inspectInterruptedRun(folder);
-  const interruptionText = `${signal}${killsWholeRun ? " of everything" : ""} after ${afterMs} ms: exit ${exitCode ?? "by signal"}`;
+  const interruptionText = `${signal}${killsWholeRun ? " of everything" : ""} after ${delayMs} ms: exit ${exitCode ?? "by signal"}`;
   console.log(`${interruptionText}, ${interrupted.outcome} ${interrupted.problems.join("; ")}`);
   if (interrupted.problems.length > 0 && options.keep !== "")
     await cp(folder, join(options.keep, `${signal}-${index + 1}`), { recursive: true });
@@ -272,12 +272,12 @@ async function inspectInterruptedRun(folder: string): Promise<InterruptedRun> {
   // The run was killed before its ledger existed, so there is nothing to judge and nothing to clean up.
   if (run === undefined || !existsSync(resolveLedgerFile(join(folder, run, "ledger.ndjson"))))
     return { outcome: "nothing begun", problems: [] };
-  const judgeOutput = await $`${process.execPath} ${CLI} judge ${join(folder, run)} --json`;
+  const judgeOutput = await $`${process.execPath} ${CLI_PATH} judge ${join(folder, run)} --json`;
   const leftovers = labelledProcesses(run).map(({ command }) => command);
   const problems = leftovers.length > 0 ? [`left running: ${leftovers.join(", ")}`] : [];
   if (judgeOutput.stdout === "") return { outcome: "not judged", problems: [...problems, judgeOutput.stderr] };
   const { findings, outcome } = JSON.parse(judgeOutput.stdout) as DrillResult;
-  // A `residue` entry lists leftovers after teardown. So the drill had finished, and the signal only hit reporting.
+  // The `residue` entry is written after teardown. If it exists, the drill had finished before the signal came.
   const isFinished = (await readLedger(join(folder, run, "ledger.ndjson"))).entries.some(
     ({ kind }) => kind === "residue",
   );
@@ -296,12 +296,12 @@ async function waitForWorkerExit(folder: string): Promise<void> {
 }
 
 async function runDrill(args: readonly string[]): Promise<DrillResult> {
-  const { stdout, stderr } = await $`${process.execPath} ${CLI} run ${DRILL_ID} ${args} --out ${outDir} --json`;
+  const { stdout, stderr } = await $`${process.execPath} ${CLI_PATH} run ${DRILL_ID} ${args} --out ${outDir} --json`;
   if (stdout === "") throw new Error(`the drill printed no result:\n${stderr}`);
   return JSON.parse(stdout) as DrillResult;
 }
 
-function unpassedCheckIds({ findings }: DrillResult): readonly string[] {
+function problemCheckIds({ findings }: DrillResult): readonly string[] {
   return findings.filter(({ outcome }) => outcome !== "passed" && outcome !== "skipped").map(({ checkId }) => checkId);
 }
 

@@ -26,14 +26,14 @@ export function missingLockEntries(lock: Lockfile): Readonly<Record<string, obje
       const nestedPath = `${path}/node_modules/${name}`;
       const hoistedPath = `node_modules/${name}`;
       if (nestedPath in lock.packages || hoistedPath in lock.packages) continue;
-      missingEntries[hoistedPath] = lockEntry(name, version, parent.dev === true);
+      missingEntries[hoistedPath] = lockfileEntry(name, version, parent.dev === true);
     }
   }
   return missingEntries;
 }
 
 /** Builds a lockfile entry, without an integrity hash. The platform is read from a name like `foo-linux-x64-musl`. */
-function lockEntry(name: string, version: string, dev: boolean): object {
+function lockfileEntry(name: string, version: string, dev: boolean): object {
   if (!/^\d+\.\d+\.\d+/.test(version)) {
     throw new Error(`${name}@${version} is no exact version: it can only be locked where it can be looked up.`);
   }

@@ -2,18 +2,18 @@
 import { PLANTED_BUGS } from "../fixtures/defects/planted.ts";
 import { mutantTableMarkdown } from "../fixtures/mutants/matrix.ts";
 import { PLANTED_RUNBOOKS } from "../fixtures/runbooks/etcd-quorum-loss/expected.ts";
-import { writeTrackRecord } from "./record/track-record.ts";
+import { writeTrackRecordSection } from "./record/track-record.ts";
 
 if (import.meta.main) {
-  await writeTrackRecord("mutants", mutantTableMarkdown());
-  await writeTrackRecord("planted-bugs", plantedBugTable());
+  await writeTrackRecordSection("mutants", mutantTableMarkdown());
+  await writeTrackRecordSection("planted-bugs", plantedBugTable());
 }
 
 /** The Markdown table of the planted bugs that need no real cluster. A test compares it with docs/track-record.md. */
 export function plantedBugTable(): string {
-  const liveRunbookCount = PLANTED_RUNBOOKS.filter((runbook) => runbook.kind === "judged").length;
+  const realEtcdBugCount = PLANTED_RUNBOOKS.filter((runbook) => runbook.kind === "judged").length;
   return [
-    `${PLANTED_BUGS.length} defects, each shown by \`npx vitest run --project unit fixtures/defects -t <defect>\`; ${liveRunbookCount} more on real etcd are in "Planted runbooks" below.`,
+    `${PLANTED_BUGS.length} defects, each shown by \`npx vitest run --project unit fixtures/defects -t <defect>\`; ${realEtcdBugCount} more on real etcd are in "Planted runbooks" below.`,
     "",
     "| defect | what is planted | comes out | caught by | seen at |",
     "|---|---|---|---|---|",

@@ -17,7 +17,7 @@ if (packageJsonText === undefined || lockfileText === undefined) {
   fail("package.json or package-lock.json is missing: this is not a whole clone of Drillbook.");
 }
 
-// Compare package.json and the lockfile with a copy from the last install. Loading node:crypto to hash is slower.
+// Install if package.json or the lockfile changed. The stamp is their full text, since node:crypto is slow to load.
 const expectedStamp = `${packageJsonText}\n${lockfileText}`;
 if (readIfExists(stampFile) !== expectedStamp || !existsSync(node24Path)) await install();
 

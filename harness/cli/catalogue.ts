@@ -34,7 +34,7 @@ export const CONFIG_FILE = "drillbook.config.json";
 const CONFIG_SCHEMA = z.strictObject({
   /** The folder of the user's own drills, which has one subfolder for each drill.ts. */
   scenarios: z.string().default("drills"),
-  /** Whether names, patterns and `list` include the built-in drills. */
+  /** Whether the built-in drills appear in `list` and can be selected by name or pattern. */
   builtIn: z.boolean().default(true),
 });
 
@@ -54,7 +54,7 @@ export function readProjectConfig(cwd: string): z.infer<typeof CONFIG_SCHEMA> | 
 }
 
 /** Lists the user's own drill folders, then the built-in ones whose names the user has not taken. */
-export function knownScenarios(cwd: string, builtInDir?: string): readonly CatalogueEntry[] {
+export function availableDrills(cwd: string, builtInDir?: string): readonly CatalogueEntry[] {
   const config = readProjectConfig(cwd);
   const projectScenarios = config === null ? [] : listScenariosIn(resolve(cwd, config.scenarios));
   const builtInScenarios = config?.builtIn === false ? [] : listScenariosIn(builtInDir);
@@ -126,7 +126,7 @@ export interface SelectionContext {
   /** The scenarios (folders that define drills) that can be selected by name or pattern. */
   readonly known: readonly CatalogueEntry[];
   readonly cwd: string;
-  /** Imports each folder's drill.ts and lists its drills, which is slow. One that fails to load yields one entry. */
+  /** Imports each folder's drill.ts and lists its drills, which is slow. A file that fails to load yields one entry. */
   readonly loadDrills: (scenarios: readonly CatalogueEntry[]) => Promise<readonly CatalogueEntry[]>;
   /** If false, a single folder given by name or path is returned without importing its drill.ts. */
   readonly expandCases: boolean;

@@ -31,7 +31,7 @@ export async function clean(runIds: readonly string[], terminal: Terminal): Prom
   if (runsToClean.length === 0) terminal.stdout.write("No crashed run left anything behind.\n");
   for (const leftover of allLeftovers)
     if (leftover.state !== "crashed" && !runsToClean.includes(leftover))
-      terminal.stdout.write(`${printable(leftoverLine(leftover))}\n`);
+      terminal.stdout.write(`${printable(describeLeftover(leftover))}\n`);
   for (const failure of failures) terminal.stderr.write(`drillbook: not cleaned: ${printableLines(failure)}\n`);
   return failures.length === 0 ? 0 : exitCodeOf("broken");
 }
@@ -63,7 +63,7 @@ const LEFTOVER_STATE_LABELS = {
 } as const;
 
 /** One line that lists a run's leftovers and the command to remove them. */
-export function leftoverLine({ bytes, processes, runId, state }: Leftover): string {
+export function describeLeftover({ bytes, processes, runId, state }: Leftover): string {
   const command = `${PROGRAM} clean${state === "crashed" ? "" : ` ${runId}`}`;
   const description = `${processes.length} processes, ${(bytes / 1e6).toFixed(1)} MB`;
   return `${runId}: ${LEFTOVER_STATE_LABELS[state]} (${description}). To remove it: ${command}`;

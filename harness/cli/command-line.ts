@@ -4,7 +4,7 @@ import { Command, CommanderError, InvalidArgumentError, Option } from "commander
 import { DrillError, EXIT_USAGE, exitCodeOf, parseDurationMs } from "../core/index.ts";
 import { CONTROLS, type Shard } from "../ledger/index.ts";
 import type { SubstrateKind } from "../machine/index.ts";
-import type { ReadCommand } from "./read.ts";
+import type { ReadArguments } from "./read.ts";
 import type { EvidenceCommand } from "./evidence.ts";
 import type { CompareCommand, RtoCommand } from "./experiments.ts";
 import type { CiSystem } from "./init.ts";
@@ -58,13 +58,13 @@ Examples:
   drillbook judge reports/<run>                      judge a stored run again`;
 
 /** Options that only tests set. */
-export type CommandLineOptions = Pick<RunOptions, "scenariosDir" | "workerModule">;
+export type TestOverrides = Pick<RunOptions, "scenariosDir" | "workerModule">;
 
 /** Runs the command and returns its exit code. Prints errors to stderr and never throws. */
 export async function runCommandLine(
   argv: readonly string[],
   terminal: Terminal,
-  options: CommandLineOptions = {},
+  options: TestOverrides = {},
 ): Promise<number> {
   let exitCode = 0;
   const program = defineCommands(terminal, options, (code) => (exitCode = code));
@@ -76,7 +76,7 @@ export async function runCommandLine(
   }
 }
 
-function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWith: (code: number) => void): Command {
+function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (code: number) => void): Command {
   const program = new Command("drillbook")
     .description(
       "Tests a disaster-recovery runbook. Breaks a real cluster, follows the runbook, and reports how long the recovery took and what data it lost.",
@@ -124,7 +124,7 @@ function defineCommands(terminal: Terminal, options: CommandLineOptions, exitWit
       ).choices(["error", "note"]),
     )
     .addHelpText("after", READ_EXIT_CODES_HELP)
-    .action(async (firstFile: string, secondFile: string | undefined, flags: Omit<ReadCommand, "file">) => {
+    .action(async (firstFile: string, secondFile: string | undefined, flags: Omit<ReadArguments, "file">) => {
       const files = secondFile === undefined ? { file: firstFile } : { old: firstFile, file: secondFile };
       exitWith(await (await import("./read.ts")).read({ ...flags, ...files }, terminal));
     });
@@ -406,7 +406,7 @@ function addRunOptions(command: Command): Command {
     .option(
       "--with <program=version>",
       "run against this version, e.g. etcd=3.5.21, and build it if needed (repeatable)",
-      parseWithArg,
+      parseVersion,
     )
     .addOption(
       new Option(
@@ -452,7 +452,7 @@ function integerParser(label: string, min: number, max: number): (text: string) 
 }
 
 /** Parses one `--with` value, such as `etcd=3.5.21`, and adds it to the `versions` of earlier `--with` options. */
-function parseWithArg(text: string, versions: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
+function parseVersion(text: string, versions: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
   const [, name = "", version = ""] = /^([a-z][a-z0-9-]*)=v?(\d+\.\d+\.\d+(?:-[0-9A-Za-z.]+)?)$/.exec(text) ?? [];
   if (version === "") throw new InvalidArgumentError("Expected a program and its whole version, such as etcd=3.5.21.");
   if (Object.hasOwn(versions, name)) throw new InvalidArgumentError(`Two versions of ${name}: --matrix runs several.`);
@@ -464,7 +464,7 @@ function parseVersionMatrix(text: string): RunOptions["matrix"] {
   const [program = "", versionList = ""] = text.split("=");
   const versions = versionList
     .split(",")
-    .map((version) => Object.entries(parseWithArg(`${program}=${version}`))[0]?.[1] ?? "");
+    .map((version) => Object.entries(parseVersion(`${program}=${version}`))[0]?.[1] ?? "");
   if (new Set(versions).size !== versions.length) throw new InvalidArgumentError("A version is given twice.");
   return { program, versions };
 }

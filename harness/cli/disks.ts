@@ -22,7 +22,7 @@ export function requireUsableDisks(outDir: string, stage: keyof typeof MIN_FREE_
   const stateDir = stateFolder();
   requireSpace(outDir, reports, REPORTS_DIR_HINT);
   requireSpace(stateDir, machines, `Run ${PROGRAM} clean, which removes what crashed runs left, or: ${STATE_DIR_HINT}`);
-  if (stage === "atStart") requireExecutableFolder(stateDir);
+  if (stage === "atStart") requireProgramsCanRunIn(stateDir);
 }
 
 function requireSpace(folder: string, neededMb: number, remedy: string): void {
@@ -34,7 +34,7 @@ function requireSpace(folder: string, neededMb: number, remedy: string): void {
 }
 
 /** Checks that programs can run from this folder, because the drill installs etcd and others on the same disk. */
-function requireExecutableFolder(folder: string): void {
+function requireProgramsCanRunIn(folder: string): void {
   const testProgramPath = join(folder, `.program-${process.pid}`);
   try {
     writeFileSync(testProgramPath, "", { mode: 0o700 });

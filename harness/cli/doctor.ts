@@ -1,8 +1,8 @@
 /** `doctor`: checks the prerequisites and suggests fixes. Boots one machine and removes it again. */
 import { exitCodeOf, messageOf } from "../core/index.ts";
-import { absentInNamespaces, leftovers, bootTestMachine } from "../machine/index.ts";
+import { capabilitiesNotInNamespaces, leftovers, bootTestMachine } from "../machine/index.ts";
 import { inspectDocker, inspectTools, type DockerReport, type ToolReport } from "../tools/index.ts";
-import { leftoverLine } from "./clean.ts";
+import { describeLeftover } from "./clean.ts";
 import { drillbookVersion, printable, writeText, type Terminal } from "./terminal.ts";
 
 /** Prints the checks. Returns 0 if drills can run (even if programs must be built first), else 3. */
@@ -19,7 +19,7 @@ export async function doctor({ json }: { readonly json: boolean }, terminal: Ter
   ]);
   const [drillbook, node] = [drillbookVersion(), process.versions.node];
   const ready = tools.every((tool) => tool.isOptional || tool.state !== "missing");
-  const machines = { ...bootResult, absentCapabilities: absentInNamespaces() };
+  const machines = { ...bootResult, absentCapabilities: capabilitiesNotInNamespaces() };
   const lines = [
     `drillbook ${drillbook}, Node ${node}`,
     ...tools.flatMap(toolLines),
@@ -30,7 +30,7 @@ export async function doctor({ json }: { readonly json: boolean }, terminal: Ter
     ...machines.absentCapabilities.map(({ capability, reason }) => `  cannot: ${capability} (${reason})`),
     "",
     leftoverRuns.length === 0 ? "leftovers: none" : "leftovers:",
-    ...leftoverRuns.map((leftover) => `  ${leftoverLine(leftover)}`),
+    ...leftoverRuns.map((leftover) => `  ${describeLeftover(leftover)}`),
     "",
     readinessLine(ready, tools),
   ];

@@ -85,18 +85,18 @@ async function runDrill(session: RunSession, drill: CatalogueEntry, isFirst: boo
  */
 async function runWithSeed(
   session: RunSession,
-  runSpec: Pick<RunRequest, "drill" | "seed"> & { readonly version: MatrixVersion; readonly isFirst: boolean },
+  seededRun: Pick<RunRequest, "drill" | "seed"> & { readonly version: MatrixVersion; readonly isFirst: boolean },
 ): Promise<readonly SuiteRun[]> {
   const { options, interrupts } = session;
   // Leave out the list of seeds, which can be too long for the command line of the drill's child process.
   const { seeds: _seeds, substrate = "process", ...sharedOptions } = options;
-  const { drill, seed, isFirst } = runSpec;
-  const version = runSpec.version?.label ?? null;
+  const { drill, seed, isFirst } = seededRun;
+  const version = seededRun.version?.label ?? null;
   const runs: SuiteRun[] = [];
   let previousResult: DrillResult | null = null;
-  const recordRun = async (control: RunRequest["control"], runbookKind: RunRequest["runbookKind"]): Promise<void> => {
+  const runOnce = async (control: RunRequest["control"], runbookKind: RunRequest["runbookKind"]): Promise<void> => {
     const pastRecovery = control === "none" ? null : longestRecovery(options.out, drill.id);
-    const versions = runSpec.version?.versions ?? options.with ?? {};
+    const versions = seededRun.version?.versions ?? options.with ?? {};
     const request = { ...sharedOptions, drill, seed, substrate, control, runbookKind, pastRecovery, with: versions };
     const runOrError = await runAndPrintDrill(session, request, isFirst && runs.length === 0);
     // Imported late to keep startup fast.
@@ -110,12 +110,12 @@ async function runWithSeed(
     }
   };
   if (options.control !== undefined) {
-    await recordRun(options.control, "that-must-pass");
+    await runOnce(options.control, "that-must-pass");
     return runs;
   }
-  await recordRun("none", "as-written");
+  await runOnce("none", "as-written");
   if (options.keep) return runs;
-  if (runs[0]?.expectsFailure === true && !interrupts.graceful.aborted) await recordRun("none", "that-must-pass");
+  if (runs[0]?.expectsFailure === true && !interrupts.graceful.aborted) await runOnce("none", "that-must-pass");
   // Control runs (without the fault or the runbook) show that a pass means something, so they only follow a pass.
   if (options.controls !== true || runs.some(({ outcome }) => outcome !== "passed")) return runs;
   const { unstartedRun } = await import("../judge/index.ts");
@@ -123,7 +123,7 @@ async function runWithSeed(
   for (const control of CONTROLS) {
     if (interrupts.graceful.aborted) break;
     const reason = await findControlSkipReason(drill, control, options.runbook !== undefined);
-    if (reason === null) await recordRun(control, "that-must-pass");
+    if (reason === null) await runOnce(control, "that-must-pass");
     else runs.push(unstartedRun({ drillId: drill.id, version, seed, control, outcome: "skipped" }, reason));
   }
   return runs;

@@ -11,8 +11,8 @@ import {
 } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { badInput, digestOf, messageOf, parseInput, PROGRAM } from "../core/index.ts";
-import { auditRecord, MANIFEST, statementOf, type Manifest } from "../history/index.ts";
+import { badInput, fileHash, messageOf, parseInput, PROGRAM } from "../core/index.ts";
+import { auditRecord, MANIFEST_SCHEMA, statementOf, type Manifest } from "../history/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import { ledgerDigest, resolveLedgerFile } from "../ledger/index.ts";
 import { judgeRun, judgeStoredRun } from "./stored-run.ts";
@@ -82,7 +82,7 @@ export async function evidence(
     files: await fileDigestsIn(stagingDir.path),
   };
   writeFileSync(join(stagingDir.path, MANIFEST_FILE), `${JSON.stringify(manifest, null, 2)}\n`);
-  const statement = statementOf(manifest, await digestOf(join(stagingDir.path, MANIFEST_FILE)));
+  const statement = statementOf(manifest, await fileHash(join(stagingDir.path, MANIFEST_FILE)));
   writeFileSync(join(stagingDir.path, STATEMENT_FILE), `${JSON.stringify(statement, null, 2)}\n`);
   renameSync(stagingDir.path, evidenceDir);
   stdout.write(
@@ -96,7 +96,7 @@ function formatRunCounts({ missing, runs }: Manifest): string {
   return `Runs: ${counts.join(", ")}${missing.length > 0 ? `, ${missing.length} without a ledger` : ""}.`;
 }
 
-/** Returns the SHA-256 of each file in `dir`, except manifest.json, statement.json and the latter's signatures. */
+/** Returns the SHA-256 of each file in `dir`, except manifest.json, statement.json and the statement's signatures. */
 async function fileDigestsIn(dir: string): Promise<Record<string, string>> {
   const digests: Record<string, string> = {};
   for (const entry of readdirSync(dir, { recursive: true, withFileTypes: true })) {
@@ -104,7 +104,7 @@ async function fileDigestsIn(dir: string): Promise<Record<string, string>> {
     if (entry.isDirectory()) continue;
     if (!entry.isFile()) throw new Error(`${relative(dir, path)} is not a plain file.`);
     if (!/^(?:manifest\.json|statement\.(?:json|(?:json\.)?(?:sig|asc|sigstore\.json)))$/.test(relative(dir, path)))
-      digests[relative(dir, path)] = await digestOf(path);
+      digests[relative(dir, path)] = await fileHash(path);
   }
   return digests;
 }
@@ -116,9 +116,9 @@ export async function verify(folder: string, { cwd, stdout }: Terminal, version 
     throw badInput(`${folder} has no ${MANIFEST_FILE}. Name a folder that \`evidence\` wrote.`);
   try {
     const actualDigests = await fileDigestsIn(dir);
-    const manifest = parseInput(MANIFEST_FILE, MANIFEST, readJson(dir, MANIFEST_FILE));
+    const manifest = parseInput(MANIFEST_FILE, MANIFEST_SCHEMA, readJson(dir, MANIFEST_FILE));
     if (
-      !isDeepStrictEqual(readJson(dir, STATEMENT_FILE), statementOf(manifest, await digestOf(join(dir, MANIFEST_FILE))))
+      !isDeepStrictEqual(readJson(dir, STATEMENT_FILE), statementOf(manifest, await fileHash(join(dir, MANIFEST_FILE))))
     )
       throw new Error(`${STATEMENT_FILE} does not describe this ${MANIFEST_FILE}.`);
     for (const file of Object.keys({ ...manifest.files, ...actualDigests })) {

@@ -1,4 +1,4 @@
-/** `run --context`: probes the user's own Kubernetes cluster without changing it, and checks the opt-in to drill there. */
+/** `run --context`: probes the user's own Kubernetes cluster, read-only, and checks that drills are allowed there. */
 import { homedir } from "node:os";
 import { resolve } from "node:path";
 import { AuthorizationV1Api, StorageV1Api, VersionApi } from "@kubernetes/client-node";
@@ -10,8 +10,8 @@ import { printable, type OutputStream, type Terminal } from "./terminal.ts";
 /** Long enough for a login in the browser, which the first request may start. */
 const PROBE_TIMEOUT_MS = 60_000;
 
-/** What a drill does with the context's rights, as `VERB RESOURCE[/SUBRESOURCE][.GROUP]`. */
-const REQUIRED_RIGHTS = Object.entries({
+/** The permissions that a drill needs in the user's cluster, as `VERB RESOURCE[/SUBRESOURCE][.GROUP]`. */
+const REQUIRED_PERMISSIONS = Object.entries({
   create:
     "namespaces resourcequotas secrets services serviceaccounts serviceaccounts/token statefulsets.apps rolebindings.rbac.authorization.k8s.io",
   get: "pods/log pods/portforward",
@@ -45,7 +45,7 @@ const PROBES: Readonly<Record<string, (client: KubeClient) => Promise<string>>> 
   },
   rights: async ({ config }) => {
     const missingRights: string[] = [];
-    for (const right of REQUIRED_RIGHTS) {
+    for (const right of REQUIRED_PERMISSIONS) {
       const [, verb = "", resource = "", subresource = "", group = ""] = /(\w+) (\w+)\/?(\w*)\.?(.*)/.exec(right) ?? [];
       const body = { spec: { resourceAttributes: { verb, resource, subresource, group } } };
       const { status } = await config.makeApiClient(AuthorizationV1Api).createSelfSubjectAccessReview({ body });
@@ -59,7 +59,7 @@ const PROBES: Readonly<Record<string, (client: KubeClient) => Promise<string>>> 
 /**
  * Prints the probes' results. Changes nothing in the cluster.
  * @returns the context if drills may run there, or else the exit code.
- * @throws DrillError `usage` for an unknown context, or an opt-in that names another cluster.
+ * @throws DrillError `usage` for an unknown context, or if `--allow-destructive` names another cluster.
  */
 export async function probeExistingCluster(
   { allowDestructive, context: name = "" }: RunOptions,

@@ -8,15 +8,15 @@ import { badInput, DrillError, exitCodeOf } from "../core/index.ts";
 import {
   compareRuns,
   decideRto,
-  isValidPair,
+  bothHaveVerdict,
   renderComparison,
   renderRtoPage,
   runsNeeded,
-  type Pair,
+  type RunPair,
 } from "../history/index.ts";
 import type { DrillResult } from "../judge/index.ts";
 import { runReport } from "../report/index.ts";
-import { knownScenarios, selectDrills, type CatalogueEntry } from "./catalogue.ts";
+import { availableDrills, selectDrills, type CatalogueEntry } from "./catalogue.ts";
 import { runAndPrintDrill, type RunSession } from "./each-drill.ts";
 import { drillUsesRunbook } from "./load-scenario.ts";
 import { readScenarios } from "./read-scenarios.ts";
@@ -53,14 +53,14 @@ export async function compare(name: string | undefined, command: CompareCommand,
   const out = makeRunFolder(resolve(cwd, command.out), `compare-${newRunId(drill.id)}`).runDir;
   using session = openSession({ ...command, out, json: true }, [], terminal);
   const runOnce = createDrillRunner(session);
-  const pairs: Pair[] = [];
-  const runSideOfPair = async (side: keyof Pair): Promise<Pair["base"]> => {
-    session.output.write(`\nPair ${pairs.filter(isValidPair).length + 1} of ${command.pairs}: ${side}\n`);
+  const pairs: RunPair[] = [];
+  const runSideOfPair = async (side: keyof RunPair): Promise<RunPair["base"]> => {
+    session.output.write(`\nPair ${pairs.filter(bothHaveVerdict).length + 1} of ${command.pairs}: ${side}\n`);
     const { ledger, result } = await runOnce({ drill, seed: seed + pairs.length, runbook: runbookPathBySide[side] });
     const summary = runReport(ledger, result).summary.replaceAll(relative(cwd, runbookPathBySide[side]), runbook);
     return { result, summary, runbook: ledger.header.runbook?.text ?? "" };
   };
-  while (pairs.filter(isValidPair).length < command.pairs && pairs.length < 2 * command.pairs) {
+  while (pairs.filter(bothHaveVerdict).length < command.pairs && pairs.length < 2 * command.pairs) {
     // Alternate the order, so that a gradual change in the host's speed favours neither version.
     if (pairs.length % 2 === 0) pairs.push({ head: await runSideOfPair("head"), base: await runSideOfPair("base") });
     else pairs.push({ base: await runSideOfPair("base"), head: await runSideOfPair("head") });
@@ -118,9 +118,9 @@ export async function rto(name: string, command: RtoCommand, terminal: Terminal)
     results.push(result);
     const decision = decideRto(results, { objectiveMs, percentile, runs });
     if (!decision.isFinal) continue;
-    const statementFile = join(makeRunFolder(session.options.out, `rto-${result.runId}`).runDir, "statement.html");
-    writeAtomically(statementFile, renderRtoPage(decision, results[0] ?? result, result, ledger.header));
-    const facts = [...decision.facts, ["statement", pathForDisplay(statementFile, terminal.cwd)] as const];
+    const rtoReportFile = join(makeRunFolder(session.options.out, `rto-${result.runId}`).runDir, "statement.html");
+    writeAtomically(rtoReportFile, renderRtoPage(decision, results[0] ?? result, result, ledger.header));
+    const facts = [...decision.facts, ["statement", pathForDisplay(rtoReportFile, terminal.cwd)] as const];
     const lines = facts.map(([label, value]) => `  ${label.padEnd(18)}${value}\n`);
     terminal.stdout.write(
       printableLines(`${decision.outcome.toUpperCase()}  ${decision.statement}\n${lines.join("")}`),
@@ -135,7 +135,7 @@ async function selectOneDrill(
   { runbook = "", scenariosDir }: RunOptions,
   { cwd }: Terminal,
 ): Promise<CatalogueEntry> {
-  const selection = { known: knownScenarios(cwd, scenariosDir), cwd, expandCases: true, loadDrills: readScenarios };
+  const selection = { known: availableDrills(cwd, scenariosDir), cwd, expandCases: true, loadDrills: readScenarios };
   const candidates: CatalogueEntry[] = [];
   for (const entry of await selectDrills([name ?? "*"], selection))
     if (name !== undefined || (await drillUsesRunbook(entry, resolve(cwd, runbook)))) candidates.push(entry);

@@ -68,8 +68,8 @@ export async function init(runbook: string | undefined, ci: CiSystem | undefined
 
 function renderDrillModule(runbook: string, text: string): string {
   const envFilePath = /\/etc\/(?:(?:default|sysconfig)\/etcd|(?:etcd\/)?etcd\.(?:env|conf))(?!\.?\w)/.exec(text)?.[0];
-  const optionPathPairs = Object.entries({ environmentFile: envFilePath, dataDir: dataDirsIn(text)[0] });
-  const options = optionPathPairs.map(([name, path]) => (path === undefined ? "" : `, ${name}: "${path}"`)).join("");
+  const pathOptions = Object.entries({ environmentFile: envFilePath, dataDir: dataDirsIn(text)[0] });
+  const options = pathOptions.map(([name, path]) => (path === undefined ? "" : `, ${name}: "${path}"`)).join("");
   return `import { defineDrill, etcd, loseMajority } from "drillbook";
 
 export default defineDrill({

@@ -33,7 +33,7 @@ export async function inspect({ folders, json }: InspectCommand, terminal: Termi
   const comparison = compareStores(stores);
   const lines = [...stores.flatMap((store) => [...storeLines(store), ""]), ...verdictLines(stores, comparison)];
   const text = json
-    ? `${JSON.stringify(inspectionDocument(stores, comparison), null, 2)}\n`
+    ? `${JSON.stringify(toJsonOutput(stores, comparison), null, 2)}\n`
     : `${lines.map(printable).join("\n")}\n`;
   await writeText(terminal.stdout, text);
   return inspectionExitCode(stores, comparison);
@@ -133,7 +133,7 @@ function formatLocation({ file, atByte }: Finding): string {
 function verdictLines(stores: readonly StoreReport[], comparison: Comparison): readonly string[] {
   const { freshest, furthest, reasons, candidates, sameNames } = comparison;
   const bestStore = stores.find(({ folder }) => folder === freshest[0]);
-  const foldersPastFreshest = furthest.filter((folder) => !freshest.includes(folder));
+  const foldersWithLaterEntries = furthest.filter((folder) => !freshest.includes(folder));
   return [
     bestStore === undefined || bestStore.last === null
       ? "Freshest: cannot tell."
@@ -142,13 +142,13 @@ function verdictLines(stores: readonly StoreReport[], comparison: Comparison): r
     ...(bestStore === undefined && furthest.length > 0
       ? [`  The furthest entry that can be read is in ${furthest.join(" and ")}.`]
       : []),
-    ...(bestStore !== undefined && foldersPastFreshest.length > 0
-      ? [`  Entries beyond it are in ${foldersPastFreshest.join(" and ")}.`]
+    ...(bestStore !== undefined && foldersWithLaterEntries.length > 0
+      ? [`  Entries beyond it are in ${foldersWithLaterEntries.join(" and ")}.`]
       : []),
     ...candidates.flatMap(({ folder, loss, droppedByFreshest }) =>
       bestStore === undefined || freshest.includes(folder)
         ? []
-        : lossLines(folder, bestStore.folder, loss, droppedByFreshest),
+        : describeLosses(folder, bestStore.folder, loss, droppedByFreshest),
     ),
     ...sameNames.map(conflictLine),
     ...(stores.length < 2
@@ -159,7 +159,7 @@ function verdictLines(stores: readonly StoreReport[], comparison: Comparison): r
   ];
 }
 
-function lossLines(folder: string, bestDir: string, loss: Loss | null, bestLoss: Loss | null): readonly string[] {
+function describeLosses(folder: string, bestDir: string, loss: Loss | null, bestLoss: Loss | null): readonly string[] {
   return [
     loss === null
       ? `  Choosing ${folder} instead loses: cannot tell.`
@@ -182,8 +182,8 @@ function formatMinimumLoss({ atMost, atLeast: minimum, knownCommitted }: Loss): 
 
 function conflictLine({ file, folders, entriesDiffer }: Comparison["sameNames"][number]): string {
   const [firstFolder, secondFolder] = folders;
-  const textIfDiffer = { true: "and other entries", false: "but the same entries, written in other batches" } as const;
-  return `  ${file} has the same name in ${firstFolder} and ${secondFolder}, other content${entriesDiffer === null ? "" : `, ${textIfDiffer[`${entriesDiffer}`]}`}.`;
+  const entriesNote = { true: "and other entries", false: "but the same entries, written in other batches" } as const;
+  return `  ${file} has the same name in ${firstFolder} and ${secondFolder}, other content${entriesDiffer === null ? "" : `, ${entriesNote[`${entriesDiffer}`]}`}.`;
 }
 
 function formatPosition({ term, index }: { readonly term: bigint; readonly index: bigint }): string {
@@ -266,7 +266,7 @@ export function inspectJsonSchema(): unknown {
 }
 
 /** The `--json` output, with 64-bit numbers as strings. */
-function inspectionDocument(stores: readonly StoreReport[], comparison: Comparison): z.infer<typeof INSPECTION_SCHEMA> {
+function toJsonOutput(stores: readonly StoreReport[], comparison: Comparison): z.infer<typeof INSPECTION_SCHEMA> {
   const json: unknown = JSON.parse(
     JSON.stringify(
       { schemaVersion: INSPECT_SCHEMA_VERSION, stores: stores.map(storeToJson), comparison },

@@ -1,4 +1,4 @@
-/** Turns Ctrl-C and similar signals into two abort signals. */
+/** Handles Ctrl-C and similar signals: the first one stops the run gracefully, and the second one forces it. */
 import { DrillError } from "../core/index.ts";
 
 /** The signals that interrupt a run. They come from Ctrl-C, `kill` and a closed terminal. */

@@ -1,9 +1,9 @@
 /** `list`: the drills with their purpose, usual duration and last outcome. */
 import { resolve } from "node:path";
 import { exitCodeOf, formatMs } from "../core/index.ts";
-import { knownScenarios } from "./catalogue.ts";
+import { availableDrills } from "./catalogue.ts";
 import { pastRuns, type PastRun } from "./past-runs.ts";
-import { readScenarios, type KnownDrill } from "./read-scenarios.ts";
+import { readScenarios, type DrillSummary } from "./read-scenarios.ts";
 import { printable, writeText, type Terminal } from "./terminal.ts";
 
 export interface ListCommand {
@@ -17,7 +17,7 @@ type ListedDrill = ReturnType<typeof toListedDrill>;
 /** Prints the available drills. Returns 0, or 3 if a drill's module fails to load. */
 export async function list(command: ListCommand, terminal: Terminal): Promise<number> {
   const runs = pastRuns(resolve(terminal.cwd, command.out));
-  const drills = (await readScenarios(knownScenarios(terminal.cwd, command.scenariosDir))).map((drill) =>
+  const drills = (await readScenarios(availableDrills(terminal.cwd, command.scenariosDir))).map((drill) =>
     toListedDrill(drill, runs),
   );
   await writeText(terminal.stdout, command.json ? `${JSON.stringify(drills, null, 2)}\n` : formatTable(drills));
@@ -25,7 +25,7 @@ export async function list(command: ListCommand, terminal: Terminal): Promise<nu
 }
 
 /** Builds a drill's row for `list`. If its module failed to load, it has no description, only `loadError`. */
-function toListedDrill(drill: KnownDrill, runs: readonly PastRun[]) {
+function toListedDrill(drill: DrillSummary, runs: readonly PastRun[]) {
   const drillId = drill.id;
   const drillRuns = runs.filter((run) => run.drillId === drillId && run.control === "none");
   const asWrittenRuns = drillRuns.filter((run) => run.runbookKind === "as-written");

@@ -9,7 +9,7 @@ import {
   controlPlan,
   drillName,
   drillWithRunbook,
-  planFor,
+  drillPlan,
   runbookKindOf,
   runEnvOf,
   controlSkipReason,
@@ -97,12 +97,12 @@ function* scenarioProblems(drills: readonly Drill[], folder: string): Generator<
     if (drill.case !== null && !NAME.test(drill.case))
       yield `declares the case "${drill.case}": expected a name such as damaged-wal`;
     if (names.indexOf(drillName(drill)) !== index) yield `declares ${drillName(drill)} twice: rename one case`;
-    for (const problem of [...recoveryProblems(drill), ...choiceProblems(drill), ...expectationProblems(drill)])
+    for (const problem of [...recoveryGoalProblems(drill), ...choiceProblems(drill), ...expectationProblems(drill)])
       yield drill.case === null ? problem : `${problem} (case ${drill.case})`;
   }
 }
 
-function* recoveryProblems({ controls, objectives, recoveryPoint, runbook, system }: Drill): Generator<string> {
+function* recoveryGoalProblems({ controls, objectives, recoveryPoint, runbook, system }: Drill): Generator<string> {
   const { kind } = recoveryPoint;
   const { rpo, rto } = objectives;
   if (runbook === null && typeof controls.selfHealing !== "string")
@@ -173,15 +173,15 @@ export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
   const file = request.runbook ?? resolve(dirname(request.drill.file), drill.runbook);
   const source = readSource(file, (path) => shortenPath(path, process.cwd()));
   const runEnv = runEnvOf(drill, request.substrate === "process");
-  const plan = planFor(drill, source, runEnv);
+  const plan = drillPlan(drill, source, runEnv);
   if (plan.questions.length === 0) return { ...bindRunbook(drill, source, plan, runEnv), runbookKind, load };
-  const draftHint = `To see the plan and draft the answers: ${PROGRAM} read ${relative(".", file)} --drill ${drillName(drill)} --write`;
+  const draftAnswersHint = `To see the plan and draft the answers: ${PROGRAM} read ${relative(".", file)} --drill ${drillName(drill)} --write`;
   const lines = plan.questions.map((question) => formatQuestion(question, source));
-  if (plan.questions.some(({ answer }) => answer !== undefined)) lines.push(draftHint);
+  if (plan.questions.some(({ answer }) => answer !== undefined)) lines.push(draftAnswersHint);
   throw badInput(`The runbook cannot be followed as it stands; nothing was started.\n${lines.join("\n")}`);
 }
 
-/** Finds the run's k6 script, if any. A `--control` run gets none, so that only the cluster affects its outcome. */
+/** Finds the run's k6 script, if any. A control run gets none, so that k6 cannot affect its outcome. */
 function findLoadScript({ load }: Drill, { control, drill, load: loadFile }: WorkerRequest): LoadScriptFile | null {
   const path = loadFile ?? (load === undefined ? null : join(dirname(drill.file), load.k6));
   if (path === null || control !== "none") return null;

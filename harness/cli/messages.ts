@@ -14,14 +14,14 @@ export interface StartPayload extends HostSetup {
 }
 
 /** A message from the CLI process to the worker, its child process that runs the drill. */
-export type ToWorker =
+export type MessageToWorker =
   /** Starts the drill. Carries the programs that the worker requested in its `ready` message. */
   | ({ readonly kind: "start" } & StartPayload)
   /** Asks the worker to shut down gracefully. */
   | { readonly kind: "interrupt" };
 
 /** A message to the CLI process from the worker, its child process that runs the drill. */
-export type FromWorker =
+export type MessageFromWorker =
   /** The drill's definition and its runbook are valid. Nothing has started yet. */
   | {
       readonly kind: "ready";
@@ -93,8 +93,8 @@ interface ConnectionInfo {
   readonly workstation: readonly string[];
 }
 
-/** Explains how to reach a cluster left by `--keep`. `enterCommand` enters its namespaces; null if they are gone. */
-export function connectionLines(
+/** Explains how to reach a cluster left by `--keep`. `enterCommand` is null if its Linux namespaces are gone. */
+export function connectionHelpLines(
   connection: ConnectionInfo,
   enterCommand: readonly string[] | null,
   runId: string,

@@ -36,14 +36,14 @@ export function pastRuns(outDir: string): readonly PastRun[] {
 
 /** The median duration of a drill's last five passing runs, from `outDir` and the history. */
 export function usualDurationMs(drillId: string, outDir: string, historyDir: string): number | undefined {
-  const latestNamesIn = (dir: string): string[] =>
+  const latestRunsIn = (dir: string): string[] =>
     tryOr(() => namesIn(dir), [])
       .filter((name) => name.includes(drillId))
       .sort()
       .slice(-5);
   const runs = [
-    ...latestNamesIn(outDir).map((runId) => readPastRun(outDir, runId)),
-    ...latestNamesIn(join(historyDir, drillId)).map((file) => readJsonOrNull<PastRun>(join(historyDir, drillId, file))),
+    ...latestRunsIn(outDir).map((runId) => readPastRun(outDir, runId)),
+    ...latestRunsIn(join(historyDir, drillId)).map((file) => readJsonOrNull<PastRun>(join(historyDir, drillId, file))),
   ];
   const durations = runs.flatMap((run) =>
     run?.drillId === drillId && run.outcome === "passed" ? (run.durationMs ?? []) : [],

@@ -50,9 +50,9 @@ export function openProgress(stream: OutputStream, { drillId, mode, typicalMs }:
   let remainingSteps: readonly StepLocation[] = [];
   let inRunbook = false;
   let statusTimer: NodeJS.Timeout | undefined;
-  const clearLineCode = mode === "live" ? "\r\u001b[K" : "";
+  const ansiClearLine = mode === "live" ? "\r\u001b[K" : "";
   const print = (line: string): void =>
-    void stream.write(`${clearLineCode}${new Date().toISOString().slice(11, 19)} ${printable(line)}\n`);
+    void stream.write(`${ansiClearLine}${new Date().toISOString().slice(11, 19)} ${printable(line)}\n`);
 
   const showStatus = (nowMs: number): void => {
     if (phase === undefined) return;
@@ -64,11 +64,11 @@ export function openProgress(stream: OutputStream, { drillId, mode, typicalMs }:
     if (typicalMs === undefined) parts.push(`${Math.round(nowMs / 1000)} s so far`);
     else if (nowMs < typicalMs) parts.push(`about ${Math.ceil((typicalMs - nowMs) / 1000)} s left`);
     else parts.push(`${Math.ceil((nowMs - typicalMs) / 1000)} s longer than usual`);
-    if (mode === "live") stream.write(clearLineCode + printable(parts.join("; ")).slice(0, (stream.columns ?? 80) - 1));
+    if (mode === "live") stream.write(ansiClearLine + printable(parts.join("; ")).slice(0, (stream.columns ?? 80) - 1));
     else print(`${mode === "notes" ? `${drillId}:` : " "} ${parts.join("; ")}`);
   };
   return {
-    note: (text) => void stream.write(`${clearLineCode}${printableLines(text)}\n`),
+    note: (text) => void stream.write(`${ansiClearLine}${printableLines(text)}\n`),
     begin: (steps, nowMs) => {
       remainingSteps = steps;
       statusTimer ??= setInterval(() => showStatus(nowMs()), STATUS_INTERVAL_MS[mode]).unref();
@@ -81,16 +81,16 @@ export function openProgress(stream: OutputStream, { drillId, mode, typicalMs }:
       if (entry.kind === "service-probe" && entry.ok !== null) isUpByNode.set(entry.node, entry.ok);
       // The members are not probed in these phases, so their last up/down state is stale.
       if (phase === "old-data" || phase === "upgrade" || phase === "teardown") isUpByNode.clear();
-      if (mode !== "notes") for (const line of eventLinesOf(entry)) print(entry.kind === "phase" ? line : `  ${line}`);
+      if (mode !== "notes") for (const line of progressLines(entry)) print(entry.kind === "phase" ? line : `  ${line}`);
     },
     [Symbol.asyncDispose]: async () => {
       clearInterval(statusTimer);
-      stream.write(clearLineCode);
+      stream.write(ansiClearLine);
     },
   };
 }
 
-function eventLinesOf(entry: ProgressEntry): readonly string[] {
+function progressLines(entry: ProgressEntry): readonly string[] {
   switch (entry.kind) {
     case "phase":
       return [`${entry.phase} ...`];

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { connectionLines } from "./messages.ts";
+import { connectionHelpLines } from "./messages.ts";
 
 const connectionInfo = {
   nodes: [{ name: "n1", clientUrl: "https://198.18.50.1:2379" }],
@@ -7,11 +7,11 @@ const connectionInfo = {
 };
 
 test("the way into the namespaces comes first, and how to take it down last", () => {
-  const lines = connectionLines(connectionInfo, ["nsenter", "--target", "42", "--net"], "run-1");
+  const lines = connectionHelpLines(connectionInfo, ["nsenter", "--target", "42", "--net"], "run-1");
   expect(lines.join("\n")).toContain("nsenter --target 42 --net nsenter --target=7 bash");
   expect(lines.at(-1)).toContain("clean run-1");
 });
 
 test("a worker that has ended is not said to be up", () => {
-  expect(connectionLines(connectionInfo, null, "run-1").join("\n")).not.toContain("still up");
+  expect(connectionHelpLines(connectionInfo, null, "run-1").join("\n")).not.toContain("still up");
 });

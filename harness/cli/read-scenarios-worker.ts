@@ -4,12 +4,12 @@ import { parentPort } from "node:worker_threads";
 import { drillName } from "../drill/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 import { loadScenario } from "./load-scenario.ts";
-import type { KnownDrill } from "./read-scenarios.ts";
+import type { DrillSummary } from "./read-scenarios.ts";
 
 parentPort?.on("message", (scenario: CatalogueEntry) => void loadAndReply(scenario));
 
 async function loadAndReply(scenario: CatalogueEntry): Promise<void> {
-  const drills = (await loadScenario(scenario)).map((drill): KnownDrill => ({
+  const drills = (await loadScenario(scenario)).map((drill): DrillSummary => ({
     id: drillName(drill),
     file: scenario.file,
     title: drill.title,

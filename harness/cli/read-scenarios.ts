@@ -6,7 +6,7 @@ import { DrillError, finishesWithin, messageOf, systemClock, type Clock } from "
 import type { CatalogueEntry } from "./catalogue.ts";
 
 /** A drill, or a placeholder for a drill.ts that failed to load (`loadError`). */
-export interface KnownDrill extends CatalogueEntry {
+export interface DrillSummary extends CatalogueEntry {
   readonly title?: string;
   readonly system?: string;
   readonly proves?: string;
@@ -14,10 +14,10 @@ export interface KnownDrill extends CatalogueEntry {
 }
 
 /** The timeout for importing a drill.ts. That normally takes half a second, but up to 10 s on a heavily loaded host. */
-const LOAD_TIMEOUT_MS = 60_000;
+const IMPORT_TIMEOUT_MS = 60_000;
 
-/** A clock that sleeps in 10 ms steps. On an overloaded host each step runs late, which extends the timeout. */
-const LOADING_CLOCK: Clock = {
+/** Sleeps in 10 ms steps. On an overloaded host each step runs late, so drills deliberately get longer to load. */
+const LAGGING_CLOCK: Clock = {
   ...systemClock(),
   sleep: async (ms, signal) => {
     for (let remainingMs = ms; remainingMs > 0; remainingMs -= 10) await systemClock().sleep(10, signal);
@@ -31,15 +31,15 @@ const WORKER_MODULE_URL = new URL(`./read-scenarios-worker${extname(import.meta.
 export async function readScenarios(
   scenarios: readonly CatalogueEntry[],
   clock?: Clock,
-): Promise<readonly KnownDrill[]> {
-  const drills: KnownDrill[] = [];
+): Promise<readonly DrillSummary[]> {
+  const drills: DrillSummary[] = [];
   let thread: Worker | null = null;
   for (const scenario of scenarios) {
     thread ??= new Worker(WORKER_MODULE_URL, { name: "scenarios" });
     thread.postMessage(scenario);
     try {
       const [scenarioDrills] = (await withLoadTimeout(scenario.file, once(thread, "message"), clock)) as [
-        readonly KnownDrill[],
+        readonly DrillSummary[],
       ];
       drills.push(...scenarioDrills);
     } catch (error) {
@@ -57,12 +57,12 @@ export async function readScenarios(
  * Awaits `promise`, which loads the drill module `file`, with a timeout.
  * @throws DrillError `harness` on timeout, or the load error.
  */
-export async function withLoadTimeout<T>(file: string, promise: Promise<T>, clock: Clock = LOADING_CLOCK): Promise<T> {
-  if (await finishesWithin(clock, promise, LOAD_TIMEOUT_MS)) return promise;
+export async function withLoadTimeout<T>(file: string, promise: Promise<T>, clock: Clock = LAGGING_CLOCK): Promise<T> {
+  if (await finishesWithin(clock, promise, IMPORT_TIMEOUT_MS)) return promise;
   const hint = "look for an endless loop, an `await` that never resolves, or an overloaded host";
   throw new DrillError(
     "harness",
     "load scenario",
-    `${file} was not loaded within ${LOAD_TIMEOUT_MS / 1000} s: ${hint}.`,
+    `${file} was not loaded within ${IMPORT_TIMEOUT_MS / 1000} s: ${hint}.`,
   );
 }

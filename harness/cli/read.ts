@@ -4,7 +4,7 @@ import { basename, relative, resolve } from "node:path";
 import { diff } from "node:util";
 import { Document, isScalar, parseDocument } from "yaml";
 import { badInput, EXIT_USAGE, PROGRAM } from "../core/index.ts";
-import { fetchHelpTexts, planFor, runEnvOf } from "../drill/index.ts";
+import { fetchHelpTexts, drillPlan, runEnvOf } from "../drill/index.ts";
 import { checkCommands } from "../measure/index.ts";
 import {
   defaultBindingPath,
@@ -23,16 +23,16 @@ import {
   type Plan,
   type Row,
   type RunEnv,
-  type Source,
+  type RunbookSource,
 } from "../runbook/index.ts";
 import { etcd } from "../cluster/index.ts";
 import { installedPrograms } from "../tools/index.ts";
-import { knownScenarios, selectDrills, type CatalogueEntry } from "./catalogue.ts";
+import { availableDrills, selectDrills, type CatalogueEntry } from "./catalogue.ts";
 import { drillUsesRunbook, loadDrill } from "./load-scenario.ts";
 import { readScenarios } from "./read-scenarios.ts";
 import { printableLines, writeText, type Terminal } from "./terminal.ts";
 
-export interface ReadCommand {
+export interface ReadArguments {
   readonly file: string;
   /** The path of an earlier version of the runbook, whose plan is compared with the current plan. */
   readonly old?: string;
@@ -47,20 +47,20 @@ const EXIT_LINT_FINDINGS = 1;
 const EXIT_OPEN_QUESTIONS = 3;
 
 /** Prints the runbook's plan, lint findings and open questions. @returns the exit code; see `read --help`. */
-export async function read(command: ReadCommand, terminal: Terminal): Promise<number> {
+export async function read(command: ReadArguments, terminal: Terminal): Promise<number> {
   const { cwd } = terminal;
   const entry = command.drill === undefined ? null : await findDrill(command.drill, cwd);
   const drill = entry && (await loadDrill(entry));
   const env = drill && runEnvOf(drill, true);
-  const buildPlan = (version: Source): Plan =>
-    drill && env ? planFor(drill, version, env) : resolvePlan(version, null);
+  const planOfSource = (version: RunbookSource): Plan =>
+    drill && env ? drillPlan(drill, version, env) : resolvePlan(version, null);
   const initialSource = await loadRunbookSource(command.file, cwd);
   const questionsWithSuggestion = command.write
-    ? buildPlan(initialSource).questions.filter(({ suggestion }) => suggestion !== undefined)
+    ? planOfSource(initialSource).questions.filter(({ suggestion }) => suggestion !== undefined)
     : [];
   const draftPath = command.write ? writeBindingDraft(initialSource, questionsWithSuggestion, env, cwd) : null;
   const source = draftPath === null ? initialSource : await loadRunbookSource(command.file, cwd);
-  const plan = buildPlan(source);
+  const plan = planOfSource(source);
   // Write the open questions last, because the suggested answers can settle them or raise new ones.
   if (draftPath !== null) writeBindingDraft(source, plan.questions, env, cwd);
   const suggestionLines = questionsWithSuggestion.map(
@@ -71,7 +71,7 @@ export async function read(command: ReadCommand, terminal: Terminal): Promise<nu
   // If the old version has no binding file (e.g. it was exported from git), use the current binding.
   const changes =
     oldSource &&
-    diffPlans(buildPlan(oldSource.bindingFile === null ? { ...source, text: oldSource.text } : oldSource), plan);
+    diffPlans(planOfSource(oldSource.bindingFile === null ? { ...source, text: oldSource.text } : oldSource), plan);
   const { checkedWith: etcdVersion, unknown } = await findUnknownEtcdCommands(source);
   const findings = [...lint(source.text, source.file), ...unknown].sort((a, b) => a.line - b.line);
 
@@ -118,7 +118,7 @@ export async function read(command: ReadCommand, terminal: Terminal): Promise<nu
 
 async function findDrill(name: string, cwd: string): Promise<CatalogueEntry> {
   const [entry, secondMatch] = await selectDrills([name], {
-    known: knownScenarios(cwd),
+    known: availableDrills(cwd),
     cwd,
     expandCases: true,
     loadDrills: readScenarios,
@@ -128,7 +128,7 @@ async function findDrill(name: string, cwd: string): Promise<CatalogueEntry> {
   return entry;
 }
 
-async function loadRunbookSource(file: string, cwd: string): Promise<Source> {
+async function loadRunbookSource(file: string, cwd: string): Promise<RunbookSource> {
   try {
     return readSource(resolve(cwd, file), (path) => relative(cwd, path));
   } catch (error) {
@@ -141,24 +141,26 @@ async function loadRunbookSource(file: string, cwd: string): Promise<Source> {
 async function findUnknownEtcdCommands({
   file,
   text,
-}: Source): Promise<{ readonly checkedWith: string | null; readonly unknown: readonly Lint[] }> {
+}: RunbookSource): Promise<{ readonly checkedWith: string | null; readonly unknown: readonly Lint[] }> {
   const etcdPrograms = await installedPrograms("etcd");
-  const { commandLines } = etcd({ members: 1 });
+  const { cliSyntax } = etcd({ members: 1 });
   const commands = findEtcdCalls(text, file).flatMap((call) =>
-    readCommands({ id: call.level, line: call.line, text: call.text }, commandLines),
+    readCommands({ id: call.level, line: call.line, text: call.text }, cliSyntax),
   );
   const programs = Object.fromEntries(etcdPrograms.map(({ name, path }) => [name, path]));
-  const helpOutput = await fetchHelpTexts({ commands, steps: 0 }, commandLines, programs, {
+  const helpEntries = await fetchHelpTexts({ commands, steps: 0 }, cliSyntax, programs, {
     nowMs: () => 0,
     signal: new AbortController().signal,
   });
-  const unknownLints = checkCommands(helpOutput).unknown.map(({ command: { line, step }, text: message }): Lint => ({
-    line,
-    rule: "unknown-command",
-    level: step === "note" ? "note" : "error",
-    message: `${message}.`,
-  }));
-  return { checkedWith: etcdPrograms[0]?.version ?? null, unknown: unknownLints };
+  const unknownCommands = checkCommands(helpEntries).unknown.map(
+    ({ command: { line, step }, text: message }): Lint => ({
+      line,
+      rule: "unknown-command",
+      level: step === "note" ? "note" : "error",
+      message: `${message}.`,
+    }),
+  );
+  return { checkedWith: etcdPrograms[0]?.version ?? null, unknown: unknownCommands };
 }
 
 function machineLabelOf({ how, shells, on, part }: Row): string {
@@ -177,10 +179,10 @@ function table(rows: readonly Row[]): readonly string[] {
   ];
 }
 
-function planSummary({ unrunLines, rows, samples }: Plan): string {
+function planSummary({ unusedLines, rows, sampleLines }: Plan): string {
   const countRows = (status: Row["how"]): number => rows.filter((row) => row.how === status).length;
-  const lines = samples.length === 0 ? "" : ` (line ${samples.join(", ")})`;
-  return `Commands: ${countRows("as written")} as written, ${countRows("replaced")} replaced, ${countRows("skipped")} skipped. Other blocks: ${samples.length} of output or settings${lines}, ${unrunLines.length} in sections that are not followed.`;
+  const lines = sampleLines.length === 0 ? "" : ` (line ${sampleLines.join(", ")})`;
+  return `Commands: ${countRows("as written")} as written, ${countRows("replaced")} replaced, ${countRows("skipped")} skipped. Other blocks: ${sampleLines.length} of output or settings${lines}, ${unusedLines.length} in sections that are not followed.`;
 }
 
 /** Lists the plan's removed (`-`) and added (`+`) commands. Ignores changed line numbers. */
@@ -197,7 +199,7 @@ function diffPlans(oldPlan: Plan, newPlan: Plan): readonly string[] {
 }
 
 /** Converts lint findings to SARIF (https://docs.oasis-open.org/sarif/sarif/v2.1.0/). */
-function toSarif({ file }: Source, findings: readonly Lint[]): object {
+function toSarif({ file }: RunbookSource, findings: readonly Lint[]): object {
   const results = findings.map(({ level, line, message, rule }) => ({
     ruleId: rule,
     level,
@@ -210,14 +212,14 @@ function toSarif({ file }: Source, findings: readonly Lint[]): object {
 
 /** Adds unanswered questions to the `.drill.yaml`, keeping existing answers and comments. Returns the file's path. */
 function writeBindingDraft(
-  { bindingFile, file, text }: Source,
+  { bindingFile, file, text }: RunbookSource,
   questions: Plan["questions"],
   env: RunEnv | null,
   cwd: string,
 ): string {
   const name = bindingFile ?? defaultBindingPath(file);
   const path = resolve(cwd, name);
-  const draft: Document = existsSync(path)
+  const bindingDraft: Document = existsSync(path)
     ? parseDocument(readFileSync(path, "utf8"), { schema: "failsafe" })
     : new Document({ runbook: basename(file) });
   if (!existsSync(path)) {
@@ -230,18 +232,18 @@ function writeBindingDraft(
       "To run some sections only, add `follow: [HEADING, ...]`. To run the backup before the fault, add `before: HEADING` and `promises: { rpo: 1h }`.",
       ...[...headings].map((heading) => `  ${heading}`),
     ];
-    draft.commentBefore = hints.map((hint) => ` ${hint}`).join("\n");
+    bindingDraft.commentBefore = hints.map((hint) => ` ${hint}`).join("\n");
   }
   for (const { answer, line, message, suggestion = UNANSWERED } of questions) {
-    if (answer === undefined || draft.hasIn(answer)) continue;
-    if (isScalar(draft.get(answer[0], true))) draft.delete(answer[0]);
-    draft.setIn(
+    if (answer === undefined || bindingDraft.hasIn(answer)) continue;
+    if (isScalar(bindingDraft.get(answer[0], true))) bindingDraft.delete(answer[0]);
+    bindingDraft.setIn(
       answer,
-      Object.assign(draft.createNode(suggestion), {
+      Object.assign(bindingDraft.createNode(suggestion), {
         comment: `${line === null ? "" : ` line ${line}:`} ${suggestion === UNANSWERED ? message : `suggested, because: ${message.replace(/\. (?:Say|List) .*/, ".")}`}`,
       }),
     );
   }
-  writeFileSync(path, draft.toString({ lineWidth: 0 }));
+  writeFileSync(path, bindingDraft.toString({ lineWidth: 0 }));
   return name;
 }

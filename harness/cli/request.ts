@@ -25,9 +25,9 @@ export interface RunOptions {
   readonly substrate?: SubstrateKind;
   /** The name of a kubeconfig context. Without `allowDestructive`, its cluster is only probed. */
   readonly context?: string;
-  /** The name of that context's cluster, as consent to drills on it. */
+  /** To allow drills on that context's cluster, the user must give the cluster's name here. */
   readonly allowDestructive?: string;
-  /** Not a flag: `run` sets it after the probes and the consent are checked. */
+  /** Not a flag: `run` sets it once it has probed the cluster of `context` and checked `allowDestructive`. */
   readonly kubeContext?: KubeContext | undefined;
   /** Leaves the cluster running after the drill. */
   readonly keep: boolean;
@@ -42,7 +42,7 @@ export interface RunOptions {
   readonly matrix?: { readonly program: string; readonly versions: readonly string[] };
   /** How many drills run in parallel. Defaults to 1, because competing for CPU can make timings inconclusive. */
   readonly jobs?: number;
-  /** Of a folder that defines several drills (cases), runs only one, chosen by the seed. */
+  /** If a folder defines several drills (cases), runs only one of them, chosen by the seed. */
   readonly oneCase?: boolean;
   readonly shard?: Shard;
   readonly json?: boolean;

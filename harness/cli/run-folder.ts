@@ -10,7 +10,7 @@ export const LOST_KEYS_FILE = "lost-keys.txt";
 export const EVIDENCE_FOLDER = "evidence";
 /** The file with the combined verdict of several runs. Its folder, `suite-...`, is next to the run folders. */
 export const SUITE_FILE = "suite.json";
-/** The file with the stdout and stderr of the child process that runs the drill. Absent if that printed nothing. */
+/** The stdout and stderr of the child process that runs the drill. The file is absent if there was no output. */
 export const WORKER_LOG_FILE = "evidence/worker.log";
 
 /**

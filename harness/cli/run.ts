@@ -4,7 +4,7 @@ import { statSync } from "node:fs";
 import { resolve } from "node:path";
 import { badInput, EXIT_USAGE, exitCodeOf } from "../core/index.ts";
 import type { HostSupport, KubeContext, SubstrateKind } from "../machine/index.ts";
-import { knownScenarios, selectDrills, type CatalogueEntry } from "./catalogue.ts";
+import { availableDrills, selectDrills, type CatalogueEntry } from "./catalogue.ts";
 import { runDrills, type RunSession } from "./each-drill.ts";
 import { watchInterrupts } from "./interrupts.ts";
 import type { RunOptions } from "./request.ts";
@@ -71,9 +71,9 @@ export function openSession(flags: RunOptions, seeds: readonly number[], termina
     runbook: toAbsolutePath(flags.runbook),
     load: toAbsolutePath(flags.load),
   };
-  const supportByKind: Partial<Record<SubstrateKind, Promise<HostSupport>>> = {};
+  const supportCache: Partial<Record<SubstrateKind, Promise<HostSupport>>> = {};
   const hostSupport = async (kind: SubstrateKind): Promise<HostSupport> =>
-    (supportByKind[kind] ??= import("../machine/index.ts").then(async ({ SUBSTRATES }) => SUBSTRATES[kind].find()));
+    (supportCache[kind] ??= import("../machine/index.ts").then(async ({ SUBSTRATES }) => SUBSTRATES[kind].find()));
   hostSupport(options.substrate ?? "process").catch(() => {}); // each run reports this error later
   const interrupts = watchInterrupts();
   const textStream = options.json ? terminal.stderr : terminal.stdout;
@@ -103,11 +103,11 @@ async function selectDrillsToRun(
   { cwd }: Terminal,
 ): Promise<readonly CatalogueEntry[]> {
   const { context, oneCase, runbook, shard } = options;
-  const canDeferLoading = (runbook ?? shard ?? context) === undefined && oneCase !== true;
+  const canDeferLoadingDrills = (runbook ?? shard ?? context) === undefined && oneCase !== true;
   return selectDrills(selectors, {
-    known: knownScenarios(cwd, options.scenariosDir),
+    known: availableDrills(cwd, options.scenariosDir),
     cwd,
-    expandCases: !canDeferLoading,
+    expandCases: !canDeferLoadingDrills,
     loadDrills: async (scenarios) => (await import("./read-scenarios.ts")).readScenarios(scenarios),
   });
 }

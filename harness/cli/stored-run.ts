@@ -30,7 +30,7 @@ import {
 import { printableLines, pathForDisplay, wantsColor, writeText, type Terminal } from "./terminal.ts";
 
 /**
- * Judges a stored run or group of runs, writes result.json and prints the verdict. If read-only, it only warns.
+ * Judges a stored run or suite, saves the result and prints the verdict. Only warns if the result cannot be saved.
  * @returns the verdict's exit code.
  * @throws DrillError if the ledger is missing or unreadable.
  */

@@ -2,7 +2,7 @@
 import { addAbortListener } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { digestOf, DrillError, formatMs, messageOf, secretFinder, type Clock } from "../core/index.ts";
+import { fileHash, DrillError, formatMs, messageOf, secretFinder, type Clock } from "../core/index.ts";
 import {
   appendToLedger,
   compressLedger,
@@ -11,7 +11,7 @@ import {
   type RunErrorEntry,
 } from "../ledger/index.ts";
 import {
-  auditResidue,
+  findResidue,
   redactLogs,
   cleanRun,
   commandToEnterRun,
@@ -24,7 +24,7 @@ import { resolvePrograms } from "../tools/index.ts";
 import { MultipleCasesError } from "./catalogue.ts";
 import { requireUsableDisks } from "./disks.ts";
 import { rejectOnAbort, type Interrupts } from "./interrupts.ts";
-import { connectionLines, type FromWorker, type StartPayload } from "./messages.ts";
+import { connectionHelpLines, type MessageFromWorker, type StartPayload } from "./messages.ts";
 import type { Progress } from "./progress.ts";
 import { withLoadTimeout } from "./read-scenarios.ts";
 import type { RunRequest, WorkerRequest } from "./request.ts";
@@ -65,7 +65,7 @@ export async function runInWorker(request: RunRequest, dependencies: SupervisorD
   const runId = newRunId(drill.id);
   const folder = makeRunFolder(request.out, runId);
   const { runDir } = folder;
-  let hasStarted = false;
+  let hasRunStarted = false;
   try {
     requireUsableDisks(request.out, "atStart");
     const { engine, isolation } = await dependencies.hostSupport;
@@ -76,7 +76,7 @@ export async function runInWorker(request: RunRequest, dependencies: SupervisorD
     if (refused?.download !== undefined) {
       progress.note(`downloading ${refused.download.url}`);
       await (await import("../runbook/index.ts")).download(refused.download).catch((error: unknown) => {
-        // Skip the drill if its own runbook cannot be downloaded. For one given with `--runbook`, that is an error.
+        // A failed download skips the drill, unless the runbook was given with `--runbook`. Then it is an error.
         const shouldSkip = request.runbook === undefined && error instanceof DrillError && error.code === "environment";
         throw shouldSkip ? new DrillError("skipped", "prepare", error.message) : error;
       });
@@ -90,7 +90,7 @@ export async function runInWorker(request: RunRequest, dependencies: SupervisorD
     interrupts.graceful.throwIfAborted();
 
     await registerRun({ runId, workerPid: worker.child.pid ?? 0, engine, context: request.kubeContext });
-    hasStarted = true;
+    hasRunStarted = true;
     progress.begin(ready.steps, worker.nowMs);
     using cleanup = new DisposableStack();
     const stopGracefully = (): void => {
@@ -107,7 +107,7 @@ export async function runInWorker(request: RunRequest, dependencies: SupervisorD
     cleanup.dispose();
     return await finishRun(workerRequest, worker, progress);
   } catch (error) {
-    if (!hasStarted) folder.undo();
+    if (!hasRunStarted) folder.undo();
     throw error;
   }
 }
@@ -115,32 +115,32 @@ export async function runInWorker(request: RunRequest, dependencies: SupervisorD
 /** Announces the run, then finds or builds the programs and images that it needs. */
 async function prepareStartPayload(
   request: WorkerRequest,
-  drillInfo: Extract<FromWorker, { readonly kind: "ready" }>,
+  loadedDrill: Extract<MessageFromWorker, { readonly kind: "ready" }>,
   { hostSupport, interrupts: { graceful: signal }, progress }: SupervisorDependencies,
 ): Promise<StartPayload> {
   const { control, drill, runId, seed } = request;
-  const runLabel = control === "none" ? "drill" : `control ${control} of`;
-  const runbookNote = drillInfo.runbookKind === "corrected" ? ", with its corrected runbook" : "";
-  const versions = { ...drillInfo.versions, ...request.with };
+  const runKindText = control === "none" ? "drill" : `control ${control} of`;
+  const runbookNote = loadedDrill.runbookKind === "corrected" ? ", with its corrected runbook" : "";
+  const versions = { ...loadedDrill.versions, ...request.with };
   const versionLabels = Object.entries(versions).map(([name, version]) => `, ${name} ${version}`);
-  progress.note(`${runLabel} ${drill.id}${runbookNote}, seed ${seed}${versionLabels.join("")}, run ${runId}`);
+  progress.note(`${runKindText} ${drill.id}${runbookNote}, seed ${seed}${versionLabels.join("")}, run ${runId}`);
   const fetchOptions = { progress: progress.note, signal };
-  const options = { ...fetchOptions, versions, images: drillInfo.programImages, buildNext: request.upgrade === true };
-  const programs = [...(await resolvePrograms(drillInfo.programs, options))];
+  const options = { ...fetchOptions, versions, images: loadedDrill.programImages, buildNext: request.upgrade === true };
+  const programs = [...(await resolvePrograms(loadedDrill.programs, options))];
   try {
-    if (drillInfo.usesSudo === true) programs.push(...(await resolvePrograms(["sudo"], fetchOptions)));
+    if (loadedDrill.usesSudo === true) programs.push(...(await resolvePrograms(["sudo"], fetchOptions)));
   } catch (error) {
     // Without Debian's sudo package, a run as root can still continue, because its machines can use the host's sudo.
     if (request.substrate !== "process" || process.getuid?.() !== 0 || !existsSync("/usr/bin/sudo")) throw error;
   }
-  const { flags = [] } = drillInfo;
+  const { flags = [] } = loadedDrill;
   const etcd = programs.find(({ name }) => name === "etcd");
   if (flags.length > 0 && etcd !== undefined)
     await (await import("../drill/index.ts")).refuseUnknownFlags(flags, etcd.path, signal);
   const k6 = programs.find(({ name }) => name === "k6")?.path ?? "k6";
   const load =
-    drillInfo.load && (await (await import("../drill/index.ts")).inspectLoad(k6, { ...drillInfo.load, signal }));
-  const { images = [], nestedDocker } = drillInfo;
+    loadedDrill.load && (await (await import("../drill/index.ts")).inspectLoad(k6, { ...loadedDrill.load, signal }));
+  const { images = [], nestedDocker } = loadedDrill;
   return { programs, load, ...(await (await hostSupport).prepare({ images, nestedDocker, ...fetchOptions })) };
 }
 
@@ -180,7 +180,7 @@ async function finishRun(
     // The drill's child process crashed before it could redact the secrets in the node logs, so redact them here.
     await tryOrRecord(() => redactLogs(join(runDir, EVIDENCE_FOLDER, "nodes"), secrets));
   }
-  const residue = kept ? { audited: false, processes: [], folders: [] } : await auditResidue(runId);
+  const residue = kept ? { audited: false, processes: [], folders: [] } : await findResidue(runId);
   if (worker.output !== "")
     await tryOrRecord(() => writeAtomically(join(runDir, WORKER_LOG_FILE), secrets.redact(worker.output).text));
   // A run that left processes or folders behind stays registered, so that `drillbook clean` finds it.
@@ -191,7 +191,7 @@ async function finishRun(
     const message = failed?.message ?? `The run left no ledger in ${runDir}, so there is nothing to judge.`;
     throw new DrillError(failed?.code ?? "harness", "judge", message);
   }
-  if (crash === null && (await digestOf(ledgerFile)) !== closed?.ledgerSha256) {
+  if (crash === null && (await fileHash(ledgerFile)) !== closed?.ledgerSha256) {
     const message = `${LEDGER_FILE} was changed during the run by something other than the drill, such as a step of the runbook: it proves nothing`;
     crash = { outcome: "broken", message };
   }
@@ -203,7 +203,7 @@ async function finishRun(
     for (; unwrittenEntries[0] !== undefined; unwrittenEntries.shift()) appendToLedger(ledgerFile, unwrittenEntries[0]);
   });
   if (kept) await markKept(runId);
-  const connectionHelp = kept ? connectionLines(kept.connectionInfo, await commandToEnterRun(runId), runId) : null;
+  const connectionHelp = kept ? connectionHelpLines(kept.connectionInfo, await commandToEnterRun(runId), runId) : null;
 
   const { judgeRun, writeRunFiles } = await import("./stored-run.ts");
   const judgedRun = await judgeRun(runDir, unwrittenEntries);

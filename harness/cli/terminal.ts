@@ -14,7 +14,7 @@ export interface Terminal {
 export type OutputStream = NodeJS.WritableStream & { readonly isTTY?: boolean; readonly columns?: number };
 
 /** The terminal of this process. */
-export function processTerminal(): Terminal {
+export function currentTerminal(): Terminal {
   return { stdout: process.stdout, stderr: process.stderr, cwd: process.cwd(), environment: process.env };
 }
 

@@ -10,7 +10,7 @@ import type { CatalogueEntry } from "./catalogue.ts";
 import { runDrills, type RunSession } from "./each-drill.ts";
 import { readScenarios } from "./read-scenarios.ts";
 import type { RunOptions } from "./request.ts";
-import { printableLines, processTerminal } from "./terminal.ts";
+import { printableLines, currentTerminal } from "./terminal.ts";
 
 /** The folder for the runs' reports. It is the default of `--out`. */
 const REPORTS_DIR = "reports";
@@ -44,7 +44,7 @@ export async function runAsTest(
   { onTestFinished, signal, skip }: TestContext,
   options: DrillTestOptions,
 ): Promise<void> {
-  const terminal = processTerminal();
+  const terminal = currentTerminal();
   const session: RunSession = {
     options: { out: join(terminal.cwd, REPORTS_DIR), keep: false, ...options },
     terminal,
@@ -65,11 +65,11 @@ export async function runAsTest(
 }
 
 function testFailureError(drillResult: SuiteDrill): Error {
-  const reportLines = drillResult.runs.flatMap(({ runId }) =>
+  const reportPathLines = drillResult.runs.flatMap(({ runId }) =>
     runId === null ? [] : [`report: ${join(REPORTS_DIR, runId, "report.html")}`],
   );
-  const error = new Error([...outcomeReasons(drillResult), ...reportLines].map(printableLines).join("\n"));
-  error.name = reportLines.length === 0 ? "NOT RUN" : drillResult.outcome.toUpperCase();
+  const error = new Error([...outcomeReasons(drillResult), ...reportPathLines].map(printableLines).join("\n"));
+  error.name = reportPathLines.length === 0 ? "NOT RUN" : drillResult.outcome.toUpperCase();
   // Drop the stack trace, which would point to this function and not to the cause of the failure.
   error.stack = "";
   return error;

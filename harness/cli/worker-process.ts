@@ -4,7 +4,7 @@ import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { DrillError, RUN_LABEL_VARIABLE } from "../core/index.ts";
 import { isolationCommand, type WorkerIsolation } from "../machine/index.ts";
-import type { FromWorker, ProgressEntry, ToWorker } from "./messages.ts";
+import type { MessageFromWorker, ProgressEntry, MessageToWorker } from "./messages.ts";
 import type { WorkerRequest } from "./request.ts";
 
 /** The module of the child process that runs a drill. It has this file's extension: .ts in a clone, .js if packaged. */
@@ -16,7 +16,7 @@ const OUTPUT_DRAIN_TIMEOUT_MS = 500;
 export class WorkerProcess implements Disposable {
   readonly child: ChildProcess;
   /** The latest message of each kind that the child process has sent. */
-  readonly received: { [Message in FromWorker as Message["kind"]]?: Message } = {};
+  readonly received: { [Message in MessageFromWorker as Message["kind"]]?: Message } = {};
   /** Resolves when the first message arrives. Rejects with a DrillError if the child cannot start or exits first. */
   readonly loaded: Promise<void>;
   /** Resolves when the child leaves its cluster running (`--keep`), or has exited and delivered all messages. */
@@ -35,7 +35,7 @@ export class WorkerProcess implements Disposable {
     const appendOutput = (chunk: string): string => (this.output = (this.output + chunk).slice(-OUTPUT_LIMIT_CHARS));
     for (const stream of [child.stdout, child.stderr]) stream?.setEncoding("utf8").on("data", appendOutput);
     this.finished = new Promise((resolve) => {
-      child.on("message", (message: FromWorker) => {
+      child.on("message", (message: MessageFromWorker) => {
         Object.assign(this.received, { [message.kind]: message });
         if (message.kind === "entry") onEntry(message.entry);
         if (message.kind === "kept") resolve();
@@ -65,7 +65,7 @@ export class WorkerProcess implements Disposable {
   };
 
   /** Sends a message to the child process that runs the drill. Does nothing if it has exited. */
-  send(message: ToWorker): void {
+  send(message: MessageToWorker): void {
     if (this.child.connected) this.child.send(message, () => {});
   }
 

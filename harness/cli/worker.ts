@@ -36,16 +36,16 @@ import { MultipleCasesError } from "./catalogue.ts";
 import { requireUsableDisks } from "./disks.ts";
 import { rejectOnAbort, INTERRUPT_SIGNALS } from "./interrupts.ts";
 import { prepareRun, type PreparedRun } from "./load-scenario.ts";
-import { isAlwaysForwarded, type FromWorker, type StartPayload, type ToWorker } from "./messages.ts";
+import { isAlwaysForwarded, type MessageFromWorker, type StartPayload, type MessageToWorker } from "./messages.ts";
 import type { WorkerRequest } from "./request.ts";
 import { EVIDENCE_FOLDER, LEDGER_FILE } from "./run-folder.ts";
 import { NeedsContainersError, skipUnlessCapable } from "./skipped-run.ts";
 import { drillbookVersion } from "./terminal.ts";
 
-/** How often free disk space is checked. The minimum that disks.ts demands lasts for only about 1 s of writes. */
+/** How often free disk space is checked. Writes can use up the reserve (MIN_FREE_MB in disks.ts) in about 1 s. */
 const DISK_CHECK_INTERVAL_MS = 1_000;
 
-/** How long teardown may take after the parent (CLI) process is gone, before this one exits anyway. Normally 1 s. */
+/** If the parent (CLI) process dies, this process exits after this time at the latest. Teardown normally takes 1 s. */
 const ORPHAN_EXIT_TIMEOUT_MS = 30_000;
 
 const request = JSON.parse(process.argv[2] ?? "{}") as WorkerRequest;
@@ -61,13 +61,13 @@ function onSupervisorGone(): void {
 }
 
 /** Sends a message to the parent (CLI) process, if still connected. */
-async function send(message: FromWorker): Promise<void> {
+async function send(message: MessageFromWorker): Promise<void> {
   if (process.connected) await new Promise((resolve) => void process.send?.(message, undefined, {}, resolve));
 }
 
 async function runWorker(): Promise<never> {
   const startMessage = Promise.withResolvers<StartPayload>();
-  process.on("message", (message: ToWorker) => {
+  process.on("message", (message: MessageToWorker) => {
     if (message.kind === "start") startMessage.resolve(message);
     else interrupt("the run was interrupted");
   });
@@ -189,7 +189,7 @@ async function runWithLedger({ drill, runbook, runbookKind }: PreparedRun, paylo
   await closeLedger();
 }
 
-/** Opens a ledger that redacts secrets and ignores entries after `close`. With `--keep`, teardown comes after `close`. */
+/** Opens a ledger that redacts secrets. It drops entries after `close`, such as those of the teardown with `--keep`. */
 function openRedactingLedger(
   secrets: SecretFinder,
   ...args: Parameters<typeof openLedger>
@@ -230,7 +230,7 @@ function abortOnUncaughtError(recordFailure: (message: string) => void): void {
   process.on("unhandledRejection", onUncaughtError);
 }
 
-function errorPayload(error: unknown): Omit<Extract<FromWorker, { readonly kind: "refused" }>, "kind"> {
+function errorPayload(error: unknown): Omit<Extract<MessageFromWorker, { readonly kind: "refused" }>, "kind"> {
   // If cleanup threw a second error, report the original one.
   if (error instanceof SuppressedError) return errorPayload(error.suppressed);
   if (!(error instanceof DrillError)) return { code: "harness", message: stackOf(error) };

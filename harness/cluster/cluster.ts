@@ -29,7 +29,7 @@ export interface System {
   readonly files?: readonly string[] | undefined;
   /** The members' data folder, if the drill overrides the default. */
   readonly dataDir?: string | undefined;
-  readonly commandLines: CliSyntax;
+  readonly cliSyntax: CliSyntax;
   /** The optional host features that this kind of cluster requires, e.g. `containers`. */
   readonly needs: readonly Capability[];
   /** Container images to pull if they are missing. Default: none. */
@@ -81,7 +81,7 @@ export interface CliSyntax {
 
 export interface ProvisionOptions {
   readonly substrate: Substrate;
-  /** The user's own Kubernetes cluster, if she has allowed drills on it. */
+  /** The kubeconfig context of the user's own Kubernetes cluster, if drills are allowed there. */
   readonly context?: KubeContext | undefined;
   readonly run: RunContext;
   readonly recorder: Recorder;
@@ -100,7 +100,7 @@ export interface Cluster extends AsyncDisposable {
   readonly workstation: Machine;
   /** Opens a client with its own connections to one member, or to the API server on that member's host. */
   openClient(node: string, options: { readonly timeoutMs: number }): StoreClient;
-  /** Opens a client that bypasses the Kubernetes API server. Null if there is none, or it cannot be bypassed. */
+  /** Opens a client straight to a member. Null unless there is a Kubernetes API server that can be bypassed. */
   readonly openMemberClient: ((node: string, options: { readonly timeoutMs: number }) => StoreClient) | null;
   /** Returns what the thread that probes availability needs to connect to a node. Null for the tests' fake cluster. */
   probeAccess(node: string): ProbeAccess | null;
@@ -196,7 +196,7 @@ export interface Marker {
 export interface ScanResult {
   /** Whether every key below the prefix was read. */
   readonly complete: boolean;
-  /** The revision at which the keys were read. Null if the drill's final write is missing or there are no revisions. */
+  /** The revision of the read. Null if the store has no revisions, or the member lacks the drill's final write. */
   readonly revision: string | null;
   /** The hash of the value that this member has for the drill's final write, or null if it lacks that key. */
   readonly markerValueHash: string | null;

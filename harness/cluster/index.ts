@@ -2,7 +2,12 @@
 import type * as authority from "./authority.ts";
 
 export type * from "./cluster.ts";
-export { goodAndBehind, goodAndNew, laggingAndHealthyRoles, type CopySourceStrategy } from "./dqlite/roles.ts";
+export {
+  goodAndBehindRoles,
+  goodAndNewRoles,
+  laggingAndHealthyRoles,
+  type CopySourceStrategy,
+} from "./dqlite/roles.ts";
 export { dqlite, type DqliteOptions } from "./dqlite/dqlite.ts";
 export { microk8s } from "./dqlite/microk8s.ts";
 export { deckhouse, type DeckhouseOptions } from "./deckhouse/deckhouse.ts";

@@ -12,7 +12,7 @@ export function nodeNamed(nodes: readonly ClusterNode[], name: string): ClusterN
 }
 
 /** Returns the nodes that start as cluster members, without the spare machines. */
-export function membersOf({ nodes }: Pick<Cluster, "nodes">): readonly ClusterNode[] {
+export function initialMembersOf({ nodes }: Pick<Cluster, "nodes">): readonly ClusterNode[] {
   return nodes.filter(({ initialRole }) => initialRole === "member");
 }
 
@@ -32,7 +32,7 @@ export const EMPTY_STATUS: Omit<MemberStatus, "node" | "answered" | "reason"> = 
 };
 
 /** How many keys to read back from a member at once. A page of this size takes less than a second on a slow host. */
-export const PAGE_KEYS = 1000;
+export const PAGE_SIZE = 1000;
 
 export function incompleteScan(reason: string, markerValueHash: string | null = null): ScanResult {
   return { complete: false, revision: null, markerValueHash, reason, stateHash: null };

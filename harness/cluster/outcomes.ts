@@ -32,7 +32,7 @@ export function unknown<Reply>(reason: string, when: (reply: Reply) => boolean):
   return { reason, outcome: "unknown", when };
 }
 
-/** Returns the first row that matches the reply. If none matches, the outcome is `unknown`. */
+/** Returns the first rule that matches the reply. If none matches, the outcome is `unknown`. */
 export function classify<Reply>(table: readonly OutcomeRule<Reply>[], reply: Reply): Failure {
   return table.find(({ when }) => when(reply)) ?? { reason: "other-error", outcome: "unknown" };
 }
@@ -47,7 +47,7 @@ export function notAcknowledged({ outcome, reason }: Failure): Attempt {
 
 type AnyReply = { readonly kind: string } | TransportFailure;
 
-function matchFailureAt(stage: CallStage, ...codes: readonly string[]): (reply: AnyReply) => boolean {
+function failureMatcher(stage: CallStage, ...codes: readonly string[]): (reply: AnyReply) => boolean {
   return (reply) => "stage" in reply && reply.stage === stage && (codes.length === 0 || codes.includes(reply.code));
 }
 
@@ -57,14 +57,14 @@ export const TRANSPORT_FAILURES: readonly OutcomeRule<AnyReply>[] = [
   unknown("deadline", ({ kind }) => kind === "deadline"),
   unknown("client-closed", ({ kind }) => kind === "closed"),
   // Without a connection, nothing was sent.
-  refused("connection-refused", matchFailureAt("connecting", "ECONNREFUSED")),
-  refused("unreachable", matchFailureAt("connecting", "EHOSTUNREACH", "ENETUNREACH", "EHOSTDOWN", "ENETDOWN")),
-  refused("connect-failed", matchFailureAt("connecting")),
+  refused("connection-refused", failureMatcher("connecting", "ECONNREFUSED")),
+  refused("unreachable", failureMatcher("connecting", "EHOSTUNREACH", "ENETUNREACH", "EHOSTDOWN", "ENETDOWN")),
+  refused("connect-failed", failureMatcher("connecting")),
   // No request is sent before the TLS handshake completes.
-  refused("handshake-failed", matchFailureAt("handshake")),
+  refused("handshake-failed", failureMatcher("handshake")),
   // The request may have arrived.
-  unknown("reset", matchFailureAt("sent", "ECONNRESET", "EPIPE", "ERR_STREAM_PREMATURE_CLOSE")),
-  unknown("connection-lost", matchFailureAt("sent")),
+  unknown("reset", failureMatcher("sent", "ECONNRESET", "EPIPE", "ERR_STREAM_PREMATURE_CLOSE")),
+  unknown("connection-lost", failureMatcher("sent")),
 ];
 
 /** Like `setTimeout`, but lets pending I/O run first, in case the reply arrived while the event loop was blocked. */

@@ -43,13 +43,13 @@ export function startTasks(parent: AbortSignal | null, start: (signal: AbortSign
   const completion = settleAllOrThrow(
     start(parent === null ? stopController.signal : AbortSignal.any([stopController.signal, parent])),
   );
-  const settledCompletion = completion.catch(() => undefined);
+  const completionWithoutError = completion.catch(() => undefined);
   const stop = async (): Promise<void> => {
     stopController.abort();
     await completion;
   };
   // If `stop` has already thrown the error, do not throw it again on disposal. It would become a SuppressedError.
-  return { stop, [Symbol.asyncDispose]: async () => (stopController.signal.aborted ? settledCompletion : stop()) };
+  return { stop, [Symbol.asyncDispose]: async () => (stopController.signal.aborted ? completionWithoutError : stop()) };
 }
 
 /** Starts the write and status probes. Disposing waits for probes in flight and rethrows ledger errors. */
@@ -78,20 +78,22 @@ async function runClusterProbes(options: ProbeOptions, context: ProbeContext, { 
   const { timeoutMs } = plan.clusterProbe;
   const { unsupported } = plan.store;
   /** If the harness itself stalled during the probe, mark an incomplete status so that the member is not blamed. */
-  const blameGapsOnStall = (status: MemberStatus): MemberStatus => {
+  const markIfIncomplete = (status: MemberStatus): MemberStatus => {
     const { alarms, answered, clusterId, leaderId, memberId, members } = status;
     const fields = [leaderId, memberId, members, unsupported.alarms ?? alarms, unsupported["cluster-id"] ?? clusterId];
     return answered && !fields.includes(null) ? status : { ...status, reason: HARNESS_STALLED };
   };
   let hashAtRevision: string | undefined;
   await runPeriodic("cluster probes", plan.clusterProbe, context, async () => {
-    const stalledBeforeMs = stalledMs();
+    const stalledBeforeSendMs = stalledMs();
     const sentAtMs = run.clock.nowMs();
     const statusOptions = hashAtRevision === undefined ? { timeoutMs } : { timeoutMs, hashAtRevision };
     const replies = await Promise.all(cluster.nodes.map(async (node) => cluster.status(node.name, statusOptions)));
     // Let the next probe hash the data at the lowest reported revision, which every responding member has reached.
     [hashAtRevision] = replies.flatMap(({ revision }) => revision ?? []).sort((a, b) => Number(BigInt(a) - BigInt(b)));
-    const statuses = stalledTooLong(stalledMs() - stalledBeforeMs, timeoutMs) ? replies.map(blameGapsOnStall) : replies;
+    const statuses = stalledTooLong(stalledMs() - stalledBeforeSendMs, timeoutMs)
+      ? replies.map(markIfIncomplete)
+      : replies;
     recorder.record({ kind: "cluster-probe", atMs: run.clock.nowMs(), sentAtMs, statuses });
   });
 }
@@ -100,7 +102,7 @@ async function runClusterProbes(options: ProbeOptions, context: ProbeContext, { 
 const READ_SCHEDULE: ProbeSchedule = { periodMs: 200, timeoutMs: 900 };
 
 /** Sends local and linearizable reads to every node until disposed. */
-export function startServiceReads({ cluster, recorder, run }: ClusterContext): AsyncDisposable {
+export function startReadProbes({ cluster, recorder, run }: ClusterContext): AsyncDisposable {
   const { clock } = run;
   const readFromNode = async (node: string, signal: AbortSignal): Promise<void> => {
     await using client = cluster.openClient(node, { timeoutMs: READ_SCHEDULE.timeoutMs });

@@ -24,8 +24,8 @@ export async function settleAllOrThrow(tasks: readonly Promise<void>[]): Promise
 }
 
 /**
- * A failed probe is inconclusive if the harness stalled for more than this share of the timeout. A healthy member needs
- * only a twentieth of the timeout.
+ * A failed probe is inconclusive if the harness stalled for more than this share of the timeout. A shorter stall leaves
+ * enough time, because a healthy member replies in a twentieth of the timeout.
  */
 const MAX_STALL_SHARE = 0.5;
 
@@ -41,12 +41,12 @@ export async function runServiceProbes(
   { stalledMs }: LagMeter,
 ): Promise<void> {
   const probe = async ({ client, node }: ProbedMember): Promise<void> => {
-    const stallTotalAtSendMs = stalledMs();
+    const stalledBeforeSendMs = stalledMs();
     const sentAtMs = clock.nowMs();
     const { outcome, reason } = await client.put(`${PROBE_PREFIX}${node}`, String(sentAtMs));
     const entry = { kind: "service-probe", atMs: clock.nowMs(), node, sentAtMs } as const;
     if (outcome === "acknowledged") record({ ...entry, ok: true, reason: null });
-    else if (stalledTooLong(stalledMs() - stallTotalAtSendMs, schedule.timeoutMs))
+    else if (stalledTooLong(stalledMs() - stalledBeforeSendMs, schedule.timeoutMs))
       record({ ...entry, ok: null, reason: HARNESS_STALLED });
     else record({ ...entry, ok: false, reason });
   };

@@ -2,7 +2,7 @@ import { addAbortListener } from "node:events";
 import type { IncomingHttpHeaders } from "node:http2";
 import { Readable } from "node:stream";
 import type { WatchEvent } from "../ledger/index.ts";
-import { openLink, type TlsTarget, type LinkRequest } from "./http2/connections.ts";
+import { openLink, type TlsTarget, type HttpRequest } from "./http2/connections.ts";
 
 export interface Watches {
   /** Opens a watch on a new connection. Yields `created` first. Never retries or throws. */
@@ -33,7 +33,7 @@ export type WatchItem = WatchMessage | Extract<WatchEnd, { kind: "lost" | "cance
 
 /** How to request a watch from one kind of server (etcd or Kubernetes), and how to decode the response. */
 interface WatchProtocol {
-  readonly request: LinkRequest;
+  readonly request: HttpRequest;
   /** Called with the response headers, and again with the trailers. */
   readonly onHeaders?: (headers: IncomingHttpHeaders) => WatchItem;
   readonly onData: (chunk: Buffer) => readonly WatchItem[];
@@ -49,7 +49,7 @@ export async function* streamWatch(
   if (signal.aborted) return { kind: "not-opened", reason: "client-closed" };
   const queue = new Readable({ objectMode: true, read: () => {} });
   const reportLost = (reason: string): void => void queue.push({ kind: "lost", reason });
-  using openTimer = setTimeout(() => reportLost("deadline"), openWithinMs);
+  using openTimeoutTimer = setTimeout(() => reportLost("deadline"), openWithinMs);
   using _abort = addAbortListener(signal, () => reportLost("client-closed"));
   using link = openLink(target);
   let lastHeaders: IncomingHttpHeaders = {};
@@ -69,7 +69,7 @@ export async function* streamWatch(
     if (item.kind === "created") {
       if (isOpen) continue;
       isOpen = true;
-      clearTimeout(openTimer);
+      clearTimeout(openTimeoutTimer);
     }
     yield item;
   }

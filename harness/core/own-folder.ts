@@ -1,4 +1,4 @@
-/** Drillbook runs programs from its cache and state folders, so no other user may be able to write there. */
+/** Drillbook runs programs from its cache and state folders, so other users must not have write access to them. */
 import { lstatSync, mkdirSync, realpathSync, statSync } from "node:fs";
 import { homedir, userInfo } from "node:os";
 import { dirname, isAbsolute, join } from "node:path";

@@ -3,7 +3,7 @@ import { rules } from "@secretlint/secretlint-rule-preset-recommend";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-export interface Redacted {
+export interface RedactionResult {
   readonly text: string;
   readonly secretCount: number;
 }
@@ -19,7 +19,7 @@ interface SecretSpan {
 /** Finds and redacts secrets. Pass `latin1` if the text holds raw bytes, one per character. */
 export interface SecretFinder {
   find(text: string, encoding?: "text" | "latin1"): readonly SecretSpan[];
-  redact(text: string, encoding?: "text" | "latin1"): Redacted;
+  redact(text: string, encoding?: "text" | "latin1"): RedactionResult;
 }
 
 /** The longest secret to detect: enough for a 16,384-bit private key in base64-encoded PEM. */
@@ -156,7 +156,7 @@ export function secretFinder(...environments: readonly Environment[]): SecretFin
 }
 
 /** Replaces each span of the text with its placeholder. The spans must be sorted and must not overlap. */
-function replaceSpans(text: string, spans: readonly SecretSpan[]): Redacted {
+function replaceSpans(text: string, spans: readonly SecretSpan[]): RedactionResult {
   let offset = 0;
   const parts: string[] = [];
   for (const { start, end, replacement } of spans) {
@@ -218,11 +218,11 @@ export function streamRedactor(finder: SecretFinder): StreamRedactor {
       (offset, { from, end }) => (from < offset && end > offset ? from : offset),
       limit,
     );
-    const flushedSpans = spans.filter(({ end }) => end <= flushEnd);
-    const { text } = replaceSpans(pendingText.slice(0, flushEnd), flushedSpans);
+    const secretsToFlush = spans.filter(({ end }) => end <= flushEnd);
+    const { text } = replaceSpans(pendingText.slice(0, flushEnd), secretsToFlush);
     pendingText = pendingText.slice(flushEnd);
     unscannedBytes = 0;
-    redactionCount += flushedSpans.length;
+    redactionCount += secretsToFlush.length;
     return Buffer.from(text, "latin1");
   };
   return {
@@ -236,7 +236,7 @@ export function streamRedactor(finder: SecretFinder): StreamRedactor {
   };
 }
 
-/** Returns how much text can be flushed. Holds back the last full line, whose secret may follow on the next line. */
+/** Returns how much text can be flushed. Holds back the last full line: it may name a secret that is on the next. */
 function safeFlushOffset(text: string): number {
   const lastNewline = text.lastIndexOf("\n");
   const previousNewline = lastNewline <= 0 ? -1 : text.lastIndexOf("\n", lastNewline - 1);

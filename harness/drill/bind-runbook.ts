@@ -5,14 +5,14 @@ import { millisecondsOf } from "../core/index.ts";
 import type { MemberStatus } from "../ledger/index.ts";
 import {
   resolvePlan,
-  runbookOf,
+  runbookFromPlan,
   stepsOf,
   unknownChoiceProblems,
   type Plan,
   type Question,
   type Runbook,
   type RunEnv,
-  type Source,
+  type RunbookSource,
 } from "../runbook/index.ts";
 import { EMPTY_STATUS, variablePrefix, type RoleBinder } from "../cluster/index.ts";
 import type { Drill } from "./drill.ts";
@@ -26,7 +26,7 @@ export function runEnvOf({ fault, preparation, variant, roles, system }: Drill, 
   // Only the names of roles, such as `survivor`, are needed. They do not depend on real member status, so fake it.
   const statuses = nodes.map((node) => placeholderStatus(node, members.includes(node)));
   const preparedRoles = preparation?.(statuses) ?? [];
-  const preparedOrPredictedRoles = preparation === null ? (fault.predictedRoles?.(statuses) ?? []) : preparedRoles;
+  const rolesKnownInAdvance = preparation === null ? (fault.predictedRoles?.(statuses) ?? []) : preparedRoles;
   const installedProgramNames = new Set([
     ...programs.map((name) => name.replace("@", "-")),
     ...(files ?? []).map((file) => basename(file)),
@@ -45,7 +45,7 @@ export function runEnvOf({ fault, preparation, variant, roles, system }: Drill, 
     files,
     hasProgram,
     variant,
-    roles: { preparation: preparedOrPredictedRoles.map(({ role }) => role), recovery: recoveryRoleNames },
+    roles: { preparation: rolesKnownInAdvance.map(({ role }) => role), recovery: recoveryRoleNames },
   };
 }
 
@@ -54,12 +54,12 @@ function placeholderStatus(node: string, answered: boolean): MemberStatus {
 }
 
 /** Builds the runbook's plan for this drill, with the open questions that prevent the runbook from running. */
-export function planFor(drill: Drill, source: Source, env: RunEnv): Plan {
+export function drillPlan(drill: Drill, source: RunbookSource, env: RunEnv): Plan {
   const plan = resolvePlan(source, env);
   const { before, promises } = source.binding;
   const questions: Question[] = [
     ...plan.questions,
-    ...unknownChoiceProblems(runbookOf(source, plan, env, 0), drill.choices ?? null),
+    ...unknownChoiceProblems(runbookFromPlan(source, plan, env, 0), drill.choices ?? null),
   ];
   if (before !== undefined && promises?.rpo === undefined && drill.objectives.rpo === "0s") {
     const message = "Writes after the backup are lost, and the drill allows no loss. State your RPO, such as 1h.";
@@ -71,14 +71,14 @@ export function planFor(drill: Drill, source: Source, env: RunEnv): Plan {
 /** Turns a plan without open questions into a runnable runbook, and gives the drill its `.drill.yaml` objectives. */
 export function bindRunbook(
   drill: Drill,
-  source: Source,
+  source: RunbookSource,
   plan: Plan,
   env: RunEnv,
 ): { readonly drill: Drill; readonly runbook: Runbook } {
   const { before, promises = {} } = source.binding;
   const { rpo = drill.objectives.rpo, rto = drill.objectives.rto, members = drill.membership.voters, quota } = promises;
   // Use the RTO as the step timeout, since a slower step fails the drill anyway.
-  const runbook = runbookOf(source, plan, env, Math.max(60_000, millisecondsOf(rto)));
+  const runbook = runbookFromPlan(source, plan, env, Math.max(60_000, millisecondsOf(rto)));
   const backupSteps = stepsOf(runbook, "preparation");
   const usesRole = (steps: typeof backupSteps, role: string): boolean =>
     steps.some((step) => step.role === role || step.text.includes(`${variablePrefix(role)}_`));

@@ -37,7 +37,7 @@ export async function awaitSteady(
  * @throws DrillError `environment` when the cluster does not become steady.
  */
 export async function assertSteadyBeforeFault(ctx: Context): Promise<void> {
-  const { steady, problems: steadyStateProblems } = await awaitSteadyBeforeFault(ctx, INITIAL_HOLD_FOR_MS);
+  const { steady, problems: steadyStateProblems } = await awaitSteadyBeforeFault(ctx, INITIAL_HEALTHY_FOR_MS);
   if (steady) return;
   const message = `the new cluster did not become steady within ${formatMs(ctx.settings.steadyWithinMs)}: ${steadyStateProblems.join("; ")}.`;
   throw new DrillError(
@@ -54,4 +54,4 @@ export async function awaitSteadyBeforeFault(ctx: Context, holdForMs: number): P
 }
 
 /** How long a new cluster must stay healthy before the drill goes on: long enough for every member to respond twice. */
-const INITIAL_HOLD_FOR_MS = 500;
+const INITIAL_HEALTHY_FOR_MS = 500;

@@ -23,7 +23,7 @@ export interface DrillDefinition
 }
 
 const text = z.string().min(1);
-const factoryResultSchema = (exampleCall: string, requiredField: string): z.ZodType =>
+const objectFromCallSchema = (exampleCall: string, requiredField: string): z.ZodType =>
   z.custom(
     (value) => typeof value === "object" && value !== null && requiredField in value,
     `expected a call such as ${exampleCall}.`,
@@ -34,9 +34,9 @@ const FIELD_SCHEMAS = {
   title: text,
   proves: text,
   case: text.nullable(),
-  cluster: factoryResultSchema("etcd({ members: 3 })", "provision"),
-  fault: factoryResultSchema('loseMajority({ survivor: "leader" })', "arm"),
-  load: factoryResultSchema('k6("checkout.ts")', "k6"),
+  cluster: objectFromCallSchema("etcd({ members: 3 })", "provision"),
+  fault: objectFromCallSchema('loseMajority({ survivor: "leader" })', "arm"),
+  load: objectFromCallSchema('k6("checkout.ts")', "k6"),
   runbook: text.nullable(),
   needs: z.array(z.enum(CAPABILITIES)),
   choices: z.record(text, z.array(text)),

@@ -25,14 +25,14 @@ export async function diagnoseForPreparation(ctx: Context): Promise<Roles> {
 /**
  * From node status alone, picks a node for each runbook role (e.g. `survivor`) and records which writes must be kept.
  * @param prepared the roles already assigned before the fault.
- * @param runbookNamesCluster true if a runbook step selects the cluster. The roles are then assigned after that step.
+ * @param runbookSelectsCluster true if a step selects the cluster. The roles are then assigned after that step.
  */
-export async function diagnose(ctx: Context, prepared: Roles, runbookNamesCluster: boolean): Promise<Target> {
+export async function diagnose(ctx: Context, prepared: Roles, runbookSelectsCluster: boolean): Promise<Target> {
   const { cluster, drill, ledger, run } = ctx;
   const statuses = await recordStatuses(ctx);
   const name = drill.suspectedCluster ?? cluster.name;
   let target: Target | null;
-  if (runbookNamesCluster) target = { cluster, bindings: prepared };
+  if (runbookSelectsCluster) target = { cluster, bindings: prepared };
   else if (name === cluster.name) target = recordRoles(ctx, prepared, statuses, "");
   else target = await selectCluster(ctx, prepared, name, "the operator believes it is the broken one");
   if (target === null) throw new DrillError("harness", "diagnosis", `suspectedCluster: there is no cluster ${name}`);

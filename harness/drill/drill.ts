@@ -40,7 +40,7 @@ export interface Drill {
    * these roles during recovery. Null if there are no such steps, or they all run on the operator's workstation.
    */
   readonly preparation: RoleBinder | null;
-  /** Picks a node for each role (machine name) in the runbook. Default: the fault's, else `failed` and `healthy`. */
+  /** Picks a node for each role (machine name) in the runbook. Default: the fault's roles, or `failedAndHealthy`. */
   readonly roles: RoleBinder;
   /**
    * The cluster that the operator believes is broken. Set it to simulate recovering the wrong cluster. Ignored if a
@@ -55,8 +55,8 @@ export interface Drill {
     /** Recovery time objective: how long it may take from the fault until the cluster is steady again, e.g. `2m`. */
     readonly rto: Duration;
     /**
-     * Recovery point objective: how far before the fault acknowledged writes may be lost. `0s` allows no loss. Null if and only if the
-     * recovery point is `nothing`.
+     * Recovery point objective: how far before the fault acknowledged writes may be lost. `0s` allows no loss.
+     * Null exactly when `recoveryPoint` is of the kind `nothing`, which allows any loss.
      */
     readonly rpo: Duration | null;
   };
@@ -86,7 +86,7 @@ export interface Load {
   readonly k6: string;
 }
 
-/** Declares a k6 script, relative to the drill's folder. `loadEnvironment` documents its `__ENV` variables. */
+/** Declares a k6 script, relative to the drill's folder. `prepareK6Environment` documents its `__ENV`. */
 export function k6(file: string): Load {
   return { k6: file };
 }

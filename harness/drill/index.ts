@@ -16,6 +16,6 @@ export { controlPlan, ledgerHeader, controlSkipReason, type HeaderOptions, type 
 export { runDrill, type RunDrillOptions } from "./run-drill.ts";
 export { allVariants, caseOfVariant, pairwiseVariants } from "./variants.ts";
 export { settingsOf } from "./settings.ts";
-export { bindRunbook, planFor, runEnvOf } from "./bind-runbook.ts";
+export { bindRunbook, drillPlan, runEnvOf } from "./bind-runbook.ts";
 export { defineCases, defineDrill, type DrillDefinition } from "./define-drill.ts";
 export { fetchHelpTexts, inspectLoad, refuseUnknownFlags } from "./preflight.ts";

@@ -33,15 +33,15 @@ export async function injectFault(ctx: Context): Promise<InjectedFault> {
   // Cancels the timer that lifts the fault, if the drill ends first.
   const liftTimerController = new AbortController();
   const { temporary } = armedFault;
-  const liftDone = temporary
+  const faultLifted = temporary
     ? run.clock.sleep(temporary.forMs, AbortSignal.any([liftTimerController.signal, run.signal])).then(temporary.lift)
     : undefined;
   // If lifting the fault fails, `ended()` rethrows the error later. Until then, avoid an unhandled rejection.
-  const liftSettled = liftDone?.catch(() => undefined);
+  const liftSettled = faultLifted?.catch(() => undefined);
   cleanup.defer(async () => liftSettled);
   cleanup.defer(() => liftTimerController.abort());
   // Wait for the symptom probes if the runbook could otherwise start before they have confirmed the fault.
   if ((plan.detection.kind === "none" || fault.hasSlowSymptoms === true) && drill.runbook !== null) await probesDone;
   const { observe, oldData } = armedFault;
-  return Object.assign(cleanup.move(), { observe, oldData, ended: async () => liftDone });
+  return Object.assign(cleanup.move(), { observe, oldData, ended: async () => faultLifted });
 }

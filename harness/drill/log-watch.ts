@@ -2,7 +2,7 @@
 import { StringDecoder } from "node:string_decoder";
 import { messageOf } from "../core/index.ts";
 import type { ClusterNode } from "../cluster/index.ts";
-import { repeat, type Context } from "./stage.ts";
+import { repeatInBackground, type Context } from "./stage.ts";
 
 /** How often the logs are read, which limits how precisely a line is timed. Reading three logs takes about 1 ms. */
 const POLL_EVERY_MS = 500;
@@ -17,7 +17,7 @@ const MAX_LINE_LENGTH = 1000;
 export function watchLogs(ctx: Pick<Context, "cluster" | "ledger" | "run">): AsyncDisposable {
   const logTails = ctx.cluster.nodes.map((node) => tailLog(ctx, node));
   const poll = async (): Promise<unknown> => Promise.all(logTails.map(async (logTail) => logTail.poll()));
-  return repeat(ctx.run, POLL_EVERY_MS, poll, async () => {
+  return repeatInBackground(ctx.run, POLL_EVERY_MS, poll, async () => {
     await poll();
     for (const logTail of logTails) logTail.end();
   });
@@ -35,7 +35,7 @@ function tailLog({ cluster, ledger, run }: Pick<Context, "cluster" | "ledger" | 
   let partialLine = "";
   let partialLineNotBeforeMs = 0;
   let readError: string | null = null;
-  let lastMismatchAtMs = -Infinity;
+  let lastIdMismatchAtMs = -Infinity;
 
   const scanChunk = (chunk: Uint8Array): void => {
     const lines = (partialLine + decoder.write(chunk)).split("\n");
@@ -48,8 +48,8 @@ function tailLog({ cluster, ledger, run }: Pick<Context, "cluster" | "ledger" | 
   const scanLine = (line: string, notBeforeMs: number): void => {
     const atMs = run.clock.nowMs();
     const clusterId = cluster.parseMismatchedClusterId?.(line) ?? null;
-    if (clusterId !== null && atMs - lastMismatchAtMs >= MISMATCH_RECORD_INTERVAL_MS) {
-      lastMismatchAtMs = atMs;
+    if (clusterId !== null && atMs - lastIdMismatchAtMs >= MISMATCH_RECORD_INTERVAL_MS) {
+      lastIdMismatchAtMs = atMs;
       ledger.record({ kind: "cluster-id-mismatch", atMs, node: node.name, clusterId });
     }
     if (!cluster.isFatalLogLine(line)) return;

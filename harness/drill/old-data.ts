@@ -8,11 +8,11 @@ import type { OldDataAttempt, OldDataEntry } from "../ledger/index.ts";
 import { readProcessLog, stopMember, type ClusterNode } from "../cluster/index.ts";
 import { enterPhase, statusesOf, type Context } from "./stage.ts";
 
-/** How long to watch a member restarted on its old data, beyond two election timeouts. A rejected one exits in 2 s. */
+/** A member restarted on old data is watched for two election timeouts plus this. If rejected, it exits in 2 s. */
 const OBSERVE_MARGIN_MS = 6000;
 const POLL_EVERY_MS = 500;
 const OPERATION_TIMEOUT_MS = 1000;
-const MAX_REJECTION_LINES = 3;
+const MAX_REJECTION_LOG_LINES = 3;
 const MAX_LINE_LENGTH = 1000;
 
 /** The timeout for a graceful stop, in which a member transfers leadership and closes its files. */
@@ -22,7 +22,7 @@ const STOP_WITHIN_MS = 10_000;
 interface RevivedMember {
   readonly node: ClusterNode;
   /** The log's size before the restart. Null if the member could not start because its configuration is gone. */
-  readonly logFromByte: number | null;
+  readonly logStartOffset: number | null;
   /** The files of the node's current member, which were moved aside to make room for the old data. */
   readonly setAsidePaths: readonly string[];
 }
@@ -31,7 +31,7 @@ interface RevivedMember {
  * Starts lost members on their old data, records cluster status and client results for a while, then kills them. If a
  * recovered member runs on the same machine, that member is stopped first and is not started again.
  */
-export async function testOldData(ctx: Context, oldData: OldData | null, keepCluster: boolean): Promise<void> {
+export async function tryRejoinWithOldData(ctx: Context, oldData: OldData | null, keepCluster: boolean): Promise<void> {
   enterPhase(ctx, "old-data");
   ctx.run.signal.throwIfAborted();
   if (keepCluster)
@@ -80,9 +80,9 @@ async function swapInOldData(ctx: Context, node: ClusterNode, oldData: SetAsideD
   for (const path of setAsidePaths) await machine.setAside(path, setAsideNameOf(path));
   await machine.moveBack(oldData.setAsideAs, dataDir);
   await machine.writeFile(configuration, oldData.configuration);
-  const logFromByte = (await readProcessLog(machine, process)).length;
+  const logStartOffset = (await readProcessLog(machine, process)).length;
   await machine.start(process, "harness");
-  return { node, logFromByte, setAsidePaths };
+  return { node, logStartOffset, setAsidePaths };
 }
 
 /** Starts the member of a powered-off machine with its old unit and data. Null if the runbook reused the machine. */
@@ -94,12 +94,12 @@ async function startLostMember(ctx: Context, node: ClusterNode): Promise<Revived
   }
   if (!(await machine.exists(configuration))) {
     record(ctx, node, { event: "nothing-to-start", detail: `/${configuration} no longer exists` });
-    return { node, logFromByte: null, setAsidePaths: [] };
+    return { node, logStartOffset: null, setAsidePaths: [] };
   }
-  const logFromByte = (await readProcessLog(machine, process)).length;
+  const logStartOffset = (await readProcessLog(machine, process)).length;
   record(ctx, node, { event: "starting", detail: "from its unit, with its old data" });
   await machine.start(process, "harness");
-  return { node, logFromByte, setAsidePaths: [] };
+  return { node, logStartOffset, setAsidePaths: [] };
 }
 
 /** Records how members restarted on pre-fault data behave, until each has exited or accepted a write, or time is up. */
@@ -129,16 +129,16 @@ async function tryWriteAndLocalRead({ cluster, run }: Context, { name }: Cluster
   return { node: name, write: write.outcome, writeReason: write.reason, read: read.outcome, readReason: read.reason };
 }
 
-/** Ends a member restarted on pre-fault data: records any rejection in its log, kills it, restores moved files. */
-async function stopRevivedMember(ctx: Context, { logFromByte, node, setAsidePaths }: RevivedMember): Promise<void> {
-  if (logFromByte === null) return;
+/** Kills a member that runs on pre-fault data. Records any rejection that it logged, and puts moved files back. */
+async function stopRevivedMember(ctx: Context, { logStartOffset, node, setAsidePaths }: RevivedMember): Promise<void> {
+  if (logStartOffset === null) return;
   const { machine, process } = node;
   const isRunning = machine.isRunning(process);
-  const log = await readProcessLog(machine, process, logFromByte).then(String, () => "");
+  const log = await readProcessLog(machine, process, logStartOffset).then(String, () => "");
   const refusals = log
     .split("\n")
     .filter((line) => ctx.drill.system.rejectionMessages.some((message) => line.includes(message)))
-    .slice(0, MAX_REJECTION_LINES)
+    .slice(0, MAX_REJECTION_LOG_LINES)
     .map((line) => line.slice(0, MAX_LINE_LENGTH));
   record(ctx, node, { event: "ended", detail: isRunning ? "it still runs" : "it has exited", isRunning, refusals });
   await machine.signal(process, "SIGKILL", "harness");

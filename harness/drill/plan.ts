@@ -4,7 +4,7 @@ import { noFault, type Fault } from "../fault/index.ts";
 import { checksOf, type DrillSpec } from "../judge/index.ts";
 import {
   LEDGER_SCHEMA_VERSION,
-  recordedRunbook,
+  toRunbookRecord,
   type ControlPlan,
   type EnvironmentRecord,
   type ExpectedPlan,
@@ -16,7 +16,7 @@ import {
 import type { RoleBinder } from "../cluster/index.ts";
 import type { LoadScript } from "../workload/index.ts";
 import { drillName, type Drill, type DrillSettings } from "./drill.ts";
-import { DELIVER_WITHIN_MS } from "./read-back.ts";
+import { WATCH_EVENT_TIMEOUT_MS } from "./read-back.ts";
 import { secondClusterCheckPlan } from "./second-cluster.ts";
 import { minimumWorkload } from "./settings.ts";
 
@@ -72,14 +72,14 @@ function drillSpecOf(drill: Drill, control: ControlPlan, load: DrillSpec["load"]
     harm: "kind" in expectedHarm ? expectedHarm : null,
     membership: expectedMembership(drill, control),
     service: drill.service ?? null,
-    deliverWithinMs: DELIVER_WITHIN_MS,
+    deliverWithinMs: WATCH_EVENT_TIMEOUT_MS,
     triesUpgrade: drill.system.programs.some((name) => name.endsWith("@next")),
     secondCluster: secondClusterCheckPlan(drill.system),
     load,
   };
 }
 
-/** Returns the expected outcome as the ledger stores it. A run that omits the fault or the runbook must always pass. */
+/** Returns the expected outcome as the ledger stores it. A control run (see `--controls`) is expected to pass. */
 function expectedOutcome({ expected }: Drill, control: ControlPlan): ExpectedPlan {
   if (control.kind !== "none" || expected.kind === "passed") return { kind: "passed" };
   const { findings, mayAlsoFail = [], stopsAt = null, reason, docsHeading } = expected;
@@ -126,7 +126,7 @@ export function ledgerHeader(drill: Drill, options: HeaderOptions): LedgerHeader
     seed: options.seed,
     startedAt: options.startedAt,
     fault: { id: fault.id, effect: fault.effect },
-    runbook: options.runbook === null ? null : recordedRunbook(options.runbook, options.secrets),
+    runbook: options.runbook === null ? null : toRunbookRecord(options.runbook, options.secrets),
     plan: judgementPlan(drill, options),
     environment: options.environment,
   };
@@ -172,14 +172,14 @@ export function faultToInject(drill: Drill, control: ControlPlan): Fault {
   return control.kind === "no-fault" || control.kind === "recovery-only" ? noFault : drill.fault;
 }
 
-/** Returns what picks a node for each runbook role (e.g. `survivor`). `--control recovery-only` may have its own. */
+/** Returns the function that assigns roles (e.g. `survivor`) to nodes. `--control recovery-only` may override it. */
 export function roleBinderOf(drill: Drill, control: ControlPlan): RoleBinder {
   const { recoveryOnly } = drill.controls;
   if (control.kind !== "recovery-only" || recoveryOnly.kind === "not-applicable") return drill.roles;
   return recoveryOnly.roles ?? drill.roles;
 }
 
-/** Returns how long to wait for recovery. A run without the runbook waits at least as long as a recovery takes. */
+/** Returns how long to wait for recovery. A control that skips the runbook waits at least the usual recovery time. */
 export function convergeWithinMs(settings: DrillSettings, control: ControlPlan): number {
   if (!("waitMs" in control)) return settings.convergeWithinMs;
   return Math.max(settings.convergeWithinMs, control.waitMs + settings.holdForMs);

@@ -2,13 +2,13 @@
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { badInput, digestOf } from "../core/index.ts";
+import { badInput, fileHash } from "../core/index.ts";
 import type { LedgerEntry, RunbookCommandsEntry, ProgramHelpEntry } from "../ledger/index.ts";
 import { checkCommands, parseThreshold } from "../measure/index.ts";
 import { readRunbookCommands, stepsOf } from "../runbook/index.ts";
 import { makeAuthority, type CliSyntax } from "../cluster/index.ts";
 import { runAndCaptureOutput, inspectK6Script } from "../tools/index.ts";
-import { loadEnvironment, type LoadScript } from "../workload/index.ts";
+import { prepareK6Environment, type LoadScript } from "../workload/index.ts";
 import type { Drill } from "./drill.ts";
 import type { RunDrillOptions } from "./run-drill.ts";
 
@@ -25,9 +25,9 @@ export async function validateCommands(
   { control, ledger, programs, run, runbook }: RunDrillOptions,
 ): Promise<boolean> {
   if (runbook === null || (control.kind !== "none" && control.kind !== "recovery-only")) return true;
-  const { commandLines } = drill.system;
-  const runbookCommands = { steps: stepsOf(runbook).length, commands: readRunbookCommands(runbook, commandLines) };
-  const entries = await fetchHelpTexts(runbookCommands, commandLines, programs, {
+  const { cliSyntax } = drill.system;
+  const runbookCommands = { steps: stepsOf(runbook).length, commands: readRunbookCommands(runbook, cliSyntax) };
+  const entries = await fetchHelpTexts(runbookCommands, cliSyntax, programs, {
     nowMs: () => run.clock.nowMs(),
     signal: run.signal,
   });
@@ -51,20 +51,20 @@ export async function refuseUnknownFlags(flags: readonly string[], etcd: string,
 /** Fetches `--help` output until every command can be validated. @returns the commands and the help texts. */
 export async function fetchHelpTexts(
   runbookCommands: Pick<RunbookCommandsEntry, "commands" | "steps">,
-  commandLines: CliSyntax,
+  cliSyntax: CliSyntax,
   programPaths: Readonly<Record<string, string>>,
   { nowMs, signal }: { readonly nowMs: () => number; readonly signal: AbortSignal },
 ): Promise<readonly LedgerEntry[]> {
-  const programs = Object.entries(commandLines.programs).map(([name, style]) => ({ name, style }));
+  const programs = Object.entries(cliSyntax.programs).map(([name, style]) => ({ name, style }));
   const entries: LedgerEntry[] = [{ kind: "runbook-commands", atMs: nowMs(), programs, ...runbookCommands }];
   for (let round = 0; round < MAX_HELP_ROUNDS; round++) {
     const { neededHelp: pendingHelpCalls } = checkCommands(entries);
     if (pendingHelpCalls.length === 0) break;
-    const helpEntries = pendingHelpCalls.map(async ({ program, args }): Promise<ProgramHelpEntry> => {
+    const helpEntryPromises = pendingHelpCalls.map(async ({ program, args }): Promise<ProgramHelpEntry> => {
       const programOutput = await runAndCaptureOutput(programPaths[program], args, signal);
       return { kind: "program-help", atMs: nowMs(), program, args, ...programOutput };
     });
-    entries.push(...(await Promise.all(helpEntries)));
+    entries.push(...(await Promise.all(helpEntryPromises)));
     signal.throwIfAborted();
   }
   return entries;
@@ -82,8 +82,8 @@ export async function inspectLoad(
   await using folder = await mkdtempDisposable(join(tmpdir(), "drillbook-load-"));
   const { certificate: authority, issue } = await makeAuthority("drillbook");
   const { certificate, key: privateKey } = await issue({ name: "client", usages: ["client"] });
-  const dummyAccess = { clientUrl: "https://127.0.0.1:1", authority, certificate, privateKey };
-  const environment = await loadEnvironment(folder.path, [dummyAccess]);
+  const dummyConnection = { clientUrl: "https://127.0.0.1:1", authority, certificate, privateKey };
+  const environment = await prepareK6Environment(folder.path, [dummyConnection]);
   const inspection = await inspectK6Script(program, path, { environment, signal });
   if ("refusal" in inspection) throw badInput(`k6 refuses ${displayPath}; nothing was started.\n${inspection.refusal}`);
   const thresholds = Object.entries(inspection.options.thresholds ?? {}).flatMap(([metric, definitions]) =>
@@ -97,6 +97,6 @@ export async function inspectLoad(
     throw badInput(
       `${displayPath}: the threshold ${badThreshold.metric} ${badThreshold.expression} cannot be judged on a part of the run: how much is counted depends on how long that lasts. Use \`rate\`, which is per second; nothing was started.`,
     );
-  const sha256 = await digestOf(path);
+  const sha256 = await fileHash(path);
   return { path, plan: { script: { file: displayPath, sha256 }, thresholds } };
 }

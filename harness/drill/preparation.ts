@@ -21,7 +21,7 @@ export async function prepare(ctx: Context, runbook: Runbook | null): Promise<re
   }
   await run.clock.sleep(settings.beforePreparationMs + ctx.drill.system.electionTimeoutMs, run.signal);
   enterPhase(ctx, "preparation");
-  // Wait until all members respond, so that a slow one is not taken for a spare machine when the steps get their nodes.
+  // Steps are assigned to nodes next. Wait until all members respond, or a slow one would look like a spare machine.
   await assertSteadyBeforeFault(ctx);
   const bindings = await diagnoseForPreparation(ctx);
   const { variant } = ctx.plan;
@@ -75,7 +75,7 @@ export function watchWriteRate(ctx: Pick<Context, "ledger" | "plan" | "run">): W
   });
   return {
     waitUntilReached: async (withinMs) => {
-      // Only an acknowledged write can raise the rate.
+      // Check again only after an operation, because nothing else can raise the rate of acknowledged writes.
       if (!isRateReached()) await awaitEntry(ctx, withinMs, (entry) => entry.kind === "operation" && isRateReached());
     },
     [Symbol.dispose]: () => subscription[Symbol.dispose](),

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { watchProcessorWait } from "./processor-wait.ts";
+import { monitorCpuWait } from "./processor-wait.ts";
 
 test.each([
   ["the turns of a process are counted", "/bin/sh", true],
@@ -28,7 +28,7 @@ test.each([
     workDir: "",
     evidenceDir: "",
   };
-  const watch = watchProcessorWait({ ledger, run });
+  const watch = monitorCpuWait({ ledger, run });
   const busy = spawn("/bin/sh", ["-c", "i=0; while [ $i -lt 100000 ]; do i=$((i + 1)); done; echo done; read -r _"]);
   await once(busy.stdout, "data");
   const of = { node: "n1", process: "etcd", actor: "harness", variables: [], exitCode: null, signal: null } as const;

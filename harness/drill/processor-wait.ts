@@ -3,15 +3,15 @@ import { readdirSync } from "node:fs";
 import { basename } from "node:path";
 import { tryOr } from "../core/index.ts";
 import { readProc } from "../machine/index.ts";
-import { repeat, type Context } from "./stage.ts";
+import { repeatInBackground, type Context } from "./stage.ts";
 
 /** How often to sample. One sample reads about 40 files in /proc and takes about 1 ms. */
 const POLL_EVERY_MS = 1000;
 
 /** Samples the run queue delay of every process started from now on. Disposing the result takes a last sample. */
-export function watchProcessorWait({ ledger, run }: Pick<Context, "ledger" | "run">): AsyncDisposable {
+export function monitorCpuWait({ ledger, run }: Pick<Context, "ledger" | "run">): AsyncDisposable {
   const pidsByMember = new Map<string, readonly number[]>();
-  const lastStatsByThread = new Map<string, SchedStats>();
+  const lastStatsByThread = new Map<string, SchedulerStats>();
   let sinceMs = run.clock.nowMs();
   const subscription = ledger.subscribe((entry) => {
     if (entry.kind !== "process") return;
@@ -36,8 +36,8 @@ export function watchProcessorWait({ ledger, run }: Pick<Context, "ledger" | "ru
     sinceMs = atMs;
   };
   let callCount = 0;
-  // `repeat` runs its task once immediately. Skip that call, because there is no interval to measure yet.
-  return repeat(
+  // `repeatInBackground` runs its task immediately. Skip that call, because there is no interval to measure yet.
+  return repeatInBackground(
     run,
     POLL_EVERY_MS,
     () => callCount++ > 0 && recordSample(),
@@ -48,7 +48,7 @@ export function watchProcessorWait({ ledger, run }: Pick<Context, "ledger" | "ru
   );
 }
 
-interface SchedStats {
+interface SchedulerStats {
   readonly waitedMs: number;
   readonly timeslices: number;
 }
@@ -58,15 +58,15 @@ function hostPids(pid: number, program: string): readonly number[] {
   // The kernel truncates /proc/PID/comm to 15 characters.
   const isProgram = (hostPid: number): boolean => readProc(hostPid, "comm").trim() === program.slice(0, 15);
   if (isProgram(pid)) return [pid];
-  const hasNamespacedPid = (hostPid: number): boolean =>
+  const matchesPidInNamespace = (hostPid: number): boolean =>
     (/^NSpid:(.*)$/m.exec(readProc(hostPid, "status"))?.[1] ?? "").split("\t").includes(String(pid));
   return readdirSync("/proc")
     .map(Number)
-    .filter((hostPid) => hostPid > 0 && isProgram(hostPid) && hasNamespacedPid(hostPid));
+    .filter((hostPid) => hostPid > 0 && isProgram(hostPid) && matchesPidInNamespace(hostPid));
 }
 
 /** Run queue delay and timeslice count per thread (`schedstat`, see the kernel's sched-stats.rst). */
-function readThreadStats(pid: number): readonly (readonly [string, SchedStats])[] {
+function readThreadStats(pid: number): readonly (readonly [string, SchedulerStats])[] {
   // A process that has exited has no threads.
   return tryOr(() => readdirSync(`/proc/${pid}/task`), []).map((thread) => {
     const [, waitedNs = 0, timeslices = 0] = readProc(pid, `task/${thread}/schedstat`).split(" ").map(Number);

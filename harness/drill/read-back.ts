@@ -64,7 +64,7 @@ async function waitForRevision(ctx: Context, node: string, revision: string): Pr
   const targetRevision = BigInt(revision);
   return awaitEntry(ctx, CATCH_UP_TIMEOUT_MS, (entry) => {
     if (entry.kind !== "cluster-probe") return false;
-    // Under kine (etcd's API on SQL), members report no revision. Reading the keys then waits for the last write.
+    // Members of kine (etcd's API on SQL) report no revision. Don't wait here; the scan waits for the marker write.
     const answeredStatuses = entry.statuses.filter(({ answered }) => answered);
     if (answeredStatuses.length > 0 && answeredStatuses.every((status) => status.revision === null)) return true;
     const memberRevision = entry.statuses.find((status) => status.node === node)?.revision ?? null;
@@ -84,15 +84,15 @@ async function awaitNextProbeRound(ctx: Context, members: readonly ClusterNode[]
 }
 
 /** A watch event that takes longer than this counts as stalled. Even under load, events take well under a second. */
-export const DELIVER_WITHIN_MS = 2000;
+export const WATCH_EVENT_TIMEOUT_MS = 2000;
 
 /** Extra time before the watches are closed, so that the delivery deadline of the last write has surely passed. */
 const DELIVERY_MARGIN_MS = 100;
 
-/** Closes the clients' watches once the last write's event is due. The clients must have stopped writing. */
+/** Gives the last write's event time to arrive, then closes the watches. The clients must have stopped writing. */
 export async function endWatches(ctx: Context, watchers: Watchers): Promise<void> {
   const { run } = ctx;
   enterPhase(ctx, "watches");
-  await run.clock.sleep(DELIVER_WITHIN_MS + DELIVERY_MARGIN_MS, run.signal);
+  await run.clock.sleep(WATCH_EVENT_TIMEOUT_MS + DELIVERY_MARGIN_MS, run.signal);
   await watchers.stop();
 }

@@ -4,7 +4,7 @@ import { alertRule } from "../measure/index.ts";
 import { followRunbook, stepsOf, type Runbook } from "../runbook/index.ts";
 import type { RoleBinding } from "../cluster/index.ts";
 import { diagnose, selectCluster } from "./diagnosis.ts";
-import { awaitEntry, enterPhase, nodeInfosOf, repeat, type Context } from "./stage.ts";
+import { awaitEntry, enterPhase, nodeInfosOf, repeatInBackground, type Context } from "./stage.ts";
 
 /**
  * Waits until the outage is detected, picks a node for each runbook role (e.g. `survivor`) and runs the runbook.
@@ -18,8 +18,8 @@ export async function runRecovery(
 ): Promise<AsyncDisposable | null> {
   enterPhase(ctx, "detection");
   if (!(await waitForAlert(ctx))) return null;
-  const runbookNamesCluster = stepsOf(runbook, "recovery").some((step) => step.namesCluster);
-  const target = await diagnose(ctx, preparationRoles, runbookNamesCluster);
+  const runbookSelectsCluster = stepsOf(runbook, "recovery").some((step) => step.namesCluster);
+  const target = await diagnose(ctx, preparationRoles, runbookSelectsCluster);
   const { ledger, plan, run } = ctx;
   if (plan.control.kind === "no-fault" || plan.control.kind === "no-recovery") return null;
   enterPhase(ctx, "runbook");
@@ -50,7 +50,7 @@ function keepRestartingMembers({ cluster, ledger, run }: Context): AsyncDisposab
       await machine.start(process, "control").catch((error: unknown) => (firstError ??= messageOf(error)));
     }
   };
-  return repeat(run, RESTART_EVERY_MS, startStoppedMembers, () => {
+  return repeatInBackground(run, RESTART_EVERY_MS, startStoppedMembers, () => {
     if (firstError !== null)
       ledger.record({
         kind: "run-error",
@@ -68,11 +68,11 @@ async function waitForAlert(ctx: Context): Promise<boolean> {
   // Planned maintenance, and a runbook run on a healthy cluster (`recovery-only`), have no outage to wait for.
   if (plan.control.kind === "recovery-only" || plan.detection.kind === "none") return true;
   // Count only probe replies that arrive from now on.
-  const rule = alertRule(plan, nodeInfosOf(ctx), { notBeforeMs: run.clock.nowMs() });
+  const alert = alertRule(plan, nodeInfosOf(ctx), { notBeforeMs: run.clock.nowMs() });
   const hasAlertFired = await awaitEntry(ctx, settings.detectWithinMs, (entry) => {
-    rule.observe(entry);
-    return rule.firedAtMs() !== null;
+    alert.observe(entry);
+    return alert.firedAtMs() !== null;
   });
-  if (hasAlertFired) ledger.record({ kind: "detection", atMs: run.clock.nowMs(), rule: rule.description });
+  if (hasAlertFired) ledger.record({ kind: "detection", atMs: run.clock.nowMs(), rule: alert.description });
   return hasAlertFired;
 }

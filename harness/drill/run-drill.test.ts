@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { memoryWorld, type MemoryOptions, type MemoryWorld } from "../../fixtures/in-memory/cluster.ts";
+import { memoryWorld, type SimulationOptions, type MemoryWorld } from "../../fixtures/in-memory/cluster.ts";
 import { FAST_SETTINGS } from "../../fixtures/in-memory/drive.ts";
 import { runToCompletion, manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import { DrillError, seededRandom, type RunContext } from "../core/index.ts";
@@ -30,7 +30,7 @@ interface Staged {
 
 interface Staging {
   readonly runbookText?: string;
-  readonly plant?: MemoryOptions;
+  readonly plant?: SimulationOptions;
   readonly control?: ControlPlan;
   /** Another cluster. */
   readonly cluster?: (cluster: Cluster) => Cluster;

@@ -9,11 +9,11 @@ import { assertSteadyBeforeFault, awaitSteady } from "./convergence.ts";
 import type { Drill } from "./drill.ts";
 import { injectFault } from "./inject.ts";
 import { watchLogs } from "./log-watch.ts";
-import { testOldData } from "./old-data.ts";
+import { tryRejoinWithOldData } from "./old-data.ts";
 import { convergeWithinMs, judgementPlan, type PlanOptions } from "./plan.ts";
 import { validateCommands } from "./preflight.ts";
 import { prepare, watchWriteRate } from "./preparation.ts";
-import { watchProcessorWait } from "./processor-wait.ts";
+import { monitorCpuWait } from "./processor-wait.ts";
 import { endWatches, readBack } from "./read-back.ts";
 import { runRecovery } from "./recover.ts";
 import { watchSecondCluster } from "./second-cluster.ts";
@@ -67,7 +67,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   if (!(await validateCommands(drill, options))) return;
 
   enterPhase(options, "provision");
-  await using _cpuMonitor = watchProcessorWait(options);
+  await using _cpuMonitor = monitorCpuWait(options);
   await using substrate = await options.openSubstrate();
   await using cluster = await drill.system.provision({ substrate, run, recorder: ledger, programs, context });
   const ctx: Context = { drill, settings, plan, cluster, run, ledger };
@@ -125,7 +125,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   await probes[Symbol.asyncDispose]();
   await logWatcher[Symbol.asyncDispose]();
   if (survivedRestart) {
-    await testOldData(ctx, fault.oldData, options.keep !== null);
+    await tryRejoinWithOldData(ctx, fault.oldData, options.keep !== null);
     await tryUpgrade(ctx, options.keep !== null);
   }
   await options.keep?.(cluster);

@@ -18,7 +18,7 @@ const SECOND_CLUSTER_WORKLOAD: SecondClusterCheckPlan["workload"] = {
 };
 
 /** How often to probe the second cluster, which no fault hits. Every 100 ms is enough to detect any relevant outage. */
-const SERVICE_PROBE: SecondClusterCheckPlan["serviceProbe"] = { periodMs: 100, timeoutMs: 1000 };
+const PROBE_SCHEDULE: SecondClusterCheckPlan["serviceProbe"] = { periodMs: 100, timeoutMs: 1000 };
 
 /** Returns how to check that the recovery does not harm a second, healthy cluster. Null if the drill has none. */
 export function secondClusterCheckPlan({ secondCluster, electionTimeoutMs }: System): SecondClusterCheckPlan | null {
@@ -27,9 +27,9 @@ export function secondClusterCheckPlan({ secondCluster, electionTimeoutMs }: Sys
     id: "second-cluster-unharmed",
     cluster: secondCluster.name,
     voters: secondCluster.memberNames.length,
-    serviceProbe: SERVICE_PROBE,
+    serviceProbe: PROBE_SCHEDULE,
     workload: SECOND_CLUSTER_WORKLOAD,
-    // Tolerate an outage as long as one election, since host load alone can trigger an election.
+    // Tolerate an outage that lasts for one election, since host load alone can trigger an election.
     noServiceForMs: 3 * electionTimeoutMs,
   };
 }

@@ -23,9 +23,9 @@ export function enterPhase(ctx: Pick<Context, "run" | "ledger">, phase: Phase): 
 }
 
 /** Repeats a task in the background, with pauses. Disposing the result waits for the task and then calls `finish`. */
-export function repeat(
+export function repeatInBackground(
   run: RunContext,
-  everyMs: number,
+  pauseMs: number,
   task: (signal: AbortSignal) => unknown,
   finish: () => unknown,
 ): AsyncDisposable {
@@ -34,7 +34,7 @@ export function repeat(
   const loopPromise = (async (): Promise<void> => {
     while (!signal.aborted) {
       await task(signal);
-      await run.clock.sleep(everyMs, signal).catch(() => undefined);
+      await run.clock.sleep(pauseMs, signal).catch(() => undefined);
     }
     await finish();
   })();

@@ -31,17 +31,17 @@ export async function tryUpgrade(ctx: Context, keepCluster: boolean): Promise<vo
   const logs = await Promise.all(members.map(async ({ machine, process }) => readProcessLog(machine, process)));
   for (const { name } of members)
     if (!(await startUpgraded(name))) return recordUpgrade(`the runbook has moved ${name} to another version already`);
-  const writeOutcomes = await Promise.all(members.map(async (member) => retryWrite(ctx, member)));
-  const upgradedMembers = members.map(async ({ machine, name, process }, index): Promise<UpgradedMember> => {
+  const writeOutcomes = await Promise.all(members.map(async (member) => writeWithRetries(ctx, member)));
+  const memberResults = members.map(async ({ machine, name, process }, index): Promise<UpgradedMember> => {
     const newLogLines = (await readProcessLog(machine, process, logs[index]?.length ?? 0)).toString("utf8").split("\n");
     const fatalLine = newLogLines.findLast((line) => cluster.isFatalLogLine(line))?.slice(0, MAX_LINE_LENGTH) ?? null;
     return { node: name, write: writeOutcomes[index] ?? "unknown", isRunning: machine.isRunning(process), fatalLine };
   });
-  recordUpgrade(null, await Promise.all(upgradedMembers));
+  recordUpgrade(null, await Promise.all(memberResults));
 }
 
 /** Retries a write through the member until it succeeds, the process exits, or time runs out. */
-async function retryWrite(
+async function writeWithRetries(
   { cluster, run }: Context,
   { machine, name, process }: ClusterNode,
 ): Promise<OperationOutcome> {

@@ -22,7 +22,7 @@ export function pairwiseVariants(
 ): readonly Variant[] {
   const candidates = allVariants(choices)
     .filter(isPossible)
-    .map((variant) => ({ variant, pairs: pairsOf(variant) }));
+    .map((variant) => ({ variant, pairs: choicePairsOf(variant) }));
   const uncoveredPairs = new Set(candidates.flatMap(({ pairs }) => pairs));
   const selectedVariants: Variant[] = [];
   while (uncoveredPairs.size > 0) {
@@ -42,7 +42,7 @@ export function caseOfVariant(variant: Variant): string {
 }
 
 /** Lists all pairs of chosen values. A value also pairs with itself, so that a lone choice still yields a pair. */
-function pairsOf(variant: Variant): readonly string[] {
+function choicePairsOf(variant: Variant): readonly string[] {
   const assignments = Object.entries(variant).map(([choice, value]) => `${choice}=${value}`);
   return assignments.flatMap((assignment, index) => assignments.slice(index).map((other) => `${assignment} ${other}`));
 }

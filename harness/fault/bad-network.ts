@@ -51,19 +51,18 @@ const MIN_TRANSFER_BYTES = 64 * 1024;
 /** The time limit for the bandwidth test. It is generous, because the members' own traffic shares the link. */
 const RECEIVE_WITHIN_MS = 3000;
 
-async function probeNetwork(link: Target & Pick<ClusterNode, "machine">, impairment: Impairment): Promise<Observation> {
+async function probeNetwork(node: Target & Pick<ClusterNode, "machine">, impairment: Impairment): Promise<Observation> {
   if (impairment.kind === "lossy") {
-    const loss = await measurePacketLoss(link);
+    const loss = await measurePacketLoss(node);
     return { seen: loss >= impairment.share * MIN_EFFECT_RATIO, detail: `${Math.round(loss * 100)} % packet loss` };
   }
   const bytes = Math.max(MIN_TRANSFER_BYTES, Math.ceil(impairment.bitsPerSecond / 8));
-  const { harnessAddress } = link.machine.network;
-  const rate = await measureBandwidth(link, { bytes, harnessAddress, withinMs: RECEIVE_WITHIN_MS });
+  const { harnessAddress } = node.machine.network;
+  const rate = await measureBandwidth(node, { bytes, harnessAddress, withinMs: RECEIVE_WITHIN_MS });
   return { seen: rate <= impairment.bitsPerSecond / MIN_EFFECT_RATIO, detail: `${Math.round(rate / 1000)} kbit/s` };
 }
 
-// The machine whose network is measured. The probes send real traffic and do not read the fault's tc or iptables rules.
-
+/** The machine to measure. Probes send it real traffic instead of reading the fault's tc or iptables rules. */
 interface Target {
   readonly machine: Pick<Node, "address" | "name" | "openSession">;
   readonly signal: AbortSignal;
@@ -134,14 +133,14 @@ export async function measureBandwidth(
   server.listen(0, harnessAddress);
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
-  const sendCommandDone = runOn(machine, `head -c ${bytes} /dev/zero >/dev/tcp/${harnessAddress}/${port}`, {
+  const pendingSend = runOn(machine, `head -c ${bytes} /dev/zero >/dev/tcp/${harnessAddress}/${port}`, {
     signal,
     timeoutMs: COMMAND_TIMEOUT_MS,
   });
   try {
     // Start the time limit when the connection opens, so that the shell's startup time does not count.
     const timeLimit = connectionOpened.promise.then(async () => delay(withinMs, undefined, { signal }));
-    await Promise.race([transferDone.promise, timeLimit, sendCommandDone.then(async () => transferDone.promise)]);
+    await Promise.race([transferDone.promise, timeLimit, pendingSend.then(async () => transferDone.promise)]);
     if (receivedBytes === 0) throw new Error(`nothing came from ${machine.name}`);
     // If the transfer is incomplete, count the time until now. Otherwise the initial burst would overstate the rate.
     const endMs = receivedBytes < bytes ? performance.now() : lastByteMs;
@@ -150,7 +149,7 @@ export async function measureBandwidth(
     for (const socket of sockets) socket.destroy();
     server.close();
     // The sender may still be running. Ignore any later error from it.
-    await sendCommandDone.catch(() => {});
+    await pendingSend.catch(() => {});
   }
 }
 

@@ -1,6 +1,6 @@
 /** Counts the workload's writes during a fault injection, and writes filler: bulk data that grows the raft log. */
 import { formatMs, waitUntil, type DrillError, type RunContext } from "../core/index.ts";
-import { membersOf, type Attempt, type Cluster, type ClusterNode, type StoreClient } from "../cluster/index.ts";
+import { initialMembersOf, type Attempt, type Cluster, type ClusterNode, type StoreClient } from "../cluster/index.ts";
 import type { ClusterRun, FaultContext } from "./define-fault.ts";
 import { injectionError } from "./steps.ts";
 import type { ChosenTargets } from "./targets.ts";
@@ -30,7 +30,7 @@ export function countWorkloadWrites({ feed }: Pick<FaultContext, "feed">): Workl
 }
 
 const RETRY_AFTER_MS = 50;
-/** The timeout for the writes that a fault makes or waits for, which normally takes 10 to 20 s plus any election. */
+/** The timeout for all writes that a fault makes or waits for. They normally take 10 to 20 s, plus any election. */
 const WRITES_TIMEOUT_MS = 60_000;
 
 /**
@@ -111,7 +111,7 @@ export function largeValueKey(keyIndex: number): string {
   return `drillbook/fill/${keyIndex}`;
 }
 
-/** Selects all members as the ones that a fault hits, for faults whose writes are replicated to every database. */
+/** Targets all members. For faults that work by writing data, which is replicated to every member. */
 export function targetAllMembers({ cluster }: FaultContext): ChosenTargets {
-  return { nodes: membersOf(cluster), rationale: "all members hold the same data" };
+  return { nodes: initialMembersOf(cluster), rationale: "all members hold the same data" };
 }

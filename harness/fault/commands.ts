@@ -15,18 +15,18 @@ export interface CommandsFaultOptions {
   readonly symptom: string;
   /** A read-only command that must succeed on each of `targets`, fail after `run`, and succeed after the recovery. */
   readonly repaired?: string;
-  /** How long `symptom` and `repaired` may take to succeed. Default: `5s`, enough for two elections. */
+  /** How long the `symptom` and `repaired` commands may take to succeed. Default: `5s`, enough for two elections. */
   readonly within?: Duration;
 }
 
-const RUN_TIMEOUT_MS = 120_000;
+const COMMAND_TIMEOUT_MS = 120_000;
 
-/** A fault that runs a shell command on the members in `targets`. Services that start or stop count as its effect. */
+/** A fault that runs a shell command on `targets`. Service starts and stops during it are attributed to the fault. */
 export function commands({ effect, repaired, run, symptom, targets, within = "5s" }: CommandsFaultOptions): Fault {
   /** Before the fault, the command must fail on every node. Afterwards, it must succeed on every node. */
   const probeCommand = async (command: string, { nodes }: ChosenTargets, context: ProbeContext): Promise<Observation> =>
     eventually(context, millisecondsOf(within), async () => {
-      const options = { signal: context.run.signal, timeoutMs: RUN_TIMEOUT_MS, output: () => {} };
+      const options = { signal: context.run.signal, timeoutMs: COMMAND_TIMEOUT_MS, output: () => {} };
       const exitCodes = await Promise.all(
         nodes.map(async ({ machine }) => {
           await using shell = await machine.openSession({});
@@ -55,7 +55,9 @@ export function commands({ effect, repaired, run, symptom, targets, within = "5s
     inject: async ({ nodes }, { cluster, run: { signal } }) => {
       await using shellsAttributedToFault = new AsyncDisposableStack();
       for (const { machine } of cluster.nodes) shellsAttributedToFault.use(machine.attributeShellsTo?.("fault"));
-      await Promise.all(nodes.map(async ({ machine }) => runOn(machine, run, { signal, timeoutMs: RUN_TIMEOUT_MS })));
+      await Promise.all(
+        nodes.map(async ({ machine }) => runOn(machine, run, { signal, timeoutMs: COMMAND_TIMEOUT_MS })),
+      );
     },
     symptoms: { "symptom-command-succeeds": async (chosen, context) => probeCommand(symptom, chosen, context) },
     damage: repaired === undefined ? undefined : damage,

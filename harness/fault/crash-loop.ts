@@ -14,7 +14,7 @@ const GARBAGE_BYTES = 2 ** 20;
 const CRASH_LOOP_TIMEOUT_MS = 12_000;
 /** A longer timeout for static pods, because each call to a stalled API server delays the kubelet by up to 10 s. */
 const STATIC_POD_TIMEOUT_MS = 60_000;
-const RESPONSE_TIMEOUT_MS = 10_000;
+const COMMAND_TIMEOUT_MS = 10_000;
 
 export interface CrashLoopOptions {
   readonly target: "one" | "majority";
@@ -66,9 +66,9 @@ async function podState({ machine, name }: ClusterNode, isStaticPod: boolean, co
   if (isStaticPod) {
     // Without a quorum the kubelet cannot report to the API, so read the kubelet's log.
     const command = `journalctl --unit=kubelet --since=-1min --output=cat | grep 'pod=etcd-${name}_' | grep -om1 CrashLoopBackOff || true`;
-    return (await runOn(machine, command, { signal: context.run.signal, timeoutMs: RESPONSE_TIMEOUT_MS })).trim();
+    return (await runOn(machine, command, { signal: context.run.signal, timeoutMs: COMMAND_TIMEOUT_MS })).trim();
   }
   const reasonJsonPath = "{.items[*].status.containerStatuses[*].state.waiting.reason}";
   const command = `kubectl get pods --all-namespaces --field-selector=metadata.name=${name} --output=jsonpath='${reasonJsonPath}'`;
-  return (await onWorkstation(context, command, RESPONSE_TIMEOUT_MS)).trim();
+  return (await onWorkstation(context, command, COMMAND_TIMEOUT_MS)).trim();
 }

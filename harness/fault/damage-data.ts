@@ -39,7 +39,7 @@ export function damageData({ how, target }: DamageOptions): Fault {
     choose: async (context) => {
       const selection = chooseTarget(target, context);
       const canary = how === "changed-value" ? await writeCanary(selection.node, context) : null;
-      return { ...selection, canary, baseline: await readBaseline(selection.node) };
+      return { ...selection, canary, baseline: await readFileBaseline(selection.node) };
     },
     blastRadius: ({ node: { dataDir, name, process } }) => [
       `${name}: kills ${process}, damages /${dataDir} (${effect}), starts it again`,
@@ -48,7 +48,7 @@ export function damageData({ how, target }: DamageOptions): Fault {
       await killAll(nodes);
       await damage(how, node, canary?.value ?? "");
       await node.machine.start(node.process, "fault");
-      // Wait for the member to crash (it survives only `changed-value`). If it keeps running, a probe reports that.
+      // Any damage but `changed-value` should crash the member, so wait for that. If it does not, a probe says so.
       if (canary === null) await waitForExit(node, context.run);
     },
     symptoms,
@@ -59,7 +59,7 @@ interface DamageTarget extends ChosenTarget {
   /** The value to corrupt. Null unless the damage is `changed-value`. */
   readonly canary: CanaryValue | null;
   /** The state of the files before the injection. */
-  readonly baseline: FileBaseline;
+  readonly baseline: FilesBeforeDamage;
 }
 
 interface DamageDefinition {
@@ -149,23 +149,23 @@ async function corruptWalRecord(node: ClusterNode): Promise<void> {
   if (file === undefined) throw new DrillError("harness", "fault", `${node.name} has no write-ahead log`);
   const records = walRecordsOf(await readFile(file));
   const endOffset = (entry: WalRecord | undefined): number => (entry === undefined ? 0 : entry.offset + entry.bytes);
-  const quarterOffset = endOffset(records.at(-1)) / 4;
+  const firstQuarterEnd = endOffset(records.at(-1)) / 4;
   const record = records.findLast(
-    (candidate) => candidate.bytes >= MIN_RECORD_BYTES && endOffset(candidate) <= quarterOffset,
+    (candidate) => candidate.bytes >= MIN_RECORD_BYTES && endOffset(candidate) <= firstQuarterEnd,
   );
   if (record === undefined)
     throw new DrillError("harness", "fault", `${file} has no closed record that could be damaged`);
   await flipBitAt(file, record.offset + Math.floor(record.bytes / 2));
 }
 
-interface FileBaseline {
+interface FilesBeforeDamage {
   readonly databaseBytes: number;
   readonly walPaths: readonly string[];
   /** A hash of the first half of the last WAL segment's data. etcd never rewrites that part. */
   readonly walPrefix: { readonly path: string; readonly bytes: number; readonly hash: string | null };
 }
 
-async function readBaseline(node: ClusterNode): Promise<FileBaseline> {
+async function readFileBaseline(node: ClusterNode): Promise<FilesBeforeDamage> {
   const walPaths = await logSegmentsOf(node);
   const path = walPaths.at(-1) ?? "";
   const bytes = Math.floor(usedLength(path === "" ? Buffer.alloc(0) : await readFile(path)) / 2);

@@ -2,7 +2,7 @@
 import { readdir, readFile, rm, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { DrillError, formatMs } from "../core/index.ts";
-import { membersOf, type ClusterNode } from "../cluster/index.ts";
+import { initialMembersOf, type ClusterNode } from "../cluster/index.ts";
 import { countWorkloadWrites, FILLER_SIZE, FILLER_PREFIX, writeFillerData, waitForPuts } from "./client-writes.ts";
 import { defineFault, type Observation, type FaultContext, type Fault } from "./define-fault.ts";
 import { flipBitAt, usedLength } from "./member-files.ts";
@@ -18,7 +18,7 @@ export interface DamagedWhileDownOptions {
   readonly stopMode: StopMode;
   /**
    * If true, the fault keeps writing until copying another member's data folder over the damaged one would no longer
-   * repair the damage (see `whyCopyRepairs`). Default: false.
+   * repair the damage (see `whyPeerCopyWouldRepair`). Default: false.
    */
   readonly survivesCopy?: boolean;
   /** Restarts all members after this duration. Default: never. */
@@ -44,7 +44,11 @@ export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
     effect: `all members are ${stopMode}, and of ${describeTargets(target)} of them ${describeDamage(damage)}${copyNote}${restartNote}`,
     choose: (context) => {
       const selection = chooseTarget(target, context);
-      return { ...selection, nodes: membersOf(context.cluster), files: fileDamageDetector(damage, selection.node) };
+      return {
+        ...selection,
+        nodes: initialMembersOf(context.cluster),
+        files: fileDamageDetector(damage, selection.node),
+      };
     },
     blastRadius: ({ node, nodes }) => [
       ...nodes.map(({ name, process }) => `${name}: ends ${process} (${stopMode})`),
@@ -53,11 +57,11 @@ export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
     ],
     inject: async ({ files, node, nodes }, context) => {
       const otherMembers = nodes.filter((member) => member !== node);
-      const findWhyCopyRepairs = async (): Promise<string | null> =>
-        survivesCopy ? whyCopyRepairs(file as MemberSpecificFile, node, otherMembers) : null;
-      if (needsBulkWrites) await writeUntilCopyCannotRepair(nodes, findWhyCopyRepairs, context);
+      const whyStillRepairable = async (): Promise<string | null> =>
+        survivesCopy ? whyPeerCopyWouldRepair(file as MemberSpecificFile, node, otherMembers) : null;
+      if (needsBulkWrites) await writeUntilCopyCannotRepair(nodes, whyStillRepairable, context);
       await Promise.all(nodes.map(async (member) => endMember(member, stopMode, context.run)));
-      const reason = await findWhyCopyRepairs();
+      const reason = await whyStillRepairable();
       if (reason !== null) throw repairableDamageError(reason);
       await files.takeBaseline();
       await damageStore(damage, node);
@@ -73,25 +77,25 @@ export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
 
 /** How many client writes to wait for after the fault's own bulk writes, so that the log ends with client data. */
 const MIN_WORKLOAD_WRITES = 40;
-/** How many bulk writes each further round adds to the raft log. They fill less than half of an 8 MiB segment. */
+/** The writes in each round of `writeUntilCopyCannotRepair`. They fill less than half of an 8 MiB raft segment. */
 const WRITES_PER_EXTRA_ROUND = 300;
-/** Enough write rounds for five snapshots. Each has a 50% chance that copying a peer's files cannot fix the damage. */
+/** Enough rounds for five snapshots. Each is a 50% chance to reach the goal: damage that a peer's files cannot fix. */
 const MAX_EXTRA_ROUNDS = 16;
 
-/** Writes data until copying a peer's data folder over that of the member to be damaged would no longer repair it. */
+/** Writes data until the planned damage could no longer be repaired by copying a peer's data folder over it. */
 async function writeUntilCopyCannotRepair(
   members: readonly ClusterNode[],
-  findWhyCopyRepairs: () => Promise<string | null>,
+  whyStillRepairable: () => Promise<string | null>,
   context: FaultContext,
 ): Promise<void> {
-  using workloadWrites = countWorkloadWrites(context);
+  using writeCounter = countWorkloadWrites(context);
   for (let round = 0; ; round++) {
     await writeFillerData(round === 0 ? FILLER_SIZE.writes : WRITES_PER_EXTRA_ROUND, members, context);
-    let reason = await findWhyCopyRepairs();
+    let reason = await whyStillRepairable();
     // Check again after some more workload writes, because the other members may still be writing their files.
     if (reason === null) {
-      await waitForPuts(MIN_WORKLOAD_WRITES, workloadWrites, context.run);
-      reason = await findWhyCopyRepairs();
+      await waitForPuts(MIN_WORKLOAD_WRITES, writeCounter, context.run);
+      reason = await whyStillRepairable();
     }
     if (reason === null) return;
     if (round === MAX_EXTRA_ROUNDS) throw repairableDamageError(reason);
@@ -135,7 +139,7 @@ export function fileDamageDetector(damage: StoreDamage, node: ClusterNode): File
 }
 
 /** Classifies how a file changed, ignoring appended data. */
-function classifyChange(original: Buffer, content: Buffer | undefined): DamageParts["how"] | null {
+function classifyChange(original: Buffer, content: Buffer | undefined): ParsedDamage["how"] | null {
   if (content === undefined) return "missing";
   if (content.length !== original.length) return content.length < original.length ? "truncated" : null;
   const dataLength = usedLength(original);
@@ -159,15 +163,15 @@ const STORE_FILE_KINDS: Readonly<Record<StoreFile, { readonly names: RegExp; rea
 };
 
 /** A StoreDamage, split into the file and the kind of damage. */
-export interface DamageParts {
+export interface ParsedDamage {
   readonly file: StoreFile;
   readonly how: "byte" | "missing" | "truncated";
 }
 
 /** Splits a StoreDamage into file and kind of damage. */
-export function parseDamage(damage: StoreDamage): DamageParts {
+export function parseDamage(damage: StoreDamage): ParsedDamage {
   const dashIndex = damage.lastIndexOf("-");
-  return { file: damage.slice(0, dashIndex) as StoreFile, how: damage.slice(dashIndex + 1) as DamageParts["how"] };
+  return { file: damage.slice(0, dashIndex) as StoreFile, how: damage.slice(dashIndex + 1) as ParsedDamage["how"] };
 }
 
 /** Describes the damage for the report. */
@@ -233,7 +237,7 @@ export type MemberSpecificFile = Exclude<StoreFile, "open-segment" | "metadata">
  * damaged segment is repaired if the copy has one of the same name, or if a newer snapshot makes it unnecessary. A
  * damaged snapshot is repaired if the copy has a newer one (canonical/raft src/uv_snapshot.c, uvSnapshotCompare).
  */
-export async function whyCopyRepairs(
+export async function whyPeerCopyWouldRepair(
   file: MemberSpecificFile,
   node: ClusterNode,
   otherMembers: readonly ClusterNode[],
@@ -248,8 +252,8 @@ export async function whyCopyRepairs(
   for (const peer of otherMembers) {
     const names = await storeFilesOf(peer, file);
     const peerFile = isSnapshot ? names.at(-1) : names.find((name) => name === targetFile);
-    const isTargetNewer = isSnapshot && targetFile.localeCompare(peerFile ?? "", "en", { numeric: true }) > 0;
-    if (peerFile !== undefined && !isTargetNewer) return `${node.name} has ${targetFile}, and ${peer.name} ${peerFile}`;
+    const isPeerOlder = isSnapshot && targetFile.localeCompare(peerFile ?? "", "en", { numeric: true }) > 0;
+    if (peerFile !== undefined && !isPeerOlder) return `${node.name} has ${targetFile}, and ${peer.name} ${peerFile}`;
   }
   return null;
 }

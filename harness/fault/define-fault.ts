@@ -15,14 +15,14 @@ import type { Capability } from "../machine/index.ts";
 import type { Cluster, RoleBinder } from "../cluster/index.ts";
 import { assertRoleUnchanged, type ChosenTargets } from "./targets.ts";
 
-/** A way to break the cluster, with the symptoms that confirm that it worked. */
+/** A way to break the cluster, with the symptoms that confirm that the fault took effect. */
 export interface Fault {
   readonly id: string;
   /** One sentence: what is broken, for the report. */
   readonly effect: string;
   /** The names of the fault's observable effects. Each must be absent before the injection and present after it. */
   readonly symptoms: readonly string[];
-  /** Whether the fault leaves damage that a cluster can serve with. Such damage is probed after the recovery. */
+  /** Whether the fault leaves damage that does not stop the cluster from serving. It is probed after the recovery. */
   readonly hasDamageProbe?: boolean;
   /** The capabilities that the test environment must have, or else the drill is skipped. Default: none. */
   readonly needs?: readonly Capability[];
@@ -30,7 +30,7 @@ export interface Fault {
   readonly noRestartReason?: string;
   /** The nodes that the fault hits, if the user chose them by name. They are validated before the cluster starts. */
   readonly nodes?: readonly string[];
-  /** If true, the runbook waits until the fault is confirmed. Set it if the outage can be detected before that. */
+  /** Makes the runbook wait until all symptoms are confirmed. Set it if they can appear after the outage alert. */
   readonly hasSlowSymptoms?: boolean;
   /** Defaults for drills that use this fault. */
   readonly drillDefaults?: {
@@ -73,7 +73,7 @@ export interface ArmedFault extends AsyncDisposable {
   readonly temporary: TemporaryFault | null;
   /** Injects the fault. Records `injecting` in the ledger before the first change, and `injected` after the last. */
   inject(): Promise<void>;
-  /** Probes each symptom, or once `recovered` the damage, and records the result. Errors are recorded, not thrown. */
+  /** Probes the symptoms, or the damage if `when` is `recovered`. Records each result or error, and does not throw. */
   observe(when: ProbeContext["when"]): Promise<void>;
 }
 
@@ -123,7 +123,7 @@ export interface FaultDefinition<T extends ChosenTargets> extends Omit<Fault, "a
   /** Affected resources, one per line, printed before the injection. */
   readonly blastRadius: (targets: T) => readonly string[];
   /** Waits for the right moment to inject. Default: no wait. */
-  readonly ready?: (targets: T, context: FaultContext) => Promise<unknown>;
+  readonly waitToInject?: (targets: T, context: FaultContext) => Promise<unknown>;
   readonly inject: (targets: T, context: FaultContext) => Promise<unknown>;
   /** How long the fault lasts before `lift` ends it. Default: the fault is permanent. */
   readonly temporary?: { readonly forMs: number } | null;
@@ -133,7 +133,7 @@ export interface FaultDefinition<T extends ChosenTargets> extends Omit<Fault, "a
   readonly oldData?: (targets: T) => OldData;
   /** Probes by symptom name. Each symptom must be absent before the injection and present after it. */
   readonly symptoms: Readonly<Record<string, Probe<T>>>;
-  /** Looks for damage that the runbook must repair, although the cluster is steady with it. Default: none. */
+  /** Looks for damage that the runbook must repair even though the cluster looks healthy. Default: none. */
   readonly damage?: Probe<T> | undefined;
 }
 
@@ -146,7 +146,7 @@ export function defineFault<T extends ChosenTargets>(fault: FaultDefinition<T>):
 
 function armFault<T extends ChosenTargets>(fault: FaultDefinition<T>, selection: T, context: FaultContext): ArmedFault {
   const { recorder, run } = context;
-  const { damage, id, inject, temporary = null, lift, liftOnDispose = false, oldData, ready, symptoms } = fault;
+  const { damage, id, inject, temporary = null, lift, liftOnDispose = false, oldData, waitToInject, symptoms } = fault;
   const targets = selection.nodes.map(({ name }) => name);
   const blastRadius = fault.blastRadius(selection);
   const recordEvent = (event: FaultEntry["event"]): void => {
@@ -167,7 +167,7 @@ function armFault<T extends ChosenTargets>(fault: FaultDefinition<T>, selection:
     oldData: oldData?.(selection) ?? null,
     inject: async () => {
       await assertRoleUnchanged(selection, context);
-      await ready?.(selection, context);
+      await waitToInject?.(selection, context);
       recordEvent("injecting");
       await inject(selection, context);
       recordEvent("injected");

@@ -1,5 +1,5 @@
 /** Stops one member and, after more writes, all other members, so the operator must find the freshest data folder. */
-import { membersOf, type ClusterNode } from "../cluster/index.ts";
+import { initialMembersOf, type ClusterNode } from "../cluster/index.ts";
 import { countWorkloadWrites, FILLER_SIZE, FILLER_PREFIX, writeFillerData, waitForPuts } from "./client-writes.ts";
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
 import { processesGone } from "./probes.ts";
@@ -26,13 +26,13 @@ const MIN_ENTRIES_BEHIND = 40n;
 /** Stops one member, keeps writing to the others, then stops them too. */
 export function fallBehind({ behind, stopMode, missed, othersStopMode }: FallBehindOptions): Fault {
   const needsBulkWrites = missed === "many";
-  const fillerNote = needsBulkWrites ? ` and ${FILLER_SIZE.writes} more of ${FILLER_SIZE.valueBytes} bytes` : "";
+  const bulkWritesText = needsBulkWrites ? ` and ${FILLER_SIZE.writes} more of ${FILLER_SIZE.valueBytes} bytes` : "";
   return defineFault({
     id: "fall-behind",
-    effect: `${behind} of the members ${stopMode}; when it has missed at least ${MIN_MISSED_WRITES} writes of the clients${fillerNote}, the others ${othersStopMode}`,
+    effect: `${behind} of the members ${stopMode}; when it has missed at least ${MIN_MISSED_WRITES} writes of the clients${bulkWritesText}, the others ${othersStopMode}`,
     choose: (context) => {
       const selection = chooseTarget(behind, context);
-      const others = membersOf(context.cluster).filter((node) => node !== selection.node);
+      const others = initialMembersOf(context.cluster).filter((node) => node !== selection.node);
       return { ...selection, nodes: [selection.node, ...others], others };
     },
     blastRadius: ({ node, others }) => [
@@ -41,10 +41,10 @@ export function fallBehind({ behind, stopMode, missed, othersStopMode }: FallBeh
       ...(needsBulkWrites ? [`writes keys below ${FILLER_PREFIX}`] : []),
     ],
     inject: async ({ node, others }, context) => {
-      using workloadWrites = countWorkloadWrites(context);
+      using writeCounter = countWorkloadWrites(context);
       await endMember(node, stopMode, context.run);
       if (needsBulkWrites) await writeFillerData(FILLER_SIZE.writes, others, context);
-      await waitForPuts(MIN_MISSED_WRITES, workloadWrites, context.run);
+      await waitForPuts(MIN_MISSED_WRITES, writeCounter, context.run);
       if (othersStopMode === "killed")
         await Promise.all(others.map(async (other) => endMember(other, othersStopMode, context.run)));
       else for (const member of await leaderLast(others, context)) await endMember(member, othersStopMode, context.run);

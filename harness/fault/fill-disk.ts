@@ -4,7 +4,7 @@ import { open, rm, stat, statfs, writeFile, type FileHandle } from "node:fs/prom
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { codeOf, DrillError } from "../core/index.ts";
-import { membersOf, type ClusterNode } from "../cluster/index.ts";
+import { initialMembersOf, type ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Fault, type FaultDefinition, type Observation } from "./define-fault.ts";
 import { putLargeValue } from "./client-writes.ts";
 import { onEveryNode } from "./probes.ts";
@@ -38,7 +38,7 @@ export function fillDisk({ targets, writes }: FillDiskOptions): Fault {
       "writes keys below drillbook/fill/",
     ],
     inject: async ({ nodes }, { cluster, run }) => {
-      const memberToWriteThrough = membersOf(cluster).find((node) => !nodes.includes(node)) ?? nodes[0];
+      const memberToWriteThrough = initialMembersOf(cluster).find((node) => !nodes.includes(node)) ?? nodes[0];
       for (const node of nodes) await fillWithBallast(node);
       await using client = cluster.openClient(memberToWriteThrough?.name ?? "", { timeoutMs: OPERATION_TIMEOUT_MS });
       for (let putIndex = 0; putIndex < writes; putIndex++) {

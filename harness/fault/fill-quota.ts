@@ -15,7 +15,7 @@ const KEY_COUNT = 4;
 /** The maximum number of large puts, 512 MiB in total. A larger quota would take too long to fill. */
 const MAX_PUTS = 1024;
 /** How long to wait for the NOSPACE alarm. It is replicated through raft, so a slow follower may report it late. */
-const ALARM_WITHIN_MS = 2000;
+const ALARM_TIMEOUT_MS = 2000;
 
 /** Overwrites keys until etcd rejects a write and raises NOSPACE. */
 export function fillQuota(): Fault {
@@ -40,7 +40,7 @@ export function fillQuota(): Fault {
     },
     symptoms: {
       "members-tell-of-no-space": async (targets, context) =>
-        eventually(context, ALARM_WITHIN_MS, async () => probeNoSpaceAlarm(targets, context)),
+        eventually(context, ALARM_TIMEOUT_MS, async () => probeNoSpaceAlarm(targets, context)),
       "a-write-is-turned-away-for-space": async ({ nodes }, { cluster, run, when }) => {
         // Probe through the last member, because the fault wrote through the first.
         const probeNode = nodes.at(-1)?.name ?? "";

@@ -51,7 +51,7 @@ export function fragment({ freeBytes }: { readonly freeBytes: number }): Fault {
         return { seen: free > size / 2, detail };
       }),
     },
-    // Half of `freeBytes` is far more than the workload frees during a drill.
+    // The workload alone frees far less than half of `freeBytes`, so that much free space must come from the fault.
     damage: async ({ nodes }, context) => {
       const sizes = await Promise.all(nodes.map(async (node) => databaseSize(node, context)));
       const details = sizes.map(({ detail }, index) => `${nodes[index]?.name}: ${detail}`);

@@ -14,7 +14,7 @@ import {
   unreachableStatus,
   type FakeClusterOptions,
 } from "../../fixtures/in-memory/fake-cluster.ts";
-import { survivorLagControl, loseMajority } from "./lose-majority.ts";
+import { survivorLagSteps, loseMajority } from "./lose-majority.ts";
 
 const NODES = ["n1", "n2", "n3"];
 const HEALTHY = NODES.map((node) => healthyStatus(node));
@@ -208,7 +208,7 @@ describe("a survivor that is left behind", () => {
     });
     const [other, survivor] = cluster.nodes;
     if (other === undefined || survivor === undefined) throw new Error("no nodes");
-    const behind = survivorLagControl(survivor, other, { cluster, run });
+    const behind = survivorLagSteps(survivor, other, { cluster, run });
     expect(await behind.observe("after")).toMatchObject({ seen: null });
     const hung = behind.pause();
     await clock.advance(3000);

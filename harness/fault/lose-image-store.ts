@@ -5,7 +5,7 @@
 import { DrillError } from "../core/index.ts";
 import { runDocker, type EngineAddress } from "../machine/index.ts";
 import { defineFault, type Fault } from "./define-fault.ts";
-import { dockerListsNone, CLOSED_PORT_SYMPTOMS } from "./probes.ts";
+import { probeDockerEmpty, CLOSED_PORT_SYMPTOMS } from "./probes.ts";
 import { endMember } from "./steps.ts";
 import { chooseTarget, effectOf, type SingleTarget } from "./targets.ts";
 
@@ -35,8 +35,8 @@ export function loseImageStore({ target }: { readonly target: SingleTarget }): F
       await removeAllListed(engine, ["image", "ls", "--quiet"], ["image", "rm", "--force"]);
     },
     symptoms: {
-      "engine-of-the-target-lists-no-container": async ({ node }) => dockerListsNone(node, "containers"),
-      "engine-of-the-target-lists-no-image": async ({ node }) => dockerListsNone(node, "images"),
+      "engine-of-the-target-lists-no-container": async ({ node }) => probeDockerEmpty(node, "containers"),
+      "engine-of-the-target-lists-no-image": async ({ node }) => probeDockerEmpty(node, "images"),
       ...CLOSED_PORT_SYMPTOMS,
     },
   });

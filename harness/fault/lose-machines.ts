@@ -5,7 +5,7 @@ import type { ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Fault, type Observation } from "./define-fault.ts";
 import {
   dataFoldersGone,
-  dockerListsNone,
+  probeDockerEmpty,
   existsOn,
   onEveryNode,
   othersAcknowledgeNoWrite,
@@ -18,16 +18,16 @@ import { chooseTargets, effectOf, type ChosenTargets, type TargetContext, type T
 /** Kills the members in `targets` (SIGKILL) and destroys their data folders; certificates and settings stay. */
 export function loseDisks({ targets }: { readonly targets: Targets }): Fault {
   return defineFault({
-    ...diskLoss(targets),
+    ...diskLossFields(targets),
     id: "lose-disks",
     symptoms: { ...MEMBER_DOWN_SYMPTOMS, "target-data-folders-are-gone": dataFoldersGone },
   });
 }
 
-/** As `loseDisks`, for pods: their addresses change and cannot be probed, so a write shows that the quorum is lost. */
+/** Like `loseDisks`, for pods. Their addresses change, so a failed write confirms the fault instead of a port probe. */
 export function loseVolumes({ targets }: { readonly targets: Targets }): Fault {
   return defineFault({
-    ...diskLoss(targets),
+    ...diskLossFields(targets),
     id: "lose-volumes",
     noRestartReason: "the kubelet starts the containers again, and they wait for a quorum",
     symptoms: {
@@ -38,7 +38,7 @@ export function loseVolumes({ targets }: { readonly targets: Targets }): Fault {
   });
 }
 
-function diskLoss(targets: Targets) {
+function diskLossFields(targets: Targets) {
   return {
     effect: effectOf(targets, "processes killed, their data destroyed"),
     choose: (context: TargetContext) => chooseTargets(targets, context),
@@ -85,5 +85,5 @@ async function probeEmptyMachine(node: ClusterNode): Promise<Observation> {
   const homeFiles = (await readdir(join(machine.disk, "root"))).filter((name) => !name.startsWith("."));
   const leftovers = [...homeFiles, ...[dataDir, configuration].filter((path) => existsOn(node, path))];
   if (leftovers.length > 0) return { seen: false, detail: `still has ${leftovers.join(", ")}` };
-  return machine.engine() === null ? { seen: true, detail: "empty" } : dockerListsNone(node, "containers");
+  return machine.engine() === null ? { seen: true, detail: "empty" } : probeDockerEmpty(node, "containers");
 }

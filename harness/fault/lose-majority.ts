@@ -1,6 +1,11 @@
 /** Sudden, permanent loss of a majority: either its data is gone or its machines stay off. */
 import { DrillError, waitUntil } from "../core/index.ts";
-import { leaderAndReplacements, membersOf, survivorAndReplacements, type ClusterNode } from "../cluster/index.ts";
+import {
+  leaderAndReplacements,
+  initialMembersOf,
+  survivorAndReplacements,
+  type ClusterNode,
+} from "../cluster/index.ts";
 import {
   defineFault,
   type ClusterRun,
@@ -48,7 +53,7 @@ export function loseMajority({ survivor: selector }: LoseMajorityOptions): Fault
       const targets = chooseMajority(isStalest ? "a-follower" : selector, context);
       const { first, survivor } = targets;
       const configuration = await first.machine.readFile(first.configuration);
-      return { ...targets, configuration, lagControl: isStalest ? survivorLagControl(survivor, first, context) : null };
+      return { ...targets, configuration, lagControl: isStalest ? survivorLagSteps(survivor, first, context) : null };
     },
     blastRadius: ({ lagControl, first, nodes, survivor }) => [
       ...nodes.map((node) => {
@@ -63,14 +68,14 @@ export function loseMajority({ survivor: selector }: LoseMajorityOptions): Fault
     oldData: ({ configuration, first: { name } }) => ({
       kind: "set-aside",
       node: name,
-      setAsideAs: LOST_DATA_SET_ASIDE_NAME,
+      setAsideAs: LOST_DATA_FOLDER,
       configuration,
     }),
     inject: async ({ lagControl, first, nodes }) => {
       await lagControl?.pause();
       await killAll(nodes);
       await lagControl?.resume();
-      await first.machine.setAside(first.dataDir, LOST_DATA_SET_ASIDE_NAME);
+      await first.machine.setAside(first.dataDir, LOST_DATA_FOLDER);
       await Promise.all(nodes.slice(1).map(async ({ dataDir, machine }) => machine.remove(dataDir)));
     },
     symptoms: {
@@ -109,7 +114,7 @@ export function powerOffMajority({ survivor }: { readonly survivor: "leader" | "
   });
 }
 
-const LOST_DATA_SET_ASIDE_NAME = "lost-data";
+const LOST_DATA_FOLDER = "lost-data";
 
 interface MajorityTargets extends ChosenTargets {
   readonly survivor: ClusterNode;
@@ -117,10 +122,10 @@ interface MajorityTargets extends ChosenTargets {
 }
 
 interface MajorityTargetsWithConfig extends MajorityTargets {
-  /** The configuration that `first`, the lost member that is restarted after the recovery, had before the fault. */
+  /** The configuration of `first` before the fault. `first` is the lost member that is restarted after the recovery. */
   readonly configuration: string;
   /** The steps that make the survivor fall behind. Null unless the survivor must be stale. */
-  readonly lagControl: SurvivorLagControl | null;
+  readonly lagControl: SurvivorLagSteps | null;
 }
 
 /**
@@ -129,7 +134,7 @@ interface MajorityTargetsWithConfig extends MajorityTargets {
  */
 function chooseMajority(selector: "leader" | "a-follower", context: FaultContext): MajorityTargets {
   const { node: survivor, role } = chooseTarget(selector, context);
-  const members = membersOf(context.cluster);
+  const members = initialMembersOf(context.cluster);
   const quorum = Math.floor(members.length / 2) + 1;
   const nodes = members.filter((node) => node !== survivor).slice(0, members.length - quorum + 1);
   const [first] = nodes;
@@ -175,26 +180,26 @@ async function probeNoLeader({ name }: ClusterNode, { cluster }: ProbeContext): 
  */
 const MIN_LAG_ENTRIES = 700n;
 
-/** The longest pause. The survivor falls far enough behind in 3 s with the workload, or 7 s without it. */
+/** How long the survivor may be paused. It falls far enough behind in 3 s with the workload, or 7 s without it. */
 const MAX_PAUSE_MS = 30_000;
 
 /** The key that shows whether the survivor is behind. The workload does not use it. */
 const LAG_PROBE_KEY = "drillbook/witness/left-behind";
 
-interface SurvivorLagControl {
+interface SurvivorLagSteps {
   /** Pauses the survivor until it lags far enough. */
   pause(): Promise<void>;
   resume(): Promise<void>;
-  /** Checks whether the survivor lacks a write: a fresh one (`before`), or one made during the pause (`after`). */
+  /** Whether the survivor lacks a test write. Before the fault, writes one now; after it, uses that from `pause`. */
   observe(when: ProbeContext["when"]): Promise<Observation>;
 }
 
 /** Returns the steps that make the survivor lag behind `runningPeer`. Nothing happens until they are called. */
-export function survivorLagControl(
+export function survivorLagSteps(
   { machine, name, process }: ClusterNode,
   runningPeer: ClusterNode,
   { cluster, run }: ClusterRun,
-): SurvivorLagControl {
+): SurvivorLagSteps {
   let ackedRevision: string | null = null;
   const writeThroughPeer = async (value: string): Promise<void> => {
     await using client = cluster.openClient(runningPeer.name, { timeoutMs: REPLY_TIMEOUT_MS });

@@ -4,7 +4,7 @@
  */
 import { waitUntil } from "../core/index.ts";
 import type { MemberStatus } from "../ledger/index.ts";
-import { startServiceReads, type ClusterNode } from "../cluster/index.ts";
+import { startReadProbes, type ClusterNode } from "../cluster/index.ts";
 import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
 import { CLOSED_PORT_SYMPTOMS } from "./probes.ts";
 import { killAll, startAll } from "./steps.ts";
@@ -37,7 +37,7 @@ export function loseOneByOne(): Fault {
       nodes.map(({ name, process }) => `${name}: kills ${process}, starts it again at the end`),
     inject: async ({ nodes }, context) => {
       const { recorder, run } = context;
-      await using _backgroundReads = startServiceReads(context);
+      await using _backgroundReads = startReadProbes(context);
       for (const [index, node] of nodes.entries()) {
         await killAll([node]);
         const lostNodes = nodes.slice(0, index + 1).map(({ name }) => name);
@@ -60,12 +60,12 @@ async function waitForElection(survivors: readonly ClusterNode[], context: Fault
   await waitUntil(run, maxElectionMs(context, ELECTION_MARGIN_MS), async () => {
     const statuses = await statusesOf(survivors, context, { timeoutMs: STATUS_TIMEOUT_MS });
     return (
-      statuses.every((status) => status.answered && status.memberId !== null) && leaderFitsQuorum(statuses, hasQuorum)
+      statuses.every((status) => status.answered && status.memberId !== null) && isLeaderAsExpected(statuses, hasQuorum)
     );
   });
 }
 
-function leaderFitsQuorum(statuses: readonly MemberStatus[], hasQuorum: boolean): boolean {
+function isLeaderAsExpected(statuses: readonly MemberStatus[], hasQuorum: boolean): boolean {
   if (!hasQuorum) return statuses.every(({ leaderId }) => leaderId === null);
   const reportedLeaderIds = new Set(statuses.map(({ leaderId }) => leaderId));
   return reportedLeaderIds.size === 1 && statuses.some(({ leaderId, memberId }) => memberId === leaderId);

@@ -5,7 +5,7 @@ import { onWorkstation } from "./steps.ts";
 import { chooseTargets, effectOf, type Targets } from "./targets.ts";
 
 /** How long a deleted member may still answer. Its pod's grace period is 10 s. */
-const GONE_WITHIN_MS = 20_000;
+const DELETION_TIMEOUT_MS = 20_000;
 
 /** Deletes the pods in `targets` and their volume claims. The StatefulSet starts each pod again, on an empty volume. */
 export function losePods({ targets }: { readonly targets: Targets }): Fault {
@@ -17,20 +17,20 @@ export function losePods({ targets }: { readonly targets: Targets }): Fault {
       const chosen = chooseTargets(targets, context);
       const pvcNames = chosen.nodes.map(({ name }) => `data-${name}`).join(" ");
       const listPvcsCommand = `kubectl get pvc ${pvcNames} --ignore-not-found --output=custom-columns=:metadata.uid`;
-      const uids = (await onWorkstation(context, listPvcsCommand, GONE_WITHIN_MS)).match(/\S+/g) ?? [];
+      const uids = (await onWorkstation(context, listPvcsCommand, DELETION_TIMEOUT_MS)).match(/\S+/g) ?? [];
       return { ...chosen, listPvcsCommand, uids };
     },
     blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: deletes the pod and the claim data-${name}`),
     inject: async ({ nodes }) => Promise.all(nodes.map(async ({ machine }) => machine.deleteMachine("fault"))),
     symptoms: {
       "target-claims-are-gone": async ({ listPvcsCommand, uids }, context) =>
-        eventually(context, 3 * GONE_WITHIN_MS, async () => {
-          const claimListOutput = await onWorkstation(context, listPvcsCommand, GONE_WITHIN_MS);
-          const keptUids = uids.filter((uid) => claimListOutput.includes(uid));
-          return { seen: keptUids.length === 0, detail: `${keptUids.length} of ${uids.length} claims remain` };
+        eventually(context, 3 * DELETION_TIMEOUT_MS, async () => {
+          const pvcListOutput = await onWorkstation(context, listPvcsCommand, DELETION_TIMEOUT_MS);
+          const leftoverUids = uids.filter((uid) => pvcListOutput.includes(uid));
+          return { seen: leftoverUids.length === 0, detail: `${leftoverUids.length} of ${uids.length} claims remain` };
         }),
       "targets-do-not-answer": onEveryNode(async ({ name }, context) =>
-        eventually(context, GONE_WITHIN_MS, async () => {
+        eventually(context, DELETION_TIMEOUT_MS, async () => {
           const { answered, reason } = await context.cluster.status(name, { timeoutMs: 3 * REPLY_TIMEOUT_MS });
           return { seen: !answered, detail: reason ?? "answers" };
         }),

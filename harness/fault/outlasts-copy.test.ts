@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { ClusterNode } from "../cluster/index.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
-import { whyCopyRepairs, type MemberSpecificFile } from "./damaged-while-down.ts";
+import { whyPeerCopyWouldRepair, type MemberSpecificFile } from "./damaged-while-down.ts";
 
 let dir: string;
 beforeEach(async () => void (dir = await mkdtemp(join(tmpdir(), "drillbook-copy-"))));
@@ -27,7 +27,7 @@ async function ends(file: MemberSpecificFile, ...folders: readonly (readonly str
     for (const name of folders[at] ?? []) await writeFile(join(folder, name), "");
   }
   const [own, ...others] = cluster.nodes as [ClusterNode, ...ClusterNode[]];
-  return whyCopyRepairs(file, own, others);
+  return whyPeerCopyWouldRepair(file, own, others);
 }
 
 test.each<[string, MemberSpecificFile, readonly (readonly string[])[], string | null]>([

@@ -106,8 +106,8 @@ interface NodeConnectivity {
 }
 
 /** The connect timeout. Connecting takes about 1 ms, and this stays below the 1 s SYN retransmission timeout (tcp(7)). */
-const CONNECT_WITHIN_S = 0.8;
-const TCP_TABLE_DELAY_S = 0.3;
+const CONNECT_TIMEOUT_S = 0.8;
+const TCP_TABLE_READ_AT_S = 0.3;
 const COMMAND_TIMEOUT_MS = 5000;
 
 /** On each node, connects to all peers in parallel and reads the TCP table meanwhile. */
@@ -119,9 +119,9 @@ async function probeConnectivity({ cluster: { nodes }, run }: ProbeContext): Pro
         .filter((other) => other !== node)
         .map(({ machine: { address }, peerUrl }) => {
           const connectCommand = `bash -c '</dev/tcp/${address}/${new URL(peerUrl).port}'`;
-          return `{ timeout ${CONNECT_WITHIN_S} ${connectCommand} 2>/dev/null && echo "reached ${address}"; } &`;
+          return `{ timeout ${CONNECT_TIMEOUT_S} ${connectCommand} 2>/dev/null && echo "reached ${address}"; } &`;
         });
-      const script = [...attempts, `sleep ${TCP_TABLE_DELAY_S}`, "sed 's/^/tcp /' /proc/net/tcp", "wait"].join("\n");
+      const script = [...attempts, `sleep ${TCP_TABLE_READ_AT_S}`, "sed 's/^/tcp /' /proc/net/tcp", "wait"].join("\n");
       const lines = (await runOn(node.machine, script, options)).split("\n");
       const outboundLinks = nodes
         .filter(({ machine }) => lines.includes(`reached ${machine.address}`))

@@ -24,9 +24,9 @@ export async function eventually(
 export function onEveryNode(probe: (node: ClusterNode, context: ProbeContext) => Promise<Observation>): Probe {
   return async ({ nodes }, context) => {
     const observations = await Promise.all(nodes.map(async (node) => probe(node, context)));
-    const probeResults = new Set(observations.map(({ seen }) => seen));
+    const acceptedPerUrl = new Set(observations.map(({ seen }) => seen));
     return {
-      seen: probeResults.has(false) ? false : probeResults.has(null) ? null : true,
+      seen: acceptedPerUrl.has(false) ? false : acceptedPerUrl.has(null) ? null : true,
       detail: observations.map(({ detail }, index) => `${nodes[index]?.name}: ${detail}`).join(", "),
     };
   };
@@ -46,8 +46,8 @@ export async function rejectsWrites({ name }: ClusterNode, { cluster, run, when 
 
 /** Runs `rejectsWrites` on the first member that the fault does not hit. */
 export const othersAcknowledgeNoWrite: Probe = async ({ nodes }, context) => {
-  const spared = context.cluster.nodes.find((node) => !nodes.includes(node));
-  return spared === undefined ? { seen: null, detail: "there is no other member" } : rejectsWrites(spared, context);
+  const unharmed = context.cluster.nodes.find((node) => !nodes.includes(node));
+  return unharmed === undefined ? { seen: null, detail: "there is no other member" } : rejectsWrites(unharmed, context);
 };
 
 /** Checks that a request reached the member but was not acknowledged. An unreachable member says nothing about quorum. */
@@ -106,13 +106,13 @@ export const dataFoldersGone = onEveryNode(async (node) => {
 });
 
 /** The connect timeout. A new container on a loaded host can need more than 500 ms. */
-const CONNECT_WITHIN_MS = 2000;
+const CONNECT_TIMEOUT_MS = 2000;
 
 /** Whether the port accepts a connection. Null on a timeout or any error other than ECONNREFUSED. */
 async function acceptsConnection(url: string): Promise<boolean | null> {
   const { hostname, port } = new URL(url);
   const { promise, resolve } = Promise.withResolvers<boolean | null>();
-  const socket = connect({ host: hostname, port: Number(port), timeout: CONNECT_WITHIN_MS });
+  const socket = connect({ host: hostname, port: Number(port), timeout: CONNECT_TIMEOUT_MS });
   socket.once("connect", () => resolve(true));
   socket.once("timeout", () => resolve(null));
   socket.once("error", (error: NodeJS.ErrnoException) => resolve(error.code === "ECONNREFUSED" ? false : null));
@@ -122,9 +122,9 @@ async function acceptsConnection(url: string): Promise<boolean | null> {
 /** Returns a check that every member that the fault hits refuses connections at its client URL, peer URL, or both. */
 export function refusesConnections(...urlFields: readonly ("clientUrl" | "peerUrl")[]): Probe {
   return onEveryNode(async (node) => {
-    const probeResults = await Promise.all(urlFields.map(async (url) => acceptsConnection(node[url])));
-    if (probeResults.includes(true)) return { seen: false, detail: "connection accepted" };
-    return probeResults.includes(null)
+    const acceptedPerUrl = await Promise.all(urlFields.map(async (url) => acceptsConnection(node[url])));
+    if (acceptedPerUrl.includes(true)) return { seen: false, detail: "connection accepted" };
+    return acceptedPerUrl.includes(null)
       ? { seen: null, detail: "no answer" }
       : { seen: true, detail: "connection refused" };
   });
@@ -140,17 +140,17 @@ export const CLOSED_PORT_SYMPTOMS = {
 const PATHS = { containers: "/containers/json?all=true", images: "/images/json?all=true" } as const;
 
 /** The timeout for a Docker API call. Even a busy engine responds in tens of milliseconds. */
-const LIST_TIMEOUT_MS = 5000;
+const DOCKER_API_TIMEOUT_MS = 5000;
 
 /**
  * Checks that the node's Docker engine lists no containers, or no images. It calls the API directly, to be independent
  * of the CLI that the fault uses. The result is unknown if the node has no engine.
  * @throws on a timeout or an API error.
  */
-export async function dockerListsNone({ machine, name }: ClusterNode, kind: keyof typeof PATHS): Promise<Observation> {
+export async function probeDockerEmpty({ machine, name }: ClusterNode, kind: keyof typeof PATHS): Promise<Observation> {
   const [, socketPath] = /^unix:\/\/(.+)$/.exec(machine.engine()?.host ?? "") ?? [];
   if (socketPath === undefined) return { seen: null, detail: `${name} has no Docker socket` };
-  const request = get({ socketPath, path: PATHS[kind], signal: AbortSignal.timeout(LIST_TIMEOUT_MS) });
+  const request = get({ socketPath, path: PATHS[kind], signal: AbortSignal.timeout(DOCKER_API_TIMEOUT_MS) });
   const response = await new Promise<IncomingMessage>((resolve, reject) =>
     request.on("response", resolve).on("error", reject),
   );

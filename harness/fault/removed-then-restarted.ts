@@ -48,7 +48,7 @@ export function removedThenRestarted({ othersPanic, remove: nodeToRemove }: Remo
       `${nodeToRemove}: removes its member ${memberId} from the cluster`,
       ...others.map(({ name, process }) => `${name}: pauses, kills and starts ${process}`),
     ],
-    ready: async ({ others }, context) => waitForNextSnapshots(others, context),
+    waitToInject: async ({ others }, context) => waitForNextSnapshots(others, context),
     inject: async ({ memberId, others, removed }, context) => {
       using clients = countWorkloadWrites(context);
       const oldSnapshots = await newestSnapshotNames(others);
@@ -140,16 +140,16 @@ const KILL_ATTEMPTS_TIMEOUT_MS = 60_000;
 
 /** How long a member runs while the others are paused. It applies its backlog and commits its backend within 100 ms. */
 const RUN_ALONE_FOR_MS = 130;
-/** A member counts as idle if it commits nothing for this long. The wait is short, since clients time out after 1 s. */
+/** A member is idle if it commits nothing for this long. Short, as clients of paused members time out after 1 s. */
 const IDLE_AFTER_MS = 50;
-/** The shortest SIGSTOP. After such a pause, a member's next backend commit comes a full 100 ms after it resumes. */
+/** The minimum time in SIGSTOP. It exceeds etcd's commit interval, so the next commit comes 100 ms after resuming. */
 const MIN_PAUSE_MS = 110;
 /** How long to wait after SIGSTOP, because a disk write in progress still completes. */
 const SETTLE_AFTER_SIGSTOP_MS = 20;
 
-/** How long to wait for puts that are acknowledged but in no database file. They come as soon as the members resume. */
-const PUTS_WITHIN_MS = 1000;
-const COUNT_PUTS_EVERY_MS = 5;
+/** How long to wait for enough puts that are acknowledged but not yet flushed to any member's database file. */
+const PUTS_TIMEOUT_MS = 1000;
+const PUT_COUNT_POLL_MS = 5;
 
 const REQUEST_TIMEOUT_MS = 500;
 /** The key that this fault writes. The workload does not use it. */
@@ -163,7 +163,7 @@ export interface KillContext extends ClusterRun {
 interface FlushedMember {
   readonly member: ClusterNode;
   readonly revision: bigint;
-  readonly flushedAtNs: bigint;
+  readonly flushMtimeNs: bigint;
 }
 
 /**
@@ -201,23 +201,24 @@ async function pauseBetweenCommits(members: readonly ClusterNode[], options: Kil
   await signalAll(members, "SIGSTOP");
   await clock.sleep(SETTLE_AFTER_SIGSTOP_MS, signal);
   if (!hasUnflushedPuts) return false;
-  for (const { member, revision, flushedAtNs } of flushedMembers) {
-    if ((await dbMtimeNs(member)) !== flushedAtNs || (await revisionInFile(member, options)) !== revision) return false;
+  for (const { member, revision, flushMtimeNs } of flushedMembers) {
+    if ((await dbMtimeNs(member)) !== flushMtimeNs || (await revisionOnDisk(member, options)) !== revision)
+      return false;
   }
   return true;
 }
 
-/** Lets one member run until it has committed its backend. Returns null if it keeps committing or reports no revision. */
+/** Resumes one paused member to flush its database, then pauses it. Null if it keeps writing or has no revision. */
 async function runUntilFlushed(member: ClusterNode, { cluster, run }: KillContext): Promise<FlushedMember | null> {
   await signalAll([member], "SIGCONT");
   await run.clock.sleep(RUN_ALONE_FOR_MS, run.signal);
-  const flushedAtNs = await dbMtimeNs(member);
+  const flushMtimeNs = await dbMtimeNs(member);
   await run.clock.sleep(IDLE_AFTER_MS, run.signal);
   const { revision } = await cluster.status(member.name, { timeoutMs: REQUEST_TIMEOUT_MS });
   await signalAll([member], "SIGSTOP");
   await run.clock.sleep(SETTLE_AFTER_SIGSTOP_MS, run.signal);
-  if (revision === null || (await dbMtimeNs(member)) !== flushedAtNs) return null;
-  return { member, revision: BigInt(revision), flushedAtNs };
+  if (revision === null || (await dbMtimeNs(member)) !== flushMtimeNs) return null;
+  return { member, revision: BigInt(revision), flushMtimeNs };
 }
 
 /** Waits for enough acknowledged puts that are in no database file yet. Without a workload, it makes one put itself. */
@@ -232,13 +233,13 @@ async function awaitUnflushedPuts(
     return (await client.put(SCRATCH_KEY, run.runId)).outcome === "acknowledged";
   }
   const maxRevision = flushedMembers.reduce((max, { revision }) => (revision > max ? revision : max), first.revision);
-  return waitUntil(run, PUTS_WITHIN_MS, () => clients.putsAfter(maxRevision) >= UNFLUSHED_PUTS, COUNT_PUTS_EVERY_MS);
+  return waitUntil(run, PUTS_TIMEOUT_MS, () => clients.putsAfter(maxRevision) >= UNFLUSHED_PUTS, PUT_COUNT_POLL_MS);
 }
 
 /** A write that is slower than this indicates a backlog. Normal writes take tens of milliseconds at most. */
 const FAST_WRITE_MS = 200;
 const REQUIRED_FAST_WRITE_STREAK = 5;
-const DRAIN_WITHIN_MS = 30_000;
+const BACKLOG_WAIT_MS = 30_000;
 const PUT_TIMEOUT_MS = 1000;
 
 /**
@@ -250,7 +251,7 @@ async function drainBacklog(members: readonly ClusterNode[], { cluster, run }: C
   const clients = members.map(({ name }) => connections.use(cluster.openClient(name, { timeoutMs: PUT_TIMEOUT_MS })));
   let fastWriteStreak = 0;
   let reason = `slower than ${formatMs(FAST_WRITE_MS)}`;
-  const isDrained = await waitUntil(run, DRAIN_WITHIN_MS, async () => {
+  const isDrained = await waitUntil(run, BACKLOG_WAIT_MS, async () => {
     const sentAtMs = run.clock.nowMs();
     const attempts = await Promise.all(clients.map(async (client) => client.put(SCRATCH_KEY, run.runId)));
     const failure = attempts.find(({ outcome }) => outcome !== "acknowledged");
@@ -261,7 +262,7 @@ async function drainBacklog(members: readonly ClusterNode[], { cluster, run }: C
   if (isDrained) return;
   const names = members.map(({ name }) => name).join(" and ");
   throw injectionError(
-    `${names} do not take ${REQUIRED_FAST_WRITE_STREAK} writes in a row within ${formatMs(DRAIN_WITHIN_MS)}: ${reason}`,
+    `${names} do not take ${REQUIRED_FAST_WRITE_STREAK} writes in a row within ${formatMs(BACKLOG_WAIT_MS)}: ${reason}`,
   );
 }
 
@@ -275,17 +276,17 @@ async function dbMtimeNs(node: ClusterNode): Promise<bigint> {
 }
 
 /** The timeout for reading the database's revision, which takes about a second on a busy host. */
-const READ_WITHIN_MS = 30_000;
+const READ_TIMEOUT_MS = 30_000;
 
 /**
  * The database file's revision, read from a copy because the member locks the file. The member must not write meanwhile.
  * @throws DrillError `environment` if it cannot be read.
  */
-async function revisionInFile(node: ClusterNode, options: ClusterRun): Promise<bigint> {
+async function revisionOnDisk(node: ClusterNode, options: ClusterRun): Promise<bigint> {
   const name = `database-of-${node.name}`;
   const copyPath = join(options.cluster.workstation.disk, name);
   await copyFile(databasePathOf(node), copyPath);
-  const output = await onWorkstation(options, `etcdutl snapshot status /${name} --write-out=json`, READ_WITHIN_MS);
+  const output = await onWorkstation(options, `etcdutl snapshot status /${name} --write-out=json`, READ_TIMEOUT_MS);
   await rm(copyPath);
   // Avoid JSON.parse, because a revision may exceed 2^53.
   const revision = /"revision":\s*(\d+)/.exec(output)?.[1];

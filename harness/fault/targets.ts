@@ -124,7 +124,7 @@ export function maxElectionMs({ electionTimeoutMs = 1000 }: FaultContext, margin
 /** Returns the members that match the selector, and how many of them to pick. */
 function candidatesOf(selector: TargetSelector, members: readonly MemberStatus[]) {
   if (selector === "leader" || selector === "a-follower" || selector === "followers") {
-    const leader = leaderAmong(members);
+    const leader = agreedLeader(members);
     const candidates = members.filter((status) => (status === leader) === (selector === "leader"));
     return { count: selector === "followers" ? candidates.length : 1, candidates, reason: `${leader.node} leads` };
   }
@@ -134,7 +134,7 @@ function candidatesOf(selector: TargetSelector, members: readonly MemberStatus[]
 }
 
 /** The leader that all members agree on. */
-function leaderAmong(members: readonly MemberStatus[]): MemberStatus {
+function agreedLeader(members: readonly MemberStatus[]): MemberStatus {
   const leader = members.find(claimsLeadership);
   if (leader !== undefined && members.every(({ leaderId }) => leaderId === leader.leaderId)) return leader;
   const reportedLeaders = members.map(({ leaderId, node }) => `${node}: ${leaderId ?? "no leader"}`).join(", ");

@@ -4,7 +4,7 @@ import { count, mdEscape, markdownTable, seconds } from "../report/index.ts";
 import { hasVerdict, historyRecordOf } from "./history.ts";
 import { ALPHA, binomialCdf, medianWithCi, type MedianWithCi } from "./statistics.ts";
 
-interface Run {
+interface ComparedRun {
   readonly result: DrillResult;
   /** The runbook's text. */
   readonly runbook: string;
@@ -13,7 +13,7 @@ interface Run {
 }
 
 /** One run of each runbook version, with the same fault and seed. */
-export type Pair = Readonly<Record<"base" | "head", Run>>;
+export type RunPair = Readonly<Record<"base" | "head", ComparedRun>>;
 
 /** The possible verdicts, in order of precedence. The overall verdict is the first of these that any metric has. */
 const VERDICTS = ["worse", "inconclusive", "better", "no difference"] as const;
@@ -22,9 +22,9 @@ type Verdict = (typeof VERDICTS)[number];
 /** A difference counts only if its whole confidence interval exceeds this fraction of the old runbook's median. */
 const MIN_RELATIVE_DIFFERENCE = 0.05;
 /** A median difference above this fraction of the old runbook's median is never reported as "no difference". */
-const INCONCLUSIVE_ABOVE_SHARE = 0.25;
+const MAX_NO_DIFFERENCE_SHARE = 0.25;
 
-interface Difference {
+interface MetricChange {
   readonly base: number;
   readonly head: number;
   readonly difference: MedianWithCi;
@@ -39,37 +39,40 @@ interface Comparison {
 }
 
 /** Whether each of the two runs ended as `passed` or `failed`, so that they can be compared. */
-export function isValidPair({ base, head }: Pair): boolean {
+export function bothHaveVerdict({ base, head }: RunPair): boolean {
   return hasVerdict(base.result) && hasVerdict(head.result);
 }
 
-function differenceOf(pairs: readonly Pair[], readMetric: (result: DrillResult) => number | undefined): Difference {
+function metricDifference(
+  pairs: readonly RunPair[],
+  readMetric: (result: DrillResult) => number | undefined,
+): MetricChange {
   const values = pairs.map(
     ({ base, head }) => [readMetric(base.result) ?? NaN, readMetric(head.result) ?? NaN] as const,
   );
   const median = (side: 0 | 1): number => medianWithCi(values.map((pair) => pair[side]).filter(Number.isFinite)).median;
   const [base, head] = [median(0), median(1)];
   const difference = medianWithCi(values.map(([before, after]) => after - before).filter(Number.isFinite));
-  const holdsByVerdict = {
+  const meetsVerdictCondition = {
     worse: difference.low > MIN_RELATIVE_DIFFERENCE * base,
     better: difference.high < -MIN_RELATIVE_DIFFERENCE * base,
     "no difference":
       difference.high <= base &&
-      Math.abs(difference.median) <= (difference.low > 0 ? MIN_RELATIVE_DIFFERENCE : INCONCLUSIVE_ABOVE_SHARE) * base,
+      Math.abs(difference.median) <= (difference.low > 0 ? MIN_RELATIVE_DIFFERENCE : MAX_NO_DIFFERENCE_SHARE) * base,
   };
   const verdict =
-    VERDICTS.find((candidate) => candidate !== "inconclusive" && holdsByVerdict[candidate]) ?? "inconclusive";
+    VERDICTS.find((candidate) => candidate !== "inconclusive" && meetsVerdictCondition[candidate]) ?? "inconclusive";
   return { base, head, difference, verdict };
 }
 
 /** Compares two runbook versions by their failures first, then by recovery time and lost writes. Ignores invalid pairs. */
-export function compareRuns(allPairs: readonly Pair[]): Comparison {
-  const pairs = allPairs.filter(isValidPair);
-  const failedRuns = (side: keyof Pair): readonly Run[] =>
+export function compareRuns(allPairs: readonly RunPair[]): Comparison {
+  const pairs = allPairs.filter(bothHaveVerdict);
+  const failedRuns = (side: keyof RunPair): readonly ComparedRun[] =>
     pairs.map((pair) => pair[side]).filter((run) => run.result.outcome === "failed");
-  const failureDiff = differenceOf(pairs, ({ outcome }) => Number(outcome === "failed"));
-  const timeDiff = differenceOf(pairs, (result) => historyRecordOf(result).recoveryMs?.high);
-  const lossDiff = differenceOf(pairs, ({ measurements }) => measurements.writes.lost?.low);
+  const failureDiff = metricDifference(pairs, ({ outcome }) => Number(outcome === "failed"));
+  const timeDiff = metricDifference(pairs, (result) => historyRecordOf(result).recoveryMs?.high);
+  const lossDiff = metricDifference(pairs, ({ measurements }) => measurements.writes.lost?.low);
   const reasons = (["head", "base"] as const).flatMap((side) =>
     failedRuns(side)
       .slice(0, 1)
@@ -98,29 +101,29 @@ export function compareRuns(allPairs: readonly Pair[]): Comparison {
         "",
         "",
       ],
-      ["recovery time", ...formatCells(timeDiff, seconds)],
-      ["lost writes", ...formatCells(lossDiff, count)],
+      ["recovery time", ...differenceCells(timeDiff, seconds)],
+      ["lost writes", ...differenceCells(lossDiff, count)],
     ],
     methodNote: `${drillId}, ${pairs.length} valid pairs of ${allPairs.length}, seeds from ${seed}. Figures are medians. A difference counts if its whole interval lies beyond ${100 * MIN_RELATIVE_DIFFERENCE} % of the base.`,
   };
 }
 
 /** Lists the reasons why these runs could hide a regression in the new runbook. */
-function findCaveats(pairs: readonly Pair[]): readonly string[] {
-  const countInvalid = (side: keyof Pair): number => pairs.filter((pair) => !hasVerdict(pair[side].result)).length;
-  const limitsTextOf = (side: keyof Pair): string =>
+function findCaveats(pairs: readonly RunPair[]): readonly string[] {
+  const countInvalid = (side: keyof RunPair): number => pairs.filter((pair) => !hasVerdict(pair[side].result)).length;
+  const objectiveLimitsOf = (side: keyof RunPair): string =>
     String(pairs[0]?.[side].result.objectives.map(({ limit }) => limit));
-  const headLacksVerdict = binomialCdf(countInvalid("base"), countInvalid("base") + countInvalid("head"), 0.5) <= ALPHA;
+  const isHeadFlakier = binomialCdf(countInvalid("base"), countInvalid("base") + countInvalid("head"), 0.5) <= ALPHA;
   return [
-    ...(headLacksVerdict
+    ...(isHeadFlakier
       ? [`${countInvalid("head")} runs of the head had no verdict, and ${countInvalid("base")} of the base.`]
       : []),
-    ...(limitsTextOf("base") === limitsTextOf("head") ? [] : ["The versions promise different objectives."]),
+    ...(objectiveLimitsOf("base") === objectiveLimitsOf("head") ? [] : ["The versions promise different objectives."]),
   ];
 }
 
-function formatCells(
-  { base, difference: { high, low, median }, head }: Difference,
+function differenceCells(
+  { base, difference: { high, low, median }, head }: MetricChange,
   format: (value: number) => string,
 ): readonly string[] {
   const formatValue = (value: number): string => (Number.isFinite(value) ? format(value) : "not known");
@@ -134,7 +137,7 @@ function formatCells(
 }
 
 /** Names the steps that each explain at least a quarter of the difference, largest first. */
-function describeContributingSteps(differenceMs: number, pairs: readonly Pair[]): readonly string[] {
+function describeContributingSteps(differenceMs: number, pairs: readonly RunPair[]): readonly string[] {
   const differencesByStep = Map.groupBy(pairs.flatMap(stepDifferences), ({ name }) => name);
   const verb = differenceMs > 0 ? "adds" : "saves";
   const steps = [...differencesByStep]
@@ -150,7 +153,7 @@ function describeContributingSteps(differenceMs: number, pairs: readonly Pair[])
 function stepDurationsOf({
   result,
   runbook,
-}: Run): (Pick<StepResult, "id" | "line"> & { text: string | undefined; ms: number })[] {
+}: ComparedRun): (Pick<StepResult, "id" | "line"> & { text: string | undefined; ms: number })[] {
   const lines = runbook.split("\n");
   const steps = result.runbook?.steps.filter(({ part }) => part === "recovery") ?? [];
   return [...Map.groupBy(steps, ({ line }) => line)].map(([line, runs]) => ({
@@ -162,7 +165,7 @@ function stepDurationsOf({
 }
 
 /** Returns how each step's duration changed. Pairs steps by text first, since an inserted step shifts generated ids. */
-function stepDifferences({ base, head }: Pair): readonly { name: string; ms: number }[] {
+function stepDifferences({ base, head }: RunPair): readonly { name: string; ms: number }[] {
   const [removedSteps, addedSteps] = [new Set(stepDurationsOf(base)), new Set(stepDurationsOf(head))];
   const differences = [];
   for (const key of ["text", "id"] as const) {
@@ -184,7 +187,7 @@ function stepDifferences({ base, head }: Pair): readonly { name: string; ms: num
 /** Renders the comparison as a Markdown comment for a pull request. */
 export function renderComparison(
   { methodNote, reasons, rows, verdict }: Comparison,
-  names: Record<"runbook" | keyof Pair, string>,
+  names: Record<"runbook" | keyof RunPair, string>,
 ): string {
   const table = markdownTable(["", `base: ${names.base}`, `head: ${names.head}`, "difference", "95 % interval"], rows);
   return `${[`### ${mdEscape(names.runbook)}: ${verdict}`, ...reasons.map(mdEscape), table.join("\n"), mdEscape(methodNote)].join("\n\n")}\n`;

@@ -4,7 +4,7 @@ import type { DrillResult } from "../judge/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";
 
 /** The fields of an audit folder's manifest.json that `drillbook verify` needs. They must stay backward compatible. */
-export const MANIFEST = z.looseObject({
+export const MANIFEST_SCHEMA = z.looseObject({
   format: z.literal("drillbook-evidence/1"),
   period: z.object({ from: z.iso.date(), to: z.iso.date() }),
   runs: z.array(z.looseObject({ runId: z.string().regex(/^\w[\w.-]*$/), outcome: z.string(), judgedBy: z.string() })),
@@ -14,7 +14,7 @@ export const MANIFEST = z.looseObject({
   files: z.record(z.string(), z.string()),
 });
 /** The content of `manifest.json`, which lists the runs and files that `drillbook evidence` collected for an audit. */
-export type Manifest = z.infer<typeof MANIFEST>;
+export type Manifest = z.infer<typeof MANIFEST_SCHEMA>;
 
 /** Builds one run's entry in manifest.json, the index of the runs that are collected for an audit. */
 export function auditRecord(
@@ -45,7 +45,7 @@ export function auditRecord(
   };
 }
 
-/** An unsigned statement about the manifest (https://github.com/in-toto/attestation/blob/main/spec/predicates/test-result.md). */
+/** Builds an unsigned in-toto attestation of the manifest (in-toto/attestation, spec/predicates/test-result.md). */
 export function statementOf(
   { files, missing, runs }: Manifest,
   manifestSha256: string,

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { seededRandom, type Outcome } from "../core/index.ts";
 import { judge, type DrillResult } from "../judge/index.ts";
 import { readLedger } from "../ledger/index.ts";
-import { compareRuns, type Pair } from "./compare.ts";
+import { compareRuns, type RunPair } from "./compare.ts";
 import { ALARM, findRecoveryTimeShifts, historyRecordOf, trendsOf, type HistoryRecord } from "./history.ts";
 import { renderHistory, renderMetrics } from "./render.ts";
 import { decideRto, runsNeeded } from "./rto.ts";
@@ -89,13 +89,13 @@ function result(high: number, outcome: Outcome = "passed", lost = 0): DrillResul
 }
 
 describe("compare", () => {
-  const run = (...args: Parameters<typeof result>): Pair["base"] => ({
+  const run = (...args: Parameters<typeof result>): RunPair["base"] => ({
     result: result(...args),
     runbook: "",
     summary: "",
   });
 
-  test.for<[string, string, (pair: number) => Pair]>([
+  test.for<[string, string, (pair: number) => RunPair]>([
     ["slower", "worse", () => ({ base: run(100), head: run(110) })],
     ["faster", "better", () => ({ base: run(100), head: run(90) })],
     ["4 % slower", "no difference", () => ({ base: run(100), head: run(104) })],
@@ -126,7 +126,7 @@ describe("compare", () => {
   });
 
   test("an inserted step is named, although it takes the id of another", () => {
-    const sleeping = (...durations: number[]): Pair["base"] => {
+    const sleeping = (...durations: number[]): RunPair["base"] => {
       const same = { part: "recovery", role: "", node: "n1", status: "ran", exitCode: 0, startMs: 0 } as const;
       const steps = durations.map((endMs, at) => ({ ...same, id: `sleep-${at + 1}`, line: at + 1, endMs }));
       const runbook = { file: "", sha256: "", blocks: null, steps };

@@ -17,7 +17,7 @@ export const HISTORY_RECORD = z.object({
   runbook: z.string(),
   runbookSha256: z.string(),
   bindingSha256: z.string().default(""),
-  /** An expected failure counts as `passed`. */
+  /** The run's outcome. A run that failed as expected counts as `passed`. */
   outcome: z.enum(OUTCOMES_WORST_FIRST),
   expectsFailure: z.boolean(),
   /** The first message that explains why the run did not pass. Empty for a plain pass. */
@@ -76,12 +76,12 @@ interface RecoveryTimeShift {
   readonly newMs: number;
 }
 
-/** Finds shifts in the nightly recovery times. Nights up to a shift are then dropped, so it is reported only once. */
+/** Finds shifts in the nightly recovery times. The baseline restarts after each, so it is reported only once. */
 export function findRecoveryTimeShifts(mediansMs: readonly number[]): readonly RecoveryTimeShift[] {
   const changes: RecoveryTimeShift[] = [];
   for (let night = 0, baselineStart = 0; night < mediansMs.length; night++) {
-    const window = mediansMs.slice(baselineStart, night + 1).slice(-ALARM.recentNights - ALARM.baselineNights);
-    const [baseline, recentNightsMs] = [window.slice(0, -ALARM.recentNights), window.slice(-ALARM.recentNights)];
+    const nightsMs = mediansMs.slice(baselineStart, night + 1).slice(-ALARM.recentNights - ALARM.baselineNights);
+    const [baseline, recentNightsMs] = [nightsMs.slice(0, -ALARM.recentNights), nightsMs.slice(-ALARM.recentNights)];
     if (mannWhitneyPValue(baseline, recentNightsMs) > ALARM.falseAlarmRate) continue;
     const [oldMs, newMs] = [medianWithCi(baseline).median, medianWithCi(recentNightsMs).median];
     if (Math.abs(newMs - oldMs) < ALARM.minShift * oldMs) continue;
@@ -121,7 +121,7 @@ export function trendsOf(records: readonly HistoryRecord[]): readonly Trend[] {
 
 function trendOf(runs: readonly HistoryRecord[]): Trend {
   const validRuns = runs.filter(hasVerdict);
-  const didFlipPerRerun = validRuns
+  const rerunChangedVerdict = validRuns
     .slice(1)
     .flatMap((run, index) =>
       run.runbookSha256 === validRuns[index]?.runbookSha256 && run.bindingSha256 === validRuns[index].bindingSha256
@@ -133,14 +133,14 @@ function trendOf(runs: readonly HistoryRecord[]): Trend {
   const nights = [...Map.groupBy(timedRuns, dayOf)];
   const mediansMs = nights.map(([, night]) => medianWithCi(night.flatMap((run) => run.recoveryMs?.high ?? [])).median);
   const change = findRecoveryTimeShifts(mediansMs).at(-1);
-  const firstCurrentNight = change === undefined ? 0 : change.night + 1 - ALARM.recentNights;
+  const firstNightSinceChange = change === undefined ? 0 : change.night + 1 - ALARM.recentNights;
   return {
     runs,
     last: runs.reduce((_, run) => run),
     lastValid: validRuns.at(-1),
     failingSince: validRuns[validRuns.findLastIndex(({ outcome }) => outcome === "passed") + 1],
-    flaky: { flips: didFlipPerRerun.filter(Boolean).length, of: didFlipPerRerun.length },
-    recoveryMs: medianWithCi(mediansMs.slice(firstCurrentNight).slice(-ALARM.baselineNights)),
+    flaky: { flips: rerunChangedVerdict.filter(Boolean).length, of: rerunChangedVerdict.length },
+    recoveryMs: medianWithCi(mediansMs.slice(firstNightSinceChange).slice(-ALARM.baselineNights)),
     change: change && { ...change, day: nights[change.night]?.[0] ?? "" },
   };
 }

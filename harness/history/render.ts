@@ -24,7 +24,7 @@ function recoveryText({ recoveryMs }: HistoryRecord): string {
     : `${seconds(recoveryMs.low, "down")} to ${seconds(recoveryMs.high, "up")}`;
 }
 
-function factsOf({ change, failingSince, flaky, last, lastValid, recoveryMs }: Trend, now: Date): [string, string][] {
+function factRows({ change, failingSince, flaky, last, lastValid, recoveryMs }: Trend, now: Date): [string, string][] {
   const { high, low, median } = recoveryMs;
   const ageDays = Math.floor((now.getTime() - Date.parse(lastValid?.startedAt ?? "")) / 86_400_000);
   const confidenceText = high === Infinity ? "an interval needs 6 nights" : `95 %: ${seconds(low)} to ${seconds(high)}`;
@@ -48,7 +48,7 @@ function factsOf({ change, failingSince, flaky, last, lastValid, recoveryMs }: T
 /** Renders the trends as text for the terminal. */
 export function renderHistory(trends: readonly Trend[], now: Date): string {
   const blocks = trends.map((trend) =>
-    [nameOf(trend.last), ...factsOf(trend, now).map(([label, value]) => `  ${label.padEnd(17)}${value}`)].join("\n"),
+    [nameOf(trend.last), ...factRows(trend, now).map(([label, value]) => `  ${label.padEnd(17)}${value}`)].join("\n"),
   );
   return `${[...blocks, CHANGE_DETECTION_NOTE].join("\n\n")}\n`;
 }
@@ -60,7 +60,7 @@ export function renderHistoryPage(trends: readonly Trend[], now: Date): string {
     const rows = runs.toReversed().map((run) => [run.runId, verdictOf(run), recoveryText(run), count(run.lostWrites)]);
     return h("section", [
       h("h2", [html.outcomeChip((trend.failingSince ?? trend.last).outcome), " ", nameOf(trend.last)]),
-      html.terms(factsOf(trend, now)),
+      html.terms(factRows(trend, now)),
       ...drawChart(runs),
       html.folded("Runs", [html.table(["run", "outcome", "recovery time", "lost writes"], rows)]),
     ]);
@@ -111,7 +111,7 @@ const METRICS: Readonly<Record<string, readonly [help: string, samples: (trend: 
   ],
 };
 
-/** Renders Prometheus metrics. Omits a configuration last run a week before the drill's latest, to clear alerts. */
+/** Renders Prometheus metrics. Drops configurations over a week older than the drill's last run, so alerts clear. */
 export function renderMetrics(trends: readonly Trend[]): string {
   const isSuperseded = ({ drillId, startedAt }: HistoryRecord): boolean =>
     trends.some(

@@ -36,7 +36,7 @@ function totalRecoveryMs({ assumedReactionMs, findings, measurements: { recovery
   return hasFailed ? Infinity : (recoveryTimeMs.high ?? Infinity) + (assumedReactionMs ?? 0);
 }
 
-/** Tests if enough recoveries meet the RTO. Inconclusive runs are repeated; slow ones also count against a pass. */
+/** Tests if enough recoveries meet the RTO. Invalid runs are ignored, but slow invalid ones count against a pass. */
 export function decideRto(results: readonly DrillResult[], { objectiveMs, percentile, runs }: RtoClaim): RtoDecision {
   // A step that timed out before the objective was reached might still have finished within the objective.
   const hasEarlyStepTimeout = ({ runbook }: DrillResult): boolean =>
@@ -45,29 +45,29 @@ export function decideRto(results: readonly DrillResult[], { objectiveMs, percen
     ) === true;
   const validRuns = results.filter((run) => hasVerdict(run) && !hasEarlyStepTimeout(run));
   const times = validRuns.map(totalRecoveryMs);
-  const missTotal = times.filter((ms) => ms > objectiveMs).length;
-  const slowInvalid = results.filter(
+  const missedCount = times.filter((ms) => ms > objectiveMs).length;
+  const slowRunCount = results.filter(
     (run) => !validRuns.includes(run) && run.fault.proof === "confirmed" && totalRecoveryMs(run) > objectiveMs,
   ).length;
-  const countedRunCount = times.length + slowInvalid;
+  const sampleSize = times.length + slowRunCount;
   const chanceOfAtMostMisses = (missCount: number): number => binomialCdf(missCount, runs, 1 - percentile / 100);
-  const isClaimProven = countedRunCount >= runs && chanceOfAtMostMisses(missTotal + slowInvalid) <= ALPHA;
-  const isClaimRefuted = 1 - chanceOfAtMostMisses(missTotal - 1) <= ALPHA;
+  const isClaimProven = sampleSize >= runs && chanceOfAtMostMisses(missedCount + slowRunCount) <= ALPHA;
+  const isClaimRefuted = 1 - chanceOfAtMostMisses(missedCount - 1) <= ALPHA;
   const outcome = isClaimProven ? "passed" : isClaimRefuted ? "failed" : "inconclusive";
   const claimText = `${percentile} % of recoveries succeed within ${objectiveMs / 1000} s`;
   const formatTime = (ms: number): string => (Number.isFinite(ms) ? seconds(ms, "up") : "no successful recovery");
   const lostWriteCounts = results.flatMap(({ measurements }) => measurements.writes.lost?.low ?? []);
   return {
     outcome,
-    isFinal: isClaimRefuted || countedRunCount >= runs || results.length - countedRunCount >= runs,
+    isFinal: isClaimRefuted || sampleSize >= runs || results.length - sampleSize >= runs,
     statement: {
       passed: `With 95 % confidence, at least ${claimText}.`,
       failed: `With 95 % confidence, fewer than ${claimText}.`,
       inconclusive: `These runs neither prove nor refute that ${claimText}.`,
     }[outcome],
     facts: [
-      ["runs", `${runs} planned; ${times.length - missTotal} met the objective, ${missTotal} missed it or failed`],
-      ["invalid runs", `${results.length - times.length}, of which ${slowInvalid} were slow and count against a pass`],
+      ["runs", `${runs} planned; ${times.length - missedCount} met the objective, ${missedCount} missed it or failed`],
+      ["invalid runs", `${results.length - times.length}, of which ${slowRunCount} were slow and count against a pass`],
       ["median recovery", formatTime(medianWithCi(times).median)],
       ["longest recovery", formatTime(Math.max(...times))],
       ["most lost writes", count(lostWriteCounts.length === 0 ? null : Math.max(...lostWriteCounts))],

@@ -35,7 +35,7 @@ export function medianWithCi(values: readonly number[]): MedianWithCi {
   };
 }
 
-/** The two-sided p-value of the Mann-Whitney test (Ann. Math. Stat. 18 (1947) 50). Ties count against a difference. */
+/** The two-sided p-value of the Mann-Whitney test (Ann. Math. Stat. 18 (1947) 50). Ties raise the p-value. */
 export function mannWhitneyPValue(sampleA: readonly number[], sampleB: readonly number[]): number {
   const countWinsAndTies = (values: readonly number[], others: readonly number[]): number =>
     values.reduce((sum, value) => sum + others.filter((other) => value >= other).length, 0);

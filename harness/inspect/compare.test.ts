@@ -6,12 +6,12 @@ import {
   encodeMemberList,
   metadataFile,
   openSegment,
-  SERVERS,
+  DEFAULT_SERVERS,
   snapshotFiles,
-  type EntrySpec,
+  type RaftEntryFields,
 } from "../../fixtures/inspect/dqlite-folder.ts";
-import { etcdFolder, walEntries, type MemberSpec } from "../../fixtures/inspect/etcd-folder.ts";
-import { withFlippedBits, folderOf, withoutFile, type FileContents } from "../../fixtures/inspect/folder.ts";
+import { etcdFolder, walEntries, type FolderSpec } from "../../fixtures/inspect/etcd-folder.ts";
+import { withFlippedBits, inMemoryFolder, withoutFile, type FileContents } from "../../fixtures/inspect/folder.ts";
 import { compareStores, type Comparison } from "./compare.ts";
 import { inspectStore, detectStoreKinds } from "./index.ts";
 import type { StoreReport } from "./report.ts";
@@ -23,21 +23,21 @@ function compare(...folders: readonly FileContents[]): Comparison {
 
 function report(files: FileContents, path: string): StoreReport {
   const [store = "etcd"] = detectStoreKinds(Object.keys(files));
-  return inspectStore(folderOf(files, path), store);
+  return inspectStore(inMemoryFolder(files, path), store);
 }
 
 /** Entries 1 to 10 of term 1 in a closed segment, and what else there is in another. */
-function log(id: number, term: number, rest: readonly EntrySpec[], version = 7): FileContents {
+function log(id: number, term: number, rest: readonly RaftEntryFields[], version = 7): FileContents {
   return {
     ...metadataFile(version, term),
     ...metadataFile(version + 1, term),
     [closedSegmentName(1, 10)]: closedSegment(entriesOfTerm(1, 10)),
     ...(rest.length === 0 ? {} : { [closedSegmentName(11, 10 + rest.length)]: closedSegment(rest) }),
-    "info.yaml": Buffer.from(`Address: ${SERVERS[id - 1]?.address}\nID: ${id}\nRole: 0\n`),
+    "info.yaml": Buffer.from(`Address: ${DEFAULT_SERVERS[id - 1]?.address}\nID: ${id}\nRole: 0\n`),
   };
 }
 
-const members = (term: number): EntrySpec => ({ term, kind: 3, data: encodeMemberList(SERVERS) });
+const members = (term: number): RaftEntryFields => ({ term, kind: 3, data: encodeMemberList(DEFAULT_SERVERS) });
 
 describe("dqlite", () => {
   test("the longer log of the same term is the freshest; the other is its beginning", () => {
@@ -166,7 +166,7 @@ describe("dqlite", () => {
   test("members given by hand: the mark has term 1, so it is not ordered", () => {
     const made = log(1, 9, [
       ...entriesOfTerm(9, 3, 11),
-      { term: 1, kind: 3, data: encodeMemberList(SERVERS.slice(0, 1)) },
+      { term: 1, kind: 3, data: encodeMemberList(DEFAULT_SERVERS.slice(0, 1)) },
     ]);
     const { freshest, reasons } = compare(made, log(2, 9, entriesOfTerm(9, 2, 11)));
     expect(freshest).toEqual([]);
@@ -182,14 +182,14 @@ describe("dqlite", () => {
 });
 
 describe("etcd", () => {
-  const member = (id: number, over: Partial<MemberSpec>): FileContents =>
+  const member = (id: number, over: Partial<FolderSpec>): FileContents =>
     etcdFolder({
       memberId: BigInt(id),
       wal: [[...walEntries(2, 1, 20), { kind: "state", term: 2, committed: 18 }]],
       applied: 18,
       ...over,
     });
-  const behind = (to: number): MemberSpec["wal"] => [
+  const behind = (to: number): FolderSpec["wal"] => [
     [...walEntries(2, 1, to), { kind: "state", term: 2, committed: to - 1 }],
   ];
 

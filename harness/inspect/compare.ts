@@ -1,10 +1,10 @@
 /**
- * Finds the freshest store (a member's data folder): highest last raft term, then longest log. One may lack committed
- * entries, but the freshest store among a majority of the members has them all.
+ * Finds the freshest store (a member's data folder): highest last raft term, then longest log. A store may lack
+ * committed entries, but the freshest store among a majority of the members has them all.
  */
 import { comparePositions, isDamaged, max, min, type Position, type StoreReport } from "./report.ts";
 
-export interface Candidate {
+export interface RecoveryCandidate {
   readonly folder: string;
   /** The raft entries lost by recovering from this folder instead of the freshest. Null if unknown or irrelevant. */
   readonly loss: Loss | null;
@@ -19,7 +19,7 @@ export interface Comparison {
   readonly furthest: readonly string[];
   /** If no store is the freshest, the reasons for that. Otherwise, warnings about the ranking. */
   readonly reasons: readonly string[];
-  readonly candidates: readonly Candidate[];
+  readonly candidates: readonly RecoveryCandidate[];
   /** Files that have the same name but different content in two folders. */
   readonly sameNames: readonly FileConflict[];
   /** True if two logs contradict each other, so that they cannot come from one healthy cluster. */
@@ -101,7 +101,7 @@ function clusterIdsDiffer({ identity: a }: StoreReport, { identity: b }: StoreRe
 interface FileConflict {
   readonly file: string;
   readonly folders: readonly [string, string];
-  /** Whether the files hold different raft entries, as opposed to the same entries in other batches. Null if unknown. */
+  /** True if the raft entries differ. False if the files only store the same entries differently. Null if unknown. */
   readonly entriesDiffer: boolean | null;
 }
 
@@ -111,20 +111,24 @@ function findFileConflicts(a: StoreReport, b: StoreReport): readonly FileConflic
     const isCorrupt = [...a.findings, ...b.findings].some(
       (finding) => finding.file === file && finding.kind === "damage",
     );
-    const [inA, entriesInB] = [a, b].map(({ log }) => {
+    const [entriesInA, entriesInB] = [a, b].map(({ log }) => {
       const entries = log.flatMap((run) => run.entries).filter((entry) => entry.file === file);
       return entries.map(({ term, digest }) => `${term} ${digest}`).join();
     });
-    return { file, folders: [a.folder, b.folder], entriesDiffer: isCorrupt || inA === "" ? null : inA !== entriesInB };
+    return {
+      file,
+      folders: [a.folder, b.folder],
+      entriesDiffer: isCorrupt || entriesInA === "" ? null : entriesInA !== entriesInB,
+    };
   });
 }
 
 /** The position of a log entry or of a snapshot. Only a log entry has a digest. */
-type LogPoint = Position & { readonly digest?: string };
+type PositionWithDigest = Position & { readonly digest?: string };
 
 /** Pairs the raft entries of two data folders at each index that both have. */
-function commonEntries(a: StoreReport, b: StoreReport): readonly (readonly [LogPoint, LogPoint])[] {
-  const logPointsByIndex = ({ log, snapshots }: StoreReport): ReadonlyMap<bigint, LogPoint> => {
+function commonEntries(a: StoreReport, b: StoreReport): readonly (readonly [PositionWithDigest, PositionWithDigest])[] {
+  const logPointsByIndex = ({ log, snapshots }: StoreReport): ReadonlyMap<bigint, PositionWithDigest> => {
     const points = [...snapshots.map(({ position }) => position), ...log.flatMap(({ entries }) => entries)];
     return new Map(points.map((point) => [point.index, point]));
   };
@@ -142,24 +146,24 @@ function lastMatchingIndex(a: StoreReport, b: StoreReport): bigint {
 
 function contradictionOf(a: StoreReport, b: StoreReport): string | null {
   if (a.store !== b.store || clusterIdsDiffer(a, b)) return null;
-  const explain = (description: string): string =>
+  const addCauses = (description: string): string =>
     `${a.folder} and ${b.folder}: ${description}. Possible causes: two clusters, a forced new cluster, damage that no checksum covers, or a missing segment before an open one`;
   const match = lastMatchingIndex(a, b);
   for (const [{ digest, index, term }, other] of commonEntries(a, b)) {
     if (term === other.term && digest && other.digest && digest !== other.digest)
-      return explain(`entry ${index} of term ${term} differs in its content`);
+      return addCauses(`entry ${index} of term ${term} differs in its content`);
     if (term !== other.term && index < match)
-      return explain(`entry ${index} has terms ${term} and ${other.term}, though entry ${match} is the same in both`);
+      return addCauses(`entry ${index} has terms ${term} and ${other.term}, though entry ${match} is the same in both`);
   }
   return null;
 }
 
-/** How many raft entries recovering from one data folder loses. A range, since snapshots hide their entries. */
+/** The number of raft entries lost by recovering from one data folder. A range, since snapshots hide their entries. */
 export interface Loss {
   /** The upper bound on the number of raft entries lost; `atLeast` is the lower bound. */
   readonly atMost: bigint;
   readonly atLeast: bigint;
-  /** How many of the `atLeast` entries are known to be committed. */
+  /** How many of the entries that are certainly lost (`atLeast`) are known to be committed. */
   readonly knownCommitted: bigint;
   /** The first raft index that may be lost. Null if none is. */
   readonly fromIndex: bigint | null;
@@ -167,7 +171,7 @@ export interface Loss {
   readonly reason: string;
 }
 
-/** Counts the entries of `other`, up to `otherLogEnd` (which may lie after damage), that `chosenStore` lacks. */
+/** Counts the log entries that `other` has and `chosenStore` lacks. `otherLogEnd` may lie beyond a damaged entry. */
 function lossOf(chosenStore: StoreReport, other: StoreReport, otherLogEnd: Position | null): Loss | null {
   if (otherLogEnd === null) return null;
   const chosenEndIndex = chosenStore.last?.index ?? 0n;
@@ -191,8 +195,8 @@ function lastCommonIndex(chosenStore: StoreReport, other: StoreReport): readonly
   const match = lastMatchingIndex(chosenStore, other);
   const stalerStore = chosenStore.last === null || isAhead(chosenStore.last, other.last) ? other : chosenStore;
   // Only an election ensures that the fresher store has all committed entries. Forcing a new cluster needs no election.
-  const hasNoForcedChange = chosenStore.forcedReconfigIndex === null && other.forcedReconfigIndex === null;
-  const commitIndex = hasNoForcedChange ? min(stalerStore.committedAtLeast ?? 0n, stalerStore.last?.index ?? 0n) : 0n;
+  const hasNoForcedReconfig = chosenStore.forcedReconfigIndex === null && other.forcedReconfigIndex === null;
+  const commitIndex = hasNoForcedReconfig ? min(stalerStore.committedAtLeast ?? 0n, stalerStore.last?.index ?? 0n) : 0n;
   if (commitIndex > match) return [commitIndex, `entry ${commitIndex} was committed, and the logs share no later one`];
   return [match, match > 0n ? `both logs hold the same entry ${match}` : "the logs share no entry"];
 }

@@ -20,13 +20,13 @@ export const WHOLE_FILE_LIMIT_BYTES: number = 1024 ** 3;
 
 class CorruptionError extends Error {}
 
-/** Throws if the condition is false. The enclosing `Inspection.parse` catches the error and reports `damage`. */
+/** Throws if the condition is false. The enclosing `Inspector.parse` catches the error and reports `damage`. */
 export function check(condition: boolean, damage: string): asserts condition {
   if (!condition) throw new CorruptionError(damage);
 }
 
 /** Reads the files of one member's data folder and collects the damage and other problems found in them. */
-export class Inspection {
+export class Inspector {
   readonly view: FolderView;
   readonly findings: Finding[] = [];
   readonly unchecked: UncheckedRange[] = [];

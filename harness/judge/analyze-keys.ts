@@ -38,11 +38,11 @@ export interface KeyAnalysis {
   canDetectDuplicates: boolean;
 }
 
-export interface Rules {
+export interface Facts {
   readonly histories: WriteHistories;
   /** True for a write that was sent before the runbook started, if that runbook is allowed to reset revisions. */
   readonly isPreReset: (write: WriteEntry) => boolean;
-  readonly isAfterPoint: (write: WriteEntry) => boolean;
+  readonly isAfterRecoveryPoint: (write: WriteEntry) => boolean;
   readonly late: ReadonlySet<WriteEntry>;
   /** When the runbook started, or Infinity if it never did. */
   readonly runbookStartMs: number;
@@ -50,7 +50,7 @@ export interface Rules {
 
 type Keys = MemberReadBack["stored"];
 
-export function analyzeKeys(members: readonly MemberReadBack[], rules: Rules): KeyAnalysis {
+export function analyzeKeys(members: readonly MemberReadBack[], facts: Facts): KeyAnalysis {
   const combined: KeyAnalysis = {
     lost: new Map(),
     unknownLost: new Set(),
@@ -59,17 +59,17 @@ export function analyzeKeys(members: readonly MemberReadBack[], rules: Rules): K
     canDetectDuplicates: false,
   };
   // Members with identical data share one map (read-backs.ts), so cache the analysis per map.
-  const analyzeCached = memoize((keys: Keys) => analyzeMemberKeys(keys, rules, []));
+  const cachedAnalysis = memoize((keys: Keys) => analyzeMemberKeys(keys, facts, []));
   for (const { stored: storedKeys, duplicateKeys, node, pass } of members) {
-    const location = `${node} ${pass}`;
+    const nodeAndPass = `${node} ${pass}`;
     const addAnomaly = (kind: Anomaly["kind"], key: string, description: string): number =>
-      combined.anomalies.push({ kind, key, text: `${location} holds ${description}` });
+      combined.anomalies.push({ kind, key, text: `${nodeAndPass} holds ${description}` });
     const firstKeys = members.find((member) => member.node === node)?.stored ?? storedKeys;
-    const ruledOutDeletes = firstKeys === storedKeys ? [] : deletesBeforeFirstPass(firstKeys, storedKeys, rules);
+    const ruledOutDeletes = firstKeys === storedKeys ? [] : deletesBeforeFirstRead(firstKeys, storedKeys, facts);
     const analysis =
-      ruledOutDeletes.length === 0 ? analyzeCached(storedKeys) : analyzeMemberKeys(storedKeys, rules, ruledOutDeletes);
+      ruledOutDeletes.length === 0 ? cachedAnalysis(storedKeys) : analyzeMemberKeys(storedKeys, facts, ruledOutDeletes);
     for (const [key, verdict] of analysis.verdicts) {
-      for (const write of verdict.lost) combined.lost.set(write, [...(combined.lost.get(write) ?? []), location]);
+      for (const write of verdict.lost) combined.lost.set(write, [...(combined.lost.get(write) ?? []), nodeAndPass]);
       if (verdict.resurrected) addAnomaly("resurrected", key, "an old value");
       if (verdict.phantom) addAnomaly("phantom", key, "a value that nobody wrote");
       if (verdict.refusedButApplied !== null) addAnomaly("refused", key, "the value of a refused write");
@@ -77,15 +77,15 @@ export function analyzeKeys(members: readonly MemberReadBack[], rules: Rules): K
     }
     for (const key of duplicateKeys) addAnomaly("ambiguous", key, "several values at once");
     for (const [key, text] of analysis.duplicates) addAnomaly("duplicated", key, text);
-    for (const transaction of analysis.torn) combined.torn.push({ ...transaction, on: location });
+    for (const transaction of analysis.torn) combined.torn.push({ ...transaction, on: nodeAndPass });
     combined.canDetectDuplicates ||= analysis.canDetectDuplicates;
   }
   return combined;
 }
 
-function analyzeMemberKeys(keys: Keys, rules: Rules, disprovedDeletes: readonly WriteEntry[]) {
-  const { histories, isPreReset, isAfterPoint, runbookStartMs } = rules;
-  const ignoredDeletes = new Set(disprovedDeletes);
+function analyzeMemberKeys(keys: Keys, facts: Facts, ruledOutDeletes: readonly WriteEntry[]) {
+  const { histories, isPreReset, isAfterRecoveryPoint, runbookStartMs } = facts;
+  const ignoredDeletes = new Set(ruledOutDeletes);
   /** The results by key. Only keys with an anomaly or an unanswered write have an entry. */
   const verdicts = new Map<string, KeyVerdict>();
   const duplicates = new Map<string, string>();
@@ -99,7 +99,7 @@ function analyzeMemberKeys(keys: Keys, rules: Rules, disprovedDeletes: readonly 
     if (!hasNothingToReport(verdict)) verdicts.set(key, verdict);
     if (storedKey === null) continue;
     unvisitedKeyCount--;
-    canDetectDuplicates ||= canDetectDuplicate(history, storedKey, verdict, rules);
+    canDetectDuplicates ||= canDetectDuplicate(history, storedKey, verdict, facts);
     const duplicate = findDuplicatePut(history, storedKey, verdict, isPreReset);
     if (duplicate !== null) duplicates.set(key, duplicate.text);
     for (const { atMs, outcome, sentAtMs, valueHash } of history.writes)
@@ -110,7 +110,7 @@ function analyzeMemberKeys(keys: Keys, rules: Rules, disprovedDeletes: readonly 
     if (!histories.byKey.has(key)) verdicts.set(key, explainKey({ key, writes: [] }, storedKey));
 
   const mayBeLost = (write: WriteEntry): boolean =>
-    isAfterPoint(write) || (write.atMs > newestKeptWriteSentAtMs && write.atMs < runbookStartMs);
+    isAfterRecoveryPoint(write) || (write.atMs > newestKeptWriteSentAtMs && write.atMs < runbookStartMs);
   const historyOf = (key: string): KeyHistory => histories.byKey.get(key) ?? { key, writes: [] };
   // A write that was later overwritten counts as neither present nor missing.
   const isPresent = (write: WriteEntry): boolean => isApplied(write, keys, histories, mayBeLost);
@@ -152,7 +152,7 @@ export function findDuplicatePut(
   { writes }: KeyHistory,
   storedKey: StoredKey,
   { index, rewritten }: KeyVerdict,
-  isPreReset: Rules["isPreReset"],
+  isPreReset: Facts["isPreReset"],
 ): { readonly kind: "rewritten" | "put-again"; readonly text: string } | null {
   const [firstWrite] = writes;
   if (index < 0 || firstWrite === undefined) return null;
@@ -174,7 +174,7 @@ function canDetectDuplicate(
   { writes }: KeyHistory,
   storedKey: StoredKey,
   { index }: KeyVerdict,
-  { isPreReset }: Rules,
+  { isPreReset }: Facts,
 ): boolean {
   const [firstWrite] = writes;
   const storedPut = writes[index];
@@ -191,7 +191,7 @@ interface TornTransaction {
   readonly missing: readonly WriteEntry[];
 }
 
-/** Multi-key transactions with a lost, unanswered or rewritten write. */
+/** Multi-key transactions with a write that was lost, got no reply, or is now stored at another revision. */
 function suspectTransactions(verdicts: Iterable<KeyVerdict>, { transactions }: WriteHistories) {
   const writes = [...verdicts].flatMap(({ lost, unknown, rewritten }) => [...lost, unknown?.write, rewritten]);
   return unique(writes.flatMap((write) => write?.transaction ?? []))
@@ -200,7 +200,7 @@ function suspectTransactions(verdicts: Iterable<KeyVerdict>, { transactions }: W
 }
 
 /** For keys that vanished during the rolling restart, lists the deletes that finished too early to be the cause. */
-function deletesBeforeFirstPass(firstRead: Keys, secondRead: Keys, { histories, late }: Rules): readonly WriteEntry[] {
+function deletesBeforeFirstRead(firstRead: Keys, secondRead: Keys, { histories, late }: Facts): readonly WriteEntry[] {
   return [...firstRead.keys()]
     .flatMap((key) => (secondRead.has(key) ? [] : (histories.byKey.get(key)?.writes ?? [])))
     .filter((write) => write.op === "delete" && !late.has(write));

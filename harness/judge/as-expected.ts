@@ -4,7 +4,7 @@ import type { ExpectedPlan, StepEntry } from "../ledger/index.ts";
 import { CHECKS } from "./checks/index.ts";
 import type { Gap } from "./gaps.ts";
 import type { ExpectedResult, Finding } from "./result.ts";
-import { couldNotRun, type RunbookStop } from "./evidence.ts";
+import { couldNotRun, type StoppingStep } from "./evidence.ts";
 
 /** A problem that no check covers, such as a harness error, and the outcome that it causes. */
 export interface Reason {
@@ -17,12 +17,12 @@ export interface JudgedRun {
   readonly gapsOf: (finding: Finding) => readonly Gap[];
   /** Problems that no check covers. If there are any, the run does not count as having failed as expected. */
   readonly reasons: readonly Reason[];
-  readonly stop: RunbookStop;
+  readonly stop: StoppingStep;
 }
 
 /**
- * Compares a run's failed checks with those that the drill expects to fail. Returns null if the drill should pass. The
- * result's `asExpected` is null if missing evidence could hide an unexpected failure.
+ * Compares a run's failed checks with those that the drill expects to fail. Returns null if it expects no failure.
+ * The result's `asExpected` field is null if missing evidence could hide an unexpected failure.
  */
 export function asExpected(
   expected: ExpectedPlan,
@@ -41,14 +41,14 @@ export function asExpected(
     ? findings.filter((finding) => expectsFailure(finding) && finding.outcome === "passed")
     : [];
   const undecidedChecks = findings.filter((finding) => !isPassedOrFailed(finding) && finding.outcome !== "skipped");
-  const explainedUndecided = undecidedChecks.filter(
+  const explainedChecks = undecidedChecks.filter(
     (finding) =>
       finding.outcome === "inconclusive" &&
       !expectsFailure(finding) &&
       explainsAllGaps(expectedFailures, gapsOf(finding)),
   );
-  const unexplainedUndecided = undecidedChecks.filter((finding) => !explainedUndecided.includes(finding));
-  const unconfirmedFailureIds = expected.findings.filter(
+  const unexplainedChecks = undecidedChecks.filter((finding) => !explainedChecks.includes(finding));
+  const undecidedExpectedCheckIds = expected.findings.filter(
     (id) => !findings.some((finding) => finding.checkId === id && isPassedOrFailed(finding)),
   );
 
@@ -58,12 +58,12 @@ export function asExpected(
   ];
   const uncertainties = [
     ...reasons.map(({ text }) => text),
-    ...unexplainedUndecided.map(
+    ...unexplainedChecks.map(
       (finding) =>
         `${finding.checkId} is ${finding.outcome}, and no expected failure explains that: ${finding.summary}`,
     ),
-    ...unconfirmedFailureIds
-      .filter((id) => !unexplainedUndecided.some((finding) => finding.checkId === id))
+    ...undecidedExpectedCheckIds
+      .filter((id) => !unexplainedChecks.some((finding) => finding.checkId === id))
       .map((id) => `${id} is expected to fail, and was not judged.`),
   ];
   const didStopEarly = failures.some(({ checkId }) => checkId === "every-step-ran");
@@ -81,7 +81,7 @@ export function asExpected(
   }
   const stopText = didStopEarly && stop.known && stop.at !== null ? ` The runbook stops at ${stop.at.id}.` : "";
   const matchSummary = `Exactly what is expected failed: ${failures.map(({ checkId }) => checkId).join(", ")}.${stopText}`;
-  const undecidedOutcomes = [...reasons, ...unexplainedUndecided].flatMap(({ outcome }) =>
+  const undecidedOutcomes = [...reasons, ...unexplainedChecks].flatMap(({ outcome }) =>
     outcome === "skipped" ? [] : [outcome],
   );
   const { findings: expectedToFail, reason, docsHeading } = expected;
@@ -93,7 +93,7 @@ export function asExpected(
     asExpected: isAsExpected,
     countsAs:
       isAsExpected === null ? worstOutcome(["inconclusive", ...undecidedOutcomes]) : isAsExpected ? "passed" : "failed",
-    undecidedChecks: explainedUndecided.map(({ checkId }) => checkId),
+    undecidedChecks: explainedChecks.map(({ checkId }) => checkId),
     details: isAsExpected === true ? [matchSummary] : [...mismatches, ...uncertainties],
   };
 }
@@ -106,7 +106,7 @@ function describeExit({ exitCode, status }: StepEntry): string {
   return exitCode === null && status !== "ran" ? status : `${status}, exit ${exitCode}`;
 }
 
-/** Whether the failed checks account for every reason (`gaps`) why an inconclusive check lacks data. */
+/** Whether the failed checks explain all `gaps`, which are the reasons why an inconclusive check lacks data. */
 export function explainsAllGaps(failures: readonly Finding[], gaps: readonly Gap[]): boolean {
   const explainedGaps = new Set(failures.flatMap(({ checkId }) => CHECKS[checkId].explainsGaps ?? []));
   return gaps.length > 0 && gaps.every((gap) => explainedGaps.has(gap));

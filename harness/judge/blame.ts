@@ -29,7 +29,7 @@ export function spanBeforeFault({ plan, timeline }: Evidence): Span {
   return { fromMs: untilMs - plan.workload.minimum.windowMs, untilMs };
 }
 
-/** Describes how the members were starved of CPU in this span, or that this was not measured. Otherwise null. */
+/** Returns a message if the members waited too long for a CPU in this span, or if samples are missing. Else null. */
 export function describeOverload({ all, unsupported }: Evidence, { fromMs, untilMs }: Span): string | null {
   if (unsupported["cpu-wait"] !== undefined) return null;
   const samples = all("processor-wait").filter(({ atMs, sinceMs }) => atMs >= fromMs && sinceMs <= untilMs);
@@ -65,14 +65,14 @@ export interface FaultConfirmation {
 
 export function faultProof(evidence: Evidence): FaultProof {
   const symptoms = evidence.plan.checks.flatMap((plan) => (plan.id === "fault-confirmed" ? plan.symptoms : []));
-  return proveFault(evidence, symptoms).proof;
+  return confirmFault(evidence, symptoms).proof;
 }
 
 /**
  * Decides whether the probes confirm the fault, using the last observation of each symptom. An observation counts only
  * if it ended before the runbook started and before the fault was lifted, since both change the symptoms.
  */
-export function proveFault({ all, timeline }: Evidence, symptoms: readonly string[]): FaultConfirmation {
+export function confirmFault({ all, timeline }: Evidence, symptoms: readonly string[]): FaultConfirmation {
   const { injectedAtMs, runbookStartedAtMs } = timeline;
   if (injectedAtMs === null) return { proof: "inconclusive", unproven: ["nothing was injected"] };
   if (symptoms.length === 0) return { proof: "inconclusive", unproven: ["the fault has no symptom"] };

@@ -1,7 +1,7 @@
 /** Planted ledgers: losses beyond the recovery point that the recovery cannot have caused by going back. */
 import { describe, expect, test } from "vitest";
 import { mapEntries, entriesOf, healthyLedger, withoutReadBackKeys, withPlan } from "../../fixtures/ledgers/build.ts";
-import { rolledBack } from "../../fixtures/ledgers/rolled-back.ts";
+import { withRollbackTo } from "../../fixtures/ledgers/rolled-back.ts";
 import type { CheckId, Ledger, OperationEntry } from "../ledger/index.ts";
 import { judge, type Finding } from "./index.ts";
 
@@ -51,7 +51,7 @@ function find(ledger: Ledger, id: CheckId): Finding {
   if (finding === undefined) throw new Error(`no finding of ${id}`);
   return finding;
 }
-const back = rolledBack(beyond(last), String(BigInt(last.revision ?? 0) - 1n));
+const back = withRollbackTo(beyond(last), String(BigInt(last.revision ?? 0) - 1n));
 const tail = withPlan(back, {
   objectives: { rtoMs: 60_000, rpoMs: 5000 },
 });

@@ -68,9 +68,9 @@ export interface Check<K extends CheckId = CheckId> {
   readonly needs?: StoreFeature;
   /** The kinds of missing data that a failure of this check is expected to cause in other checks. */
   readonly explainsGaps?: readonly Gap[];
-  /** Checks that fail as a consequence of this check. Reports show them nested below their cause. */
+  /** Other checks that can fail because this one failed. Reports show them nested below it. */
   readonly causes?: readonly CheckId[];
-  /** If set, the check can miss harm to writes that got no reply, because it ignores those writes. */
+  /** Set if the check ignores writes that got no reply. A pass then says nothing about those writes. */
   readonly ignoresUnansweredWrites?: true;
   /** Evaluates the check. It must return `inconclusive`, and not pass, when data is missing. */
   judge(evidence: Evidence, plan: PlanOf<K>, runner: CheckRunner): CheckResult;
@@ -102,7 +102,7 @@ export function skipped(summary: string, details: readonly string[] = []): Check
   return makeResult("skipped", summary, details);
 }
 
-/** The result of a check that cannot decide. Pass `gaps` only if that missing data is the sole reason. */
+/** The result of a check that cannot decide. Give `gaps` (why evidence is missing) only if nothing else is wrong. */
 export function inconclusive(summary: string, details: readonly string[] = [], gaps: readonly Gap[] = []): CheckResult {
   return { ...makeResult("inconclusive", summary, details), gaps };
 }

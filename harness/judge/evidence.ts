@@ -44,7 +44,7 @@ export interface Evidence {
 /** Derives the checks' input from a ledger. Cached, because a million operations take seconds to process. */
 export const evidenceOf = memoize((ledger: Ledger): Evidence => {
   const recovery = measureRecovery(ledger);
-  const ledgerDuringRecovery = { ...ledger, entries: recovery.windowEntries };
+  const ledgerDuringRecovery = { ...ledger, entries: recovery.entriesDuringWait };
   const nodeInfos = nodeInfosOf(ledger);
   const memberNodesPerProbe = entriesOf(ledgerDuringRecovery, "cluster-probe").map((probe) =>
     isInconclusiveProbe(probe) ? null : memberNodes(probe.statuses, nodeInfos),
@@ -65,13 +65,13 @@ export const evidenceOf = memoize((ledger: Ledger): Evidence => {
   };
 });
 
-/** The runbook's first failed step (`at`, which is null if no step failed), or the reason why it is unknown. */
-export type RunbookStop =
+/** Where the runbook stopped, or why that is unknown. `at` is the first failed step, or null if none failed. */
+export type StoppingStep =
   | { readonly known: true; readonly at: StepEntry | null }
   | { readonly known: false; readonly reason: string };
 
 /** Finds the step at which the runbook stopped. Ignores steps that the chosen runbook options exclude. */
-export function findStoppingStep({ all }: Evidence): RunbookStop {
+export function findStoppingStep({ all }: Evidence): StoppingStep {
   const recordedSteps = all("step");
   const failedPreparation = recordedSteps.find((step) => step.part === "preparation" && isFailedStep(step));
   if (failedPreparation !== undefined)

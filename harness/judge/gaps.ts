@@ -24,15 +24,15 @@ export function restartGapReason(ledger: Ledger): Gap {
   return finalRestartEvent === "not-steady" || finalRestartEvent === "failed" ? "restart-not-survived" : "unexplained";
 }
 
-/** Returns why the keys were not read back at all. Before the rolling restart, only the harness can be at fault. */
-export function gapOfPass(ledger: Ledger, pass: ReadBackPass): Gap {
+/** Returns why a read-back did not happen. If it was due before the rolling restart, the harness is to blame. */
+export function readBackGap(ledger: Ledger, pass: ReadBackPass): Gap {
   return pass === "after-restart" ? restartGapReason(ledger) : "unexplained";
 }
 
-export function gapOfMember(ledger: Ledger, pass: ReadBackPass, isUnhealthy: boolean): Gap {
+export function memberGapCause(ledger: Ledger, pass: ReadBackPass, isUnhealthy: boolean): Gap {
   if (pass === "after-convergence") return isUnhealthy ? "member-unwell" : "unexplained";
-  const restartGap = restartGapReason(ledger);
-  return restartGap === "restart-not-survived" && !isUnhealthy ? "unexplained" : restartGap;
+  const gapReason = restartGapReason(ledger);
+  return gapReason === "restart-not-survived" && !isUnhealthy ? "unexplained" : gapReason;
 }
 
 /** Whether the node failed all its write probes in this period. False if there are no usable probes. */

@@ -11,8 +11,8 @@ import {
   withEntries,
   withPlan,
 } from "../../fixtures/ledgers/build.ts";
-import { rolledBack } from "../../fixtures/ledgers/rolled-back.ts";
-import { ENTRIES, type CheckPlan, type StoredKey, type Ledger, type OperationEntry } from "../ledger/index.ts";
+import { withRollbackTo } from "../../fixtures/ledgers/rolled-back.ts";
+import { ENTRY_SCHEMAS, type CheckPlan, type StoredKey, type Ledger, type OperationEntry } from "../ledger/index.ts";
 import { judge, lostKeysText, parseResult, serializeResult } from "./index.ts";
 
 const healthy = healthyLedger();
@@ -78,7 +78,7 @@ test("calls a drill that was interrupted so, whenever that was, and accuses neit
 describe("nothing passes by default", () => {
   const kinds = [...new Set(healthy.entries.map((entry) => entry.kind))];
   test("the healthy ledger has every kind but those that tell of something unusual", () =>
-    expect(Object.keys(ENTRIES).filter((kind) => !kinds.some((one) => one === kind))).toEqual([
+    expect(Object.keys(ENTRY_SCHEMAS).filter((kind) => !kinds.some((one) => one === kind))).toEqual([
       ...[
         "recovery-point-keys",
         "log-line",
@@ -256,7 +256,7 @@ describe("the recovery point", () => {
   const promised = entriesOf(healthy, "recovery-point")[0]?.revision ?? null;
   const withPoint = (ledger: Ledger, revision: string | null): Ledger =>
     mapEntries(ledger, "recovery-point", (one) => ({ ...one, revision }));
-  const tailLost = withPoint(rolledBack(healthy, point), promised);
+  const tailLost = withPoint(withRollbackTo(healthy, point), promised);
   const allowing = (ledger: Ledger, rpoMs: number): Ledger =>
     withPlan(ledger, { objectives: { ...healthy.header.plan.objectives, rpoMs } });
   const { lost, lostTimeMs } = judge(tailLost).measurements.writes;

@@ -4,7 +4,7 @@
  */
 import { worstOutcome, type Outcome } from "../core/index.ts";
 import type { Ledger, StepEntry } from "../ledger/index.ts";
-import { loadPhases, loopLag, timeSpent } from "../measure/index.ts";
+import { loadStatsPerPhase, loopLag, timeSpent } from "../measure/index.ts";
 import { asExpected, type Reason } from "./as-expected.ts";
 import { faultProof, ledgerProblems } from "./blame.ts";
 import { applyCheck } from "./checks/index.ts";
@@ -39,7 +39,7 @@ export function judge(ledger: Ledger, ledgerSha256: string | null = null): Drill
   const overallOutcome = worstOutcome([...outcomes, ...reasons.map(({ outcome }) => outcome)]);
   const gapsOf = (finding: Finding): readonly Gap[] => gapsByFinding.get(finding) ?? [];
   const stop = findStoppingStep(evidence);
-  const load = loadPhases(ledger.entries, timeline);
+  const load = loadStatsPerPhase(ledger.entries, timeline);
   const expected = asExpected(header.plan.expected, { findings, gapsOf, reasons, stop });
   return {
     schemaVersion: RESULT_SCHEMA_VERSION,

@@ -76,14 +76,14 @@ export function describeMissingOperations(ledger: Ledger): readonly string[] {
  * Finds the writes that got no reply and that a member could still have applied after the workload stopped. A node
  * without recorded process events is assumed to be running.
  */
-export function possiblyLateWrites(ledger: Ledger, writes: readonly WriteEntry[]): ReadonlySet<WriteEntry> {
+export function writesThatMayApplyLate(ledger: Ledger, writes: readonly WriteEntry[]): ReadonlySet<WriteEntry> {
   const stoppedMs = ledger.entries.find((entry) => entry.kind === "workload-stopped" || entry.kind === "marker")?.atMs;
   const unansweredWrites = writes.filter((write) => write.outcome === "unknown");
   const events = entriesOf(ledger, "process").filter(({ event }) => event !== "signalled");
   const hasProcessEvents = (node: string): boolean => events.some((event) => event.node === node);
   if (stoppedMs === undefined || !startingNodes(nodeInfosOf(ledger)).every(hasProcessEvents))
     return new Set(unansweredWrites);
-  // When the oldest process that outlived the workload was started. -Infinity if only its exit is recorded.
+  // The start time of the oldest process that outlived the workload, or -Infinity if only its exit is recorded.
   let oldestProcessStartMs = Infinity;
   for (const processEvents of Map.groupBy(events, ({ node, pid, process }) => `${node} ${process} ${pid}`).values()) {
     for (const [index, { atMs, event }] of processEvents.entries()) {

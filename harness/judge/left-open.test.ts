@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { mapEntries, entriesOf, withReadBackKeys, without } from "../../fixtures/ledgers/edit.ts";
 import {
-  anotherClusterAfterRestartLedger,
+  newClusterIdAfterRestartLedger,
   withExpectedFailures,
   laggingLedger,
   NEVER_STEADY_FAILING_CHECKS,
@@ -273,7 +273,7 @@ const BEHIND_THE_RESTART: readonly Hidden[] = [
   [
     "old data that nobody tried, though the restart came to its end",
     "old-data-cannot-rejoin",
-    () => withoutOldDataAndUpgrade(anotherClusterAfterRestartLedger()),
+    () => withoutOldDataAndUpgrade(newClusterIdAfterRestartLedger()),
   ],
   [
     "a log that was not scanned",

@@ -22,7 +22,7 @@ interface SearchState {
   readonly firstUnplacedIndex: number;
   /** The sorted indexes above `firstUnplacedIndex` of operations that are already placed. */
   readonly placedAhead: readonly number[];
-  /** A bit mask of the unanswered writes that are already placed. */
+  /** A bit mask of the optional operations (unanswered writes) that are already placed. */
   readonly optional: number;
   readonly state: State;
 }
@@ -44,9 +44,9 @@ export function checkLinearizability({ operations, initial }: RegisterHistory, m
     if (steps >= maxSteps) return "undecided";
     const order = placeMatchingReads(stack.pop() as SearchState, requiredOps);
     if (order.firstUnplacedIndex === requiredOps.length) return "linearizable";
-    const cacheKey = JSON.stringify({ ...order, state: keys.map((key) => ({ value: order.state.get(key) })) });
-    if (visitedStates.has(cacheKey)) continue;
-    visitedStates.add(cacheKey);
+    const stateKey = JSON.stringify({ ...order, state: keys.map((key) => ({ value: order.state.get(key) })) });
+    if (visitedStates.has(stateKey)) continue;
+    visitedStates.add(stateKey);
     const { next: nextOps, untilMs: earliestReturnMs } = findNextOps(order, requiredOps);
     for (const [index, op] of optionalOps.entries()) {
       if ((order.optional & (1 << index)) !== 0 || op.callMs > earliestReturnMs) continue;
@@ -85,7 +85,7 @@ function placeMatchingReads(order: SearchState, requiredOps: readonly RegisterOp
   }
 }
 
-/** The operations that can come next: those called before the earliest return of any unplaced operation. */
+/** The operations that can come next in the order: those called before any of the remaining operations returned. */
 function findNextOps({ firstUnplacedIndex, placedAhead }: SearchState, requiredOps: readonly RegisterOperation[]) {
   const nextOps = [];
   let earliestReturnMs = Infinity;
@@ -108,7 +108,7 @@ function placeOperation(order: SearchState, index: number): SearchState {
   return { ...order, firstUnplacedIndex: firstUnplaced, placedAhead: placedIndexes };
 }
 
-/** Returns the next state, or null if the operation cannot come here. */
+/** Returns the state after the operation, or null if the operation is impossible in this state. */
 function stateAfter(state: State, { action }: RegisterOperation, writtenValueIds: ReadonlySet<string>): State | null {
   if (action.kind === "write")
     return action.writes.reduce((copy, { key, value }) => copy.set(key, value), new Map(state));
@@ -177,7 +177,7 @@ function shortestFailingPrefix(
   isViolation: (operations: readonly RegisterOperation[]) => boolean,
 ): readonly RegisterOperation[] {
   const readEndsMs = operations.flatMap((op) => (op.action.kind === "read" ? [op.returnMs] : [])).sort((a, b) => a - b);
-  const truncateAt = (atMs: number): readonly RegisterOperation[] =>
+  const historyUntil = (atMs: number): readonly RegisterOperation[] =>
     operations.flatMap((op) => {
       if (op.callMs > atMs || (op.action.kind === "read" && op.returnMs > atMs)) return [];
       return [op.returnMs > atMs ? { ...op, returnMs: Infinity, optional: true } : op];
@@ -185,10 +185,10 @@ function shortestFailingPrefix(
   let [low, high] = [0, readEndsMs.length - 1];
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (isViolation(truncateAt(readEndsMs[middle] ?? Infinity))) high = middle;
+    if (isViolation(historyUntil(readEndsMs[middle] ?? Infinity))) high = middle;
     else low = middle + 1;
   }
-  const prefix = truncateAt(readEndsMs[low] ?? Infinity);
+  const prefix = historyUntil(readEndsMs[low] ?? Infinity);
   return isViolation(prefix) ? prefix : operations;
 }
 
@@ -202,14 +202,14 @@ export interface Epoch {
 }
 
 /** Builds the history of these keys for one period of the drill. Leaving out other keys cannot create a violation. */
-export function historyOf(
+export function buildHistory(
   keys: readonly string[],
-  reads: ReadonlyMap<string, readonly OperationEntry[]>,
+  readsByKey: ReadonlyMap<string, readonly OperationEntry[]>,
   histories: WriteHistories,
   epoch: Epoch,
 ): RegisterHistory {
   const initial = new Map<string, Value>();
-  const readOps = keys.flatMap((key) => (reads.get(key) ?? []).map(readOperation));
+  const readOps = keys.flatMap((key) => (readsByKey.get(key) ?? []).map(toRegisterRead));
   let wasValueRead: ReturnType<typeof wasReadPredicate> | undefined;
   const requests = new Map<number, { readonly write: WriteEntry; readonly writes: RegisterWrite[] }>();
   for (const key of keys) {
@@ -229,14 +229,14 @@ export function historyOf(
   const operations = [...requests.values()].flatMap(({ write, writes }): RegisterOperation[] => {
     const isAcked = write.outcome === "acknowledged" && write.atMs < epoch.untilMs;
     // Leave out a write that got no reply and was never read, because it may never have been applied.
-    const isRelevant = isAcked || writes.some((wasValueRead ??= wasReadPredicate(readOps)));
-    if (!isRelevant || (write.outcome === "refused" && write.op === "delete")) return [];
+    const isAckedOrRead = isAcked || writes.some((wasValueRead ??= wasReadPredicate(readOps)));
+    if (!isAckedOrRead || (write.outcome === "refused" && write.op === "delete")) return [];
     const returnMs = isAcked ? write.atMs : Infinity;
     return [{ id: write.id, callMs: write.sentAtMs, returnMs, optional: !isAcked, action: { kind: "write", writes } }];
   });
   return { operations: [...operations, ...readOps], initial };
 }
 
-function readOperation({ id, key, valueHash, sentAtMs, atMs }: OperationEntry): RegisterOperation {
+function toRegisterRead({ id, key, valueHash, sentAtMs, atMs }: OperationEntry): RegisterOperation {
   return { id, callMs: sentAtMs, returnMs: atMs, optional: false, action: { kind: "read", key, value: valueHash } };
 }

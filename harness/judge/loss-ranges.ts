@@ -7,11 +7,11 @@ export interface LostWrite {
   readonly missingOn: readonly string[];
   /** Whether the write is newer than the state that was restored (e.g. a backup), which explains its loss. */
   readonly afterRecoveryPoint: boolean;
-  /** For such a newer write: why the restore still does not explain its loss. Otherwise null. */
+  /** Why the restore does not explain the loss, even though the write is newer than the restored state. Else null. */
   readonly rollbackProblem: string | null;
 }
 
-/** Whether a write may be part of the state to restore (`guaranteed`) or newer than it. Both are true if unsure. */
+/** Whether a write is up to the recovery point (`guaranteed` to survive) or after it. Both are true if unknown. */
 export interface RecoveryPointSides {
   readonly guaranteed: boolean;
   readonly afterRecoveryPoint: boolean;
@@ -29,7 +29,7 @@ export type LossRanges = Pick<WriteTotals, "lost" | "lostGuaranteed" | "lostAfte
 
 /** Computes bounds on the loss: `low` counts proven losses, and `high` adds missing writes that got no reply. */
 export function lossRanges({ lost, unknown, sidesOf, isPointKnown }: MissingWrites): LossRanges {
-  const afterCount = lost.filter((loss) => loss.afterRecoveryPoint).length;
+  const newerCount = lost.filter((loss) => loss.afterRecoveryPoint).length;
   const sides = unknown.map(sidesOf);
   const lostKeys = new Set(lost.map((loss) => loss.write.key));
   const range = (low: number, uncertainCount: number): LossRange => ({ low, high: low + uncertainCount });
@@ -37,8 +37,8 @@ export function lossRanges({ lost, unknown, sidesOf, isPointKnown }: MissingWrit
   const canSplit = isPointKnown || lost.length === 0;
   return {
     lost: range(lost.length, unknown.length),
-    lostGuaranteed: canSplit ? range(lost.length - afterCount, sides.filter((side) => side.guaranteed).length) : null,
-    lostAfterRecoveryPoint: canSplit ? range(afterCount, sides.filter((side) => side.afterRecoveryPoint).length) : null,
+    lostGuaranteed: canSplit ? range(lost.length - newerCount, sides.filter((side) => side.guaranteed).length) : null,
+    lostAfterRecoveryPoint: canSplit ? range(newerCount, sides.filter((side) => side.afterRecoveryPoint).length) : null,
     lostKeys: { low: lostKeys.size, high: new Set([...lostKeys, ...unknown.map((write) => write.key)]).size },
   };
 }

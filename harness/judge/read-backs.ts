@@ -10,7 +10,7 @@ import {
   type StateHash,
 } from "../ledger/index.ts";
 import { statusOf, type Span } from "../measure/index.ts";
-import { gapOfMember, gapOfPass, allWritesFailed, type Gap } from "./gaps.ts";
+import { memberGapCause, readBackGap, allWritesFailed, type Gap } from "./gaps.ts";
 import { hasRevisions } from "./unsupported-features.ts";
 
 export const READ_BACK_PASSES: readonly ReadBackPass[] = ["after-convergence", "after-restart"];
@@ -30,15 +30,15 @@ export interface MemberReadBack {
   /** Keys that the member returned more than once. This can happen only in a store without revisions. */
   readonly duplicateKeys: readonly string[];
   readonly stateHash: StateHash | null;
-  /** The revision of the harness's last write before reading all keys, as acknowledged and as stored on this member. */
+  /** The harness's last write before the read-back: its acknowledged revision, and its revision on this member. */
   readonly marker: { readonly ackedRev: string; readonly storedRev: string } | null;
-  /** True if the member reached the revision of that last write but lacks the write itself. */
+  /** True if the member reached the revision of the `marker` write but lacks the write itself. */
   readonly lacksMarker: boolean;
 }
 
 /** Returns each node's keys as read after the recovery and after the restart. A missing read counts as incomplete. */
 export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly MemberReadBack[] {
-  const pageIndexCache: (ReturnType<typeof keyMap> & { readonly pages: readonly Page[] })[] = [];
+  const keyMapCache: (ReturnType<typeof keysIn> & { readonly pages: readonly Page[] })[] = [];
   return READ_BACK_PASSES.flatMap((pass) => nodes.map((node) => readBack(pass, node)));
 
   function readBack(pass: ReadBackPass, node: string): MemberReadBack {
@@ -49,13 +49,13 @@ export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly Me
     const marker = entriesOf(ledger, "marker").findLast((entry) => entry.pass === pass);
     const [ackedRev, storedRev] = [marker?.revision ?? null, end?.revision ?? null];
     // Members with identical pages share one map to save memory.
-    const keys = pageIndexCache.find((cached) => isDeepStrictEqual(cached.pages, pages)) ?? { pages, ...keyMap(pages) };
-    pageIndexCache.push(keys);
+    const keys = keyMapCache.find((cached) => isDeepStrictEqual(cached.pages, pages)) ?? { pages, ...keysIn(pages) };
+    keyMapCache.push(keys);
 
-    // A store with revisions never returns a key twice or without a revision. Only a corrupt SQL store has duplicates.
-    const hasBadRows = hasRevisions(ledger) && (keys.duplicateKeys.length > 0 || keys.lacksRevision);
-    // The last write's revisions `storedRev` and `ackedRev` may differ, because members may have diverged.
-    const isInconsistent = hasBadRows || end?.keys !== keys.rows || (storedRev === null) !== (ackedRev === null);
+    // A store with revisions never returns a key twice or without its revision, so such rows mean a faulty ledger.
+    const hasImpossibleRows = hasRevisions(ledger) && (keys.duplicateKeys.length > 0 || keys.lacksRevision);
+    // `storedRev` and `ackedRev` must both be set or both be null. They need not be equal, as members can diverge.
+    const isInconsistent = hasImpossibleRows || end?.keys !== keys.rows || (storedRev === null) !== (ackedRev === null);
     const isContradictory = duplicateEnds.length > 0 || (end?.complete === true && isInconsistent);
     const reason = isContradictory
       ? "its entries do not agree with their own count or with the marker write"
@@ -65,19 +65,19 @@ export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly Me
     const hasCaughtUp = ackedRev === null ? null : hasReachedRevision(ledger, node, ackedRev, span);
     const lacksMarker = end?.reason === MARKER_MISSING && marker?.acknowledged === true && hasCaughtUp === true;
     /** Explains an incomplete read-back. If the member was healthy, the harness may be at fault. */
-    const findGap = (): Gap => {
-      if (marker === undefined) return gapOfPass(ledger, pass);
-      const isUnhealthy = marker.acknowledged
+    const explainGap = (): Gap => {
+      if (marker === undefined) return readBackGap(ledger, pass);
+      const isMemberUnhealthy = marker.acknowledged
         ? lacksMarker || hasCaughtUp === false || allWritesFailed(ledger, node, span)
         : nodes.every((name) => allWritesFailed(ledger, name, span));
-      return isContradictory ? "unexplained" : gapOfMember(ledger, pass, isUnhealthy);
+      return isContradictory ? "unexplained" : memberGapCause(ledger, pass, isMemberUnhealthy);
     };
     return {
       pass,
       node,
       complete: reason === null,
       reason,
-      gap: reason === null ? null : findGap(),
+      gap: reason === null ? null : explainGap(),
       isContradictory,
       stored: keys.stored,
       duplicateKeys: keys.duplicateKeys,
@@ -90,7 +90,7 @@ export function readBacks(ledger: Ledger, nodes: readonly string[]): readonly Me
 
 type Page = readonly StoredKey[];
 
-function keyMap(pages: readonly Page[]) {
+function keysIn(pages: readonly Page[]) {
   const items = pages.flat();
   const itemsByKey = new Map<string, StoredKey>();
   const repeatedKeys = new Set<string>();

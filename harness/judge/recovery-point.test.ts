@@ -1,7 +1,7 @@
 /** Planted ledgers: what a backup must hold follows from when its step began, and not from what it turned out to hold. */
 import { describe, expect, test } from "vitest";
 import { entriesOf, healthyLedger, withEntries, withPlan } from "../../fixtures/ledgers/build.ts";
-import { rolledBack } from "../../fixtures/ledgers/rolled-back.ts";
+import { withRollbackTo } from "../../fixtures/ledgers/rolled-back.ts";
 import type { CheckId, Ledger, StepEntry } from "../ledger/index.ts";
 import { judge, type Finding } from "./index.ts";
 
@@ -20,7 +20,7 @@ function restoredTo(untilMs: number, steps: readonly StepEntry[] = [stepOf("save
     .filter((one) => one.op !== "get" && one.outcome === "acknowledged" && one.atMs < untilMs)
     .map(({ revision }) => BigInt(revision ?? 0));
   const last = revisions.reduce((a, b) => (b > a ? b : a), 0n);
-  return withPlan(withEntries(rolledBack(healthy, String(last)), steps), {
+  return withPlan(withEntries(withRollbackTo(healthy, String(last)), steps), {
     recoveryPoint: { kind: "backup", step: "save", description: "what the backup holds" },
     objectives: { rtoMs: 60_000, rpoMs: 60_000 },
   });

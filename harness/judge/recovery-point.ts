@@ -1,7 +1,7 @@
 import { memoize } from "../core/index.ts";
 import { entriesOf, type StoredKey, type Ledger, type RecoveryPointEntry } from "../ledger/index.ts";
 import type { Timeline } from "../measure/index.ts";
-import type { Rules } from "./analyze-keys.ts";
+import type { Facts } from "./analyze-keys.ts";
 import { explainKey, isApplied, type WriteHistories, type WriteEntry } from "./key-histories.ts";
 import type { RecoveryPointSides } from "./loss-ranges.ts";
 import type { MemberReadBack } from "./read-backs.ts";
@@ -31,20 +31,20 @@ export function pointOf(ledger: Ledger, { runbookStartedAtMs }: Timeline, histor
       ? recordedPoint
       : { ...recordedPoint, revision: minBackupRevision(ledger, recoveryPoint.step, histories) };
   const revision = entry?.revision;
-  const isNewerThanPoint = entry === undefined ? null : afterPointPredicate(ledger, entry, histories);
-  if (entry === undefined || isNewerThanPoint === null || runbookStartedAtMs === null)
+  const isPastRecoveryPoint = entry === undefined ? null : afterRecoveryPointPredicate(ledger, entry, histories);
+  if (entry === undefined || isPastRecoveryPoint === null || runbookStartedAtMs === null)
     return { revision, isKnown: false, ...allMustSurvive(runbookStartedAtMs !== null) };
-  const isAfter = (write: WriteEntry): boolean => write.atMs < runbookStartedAtMs && isNewerThanPoint(write);
+  const isAfter = (write: WriteEntry): boolean => write.atMs < runbookStartedAtMs && isPastRecoveryPoint(write);
   // Find the earliest time at which the store had certainly moved past the state that the recovery must keep.
-  let pointPassedMs = entry.atMs;
+  let pastPointAtMs = entry.atMs;
   for (const write of histories.writes)
-    if (write.outcome === "acknowledged" && write.atMs < pointPassedMs && isAfter(write)) pointPassedMs = write.atMs;
+    if (write.outcome === "acknowledged" && write.atMs < pastPointAtMs && isAfter(write)) pastPointAtMs = write.atMs;
   return {
     revision,
     isKnown: true,
     isAfter,
     sidesOf: ({ sentAtMs, atMs }) => ({
-      guaranteed: sentAtMs <= pointPassedMs || atMs >= runbookStartedAtMs,
+      guaranteed: sentAtMs <= pastPointAtMs || atMs >= runbookStartedAtMs,
       afterRecoveryPoint: sentAtMs < runbookStartedAtMs,
     }),
   };
@@ -69,7 +69,7 @@ function minBackupRevision(ledger: Ledger, step: string, { writes }: WriteHistor
 }
 
 /** Returns a function that tells whether a write is newer than the state that must survive. Null if that is unknown. */
-function afterPointPredicate(
+function afterRecoveryPointPredicate(
   ledger: Ledger,
   point: RecoveryPointEntry,
   { byKey }: WriteHistories,
@@ -81,7 +81,7 @@ function afterPointPredicate(
   }
   // If the drill allows any data loss, no write has to survive.
   if (ledger.header.plan.recoveryPoint.kind === "nothing") return () => true;
-  // If the store has no revisions, the state that must survive is defined by the values that the surviving member had.
+  // Without revisions, the recovery point is the set of values that the surviving member had before the recovery.
   const { values } = point;
   if (values === null) return null;
   const items = entriesOf(ledger, "recovery-point-keys").flatMap((entry) =>
@@ -98,10 +98,10 @@ function afterPointPredicate(
 }
 
 export interface RollbackChecks {
-  /** Why a rollback cannot explain this loss, or null. */
+  /** Why going back to the recovery point cannot explain the loss of this write. Null if it can. */
   readonly whyNotRolledBack: (write: WriteEntry, missingOn: readonly string[]) => string | null;
   /** Whether the write is known to have survived the runbook. */
-  readonly wasPresent: (write: WriteEntry) => boolean;
+  readonly survivedRunbook: (write: WriteEntry) => boolean;
 }
 
 /**
@@ -112,14 +112,14 @@ export function createRollbackChecks(
   ledger: Ledger,
   { runbookEndedAtMs }: Timeline,
   members: readonly MemberReadBack[],
-  { histories, isAfterPoint, isPreReset, runbookStartMs }: Rules,
+  { histories, isAfterRecoveryPoint, isPreReset, runbookStartMs }: Facts,
 ): RollbackChecks {
-  const readIdByValueAfterRunbook = new Map<string | null, number>();
+  const postRunbookReadIdByHash = new Map<string | null, number>();
   for (const { id, op, outcome, sentAtMs, valueHash } of entriesOf(ledger, "operation"))
     if (op === "get" && outcome === "acknowledged" && valueHash !== null && sentAtMs > (runbookEndedAtMs ?? Infinity))
-      readIdByValueAfterRunbook.set(valueHash, id);
+      postRunbookReadIdByHash.set(valueHash, id);
   // Order the writes by revision or, if the store has no revisions, by the client's timestamps.
-  const orderOf = (write: WriteEntry, time: "sentAtMs" | "atMs"): Revision =>
+  const sortKey = (write: WriteEntry, time: "sentAtMs" | "atMs"): Revision =>
     hasRevisions(ledger) ? revisionOf(write.revision ?? "0") : write[time];
   /** Finds the newest put from before the runbook that is still stored. No rollback can have gone further back. */
   const findNewestSurvivingPut = memoize((storedKeys: MemberReadBack["stored"]) => {
@@ -129,13 +129,13 @@ export function createRollbackChecks(
       if (outcome !== "acknowledged" || op !== "put" || atMs >= runbookStartMs) continue;
       const storedKey = storedKeys.get(key);
       if (storedKey?.valueHash !== valueHash || storedKey.revision !== revision || isPreReset(write)) continue;
-      if (newestWrite === null || orderOf(write, "sentAtMs") > orderOf(newestWrite, "sentAtMs")) newestWrite = write;
+      if (newestWrite === null || sortKey(write, "sentAtMs") > sortKey(newestWrite, "sentAtMs")) newestWrite = write;
     }
     return newestWrite;
   });
   const findLaterPut = (storedKeys: MemberReadBack["stored"], write: WriteEntry): WriteEntry | null => {
     const put = findNewestSurvivingPut(storedKeys);
-    return put !== null && orderOf(put, "sentAtMs") > orderOf(write, "atMs") ? put : null;
+    return put !== null && sortKey(put, "sentAtMs") > sortKey(write, "atMs") ? put : null;
   };
   return {
     whyNotRolledBack: (write, missingOn) => {
@@ -145,13 +145,14 @@ export function createRollbackChecks(
         const laterPut = isMissing ? findLaterPut(stored, write) : null;
         if (laterPut !== null) return `${node} holds ${laterPut.op} ${laterPut.id} ${describeWhyLater(laterPut)}`;
       }
-      const readId = readIdByValueAfterRunbook.get(write.valueHash);
+      const readId = postRunbookReadIdByHash.get(write.valueHash);
       return readId === undefined ? null : `read ${readId} found it after the runbook`;
     },
-    wasPresent: (write) =>
-      readIdByValueAfterRunbook.has(write.valueHash) ||
+    survivedRunbook: (write) =>
+      postRunbookReadIdByHash.has(write.valueHash) ||
       members.some(
-        ({ stored }) => isApplied(write, stored, histories, isAfterPoint) || findLaterPut(stored, write) !== null,
+        ({ stored }) =>
+          isApplied(write, stored, histories, isAfterRecoveryPoint) || findLaterPut(stored, write) !== null,
       ),
   };
 }

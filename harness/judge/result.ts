@@ -4,8 +4,8 @@
  */
 import { z } from "zod";
 import { OUTCOMES_WORST_FIRST } from "../core/index.ts";
-import { checkId, CONTROLS, ENTRIES, environment, RUNBOOK_KINDS, store, type Infer } from "../ledger/index.ts";
-import { LOAD_PHASE, RECOVERY_PART, RECOVERY_TIME, TIME_SPENT, TIMELINE } from "../measure/index.ts";
+import { checkId, CONTROLS, ENTRY_SCHEMAS, environment, RUNBOOK_KINDS, store, type Infer } from "../ledger/index.ts";
+import { LOAD_PHASE_STATS, RECOVERY_PART, RECOVERY_TIME, TIME_SPENT_SCHEMA, TIMELINE } from "../measure/index.ts";
 
 export type { LoadPhase, RecoveryPart, RecoveryTime, Timeline, TimeSpent } from "../measure/index.ts";
 
@@ -67,7 +67,7 @@ const writeTotals = z.strictObject({
   lostAfterRecoveryPoint: lossRange.nullable(),
   /** The number of keys with at least one lost write. */
   lostKeys: lossRange.nullable(),
-  /** How long before the fault the oldest lost write was acknowledged, ignoring overwritten ones. 0 without loss. */
+  /** Time from the oldest lost write's acknowledgement to the fault. Ignores overwritten writes. 0 without loss. */
   lostTimeMs: ms.nullable(),
   /** The number of keys holding a value that a later acknowledged write had replaced or deleted. */
   resurrected: count.nullable(),
@@ -84,7 +84,7 @@ const writeTotals = z.strictObject({
  */
 export type WriteTotals = Infer<typeof writeTotals>;
 
-const { id, part, line, role, node, status, exitCode, startMs, endMs } = ENTRIES.step.shape;
+const { id, part, line, role, node, status, exitCode, startMs, endMs } = ENTRY_SCHEMAS.step.shape;
 const step = z.strictObject({ id, part, line, role, node, status, exitCode, startMs, endMs });
 /** The result of one runbook step. */
 export type StepResult = Infer<typeof step>;
@@ -122,7 +122,7 @@ const objective = z.strictObject({
 /** An objective and its measured value, in milliseconds. */
 export type ObjectiveResult = Infer<typeof objective>;
 
-const RESULT = z.strictObject({
+const DRILL_RESULT_SCHEMA = z.strictObject({
   schemaVersion: z.literal(RESULT_SCHEMA_VERSION),
   runId: text,
   /** The ledger file's digest, verified before a run is judged again. Null for an in-memory ledger. */
@@ -158,10 +158,10 @@ const RESULT = z.strictObject({
     laterOutages: count,
     maxLoopLagMs: ms.nullable(),
     /** A breakdown of the run's total duration. */
-    timeSpentMs: TIME_SPENT,
+    timeSpentMs: TIME_SPENT_SCHEMA,
   }),
   /** k6 results before, during and after the outage. Omitted without a k6 script. */
-  load: z.exactOptional(z.array(LOAD_PHASE)),
+  load: z.exactOptional(z.array(LOAD_PHASE_STATS)),
   /** The runbook and its step results. Null if the cluster must recover by itself. */
   runbook: runbook.nullable(),
   roles: z.array(z.strictObject({ role: text, node: text.nullable(), reason: text })),
@@ -174,22 +174,22 @@ const RESULT = z.strictObject({
   environment,
 });
 /** The result of one run. Times are milliseconds since the run began. Null means "did not happen" or "unknown". */
-export type DrillResult = Infer<typeof RESULT>;
+export type DrillResult = Infer<typeof DRILL_RESULT_SCHEMA>;
 
 /**
  * Serializes result.json deterministically, with fields in schema order.
  * @throws if the result violates the schema, which is a harness bug.
  */
 export function serializeResult(result: DrillResult): string {
-  return `${JSON.stringify(RESULT.parse(result), undefined, 2)}\n`;
+  return `${JSON.stringify(DRILL_RESULT_SCHEMA.parse(result), undefined, 2)}\n`;
 }
 
 /** Parses result.json. @throws if it does not match the current schema. */
 export function parseResult(json: string): DrillResult {
-  return RESULT.parse(JSON.parse(json));
+  return DRILL_RESULT_SCHEMA.parse(JSON.parse(json));
 }
 
 /** The JSON Schema of result.json, as published in docs/. */
 export function resultJsonSchema(): object {
-  return z.toJSONSchema(RESULT);
+  return z.toJSONSchema(DRILL_RESULT_SCHEMA);
 }

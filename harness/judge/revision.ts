@@ -32,7 +32,7 @@ export function createRevisionKeySet(): RevisionKeySet {
     return candidate !== undefined && candidate < revision;
   };
   /** Returns the first index whose revision is at least `revision`. */
-  const lowerBound = (revision: Revision): number => {
+  const firstIndexAtLeast = (revision: Revision): number => {
     if ((cursor === 0 || isBelow(cursor - 1, revision)) && !isBelow(cursor, revision)) return cursor;
     let [low, high] = [0, revisions.length];
     while (low < high) {
@@ -43,7 +43,7 @@ export function createRevisionKeySet(): RevisionKeySet {
     return low;
   };
   const has = (revision: Revision, key: string): boolean => {
-    const index = lowerBound(revision);
+    const index = firstIndexAtLeast(revision);
     cursor = index + 1;
     for (let position = index; revisions[position] === revision; position++) if (keys[position] === key) return true;
     return outOfOrderKeys.size > 0 && outOfOrderKeys.get(revision)?.includes(key) === true;

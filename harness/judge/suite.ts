@@ -14,7 +14,7 @@ const lossRange = z.strictObject({ low: count, high: count });
 /** A `skipped` run does not affect the suite's outcome. */
 const outcome = z.enum([...OUTCOMES_WORST_FIRST, "skipped"]);
 
-const SUITE_RUN = z.strictObject({
+const SUITE_RUN_SCHEMA = z.strictObject({
   drillId: text,
   /** The program version set by `--matrix`, such as `etcd 3.5.21`. Null for the default version. */
   version: text.nullable(),
@@ -51,7 +51,7 @@ const SUITE_DRILL = z.strictObject({
   }),
   /** The most writes lost in any run, except those of `--controls` and expected failures. Null if unknown. */
   lostWrites: lossRange.nullable(),
-  runs: z.array(SUITE_RUN),
+  runs: z.array(SUITE_RUN_SCHEMA),
 });
 
 const SUITE_REQUEST = z.strictObject({
@@ -74,7 +74,7 @@ const SUITE_SCHEMA = z.strictObject({
   drills: z.array(SUITE_DRILL),
 });
 
-export type SuiteRun = z.infer<typeof SUITE_RUN>;
+export type SuiteRun = z.infer<typeof SUITE_RUN_SCHEMA>;
 export type SuiteDrill = z.infer<typeof SUITE_DRILL>;
 /** The content of `suite.json`: the combined result of several runs. */
 export type SuiteResult = z.infer<typeof SUITE_SCHEMA>;
@@ -89,7 +89,7 @@ const TIMING_PRECONDITIONS: readonly CheckId[] = [
   "time-trustworthy",
 ];
 
-/** Summarizes a run for suite.json. If it followed the fixed version of a runbook, `before` is the original's run. */
+/** Summarizes a run for suite.json. For a run of a corrected runbook, `before` is the run of the original runbook. */
 export function suiteRun(
   result: DrillResult,
   { before, problems, version }: Pick<SuiteRun, "problems" | "version"> & { readonly before: DrillResult | null },
@@ -97,8 +97,8 @@ export function suiteRun(
   const { control, expected, drillId, environment, findings, measurements, runbookKind, proves, runId, seed } = result;
   const hasPassed = (id: CheckId): boolean =>
     findings.some((finding) => finding.checkId === id && finding.outcome === "passed");
-  const isPassingFixedRun = runbookKind === "corrected" && control === "none" && result.outcome === "passed";
-  const unfixedCheckIds = isPassingFixedRun ? (before?.expected?.findings ?? []).filter((id) => !hasPassed(id)) : [];
+  const correctedRunPassed = runbookKind === "corrected" && control === "none" && result.outcome === "passed";
+  const unfixedCheckIds = correctedRunPassed ? (before?.expected?.findings ?? []).filter((id) => !hasPassed(id)) : [];
   const isWrongVersion =
     version !== null && !environment.programs.some((program) => `${program.name} ${program.version}` === version);
   const isRunValid = result.notes.length + problems.length === 0;
@@ -181,8 +181,8 @@ function judgeDrill(
     ...findRunbookChange(runs),
   ];
   const runOutcomes = runs.flatMap((run) => (run.outcome === "skipped" ? [] : [run.outcome]));
-  const recoveryRuns = runs.filter((run) => run.control === "none" && !run.expectsFailure && run.runId !== null);
-  const lossRanges = recoveryRuns.flatMap(({ lostWrites }) => lostWrites ?? []);
+  const runsMeantToRecover = runs.filter((run) => run.control === "none" && !run.expectsFailure && run.runId !== null);
+  const lossRanges = runsMeantToRecover.flatMap(({ lostWrites }) => lostWrites ?? []);
   return {
     ...drill,
     outcome:
@@ -193,9 +193,9 @@ function judgeDrill(
             ...reasons.map(([reasonOutcome]) => reasonOutcome),
           ]),
     reasons: reasons.map(([, reason]) => reason),
-    recovery: recoveryStatistics(recoveryRuns, request.seeds),
+    recovery: recoveryStatistics(runsMeantToRecover, request.seeds),
     lostWrites:
-      lossRanges.length === 0 || lossRanges.length < recoveryRuns.length
+      lossRanges.length === 0 || lossRanges.length < runsMeantToRecover.length
         ? null
         : { low: Math.max(...lossRanges.map(({ low }) => low)), high: Math.max(...lossRanges.map(({ high }) => high)) },
     runs,

@@ -1,12 +1,12 @@
 /** Works out what happened to every write on every member. The checks decide which results are acceptable. */
 import { entriesOf, type Ledger, type OperationEntry } from "../ledger/index.ts";
 import { type Timeline } from "../measure/index.ts";
-import { analyzeKeys, type KeyAnalysis, type Rules } from "./analyze-keys.ts";
+import { analyzeKeys, type KeyAnalysis, type Facts } from "./analyze-keys.ts";
 import type { Gap } from "./gaps.ts";
 import {
   explainKey,
   keyHistories,
-  possiblyLateWrites,
+  writesThatMayApplyLate,
   describeMissingOperations,
   type WriteHistories,
   type WriteEntry,
@@ -43,27 +43,27 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
   const runbookStartMs = timeline.runbookStartedAtMs;
   const mayGoBack = ledger.header.plan.checks.some((plan) => plan.id === "revision-not-back" && plan.mayGoBack);
   const isWorkloadValid = violations.length === 0;
-  const rules: Rules = {
+  const facts: Facts = {
     histories,
     isPreReset: (write) => mayGoBack && runbookStartMs !== null && write.sentAtMs < runbookStartMs,
-    isAfterPoint: recoveryPoint.isAfter,
+    isAfterRecoveryPoint: recoveryPoint.isAfter,
     runbookStartMs: runbookStartMs ?? Infinity,
-    late: possiblyLateWrites(ledger, histories.writes),
+    late: writesThatMayApplyLate(ledger, histories.writes),
   };
   const fullyReadMembers = isWorkloadValid ? memberReadBacks.filter((member) => member.complete) : [];
-  const analysis = analyzeKeys(fullyReadMembers, rules);
-  const rollback = createRollbackChecks(ledger, timeline, fullyReadMembers, rules);
+  const analysis = analyzeKeys(fullyReadMembers, facts);
+  const rollback = createRollbackChecks(ledger, timeline, fullyReadMembers, facts);
   const lostWrites = [...analysis.lost].map(([write, missingOn]): LostWrite => {
-    const isAfterPoint = recoveryPoint.isAfter(write);
-    const rollbackProblem = isAfterPoint ? rollback.whyNotRolledBack(write, missingOn) : null;
-    return { write, missingOn, afterRecoveryPoint: isAfterPoint && rollbackProblem === null, rollbackProblem };
+    const isAfterRecoveryPoint = recoveryPoint.isAfter(write);
+    const rollbackProblem = isAfterRecoveryPoint ? rollback.whyNotRolledBack(write, missingOn) : null;
+    return { write, missingOn, afterRecoveryPoint: isAfterRecoveryPoint && rollbackProblem === null, rollbackProblem };
   });
   lostWrites.sort((a, b) => a.write.id - b.write.id);
-  const rolledBackFlags = new Map(lostWrites.map((loss) => [loss.write, loss.afterRecoveryPoint]));
+  const wasRolledBackByWrite = new Map(lostWrites.map((loss) => [loss.write, loss.afterRecoveryPoint]));
   const isExpectedLoss = (write: WriteEntry): boolean =>
-    recoveryPoint.isAfter(write) && (rolledBackFlags.get(write) ?? !rollback.wasPresent(write));
+    recoveryPoint.isAfter(write) && (wasRolledBackByWrite.get(write) ?? !rollback.survivedRunbook(write));
   const reads = entriesOf(ledger, "operation").filter(({ op, outcome }) => op === "get" && outcome === "acknowledged");
-  const gaps = isWorkloadValid ? gapsOfReadBacks(ledger, memberReadBacks) : (["unexplained"] as const);
+  const gaps = isWorkloadValid ? findReadBackGaps(ledger, memberReadBacks) : (["unexplained"] as const);
   const isComplete = gaps.length === 0;
   const wronglyLostKeys = new Set(lostWrites.filter((loss) => !loss.afterRecoveryPoint).map((loss) => loss.write.key));
   return {
@@ -75,8 +75,8 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
     histories,
     lost: lostWrites,
     anomalies: analysis.anomalies.filter(({ key, kind }) => kind !== "resurrected" || wronglyLostKeys.has(key)),
-    invalidReads: isWorkloadValid ? reads.flatMap((read) => asInvalidRead(read, rules, isExpectedLoss) ?? []) : [],
-    late: rules.late,
+    invalidReads: isWorkloadValid ? reads.flatMap((read) => diagnoseRead(read, facts, isExpectedLoss) ?? []) : [],
+    late: facts.late,
     violations,
     complete: isComplete,
     gaps,
@@ -106,19 +106,19 @@ function totalsOf(
     ...outcomeCounts,
     kept: acknowledged - lostWrites.length,
     ...lossRanges({ lost: lostWrites, unknown: [...unknownLost], sidesOf: point.sidesOf, isPointKnown: point.isKnown }),
-    resurrected: countKeys(anomalies.filter(({ kind }) => kind === "resurrected")),
-    duplicated: countKeys(anomalies.filter(({ kind }) => kind === "duplicated")),
+    resurrected: countUniqueKeys(anomalies.filter(({ kind }) => kind === "resurrected")),
+    duplicated: countUniqueKeys(anomalies.filter(({ kind }) => kind === "duplicated")),
     unknownKept: unknown - unknownLost.size,
     unknownLost: unknownLost.size,
   };
 }
 
-export function countKeys(items: readonly { readonly key: string }[]): number {
+export function countUniqueKeys(items: readonly { readonly key: string }[]): number {
   return new Set(items.map(({ key }) => key)).size;
 }
 
 /** Lists the missing read-backs. Every node must be read after the recovery, and again after a rolling restart. */
-function gapsOfReadBacks(ledger: Ledger, memberReadBacks: readonly MemberReadBack[]): readonly Gap[] {
+function findReadBackGaps(ledger: Ledger, memberReadBacks: readonly MemberReadBack[]): readonly Gap[] {
   const wasRestarted =
     entriesOf(ledger, "restart").length > 0 || entriesOf(ledger, "marker").some(({ pass }) => pass === "after-restart");
   const requiredReadBacks = memberReadBacks.filter((member) => member.pass === "after-convergence" || wasRestarted);
@@ -149,14 +149,14 @@ export interface InvalidRead {
   readonly missedWrite: WriteEntry | null;
 }
 
-function asInvalidRead(
+function diagnoseRead(
   read: OperationEntry,
-  rules: Rules,
+  facts: Facts,
   isExpectedLoss: (write: WriteEntry) => boolean,
 ): InvalidRead | null {
   const { key, valueHash } = read;
   // A write that overlaps the read may or may not be visible, so treat it as unanswered. Equal times count as overlap.
-  const writes = (rules.histories.byKey.get(key)?.writes ?? [])
+  const writes = (facts.histories.byKey.get(key)?.writes ?? [])
     .filter((write) => write.sentAtMs <= read.atMs)
     .map((write): WriteEntry =>
       write.outcome === "acknowledged" && write.atMs >= read.sentAtMs ? { ...write, outcome: "unknown" } : write,
@@ -164,13 +164,13 @@ function asInvalidRead(
   const valueSeen = valueHash === null ? null : { valueHash, revision: read.revision ?? "" };
   const verdict = explainKey({ key, writes }, valueSeen);
   // Before the runbook starts, no write may be lost or change its revision.
-  const isBeforeRunbook = read.atMs < rules.runbookStartMs;
+  const isBeforeRunbook = read.atMs < facts.runbookStartMs;
   const missedWrite = verdict.lost.find((write) => isBeforeRunbook || !isExpectedLoss(write)) ?? null;
   if (verdict.phantom) return { read, kind: "foreign", missedWrite };
   if (verdict.refusedButApplied !== null) return { read, kind: "refused", missedWrite: null };
   if (missedWrite !== null) return { read, kind: valueSeen === null ? "absent" : "old", missedWrite };
   const { rewritten } = verdict;
-  return rewritten !== null && read.revision !== null && (isBeforeRunbook || !rules.isPreReset(rewritten))
+  return rewritten !== null && read.revision !== null && (isBeforeRunbook || !facts.isPreReset(rewritten))
     ? { read, kind: "rewritten", missedWrite: rewritten }
     : null;
 }

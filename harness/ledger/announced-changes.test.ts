@@ -1,6 +1,6 @@
 /** What a runbook announces in its front matter. */
 import { expect, test } from "vitest";
-import { declaredChanges } from "./plan.ts";
+import { declaredFlags } from "./plan.ts";
 
 test.each<readonly [string, readonly string[] | null]>([
   ["# Runbook\n", []],
@@ -12,4 +12,4 @@ test.each<readonly [string, readonly string[] | null]>([
   ["---\nchanges: [program]\n", []],
   ["---\nchanges: program\n---\n", null],
   ["---\nchanges: [\n---\n", null],
-])("%j", (runbook, expected) => expect(declaredChanges(runbook)).toEqual(expected));
+])("%j", (runbook, expected) => expect(declaredFlags(runbook)).toEqual(expected));

@@ -3,7 +3,7 @@
  * Unknown values are null.
  */
 import { z } from "zod";
-import { atMs, decimal, id, memberStatus, stateHash, tagged, text, type Infer } from "./parts.ts";
+import { atMs, decimal, id, memberStatus, stateHash, taggedSchemas, text, type Infer } from "./parts.ts";
 
 /** The phases of a drill, in order. */
 export const PHASES = [
@@ -136,7 +136,7 @@ const upgradedMember = z.strictObject({
 export type UpgradedMember = Infer<typeof upgradedMember>;
 
 /** Ledger entry kinds that also exist for a bystander cluster, which runs beside the one that the drill breaks. */
-const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
+const PER_CLUSTER_ENTRIES = taggedSchemas("kind", { atMs })({
   /** Declares a node. A spare node runs no cluster member at first; the runbook may start one there. */
   node: { node: text, address: text, clientUrl: text, peerUrl: text, initialRole: z.enum(["member", "spare"]) },
   /** A node's process started, was signalled or exited. */
@@ -199,7 +199,7 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
     sentAtMs: atMs,
     /** Whether the write was acknowledged in time. Null if a stall of the harness could explain the timeout. */
     ok: z.boolean().nullable(),
-    /** Why the probe failed, or null on success. `harness-stood-still` if `ok` is null. */
+    /** Why the probe failed, or null on success. If `ok` is null, this is the text `harness-stood-still`. */
     reason: text.nullable(),
   },
   /** A periodic poll of every member's status. Each member is queried individually. */
@@ -216,7 +216,7 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
     pass: readBackPass,
     /** Whether any member acknowledged this last write. */
     acknowledged: z.boolean(),
-    /** The key and the hash of the value that was acknowledged; null when none was. */
+    /** The marker's key and the hash of its value. Both are null if the write was not acknowledged. */
     key: text.nullable(),
     valueHash: text.nullable(),
     /** The write's revision. Null if it was not acknowledged, or if the store has no revisions. */
@@ -242,9 +242,9 @@ const PER_CLUSTER_ENTRIES = tagged("kind", { atMs })({
 });
 
 /** One schema for each kind of ledger entry, i.e. of line in ledger.ndjson. */
-export const ENTRIES = {
+export const ENTRY_SCHEMAS = {
   ...PER_CLUSTER_ENTRIES,
-  ...tagged("kind", { atMs })({
+  ...taggedSchemas("kind", { atMs })({
     /** Marks the start of a drill phase, and thereby the end of the previous phase. */
     phase: { phase: z.enum(PHASES) },
     /** How long all members' threads waited in the CPU run queue in total, between `sinceMs` and `atMs`. */
@@ -268,7 +268,7 @@ export const ENTRIES = {
     /** One observation of a symptom of the fault, made independently of the code that injected the fault. */
     witness: {
       sentAtMs: atMs,
-      /** Before or after the injection. `recovered` marks the search for damage that the runbook left. */
+      /** Before or after the injection, or (`recovered`) after the recovery, to see whether damage remains. */
       when: z.enum(["before", "after", "recovered"]),
       /** The symptom's name, e.g. `survivor-has-no-leader`. */
       symptom: text,
@@ -280,7 +280,7 @@ export const ENTRIES = {
     detection: { rule: text },
     /** Each node's status just before the runbook's preparation or recovery starts. */
     diagnosis: { part: runbookPart, statuses: z.array(memberStatus) },
-    /** Which node a runbook's name such as `survivor` stands for. A name resolved before the fault keeps its node. */
+    /** Assigns a node to a role in the runbook, such as `survivor`. A role assigned before the fault keeps its node. */
     role: {
       part: runbookPart,
       role: text,
@@ -291,7 +291,7 @@ export const ENTRIES = {
     },
     /** The recovery point: the state up to which all writes must survive the recovery. */
     "recovery-point": {
-      /** For a store without revisions: the node whose keys define the point, and how many keys it had. Otherwise null. */
+      /** For a store without revisions: the node whose keys must survive, and how many it had. Otherwise null. */
       values: z.strictObject({ node: text, keys: id }).nullable(),
       revision: decimal.nullable(),
       reason: text,
@@ -344,11 +344,11 @@ export const ENTRIES = {
       node: text.nullable(),
       /** False if the runbook declares the step read-only. */
       mutates: z.boolean(),
-      /** The values of a runbook option for which this step runs. Null if it always runs. */
+      /** The step's `if=CHOICE:VALUE` condition. Null if the step always runs. */
       onlyIf: stepCondition.nullable(),
       /** `skipped`: an earlier step failed. `not-chosen`: the step's `onlyIf` condition did not hold. */
       status: z.enum(["ran", "timed-out", "skipped", "not-chosen", "session-ended"]),
-      /** Exit code of the first failed command, or 0. Null unless `ran`. */
+      /** Exit code of the first failed command, or 0. Null unless `status` is `ran`. */
       exitCode: z.int().nullable(),
       startMs: atMs.nullable(),
       endMs: atMs.nullable(),
@@ -405,7 +405,7 @@ export const ENTRIES = {
       fromRevision: decimal.nullable(),
       /** Whether the member accepted the watch. */
       opened: z.boolean(),
-      /** The revision in the member's confirmation, or null. */
+      /** The revision that the member reported when it accepted the watch, or null. */
       revision: decimal.nullable(),
       /** Why the watch could not be opened, or null on success. */
       reason: text.nullable(),
@@ -451,7 +451,7 @@ export const ENTRIES = {
     "load-ended": {
       /** k6's exit code, or null if it was killed or could not be started. */
       exitCode: z.int().nullable(),
-      /** The end of k6's stderr. */
+      /** The last part of k6's stderr output. */
       stderrTail: text,
     },
     /** The start or end of a test that restarts a lost member on its data from before the fault. It must not rejoin. */
@@ -473,7 +473,7 @@ export const ENTRIES = {
       /** For `ended`: up to three log lines that show the member's rejection, 1,000 characters each. */
       refusals: z.array(text),
     },
-    /** All members' statuses while lost members run on their pre-fault data, plus a write and a read through those. */
+    /** Taken while lost members run on their pre-fault data: all statuses, and a write and a read via lost members. */
     "old-data-probe": { sentAtMs: atMs, statuses: z.array(memberStatus), attempts: z.array(oldDataAttempt) },
     /** The result of upgrading the recovered members to the next minor version, or why that was skipped. */
     upgrade: { skipReason: text.nullable(), members: z.array(upgradedMember) },
@@ -496,8 +496,8 @@ export const ENTRIES = {
 };
 
 /** The `kind` field of a ledger entry, e.g. `operation` or `step`. */
-export type EntryKind = keyof typeof ENTRIES;
-type EntryByKind = { readonly [K in EntryKind]: Infer<(typeof ENTRIES)[K]> };
+export type EntryKind = keyof typeof ENTRY_SCHEMAS;
+type EntryByKind = { readonly [K in EntryKind]: Infer<(typeof ENTRY_SCHEMAS)[K]> };
 /** The type of the ledger entries whose `kind` is `K`. */
 export type EntryOf<K extends EntryKind> = EntryByKind[K];
 

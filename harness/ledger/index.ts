@@ -5,4 +5,4 @@ export type { Infer, ListedMember, MemberStatus, StateHash, StoredLog } from "./
 export { compressLedger, ledgerDigest, resolveLedgerFile } from "./lines.ts";
 export * from "./plan.ts";
 export { entriesOf, readLedger, type Ledger } from "./reader.ts";
-export { recordedRunbook, recordedVariable, withoutSecrets } from "./without-secrets.ts";
+export { toRunbookRecord, redactVariable, withoutSecrets } from "./without-secrets.ts";

@@ -17,7 +17,7 @@ import fc from "fast-check";
 import { afterAll, describe, expect, test } from "vitest";
 import { healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { ledgerWithLoad } from "../../fixtures/ledgers/with-load.ts";
-import { digestOf, DrillError, tryOr } from "../core/index.ts";
+import { fileHash, DrillError, tryOr } from "../core/index.ts";
 import {
   appendToLedger,
   compressLedger,
@@ -28,7 +28,7 @@ import {
   type LedgerEntry,
   type WriteBytes,
 } from "./index.ts";
-import { ENTRIES } from "./entries.ts";
+import { ENTRY_SCHEMAS } from "./entries.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "drillbook-ledger-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -100,7 +100,7 @@ test("what is written is read back, every kind of entry", async () => {
       .split("\n")
       .map((line) => (JSON.parse(line) as LedgerEntry).kind),
   );
-  expect([...kinds].toSorted()).toEqual(["header", ...Object.keys(ENTRIES)].toSorted());
+  expect([...kinds].toSorted()).toEqual(["header", ...Object.keys(ENTRY_SCHEMAS)].toSorted());
 });
 
 describe("long lists", () => {
@@ -130,7 +130,7 @@ describe("long lists", () => {
         const text = line.slice(0, at) + put + line.slice(at + cut);
         const path = write([page]);
         appendFileSync(path, `${text}\n`);
-        const expected = tryOr(() => ENTRIES["read-back"].parse(JSON.parse(text)), undefined);
+        const expected = tryOr(() => ENTRY_SCHEMAS["read-back"].parse(JSON.parse(text)), undefined);
         expect((await readLedger(path).catch(() => undefined))?.entries[1]).toEqual(expected);
       }),
       { numRuns: 300 },
@@ -160,9 +160,9 @@ test("the writer tells the digest of what it wrote, which is that of the file un
   const ledger = openLedger(path, healthy.header);
   for (const entry of healthy.entries) ledger.record(entry);
   ledger.close();
-  expect(await digestOf(path)).toBe(ledger.digest());
+  expect(await fileHash(path)).toBe(ledger.digest());
   appendFileSync(path, " ");
-  expect(await digestOf(path)).not.toBe(ledger.digest());
+  expect(await fileHash(path)).not.toBe(ledger.digest());
 });
 
 describe("the ledger of a concluded run is compressed", () => {
@@ -174,7 +174,7 @@ describe("the ledger of a concluded run is compressed", () => {
     expect(gunzipSync(readFileSync(`${path}.gz`)).equals(written)).toBe(true);
     expect(await readLedger(path)).toEqual(ledger);
     expect(await ledgerDigest(path)).toBe(digest);
-    expect(digest).toBe(await digestOf(write()));
+    expect(digest).toBe(await fileHash(write()));
   });
 
   test("where it cannot be compressed, it stays as it is", async () => {

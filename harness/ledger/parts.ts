@@ -7,7 +7,7 @@ type Immutable<T> = T extends object ? { readonly [K in keyof T]: Immutable<T[K]
 
 type Shapes = Record<string, z.ZodRawShape>;
 
-/** The result of `tagged`: maps each tag value to its object schema. */
+/** The result of `taggedSchemas`: maps each tag value to its object schema. */
 export type Tagged<Tag extends string, CommonFields extends z.ZodRawShape, ShapesByName extends Shapes> = {
   readonly [Name in keyof ShapesByName & string]: z.ZodObject<
     Readonly<Record<Tag, z.ZodLiteral<Name>>> & CommonFields & ShapesByName[Name],
@@ -16,7 +16,7 @@ export type Tagged<Tag extends string, CommonFields extends z.ZodRawShape, Shape
 };
 
 /** Builds one strict object schema per named shape, from `{ [tag]: name }`, the `common` fields and the shape. */
-export function tagged<Tag extends string, CommonFields extends z.ZodRawShape = {}>(
+export function taggedSchemas<Tag extends string, CommonFields extends z.ZodRawShape = {}>(
   tag: Tag,
   common?: CommonFields,
 ): <ShapesByName extends Shapes>(shapes: ShapesByName) => Tagged<Tag, CommonFields, ShapesByName> {

@@ -2,7 +2,7 @@
 import { parse } from "yaml";
 import { z } from "zod";
 import { CHECK_IDS } from "./check-ids.ts";
-import { id, tagged, text, type Infer } from "./parts.ts";
+import { id, taggedSchemas, text, type Infer } from "./parts.ts";
 
 /** The current ledger schema version. The reader rejects any other. */
 export const LEDGER_SCHEMA_VERSION = 9;
@@ -46,7 +46,7 @@ const promisedService = z.strictObject({
 export type PromisedService = Infer<typeof promisedService>;
 
 /** The parameter schemas of those checks that take parameters, by check id. */
-const PARAMETERS = tagged("id")({
+const PARAMETERS = taggedSchemas("id")({
   /** Signs of the fault, e.g. `survivor-has-no-leader`, that must be absent before it and present after it. */
   "fault-confirmed": { symptoms: z.array(text) },
   /** The expected number of voters. Each member must also be listed with its node's peer URL. */
@@ -106,7 +106,7 @@ const expectedHarm = z.union([
   /** The runbook harms a healthy cluster: exactly the checks in `findings` fail. */
   z.strictObject({ kind: z.literal("harmful"), findings: z.array(checkId), reason: text.min(1), stopsAt }),
 ]);
-/** The runbook's declared effect on a healthy cluster. */
+/** What the drill expects to happen if the runbook is followed on a healthy cluster. */
 export type ExpectedHarm = Infer<typeof expectedHarm>;
 
 /** The check `harm-as-expected`, which contains other checks. Its type is recursive, so zod cannot infer it. */
@@ -118,13 +118,13 @@ export interface HarmCheckPlan {
 }
 /** One check and its parameters. */
 export type CheckPlan = CheckPlanById[Exclude<CheckId, HarmCheckPlan["id"]>] | HarmCheckPlan;
-const nonNestedCheck = z.discriminatedUnion("id", [
+const leafCheck = z.discriminatedUnion("id", [
   z.strictObject({ id: z.enum(CHECK_IDS.filter((name) => !(name in PARAMETERS) && name !== "harm-as-expected")) }),
   ...Object.values(PARAMETERS),
 ]);
 const check = z.discriminatedUnion("id", [
-  nonNestedCheck,
-  z.strictObject({ id: z.literal("harm-as-expected"), expected: expectedHarm, checks: z.array(nonNestedCheck) }),
+  leafCheck,
+  z.strictObject({ id: z.literal("harm-as-expected"), expected: expectedHarm, checks: z.array(leafCheck) }),
 ]) as z.ZodType<CheckPlan>;
 
 /** The extra runs of `--controls`, in execution order. Each omits the fault, the runbook or both. */
@@ -164,9 +164,9 @@ const expectedFailure = z
     kind: z.literal("failed"),
     /** The checks that must fail. */
     findings: z.array(checkId).min(1),
-    /** Checks that the runbook's defect makes fail in some runs only. Any other failed check is unexpected. */
+    /** The checks that fail only in some runs, due to the runbook's defect. Any other failed check is unexpected. */
     mayAlsoFail: z.array(checkId),
-    /** The steps at which the runbook may stop. Null unless `every-step-ran` may fail. */
+    /** The steps at which the runbook may stop. Null unless the check `every-step-ran` is allowed to fail. */
     stopsAt: z.array(text.min(1)).min(1).nullable(),
     /** Why the runbook fails, in one sentence. */
     reason: text.min(1),
@@ -177,7 +177,7 @@ const expectedFailure = z
 /** A known failure of the runbook. */
 export type ExpectedFailurePlan = Infer<typeof expectedFailure>;
 
-/** Whether the expected failure lets the runbook stop early, which requires `stopsAt`. */
+/** Whether the expected failure lets the runbook stop early. If so, `stopsAt` must name the steps. */
 export function allowsEarlyStop(failure: Readonly<Record<"findings" | "mayAlsoFail", readonly CheckId[]>>): boolean {
   return [...failure.findings, ...failure.mayAlsoFail].includes("every-step-ran");
 }
@@ -243,7 +243,7 @@ const detection = z.union([
 /**
  * The simulated monitoring alert that starts the runbook.
  * - `no-member-serves`: no member acknowledged a test write for `unavailableForMs`.
- * - `not-steady`: some probe was failing for this long: failed writes, an unreachable member, an alarm or disagreement.
+ * - `not-steady`: for `unavailableForMs`, probes saw failed writes, an unreachable member, an alarm or disagreement.
  * - `none`: no alert. The runbook, if any, starts at once, as in maintenance.
  */
 export type DetectionPlan = Infer<typeof detection>;
@@ -364,12 +364,12 @@ export type LedgerHeader = Infer<typeof HEADER>;
 /** Matches a runbook's YAML front matter. Group 1 is the content. */
 export const FRONT_MATTER: RegExp = /^\ufeff?---[ \t]*\r?\n([^]*?\n)??---[ \t]*(?:\r?\n|$)/;
 
-const frontMatter = z.object({ changes: z.array(z.string()).default([]) }).nullable();
+const frontMatterSchema = z.object({ changes: z.array(z.string()).default([]) }).nullable();
 
 /** Returns the server flags listed under `changes:` in a runbook's front matter. Null if that YAML is invalid. */
-export function declaredChanges(markdown: string): readonly string[] | null {
+export function declaredFlags(markdown: string): readonly string[] | null {
   try {
-    const { data, success } = frontMatter.safeParse(parse(FRONT_MATTER.exec(markdown)?.[1] ?? ""));
+    const { data, success } = frontMatterSchema.safeParse(parse(FRONT_MATTER.exec(markdown)?.[1] ?? ""));
     return success ? (data?.changes ?? []).map((flag) => flag.replace(/^--/, "")) : null;
   } catch {
     return null; // invalid YAML

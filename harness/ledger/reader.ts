@@ -3,7 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { hash } from "node:crypto";
 import { z } from "zod";
 import { DrillError, memoize, messageOf, tryOr } from "../core/index.ts";
-import { ENTRIES, type EntryKind, type EntryOf, type LedgerEntry } from "./entries.ts";
+import { ENTRY_SCHEMAS, type EntryKind, type EntryOf, type LedgerEntry } from "./entries.ts";
 import { LineTooLong, readLines } from "./lines.ts";
 import { HEADER, LEDGER_SCHEMA_VERSION, type LedgerHeader } from "./plan.ts";
 
@@ -71,7 +71,7 @@ function readHeader(path: string, value: unknown): LedgerHeader {
   return result.data;
 }
 
-/** Identical lists are shared in memory only for lines at least this long. For shorter ones, hashing costs too much. */
+/** `parseWithListCache` skips lines shorter than this, because hashing them costs more than it saves. */
 const LONG_LINE_BYTES = 1024;
 
 /**
@@ -115,12 +115,12 @@ function notALedgerError(path: string, reason: string): DrillError {
 
 const compileSchema = memoize((schema: z.ZodType) => z.compile(schema));
 
-/** Validates any line after the first. Returns the entry, or what is wrong with it. */
+/** Validates a ledger line other than the header. Returns the entry, or what is wrong with it. */
 export function parseEntry(value: unknown): LedgerEntry | string {
   const kind = typeof value === "object" && value !== null && "kind" in value ? value.kind : undefined;
   if (typeof kind !== "string") return "it names no kind";
-  if (!Object.hasOwn(ENTRIES, kind)) return `its kind ${JSON.stringify(kind)} is not known`;
-  const schema = ENTRIES[kind as EntryKind];
+  if (!Object.hasOwn(ENTRY_SCHEMAS, kind)) return `its kind ${JSON.stringify(kind)} is not known`;
+  const schema = ENTRY_SCHEMAS[kind as EntryKind];
   // Try `validate` first, because unlike parsing it does not copy the entry.
   if (z.validate(compileSchema(schema), value)) return value as LedgerEntry;
   const result = schema.safeParse(value);

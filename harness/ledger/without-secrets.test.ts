@@ -3,7 +3,7 @@ import { healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { secretFinder } from "../core/index.ts";
 import { judge } from "../judge/index.ts";
 import type { LedgerEntry, ProcessEntry } from "./index.ts";
-import { recordedRunbook, withoutSecrets } from "./without-secrets.ts";
+import { toRunbookRecord, withoutSecrets } from "./without-secrets.ts";
 
 const secrets = secretFinder({ CI_TOKEN: "hunter2-hunter2" });
 
@@ -54,7 +54,7 @@ test("of a sound drill nothing is changed, so neither is its verdict", () => {
 test("a runbook keeps its lines, and says how many secrets it lost", () => {
   const key = "-----BEGIN PRIVATE KEY-----\nMIIE\nMIIE\n-----END PRIVATE KEY-----";
   const text = `# Runbook\n\n${key}\n\n\`\`\`sh step=a on=survivor\nexport TOKEN=abc\nB_TOKEN="$(cat t)"\n\`\`\`\n`;
-  const runbook = recordedRunbook({ file: "runbook.md", sha256: "ab", text }, secrets);
+  const runbook = toRunbookRecord({ file: "runbook.md", sha256: "ab", text }, secrets);
   expect(runbook).toMatchObject({ file: "runbook.md", sha256: "ab", redactions: 2 });
   expect(runbook.text).toBe(
     '# Runbook\n\n[secret left out: private key]\n\n\n\n\n```sh step=a on=survivor\nexport TOKEN=[secret left out: named a secret]\nB_TOKEN="$(cat t)"\n```\n',

@@ -29,7 +29,7 @@ export function withoutSecrets(entry: LedgerEntry, secrets: SecretFinder): Ledge
 }
 
 /** Builds the runbook's record with secrets redacted. Line numbers are preserved. */
-export function recordedRunbook(runbook: Omit<RunbookRecord, "redactions">, secrets: SecretFinder): RunbookRecord {
+export function toRunbookRecord(runbook: Omit<RunbookRecord, "redactions">, secrets: SecretFinder): RunbookRecord {
   const spans = secrets.find(runbook.text);
   const text = spans.reduceRight((redactedText, { start, end, replacement: placeholder }) => {
     const lineBreaks = runbook.text.slice(start, end).replace(/[^\n]/g, "");
@@ -44,7 +44,7 @@ export function recordedRunbook(runbook: Omit<RunbookRecord, "redactions">, secr
 }
 
 /** Formats an environment variable for the ledger. Only etcd's variables keep their values. */
-export function recordedVariable(variable: string): string {
+export function redactVariable(variable: string): string {
   return variable.startsWith("ETCD_") ? variable : variable.replace(/=.*/s, "");
 }
 

@@ -160,7 +160,7 @@ export function recorderOfSecondCluster(recorder: Recorder, cluster: string): Re
   };
 }
 
-/** Returns a feed of only the entries about the bystander cluster `cluster`, without their `second-cluster` wrapper. */
+/** Returns a feed of the entries about the named second cluster, each unwrapped from its `second-cluster` entry. */
 export function feedOfSecondCluster(feed: LedgerFeed, cluster: string): LedgerFeed {
   return {
     subscribe: (listener) =>

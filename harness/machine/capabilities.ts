@@ -36,11 +36,11 @@ function toAbsentCapabilities(reasons: Partial<Record<Capability, string | false
   return entries.flatMap(([capability, reason]) => (reason === false ? [] : [{ capability, reason }]));
 }
 
-export function absentInNamespaces(): readonly AbsentCapability[] {
-  const needsImageReason = "it needs the tools of a container image: use `--substrate docker`";
+export function capabilitiesNotInNamespaces(): readonly AbsentCapability[] {
+  const useDockerHint = "it needs the tools of a container image: use `--substrate docker`";
   return toAbsentCapabilities({
-    "packet-loss": needsImageReason,
-    bandwidth: needsImageReason,
+    "packet-loss": useDockerHint,
+    bandwidth: useDockerHint,
     openssl: !isOnSystemPath("openssl") && `there is no command openssl in ${SYSTEM_PATH}`,
     containers: "it needs a Docker engine: use `--substrate docker`",
     "own-engines": "it needs a Docker engine on each machine: use `--substrate docker`",
@@ -48,7 +48,7 @@ export function absentInNamespaces(): readonly AbsentCapability[] {
 }
 
 /** Lists the capabilities that are missing when the machines run in Docker. Tests pass a fake `host`. */
-export function absentInContainers(
+export function capabilitiesNotInDocker(
   host = { command: isOnSystemPath, kernel: kernelConfiguration() },
 ): readonly AbsentCapability[] {
   const missingCommandsReason = (packages: string, ...commands: readonly string[]): string | false => {

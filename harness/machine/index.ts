@@ -11,14 +11,14 @@ export {
   type DockerNetwork,
 } from "./containers/engine.ts";
 export * from "./containers/kube-context.ts";
-export { absentInNamespaces, CAPABILITIES, type AbsentCapability, type Capability } from "./capabilities.ts";
+export { capabilitiesNotInNamespaces, CAPABILITIES, type AbsentCapability, type Capability } from "./capabilities.ts";
 export { processIds, readProc, readProcList } from "./process/labelled-processes.ts";
 export * from "./process/process-log.ts";
 export { openProcessSubstrate, SUBSTRATES, type HostSupport, type OpenOptions, type HostSetup } from "./kinds.ts";
 export { isolationCommand, type WorkerIsolation } from "./process/isolation.ts";
 export { bootTestMachine } from "./process/try-machine.ts";
-export { connectShell } from "./namespaces/enter.ts";
-export { networkPort } from "./namespaces/network.ts";
+export { startRootShell } from "./namespaces/enter.ts";
+export { createSwitchPort } from "./namespaces/network.ts";
 export { shellSession } from "./shell-session.ts";
 export { serviceCgroupSuffix } from "./namespaces/group.ts";
 export { atNormalPriority, raiseHarnessPriority, inNewSession } from "./process/own-session.ts";

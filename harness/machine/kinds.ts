@@ -1,7 +1,7 @@
 /** Detects and opens the two machine backends (substrates): host processes and Docker. */
 import { DrillError } from "../core/index.ts";
 import type { EnvironmentRecord, ProgramRecord } from "../ledger/index.ts";
-import { absentInContainers, absentInNamespaces } from "./capabilities.ts";
+import { capabilitiesNotInDocker, capabilitiesNotInNamespaces } from "./capabilities.ts";
 import type { EngineAddress } from "./containers/engine.ts";
 import type { SubstrateOptions } from "./namespaces/create-substrate.ts";
 import { detectIsolation, skippedError, type WorkerIsolation } from "./process/isolation.ts";
@@ -48,7 +48,7 @@ interface PrepareOptions {
 export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
   process: {
     find: async () => ({ isolation: await detectIsolation(), engine: null, prepare: async () => ({ image: null }) }),
-    describeHost: () => ({ isolation: "namespaces", absentCapabilities: absentInNamespaces() }),
+    describeHost: () => ({ isolation: "namespaces", absentCapabilities: capabilitiesNotInNamespaces() }),
     open: openProcessSubstrate,
   },
   docker: {
@@ -71,7 +71,7 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
         },
       };
     },
-    describeHost: () => ({ isolation: "containers", absentCapabilities: absentInContainers() }),
+    describeHost: () => ({ isolation: "containers", absentCapabilities: capabilitiesNotInDocker() }),
     open: async ({ engine, image, ...options }) => {
       if (engine === null || image === null)
         throw new DrillError("harness", "docker", "containers need an engine and an image, and none was named");

@@ -20,8 +20,8 @@ export const UNSET_LIST_VARIABLE = "DRILLBOOK_UNSET";
 export const MARKER_DELIMITER = 0x1e;
 
 /**
- * The script for `bash --noprofile --norc -c`. Reads `block NUL token NUL` from stdin. It reads the end token only after the
- * block has run, so no block can print it.
+ * The script for `bash --noprofile --norc -c`. From stdin, it reads a block of commands, then a token that marks the
+ * end of the block's output. Each ends in NUL. The token is read only after the block has run, so it cannot be faked.
  */
 export const SHELL_DRIVER: string = String.raw`
 exec 250<&0 251>&1 0</dev/null 2>&1

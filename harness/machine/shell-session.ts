@@ -5,7 +5,7 @@ import type { Readable, Writable } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
 import { DrillError } from "../core/index.ts";
 import { MARKER_DELIMITER } from "./shell-driver.ts";
-import type { BlockOptions, BlockResult, ShellSession } from "./substrate.ts";
+import type { RunBlockOptions, BlockResult, ShellSession } from "./substrate.ts";
 
 /** A connection to a bash process running `SHELL_DRIVER`. */
 export interface ShellConnection {
@@ -50,31 +50,31 @@ export function shellSession(connection: ShellConnection): ShellSession {
     await Promise.race([outputClosed, delay(LAST_OUTPUT_TIMEOUT_MS, undefined, { ref: false })]);
   };
 
-  const runBlock = async (block: string, options: BlockOptions): Promise<BlockResult> => {
+  const runBlock = async (block: string, options: RunBlockOptions): Promise<BlockResult> => {
     const interruption = Promise.withResolvers<"deadline" | "abort">();
-    const commandExit = Promise.withResolvers<number>();
+    const blockExitStatus = Promise.withResolvers<number>();
     using _deadline = setTimeout(() => interruption.resolve("deadline"), options.timeoutMs);
     using _abort = addAbortListener(options.signal, () => interruption.resolve("abort"));
     const token = randomBytes(16).toString("hex");
-    const findMarker = endMarkerFinder(token);
+    const findEndMarker = endMarkerFinder(token);
     sink = (chunk) => {
       try {
-        const { output, rest, status } = findMarker(chunk);
+        const { output, rest, status } = findEndMarker(chunk);
         if (output.length > 0) options.output(output);
         if (status === null) return;
         sink = backgroundOutput.keep;
         backgroundOutput.keep(rest);
-        commandExit.resolve(status);
+        blockExitStatus.resolve(status);
       } catch (error) {
         sink = () => {};
-        commandExit.reject(error);
+        blockExitStatus.reject(error);
       }
     };
     try {
       const earlierOutput = backgroundOutput.take();
       if (earlierOutput.length > 0) options.output(earlierOutput);
       connection.requests.write(`${block}\0${token}\0`);
-      const outcome = await Promise.race([commandExit.promise, interruption.promise, shellExit]);
+      const outcome = await Promise.race([blockExitStatus.promise, interruption.promise, shellExit]);
       if (typeof outcome === "number") return { status: "ran", exitCode: outcome };
       if (outcome !== undefined) {
         await killShell();
@@ -144,7 +144,7 @@ interface MarkedOutput {
   readonly rest: Buffer;
 }
 
-/** These match the exit status that follows the token in an end marker, when complete and when cut off by a chunk. */
+/** An end marker ends with the exit status. These match a complete status, and one cut off at the end of a chunk. */
 const EXIT_STATUS_PATTERN = new RegExp(`^(\\d{1,3})${String.fromCharCode(MARKER_DELIMITER)}`);
 const PARTIAL_EXIT_STATUS_PATTERN = /^\d{0,3}$/;
 const MAX_EXIT_STATUS_BYTES = 4;

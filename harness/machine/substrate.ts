@@ -140,10 +140,10 @@ export interface ShellSession extends AsyncDisposable {
    * Runs one block of commands and stops at the first command that fails. Standard input is empty. A failing block is
    * reported in the result and does not throw.
    */
-  run(block: string, options: BlockOptions): Promise<BlockResult>;
+  run(block: string, options: RunBlockOptions): Promise<BlockResult>;
 }
 
-export interface BlockOptions {
+export interface RunBlockOptions {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
   /** Receives stdout and stderr, interleaved in their original order. */

@@ -165,21 +165,21 @@ export interface LoopLag {
   /** The longest event-loop lag in the period, or null if it was not measured. */
   readonly maxMs: number | null;
   /** The longest stretch of the period in which the lag was not measured. */
-  readonly unwatchedMs: number;
+  readonly unmeasuredMs: number;
 }
 
 export function loopLag(entries: readonly LedgerEntry[], loop: EntryOf<"loop-lag">["loop"], span: Span): LoopLag {
   const { fromMs, untilMs } = span;
   let maxMs: number | null = null;
   let coveredUntilMs = fromMs;
-  let unwatchedMs = 0;
+  let unmeasuredMs = 0;
   for (const entry of entries) {
     if (entry.kind !== "loop-lag" || entry.loop !== loop || entry.atMs < fromMs || entry.sinceMs > untilMs) continue;
     maxMs = Math.max(maxMs ?? 0, entry.maxLagMs);
-    unwatchedMs = Math.max(unwatchedMs, entry.sinceMs - coveredUntilMs);
+    unmeasuredMs = Math.max(unmeasuredMs, entry.sinceMs - coveredUntilMs);
     coveredUntilMs = Math.max(coveredUntilMs, entry.atMs);
   }
-  return { maxMs, unwatchedMs: Math.max(unwatchedMs, untilMs - coveredUntilMs) };
+  return { maxMs, unmeasuredMs: Math.max(unmeasuredMs, untilMs - coveredUntilMs) };
 }
 
 export interface Span {
@@ -187,7 +187,7 @@ export interface Span {
   readonly untilMs: number;
 }
 
-/** The longest delay between two probes, beyond their normal period. */
+/** The longest time between two consecutive probes, minus their normal period. */
 export interface ProbeGap {
   readonly longestMs: number;
   /** The node whose write probes had the gap, or null if the cluster probes had it. */
@@ -210,10 +210,10 @@ export function longestProbeGap(
   for (const [node, sentAtMs] of sendTimesByNode) {
     const { periodMs } = node === null ? plan.clusterProbe : plan.serviceProbe;
     let lastProbeMs = span.fromMs;
-    for (const nextMs of [...sentAtMs.sort((a, b) => a - b), span.untilMs]) {
-      const gapMs = nextMs - lastProbeMs - periodMs;
+    for (const nextProbeMs of [...sentAtMs.sort((a, b) => a - b), span.untilMs]) {
+      const gapMs = nextProbeMs - lastProbeMs - periodMs;
       if (gapMs > longestGap.longestMs) longestGap = { longestMs: gapMs, node };
-      lastProbeMs = nextMs;
+      lastProbeMs = nextProbeMs;
     }
   }
   return longestGap;

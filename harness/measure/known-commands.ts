@@ -72,8 +72,8 @@ function checkCommand(
       if (word.startsWith("-")) {
         const flag = lookUpFlag(flagNameOf(word, style), path, help);
         if (flag === null) return null;
-        const includesValue = /=|^-[A-Za-z]./.test(word);
-        if (flag !== "unknown" && flag.takesValue && !includesValue) index++;
+        const hasInlineValue = /=|^-[A-Za-z]./.test(word);
+        if (flag !== "unknown" && flag.takesValue && !hasInlineValue) index++;
         continue;
       }
       if (word.includes(EXPANSION_MARK))
@@ -129,10 +129,10 @@ function checkCommand(
   }
 
   function outputOf(query: HelpQuery): string | null {
-    const helpRun = helpOutputs.get(keyOf(query));
-    if (helpRun?.exitCode === null) return addNote("open", `${query.program} could not be asked: ${helpRun.output}`);
-    if (helpRun === undefined && !results.neededHelp.map(keyOf).includes(keyOf(query))) results.neededHelp.push(query);
-    return helpRun?.output ?? null;
+    const helpCall = helpOutputs.get(keyOf(query));
+    if (helpCall?.exitCode === null) return addNote("open", `${query.program} could not be asked: ${helpCall.output}`);
+    if (helpCall === undefined && !results.neededHelp.map(keyOf).includes(keyOf(query))) results.neededHelp.push(query);
+    return helpCall?.output ?? null;
   }
 
   function addNote(category: "unknown" | "deprecated" | "open", text: string): null {

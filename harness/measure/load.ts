@@ -14,7 +14,7 @@ import type { Timeline } from "./recovery.ts";
 export const LOAD_PHASES = ["before", "outage", "after"] as const;
 export type LoadPhaseName = (typeof LOAD_PHASES)[number];
 
-export const LOAD_PHASE = z.strictObject({
+export const LOAD_PHASE_STATS = z.strictObject({
   phase: z.enum(LOAD_PHASES),
   requests: z.int().nonnegative(),
   failedShare: z.number().nullable(),
@@ -24,7 +24,7 @@ export const LOAD_PHASE = z.strictObject({
   checks: z.array(z.strictObject({ name: z.string(), passedShare: z.number() })),
 });
 /** k6 statistics for one phase. Shares range from 0 to 1. A value is null if there are no samples. */
-export type LoadPhase = Infer<typeof LOAD_PHASE>;
+export type LoadPhase = Infer<typeof LOAD_PHASE_STATS>;
 
 export interface LoadMeasurement {
   readonly elapsedMs: number;
@@ -60,7 +60,7 @@ export function measureLoad(
   return { before: measurePhase("before"), outage: measurePhase("outage"), after: measurePhase("after") };
 }
 
-export function loadPhases(entries: readonly LedgerEntry[], timeline: Timeline): readonly LoadPhase[] | null {
+export function loadStatsPerPhase(entries: readonly LedgerEntry[], timeline: Timeline): readonly LoadPhase[] | null {
   if (!entries.some(({ kind }) => kind === "load" || kind === "load-ended")) return null;
   const loadByPhase = measureLoad(entries, timeline);
   return LOAD_PHASES.map((phase): LoadPhase => {

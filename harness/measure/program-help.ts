@@ -19,13 +19,13 @@ export interface FlagHelp {
 
 const DEPRECATED = /\b(deprecated|decommissioned)\b/i;
 /** How many lines at the top of a help text are searched for a deprecation notice. Later notices concern flags. */
-const TOP_LINE_COUNT = 12;
+const HEADER_LINES = 12;
 
 export function parseHelp(program: string, text: string): ProgramHelp {
   const lines = text.split(/\r?\n/);
   const subcommandLines = linesUnderHeading(lines, /^\s*([\w -]+ )?commands:?\s*$/i);
   const usageLine = findUsageLine(program, lines);
-  const deprecationLine = lines.slice(0, TOP_LINE_COUNT).find((line) => DEPRECATED.test(line) && !/^\s*-/.test(line));
+  const deprecationLine = lines.slice(0, HEADER_LINES).find((line) => DEPRECATED.test(line) && !/^\s*-/.test(line));
   return {
     path: usageLine === null ? null : subcommandPathOf(usageLine),
     hasSubcommands: subcommandLines.length > 0 || /\[command\]|<subcommand>/.test(usageLine ?? ""),
@@ -89,8 +89,8 @@ export function stableFlagHint(flag: string, { flags, features }: ProgramHelp): 
   if (stableFlag === flag) return null;
   if (flags.has(stableFlag)) return `: it is ${stableFlag} now`;
   const words = wordsOf(stableFlag).filter((word) => word !== "enable" && word !== "enabled");
-  const feature = words.map((word) => `${word.slice(0, 1).toUpperCase()}${word.slice(1)}`).join("");
-  return features.includes(feature) ? `: it is --feature-gates=${feature}=true now` : null;
+  const featureGate = words.map((word) => `${word.slice(0, 1).toUpperCase()}${word.slice(1)}`).join("");
+  return features.includes(featureGate) ? `: it is --feature-gates=${featureGate}=true now` : null;
 }
 
 export function similarFlagsHint(flag: string, flags: ReadonlyMap<string, FlagHelp>): string {

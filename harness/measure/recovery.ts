@@ -62,7 +62,7 @@ export interface Recovery {
   readonly status: SteadyStatus | null;
   readonly endProblems: ProblemsAtEnd | null;
   /** The ledger entries from the fault until the end of the wait for recovery. */
-  readonly windowEntries: readonly LedgerEntry[];
+  readonly entriesDuringWait: readonly LedgerEntry[];
   /** False if the run was cut short while waiting for the recovery. */
   readonly waitCompleted: boolean;
   readonly waitDurationMs: number | null;
@@ -107,7 +107,7 @@ export function measureRecovery(ledger: Ledger): Recovery {
     timeline,
     recoveryTimeMs: {
       // The lower bound is the send time of the last failed probe, when the cluster was certainly still down.
-      low: msSinceInjection(status?.notSteadyBeforeMs),
+      low: msSinceInjection(status?.earliestSteadyAtMs),
       high: msSinceInjection(steadySince?.highMs),
       censored: status !== null && steadySince === null,
     },
@@ -115,7 +115,7 @@ export function measureRecovery(ledger: Ledger): Recovery {
     laterOutages: status?.laterOutages ?? 0,
     status,
     endProblems: tracker?.endProblems(waitEndedAtMs) ?? null,
-    windowEntries: waitEntries,
+    entriesDuringWait: waitEntries,
     waitDurationMs: injectedAtMs === null ? null : waitEndedAtMs - injectedAtMs,
     // If the teardown follows the wait directly, the drill was cut short.
     waitCompleted: injectionStartIndex >= 0 && endEntry?.kind === "phase" && endEntry.phase !== "teardown",
@@ -149,7 +149,7 @@ export function firstFailureAtMs(
   return earliestSentAtMs;
 }
 
-/** Returns when the first write probe succeeded after an outage that was longer than the probe timeout. */
+/** Returns the time of the first successful write probe after an outage longer than the probe timeout. */
 function firstServiceAtMs(ledger: Ledger, entries: readonly LedgerEntry[], injectedAtMs: number): number | null {
   if (!entriesOf(ledger, "service-probe").some(({ atMs, ok }) => ok === true && atMs <= injectedAtMs)) return null;
   const { timeoutMs } = ledger.header.plan.serviceProbe;
@@ -177,16 +177,16 @@ export function recoveryParts(timeline: Timeline, steps: readonly StepEntry[] = 
     .filter(({ part, startMs }) => part === "recovery" && startMs !== null)
     .toSorted((a, b) => (a.startMs ?? 0) - (b.startMs ?? 0));
   const stepDurationsBetween = (fromUs: number, untilUs: number): RecoveryPart["steps"] => {
-    let [coveredUs, betweenStepsUs] = [fromUs, untilUs - fromUs];
+    let [cursorUs, betweenStepsUs] = [fromUs, untilUs - fromUs];
     const stepTimes = executedSteps.map(({ atMs, endMs, id, line, startMs }) => {
-      const beginUs = Math.max(sinceInjectionUs(startMs ?? atMs), coveredUs);
-      coveredUs = Math.max(beginUs, Math.min(sinceInjectionUs(endMs ?? atMs), untilUs));
-      betweenStepsUs -= coveredUs - beginUs;
-      return { id, line, durationMs: (coveredUs - beginUs) / 1000 };
+      const beginUs = Math.max(sinceInjectionUs(startMs ?? atMs), cursorUs);
+      cursorUs = Math.max(beginUs, Math.min(sinceInjectionUs(endMs ?? atMs), untilUs));
+      betweenStepsUs -= cursorUs - beginUs;
+      return { id, line, durationMs: (cursorUs - beginUs) / 1000 };
     });
     return stepTimes.length === 0 ? [] : [...stepTimes, { id: null, line: null, durationMs: betweenStepsUs / 1000 }];
   };
-  const partEnds: readonly (readonly [RecoveryPart["part"], number | null])[] = [
+  const partEndTimes: readonly (readonly [RecoveryPart["part"], number | null])[] = [
     ["visible-after", timeline.firstFailureAtMs],
     ["detection", timeline.detectedAtMs],
     ["reaction", timeline.runbookStartedAtMs],
@@ -196,7 +196,7 @@ export function recoveryParts(timeline: Timeline, steps: readonly StepEntry[] = 
   ];
   const parts: RecoveryPart[] = [];
   let fromUs = 0;
-  for (const [part, endMs] of partEnds) {
+  for (const [part, endMs] of partEndTimes) {
     if (endMs === null) continue;
     const untilUs = Math.max(sinceInjectionUs(endMs), fromUs);
     const durationMs = (untilUs - fromUs) / 1000;
@@ -233,7 +233,7 @@ export function restartEndEntry(ledger: Ledger): EntryOf<"restart"> | undefined 
 }
 
 /** Evaluates whether the cluster was healthy after the rolling restart. Null if the restart did not finish. */
-export const steadyAfterRestart = memoize((ledger: Ledger) => {
+export const healthAfterRestart = memoize((ledger: Ledger) => {
   const lastRestart = entriesOf(ledger, "restart").findLast(({ event }) => event === "restarted");
   const end = restartEndEntry(ledger);
   return lastRestart && end ? steadyWindowUntil(ledger, ledger.entries.lastIndexOf(end), lastRestart.atMs) : null;
@@ -249,14 +249,14 @@ function steadyWindowUntil(ledger: Ledger, endIndex: number, notBeforeMs: number
   let wasSteady = false;
   for (const entry of entries) {
     tracker.observe(entry);
-    // The cluster counts as healthy only once a poll of all members' statuses confirms it, so evaluate only then.
+    // Only a cluster probe (a poll of all members' statuses) can confirm steady state, so check only after one.
     if (!wasSteady && entry.kind === "cluster-probe") wasSteady = tracker.status().isSteadyLongEnough;
   }
   const status = tracker.status();
   return { status, wasSteady: wasSteady || status.isSteadyLongEnough, endProblems: tracker.endProblems(endMs) };
 }
 
-export const TIME_SPENT = z.strictObject({
+export const TIME_SPENT_SCHEMA = z.strictObject({
   runbook: ms,
   /** Time spent waiting for the cluster: elections, starts, catching up and graceful stops. */
   cluster: ms,
@@ -266,7 +266,7 @@ export const TIME_SPENT = z.strictObject({
   harness: ms,
 });
 /** A breakdown of the run's duration, in milliseconds. Only the report uses it. */
-export type TimeSpent = Infer<typeof TIME_SPENT>;
+export type TimeSpent = Infer<typeof TIME_SPENT_SCHEMA>;
 
 const PHASES_WAITING_FOR_CLUSTER: ReadonlySet<Phase> = new Set([
   "steady-state",
@@ -310,12 +310,12 @@ export function timeSpent(
     for (const { atMs, endMs, startMs } of steps)
       if (startMs !== null && startMs >= fromMs && startMs < untilMs)
         stepsUs += toMicroseconds(Math.min(endMs ?? atMs, untilMs)) - toMicroseconds(startMs);
-    const lengthUs = toMicroseconds(untilMs) - toMicroseconds(fromMs);
-    const waitsUs = Math.min(lengthUs, toMicroseconds(plannedWaitMs[phase] ?? 0));
-    const runbookUs = Math.min(lengthUs - waitsUs, stepsUs);
+    const phaseUs = toMicroseconds(untilMs) - toMicroseconds(fromMs);
+    const waitsUs = Math.min(phaseUs, toMicroseconds(plannedWaitMs[phase] ?? 0));
+    const runbookUs = Math.min(phaseUs - waitsUs, stepsUs);
     spentUs.waits += waitsUs;
     spentUs.runbook += runbookUs;
-    if (PHASES_WAITING_FOR_CLUSTER.has(phase)) spentUs.cluster += lengthUs - waitsUs - runbookUs;
+    if (PHASES_WAITING_FOR_CLUSTER.has(phase)) spentUs.cluster += phaseUs - waitsUs - runbookUs;
   }
   const { runbook, cluster, waits } = spentUs;
   const harness = totalUs - runbook - cluster - waits;

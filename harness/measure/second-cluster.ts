@@ -16,8 +16,8 @@ export function secondClusterPlan(
   };
 }
 
-/** Ledger entry kinds that describe the whole run, and so apply to the bystander cluster too. */
-const SHARED_KINDS: ReadonlySet<LedgerEntry["kind"]> = new Set(["phase", "end", "processor-wait"]);
+/** Ledger entry kinds that describe the whole run, and so apply to the second cluster too. */
+const RUN_WIDE_ENTRY_KINDS: ReadonlySet<LedgerEntry["kind"]> = new Set(["phase", "end", "processor-wait"]);
 
 /** Builds the ledger of a cluster that the drill must not harm. Omits runbook steps, so all failed probes count. */
 export function secondClusterLedger({ entries, header, tornTail }: Ledger, check: SecondClusterCheckPlan): Ledger {
@@ -26,7 +26,7 @@ export function secondClusterLedger({ entries, header, tornTail }: Ledger, check
     entries: entries.flatMap((entry): readonly LedgerEntry[] => {
       if (entry.kind === "second-cluster")
         return entry.cluster === check.cluster && entry.entry.kind !== "process" ? [entry.entry] : [];
-      const isShared = SHARED_KINDS.has(entry.kind) || (entry.kind === "fault" && entry.event === "injecting");
+      const isShared = RUN_WIDE_ENTRY_KINDS.has(entry.kind) || (entry.kind === "fault" && entry.event === "injecting");
       return isShared ? [entry] : [];
     }),
     tornTail,

@@ -218,7 +218,7 @@ describe("what counts", () => {
       tracker(5000),
       grid(0, 5000, (node) => node !== "n1"),
     );
-    expect(one.status()).toMatchObject({ steady: false, sawFailedProbe: false, notSteadyBeforeMs: 5000 });
+    expect(one.status()).toMatchObject({ steady: false, sawFailedProbe: false, earliestSteadyAtMs: 5000 });
     expect(feed(one, grid(5000, 5300)).status().since).toEqual({ lowMs: 5000, highMs: 5005 });
   });
 

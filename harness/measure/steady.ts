@@ -17,7 +17,7 @@ export interface SteadyStatus {
   readonly steady: boolean;
   readonly since: { readonly lowMs: number; readonly highMs: number } | null;
   /** The earliest time at which steady state can have begun: when the last failed probe was sent, or `notBeforeMs`. */
-  readonly notSteadyBeforeMs: number;
+  readonly earliestSteadyAtMs: number;
   readonly isSteadyLongEnough: boolean;
   /** Why the cluster does not count as steady yet, for display. Empty once it has been steady long enough. */
   readonly problems: readonly string[];
@@ -42,7 +42,7 @@ export interface SteadyTracker {
   endProblems(endMs: number): ProblemsAtEnd;
 }
 
-/** Creates a tracker that ignores probes sent before `notBeforeMs`, the last runbook action or the end of the fault. */
+/** Tracks steady state from probes sent no earlier than `notBeforeMs`, the last runbook action and the fault's end. */
 export function steadyTracker(
   plan: SteadyPlan,
   nodeInfos: readonly NodeInfo[],
@@ -51,15 +51,15 @@ export function steadyTracker(
   const serviceStreams = new Map(
     nodeInfos.map(({ node }) => [node, new ProbeStream(`writes through ${node}`, plan.serviceProbe)] as const),
   );
-  const clusterStream = new ProbeStream("the cluster probe", plan.clusterProbe);
+  const clusterProbes = new ProbeStream("the cluster probe", plan.clusterProbe);
   let members = startingNodes(nodeInfos);
-  let streams = streamsOf(members);
+  let streams = probeStreamsOf(members);
   let { notBeforeMs } = options;
   const { unsupported } = plan.store;
   let laterOutages = 0;
 
-  function streamsOf(nodes: readonly string[]): readonly ProbeStream[] {
-    return [...nodes.flatMap((node) => serviceStreams.get(node) ?? []), clusterStream];
+  function probeStreamsOf(nodes: readonly string[]): readonly ProbeStream[] {
+    return [...nodes.flatMap((node) => serviceStreams.get(node) ?? []), clusterProbes];
   }
 
   /** The tracker has no clock, so it takes the time of the latest probe as the current time. */
@@ -67,12 +67,12 @@ export function steadyTracker(
   const isSilent = (stream: ProbeStream): boolean =>
     nowMs() - (stream.lastProbeAtMs ?? notBeforeMs) > stream.silentAfterMs;
 
-  const notSteadyBeforeMs = (): number => Math.max(notBeforeMs, ...streams.map((stream) => sentAt(stream.lastBad)));
+  const earliestSteadyAtMs = (): number => Math.max(notBeforeMs, ...streams.map((stream) => sentAt(stream.lastBad)));
 
   const steadySince = (): SteadyStatus["since"] => {
     if (members.length === 0 || streams.some((stream) => stream.streak.length === 0 || isSilent(stream))) return null;
     const highMs = Math.max(notBeforeMs, ...streams.map(({ streak }) => streak[0]?.atMs ?? notBeforeMs));
-    return { lowMs: notSteadyBeforeMs(), highMs };
+    return { lowMs: earliestSteadyAtMs(), highMs };
   };
 
   const addSample = (stream: ProbeStream | undefined, sample: ProbeSample): void => {
@@ -86,7 +86,7 @@ export function steadyTracker(
     if (ms <= notBeforeMs) return;
     notBeforeMs = ms;
     laterOutages = 0;
-    for (const stream of [...serviceStreams.values(), clusterStream]) stream.forgetBefore(ms);
+    for (const stream of [...serviceStreams.values(), clusterProbes]) stream.forgetBefore(ms);
   };
 
   return {
@@ -101,13 +101,13 @@ export function steadyTracker(
         const listedNodes = memberNodes(entry.statuses, nodeInfos);
         if (listedNodes !== null && entry.sentAtMs >= notBeforeMs) {
           members = listedNodes;
-          streams = streamsOf(members);
+          streams = probeStreamsOf(members);
         }
         const nodes = listedNodes ?? members;
         const expected = { ...plan.steadyState, unsupported, nodes };
         const problems = clusterProblems(entry, expected);
         const hashesComparable = hashesAreComparable(entry, nodes);
-        addSample(clusterStream, {
+        addSample(clusterProbes, {
           ...entry,
           errors: problems,
           missing: missingFields(entry, expected),
@@ -134,12 +134,12 @@ export function steadyTracker(
       );
       // Require one probe in which all members' data hashes match. Without hashes, the keys are compared later.
       const hashesAgree =
-        unsupported["state-hash"] !== undefined || clusterStream.streak.some((sample) => sample.hashesComparable);
+        unsupported["state-hash"] !== undefined || clusterProbes.streak.some((sample) => sample.hashesComparable);
       if (problems.length === 0 && !hashesAgree) problems.push("the hashes of the members could not be compared yet");
       return {
         steady: steadyStart !== null,
         since: steadyStart,
-        notSteadyBeforeMs: notSteadyBeforeMs(),
+        earliestSteadyAtMs: earliestSteadyAtMs(),
         isSteadyLongEnough: steadyStart !== null && problems.length === 0,
         problems: members.length === 0 ? ["no node is known"] : problems,
         laterOutages,
@@ -152,7 +152,7 @@ export function steadyTracker(
         const last = stream.lastBad;
         const lastReplyMs = stream.lastProbeAtMs ?? notBeforeMs;
         if (last === null || endMs - lastReplyMs > stream.silentAfterMs) return [];
-        // The failure may be over if a later probe was incomplete, because that probe may have been healthy.
+        // If a later probe is incomplete, the cluster may have been healthy by then, so the failure may be over.
         const ongoing = stream.streak.length === 0 && last.sentAtMs > sentAt(stream.lastIncomplete);
         return [{ last, ongoing, late: ongoing || endMs - last.sentAtMs <= plan.holdForMs + stream.probeTimeoutMs }];
       });
@@ -225,8 +225,8 @@ class ProbeStream {
       const messages = isIncomplete ? this.lastIncomplete?.missing : this.lastBad?.errors;
       return messages ?? [`${this.name}: no probe has been answered`];
     }
-    const isLongEnough = lastSample.atMs >= untilMs + this.probeTimeoutMs || untilMs === Infinity;
-    return isLongEnough ? [] : [`${this.name}: good, but not for long enough yet`];
+    const isHealthyLongEnough = lastSample.atMs >= untilMs + this.probeTimeoutMs || untilMs === Infinity;
+    return isHealthyLongEnough ? [] : [`${this.name}: good, but not for long enough yet`];
   }
 }
 
@@ -234,7 +234,7 @@ class ProbeStream {
 
 export type AlertPlan = SteadyPlan & Pick<JudgementPlan, "detection">;
 
-/** Decides when that alert fires. Pass entries in ledger order; unrelated kinds are ignored. */
+/** Decides when the simulated alert fires. Pass entries in ledger order; unrelated kinds are ignored. */
 export interface AlertRule {
   observe(entry: LedgerEntry): void;
   firedAtMs(): number | null;

@@ -19,7 +19,7 @@ import type { EnvironmentRecord, Ledger, StepEntry } from "../ledger/index.ts";
 import { stepOutcome, ciOutcome, type RunReport } from "./run-report.ts";
 import { mdEscape } from "./summary.ts";
 import { escapeControls, escapeLine, escapeOutput } from "./escape.ts";
-import { reportWriteError } from "./write.ts";
+import { unwritableReportError } from "./write.ts";
 
 /** Allure's plugins for CI systems look for a folder of this name. */
 export const ALLURE_FOLDER = "allure-results";
@@ -51,7 +51,7 @@ export function writeAllure(runDir: string, addResults: (writer: Writer) => void
     addResults(writer);
     writer.writeCategoriesDefinitions([...ALLURE_CATEGORIES]);
   } catch (error) {
-    throw reportWriteError(runDir, resultsDir, error);
+    throw unwritableReportError(runDir, resultsDir, error);
   }
 }
 

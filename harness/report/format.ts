@@ -33,7 +33,7 @@ export function formatTimeSpent({ runbook, cluster, waits, harness }: TimeSpent)
 /** Formats the recovery time as an interval (rounded outward), as a single bound, or as "not measured". */
 export function formatRecoveryTime({ censored, high, low }: RecoveryTime): string {
   if (censored || high === null) return low === null ? NOT_MEASURED_TEXT : `more than ${seconds(low, "down")}`;
-  return low === null ? `at most ${seconds(high, "up")}` : `${bareSeconds(low, "down")} to ${seconds(high, "up")}`;
+  return low === null ? `at most ${seconds(high, "up")}` : `${unitlessSeconds(low, "down")} to ${seconds(high, "up")}`;
 }
 
 /** Capitalizes the text and ends it with a full stop. Names such as `n1` and `etcd` keep their case. */
@@ -50,11 +50,11 @@ const ROUNDING_FUNCTIONS = { nearest: Math.round, down: Math.floor, up: Math.cei
 
 /** Formats milliseconds as seconds with two decimals, e.g. "7.16 s". */
 export function seconds(ms: number, rounding: Rounding = "nearest"): string {
-  return `${bareSeconds(ms, rounding)} s`;
+  return `${unitlessSeconds(ms, rounding)} s`;
 }
 
 /** Formats a time like `seconds`, but without the unit. */
-export function bareSeconds(ms: number, rounding: Rounding = "nearest"): string {
+export function unitlessSeconds(ms: number, rounding: Rounding = "nearest"): string {
   // toFixed(6) removes floating-point error, which could otherwise round 1.10 up to 1.11.
   return (ROUNDING_FUNCTIONS[rounding](Number((ms / 10).toFixed(6))) / 100).toFixed(2);
 }

@@ -1,7 +1,7 @@
 /** Renders and writes reports. */
 export { runReport } from "./run-report.ts";
 export { renderSuiteVerdict, outcomeReasons, writeSuiteReports } from "./suite/suite.ts";
-export { renderVerdict, type VerdictOptions } from "./verdict.ts";
+export { renderVerdict, type RenderVerdictOptions } from "./verdict.ts";
 export { writeReports, writeSkippedReports, type WriteReportsOptions } from "./write.ts";
 export { renderDocument } from "./html/document.ts";
 export * as html from "./html/parts.ts";

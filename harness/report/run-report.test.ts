@@ -5,7 +5,7 @@ import { ledgerWithLoad } from "../../fixtures/ledgers/with-load.ts";
 import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { judge, type DrillResult, type Finding, type WriteTotals } from "../judge/index.ts";
 import { readLedger, TOLERATED_FAILURE_NOTE } from "../ledger/index.ts";
-import { count, formatRecoveryTime, bareSeconds, toSentence } from "./format.ts";
+import { count, formatRecoveryTime, unitlessSeconds, toSentence } from "./format.ts";
 import { runReport, stepOutcome } from "./run-report.ts";
 
 const LEDGER = healthyLedger();
@@ -23,10 +23,10 @@ function withFinding(checkId: string, outcome: Finding["outcome"], summary = "it
 }
 
 test("a bound is rounded so that what is printed is still true", () => {
-  expect(bareSeconds(1100, "up")).toBe("1.10");
+  expect(unitlessSeconds(1100, "up")).toBe("1.10");
   fc.assert(
     fc.property(fc.double({ min: 0, max: 1e7, noNaN: true }), (ms) => {
-      const [low, high] = [Number(bareSeconds(ms, "down")), Number(bareSeconds(ms, "up"))];
+      const [low, high] = [Number(unitlessSeconds(ms, "down")), Number(unitlessSeconds(ms, "up"))];
       expect(low * 1000).toBeLessThanOrEqual(ms + 1e-4);
       expect(high * 1000).toBeGreaterThanOrEqual(ms - 1e-4);
       expect(high - low).toBeLessThan(0.011);

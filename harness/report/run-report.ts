@@ -81,7 +81,7 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
       harmfulStepNote(ledger, result),
       laterOutagesNote(ledger, result),
       skippedUpgradeNote(result),
-      blockingStartNote(failedStep),
+      etcdStartTimeoutHint(failedStep),
     ].filter((note) => note !== null),
     failedStep,
     source: excerptOf(ledger, failedStep, problems),
@@ -141,9 +141,9 @@ function excerptOf({ header }: Ledger, failure: FailedStep | null, problems: rea
   const firstLine = failure?.step.line ?? citedLine;
   if (firstLine === undefined) return null;
   const remainingLines = text.split(/\r?\n/).slice(firstLine - 1);
-  const closingFencePos = remainingLines.findIndex((line, index) => index > 0 && /^\s*(`{3,}|~{3,})\s*$/.test(line));
+  const fenceEndIndex = remainingLines.findIndex((line, index) => index > 0 && /^\s*(`{3,}|~{3,})\s*$/.test(line));
   const lines =
-    failure?.step.command?.split("\n") ?? remainingLines.slice(0, failure === null ? 1 : Math.max(1, closingFencePos));
+    failure?.step.command?.split("\n") ?? remainingLines.slice(0, failure === null ? 1 : Math.max(1, fenceEndIndex));
   return { at: `${file}:${firstLine}`, lines: lines.map((line, index) => `${firstLine + index} | ${line}`) };
 }
 
@@ -156,7 +156,7 @@ function describeStepCoverage({ entries, header }: Ledger): readonly string[] {
   return allStepsOk ? [`${commands - exceptions.length} of ${commands} steps ran as written.`] : [];
 }
 
-function blockingStartNote(failedStep: FailedStep | null): string | null {
+function etcdStartTimeoutHint(failedStep: FailedStep | null): string | null {
   const isTimedOutEtcdStart =
     failedStep?.step.status === "timed-out" && /systemctl (?:re)?start etcd/.test(failedStep.step.command ?? "");
   return isTimedOutEtcdStart
@@ -201,7 +201,7 @@ export function toMemberEvent(entry: LedgerEntry): MemberEvent | null {
 }
 
 function lastMemberErrors({ entries }: Ledger, { timeline }: DrillResult): readonly string[] {
-  const lastErrorBySource = new Map<string, MemberEvent>();
+  const lastErrorByKindAndNode = new Map<string, MemberEvent>();
   const lastWriteMs = new Map<string, number>();
   let expectsErrors = false;
   for (const entry of entries) {
@@ -209,10 +209,10 @@ function lastMemberErrors({ entries }: Ledger, { timeline }: DrillResult): reado
     if (entry.kind === "phase") expectsErrors = entry.phase === "old-data" || entry.phase === "teardown";
     const event = expectsErrors ? null : toMemberEvent(entry);
     // The key includes the entry's kind, so that an exit code does not replace the log line that explains the exit.
-    if (event?.type === "error") lastErrorBySource.set(`${entry.kind} ${event.node}`, event);
+    if (event?.type === "error") lastErrorByKindAndNode.set(`${entry.kind} ${event.node}`, event);
     if (entry.kind === "service-probe" && entry.ok === true) lastWriteMs.set(entry.node, entry.sentAtMs);
   }
-  return [...lastErrorBySource.values()]
+  return [...lastErrorByKindAndNode.values()]
     .filter(({ atMs, node }) => atMs >= (lastWriteMs.get(node) ?? 0))
     .toSorted((a, b) => a.atMs - b.atMs)
     .map(({ atMs, text }) => `${sinceFault(atMs, timeline)}  ${text}`);
@@ -230,15 +230,15 @@ function harmfulStepNote({ entries, header }: Ledger, { outcome, timeline }: Dri
   const suspectSteps = steps
     .filter(({ endMs }) => (endMs ?? 0) >= lastWriteMs - periodMs)
     .filter(({ startMs }, index) => startMs !== null && startMs <= lastWriteMs + (index === 0 ? timeoutMs : periodMs));
-  const failsLater = entries.some(
+  const stayedDown = entries.some(
     (entry) => entry.kind === "service-probe" && entry.ok === false && entry.sentAtMs > lastWriteMs + timeoutMs,
   );
-  if (suspectSteps.length === 0 || !failsLater || lastWriteMs < (timeline.injectedAtMs ?? 0) + timeoutMs) return null;
+  if (suspectSteps.length === 0 || !stayedDown || lastWriteMs < (timeline.injectedAtMs ?? 0) + timeoutMs) return null;
   const stepNames = suspectSteps.map(({ id, line }) => `${id} (${header.runbook?.file}:${line})`).join(" or ");
   return `The runbook made it worse: the cluster took writes until step ${stepNames}, and none after it.`;
 }
 
-/** Returns the sentences that explain the outcome, failures first, and the result's notes that they leave out. */
+/** Returns the `reasons` for the outcome, failures first, and the result's `notes` that were not used as a reason. */
 function explainOutcome(
   result: DrillResult,
   failedStep: FailedStep | null,
@@ -290,9 +290,9 @@ function describeLoss({ measurements: { writes } }: DrillResult): string {
   const { lost, lostGuaranteed } = writes;
   if (lost === null) return "";
   if (lost.low === 0) return "No acknowledged write was lost.";
-  const writesPhrase = lost.low === 1 ? "write was" : "writes were";
-  const allowanceNote = lostGuaranteed?.low === 0 ? ", as the recovery point allows" : "";
-  return `${count(lost.low)} acknowledged ${writesPhrase} lost${allowanceNote}.`;
+  const nounAndVerb = lost.low === 1 ? "write was" : "writes were";
+  const allowedLossNote = lostGuaranteed?.low === 0 ? ", as the recovery point allows" : "";
+  return `${count(lost.low)} acknowledged ${nounAndVerb} lost${allowedLossNote}.`;
 }
 
 /** Returns a warning if the recovery time may be unreliable. The extra runs of `--controls` never get one. */
@@ -358,11 +358,11 @@ function factsOf(result: DrillResult): RunReport["facts"] {
   const { assumedReactionMs, findings, load = [], measurements, runbook } = result;
   const { parts, recoveryTimeMs: time, writes } = measurements;
   const unconfirmedText = `not confirmed when observation ended; still missing at ${seconds(time.low ?? 0, "down")}`;
-  const redundancyTime = time.censored && time.low !== null ? unconfirmedText : formatRecoveryTime(time);
+  const recoveryTimeText = time.censored && time.low !== null ? unconfirmedText : formatRecoveryTime(time);
   const caveat = time.high === null ? "" : unreliableTimeNote(result);
   const facts: (readonly [string, string])[] = [
-    ...firstWriteFact(result),
-    ["full redundancy", `${redundancyTime}${objectiveNote(result, "rto")}${caveat}`],
+    ...timeUntilWritableFact(result),
+    ["full redundancy", `${recoveryTimeText}${objectiveNote(result, "rto")}${caveat}`],
   ];
   const phases = parts.map(({ durationMs, part }) => `${RECOVERY_PART_LABELS[part]} ${seconds(durationMs)}`);
   if (phases.length > 0) facts.push(["time by phase", phases.join(" + ")]);
@@ -377,7 +377,7 @@ function factsOf(result: DrillResult): RunReport["facts"] {
   facts.push(
     ["acknowledged writes lost", `${describeLostWriteCounts(result)}${objectiveNote(result, "rpo")}`],
     ["other writes", `${count(writes.refused)} refused; ${describeUnansweredWrites(result)}`],
-    ...load.map((phase): readonly [string, string] => [`load, ${phase.phase}`, describeLoad(phase)]),
+    ...load.map((phase): readonly [string, string] => [`load, ${phase.phase}`, describeLoadPhase(phase)]),
   );
   if (runbook !== null) facts.push(["slowest steps", describeSlowestSteps(result)]);
   const countOutcome = (wantedOutcome: Finding["outcome"]): number =>
@@ -390,7 +390,7 @@ function factsOf(result: DrillResult): RunReport["facts"] {
   return facts;
 }
 
-function firstWriteFact({ timeline: { firstServiceAtMs, injectedAtMs } }: DrillResult): RunReport["facts"] {
+function timeUntilWritableFact({ timeline: { firstServiceAtMs, injectedAtMs } }: DrillResult): RunReport["facts"] {
   if (firstServiceAtMs === null || injectedAtMs === null) return [];
   return [["writes possible again", seconds(firstServiceAtMs - injectedAtMs, "up")]];
 }
@@ -422,7 +422,7 @@ function describeUnansweredWrites({ measurements: { writes } }: DrillResult): st
   return `${count(unknown)} got no reply${unknown === 0 ? "" : `${appliedNote}. These never count as lost`}`;
 }
 
-function describeLoad({ checks, failedShare, medianMs, p95Ms, requests }: LoadPhase): string {
+function describeLoadPhase({ checks, failedShare, medianMs, p95Ms, requests }: LoadPhase): string {
   if (requests === 0) return "no request";
   return [
     `${count(requests)} requests`,

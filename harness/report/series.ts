@@ -68,7 +68,7 @@ export function bucketLoadRequests(entries: readonly LedgerEntry[], { fromMs, to
 
 type Write = Pick<OperationEntry, "atMs" | "outcome" | "scheduledAtMs">;
 
-/** Groups writes into time buckets. The last ends `writeIntervalMs` after the last write, or by `maxEndMs`. */
+/** Groups writes into time buckets. They end `writeIntervalMs` after the last write, at `maxEndMs` at the latest. */
 function splitIntoBuckets(writes: readonly Write[], writeIntervalMs: number, maxEndMs: number): readonly WriteBucket[] {
   if (writes.length === 0) return [];
   const startMs = writes.reduce((earliestMs, write) => Math.min(earliestMs, write.scheduledAtMs), Infinity);

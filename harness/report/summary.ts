@@ -37,10 +37,10 @@ export function renderSummary(report: RunReport): string {
     codeBlock(report.logs),
     ...report.remarks.map((text) => `> ${mdEscape(text)}`),
     ...problems.map((item) => `- check ${mdEscape(item.checkId)} **${item.outcome}**: ${mdEscape(item.summary)}`),
-    foldedTable("Details", ["check", "detail"], details),
+    collapsedTable("Details", ["check", "detail"], details),
     table(["measurement", "value"], report.facts).join("\n"),
-    foldedTable("Other checks that did not pass", ["check", "outcome", "reason"], otherCheckRows),
-    foldedTable("Steps", ["step", "line", "node", "result", "duration"], stepRows),
+    collapsedTable("Other checks that did not pass", ["check", "outcome", "reason"], otherCheckRows),
+    collapsedTable("Steps", ["step", "line", "node", "result", "duration"], stepRows),
     `Fault: ${mdEscape(result.fault.effect)} (${result.fault.proof}). Run ${mdEscape(result.runId)}, seed ${result.seed}, ${mdEscape(result.system)} on ${mdEscape(result.substrate)}.`,
   ]);
 }
@@ -55,7 +55,7 @@ function codeBlock(lines: readonly string[] = []): string {
   return lines.map((line) => `    ${escapeLine(line)}`).join("\n");
 }
 
-function foldedTable(title: string, columnTitles: readonly string[], rows: readonly (readonly string[])[]): string {
+function collapsedTable(title: string, columnTitles: readonly string[], rows: readonly (readonly string[])[]): string {
   if (rows.length === 0) return "";
   return [`<details><summary>${title}</summary>`, "", ...table(columnTitles, rows), "", "</details>"].join("\n");
 }

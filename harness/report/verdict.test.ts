@@ -5,13 +5,13 @@ import { HOSTILE_STRINGS, withHostileText } from "../../fixtures/reports/hostile
 import { mapEntries, healthyLedger } from "../../fixtures/ledgers/build.ts";
 import type { DrillResult } from "../judge/index.ts";
 import { runReport } from "./run-report.ts";
-import { renderVerdict, type VerdictOptions } from "./verdict.ts";
+import { renderVerdict, type RenderVerdictOptions } from "./verdict.ts";
 
 const CHECKED = sampleResult().findings.length;
 const LEDGER = healthyLedger();
 const PLAIN = { color: false, reportFile: "reports/run/report.html" };
 
-const verdictOf = (result: DrillResult, options: VerdictOptions = PLAIN, ledger = LEDGER): string =>
+const verdictOf = (result: DrillResult, options: RenderVerdictOptions = PLAIN, ledger = LEDGER): string =>
   renderVerdict(runReport(ledger, result), options);
 
 test("the verdict of a drill that passed fits a small screen and holds its numbers", () => {

@@ -4,7 +4,7 @@ import type { Outcome } from "../core/index.ts";
 import type { RunReport } from "./run-report.ts";
 import { keepFirstItems, keepFirstChars, escapeLine } from "./escape.ts";
 
-export interface VerdictOptions {
+export interface RenderVerdictOptions {
   /** Whether to colour with escape sequences. */
   readonly color: boolean;
   /** Display path of report.html, or null if writing it failed. */
@@ -28,7 +28,7 @@ const TEXT_STYLE_BY_OUTCOME: Readonly<Record<Outcome | "skipped", Parameters<typ
 };
 
 /** Renders the verdict with a trailing newline. */
-export function renderVerdict(report: RunReport, options: VerdictOptions): string {
+export function renderVerdict(report: RunReport, options: RenderVerdictOptions): string {
   const { consequences, facts, failedStep, problems, result, source, undecided } = report;
   const colorize = (outcome: Outcome | "skipped", text: string): string =>
     options.color ? styleText(TEXT_STYLE_BY_OUTCOME[outcome], text, { validateStream: false }) : text;

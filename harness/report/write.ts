@@ -61,12 +61,12 @@ export async function writeReport(runDir: string, name: string, content: string)
   } catch (error) {
     // A cleanup failure must not hide the first error.
     await rm(tempFile, { force: true }).catch(() => {});
-    throw reportWriteError(runDir, path, error);
+    throw unwritableReportError(runDir, path, error);
   }
 }
 
 /** The error for a report that could not be written. */
-export function reportWriteError(runDir: string, path: string, error: unknown): DrillError {
+export function unwritableReportError(runDir: string, path: string, error: unknown): DrillError {
   const message = `cannot write ${path}: ${messageOf(error)}. The ledger stands; make room and write the reports again with "${PROGRAM} report ${runDir}".`;
   return new DrillError("environment", "report", message, { cause: error });
 }

@@ -64,7 +64,7 @@ export function bindingJsonSchema(): object {
 }
 
 /** A runbook together with its binding file (`NAME.drill.yaml`). */
-export interface Source {
+export interface RunbookSource {
   /** The runbook's path or address, for messages. */
   readonly file: string;
   readonly text: string;
@@ -86,7 +86,7 @@ export function defaultBindingPath(runbook: string): string {
  * @param formatPath formats a path for messages.
  * @throws DrillError `usage` if either is unreadable; NotCachedError if a URL has not been downloaded.
  */
-export function readSource(path: string, formatPath: (path: string) => string): Source {
+export function readSource(path: string, formatPath: (path: string) => string): RunbookSource {
   const loadFile = <T>(file: string, parseText: (text: string) => T): T => {
     try {
       return parseText(readFileSync(file, "utf8"));

@@ -7,7 +7,7 @@ import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, StepEntry } from "../ledger/index.ts";
 import { openProcessSubstrate } from "../machine/index.ts";
 import { followRunbook } from "./follow.ts";
-import { resolvePlan, parseRunbook, runbookOf, type Runbook } from "./index.ts";
+import { resolvePlan, parseRunbook, runbookFromPlan, type Runbook } from "./index.ts";
 
 let folder: string;
 beforeEach(async () => {
@@ -98,6 +98,6 @@ test.each([
     scripts: {},
   };
   const site = { nodes: [], members: [], roles: { preparation: [], recovery: [] } };
-  const entries = await follow(runbookOf(source, resolvePlan(source, site), site, 50_000));
+  const entries = await follow(runbookFromPlan(source, resolvePlan(source, site), site, 50_000));
   expect(entries.map(({ exitCode }) => exitCode)).toEqual(exitCodes);
 });

@@ -5,14 +5,14 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { DrillError, seededRandom, type RunContext } from "../core/index.ts";
 import { manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, StepEntry } from "../ledger/index.ts";
-import type { BlockOptions, BlockResult, Node, ShellSession } from "../machine/index.ts";
+import type { RunBlockOptions, BlockResult, Node, ShellSession } from "../machine/index.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { RoleBinding } from "../cluster/index.ts";
 import { followRunbook, type FollowOptions, type Target } from "./follow.ts";
 import { parseRunbook } from "./parse.ts";
 
 /** What happens when the fake shells are given a block; `log` tells what was done to them, in order. */
-type Script = (block: string, options: BlockOptions) => BlockResult | Promise<BlockResult>;
+type Script = (block: string, options: RunBlockOptions) => BlockResult | Promise<BlockResult>;
 
 const RAN: BlockResult = { status: "ran", exitCode: 0 };
 

@@ -104,7 +104,7 @@ interface NamedMachine {
   readonly machine: Machine;
 }
 
-interface NamedShell {
+interface MachineShell {
   readonly name: string;
   readonly session: ShellSession;
   readonly environment: Readonly<Record<string, string>>;
@@ -115,7 +115,7 @@ interface NamedShell {
 /** Keeps one open shell per machine, even if the runbook refers to that machine by several names. */
 class MachineShells implements AsyncDisposable {
   readonly #options: FollowOptions;
-  readonly #open = new Map<string, NamedShell>();
+  readonly #open = new Map<string, MachineShell>();
   #stack = new AsyncDisposableStack();
   /** The cluster that the next step operates on. */
   currentTarget: Target;
@@ -137,14 +137,14 @@ class MachineShells implements AsyncDisposable {
     return true;
   }
 
-  async on({ name, machine }: NamedMachine): Promise<NamedShell> {
+  async on({ name, machine }: NamedMachine): Promise<MachineShell> {
     const existingShell = this.#open.get(name);
     if (existingShell !== undefined) return existingShell;
     const { cluster, bindings } = this.currentTarget;
     const nodeNamesAsRoles = cluster.nodes.map((node) => ({ role: node.name, node: node.name, reason: "" }));
     const environment = {
       ...cluster.roleEnvironment([...nodeNamesAsRoles, ...bindings]),
-      ...unsetListEnvironment(this.#options.runbook),
+      ...etcdctlVariablesToUnset(this.#options.runbook),
     };
     const session = this.#stack.use(await machine.openSession(environment));
     // The shell does not inherit the harness's environment. Redact the secrets in it anyway, in case they get printed.
@@ -160,7 +160,7 @@ class MachineShells implements AsyncDisposable {
 }
 
 /** Lists the ETCDCTL_* variables to unset because the runbook passes them as flags. etcdctl rejects the duplicate. */
-function unsetListEnvironment(runbook: Runbook): Readonly<Record<string, string>> {
+function etcdctlVariablesToUnset(runbook: Runbook): Readonly<Record<string, string>> {
   const commands = stepsOf(runbook)
     .map(({ command = "" }) => command)
     .filter((command) => !/\b(?:curl|exec) /.test(command));
@@ -173,7 +173,7 @@ function unsetListEnvironment(runbook: Runbook): Readonly<Record<string, string>
 async function runStep(
   step: RunbookStep,
   stepNumber: number,
-  { environment, name, session, secrets }: NamedShell,
+  { environment, name, session, secrets }: MachineShell,
   { run, recorder }: FollowOptions,
 ): Promise<StepEntry> {
   run.signal.throwIfAborted();

@@ -7,12 +7,12 @@ export {
   readSource,
   UNANSWERED,
   type PinnedUrl,
-  type Source,
+  type RunbookSource,
 } from "./binding.ts";
 export { findEtcdCalls, lint, type Lint } from "./lint.ts";
 export { passagesOf } from "./passages.ts";
 export { formatQuestion, type Plan, type Question, type Row } from "./plan.ts";
-export { runbookOf } from "./steps.ts";
+export { runbookFromPlan } from "./steps.ts";
 export { dataDirsIn, resolvePlan, machineNames, type RunEnv } from "./values.ts";
 export { followRunbook, type FollowOptions, type Target } from "./follow.ts";
 export { readCommands, readRunbookCommands } from "./commands/read.ts";

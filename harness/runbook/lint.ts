@@ -55,8 +55,8 @@ const ERROR_RULES: Readonly<Record<string, LintRule>> = {
       : commandsWithoutNamespace.map(({ line }) => [line, message]);
   },
   "unclosed-fence": ({ passages }) =>
-    passages.flatMap(({ line, unclosedLine }) =>
-      unclosedLine === undefined ? [] : [[unclosedLine, `The block of line ${line} has no closing fence.`] as const],
+    passages.flatMap(({ line, unclosedAt }) =>
+      unclosedAt === undefined ? [] : [[unclosedAt, `The block of line ${line} has no closing fence.`] as const],
     ),
 };
 
@@ -110,17 +110,17 @@ const NOTE_LEVEL_RULES: Readonly<Record<string, LintRule>> = {
       String,
     );
     const sortLetters = (name: string): string => name.split("").sort().join("");
-    const withoutNumbering = (name: string): string => name.replaceAll(/\d|-[A-Za-z]\b|-|s$/g, "");
+    const stemOf = (name: string): string => name.replaceAll(/\d|-[A-Za-z]\b|-|s$/g, "");
     return findHits(lines, NAME_LIKE_TOKEN, (name) => {
-      const isTypo = (otherName: string, count: number): boolean =>
+      const isIntendedName = (otherName: string, count: number): boolean =>
         otherName !== name &&
         (sortLetters(otherName) === sortLetters(name) ||
           ((count > 1 || (name.startsWith("/") && name.length > otherName.length)) &&
-            withoutNumbering(otherName) !== withoutNumbering(name) &&
+            stemOf(otherName) !== stemOf(name) &&
             distance(otherName, name) === 1));
       const similarNameEntry =
         occurrencesByName.get(name)?.length === 1
-          ? [...occurrencesByName].find(([candidate, { length }]) => isTypo(candidate, length))
+          ? [...occurrencesByName].find(([candidate, { length }]) => isIntendedName(candidate, length))
           : undefined;
       return similarNameEntry === undefined ? null : `${name} is ${similarNameEntry[0]} elsewhere.`;
     });
@@ -147,13 +147,13 @@ export function lint(source: string, file: string): readonly Lint[] {
   );
 }
 
-/** Lists the calls to etcd's programs, for checking against `--help`. Calls in containers or prose only get a note. */
+/** Lists commands to check against etcd's `--help`. Mistakes in containers or in prose are notes, not errors. */
 export function findEtcdCalls(
   source: string,
   file: string,
 ): readonly (Pick<Command, "line" | "text"> & Pick<Lint, "level">)[] {
   const commands = passagesOf(source, file).flatMap((passage) => passage.commands);
-  const containerCalls = findHits(commands, /(?<=\b(?:exec|rsh)\b[^]*[\s/])etcd[cu]tl (?:\\\n|[^\n|;)])*/g, String);
+  const callsInContainers = findHits(commands, /(?<=\b(?:exec|rsh)\b[^]*[\s/])etcd[cu]tl (?:\\\n|[^\n|;)])*/g, String);
   const proseCalls = findHits(
     [{ line: 1, text: source }],
     /\betcd[cu]tl`?\s+with the\s*`?--[\w-]+`?\s+\w+ to restore/g,
@@ -161,7 +161,7 @@ export function findEtcdCalls(
   );
   return [
     ...commands.map(({ line, text }) => ({ line, text: text.replaceAll(PLACEHOLDER, "…"), level: "error" as const })),
-    ...[...containerCalls, ...proseCalls].map(([line, text]) => ({
+    ...[...callsInContainers, ...proseCalls].map(([line, text]) => ({
       line,
       text: text.replaceAll(/\\ /g, ""),
       level: "note" as const,
@@ -170,11 +170,11 @@ export function findEtcdCalls(
 }
 
 function findHits(
-  texts: LintInput["lines"],
+  numberedTexts: LintInput["lines"],
   pattern: RegExp,
   message: (text: string) => string | null,
 ): readonly RuleHit[] {
-  return texts.flatMap(({ line, text }) =>
+  return numberedTexts.flatMap(({ line, text }) =>
     [...text.matchAll(pattern)].flatMap(({ 0: matchedText, index }) => {
       const messageText = message(matchedText);
       return messageText === null ? [] : [[line + text.slice(0, index).split("\n").length - 1, messageText] as const];

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { basename } from "node:path";
 import { messageOf } from "../core/index.ts";
-import { declaredChanges } from "../ledger/index.ts";
+import { declaredFlags } from "../ledger/index.ts";
 import { parseFence } from "./attributes.ts";
 import { readMarkdown, type CodeBlock, type MarkdownRunbook } from "./markdown.ts";
 import { type Runbook, type RunbookBlock, type RunbookProblem, type RunbookProblemCode } from "./runbook.ts";
@@ -25,7 +25,7 @@ export function parseRunbook(text: string, file: string): Runbook {
     report("unreadable", 1, `the Markdown cannot be read (${messageOf(error)}); simplify the runbook`);
   }
 
-  if (declaredChanges(text) === null)
+  if (declaredFlags(text) === null)
     report(
       "bad-front-matter",
       1,
@@ -33,7 +33,7 @@ export function parseRunbook(text: string, file: string): Runbook {
     );
 
   let hasSeenRecoveryStep = false;
-  let clusterNamedOnLine: number | null = null;
+  let clusterNameLine: number | null = null;
   const lineByStepId = new Map<string, number>();
   const blocks = runbook.blocks.map((block): RunbookBlock => {
     const { line, text: commands } = block;
@@ -49,13 +49,13 @@ export function parseRunbook(text: string, file: string): Runbook {
       return proseBlock;
     }
     const { id, namesCluster, part } = parsedFence.attributes;
-    if (namesCluster && clusterNamedOnLine !== null)
+    if (namesCluster && clusterNameLine !== null)
       report(
         "repeated-naming",
         line,
-        `the cluster is named on line ${clusterNamedOnLine} already; a runbook is about one cluster`,
+        `the cluster is named on line ${clusterNameLine} already; a runbook is about one cluster`,
       );
-    else if (namesCluster) clusterNamedOnLine = line;
+    else if (namesCluster) clusterNameLine = line;
     if (part === "recovery") hasSeenRecoveryStep = true;
     else if (hasSeenRecoveryStep)
       report("late-preparation", line, `step "${id}" is of the preparation and follows one that is not; move it up`);
@@ -106,7 +106,7 @@ function findHiddenStepLines(text: string, blocks: readonly CodeBlock[]): readon
     const parent = blocks.find((block) => block.fence !== "indented" && block.line < line && line <= block.lastLine);
     const openingLine = parent === undefined ? "" : (lines[parent.line - 1] ?? "");
     const outerFence = STEP_FENCE.test(openingLine) ? undefined : /(`{3,}|~{3,})/.exec(openingLine)?.[1];
-    const isExample = outerFence !== undefined && (outerFence[0] !== fence[0] || outerFence.length > fence.length);
-    return isExample ? [] : [line];
+    const isQuotedFence = outerFence !== undefined && (outerFence[0] !== fence[0] || outerFence.length > fence.length);
+    return isQuotedFence ? [] : [line];
   });
 }

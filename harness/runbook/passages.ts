@@ -19,7 +19,7 @@ export interface Passage {
   /** The commands in a code block. Empty for a paragraph, and for a block of sample output or settings. */
   readonly commands: readonly Command[];
   /** Set only if the block has no closing fence: the line number of the next fence, or of the file's last line. */
-  readonly unclosedLine?: number;
+  readonly unclosedAt?: number;
 }
 
 const FENCE = /^([\s>]*(?:(?:[-+*]|\d+[.)])\s+)?)(`{3,}|~{3,})([^`]*)$/;
@@ -34,9 +34,9 @@ const MARKUP_ONLY_LINE = /^(?::{3}|!!!|\?{3}|\{\{[<%]|<\/?(?!pre)[A-Za-z][^>]*>$
 const NON_SHELL_LANGUAGE =
   /^(?:ya?ml|jsonc?|log|output|toml|ini|env|properties|conf|systemd|mermaid|diff|python|go|ruby|sql|xml|hcl|promql)$/i;
 /** Matches the content of etcd's environment file. These lines would have no effect if run as commands. */
-const ETCD_ENV =
+const ETCD_ENV_FILE_CONTENT =
   /^(?=[^]*ETCD_(?:INITIAL_CLUSTER_STATE|FORCE))(?:(?:ETCD_(?:INITIAL|FORCE|LISTEN|ADVERTISE|NAME|DATA_DIR)\w*=.*|#.*)(?:\n+|$))+$/;
-const SHELL_RE = /^(?:(?:ba|z)?sh|shell)$/i;
+const SHELL_LANGUAGE = /^(?:(?:ba|z)?sh|shell)$/i;
 
 /** Splits a runbook into passages. A `.txt` file is read as text saved from a browser, any other file as Markdown. */
 export function passagesOf(text: string, file: string): readonly Passage[] {
@@ -97,7 +97,7 @@ function splitMarkdown(lines: readonly string[]): readonly Passage[] {
           ? codePassage(body, line + 1, language)
           : addTitleToFirstComment(codePassage(body, line + 1, language), title)),
         line,
-        ...(isClosed ? {} : { unclosedLine: Math.min(end + 1, lines.length) }),
+        ...(isClosed ? {} : { unclosedAt: Math.min(end + 1, lines.length) }),
       });
       index = isClosed ? end : end - 1;
     } else if (isIndentedCode(content, indent, items.at(-1)?.indent)) {
@@ -146,9 +146,9 @@ function codePassage(
     kind: "code",
     text,
     commands:
-      NON_SHELL_LANGUAGE.test(language) || ETCD_ENV.test(text)
+      NON_SHELL_LANGUAGE.test(language) || ETCD_ENV_FILE_CONTENT.test(text)
         ? []
-        : commandsOf(text, firstLine, SHELL_RE.test(language)),
+        : commandsOf(text, firstLine, SHELL_LANGUAGE.test(language)),
   };
 }
 
@@ -175,7 +175,7 @@ function splitPlainText(lines: readonly string[]): readonly Passage[] {
       continue;
     }
     const body = [text];
-    // Append lines until the command is complete. Stop at ` done`, because a loop flattened to one line never parses.
+    // Append lines until the command parses. Skip a loop flattened to one line (ending in ` done`): it never would.
     while (!text.endsWith(" done") && index + 1 < lines.length && isUnfinished(body.join("\n")))
       body.push(lines[++index] ?? "");
     passages.push({ ...emptyContext, ...codePassage(body, line, "sh"), line });

@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { bindingJsonSchema, type Binding, type Source } from "./binding.ts";
+import { bindingJsonSchema, type Binding, type RunbookSource } from "./binding.ts";
 import { lint } from "./lint.ts";
 import { stepsOf } from "./runbook.ts";
-import { runbookOf } from "./steps.ts";
+import { runbookFromPlan } from "./steps.ts";
 import { resolvePlan, type RunEnv } from "./values.ts";
 
 const SITE: RunEnv = {
@@ -15,7 +15,7 @@ const SITE: RunEnv = {
 };
 const ON = { on: "n1" };
 const sh = (text: string): string => `\n\`\`\`sh\n${text}\n\`\`\`\n`;
-const source = (text: string, binding: Binding): Source => ({
+const source = (text: string, binding: Binding): RunbookSource => ({
   file: "r.md",
   text,
   binding,
@@ -32,7 +32,7 @@ const open = (text: string, binding: Binding = ON): string =>
     .join("\n");
 const steps = (text: string, binding: Binding = ON): string[] => {
   const read = source(text, binding);
-  return stepsOf(runbookOf(read, resolvePlan(read, SITE), SITE, 1)).map((step) => `${step.role}: ${step.text}`);
+  return stepsOf(runbookFromPlan(read, resolvePlan(read, SITE), SITE, 1)).map((step) => `${step.role}: ${step.text}`);
 };
 
 test.each([

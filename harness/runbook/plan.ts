@@ -1,13 +1,13 @@
 /** Builds a plan from a runbook and its `.drill.yaml`: the commands, their machines and any open questions. */
 import { distance } from "fastest-levenshtein";
 import type { RunbookPart, StepCondition } from "../ledger/index.ts";
-import type { Binding, Source } from "./binding.ts";
+import type { Binding, RunbookSource } from "./binding.ts";
 import { commandsOf, type Command } from "./commands/split.ts";
 import { findMachineInProse, MENTIONS_MACHINE, suggestMachine, wholeWord, type MachineRef } from "./machines.ts";
 import { parseRunbook } from "./parse.ts";
 import { passagesOf, stripMarkup, sentencesOf, type Passage } from "./passages.ts";
 import { stepsOf, WORKSTATION_ROLE } from "./runbook.ts";
-import { APPLY, settingsScript, commandsBelow, CHOICE, CONDITION, findProseStep, quoteOf, withSleep } from "./prose.ts";
+import { APPLY, settingsScript, commandsBelow, CHOICE, CONDITION, findProseStep, excerpt, addSleep } from "./prose.ts";
 
 /** One runbook command, with its line and the machine that runs it. */
 export interface Row {
@@ -40,7 +40,7 @@ export interface Question {
 }
 
 /** Formats a question as `file:line: message`, followed by the `.drill.yaml` key for its answer. */
-export function formatQuestion({ answer, line, message }: Question, { bindingFile, file }: Source): string {
+export function formatQuestion({ answer, line, message }: Question, { bindingFile, file }: RunbookSource): string {
   const location = line === null ? (bindingFile ?? file) : `${file}:${line}`;
   const alternative = answer?.[0] === "do" ? ', or give a reason under "skip:"' : "";
   return `  ${location}: ${message}${answer === undefined ? "" : ` Answer under "${answer[0]}:"${alternative}.`}`;
@@ -50,9 +50,9 @@ export function formatQuestion({ answer, line, message }: Question, { bindingFil
 export interface Plan {
   readonly rows: readonly Row[];
   readonly questions: readonly Question[];
-  /** The lines of blocks that hold sample output or settings. `unrunLines`: blocks in sections that are not run. */
-  readonly samples: readonly number[];
-  readonly unrunLines: readonly number[];
+  /** The lines of blocks that hold sample output or settings. `unusedLines`: blocks in sections that are not run. */
+  readonly sampleLines: readonly number[];
+  readonly unusedLines: readonly number[];
 }
 
 /** Whether the runbook was written for Drillbook, with attributes on its fences. */
@@ -64,20 +64,20 @@ export function hasStepAttributes(text: string): boolean {
 const SHELL_OPENING_COMMAND =
   /^(?:sudo(?: -u \S+)? (?:-[is]|(?:ba)?sh)|sudo -iu \S+|(?:sudo )?su(?: -l?)?(?: \w+)?|ssh(?: -[iplJoF] \S+| -\w+)* [^\s-]\S*|oc rsh(?: -[nc] \S+| -\S+)* [^\s-]\S*|(?:sudo )?(?:kubectl|oc|d8 k|docker|podman|crictl|nerdctl)\b.* (?:rsh|exec .*?-(?:it?|ti))\b.* (?:\S*\/)?(?:ba)?sh)(?:\s+#.*)?$/;
 
-const OPTIONAL_HEADING = /^[\d. ]*(?:roll(?:ing)? ?back|undo|troubleshooting|if\b.*(?:fails?|wrong|not|n't))\b/i;
-const DEFAULT_MACHINE_PHRASE =
+const OPTIONAL_SECTION = /^[\d. ]*(?:roll(?:ing)? ?back|undo|troubleshooting|if\b.*(?:fails?|wrong|not|n't))\b/i;
+const RUN_EVERYTHING_ON_PHRASE =
   /\b(?:run (?:everything|all commands)|run(?=[^.]* unless (?:stated|noted|otherwise))|(?:everything|all commands)(?: \w+){0,2} runs?)(?: as root)? (?:from|on) ((?:the |your )?[\w-]+)/i;
 const REMOTE = /^(?:\w+=\$\(|cat <<.*\| *)?(?:sudo )?(?:kubectl|oc|d8 k|helm|talosctl|ssh) /;
-const ASSIGNMENT = /^(?:export )?\w+=(?:"[^"(]*"|'[^']*'|[^\s(]*)$/;
+const VAR_ASSIGNMENT = /^(?:export )?\w+=(?:"[^"(]*"|'[^']*'|[^\s(]*)$/;
 
 /** Builds the runbook's plan. Never throws: errors and missing values are returned in `questions`. */
-export function planOf(source: Source): Plan {
+export function buildPlan(source: RunbookSource): Plan {
   const { binding, file, text } = source;
   if (hasStepAttributes(text)) return planOfAnnotatedRunbook(source);
-  const backupCommand = typeof binding.before === "object" && "run" in binding.before ? binding.before : null;
+  const backupEntry = typeof binding.before === "object" && "run" in binding.before ? binding.before : null;
   const allPassages = passagesOf(text, file);
   const [backupHeadings = [], followHeadings = []] = [
-    backupCommand === null ? (binding.before as string | string[]) : [],
+    backupEntry === null ? (binding.before as string | string[]) : [],
     binding.follow,
   ].map((headingPaths) => [headingPaths ?? []].flat());
   const missingHeadings = [...backupHeadings, ...followHeadings].filter(
@@ -88,7 +88,7 @@ export function planOf(source: Source): Plan {
     const questions = missingHeadings.map((path) =>
       bindingError(`There is no heading "${path}".${suggestLines(path, headings)}`),
     );
-    return { rows: [], questions, samples: [], unrunLines: [] };
+    return { rows: [], questions, sampleLines: [], unusedLines: [] };
   }
   const passagesUnder = (headingPaths: readonly string[]): Passage[] =>
     headingPaths.flatMap((path) => allPassages.filter((passage) => isUnder(path, passage)));
@@ -99,8 +99,8 @@ export function planOf(source: Source): Plan {
   const questions: Question[] = [];
   const overrides = overridesOf(source, activePassages, questions);
   const rows: Row[] = [];
-  if (backupCommand !== null) {
-    const { on, run } = backupCommand;
+  if (backupEntry !== null) {
+    const { on, run } = backupEntry;
     rows.push({
       line: 1,
       block: 0,
@@ -118,11 +118,11 @@ export function planOf(source: Source): Plan {
     planSection(section, { binding, overridesByTarget: overrides, isAllRemote, part, questions, rows });
     questions.push(...proseQuestions(section, overrides, file));
   }
-  const tabBlocksByHeading = Map.groupBy(
+  const tabbedBlocksByParentHeading = Map.groupBy(
     activePassages.filter(({ kind, tab }) => kind === "code" && tab !== null),
     ({ headings }) => headings.at(-2),
   );
-  for (const [heading, blocks] of tabBlocksByHeading) {
+  for (const [heading, blocks] of tabbedBlocksByParentHeading) {
     const names = [...new Set(blocks.map(({ tab }) => `"${heading} > ${tab}"`))];
     if (names.length > 1 && !blocks.every(({ tab }) => followHeadings.some((path) => path.endsWith(tab ?? ""))))
       questions.push({
@@ -142,33 +142,33 @@ export function planOf(source: Source): Plan {
   return {
     rows,
     questions: questions.map((question) => generalizeMachineQuestion(question, text)),
-    samples: unusedBlocks.filter((passage) => activePassages.includes(passage)).map(({ line }) => line),
-    unrunLines: unusedBlocks.filter((passage) => !activePassages.includes(passage)).map(({ line }) => line),
+    sampleLines: unusedBlocks.filter((passage) => activePassages.includes(passage)).map(({ line }) => line),
+    unusedLines: unusedBlocks.filter((passage) => !activePassages.includes(passage)).map(({ line }) => line),
   };
 }
 
 /** Asks which sections to run if the runbook has rollback or troubleshooting sections. Suggests leaving those out. */
 function optionalSectionQuestions(passages: readonly Passage[]): readonly Question[] {
   const optionalPassages = passages.filter(
-    ({ commands, headings }) => commands.length > 0 && OPTIONAL_HEADING.test(headings.at(-1) ?? ""),
+    ({ commands, headings }) => commands.length > 0 && OPTIONAL_SECTION.test(headings.at(-1) ?? ""),
   );
   const excludedHeadings = new Set(["", ...optionalPassages.flatMap(({ headings }) => headings)]);
-  const otherPassages = passages.filter(({ headings }) => !headings.some((heading) => OPTIONAL_HEADING.test(heading)));
+  const otherPassages = passages.filter(({ headings }) => !headings.some((heading) => OPTIONAL_SECTION.test(heading)));
   const headingsOf = (subset: readonly Passage[]): Set<string> =>
     new Set(subset.map(({ headings }) => headings.at(-1) ?? ""));
-  const commandHeadings = headingsOf(otherPassages.filter(({ commands }) => commands.length > 0));
+  const headingsWithCommands = headingsOf(otherPassages.filter(({ commands }) => commands.length > 0));
   return optionalPassages.slice(0, 1).map(({ headings, line }) => ({
     line,
     message: `"${headings.at(-1)}" would run too. List the headings of the recovery.`,
     answer: ["follow"],
     suggestion:
-      commandHeadings.size > 0 && commandHeadings.isDisjointFrom(excludedHeadings)
+      headingsWithCommands.size > 0 && headingsWithCommands.isDisjointFrom(excludedHeadings)
         ? [...headingsOf(otherPassages).difference(excludedHeadings)]
         : undefined,
   }));
 }
 
-function planOfAnnotatedRunbook({ binding, file, text }: Source): Plan {
+function planOfAnnotatedRunbook({ binding, file, text }: RunbookSource): Plan {
   const runbook = parseRunbook(text, file);
   const rows = stepsOf(runbook).flatMap(({ line: block, onlyIf, part, role, text: commands }) =>
     commandsOf(commands, block + 1).map(({ line, text: command }): Row => ({
@@ -182,18 +182,18 @@ function planOfAnnotatedRunbook({ binding, file, text }: Source): Plan {
       how: "as written",
     })),
   );
-  const unusedKeys = Object.keys(binding).filter((bindingKey) => bindingKey !== "promises");
+  const unusedBindingKeys = Object.keys(binding).filter((bindingKey) => bindingKey !== "promises");
   const questions = [
     ...runbook.problems,
-    ...unusedKeys.map((bindingKey) =>
+    ...unusedBindingKeys.map((bindingKey) =>
       bindingError(`${bindingKey}: has no effect on a runbook with step= attributes. Remove it.`),
     ),
   ];
   return {
     rows,
     questions,
-    samples: runbook.blocks.flatMap(({ kind, line }) => (kind === "prose" ? [line] : [])),
-    unrunLines: [],
+    sampleLines: runbook.blocks.flatMap(({ kind, line }) => (kind === "prose" ? [line] : [])),
+    unusedLines: [],
   };
 }
 
@@ -205,10 +205,10 @@ function isUnder(path: string, { headings }: Passage): boolean {
   return path.split(" > ").every((part) => headings.some((heading) => normalize(heading) === normalize(part)));
 }
 
-/** A special value under `do:` that writes the settings in the runbook's next code block to their file. */
+/** This answer under `do:` in the `.drill.yaml` writes the settings in the next code block to their file. */
 const APPLY_SETTINGS_ANSWER = "apply these settings";
 
-type DoAnswer = Partial<{ on: string | null; run: string; repeat: string; with: Record<string, string> }>;
+type BindingDoEntry = Partial<{ on: string | null; run: string; repeat: string; with: Record<string, string> }>;
 type Override = Pick<Row, "command" | "how" | "on"> & {
   readonly quote: string;
   readonly repeats?: { readonly passages: readonly Passage[]; readonly renames: Readonly<Record<string, string>> };
@@ -216,7 +216,11 @@ type Override = Pick<Row, "command" | "how" | "on"> & {
 type Overrides = ReadonlyMap<Passage | Command, readonly Override[]>;
 
 /** Finds the runbook text quoted under `do` and `skip` in the `.drill.yaml`. `Heading > quote` searches one section. */
-function overridesOf({ binding, text }: Source, activePassages: readonly Passage[], questions: Question[]): Overrides {
+function overridesOf(
+  { binding, text }: RunbookSource,
+  activePassages: readonly Passage[],
+  questions: Question[],
+): Overrides {
   const overrides = new Map<Passage | Command, readonly Override[]>();
   for (const bindingKey of ["do", "skip"] as const) {
     for (const [quote, answer] of Object.entries(binding[bindingKey] ?? {})) {
@@ -233,7 +237,7 @@ function overridesOf({ binding, text }: Source, activePassages: readonly Passage
         run = "",
         repeat = "",
         with: substitutions = {},
-      }: DoAnswer = typeof answer === "string" ? { run: answer } : answer;
+      }: BindingDoEntry = typeof answer === "string" ? { run: answer } : answer;
       const passagesToRepeat = activePassages.filter(
         (passage) =>
           repeat !== "" &&
@@ -249,9 +253,9 @@ function overridesOf({ binding, text }: Source, activePassages: readonly Passage
         );
       const nextPassage = activePassages.find(({ line }) => line > (hit?.line ?? 0));
       const command = run === APPLY_SETTINGS_ANSWER ? settingsScript(hit?.text ?? "", nextPassage?.text ?? "") : run;
-      const isAlreadySkipped =
+      const skipsUnfollowedText =
         hit === undefined && bindingKey === "skip" && stripMarkup(text).toLowerCase().includes(normalizedQuote);
-      if (isAlreadySkipped) continue;
+      if (skipsUnfollowedText) continue;
       if (hit === undefined)
         questions.push(
           bindingError(
@@ -301,7 +305,7 @@ function planSection(
   const previousRow = rows.at(-1);
   const wasLoggedIn = previousRow?.part === part && shellsAfter(previousRow).some((shell) => shell.startsWith("ssh "));
   let shell: Pick<Row, "shells" | "on"> = { on: null, shells: [] };
-  let currentRef: MachineRef | null = null;
+  let lastMachine: MachineRef | null = null;
   let overriddenBlock: { readonly block: Passage; readonly by: Override } | undefined;
   let precedingParagraphs: string[] = [];
 
@@ -311,7 +315,7 @@ function planSection(
     const overrides = overridesByTarget.get(passage) ?? [];
     if (overrides[0]?.repeats !== undefined) {
       rows.push(...copyRowsForRepeat(rows, overrides[0].repeats, machines));
-      [currentRef, shell, precedingParagraphs] = [null, { on: null, shells: [] }, []];
+      [lastMachine, shell, precedingParagraphs] = [null, { on: null, shells: [] }, []];
       continue;
     }
     const nextPassage = section[index + 1];
@@ -322,7 +326,7 @@ function planSection(
     if (passage === overriddenBlock?.block) {
       const { command, how, quote } = overriddenBlock.by;
       const skippedRow = { block: line, part, on: null, shells: [], how: "skipped", quote } as const;
-      // The `.drill.yaml` replaces or skips this block. The paragraph above has the row for its first command.
+      // The `.drill.yaml` replaces or skips this block. Its first command was planned with the preceding prose.
       for (const candidate of commands.slice(1))
         rows.push({ ...skippedRow, line: candidate.line, command: how === "skipped" ? command : "replaced above" });
       continue;
@@ -333,7 +337,7 @@ function planSection(
     const block = overridesNextBlock ? nextPassage.line : line;
     const isRemote = [...commands.map((command) => command.text), ...overrides.map(({ command }) => command)].every(
       (commandText) =>
-        REMOTE.test(commandText) || ASSIGNMENT.test(commandText) || (isAllRemote && commandText.startsWith("./")),
+        REMOTE.test(commandText) || VAR_ASSIGNMENT.test(commandText) || (isAllRemote && commandText.startsWith("./")),
     );
     const leadInSentence =
       sentencesOf(precedingParagraphs[0] ?? headings.at(-1) ?? "")
@@ -343,28 +347,28 @@ function planSection(
     let ref: MachineRef | null = findMachineInProse([...precedingParagraphs, ...items.toReversed()], machines);
     if (ref?.on === null && isRemote) ref = null;
     const maySwitchMachine = !isRemote && precedingParagraphs.length > 0 && MENTIONS_MACHINE.test(leadInSentence);
-    if (ref === null && maySwitchMachine && (currentRef !== null || shell.shells.length > 0))
+    if (ref === null && maySwitchMachine && (lastMachine !== null || shell.shells.length > 0))
       ref = { words: leadInSentence, on: null };
     if (ref === null && shell.shells.length === 0) {
       const fallbackMachine = headingMachine?.on ?? binding.on;
       const isMachineAmbiguous: boolean =
-        currentRef === null
+        lastMachine === null
           ? wasLoggedIn && !isRemote && !REMOTE.test(passageCommands[0]?.text ?? "") && headingMachine === null
-          : currentRef.on !== null &&
+          : lastMachine.on !== null &&
             fallbackMachine !== undefined &&
-            fallbackMachine !== currentRef.on &&
+            fallbackMachine !== lastMachine.on &&
             !/\bthere(?:,|$)/.test(leadInSentence);
-      ref = isMachineAmbiguous ? { words: leadInSentence, on: null } : (currentRef ?? headingMachine);
+      ref = isMachineAmbiguous ? { words: leadInSentence, on: null } : (lastMachine ?? headingMachine);
     }
     if (kind === "code" || overridesNextBlock) precedingParagraphs = [];
 
     for (const command of passageCommands) {
-      const promptMachine =
+      const machineFromShellPrompt =
         command.host === null || shell.shells.some((opener) => / (?:rsh|exec) /.test(opener))
           ? null
           : { words: command.host, on: machines[command.host] ?? null };
       ref =
-        promptMachine ??
+        machineFromShellPrompt ??
         findMachineInProse([command.comment, /\s# (.*)$/.exec(command.text)?.[1] ?? ""], machines, false) ??
         ref;
       const staysInShell =
@@ -378,7 +382,7 @@ function planSection(
         // If the `.drill.yaml` only repeats the paragraph's inline command, the step still counts as run "as written".
         const effectiveHow =
           override.how === "replaced" &&
-          text.split("`").some((code, partIndex) => partIndex % 2 === 1 && withSleep(text, code) === override.command)
+          text.split("`").some((code, partIndex) => partIndex % 2 === 1 && addSleep(text, code) === override.command)
             ? "as written"
             : override.how;
         const row: Row = {
@@ -393,10 +397,10 @@ function planSection(
         if (bypassesCurrentShell) continue;
         if (row.on === null) questions.push(machineQuestion(row.line, ref?.words ?? leadInSentence, ref !== null));
         shell = { on: row.on, shells: shellsAfter(row) };
-        currentRef = ref;
+        lastMachine = ref;
         // After an ssh command, forget the machine from the prose: it was the login target, not the next command's
         // machine.
-        if (shell.shells.length !== row.shells.length) currentRef = ref = row.command.startsWith("ssh ") ? null : ref;
+        if (shell.shells.length !== row.shells.length) lastMachine = ref = row.command.startsWith("ssh ") ? null : ref;
       }
     }
   }
@@ -456,7 +460,7 @@ function machineQuestion(line: number, words: string, wordsNameMachine: boolean)
 
 /** If the runbook says e.g. "Run everything from the bastion", asks once about that machine, not per command. */
 function generalizeMachineQuestion(question: Question, text: string): Question {
-  const [sentence, machine = ""] = DEFAULT_MACHINE_PHRASE.exec(stripMarkup(text)) ?? [];
+  const [sentence, machine = ""] = RUN_EVERYTHING_ON_PHRASE.exec(stripMarkup(text)) ?? [];
   if (sentence === undefined || !question.message.includes("names no machine")) return question;
   return {
     line: question.line,
@@ -478,13 +482,13 @@ function proseQuestions(section: readonly Passage[], overrides: Overrides, file:
     bindingKey: "do" | "skip",
     suggestion?: string,
   ): readonly Question[] => [
-    { line, message: `"${quoteOf(words)}" ${description}`, answer: [bindingKey, quoteOf(words)], suggestion },
+    { line, message: `"${excerpt(words)}" ${description}`, answer: [bindingKey, excerpt(words)], suggestion },
   ];
   const askChoice = (line: number, words: string): readonly Question[] =>
     hasSkippedAlternative ? [] : askAbout(line, words, "leaves a choice. Skip the way that you do not take.", "skip");
   return section.flatMap((passage, index): readonly Question[] => {
-    const { commands, kind, line, text, unclosedLine } = passage;
-    if (unclosedLine !== undefined) return [{ line, message: "The block has no closing fence." }];
+    const { commands, kind, line, text, unclosedAt } = passage;
+    if (unclosedAt !== undefined) return [{ line, message: "The block has no closing fence." }];
     if (kind === "code")
       return commands.flatMap((command) => (CHOICE.test(command.comment) ? askChoice(command.line, command.text) : []));
     if (overrides.has(passage)) return [];
@@ -497,16 +501,16 @@ function proseQuestions(section: readonly Passage[], overrides: Overrides, file:
       return askAbout(line, condition, "is not for every recovery. Skip it, or say what a person runs here.", "skip");
     const step = findProseStep(text, block, file.endsWith(".txt"));
     const nextPassage = section[index + 1];
-    const leadIn = sentencesOf(text).at(-1) ?? "";
+    const lastSentence = sentencesOf(text).at(-1) ?? "";
     if (
       nextPassage?.kind === "code" &&
       block === "" &&
       /^[\w-]+(?:=|:\s)/m.test(nextPassage.text) &&
-      (step !== null || APPLY.test(leadIn))
+      (step !== null || APPLY.test(lastSentence))
     )
       return askAbout(
         line,
-        step?.quote ?? leadIn,
+        step?.quote ?? lastSentence,
         "gives settings, but no command. Say how a person applies them.",
         "do",
         settingsScript(text, nextPassage.text) && APPLY_SETTINGS_ANSWER,
@@ -522,13 +526,13 @@ function proseQuestions(section: readonly Passage[], overrides: Overrides, file:
     const description =
       step.commands.length === 0
         ? "has no command"
-        : `has its command in the sentence: ${step.commands.map(quoteOf).join("; ")}`;
+        : `has its command in the sentence: ${step.commands.map(excerpt).join("; ")}`;
     return askAbout(
       line,
       step.quote,
       `${description}. Say what a person runs ${step.precedesBlock ? "before the block" : "here"}.`,
       "do",
-      step.commands.length === 1 ? withSleep(text, step.commands[0] ?? "") : undefined,
+      step.commands.length === 1 ? addSleep(text, step.commands[0] ?? "") : undefined,
     );
   });
 }
@@ -540,14 +544,14 @@ function bindingError(message: string): Question {
 /** Returns a hint for an error message: the two runbook lines most similar to a quote that matches nothing. */
 function suggestLines(quote: string, text: string): string {
   const normalizedQuote = stripMarkup(quote).toLowerCase();
-  const linesWithDistance = text.split("\n").flatMap((rawLine, index) => {
+  const scoredLines = text.split("\n").flatMap((rawLine, index) => {
     const line = stripMarkup(rawLine);
     const scores = [...line.matchAll(/\S+/g)].map(({ index: offset }) =>
       distance(normalizedQuote, line.slice(offset, offset + normalizedQuote.length).toLowerCase()),
     );
     return line === "" ? [] : [{ edits: Math.min(...scores), hint: `\n    line ${index + 1}: ${line.slice(0, 100)}` }];
   });
-  return ` The nearest:${linesWithDistance
+  return ` The nearest:${scoredLines
     .sort((a, b) => a.edits - b.edits)
     .slice(0, 2)
     .map(({ hint }) => hint)

@@ -75,18 +75,18 @@ export function findProseStep(text: string, block: string, isPlainText: boolean)
     );
   });
   const sentence = instruction ?? (looksLikeStep && commands.length > 0 ? sentences[0] : undefined);
-  return sentence === undefined ? null : { quote: quoteOf(sentence), commands, precedesBlock: block !== "" };
+  return sentence === undefined ? null : { quote: excerpt(sentence), commands, precedesBlock: block !== "" };
 }
 
 /** Shortens a sentence or command to about 60 characters, at a word boundary, for quoting it in a question. */
-export function quoteOf(text: string): string {
+export function excerpt(text: string): string {
   return stripMarkup(text)
     .replace(/^(.{60}\S*).*/, "$1")
     .replace(/[:.]$/, "");
 }
 
-/** Adds a `sleep` to an inline command if its paragraph asks for a timed pause. Undefined for any other kind of wait. */
-export function withSleep(paragraph: string, command: string): string | undefined {
+/** Adds a `sleep` to an inline command if its paragraph asks to wait. Returns undefined if a wait has no duration. */
+export function addSleep(paragraph: string, command: string): string | undefined {
   const [before, after] = stripMarkup(paragraph)
     .split(command)
     .map((words) => {

@@ -1,7 +1,7 @@
 /** Publishers' runbooks, read where they lie. The plans and the mistakes were written down by hand from the runbooks. */
 import { existsSync, readFileSync } from "node:fs";
 import { expect, test, type TestContext } from "vitest";
-import type { Binding, Source } from "./binding.ts";
+import type { Binding, RunbookSource } from "./binding.ts";
 import { lint } from "./lint.ts";
 import { resolvePlan } from "./values.ts";
 
@@ -11,7 +11,7 @@ const HYPERSHIFT = "002_dae76a3af6eab790.txt";
 const DECKHOUSE = "003_85b971024233d67f.txt";
 const DRUID = "004_56d1f3a10b998262.txt";
 
-function source({ skip }: TestContext, file: string, binding: Binding = {}): Source {
+function source({ skip }: TestContext, file: string, binding: Binding = {}): RunbookSource {
   const url = new URL(`../../../shared/pages/${file.endsWith(".md") ? "markdown/" : ""}${file}`, import.meta.url);
   if (!existsSync(url)) skip("the publishers' runbooks are not in ../shared/pages");
   return { file, text: readFileSync(url, "utf8"), binding, bindingFile: null, scripts: {} };
@@ -19,7 +19,7 @@ function source({ skip }: TestContext, file: string, binding: Binding = {}): Sou
 
 /** A command as written is named by its lines, `111-116`, so that this file copies none. */
 function expectPlan(
-  read: Source,
+  read: RunbookSource,
   byHand: readonly (readonly [lines: string, on: string | null, instead?: string])[],
 ): void {
   const lines = read.text.split("\n");

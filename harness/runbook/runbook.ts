@@ -27,7 +27,7 @@ export interface RunbookStep {
   readonly line: number;
   /** The step's commands, with LF line endings. */
   readonly text: string;
-  /** The step's command, for runbooks without fence attributes. `line` then refers to this command. */
+  /** Only for runbooks without fence attributes: the one command that this step runs. `line` is then its line. */
   readonly command?: string;
   readonly id: string;
   /** `preparation` steps (`when=before`) come first and run before the fault. */
@@ -37,7 +37,7 @@ export interface RunbookStep {
   readonly timeoutMs: number;
   /** Whether the step may change the cluster. False only for `effect=none`. */
   readonly mutates: boolean;
-  /** `names=cluster`: the step's last output line selects the cluster for later steps. */
+  /** `names=cluster`: the step's last output line is the name of the cluster that later steps run on. */
   readonly namesCluster: boolean;
   /** `if=CHOICE:VALUE` runs the step only if the drill selects that value. Null if it always runs. */
   readonly onlyIf: StepCondition | null;

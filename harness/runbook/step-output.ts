@@ -14,7 +14,7 @@ export const MAX_OUTPUT_BYTES = 10_000_000;
 /** The maximum length of `StepEntry.outputTail`, in UTF-16 units. */
 export const TAIL_CHARACTERS = 4_000;
 
-/** How much of the output's end is buffered. It exceeds the recorded part, so that a secret is not cut in two. */
+/** How much of the output's end is buffered. Far more than TAIL_CHARACTERS, so that no secret is cut in two. */
 const TAIL_BYTES = 64 * 1024;
 
 /** Collects the output of one step while the step runs. */

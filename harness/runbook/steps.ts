@@ -2,33 +2,33 @@
 import { TOLERATED_FAILURE_NOTE } from "../ledger/index.ts";
 import { hash } from "node:crypto";
 import { UNSET_LIST_VARIABLE } from "../machine/index.ts";
-import type { Source } from "./binding.ts";
+import type { RunbookSource } from "./binding.ts";
 import { parseRunbook } from "./parse.ts";
 import { hasStepAttributes, shellsAfter, type Plan, type Row } from "./plan.ts";
 import type { Runbook, RunbookStep } from "./runbook.ts";
 import { expandMachineNames, type RunEnv } from "./values.ts";
 
-const COMMAND_PREFIX = String.raw`^(?:\w+=\S* |sudo (?:-E )?|ssh \S+ ["']?)*`;
+const ENV_SUDO_SSH = String.raw`^(?:\w+=\S* |sudo (?:-E )?|ssh \S+ ["']?)*`;
 /** Query commands, for which a non-zero exit code is not a failure. */
 const QUERY_COMMAND = new RegExp(
-  String.raw`${COMMAND_PREFIX}(?:systemctl (?:status|is-active)|pgrep|pidof|ps|ss|journalctl|ping)\b`,
+  String.raw`${ENV_SUDO_SSH}(?:systemctl (?:status|is-active)|pgrep|pidof|ps|ss|journalctl|ping)\b`,
 );
 const READ_ONLY_COMMAND = new RegExp(
-  String.raw`${COMMAND_PREFIX}(?:ls|df|du|cd|curl\b.*/health|(?:kubectl|oc) (?:get|describe|logs)|etcdctl\b.* (?:endpoint \w+|member list|alarm list|get))\b|^(?:export )?(?:\w+=\S* *)+$`,
+  String.raw`${ENV_SUDO_SSH}(?:ls|df|du|cd|curl\b.*/health|(?:kubectl|oc) (?:get|describe|logs)|etcdctl\b.* (?:endpoint \w+|member list|alarm list|get))\b|^(?:export )?(?:\w+=\S* *)+$`,
   "s",
 );
-/** Matches mv, rm or cp and captures the first path. Such a step is skipped if the path is a deleted data folder. */
+/** Matches mv, rm or cp and captures the first path. If that is the data folder, the step runs only if it exists. */
 const MOVE_REMOVE_OR_COPY = /^(?:sudo )?(?:mv|rm|cp)(?: -\w+)* (\/[\w./-]*\w)(?:\/\*?)?(?: [^;&|\n]*)?$/;
 const AWAIT_ETCD = "while systemctl is-active etcd | grep -qx activating; do sleep 0.1; done";
 const ETCD_START_VERB = new RegExp(
-  String.raw`(?<=${COMMAND_PREFIX}(?:.*&& (?:sudo )?)?systemctl )(?:(?:re)?start|enable --now)(?= etcd(?:\.service)?["']?(?:\s+#.*)?$)`,
+  String.raw`(?<=${ENV_SUDO_SSH}(?:.*&& (?:sudo )?)?systemctl )(?:(?:re)?start|enable --now)(?= etcd(?:\.service)?["']?(?:\s+#.*)?$)`,
 );
 
 /**
  * Converts a plan without open questions into a runnable runbook.
  * @param timeoutMs the timeout of each step.
  */
-export function runbookOf(source: Source, plan: Plan, env: RunEnv, timeoutMs: number): Runbook {
+export function runbookFromPlan(source: RunbookSource, plan: Plan, env: RunEnv, timeoutMs: number): Runbook {
   const { binding, bindingFile, file, scripts, text } = source;
   const { names, quota, settings = [] } = binding.promises ?? {};
   const changes = [
@@ -61,13 +61,13 @@ export function runbookOf(source: Source, plan: Plan, env: RunEnv, timeoutMs: nu
       script = script.replace(ETCD_START_VERB, "$& --no-block");
     const entersOrLeavesShell = shellsAfter(row).length !== row.shells.length;
     const precedesFirstMutation = part === "recovery" && index < firstMutationIndex && !command.startsWith("cd ");
-    // A query, or a look before the first change, may fail. Exit codes from 126 up (cannot run, killed) may not.
+    // Let queries fail, and read-only commands before the first change, unless they exit with 126+ (not run, killed).
     if (!entersOrLeavesShell && !mayChangeState(row) && (precedesFirstMutation || QUERY_COMMAND.test(command)))
       script = `{ ${script}\n} || { set -- $?; [ $1 -lt 126 ] && echo "exit $1 ${TOLERATED_FAILURE_NOTE}"; }`;
     script = script.replace(/^((?:\[\[?|test) [^&|\n]*)&&([^|\n]*)$/, "if $1; then $2\nfi");
-    const dataPath = MOVE_REMOVE_OR_COPY.exec(command)?.[1];
-    if (dataPath?.replace(/\/member$/, "") === (env.dataDir ?? "/var/lib/etcd") && part === "recovery")
-      script = `if [ -e ${dataPath} ]; then ${script}\nelse echo "${dataPath} is gone already"; fi`;
+    const sourcePath = MOVE_REMOVE_OR_COPY.exec(command)?.[1];
+    if (sourcePath?.replace(/\/member$/, "") === (env.dataDir ?? "/var/lib/etcd") && part === "recovery")
+      script = `if [ -e ${sourcePath} ]; then ${script}\nelse echo "${sourcePath} is gone already"; fi`;
     const name = stepNameOf(command);
     const count = countByStepName.set(name, (countByStepName.get(name) ?? 0) + 1).get(name);
     const id = count === 1 ? name : `${name}-${count}`;
@@ -93,7 +93,9 @@ export function runbookOf(source: Source, plan: Plan, env: RunEnv, timeoutMs: nu
     )
     .map((step) => ({ ...step, id: `${step.id}-returns`, command: AWAIT_ETCD, text: AWAIT_ETCD, mutates: false }));
   steps.splice(lastMemberStartIndex + 1, 0, ...waitSteps);
-  const notRun = [...plan.samples, ...plan.unrunLines].map((line) => ({ kind: "prose", line, text: "" }) as const);
+  const unrunBlocks = [...plan.sampleLines, ...plan.unusedLines].map(
+    (line) => ({ kind: "prose", line, text: "" }) as const,
+  );
   const exceptions = plan.rows.flatMap(({ command, how, line, quote = "" }) =>
     how === "as written" ? [] : [{ line, how, quote, answer: command }],
   );
@@ -102,7 +104,7 @@ export function runbookOf(source: Source, plan: Plan, env: RunEnv, timeoutMs: nu
     text,
     title: file,
     sha256: hash("sha256", text),
-    blocks: [...steps, ...notRun],
+    blocks: [...steps, ...unrunBlocks],
     problems: [],
     changes,
     binding: {
@@ -163,22 +165,22 @@ const SEND_TO_SHELL_FUNCTION = `__drillbook_type() {
 }`;
 
 /** Runs a step in a nested shell. Bash stops at the first failure; other shells return the last command's status. */
-const STEP_FUNCTION = `__drillbook_step() { [ -z "\${BASH-}" ] || trap 'return $? 2>/dev/null' ERR; eval "$1"; }`;
+const STEP_SHELL_FUNCTION = `__drillbook_step() { [ -z "\${BASH-}" ] || trap 'return $? 2>/dev/null' ERR; eval "$1"; }`;
 
 /** Wraps a command so that it runs in the open nested shell (e.g. `ssh n2`), which reads its commands from a pipe. */
 function wrapForShell(row: Row, command: string): string {
   const [depthBefore, depthAfter] = [row.shells.length, shellsAfter(row).length];
-  const sendToShell = (text: string): string => `__drillbook_type ${shellQuote(text)}`;
+  const toNestedShell = (text: string): string => `__drillbook_type ${shellQuote(text)}`;
   const echoExitCode = `echo ${EXIT_MARKER} $?`;
-  if (depthAfter < depthBefore) return sendToShell("exit 0");
+  if (depthAfter < depthBefore) return toNestedShell("exit 0");
   // Outside a nested shell, `exit` means logging out of the machine. Make it a no-op, so that the session survives.
   if (depthAfter === 0) return /^(?:exit|logout)$/.test(command) ? ":" : command;
   if (depthAfter === depthBefore)
-    return sendToShell(`${STEP_FUNCTION}; __drillbook_step ${shellQuote(command)} </dev/null; ${echoExitCode}`);
+    return toNestedShell(`${STEP_SHELL_FUNCTION}; __drillbook_step ${shellQuote(command)} </dev/null; ${echoExitCode}`);
   const enterCommand = `{ ${command}\n} && ${echoExitCode} || ${echoExitCode}`;
   const shellInitCommand = `"unset _ \${${UNSET_LIST_VARIABLE}-}; echo ${EXIT_MARKER} 0"`;
-  if (depthBefore > 0) return `${sendToShell(`${enterCommand}\n`)}${shellInitCommand}`;
-  // The nested shell opens the pipes itself: ssh makes its descriptors non-blocking, which would break shared ones.
+  if (depthBefore > 0) return `${toNestedShell(`${enterCommand}\n`)}${shellInitCommand}`;
+  // The nested shell opens the pipes itself. With inherited descriptors, ssh would make ours non-blocking too.
   return `${SEND_TO_SHELL_FUNCTION}
 __drillbook_pipes=$(mktemp -d)
 mkfifo "$__drillbook_pipes"/{in,out}

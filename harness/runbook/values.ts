@@ -2,13 +2,13 @@
 import { unknownName } from "../core/index.ts";
 import type { Variant, RunbookPart } from "../ledger/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../cluster/index.ts";
-import type { Source } from "./binding.ts";
+import type { RunbookSource } from "./binding.ts";
 import { programsIn } from "./commands/read.ts";
 import { PLACEHOLDER, syntaxNodes } from "./commands/split.ts";
 import { parseHostTable, looksLikeHost, wholeWord } from "./machines.ts";
-import { hasStepAttributes, planOf, type Plan, type Question, type Row } from "./plan.ts";
+import { hasStepAttributes, buildPlan, type Plan, type Question, type Row } from "./plan.ts";
 import { runsInVariant, WORKSTATION_ROLE } from "./runbook.ts";
-import { quoteOf } from "./prose.ts";
+import { excerpt } from "./prose.ts";
 
 /** What a drill offers a runbook: its machines, their names, and the files and programs on them. */
 export interface RunEnv {
@@ -47,7 +47,7 @@ const INTERACTIVE_COMMAND =
 /** Matches the variables that bash or the drill's machines set (docs/writing-a-drill.md). */
 const PRESET_VAR =
   /^(?:HOME|PATH|USER|HOSTNAME|(?:OLD)?PWD|RANDOM|SECONDS|E?UID|IFS|REPLY|PIPESTATUS|BASH\w*|_|(?:CLIENT|PEER)_URL|NODE_(?:NAME|ADDRESS)|ETCDCTL_(?:ENDPOINTS|CACERT|CERT|KEY))$/;
-const HOST_REFERENCES =
+const HOST_IN_COMMAND_PATTERN =
   /\/\/([\w.-]+):23(?:79|80)|\bssh(?: -[iplJoF] \S+| -\w+)* (?:\w+@)?(\w[\w.-]*)(?=\s|$)|(?<=\b(?:scp|rsync) .*)(?<=[ @])([\w.-]+):|(?<=\bfor (?:\w+) in (?:\S+ )*)([a-z][\w.-]*)(?=(?: \S+)*(?:;|\n)\s*do\s+(?:ssh|scp|rsync) )|member add (\w[\w.-]*)|(?<=[ ,="])([a-z][\w.-]*)(?==https?:\S+?:2380)|(?<![\w.])(\d{1,3}(?:\.\d{1,3}){3})(?![\w.]|\/\d)/g;
 /** Patterns of common runbook values, each with the replacement to suggest for the drill's machines. */
 const SUGGESTED_VALUES = [
@@ -58,7 +58,7 @@ const SUGGESTED_VALUES = [
   [/^\/.*key(?:\.pem)?$/, "/etc/etcd/pki/client.key"],
   [/^\/.*\.(?:crt|pem)$/, "/etc/etcd/pki/client.crt"],
 ] as const;
-const CERTIFICATE_AND_CONFIG_PATHS =
+const CERTIFICATE_OR_CONFIG_REGEX =
   /(?:--(?:cacert|cert|key)[= ]|ETCDCTL_(?:CACERT|CERT|KEY)=)["']?(\/[\w./-]+)|(?<![\w/])(\/etc\/[\w/.-]*etcd[\w.-]*)(?=["'\s]|$)/g;
 
 /**
@@ -66,10 +66,10 @@ const CERTIFICATE_AND_CONFIG_PATHS =
  * become `{{NAME}}`, which the drill expands even in single quotes and over ssh.
  * @param env the drill's environment. If null, the checks that depend on it are skipped.
  */
-export function resolvePlan(originalSource: Source, env: RunEnv | null): Plan {
+export function resolvePlan(originalSource: RunbookSource, env: RunEnv | null): Plan {
   const hostNameByAddress = parseHostTable(originalSource.text);
   const source = withAddressAliases(originalSource, hostNameByAddress);
-  const plan = planOf(source);
+  const plan = buildPlan(source);
   const usesBinding = !hasStepAttributes(source.text);
   const questions = [...plan.questions];
   const rows: Row[] = [];
@@ -78,7 +78,7 @@ export function resolvePlan(originalSource: Source, env: RunEnv | null): Plan {
     const row = needsValues
       ? withVariables({ ...rawRow, ...markReplaced(rawRow, source), command: fillValues(rawRow, source) }, rows, source)
       : rawRow;
-    if (needsValues) questions.push(...rowQuestions(row, rawRow.quote ?? quoteOf(rawRow.command), rows, env));
+    if (needsValues) questions.push(...rowQuestions(row, rawRow.quote ?? excerpt(rawRow.command), rows, env));
     if (env !== null && row.on !== null && runsInVariant({ onlyIf: row.onlyIf ?? null }, env.variant ?? null)) {
       const names = machineNames(env, row.part);
       const phasePrefix = row.part === "preparation" ? "Before the fault: " : "";
@@ -132,7 +132,7 @@ export function resolvePlan(originalSource: Source, env: RunEnv | null): Plan {
 }
 
 /** Maps each host's IP address to the same machine as the host's name. */
-function withAddressAliases(source: Source, hostNameByAddress: ReadonlyMap<string, string>): Source {
+function withAddressAliases(source: RunbookSource, hostNameByAddress: ReadonlyMap<string, string>): RunbookSource {
   const { machines } = source.binding;
   if (machines === undefined) return source;
   const aliases = [...hostNameByAddress].flatMap(([address, name]) =>
@@ -151,7 +151,7 @@ export function dataDirsIn(commands: string): readonly string[] {
 }
 
 /** Marks a command as `replaced` if a `.drill.yaml` value changes its program or a flag, not just a name or path. */
-function markReplaced({ command, how }: Row, { binding, text }: Source): Partial<Row> {
+function markReplaced({ command, how }: Row, { binding, text }: RunbookSource): Partial<Row> {
   const [quote] =
     Object.entries(binding.values ?? {}).find(([key, value]) => {
       const isName = /^(?:<.*>|\{\{.*|[A-Z_]+|(?!-)[^\s=]*[\d./@-][^\s=]*)$/.test(key) || isShellVariable(key, text);
@@ -167,7 +167,7 @@ function isShellVariable(name: string, runbook: string): boolean {
   return /^\w+$/.test(name) && new RegExp(String.raw`\$\{?${name}\b|export ${name}=`).test(runbook);
 }
 
-function toRolePlaceholders(value: string, { text }: Source): string {
+function toRolePlaceholders(value: string, { text }: RunbookSource): string {
   return value.replaceAll(/\$(?:\{(\w+)\}|(\w+))/g, (match, braced?: string, unbraced?: string) => {
     const name = braced ?? unbraced ?? "";
     return ROLE_VARIABLE.test(name) && !PRESET_VAR.test(name) && !text.includes(`${name}=`) ? `{{${name}}}` : match;
@@ -175,7 +175,7 @@ function toRolePlaceholders(value: string, { text }: Source): string {
 }
 
 /** Substitutes all values in one pass, longest key first, so that substituted text is never replaced again. */
-function fillValues({ command, how }: Row, source: Source): string {
+function fillValues({ command, how }: Row, source: RunbookSource): string {
   const { machines = {}, values = {} } = source.binding;
   const hostMappings = Object.entries(machines).filter(
     ([words, target]) => looksLikeHost(words) && !/[ ,]/.test(target) && !(words in values),
@@ -209,7 +209,7 @@ function fillValues({ command, how }: Row, source: Source): string {
 }
 
 /** Prepends assignments for shell variables that the runbook uses but never sets, with values from the `.drill.yaml`. */
-function withVariables(row: Row, previousRows: readonly Row[], source: Source): Row {
+function withVariables(row: Row, previousRows: readonly Row[], source: RunbookSource): Row {
   const { values = {} } = source.binding;
   const unsetNames = findUnsetVariables(
     row,
@@ -276,12 +276,12 @@ function rowQuestions(row: Row, quote: string, previousRows: readonly Row[], env
 
   const { files, hasProgram, nodes } = env;
   const priorText = previousRows.map((earlierRow) => earlierRow.command).join("\n");
-  for (const host of [...command.matchAll(HOST_REFERENCES)].map((match) => match.slice(1).join("")))
+  for (const host of [...command.matchAll(HOST_IN_COMMAND_PATTERN)].map((match) => match.slice(1).join("")))
     if (![...nodes, WORKSTATION_ROLE, "localhost", "127.0.0.1", "0.0.0.0"].includes(host))
       addQuestion(`Which machine is meant by "${host}"?`, looksLikeHost(host) ? "machines" : "values", host);
   for (const [user] of command.matchAll(/(?<=\b(?:ssh|scp|rsync)\b.* )(?!root@)[\w-]+@/g))
     addQuestion(`Only root@ can log in to the drill's machines, not ${user}.`, "values", user);
-  for (const path of [...command.matchAll(CERTIFICATE_AND_CONFIG_PATHS)].map((match) => match.slice(1).join(""))) {
+  for (const path of [...command.matchAll(CERTIFICATE_OR_CONFIG_REGEX)].map((match) => match.slice(1).join(""))) {
     const isCreatedByRunbook = new RegExp(
       String.raw`(?:[^>]> ?|tee |-out |mkdir .*|\b(?:s?cp|mv) .*[ :])${RegExp.escape(path)}(?:\s*$| <)`,
       "m",

@@ -15,7 +15,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { digestOf, DrillError, messageOf, tryOr } from "../core/index.ts";
+import { fileHash, DrillError, messageOf, tryOr } from "../core/index.ts";
 import { outputOf, runCommand } from "./command.ts";
 import type {
   LibraryRecord,
@@ -69,13 +69,13 @@ export async function stampProgram(
     const detail = versionPattern === undefined ? "no Debian package owns it" : output.trim().slice(0, 200);
     throw new DrillError("environment", "programs", `${command} reports no version: ${detail}`);
   }
-  const sha256 = await digestOf(pkg?.binary ?? path);
+  const sha256 = await fileHash(pkg?.binary ?? path);
   const libraries = pkg?.libraries ?? [];
   return { name, version, sha256, dataBytes: stat.size, modifiedAtMs: stat.mtimeMs, libraries };
 }
 
 /** Returns the cached metadata, or undefined if a program's content has changed. A new mtime alone does not count. */
-export async function readValidStamps(
+export async function readCachedMetadata(
   file: string,
   programs: Readonly<Record<string, string>>,
 ): Promise<readonly ProgramStamp[] | undefined> {
@@ -86,21 +86,21 @@ export async function readValidStamps(
     const stat = statSync(path, { throwIfNoEntry: false });
     if (stamp === undefined || stat?.size !== stamp.dataBytes) return undefined;
     const isUnchanged = stat.mtimeMs === stamp.modifiedAtMs;
-    if (!isUnchanged && (await digestOf(path)) !== stamp.sha256) return undefined;
+    if (!isUnchanged && (await fileHash(path)) !== stamp.sha256) return undefined;
     currentStamps.push(isUnchanged ? stamp : { ...stamp, modifiedAtMs: stat.mtimeMs });
   }
-  if (currentStamps.some((stamp) => !stamps.includes(stamp))) trySaveStamps(file, currentStamps);
+  if (currentStamps.some((stamp) => !stamps.includes(stamp))) trySaveProgramMetadata(file, currentStamps);
   return currentStamps;
 }
 
 /** Saves the programs' metadata. Ignores write errors, because a read-only cache only slows down the next start. */
-export function trySaveStamps(file: string, stamps: readonly ProgramStamp[]): void {
+export function trySaveProgramMetadata(file: string, stamps: readonly ProgramStamp[]): void {
   tryOr(() => writeStamps(file, stamps), null);
 }
 
 /** One folder in the cache of built or downloaded programs. */
 export interface CacheEntry {
-  readonly family: ProgramGroup;
+  readonly group: ProgramGroup;
   readonly machine: ToolHost;
   readonly name: string;
   readonly source: ProgramSourceId;
@@ -118,10 +118,10 @@ function writeStamps(file: string, stamps: readonly ProgramStamp[]): void {
   renameSync(tempFile, file);
 }
 
-export async function readCachedPrograms({ family, machine, name, source }: CacheEntry): Promise<Programs | undefined> {
+export async function readCachedPrograms({ group, machine, name, source }: CacheEntry): Promise<Programs | undefined> {
   const folder = join(machine.cacheDir, name);
-  const paths = Object.fromEntries(family.programs.map((program) => [program.name, join(folder, program.name)]));
-  const stamps = await readValidStamps(join(folder, PROGRAM_METADATA_FILE), paths);
+  const paths = Object.fromEntries(group.programs.map((program) => [program.name, join(folder, program.name)]));
+  const stamps = await readCachedMetadata(join(folder, PROGRAM_METADATA_FILE), paths);
   return stamps?.map((stamp) => toResolvedProgram(stamp, source, join(folder, stamp.name)));
 }
 
@@ -130,19 +130,19 @@ export function cachedFolders({ cacheDir }: Pick<ToolHost, "cacheDir">, prefix: 
   return names.filter((name) => name.startsWith(prefix)).toSorted();
 }
 
-export function obtainable(entry: CacheEntry, how: string, install: Installer): Lookup {
+export function lookupToObtain(entry: CacheEntry, how: string, install: Installer): Lookup {
   return { kind: "obtainable", how, obtain: async (options) => addToCache(entry, options, install) };
 }
 
 /** Installs programs into a temporary folder, records their metadata, and renames the folder to `entry.name`. */
 export async function addToCache(entry: CacheEntry, options: ObtainOptions, install: Installer): Promise<Programs> {
-  const { family, machine, name, source, version } = entry;
+  const { group, machine, name, source, version } = entry;
   const folder = join(machine.cacheDir, name);
   const tempDir = createTempFolder(machine.cacheDir);
   try {
     const packageInfos = await install(tempDir, options);
     const stamps: ProgramStamp[] = [];
-    for (const kind of family.programs) {
+    for (const kind of group.programs) {
       const stampOptions = { signal: options.signal, pkg: packageInfos?.get(kind.name) ?? { version, libraries: [] } };
       const stamp = await stampProgram(kind, join(tempDir, kind.name), machine, stampOptions);
       if (version !== undefined && stamp.version !== version)

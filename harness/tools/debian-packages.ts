@@ -33,7 +33,7 @@ export async function unpackPackages(
   },
 ): Promise<readonly UnpackedPackage[]> {
   const { release, packages, folder, signal } = options;
-  const environment = { APT_CONFIG: writeAptConfiguration(folder, mirrorOf(host), release) };
+  const environment = { APT_CONFIG: writeAptConfiguration(folder, debianMirrorOf(host), release) };
   const run = async (file: string, ...args: string[]): Promise<string> =>
     outputOf([file, ...args].join(" "), await runCommand(host, file, args, { cwd: folder, environment, signal }));
   await run("apt-get", "update");
@@ -48,7 +48,7 @@ export async function unpackPackages(
   return unpackedPackages;
 }
 
-export function mirrorOf(host: ToolHost): string {
+export function debianMirrorOf(host: ToolHost): string {
   const mirror = findMirror(host.aptDir);
   if (mirror === undefined) throw new DrillError("environment", "programs", `${host.aptDir} names no mirror.`);
   return mirror;
@@ -75,8 +75,8 @@ interface AptSource {
 /** Whether an apt source is a Debian mirror. Other archives also have a `stable` suite, so check the key or the URI. */
 function isDebianMirror({ components, signedBy, suites, uri }: AptSource): boolean {
   const isRelease = /(^|\s)(bullseye|bookworm|trixie|forky|sid|oldstable|stable|testing|unstable)(\s|$)/.test(suites);
-  const isDebianArchive = signedBy === undefined ? uri.includes("debian") : signedBy.includes("/debian-archive-");
-  return isRelease && isDebianArchive && /\bmain\b/.test(components);
+  const isFromDebian = signedBy === undefined ? uri.includes("debian") : signedBy.includes("/debian-archive-");
+  return isRelease && isFromDebian && /\bmain\b/.test(components);
 }
 
 /** Parses a sources.list line: `deb [options] URI SUITE COMPONENTS...`. */
@@ -126,18 +126,18 @@ export async function installedPackageInfo(
   program: string,
   packages: readonly string[] = [],
 ): Promise<PackageInfo> {
-  const pkgName = (await dpkgQuery(host, "-S", program))?.split(": ")[0]?.split(",")[0];
+  const ownerName = (await dpkgQuery(host, "-S", program))?.split(": ")[0]?.split(",")[0];
   const libraryRecords: LibraryRecord[] = [];
   for (const name of packages) {
     const [version, files] = [await versionOf(host, name), await dpkgQuery(host, "-L", name)];
     if (version === undefined || files === undefined) continue;
     const libraries = files.split("\n").filter((file) => /\/lib[^/]*\.so\.[^/]*$/.test(file));
-    libraryRecords.push({ name, version, sha256: digestOfFiles(libraries) });
+    libraryRecords.push({ name, version, sha256: sha256OfFiles(libraries) });
   }
-  return { version: pkgName === undefined ? undefined : await versionOf(host, pkgName), libraries: libraryRecords };
+  return { version: ownerName === undefined ? undefined : await versionOf(host, ownerName), libraries: libraryRecords };
 }
 
-export function digestOfFiles(names: readonly string[]): string {
+export function sha256OfFiles(names: readonly string[]): string {
   const hash = createHash("sha256");
   for (const path of new Set(names.map((name) => realpathSync(name)).toSorted())) hash.update(readFileSync(path));
   return hash.digest("hex");

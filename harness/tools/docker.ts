@@ -19,7 +19,7 @@ export function privateProgramsFolder({ cacheDir }: ToolHost): string {
   return join(cacheDir, "docker-engine", "programs");
 }
 
-const NO_ENGINE_REMEDY =
+const NO_DOCKER_REMEDY =
   "start one, and set DOCKER_HOST to it; or, on a Debian with root, `npm run docker-engine -- start` in a clone of Drillbook";
 
 export interface DockerEngine {
@@ -40,7 +40,7 @@ export interface NoDockerEngine {
 /** Finds a running Docker engine: DOCKER_HOST if set, else the default engine, else Drillbook's private engine. */
 export async function findEngine(machine: ToolHost = localHost()): Promise<DockerEngine | NoDockerEngine> {
   const client = dockerClient(machine);
-  if (client === undefined) return { reason: "no docker client on PATH", remedy: NO_ENGINE_REMEDY };
+  if (client === undefined) return { reason: "no docker client on PATH", remedy: NO_DOCKER_REMEDY };
   const envHost = machine.environment["DOCKER_HOST"] ?? "";
   const errors: string[] = [];
   for (const host of envHost === "" ? [null, PRIVATE_DOCKER_HOST] : [envHost]) {
@@ -52,12 +52,12 @@ export async function findEngine(machine: ToolHost = localHost()): Promise<Docke
     if (result.ok && version !== "") return { ...engine, clientVersion, version };
     errors.push(result.ok ? "it says no version" : result.error);
   }
-  return { reason: errors[0] ?? "", remedy: NO_ENGINE_REMEDY };
+  return { reason: errors[0] ?? "", remedy: NO_DOCKER_REMEDY };
 }
 
 export function dockerClient(machine: ToolHost = localHost()): string | undefined {
-  const privateClient = join(privateProgramsFolder(machine), "usr/bin/docker");
-  return findOnPath(machine, "docker") ?? (existsSync(privateClient) ? privateClient : undefined);
+  const privateDockerPath = join(privateProgramsFolder(machine), "usr/bin/docker");
+  return findOnPath(machine, "docker") ?? (existsSync(privateDockerPath) ? privateDockerPath : undefined);
 }
 
 export async function dockerCommand(

@@ -68,7 +68,7 @@ const KINE: ProgramGroup = {
       // The same Debian release as for `dqlite-demo` above, so that both use the same version of dqlite.
       release: "bookworm",
       packages: ["libdqlite-dev", "libraft-dev", "libsqlite3-dev", "libuv1-dev", "liblz4-dev"],
-      archives: ["dqlite", "raft", "sqlite3", "uv_a", "lz4"],
+      staticLibraries: ["dqlite", "raft", "sqlite3", "uv_a", "lz4"],
       // Without this Go build tag, go-sqlite3 links its own copy of SQLite in addition to Debian's.
       tags: "libsqlite3",
     },
@@ -188,7 +188,7 @@ const OPENSSH: ProgramGroup = {
   },
 };
 
-/** sudo, for runbooks that use it. It cannot run on the host, so its Debian package's version is used. */
+/** sudo, for runbooks that use it. This copy cannot run on the host, so its version is read from its package. */
 const SUDO: ProgramGroup = {
   name: "sudo",
   programs: [{ name: "sudo", versionArguments: [] }],
@@ -205,7 +205,7 @@ const SUDO: ProgramGroup = {
 };
 
 /** All external programs that Drillbook can provide, grouped by project. */
-export const FAMILIES: readonly ProgramGroup[] = [
+export const PROGRAM_GROUPS: readonly ProgramGroup[] = [
   ETCD,
   DQLITE,
   KINE,

@@ -1,42 +1,42 @@
 /** Reports which programs and Docker engine are available, for `drillbook doctor`. Builds and installs nothing. */
 import { messageOf } from "../core/index.ts";
 import { BASE_IMAGE, dockerClient, findEngine, imageId, type DockerEngine, type NoDockerEngine } from "./docker.ts";
-import { FAMILIES } from "./families.ts";
+import { PROGRAM_GROUPS } from "./families.ts";
 import { localHost, type Lookup, type ProgramGroup, type ToolHost } from "./program.ts";
 import { knownVersions } from "./source-go.ts";
 import { SOURCES } from "./sources.ts";
 
-export type ToolReport = Awaited<ReturnType<typeof inspectFamily>>;
+export type ToolReport = Awaited<ReturnType<typeof inspectProgramGroup>>;
 
 export async function inspectTools(host: ToolHost = localHost()): Promise<readonly ToolReport[]> {
-  return Promise.all(FAMILIES.map(async (family) => inspectFamily(family, host)));
+  return Promise.all(PROGRAM_GROUPS.map(async (group) => inspectProgramGroup(group, host)));
 }
 
-async function inspectFamily(family: ProgramGroup, host: ToolHost) {
-  const failedLookup = (error: unknown): Lookup => ({
+async function inspectProgramGroup(group: ProgramGroup, host: ToolHost) {
+  const lookupFromError = (error: unknown): Lookup => ({
     kind: "absent",
     reason: messageOf(error),
     remedy: "reinstall Drillbook",
   });
   let firstUsableLookup: Exclude<Lookup, { kind: "absent" }> | undefined;
   const sources = [];
-  for (const source of family.sources) {
+  for (const source of group.sources) {
     const { reason, lookUp, title } = SOURCES[source];
-    const lookup = await lookUp(family, host).catch(failedLookup);
+    const lookup = await lookUp(group, host).catch(lookupFromError);
     if (lookup.kind !== "absent") firstUsableLookup ??= lookup;
     const remedy = lookup.kind === "absent" ? lookup.remedy : null;
     sources.push({ source, title, reason, state: lookup.kind, detail: describeLookup(lookup), remedy });
   }
   return {
-    family: family.name,
-    programs: family.programs.map(({ name }) => name),
-    isOptional: family.isOptional,
+    family: group.name,
+    programs: group.programs.map(({ name }) => name),
+    isOptional: group.isOptional,
     /** `obtainable` means that the next run builds or downloads the programs first. */
     state: firstUsableLookup?.kind ?? ("missing" as const),
     resolved: firstUsableLookup?.kind === "ready" ? firstUsableLookup.programs : [],
     /** The built or pinned versions that `--with` can select. */
-    versions: knownVersions(family, host),
-    buildsUnpinned: family.go?.buildsUnpinned === true,
+    versions: knownVersions(group, host),
+    buildsUnpinned: group.go?.buildsUnpinned === true,
     sources,
   };
 }

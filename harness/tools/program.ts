@@ -66,7 +66,7 @@ export interface GoBuild {
   readonly buildsUnpinned?: boolean;
   /** C libraries to link statically: the Debian packages that hold them, and their names for the linker. */
   readonly cgo?: Pick<DebianPackages, "packages" | "release"> & {
-    readonly archives: readonly string[];
+    readonly staticLibraries: readonly string[];
     readonly tags: string;
   };
 }

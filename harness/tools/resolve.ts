@@ -1,6 +1,6 @@
 /** Finds external programs. Related ones, such as etcd and etcdctl, come from the first place that has them all. */
 import { DrillError, PROGRAM } from "../core/index.ts";
-import { FAMILIES } from "./families.ts";
+import { PROGRAM_GROUPS } from "./families.ts";
 import {
   isAtLeast,
   nextMinor,
@@ -42,16 +42,16 @@ export async function resolvePrograms(names: readonly string[], options: Resolve
   for (const name of names) {
     if (programsByName.has(name)) continue;
     const [baseName = name, tag] = name.split("@");
-    const family = familyOf(baseName);
+    const group = programGroupOf(baseName);
     if (tag === undefined) {
-      for (const program of await resolveFamily(family, machine, options)) programsByName.set(program.name, program);
+      for (const program of await resolveGroup(group, machine, options)) programsByName.set(program.name, program);
       continue;
     }
     const baseProgram = programsByName.get(baseName);
     const version =
       tag === "next" && baseProgram !== undefined ? await findNextMinorRelease(baseProgram, machine, options) : tag;
     if (version === undefined) continue;
-    for (const program of await resolveFamily(family, machine, { ...options, versions: { [family.name]: version } }))
+    for (const program of await resolveGroup(group, machine, { ...options, versions: { [group.name]: version } }))
       programsByName.set(`${program.name}@${tag}`, { ...program, name: `${program.name}-${tag}` });
   }
   return names.flatMap((name) => programsByName.get(name) ?? []);
@@ -59,9 +59,9 @@ export async function resolvePrograms(names: readonly string[], options: Resolve
 
 /** Returns the named program and related ones (e.g. etcdctl for etcd). Empty if they need a build or download first. */
 export async function installedPrograms(name: string): Promise<Programs> {
-  const family = familyOf(name);
-  for (const source of family.sources) {
-    const lookup = await SOURCES[source].lookUp(family, localHost());
+  const group = programGroupOf(name);
+  for (const source of group.sources) {
+    const lookup = await SOURCES[source].lookUp(group, localHost());
     if (lookup.kind === "ready") return lookup.programs;
   }
   return [];
@@ -73,35 +73,35 @@ async function findNextMinorRelease(
   machine: ToolHost,
   { buildNext = false, progress }: ResolveOptions,
 ) {
-  const family = familyOf(baseProgram.name);
+  const group = programGroupOf(baseProgram.name);
   const nextMinorVersion = nextMinor(baseProgram.version);
-  for (const { version } of knownVersions(family, machine).toReversed()) {
+  for (const { version } of knownVersions(group, machine).toReversed()) {
     if (!version.startsWith(`${nextMinorVersion}.`)) continue;
-    if (buildNext || (await lookUpGoBuild(family, machine, version)).kind === "ready") return version;
+    if (buildNext || (await lookUpGoBuild(group, machine, version)).kind === "ready") return version;
   }
-  if (buildNext) progress(`No version of ${family.name} ${nextMinorVersion} is known here.`);
+  if (buildNext) progress(`No version of ${group.name} ${nextMinorVersion} is known here.`);
   return undefined;
 }
 
-function familyOf(name: string): ProgramGroup {
-  const family = FAMILIES.find(({ programs }) => programs.some((program) => program.name === name));
-  if (family === undefined) throw new DrillError("harness", "programs", `Unknown program ${name}.`);
-  return family;
+function programGroupOf(name: string): ProgramGroup {
+  const group = PROGRAM_GROUPS.find(({ programs }) => programs.some((program) => program.name === name));
+  if (group === undefined) throw new DrillError("harness", "programs", `Unknown program ${name}.`);
+  return group;
 }
 
 /** Throws a usage error if a requested version is too old, or is for a program that the drill does not use. */
 function validateVersions(versions: Readonly<Record<string, string>>, names: readonly string[]): void {
-  const families = [...new Set(names.map(familyOf))];
+  const usedGroups = [...new Set(names.map(programGroupOf))];
   for (const [name, version] of Object.entries(versions)) {
-    const family = families.find((candidate) => candidate.name === name);
-    if (family === undefined) {
-      const familyDescriptions = families.map(
+    const group = usedGroups.find((candidate) => candidate.name === name);
+    if (group === undefined) {
+      const groupDescriptions = usedGroups.map(
         (entry) => `${entry.name} (${entry.programs.map((program) => program.name).join(", ")})`,
       );
-      const message = `The drill does not use ${name}, so it cannot run with ${name} ${version}. It uses ${familyDescriptions.join(", ") || "no program"}.`;
+      const message = `The drill does not use ${name}, so it cannot run with ${name} ${version}. It uses ${groupDescriptions.join(", ") || "no program"}.`;
       throw new DrillError("usage", "programs", message);
     }
-    const { minimum } = family;
+    const { minimum } = group;
     if (!isAtLeast(version, minimum.version)) {
       const message = `${name} ${version} cannot be drilled: ${minimum.version} is needed, because ${minimum.reason}.`;
       throw new DrillError("usage", "programs", message);
@@ -110,17 +110,13 @@ function validateVersions(versions: Readonly<Record<string, string>>, names: rea
 }
 
 /** Finds, builds or downloads a group of related programs. Throws the same errors as `resolvePrograms`. */
-export async function resolveFamily(
-  family: ProgramGroup,
-  machine: ToolHost,
-  options: ResolveOptions,
-): Promise<Programs> {
-  const version = options.versions?.[family.name];
-  const image = options.images?.[family.name];
-  if (image !== undefined && version === undefined) return copyProgramsFromImage(family, image, machine, options);
+export async function resolveGroup(group: ProgramGroup, machine: ToolHost, options: ResolveOptions): Promise<Programs> {
+  const version = options.versions?.[group.name];
+  const image = options.images?.[group.name];
+  if (image !== undefined && version === undefined) return copyProgramsFromImage(group, image, machine, options);
   /** Returns the programs from one place, such as PATH or Debian, or the reason why it cannot provide them. */
   const trySource = async (source: keyof typeof SOURCES): Promise<Programs | string> => {
-    const lookup = await SOURCES[source].lookUp(family, machine, version);
+    const lookup = await SOURCES[source].lookUp(group, machine, version);
     if (lookup.kind === "absent") return `${lookup.reason}. Remedy: ${lookup.remedy}.`;
     if (lookup.kind === "ready") {
       const mismatched = lookup.programs.find((program) => version !== undefined && program.version !== version);
@@ -134,9 +130,9 @@ export async function resolveFamily(
       return error.message;
     });
   };
-  const names = family.programs.map(({ name }) => name).join(", ");
+  const names = group.programs.map(({ name }) => name).join(", ");
   const lines = [`The drill needs ${names}${version === undefined ? "" : ` ${version}`}; no source has them all:`];
-  for (const source of family.sources) {
+  for (const source of group.sources) {
     if (options.signal?.aborted) throw new DrillError("interrupted", "programs", `Stopped while looking for ${names}.`);
     const result = await trySource(source);
     if (typeof result !== "string") return result;

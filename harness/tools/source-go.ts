@@ -13,7 +13,7 @@ import {
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { DrillError, formatMs, tryOr } from "../core/index.ts";
-import { cachedFolders, obtainable, readCachedPrograms, type CacheEntry } from "./cache.ts";
+import { cachedFolders, lookupToObtain, readCachedPrograms, type CacheEntry } from "./cache.ts";
 import { outputOf, runCommand } from "./command.ts";
 import { unpackPackages, whyAptUnavailable } from "./debian-packages.ts";
 import { findOnPath, isAtLeast, type Lookup, type ObtainOptions, type ProgramGroup, type ToolHost } from "./program.ts";
@@ -41,19 +41,19 @@ interface BuildTarget extends Required<CacheEntry> {
 }
 
 /** Throws a usage error that lists the available versions, if the requested version cannot be built. */
-async function assertPublished({ family, go, machine, version }: BuildTarget, signal?: AbortSignal): Promise<void> {
+async function assertBuildable({ group, go, machine, version }: BuildTarget, signal?: AbortSignal): Promise<void> {
   const unavailableError = (reason: string): DrillError =>
-    new DrillError("usage", "programs", `${family.name} ${version} is not available: ${reason}.`);
-  if (family.go?.buildsUnpinned !== true)
-    throw unavailableError(`the pinned versions are ${pinnedVersions(family, machine).join(", ")}`);
-  const result = await runCommand(machine, go.path, ["list", "-m", "-versions", family.go.module], {
-    cwd: join(machine.pinsDir, family.name),
+    new DrillError("usage", "programs", `${group.name} ${version} is not available: ${reason}.`);
+  if (group.go?.buildsUnpinned !== true)
+    throw unavailableError(`the pinned versions are ${pinnedVersions(group, machine).join(", ")}`);
+  const result = await runCommand(machine, go.path, ["list", "-m", "-versions", group.go.module], {
+    cwd: join(machine.pinsDir, group.name),
     environment: { ...GO_ENVIRONMENT, GOFLAGS: "-mod=mod" },
     timeoutMs: LIST_VERSIONS_TIMEOUT_MS,
     signal,
   });
-  const [, ...publishedVersions] = outputOf(`listing the versions of ${family.name}`, result).split(/\s+v?/);
-  const usableVersions = publishedVersions.filter((release) => isAtLeast(release, family.minimum.version));
+  const [, ...publishedVersions] = outputOf(`listing the versions of ${group.name}`, result).split(/\s+v?/);
+  const usableVersions = publishedVersions.filter((release) => isAtLeast(release, group.minimum.version));
   if (usableVersions.includes(version)) return;
   throw unavailableError(
     `the published releases are ${usableVersions.filter((release) => !release.includes("-")).join(", ") || "none"}`,
@@ -79,54 +79,53 @@ interface PinnedModules {
 }
 
 /** Reads the pinned go.mod and go.sum. `subfolder` selects a non-default version. */
-export function readPins(family: ProgramGroup, machine: ToolHost, subfolder = ""): PinnedModules {
-  const folder = join(machine.pinsDir, family.name, subfolder);
+export function readPins(group: ProgramGroup, machine: ToolHost, subfolder = ""): PinnedModules {
+  const folder = join(machine.pinsDir, group.name, subfolder);
   const [goMod = "", goSum = ""] = ["go.mod", "go.sum"].map((file) => readFileSync(join(folder, file), "utf8"));
-  const requireLine = goMod.split("\n").find((line) => line.trim().startsWith(`${family.go?.module} v`));
+  const requireLine = goMod.split("\n").find((line) => line.trim().startsWith(`${group.go?.module} v`));
   const version = requireLine?.trim().split(/\s+/)[1]?.slice(1);
-  if (version === undefined)
-    throw new DrillError("harness", "programs", `${folder}/go.mod lacks ${family.go?.module}.`);
+  if (version === undefined) throw new DrillError("harness", "programs", `${folder}/go.mod lacks ${group.go?.module}.`);
   const hash = createHash("sha256");
   const mainGoSource = tryOr(() => [readFileSync(join(folder, "main.go"), "utf8")], []);
-  for (const part of [goMod, goSum, ...mainGoSource, ...buildFlags(family, version)]) hash.update(part).update("\0");
+  for (const part of [goMod, goSum, ...mainGoSource, ...buildFlags(group, version)]) hash.update(part).update("\0");
   const minGoVersion = /^go (\S+?)(?:\.0)?$/m.exec(goMod)?.[1] ?? "1";
   return { folder, version, minGoVersion, digest: hash.digest("hex").slice(0, 12) };
 }
 
 /** Lists the versions that have a checked-in go.mod, the default version first. */
-function pinnedVersions(family: ProgramGroup, machine: ToolHost): readonly string[] {
-  const { folder, version } = readPins(family, machine);
+function pinnedVersions(group: ProgramGroup, machine: ToolHost): readonly string[] {
+  const { folder, version } = readPins(group, machine);
   const others = readdirSync(folder).filter((name) => name !== version && existsSync(join(folder, name, "go.mod")));
   return [version, ...others.toSorted()];
 }
 
 const PROGRESS_PERIOD_MS = 3_000;
 
-export async function lookUpGoBuild(family: ProgramGroup, machine: ToolHost, wantedVersion?: string): Promise<Lookup> {
-  let pins: PinnedModules | undefined = readPins(family, machine);
+export async function lookUpGoBuild(group: ProgramGroup, machine: ToolHost, wantedVersion?: string): Promise<Lookup> {
+  let pins: PinnedModules | undefined = readPins(group, machine);
   const { minGoVersion } = pins;
   const version = wantedVersion ?? pins.version;
   if (version !== pins.version)
-    pins = pinnedVersions(family, machine).includes(version) ? readPins(family, machine, version) : undefined;
+    pins = pinnedVersions(group, machine).includes(version) ? readPins(group, machine, version) : undefined;
   const go = await findGo(machine);
   const canBuild = go !== undefined && isAtLeast(go.version, minGoVersion);
   // The cache folder's name includes all build inputs, so a stale build is never reused.
-  const prefix = `${family.name}-${version}-${pins?.digest ?? "unpinned"}-go`;
-  const entry = { family, machine, version, source: "cache", name: `${prefix}${go?.version}` } as const;
+  const prefix = `${group.name}-${version}-${pins?.digest ?? "unpinned"}-go`;
+  const entry = { group, machine, version, source: "cache", name: `${prefix}${go?.version}` } as const;
   // Without a usable Go toolchain, accept a cached build of the same modules by any Go version.
   for (const name of canBuild ? [entry.name] : cachedFolders(machine, prefix).toReversed()) {
     const programs = await readCachedPrograms({ ...entry, name });
     if (programs !== undefined) return { kind: "ready", programs };
   }
-  const remedy = `install Go ${minGoVersion} or later; ${family.name} ${version} is then built once`;
+  const remedy = `install Go ${minGoVersion} or later; ${group.name} ${version} is then built once`;
   if (go === undefined) return { kind: "absent", reason: "no Go on PATH", remedy };
   if (!canBuild) return { kind: "absent", reason: `Go ${go.version} is older than ${minGoVersion}`, remedy };
-  if (family.go?.cgo !== undefined) {
+  if (group.go?.cgo !== undefined) {
     const reason = findOnPath(machine, "gcc") === undefined ? "no gcc on PATH" : whyAptUnavailable(machine);
     if (reason !== undefined) return { kind: "absent", reason, remedy: "use Debian with gcc and an apt mirror" };
   }
-  const description = `build ${family.name} ${version} with Go ${go.version}, once, ${family.go?.buildTime}`;
-  return obtainable(entry, description, async (folder, options) => build({ ...entry, go, pins }, folder, options));
+  const description = `build ${group.name} ${version} with Go ${go.version}, once, ${group.go?.buildTime}`;
+  return lookupToObtain(entry, description, async (folder, options) => build({ ...entry, go, pins }, folder, options));
 }
 
 export interface KnownVersion {
@@ -136,10 +135,10 @@ export interface KnownVersion {
 }
 
 /** Lists the pinned and the cached versions. Cached versions are taken from folder names and are not verified. */
-export function knownVersions(family: ProgramGroup, machine: ToolHost): readonly KnownVersion[] {
-  if (family.go === undefined) return [];
-  const pinnedList = pinnedVersions(family, machine);
-  const builtVersions = cachedFolders(machine, `${family.name}-`).flatMap(
+export function knownVersions(group: ProgramGroup, machine: ToolHost): readonly KnownVersion[] {
+  if (group.go === undefined) return [];
+  const pinnedList = pinnedVersions(group, machine);
+  const builtVersions = cachedFolders(machine, `${group.name}-`).flatMap(
     (name) => /^\w+-(\d+\.\d+\.\d+(?:-[a-z]+\.\d+)?)-(?:[0-9a-f]{12}|unpinned)-go/.exec(name)?.[1] ?? [],
   );
   return [...new Set([...pinnedList, ...builtVersions])]
@@ -148,19 +147,19 @@ export function knownVersions(family: ProgramGroup, machine: ToolHost): readonly
 }
 
 async function build(target: BuildTarget, folder: string, { progress, signal }: ObtainOptions): Promise<void> {
-  const { family, go, machine, pins, version } = target;
-  const packages = family.programs.flatMap(({ goPackage }) => goPackage ?? []);
-  const flags = [...buildFlags(family, version)];
+  const { group, go, machine, pins, version } = target;
+  const packages = group.programs.flatMap(({ goPackage }) => goPackage ?? []);
+  const flags = [...buildFlags(group, version)];
   if (pins === undefined) {
-    await assertPublished(target, signal);
+    await assertBuildable(target, signal);
     // List only the programs' own modules in go.mod. Go resolves their dependencies and writes go.sum.
     const requireLines = packages.map((name) => `\t${name} v${version}\n`).toSorted();
-    const goMod = `module drillbook.invalid/programs/${family.name}\n\ngo 1.25.0\n\nrequire (\n${requireLines.join("")})\n`;
+    const goMod = `module drillbook.invalid/programs/${group.name}\n\ngo 1.25.0\n\nrequire (\n${requireLines.join("")})\n`;
     writeFileSync(join(folder, "go.mod"), goMod);
     flags.push("-mod=mod");
   }
-  const programsLabel = `${family.programs.map(({ name }) => name).join(", ")} ${version}`;
-  progress(`building ${programsLabel} with Go ${go.version}: only the first time, ${family.go?.buildTime}`);
+  const programsLabel = `${group.programs.map(({ name }) => name).join(", ")} ${version}`;
+  progress(`building ${programsLabel} with Go ${go.version}: only the first time, ${group.go?.buildTime}`);
   const startedMs = performance.now();
   const elapsedText = (): string => formatMs(performance.now() - startedMs);
   let moduleCount = 0;
@@ -177,15 +176,15 @@ async function build(target: BuildTarget, folder: string, { progress, signal }: 
   });
   outputOf(`go build of ${programsLabel}`, result);
   rmSync(cLibrariesDir, { recursive: true, force: true });
-  for (const { name, goPackage = name } of family.programs) {
+  for (const { name, goPackage = name } of group.programs) {
     // Rename the binary, because `go build` names it after its package (e.g. `server` for etcd).
     const binaryPath = join(folder, basename(goPackage.replace(/\/v\d+$/, "")));
     if (existsSync(binaryPath)) renameSync(binaryPath, join(folder, name));
   }
-  if (family.go?.assets !== undefined) {
+  if (group.go?.assets !== undefined) {
     const options = { cwd: pins?.folder ?? folder, environment: GO_ENVIRONMENT, signal };
-    const goListResult = await runCommand(machine, go.path, ["list", "-m", "-f={{.Dir}}", family.go.module], options);
-    const source = join(outputOf("go list", goListResult).trim(), family.go.assets);
+    const goListResult = await runCommand(machine, go.path, ["list", "-m", "-f={{.Dir}}", group.go.module], options);
+    const source = join(outputOf("go list", goListResult).trim(), group.go.assets);
     // Copy file by file: folders in Go's module cache are read-only, and so a copied folder could not be removed.
     for (const file of globSync("**/*.*", { cwd: source })) cpSync(join(source, file), join(folder, "assets", file));
   }
@@ -194,11 +193,11 @@ async function build(target: BuildTarget, folder: string, { progress, signal }: 
 
 /** Unpacks the C libraries for a build into `folder`. Returns the variables that make Go link them statically. */
 async function cgoEnvironment(
-  { family, machine }: BuildTarget,
+  { group, machine }: BuildTarget,
   folder: string,
   signal?: AbortSignal,
 ): Promise<Readonly<Record<string, string>>> {
-  const cgo = family.go?.cgo;
+  const cgo = group.go?.cgo;
   if (cgo === undefined) return {};
   const cgoPackages = await unpackPackages(machine, { ...cgo, folder, signal });
   const globInUsr = (pattern: string): string[] =>
@@ -210,6 +209,6 @@ async function cgoEnvironment(
   return {
     CGO_ENABLED: "1",
     CGO_CFLAGS: `-O2 ${flags("-I", globInUsr("include"))}`,
-    CGO_LDFLAGS: `${flags("-L", globInUsr("lib/*-linux-*"))} ${flags("-l", [...cgo.archives, "m"])}`,
+    CGO_LDFLAGS: `${flags("-L", globInUsr("lib/*-linux-*"))} ${flags("-l", [...cgo.staticLibraries, "m"])}`,
   };
 }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { execa } from "execa";
 import { expect, test } from "vitest";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
-import { digestOf } from "../core/index.ts";
+import { fileHash } from "../core/index.ts";
 import { dockerCommand, findEngine } from "./docker.ts";
 import { localHost } from "./program.ts";
 import { resolvePrograms } from "./resolve.ts";
@@ -21,6 +21,6 @@ test("etcd is taken out of the user's image", async (context) => {
   context.onTestFinished(async () => void (await dockerCommand(engine, ["rmi", image])));
   const machine = { ...localHost(), cacheDir: folder.path };
   expect(await resolvePrograms(["etcd"], { images: { etcd: image }, machine, progress: () => {} })).toMatchObject([
-    { source: "image", sha256: await digestOf(etcd) },
+    { source: "image", sha256: await fileHash(etcd) },
   ]);
 });

@@ -14,18 +14,18 @@ import { basename, join } from "node:path";
 import { badInput, DrillError, messageOf } from "../core/index.ts";
 import {
   addToCache,
-  obtainable,
+  lookupToObtain,
   readCachedPrograms,
-  trySaveStamps,
+  trySaveProgramMetadata,
   toResolvedProgram,
   stampProgram,
-  readValidStamps,
+  readCachedMetadata,
   type CacheEntry,
   type PackageInfo,
 } from "./cache.ts";
 import { outputOf, runCommand } from "./command.ts";
 import {
-  digestOfFiles,
+  sha256OfFiles,
   installedPackageInfo,
   whyAptUnavailable,
   unpackPackages,
@@ -63,20 +63,20 @@ export const SOURCES = {
   debian: {
     title: "unpacked from Debian's packages",
     reason: "last, because it needs a download, and the release decides the version",
-    lookUp: lookUpDebian,
+    lookUp: lookUpDebianPackage,
   },
 };
 
-async function lookUpConda(family: ProgramGroup, host: ToolHost): Promise<Lookup> {
-  const { sha256 = {}, version } = family.conda ?? {};
-  const entry: CacheEntry = { family, machine: host, source: "conda", name: `${family.name}-${version}-conda` };
+async function lookUpConda(group: ProgramGroup, host: ToolHost): Promise<Lookup> {
+  const { sha256 = {}, version } = group.conda ?? {};
+  const entry: CacheEntry = { group, machine: host, source: "conda", name: `${group.name}-${version}-conda` };
   const programs = await readCachedPrograms(entry);
   if (programs !== undefined) return { kind: "ready", programs };
   const absent = (reason: string): Lookup => ({ kind: "absent", reason, remedy: "install micromamba (Linux, x86-64)" });
   if (process.platform !== "linux" || process.arch !== "x64") return absent("no package is pinned for this platform");
   if (findOnPath(host, "micromamba") === undefined) return absent("no micromamba on PATH");
   const label = `${Object.keys(sha256).join(", ")} ${version}`;
-  return obtainable(entry, `download ${label} with micromamba`, async (folder, { progress, signal }) => {
+  return lookupToObtain(entry, `download ${label} with micromamba`, async (folder, { progress, signal }) => {
     progress(`downloading ${label} from conda-forge; nothing is installed`);
     const [prefix, packages] = [join(folder, "prefix"), join(folder, "packages")];
     const args = [
@@ -86,7 +86,7 @@ async function lookUpConda(family: ProgramGroup, host: ToolHost): Promise<Lookup
       ...Object.entries(sha256).map(([name, digest]) => `${name}[version=${version},sha256=${digest}]`),
     ];
     outputOf(`micromamba create ${label}`, await runCommand(host, "micromamba", args, { signal }));
-    for (const { name } of family.programs) renameSync(join(prefix, "bin", name), join(folder, name));
+    for (const { name } of group.programs) renameSync(join(prefix, "bin", name), join(folder, name));
     for (const tempDir of [prefix, packages]) rmSync(tempDir, { recursive: true, force: true });
   });
 }
@@ -98,11 +98,11 @@ async function lookUpOnPath({ debian, minimum, programs: kinds }: ProgramGroup, 
   const identify = async (kind: ProgramSpec, foundPath: string): Promise<ResolvedProgram> => {
     const path = realpathSync(foundPath);
     const file = join(host.cacheDir, "stamps", `${hash("sha256", path).slice(0, 16)}.json`);
-    const [cachedStamp] = (await readValidStamps(file, { [kind.name]: path })) ?? [];
+    const [cachedStamp] = (await readCachedMetadata(file, { [kind.name]: path })) ?? [];
     if (cachedStamp !== undefined) return toResolvedProgram(cachedStamp, "path", path);
     const pkg = kind.versionPattern ? undefined : await installedPackageInfo(host, path, debian?.libraries);
     const stamp = await stampProgram(kind, path, host, { pkg });
-    trySaveStamps(file, [stamp]);
+    trySaveProgramMetadata(file, [stamp]);
     return toResolvedProgram(stamp, "path", path);
   };
   const programs: ResolvedProgram[] = [];
@@ -117,20 +117,20 @@ async function lookUpOnPath({ debian, minimum, programs: kinds }: ProgramGroup, 
   return absent(`${tooOldProgram.path} is ${tooOldProgram.version}; ${minimum.version} is needed: ${minimum.reason}`);
 }
 
-async function lookUpDebian(family: ProgramGroup, host: ToolHost): Promise<Lookup> {
-  if (family.debian === undefined) throw new DrillError("harness", "programs", `${family.name} has no Debian package.`);
-  const { reason: note, release } = family.debian;
-  const entry: CacheEntry = { family, machine: host, source: "debian", name: `${family.name}-debian-${release}` };
+async function lookUpDebianPackage(group: ProgramGroup, host: ToolHost): Promise<Lookup> {
+  if (group.debian === undefined) throw new DrillError("harness", "programs", `${group.name} has no Debian package.`);
+  const { reason: note, release } = group.debian;
+  const entry: CacheEntry = { group, machine: host, source: "debian", name: `${group.name}-debian-${release}` };
   const programs = await readCachedPrograms(entry);
   if (programs !== undefined) return { kind: "ready", programs };
   const reason = whyAptUnavailable(host);
   if (reason !== undefined) return { kind: "absent", reason, remedy: "use Debian with a reachable apt mirror" };
-  const packages = [...family.debian.packages, ...family.debian.libraries];
+  const packages = [...group.debian.packages, ...group.debian.libraries];
   const label = `${packages.join(", ")} of Debian ${release}`;
-  return obtainable(entry, `download ${label} and unpack them (${note})`, async (folder, { progress, signal }) => {
+  return lookupToObtain(entry, `download ${label} and unpack them (${note})`, async (folder, { progress, signal }) => {
     progress(`downloading ${label}; nothing is installed`);
     const aptDir = join(folder, "apt");
-    const metadata = extract(family, await unpackPackages(host, { release, packages, folder: aptDir, signal }), folder);
+    const metadata = extract(group, await unpackPackages(host, { release, packages, folder: aptDir, signal }), folder);
     rmSync(aptDir, { recursive: true, force: true });
     return metadata;
   });
@@ -152,7 +152,7 @@ export function extract(
     .filter(({ name }) => debian?.libraries.includes(name))
     .map(({ name, version, folder: packageDir }) => {
       const files = moveLibraries(packageDir, join(folder, "libraries"));
-      return { name, version, sha256: digestOfFiles(files) };
+      return { name, version, sha256: sha256OfFiles(files) };
     });
   const packageInfos = new Map<string, PackageInfo>();
   mkdirSync(join(folder, "programs"), { recursive: true });
@@ -200,7 +200,7 @@ const IMAGE_BIN_DIRS = ["/usr/local/bin", "/usr/bin", "/opt/bitnami/etcd/bin"];
  * @throws DrillError `skipped` without an engine or the image; `usage` when the image lacks a program.
  */
 export async function copyProgramsFromImage(
-  family: ProgramGroup,
+  group: ProgramGroup,
   image: string,
   host: ToolHost,
   options: ObtainOptions,
@@ -209,22 +209,22 @@ export async function copyProgramsFromImage(
   if (!("version" in engine))
     throw new DrillError("skipped", "programs", `${image} needs a Docker engine: ${engine.remedy}`);
   await ensureImagePulled(engine, image, options);
-  const name = `image-${family.name}-${(await imageId(engine, image, options.signal))?.slice(-24)}`;
+  const name = `image-${group.name}-${(await imageId(engine, image, options.signal))?.slice(-24)}`;
   const extractFromImage = async (folder: string): Promise<void> => {
     const createResult = await dockerCommand(engine, ["create", "--network=none", image, "never-started"]);
     const container = outputOf(`docker create ${image}`, createResult);
     try {
-      for (const program of family.programs) {
+      for (const program of group.programs) {
         const targetPath = join(folder, program.name);
-        for (const imageDir of IMAGE_BIN_DIRS)
+        for (const binDirInImage of IMAGE_BIN_DIRS)
           if (!existsSync(targetPath))
-            await dockerCommand(engine, ["cp", "-L", `${container}:${imageDir}/${program.name}`, targetPath]);
+            await dockerCommand(engine, ["cp", "-L", `${container}:${binDirInImage}/${program.name}`, targetPath]);
         if (!existsSync(targetPath)) throw badInput(`${image} has no ${program.name} in ${IMAGE_BIN_DIRS.join(", ")}.`);
       }
     } finally {
       await dockerCommand(engine, ["rm", "--volumes", container]);
     }
   };
-  const entry: CacheEntry = { family, machine: host, name, source: "image" };
+  const entry: CacheEntry = { group, machine: host, name, source: "image" };
   return (await readCachedPrograms(entry)) ?? addToCache(entry, options, extractFromImage);
 }

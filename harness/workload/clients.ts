@@ -51,13 +51,13 @@ export interface PlannedRequest {
 }
 
 export interface ClientKeys {
-  /** Picks the keys for the next write and reserves them until `settle` is called. */
+  /** Picks the keys for the next write and reserves them until `endWrite` is called. */
   planWrite(): PlannedRequest;
   planRead(): string | null;
   /** Picks one of this client's keys for another client to read. The key may have a write in flight. */
   planCrossClientRead(): string | null;
   /** Records a request's outcome and releases its keys. Keys with an unknown outcome are never written again. */
-  settle(request: PlannedRequest, attempt: Pick<Attempt, "outcome" | "revision">, comparedKey: Attempt | null): void;
+  endWrite(request: PlannedRequest, attempt: Pick<Attempt, "outcome" | "revision">, comparedKey: Attempt | null): void;
 }
 
 export function clientKeys(client: string, random: Random, unsupported: UnsupportedFeatures = {}): ClientKeys {
@@ -76,10 +76,10 @@ export function clientKeys(client: string, random: Random, unsupported: Unsuppor
   };
 
   const planSingleWrite = (): PlannedWrite => {
-    const draw = random.next();
-    const reusedKey = draw < OVERWRITE_SHARE + DELETE_SHARE ? takeIdleKey() : undefined;
+    const diceRoll = random.next();
+    const reusedKey = diceRoll < OVERWRITE_SHARE + DELETE_SHARE ? takeIdleKey() : undefined;
     if (reusedKey !== undefined)
-      return { op: draw < DELETE_SHARE && unsupported.deletes === undefined ? "delete" : "put", key: reusedKey };
+      return { op: diceRoll < DELETE_SHARE && unsupported.deletes === undefined ? "delete" : "put", key: reusedKey };
     return { op: "put", key: `${WORKLOAD_PREFIX}${client}/${String(keyCount++).padStart(7, "0")}` };
   };
 
@@ -93,12 +93,12 @@ export function clientKeys(client: string, random: Random, unsupported: Unsuppor
   return {
     planWrite: () => {
       if (unsupported.transactions !== undefined) return { writes: [planSingleWrite()], onlyIf: null };
-      const draw = random.next();
-      if (draw < TRANSACTION_SHARE) {
+      const diceRoll = random.next();
+      if (diceRoll < TRANSACTION_SHARE) {
         const length = MIN_TRANSACTION_WRITES + random.integer(MAX_TRANSACTION_WRITES - MIN_TRANSACTION_WRITES + 1);
         return { writes: Array.from({ length }, planSingleWrite), onlyIf: null };
       }
-      const conditionalWrite = draw < TRANSACTION_SHARE + CONDITIONAL_WRITE_SHARE ? planConditionalWrite() : null;
+      const conditionalWrite = diceRoll < TRANSACTION_SHARE + CONDITIONAL_WRITE_SHARE ? planConditionalWrite() : null;
       return conditionalWrite ?? { writes: [planSingleWrite()], onlyIf: null };
     },
     planRead: () => idleKeys[random.integer(idleKeys.length)] ?? null,
@@ -106,7 +106,7 @@ export function clientKeys(client: string, random: Random, unsupported: Unsuppor
       const picksNewest = random.next() < NEWEST_KEY_READ_SHARE;
       return writtenKeys[picksNewest ? writtenKeys.length - 1 : random.integer(writtenKeys.length)] ?? null;
     },
-    settle: ({ writes }, { outcome, revision }, comparedKey) => {
+    endWrite: ({ writes }, { outcome, revision }, comparedKey) => {
       for (const { op, key } of writes) {
         writtenKeys.push(key);
         if (outcome !== "unknown") idleKeys.push(key);

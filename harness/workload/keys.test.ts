@@ -24,7 +24,7 @@ describe("clientKeys", () => {
           for (const { settleFirst, outcome } of timeslices) {
             const settled = settleFirst ? inFlight.shift() : undefined;
             if (settled !== undefined) {
-              keys.settle(settled, { outcome, revision: outcome === "acknowledged" ? "7" : null }, null);
+              keys.endWrite(settled, { outcome, revision: outcome === "acknowledged" ? "7" : null }, null);
               if (outcome === "unknown") for (const key of keysOf(settled)) retired.add(key);
             }
             const request = keys.planWrite();
@@ -53,7 +53,7 @@ describe("clientKeys", () => {
         seen[op === "delete" ? "delete" : known.has(key) ? "overwrite" : "new"]++;
         known.add(key);
       }
-      keys.settle(request, acknowledgedAt(String(turn)), null);
+      keys.endWrite(request, acknowledgedAt(String(turn)), null);
     }
     expect(seen.new).toBeGreaterThan(500);
     expect(seen.overwrite).toBeGreaterThan(200);
@@ -76,12 +76,12 @@ describe("clientKeys", () => {
             // Every other condition does not hold, and the key is said to have changed at another revision.
             if (turn % 2 === 0) {
               const found = { outcome: "acknowledged", revision: `1${turn}`, value: "v", reason: null } as const;
-              keys.settle(request, { outcome: "refused", revision: null }, found);
+              keys.endWrite(request, { outcome: "refused", revision: null }, found);
               told.set(key, `1${turn}`);
               continue;
             }
           }
-          keys.settle(request, acknowledgedAt(String(turn)), null);
+          keys.endWrite(request, acknowledgedAt(String(turn)), null);
           for (const { op, key } of request.writes) told.set(key, op === "put" ? String(turn) : "0");
         }
       }),
@@ -93,7 +93,7 @@ describe("clientKeys", () => {
     expect(keys.planCrossClientRead()).toBeNull();
     const request = keys.planWrite();
     expect(keys.planCrossClientRead()).toBeNull();
-    keys.settle(request, { outcome: "unknown", revision: null }, null);
+    keys.endWrite(request, { outcome: "unknown", revision: null }, null);
     expect(keysOf(request)).toContain(keys.planCrossClientRead());
     expect(keys.planRead()).toBeNull();
   });
@@ -103,7 +103,7 @@ describe("clientKeys", () => {
       const keys = clientKeys("c1", seededRandom(42));
       return Array.from({ length: 50 }, () => {
         const request = keys.planWrite();
-        keys.settle(request, acknowledgedAt("7"), null);
+        keys.endWrite(request, acknowledgedAt("7"), null);
         return request;
       });
     };

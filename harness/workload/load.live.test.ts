@@ -1,7 +1,7 @@
 /** The example scripts, by real k6 on what each was written for. */
 import { fileURLToPath } from "node:url";
 import { expect, test, type TestContext } from "vitest";
-import { apiOnEtcd, apiProgramsOrSkip } from "../../fixtures/live/api-on-etcd.ts";
+import { startKubeApi, apiProgramsOrSkip } from "../../fixtures/live/api-on-etcd.ts";
 import { provisionedEtcd, type TestCluster } from "../../fixtures/live/etcd-cluster.ts";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
@@ -17,7 +17,7 @@ async function members(context: TestContext, cleanup: AsyncDisposableStack): Pro
 }
 
 async function apiServer(context: TestContext, cleanup: AsyncDisposableStack): Promise<Served> {
-  const { cluster, etcdFixture } = await apiOnEtcd({ cleanup, programs: await apiProgramsOrSkip(context) });
+  const { cluster, etcdFixture } = await startKubeApi({ cleanup, programs: await apiProgramsOrSkip(context) });
   return { cluster, run: etcdFixture.run };
 }
 

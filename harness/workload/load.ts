@@ -81,7 +81,7 @@ export function startLoad({ cluster, programs, recorder, run, script }: LoadOpti
     const endpoints = cluster.nodes
       .toSorted((a, b) => Number(a.initialRole === "spare") - Number(b.initialRole === "spare"))
       .flatMap(({ name }) => cluster.probeAccess(name) ?? []);
-    const environment = await loadEnvironment(join(run.workDir, "load"), endpoints);
+    const environment = await prepareK6Environment(join(run.workDir, "load"), endpoints);
     while (!signal.aborted) {
       await runK6Once(environment, signal);
       await sleepUnlessAborted(run.clock, RESTART_DELAY_MS, signal);
@@ -94,7 +94,7 @@ export function startLoad({ cluster, programs, recorder, run, script }: LoadOpti
  * Builds the k6 script's `__ENV`: `ENDPOINTS` (members, then spares) and `ENDPOINT` (the first of them). With TLS, it
  * also sets `CERT_FILE`, `KEY_FILE` and `CA_FILE`, and writes those files to `folder`.
  */
-export async function loadEnvironment(
+export async function prepareK6Environment(
   folder: string,
   endpoints: readonly (Pick<TlsAccess, "clientUrl"> & Partial<TlsAccess>)[],
 ): Promise<Readonly<Record<string, string>>> {
@@ -132,7 +132,7 @@ export interface K6OutputParser {
 }
 
 /** A line of k6's output (https://grafana.com/docs/k6/latest/results-output/real-time/json/). */
-type OutputLine =
+type K6OutputLine =
   | { readonly type: "Metric"; readonly metric: string; readonly data: { readonly type: LoadMetricType } }
   | {
       readonly type: "Point";
@@ -147,7 +147,7 @@ type OutputLine =
 
 type PendingSample = readonly [metric: string, type: LoadMetricType, atMs: number, value: number];
 
-/** Creates a parser for k6's output. Both start times are the same instant, on the run's clock and in Unix time. */
+/** Creates a parser for k6's output. `startedAtMs` (on the run's clock) and `startedAtUnixMs` are the same instant. */
 export function k6OutputParser(
   thresholds: readonly string[],
   startedAtMs: number,
@@ -176,7 +176,7 @@ export function k6OutputParser(
       const metricName = /^\{"metric":"([^"]*)"/.exec(text)?.[1];
       if (metricName !== undefined && !wantedMetrics.has(metricName)) return;
       // The user's script may print lines that are not JSON.
-      const line = tryOr(() => JSON.parse(text) as OutputLine, null);
+      const line = tryOr(() => JSON.parse(text) as K6OutputLine, null);
       if (line?.type === "Metric") typeByMetric.set(line.metric, line.data.type);
       if (line?.type !== "Point") return;
       const { metadata, time, value } = line.data;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { memoryWorld, type MemoryOptions, type MemoryWorld } from "../../fixtures/in-memory/cluster.ts";
+import { memoryWorld, type SimulationOptions, type MemoryWorld } from "../../fixtures/in-memory/cluster.ts";
 import { seededRandom, type RunContext } from "../core/index.ts";
 import { manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, WatchEvent } from "../ledger/index.ts";
@@ -12,7 +12,7 @@ interface Begun {
   readonly entries: LedgerEntry[];
 }
 
-async function begin(plant: MemoryOptions = {}): Promise<Begun> {
+async function begin(plant: SimulationOptions = {}): Promise<Begun> {
   const clock = manualClock();
   const run: RunContext = {
     runId: "run",

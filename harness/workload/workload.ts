@@ -47,7 +47,7 @@ export function startWorkload(options: WorkloadOptions): Workload {
   let sentCount = 0;
   let skippedTicks = 0;
   /** Keeps the first unexpected error, for stop() to throw. */
-  const errorLatch = new AbortController();
+  const firstError = new AbortController();
 
   /** Sends one request. Returns its result and a function that records each of its operations in the ledger. */
   const send = async (
@@ -98,7 +98,7 @@ export function startWorkload(options: WorkloadOptions): Workload {
       const { key, value } = firstWrite;
       return { attempt: await (value === null ? store.delete(key) : store.put(key, value)), found: null };
     });
-    client.keys.settle(plannedRequest, attempt, found);
+    client.keys.endWrite(plannedRequest, attempt, found);
     for (const { id, key, op, value } of writes) record(id, op, key, { ...attempt, value });
     if (found !== null && onlyIf !== null) record(sentCount++, "get", onlyIf.key, found);
   };
@@ -115,7 +115,7 @@ export function startWorkload(options: WorkloadOptions): Workload {
       if (signal.aborted) return;
       if (operationsInFlight.size >= MAX_IN_FLIGHT) skippedTicks++;
       else {
-        const operation = runOperation(client, scheduledAtMs).catch((error: unknown) => errorLatch.abort(error));
+        const operation = runOperation(client, scheduledAtMs).catch((error: unknown) => firstError.abort(error));
         operationsInFlight.add(operation);
         void operation.then(() => operationsInFlight.delete(operation));
       }
@@ -130,7 +130,7 @@ export function startWorkload(options: WorkloadOptions): Workload {
       .flatMap(({ storeClientByNode }) => [...storeClientByNode.values()])
       .map(async (store) => store[Symbol.asyncDispose]());
     const isClosed = await finishesWithin(clock, Promise.all(disposals), STOP_GRACE_MS);
-    errorLatch.signal.throwIfAborted();
+    firstError.signal.throwIfAborted();
     if (isDrained && isClosed)
       return recorder.record({ kind: "workload-stopped", atMs: clock.nowMs(), sent: sentCount, skippedTicks });
     const message = isDrained
@@ -156,10 +156,10 @@ function openClients({ cluster, plan, store }: WorkloadOptions, random: Random):
 }
 
 /** The share of reads that target another client's keys. Only those can reveal stale data on a member. */
-const PEER_KEY_READ_SHARE = 0.6;
+const CROSS_CLIENT_SHARE = 0.6;
 
 function keyToRead(client: WorkloadClient, clients: readonly WorkloadClient[], random: Random): string | null {
-  const otherClients = random.next() < PEER_KEY_READ_SHARE ? clients.filter((peer) => peer.node !== client.node) : [];
+  const otherClients = random.next() < CROSS_CLIENT_SHARE ? clients.filter((peer) => peer.node !== client.node) : [];
   const otherClient = otherClients[random.integer(otherClients.length)];
   return otherClient === undefined ? client.keys.planRead() : otherClient.keys.planCrossClientRead();
 }

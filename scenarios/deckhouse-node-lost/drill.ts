@@ -7,7 +7,7 @@ import { stopNodes } from "../../harness/fault/process-fault.ts";
 /** The outage is longer than an election, but shorter than the 50 s after which Kubernetes marks a node NotReady. */
 const TEMPORARY_LEADER_OUTAGE = { targets: "leader", temporary: { forMs: 15_000 } } as const;
 
-const SHARED: Partial<DrillDefinition> = {
+const CASE_DEFAULTS: Partial<DrillDefinition> = {
   proves: "that the master rejoins by itself, and that every API server serves every acknowledged write",
   cluster: deckhouse({ masters: 3 }),
   runbook: null,
@@ -15,7 +15,7 @@ const SHARED: Partial<DrillDefinition> = {
   objectives: { rto: "3m", rpo: "0s" },
 };
 
-export default defineCases(SHARED, {
+export default defineCases(CASE_DEFAULTS, {
   killed: {
     title: "the master with etcd's leader is killed and boots again",
     fault: stopNodes({ ...TEMPORARY_LEADER_OUTAGE, state: "off" }),

@@ -5,7 +5,7 @@ import { SELF_HEALING_DQLITE } from "../shared.ts";
 
 /** How long the leader stays down. The followers need 4 to 7 s to elect a new leader and serve clients again. */
 const DOWNTIME_MS = 10_000;
-/** How long the leader hangs. It exceeds the longest time that clients were measured to wait for a hung leader. */
+/** How long the leader hangs. In measurements, no client waited this long for a hung leader. */
 const HANG_MS = 30_000;
 
 export default defineCases(SELF_HEALING_DQLITE, {

@@ -11,6 +11,12 @@ export default defineCases(
     detection: { kind: "no-member-serves" },
     membership: { clusterId: "changed" },
     objectives: { rto: "5m", rpo: "2m" },
+    controls: {
+      recoveryOnly: {
+        kind: "not-applicable",
+        reason: "a healthy first member keeps its data, so the runbook hangs as in first-member-survives",
+      },
+    },
     settings: { detectWithinMs: 30_000 },
   },
   {

@@ -1,11 +1,11 @@
 /** All etcd machines are deleted without a machine backup. Only a snapshot, the certificates and their keys remain. */
 import { defineCases, type DrillDefinition } from "../../harness/drill/index.ts";
-import { etcd, membersAndNew } from "../../harness/cluster/index.ts";
+import { etcd, memberAndSpareRoles } from "../../harness/cluster/index.ts";
 import { ALL_MACHINES_LOST } from "../shared.ts";
 
 const SHARED: Partial<DrillDefinition> = {
   ...ALL_MACHINES_LOST,
-  preparation: membersAndNew,
+  preparation: memberAndSpareRoles,
   recoveryPoint: { kind: "backup", step: "save-snapshot", description: "the snapshot from before the fault" },
   // The RTO is several times the recovery time measured on two cores, with the replacement machines ready.
   objectives: { rto: "1m", rpo: "1m" },

@@ -7,7 +7,7 @@ import { etcd } from "../../harness/cluster/index.ts";
 const temporary = { forMs: 8000 };
 /** The share of packets that are lost. At this rate, TCP still makes slow progress. */
 const PACKET_LOSS_SHARE = 0.4;
-/** The bandwidth limit. It is a fraction of what the members need to replicate the drill's writes. */
+/** The bandwidth limit. It is far below what the members need to replicate the drill's writes. */
 const BITS_PER_SECOND = 256_000;
 
 const SHARED: Partial<DrillDefinition> = {

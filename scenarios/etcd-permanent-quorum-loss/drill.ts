@@ -17,7 +17,7 @@ const RTO = "160s";
 const LOSE_MAJORITY_OF_DISKS = loseDisks({ targets: "majority" });
 const LOSE_ALL_DISKS = loseDisks({ targets: "all" });
 
-/** Shared by the drills that follow the vendor's runbook as written. It uses no backup, so all data is lost. */
+/** Shared by the drills that follow the vendor's runbook as written, which uses no backup and loses all data. */
 const RECREATED_EMPTY: Partial<DrillDefinition> = {
   recoveryPoint: { kind: "nothing", description: "the runbook wipes every member and starts an empty cluster" },
   objectives: { rto: RTO, rpo: null },

@@ -13,7 +13,7 @@ const SHARED: Partial<DrillDefinition> = {
 const RTO = "80s";
 
 /** Fields for the cases that restore the survivor's data, so no acknowledged write may be lost. */
-const RESTORED_FROM_SURVIVOR: Partial<DrillDefinition> = {
+const SURVIVOR_RESTORE_FIELDS: Partial<DrillDefinition> = {
   objectives: { rto: RTO, rpo: "0s" },
   membership: { voters: 3, clusterId: "changed", revisionMayGoBack: false },
 };
@@ -41,14 +41,14 @@ export default defineCases(SHARED, {
     membership: { voters: 3, clusterId: "changed", revisionMayGoBack: false },
   },
   "live-member": {
-    ...RESTORED_FROM_SURVIVOR,
+    ...SURVIVOR_RESTORE_FIELDS,
     title: "etcd loses quorum and is restored from a snapshot of the surviving member",
     proves:
       "that a snapshot taken without quorum has every acknowledged write, and that the restored members form one cluster",
     runbook: "runbook-live-member.md",
   },
   "database-copy": {
-    ...RESTORED_FROM_SURVIVOR,
+    ...SURVIVOR_RESTORE_FIELDS,
     title: "etcd loses quorum and is restored from the surviving member's database file",
     proves:
       "that the survivor's database file has every acknowledged write, and that the restored members form one cluster",

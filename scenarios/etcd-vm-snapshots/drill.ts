@@ -14,7 +14,7 @@ const SHARED: Partial<DrillDefinition> = {
   variant: { leader: "stays" },
   ...ALL_MACHINES_LOST,
   preparation: numberedNodeRoles,
-  // The RTO exceeds the drill's wait for a healthy cluster, so that a stuck cluster does not also miss the RTO.
+  // The drill stops waiting before this RTO is up, so a stuck cluster fails only for not recovering, not for its RTO.
   objectives: { rto: "160s", rpo: "1m" },
   membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },
 };

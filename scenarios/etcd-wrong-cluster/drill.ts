@@ -10,7 +10,7 @@ const SHARED: Partial<DrillDefinition> = {
   cluster: etcd({ name: "main", members: 3, secondCluster: { name: "events", members: 3 } }),
   fault: loseDisks({ targets: "majority" }),
   roles: numberedNodeRoles,
-  // The operator picks the wrong cluster. A runbook that diagnoses which cluster is broken ignores this choice.
+  // The operator suspects the healthy cluster. A runbook that first identifies the broken one is not misled.
   suspectedCluster: "events",
   detection: { kind: "no-member-serves" },
   recoveryPoint: { kind: "backup", step: "save-backups", description: "the backup of main from before the fault" },

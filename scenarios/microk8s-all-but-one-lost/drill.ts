@@ -4,7 +4,7 @@
  */
 import { allVariants, caseOfVariant, defineDrill, type Drill } from "../../harness/drill/index.ts";
 import { loseMachines } from "../../harness/fault/lose-machines.ts";
-import { goodAndNew, numberedNodeRoles } from "../../harness/cluster/index.ts";
+import { goodAndNewRoles, numberedNodeRoles } from "../../harness/cluster/index.ts";
 import { MICROK8S_DRILL_DEFAULTS } from "../microk8s-runbook.ts";
 
 const CHOICES = {
@@ -34,7 +34,7 @@ export default allVariants(CHOICES).map((variant) => {
     choices: CHOICES,
     variant,
     preparation: keepsOldMachineFiles ? numberedNodeRoles : null,
-    roles: goodAndNew,
+    roles: goodAndNewRoles,
     expected: keepsOldMachineFiles ? { kind: "passed" } : EXPECTED_FAILURE,
   });
 });

@@ -4,7 +4,7 @@
  */
 import { caseOfVariant, defineDrill, pairwiseVariants, type Drill } from "../../harness/drill/index.ts";
 import { damagedWhileDown } from "../../harness/fault/damaged-while-down.ts";
-import { goodAndBehind } from "../../harness/cluster/index.ts";
+import { goodAndBehindRoles } from "../../harness/cluster/index.ts";
 import { MICROK8S_DRILL_DEFAULTS } from "../microk8s-runbook.ts";
 
 /** Variants of the fault and of the runbook. */
@@ -64,7 +64,7 @@ export default variants.map((variant) =>
     title: "a MicroK8s store is down, and a file of one of three nodes is damaged",
     proves: "that this interpretation of the runbook recovers every acknowledged write from a good node",
     fault: damagedWhileDown({
-      // Pick the file that the copy is least likely to overwrite: the leader's for closed segments, else a follower's.
+      // The runbook copies a good node's files over the damaged node's. Pick the node where that least likely helps.
       target: variant.damage.startsWith("last-closed") ? "leader" : "a-follower",
       damage: variant.damage,
       stopMode: "killed",
@@ -74,7 +74,7 @@ export default variants.map((variant) =>
     runbook: "../microk8s-stale-node/runbook.md",
     choices: CHOICES,
     variant,
-    roles: goodAndBehind("log"),
+    roles: goodAndBehindRoles("log"),
     expected: expectedOutcomeOf(variant),
   }),
 );

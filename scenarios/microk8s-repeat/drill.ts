@@ -1,7 +1,7 @@
 /** The MicroK8s runbook is interrupted halfway and restarted from its first step, as the runbook itself recommends. */
 import { allVariants, caseOfVariant, defineDrill, type Drill } from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
-import { goodAndBehind } from "../../harness/cluster/index.ts";
+import { goodAndBehindRoles } from "../../harness/cluster/index.ts";
 import { MICROK8S_DRILL_DEFAULTS } from "../microk8s-runbook.ts";
 
 const CHOICES = {
@@ -20,6 +20,6 @@ export default allVariants(CHOICES).map((variant) =>
     fault: fallBehind({ behind: "a-follower", stopMode: "killed", othersStopMode: "killed", missed: "few" }),
     choices: CHOICES,
     variant,
-    roles: goodAndBehind("log"),
+    roles: goodAndBehindRoles("log"),
   }),
 );

@@ -10,7 +10,7 @@ import {
   type DrillDefinition,
 } from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
-import { goodAndBehind } from "../../harness/cluster/index.ts";
+import { goodAndBehindRoles } from "../../harness/cluster/index.ts";
 import { MICROK8S_DRILL_DEFAULTS } from "../microk8s-runbook.ts";
 
 /** The decisions that the runbook leaves to the operator, and variants of the disaster. */
@@ -45,7 +45,7 @@ function picksStaleNode({ behind, missed, others, source }: StaleNodeVariant): b
 
 const EXPECTED_FAILURE = {
   kind: "failed",
-  corrected: { runbook: "corrected.md", roles: goodAndBehind("log") },
+  corrected: { runbook: "corrected.md", roles: goodAndBehindRoles("log") },
 } as const;
 
 const EXPECTED_DATA_LOSS = {
@@ -58,7 +58,7 @@ const EXPECTED_DATA_LOSS = {
 function expectedOutcomeOf(variant: StaleNodeVariant): Drill["expected"] {
   const { behind, leftovers, missed, order, others } = variant;
   if (picksStaleNode(variant)) {
-    // The missing writes survive if the other nodes keep their open segments, which contain those entries.
+    // The writes that the stale node missed survive if the other nodes keep the open Raft segments that hold them.
     if (leftovers !== "emptied" || order === "last") return { kind: "passed" };
     return {
       ...EXPECTED_DATA_LOSS,
@@ -75,8 +75,8 @@ function expectedOutcomeOf(variant: StaleNodeVariant): Drill["expected"] {
       reason: "the copied log segments overlap the stale node's own, so that node cannot start",
       docsHeading: "Closed segments of two nodes do not go together",
     };
-  // Stale entries win only if the copied node stopped cleanly, so that the old open segments stay in place, and
-  // the stale node starts before a leader is elected.
+  // Stale entries win only if the stale node starts before a leader is elected and still has its open segments.
+  // The copy does not overwrite those if it comes from a node that stopped cleanly.
   if (behind === "killed" && leftovers !== "emptied" && others === "halted" && order === "second")
     return {
       ...EXPECTED_DATA_LOSS,
@@ -106,12 +106,12 @@ function staleNodeCase(variant: StaleNodeVariant): DrillDefinition {
     }),
     choices: CHOICES,
     variant,
-    roles: goodAndBehind(variant.source),
+    roles: goodAndBehindRoles(variant.source),
     expected: expectedOutcomeOf(variant),
   };
 }
 
-/** The variant in which stale Raft entries win. It always runs, though only a sample of all combinations does. */
+/** The variant in which stale Raft entries win. It always runs; the other variants are a pairwise sample. */
 const STALE_ENTRIES_WIN_VARIANT: StaleNodeVariant = {
   behind: "killed",
   others: "halted",

@@ -1,7 +1,7 @@
 /** MicroK8s is down, and the operator mistakenly restores from the stale node. */
 import { allVariants, caseOfVariant, defineDrill, type Drill } from "../../harness/drill/index.ts";
 import { fallBehind } from "../../harness/fault/fall-behind.ts";
-import { goodAndBehind } from "../../harness/cluster/index.ts";
+import { goodAndBehindRoles } from "../../harness/cluster/index.ts";
 import { MICROK8S_DRILL_DEFAULTS } from "../microk8s-runbook.ts";
 
 /** Whether the other nodes' data folders are emptied before the stale node's data is copied into them. */
@@ -16,7 +16,7 @@ export default allVariants(CHOICES).map((variant) =>
     fault: fallBehind({ behind: "a-follower", stopMode: "killed", othersStopMode: "killed", missed: "few" }),
     choices: CHOICES,
     variant,
-    roles: goodAndBehind("mistaken"),
+    roles: goodAndBehindRoles("mistaken"),
     expected: {
       kind: "failed",
       findings: ["acknowledged-writes-kept", "loss-within-objective"],
@@ -24,7 +24,7 @@ export default allVariants(CHOICES).map((variant) =>
       mayAlsoFail: ["nothing-resurrected", "linearizable"],
       reason: "the runbook only compares the copy with its source, so no step shows that the source is stale",
       docsHeading: "The runbook's own checks pass on the wrong store",
-      corrected: { runbook: "../microk8s-stale-node/corrected.md", roles: goodAndBehind("log") },
+      corrected: { runbook: "../microk8s-stale-node/corrected.md", roles: goodAndBehindRoles("log") },
     },
   }),
 );

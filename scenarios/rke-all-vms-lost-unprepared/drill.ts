@@ -3,7 +3,7 @@
  * from another cluster of the same version.
  */
 import { defineDrill, type Drill, type DrillDefinition } from "../../harness/drill/index.ts";
-import { membersAndNew, type RkeOptions } from "../../harness/cluster/index.ts";
+import { memberAndSpareRoles, type RkeOptions } from "../../harness/cluster/index.ts";
 import { RANCHEROS_PREFIX, rkeHosts } from "../rke-hosts.ts";
 import { ALL_MACHINES_LOST } from "../shared.ts";
 
@@ -17,15 +17,15 @@ interface Case extends Pick<DrillDefinition, "case" | "expected" | "proves"> {
   readonly folders: (typeof CHOICES.folders)[number];
 }
 
-const DEFAULT_PROVES_TEXT =
+const DEFAULT_CLAIM =
   "that a snapshot, the saved certificates and another host's container commands are enough to rebuild the cluster";
-const RANCHEROS_PROVES_TEXT =
+const RANCHEROS_CLAIM =
   "that the runbook also rebuilds the cluster from a snapshot and the saved state if RKE keeps its folders in /opt/rke";
 
 const CASES: readonly Case[] = [
-  { case: "keys", workloadKind: "keys", folders: "usual", proves: DEFAULT_PROVES_TEXT },
-  { case: "objects", workloadKind: "objects", folders: "usual", proves: DEFAULT_PROVES_TEXT },
-  { case: "rancheros", workloadKind: "keys", folders: "rancheros", proves: RANCHEROS_PROVES_TEXT },
+  { case: "keys", workloadKind: "keys", folders: "usual", proves: DEFAULT_CLAIM },
+  { case: "objects", workloadKind: "objects", folders: "usual", proves: DEFAULT_CLAIM },
+  { case: "rancheros", workloadKind: "keys", folders: "rancheros", proves: RANCHEROS_CLAIM },
   {
     case: "rancheros-as-written",
     workloadKind: "keys",
@@ -38,7 +38,7 @@ const CASES: readonly Case[] = [
       stopsAt: ["restore-snapshot"],
       reason: "the runbook puts the certificates in a folder that no container mounts, so etcd cannot start",
       docsHeading: "One letter in a path",
-      corrected: { runbook: "runbook.md", variant: { folders: "rancheros" }, proves: RANCHEROS_PROVES_TEXT },
+      corrected: { runbook: "runbook.md", variant: { folders: "rancheros" }, proves: RANCHEROS_CLAIM },
     },
   },
 ];
@@ -51,7 +51,7 @@ export default CASES.map(({ workloadKind, folders, ...fields }) =>
     choices: CHOICES,
     variant: { folders },
     ...ALL_MACHINES_LOST,
-    preparation: membersAndNew,
+    preparation: memberAndSpareRoles,
     recoveryPoint: { kind: "backup", step: "save-snapshot", description: "the snapshot from before the fault" },
     objectives: { rto: "5m", rpo: "1m" },
     membership: { voters: 3, clusterId: "changed", revisionMayGoBack: true },

@@ -22,12 +22,12 @@ interface Case extends Pick<DrillDefinition, "case" | "expected" | "proves"> {
   readonly variant: Variant;
 }
 
-const DEFAULT_PROVES_TEXT =
+const DEFAULT_CLAIM =
   "that one host's folders and its saved container commands are enough to rebuild the cluster with all the data in that backup";
 
 const CASES: readonly Case[] = [
-  { case: "keys", workloadKind: "keys", variant: DEFAULT_VARIANT, proves: DEFAULT_PROVES_TEXT },
-  { case: "objects", workloadKind: "objects", variant: DEFAULT_VARIANT, proves: DEFAULT_PROVES_TEXT },
+  { case: "keys", workloadKind: "keys", variant: DEFAULT_VARIANT, proves: DEFAULT_CLAIM },
+  { case: "objects", workloadKind: "objects", variant: DEFAULT_VARIANT, proves: DEFAULT_CLAIM },
   {
     case: "rancheros",
     workloadKind: "keys",
@@ -53,7 +53,7 @@ const CASES: readonly Case[] = [
       reason:
         "the older script does not recognize the image's name, so it stops etcd's container and starts no replacement",
       docsHeading: "A script that knows the image by its name leaves no member, and says that it made one",
-      corrected: { runbook: "runbook.md", variant: DEFAULT_VARIANT, proves: DEFAULT_PROVES_TEXT },
+      corrected: { runbook: "runbook.md", variant: DEFAULT_VARIANT, proves: DEFAULT_CLAIM },
     },
   },
 ];

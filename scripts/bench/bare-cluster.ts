@@ -21,12 +21,12 @@ const RUNBOOK_PATH = "scenarios/etcd-quorum-loss/runbook.md";
 const WRITES_BEFORE_FAULT = 1500;
 
 /** Breaks and recovers etcd with plain bash in `folder`. Returns each step's duration by id and the `total`, in ms. */
-export async function timeBareRecovery(folder: string): Promise<Record<string, number>> {
+export async function timeRecoveryInBash(folder: string): Promise<Record<string, number>> {
   const members = await createMemberFolders(folder, 3);
   for (const { name, path } of await resolvePrograms(["etcd", "etcdctl", "etcdutl"], { progress: console.log }))
     await symlink(path, join(folder, name));
   await writeFile(join(folder, "systemctl"), FAKE_SYSTEMCTL_SCRIPT, { mode: 0o755 });
-  const script = bareRecoveryScript(folder, members, await readFile(RUNBOOK_PATH, "utf8"));
+  const script = scriptWithoutHarness(folder, members, await readFile(RUNBOOK_PATH, "utf8"));
   const env = { PATH: `${folder}:/usr/sbin:/usr/bin:/sbin:/bin`, LANG: "C.UTF-8" };
   const bash = execa("bash", ["--noprofile", "--norc", "-c", script], { env, extendEnv: false });
   const durationMsByStep: Record<string, number> = {};
@@ -55,8 +55,8 @@ case $1 in
 esac
 `;
 
-function bareRecoveryScript(folder: string, members: readonly MemberAddress[], runbook: string): string {
-  const machineFunctions = members.map((member) => {
+function scriptWithoutHarness(folder: string, members: readonly MemberAddress[], runbook: string): string {
+  const shellFunctions = members.map((member) => {
     const { clientUrl, name, peerUrl } = member;
     const environment = { ...etcdctlEnvironment([clientUrl]), CLIENT_URL: clientUrl, PEER_URL: peerUrl };
     const variables = Object.entries(environment).map(([key, value]) => `${key}='${withRelativePaths(value)}'`);
@@ -69,7 +69,7 @@ function bareRecoveryScript(folder: string, members: readonly MemberAddress[], r
   return `set -e
 trap 'kill -TERM $watchers || true; kill -KILL $(cat ${folder}/n?/etcd.pid) || true' EXIT
 now() { date +%s%N; }
-${machineFunctions.join("\n")}
+${shellFunctions.join("\n")}
 on() { case $1 in survivor) $survivor ;; replacement-1) $lost1 ;; replacement-2) $lost2 ;; workstation) n1; export ETCDCTL_ENDPOINTS='${allClientUrls}' ;; esac; }
 # A machine's client URL is its name's address.
 url() { echo "https://${SUBNET_PREFIX}.\${1#n}:$2"; }

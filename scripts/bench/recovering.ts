@@ -2,11 +2,11 @@
 import { join } from "node:path";
 import { execa } from "execa";
 import { parseResult } from "../../harness/judge/index.ts";
-import { timeBareRecovery } from "./bare-cluster.ts";
+import { timeRecoveryInBash } from "./bare-cluster.ts";
 import { resultRow, median, sum } from "./figures.ts";
 
 /** A step that takes this much longer than its fastest round is assumed to have waited for an election. */
-const ELECTION_THRESHOLD_MS = 2500;
+const MIN_ELECTION_DELAY_MS = 2500;
 
 type StepTimes = Record<string, number>;
 
@@ -15,23 +15,22 @@ type StepTimes = Record<string, number>;
  * random, so each step is compared either in rounds with an election or in rounds without one.
  */
 export async function benchRecovery(outDir: string, rounds: number): Promise<readonly string[]> {
-  const bareRounds: StepTimes[] = [];
+  const bashRounds: StepTimes[] = [];
   const drillRounds: StepTimes[] = [];
   for (let round = 1; round <= rounds; round++) {
-    bareRounds.push(withTimeBetweenSteps(await timeBareRecovery(join(outDir, `bare-${round}`))));
+    bashRounds.push(withTimeBetweenSteps(await timeRecoveryInBash(join(outDir, `bare-${round}`))));
     drillRounds.push(withTimeBetweenSteps(await timeDrillSteps(outDir, round)));
-    console.log(`round ${round}:`, { bare: bareRounds.at(-1), drill: drillRounds.at(-1) });
+    console.log(`round ${round}:`, { bare: bashRounds.at(-1), drill: drillRounds.at(-1) });
   }
   let [drillMs, bareMs] = [0, 0];
-  for (const step of Object.keys({ ...drillRounds[0], ...bareRounds[0] })) {
-    const durationsPerRunner = [drillRounds, bareRounds].map((samples) =>
+  for (const step of Object.keys({ ...drillRounds[0], ...bashRounds[0] })) {
+    const drillAndBareTimes = [drillRounds, bashRounds].map((samples) =>
       samples.flatMap((msByStep) => msByStep[step] ?? []),
     );
-    const minMsWithElection = Math.min(...durationsPerRunner.flat()) + ELECTION_THRESHOLD_MS;
-    const timesWithoutElection = durationsPerRunner.map((samples) => samples.filter((ms) => ms < minMsWithElection));
-    const timesWithElection = durationsPerRunner.map((samples) => samples.filter((ms) => ms >= minMsWithElection));
-    const smallerSampleSize = (samplesPerRunner: number[][]): number =>
-      Math.min(...samplesPerRunner.map(({ length }) => length));
+    const electionCutoffMs = Math.min(...drillAndBareTimes.flat()) + MIN_ELECTION_DELAY_MS;
+    const timesWithoutElection = drillAndBareTimes.map((samples) => samples.filter((ms) => ms < electionCutoffMs));
+    const timesWithElection = drillAndBareTimes.map((samples) => samples.filter((ms) => ms >= electionCutoffMs));
+    const smallerSampleSize = (sampleLists: number[][]): number => Math.min(...sampleLists.map(({ length }) => length));
     const [drillTimes = [], bareTimes = []] =
       smallerSampleSize(timesWithElection) > smallerSampleSize(timesWithoutElection)
         ? timesWithElection

@@ -6,7 +6,7 @@ import { readLedger } from "../../harness/ledger/index.ts";
 import { resultRow, measureRounds } from "./figures.ts";
 
 /** Times the startup of the etcd-quorum-loss drill `rounds` times, interrupting it once its cluster is healthy. */
-export async function benchStart(folder: string, rounds: number): Promise<readonly string[]> {
+export async function benchStartup(folder: string, rounds: number): Promise<readonly string[]> {
   const measured = await measureRounds(rounds, async (round) => {
     const outDir = join(folder, String(round));
     const startedMs = performance.now();

@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { runCommand } from "../../harness/tools/command.ts";
-import { mirrorOf, unpackPackages } from "../../harness/tools/debian-packages.ts";
+import { debianMirrorOf, unpackPackages } from "../../harness/tools/debian-packages.ts";
 import { dockerCommand, imageId, type DockerEngine } from "../../harness/tools/docker.ts";
 
 /** The timeout for pulling the 30 MB base image. After a timeout, debootstrap builds the image instead. */
@@ -49,7 +49,7 @@ export async function ensureBaseImage(
     "unshare",
     // Run debootstrap in its own namespaces, so that its mounts and processes go away even after a crash.
     ...["--mount", "--pid", "--fork", "--kill-child"],
-    ...[debootstrapPath, "--variant=minbase", "--force-check-gpg", release, rootfsDir, mirrorOf(machine)],
+    ...[debootstrapPath, "--variant=minbase", "--force-check-gpg", release, rootfsDir, debianMirrorOf(machine)],
   );
   writeFileSync(join(rootfsDir, "etc/apt/apt.conf.d/50drillbook"), APT_SETTINGS);
   const archive = join(workDir, "base.tar");

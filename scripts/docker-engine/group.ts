@@ -24,8 +24,8 @@ const POLL_MS = 100;
 
 /** The path of the cgroup v1 freezer hierarchy, or else of the cgroup v2 hierarchy. Undefined if neither is mounted. */
 export function cgroupHierarchyPath({ cgroupFolder }: KernelFolders): string | undefined {
-  const freezer = join(cgroupFolder, "freezer");
-  if (existsSync(join(freezer, "cgroup.procs"))) return freezer;
+  const freezerPath = join(cgroupFolder, "freezer");
+  if (existsSync(join(freezerPath, "cgroup.procs"))) return freezerPath;
   return existsSync(join(cgroupFolder, "cgroup.controllers")) ? cgroupFolder : undefined;
 }
 
@@ -73,10 +73,10 @@ export async function killEngineProcesses(kernel: KernelFolders, timeoutMs: numb
 export function removeEngineCgroups(kernel: KernelFolders): readonly string[] {
   const hierarchies = [kernel.cgroupFolder, ...subfolders(kernel.cgroupFolder)];
   // Symlinks such as cpu -> cpu,cpuacct can list a cgroup twice.
-  const roots = hierarchies.map((folder) => join(folder, ENGINE_CGROUP)).filter((folder) => existsSync(folder));
-  const folders = roots.flatMap((root) => folderAndDescendants(root)).toSorted((a, b) => b.length - a.length);
+  const engineCgroups = hierarchies.map((folder) => join(folder, ENGINE_CGROUP)).filter((folder) => existsSync(folder));
+  const folders = engineCgroups.flatMap((root) => folderAndDescendants(root)).toSorted((a, b) => b.length - a.length);
   for (const folder of folders) tryOr(() => rmdirSync(folder), undefined);
-  return roots.filter((folder) => existsSync(folder));
+  return engineCgroups.filter((folder) => existsSync(folder));
 }
 
 function engineCgroupPath(kernel: KernelFolders): string {

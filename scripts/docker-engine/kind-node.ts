@@ -13,10 +13,10 @@ import { runCommand, type CommandResult } from "../../harness/tools/command.ts";
 import { unpackPackages } from "../../harness/tools/debian-packages.ts";
 import { dockerCommand, imageId, type DockerEngine } from "../../harness/tools/docker.ts";
 import type { GoBuild, ProgramGroup, ProgramSpec } from "../../harness/tools/program.ts";
-import { resolveFamily, resolvePrograms } from "../../harness/tools/resolve.ts";
+import { resolveGroup, resolvePrograms } from "../../harness/tools/resolve.ts";
 import { ensureBaseImage } from "./base.ts";
 
-interface Options {
+interface ImageBuildOptions {
   progress(line: string): void;
   readonly signal: AbortSignal;
 }
@@ -38,7 +38,7 @@ const ETCD_PROGRAMS = ["etcd", "etcdctl", "etcdutl"];
 const CONTAINERD_START_TIMEOUT_MS = 60_000;
 
 /** Describes how to build a Go program that only kind's node image needs. */
-function singleProgramFamily({ program, ...go }: { readonly program: ProgramSpec } & GoBuild): ProgramGroup {
+function singleProgramGroup({ program, ...go }: { readonly program: ProgramSpec } & GoBuild): ProgramGroup {
   return {
     name: program.name,
     programs: [program],
@@ -49,8 +49,8 @@ function singleProgramFamily({ program, ...go }: { readonly program: ProgramSpec
   };
 }
 
-const ADDON_FAMILIES = [
-  singleProgramFamily({
+const ADDON_PROGRAM_GROUPS = [
+  singleProgramGroup({
     program: {
       name: "coredns",
       goPackage: "drillbook.invalid/programs/coredns",
@@ -60,7 +60,7 @@ const ADDON_FAMILIES = [
     module: "github.com/coredns/coredns",
     buildTime: "2 minutes",
   }),
-  singleProgramFamily({
+  singleProgramGroup({
     program: {
       name: "local-path-provisioner",
       goPackage: "github.com/rancher/local-path-provisioner",
@@ -95,7 +95,7 @@ interface BuildContext {
 }
 
 /** Builds the missing images of a kind cluster. The first build takes 5 to 20 minutes on two cores. @throws on failure or abort. */
-export async function makeKindNode(engine: DockerEngine, options: Options): Promise<void> {
+export async function makeKindNode(engine: DockerEngine, options: ImageBuildOptions): Promise<void> {
   const { progress, signal } = options;
   await ensureBaseImage(engine, "bookworm", options);
   for (const [image, recipe] of Object.entries(RECIPE_BY_SERVICE_IMAGE)) {
@@ -110,7 +110,7 @@ export async function makeKindNode(engine: DockerEngine, options: Options): Prom
   const programs = [
     ...(await resolvePrograms([...KUBERNETES_COMPONENTS, ...NODE_PROGRAMS, ...ETCD_PROGRAMS], options)),
   ];
-  for (const addon of ADDON_FAMILIES) programs.push(...(await resolveFamily(addon, engine.machine, options)));
+  for (const addon of ADDON_PROGRAM_GROUPS) programs.push(...(await resolveGroup(addon, engine.machine, options)));
   using scratch = mkdtempDisposableSync(join(engine.machine.cacheDir, ".unfinished-"));
   const tmpDir = scratch.path;
   const build: BuildContext = {
@@ -121,9 +121,9 @@ export async function makeKindNode(engine: DockerEngine, options: Options): Prom
     docker: async (...args) => stdoutOrThrow("docker", await dockerCommand(engine, args, { signal }), args),
   };
   progress("making the images of Kubernetes' components and of the node (1 to 2 minutes)");
-  const kubeadm = build.pathOf("kubeadm");
+  const kubeadmPath = build.pathOf("kubeadm");
   const runKubeadm = async (...args: readonly string[]): Promise<string> =>
-    stdoutOrThrow("kubeadm", await runCommand(engine.machine, kubeadm, args, { signal }), args);
+    stdoutOrThrow("kubeadm", await runCommand(engine.machine, kubeadmPath, args, { signal }), args);
   const version = await runKubeadm("version", "--output=short");
   const images = (await runKubeadm("config", "images", "list", `--kubernetes-version=${version}`)).split("\n");
   await saveComponentImages(build, images);

@@ -53,8 +53,8 @@ export async function setUpNetwork(run: CommandRunner): Promise<void> {
     if (!result.ok) throw new Error(`ip ${args.join(" ")} failed: ${result.error}`);
   }
   for (const iptables of iptablesVariants()) {
-    const policy = await run(iptables, "-w", "-S", "FORWARD");
-    if (!/^-P FORWARD (DROP|REJECT)/m.test(policy.stdout)) continue;
+    const forwardChain = await run(iptables, "-w", "-S", "FORWARD");
+    if (!/^-P FORWARD (DROP|REJECT)/m.test(forwardChain.stdout)) continue;
     const insertResult = await run(iptables, "-w", "-I", "FORWARD", ...ACCEPT_BRIDGED_RULE);
     if (!insertResult.ok) throw new Error(`${iptables} refuses a rule: ${insertResult.error}`);
   }

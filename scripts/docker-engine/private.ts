@@ -33,7 +33,7 @@ const SHIM_FOLDER = "/run/containerd";
 /** Contains the Docker engine's socket, state and log. */
 const runtimeFolder = join(PRIVATE_DOCKER_HOST.replace("unix://", ""), "..");
 /** This file identifies the process that is starting the engine. It is removed once the engine is up. */
-const starterPidFile = join(runtimeFolder, "starter.json");
+const startingProcessFile = join(runtimeFolder, "starter.json");
 const stateFile = join(runtimeFolder, "state.json");
 const logFile = join(runtimeFolder, "dockerd.log");
 
@@ -42,14 +42,14 @@ interface EngineState extends ProcessIdentity {
   readonly dataFolder: string;
 }
 
-/** The engine's status. `starting`: another process is starting the engine. `leftovers`: the engine died uncleanly. */
+/** The engine's status. `starting`: another process is starting the engine. `crashed`: the engine died uncleanly. */
 export type EngineStatus =
   | { readonly kind: "stopped" | "starting" }
   | { readonly kind: "running" | "crashed"; readonly state: EngineState | undefined };
 
 export function engineStatus(): EngineStatus {
   const state = readJson(stateFile) as EngineState | undefined;
-  const starterProcess = readJson(starterPidFile) as ProcessIdentity | undefined;
+  const starterProcess = readJson(startingProcessFile) as ProcessIdentity | undefined;
   if (starterProcess !== undefined && starterProcess.pid !== process.pid && isAlive(starterProcess))
     return { kind: "starting" };
   const pids = enginePids(KERNEL_FOLDERS);
@@ -65,13 +65,13 @@ export async function startPrivateEngine(options: {
   await fetchPrograms(localHost(), options);
   mkdirSync(defaultDataRoot(), { recursive: true });
   mkdirSync(runtimeFolder, { mode: 0o700 });
-  writeFileSync(starterPidFile, JSON.stringify(identityOf(process.pid)));
+  writeFileSync(startingProcessFile, JSON.stringify(identityOf(process.pid)));
   try {
     await setUpNetwork(commandRunner());
     const engine = await launchDockerd(options.signal);
     await pruneEngine(engine);
     options.signal.throwIfAborted();
-    rmSync(starterPidFile);
+    rmSync(startingProcessFile);
     return engine;
   } catch (error) {
     await stopPrivateEngine();

@@ -65,7 +65,7 @@ export async function fetchPrograms(
 /** Environment variables for running Docker and iptables from their unpacked Debian packages. */
 export function engineEnvironment(machine: ToolHost): Readonly<Record<string, string>> {
   const folder = privateProgramsFolder(machine);
-  // Debian's name of the architecture, in the paths of its libraries.
+  // Debian keeps libraries in a folder named after the architecture's multiarch triplet.
   const triplet = process.arch === "arm64" ? "aarch64-linux-gnu" : "x86_64-linux-gnu";
   const libraryDirs = ["usr/lib", "lib"].flatMap((libDir) => [join(folder, libDir, triplet), join(folder, libDir)]);
   return {

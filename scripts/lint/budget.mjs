@@ -14,6 +14,6 @@ for (const { files: maxFiles, folders, lines: maxLines } of BUDGET) {
   const lines = files.reduce((sum, file) => sum + readFileSync(file, "utf8").split("\n").length - 1, 0);
   const isOverBudget = lines > maxLines || files.length > maxFiles;
   if (isOverBudget) process.exitCode = 1;
-  const usageText = `${lines} of ${maxLines} lines, ${files.length} of ${maxFiles} files`;
-  process.stdout.write(`${folders.join(", ")}: ${usageText}${isOverBudget ? ": OVER BUDGET, delete something" : ""}\n`);
+  const sizeText = `${lines} of ${maxLines} lines, ${files.length} of ${maxFiles} files`;
+  process.stdout.write(`${folders.join(", ")}: ${sizeText}${isOverBudget ? ": OVER BUDGET, delete something" : ""}\n`);
 }

@@ -41,7 +41,7 @@ function tableRow(scenario: string, rows: readonly CatalogueRow[]): string {
   const unexpectedRuns = rows.filter(({ asExpected }) => !asExpected);
   const cells = [
     `\`${scenario}\``,
-    ...RUN_KINDS.map((runKind) => asExpectedText(rows.filter((row) => row.runKind === runKind))),
+    ...RUN_KINDS.map((runKind) => formatAsExpectedCount(rows.filter((row) => row.runKind === runKind))),
     String(new Set(rows.map(({ drillId }) => drillId)).size),
     timeRangeText(rows.filter((row) => row.asExpected).flatMap((row) => row.recoveryHighMs ?? [])),
     unexpectedRuns.map(unexpectedRunText).join("; "),
@@ -49,7 +49,7 @@ function tableRow(scenario: string, rows: readonly CatalogueRow[]): string {
   return `| ${cells.join(" | ")} |`;
 }
 
-function asExpectedText(rows: readonly CatalogueRow[]): string {
+function formatAsExpectedCount(rows: readonly CatalogueRow[]): string {
   if (rows.length === 0) return "not run";
   return `${rows.filter(({ asExpected }) => asExpected).length} of ${rows.length}`;
 }

@@ -4,7 +4,7 @@ import { readFile, writeFile } from "node:fs/promises";
 const TRACK_RECORD_FILE = "docs/track-record.md";
 
 /** Replaces the text between `<!-- name:begin -->` and `<!-- name:end -->`. @throws if a marker is missing. */
-export async function writeTrackRecord(name: string, text: string): Promise<void> {
+export async function writeTrackRecordSection(name: string, text: string): Promise<void> {
   const page = await readFile(TRACK_RECORD_FILE, "utf8");
   const beginMarker = `<!-- ${name}:begin -->`;
   const beginIndex = page.indexOf(beginMarker);

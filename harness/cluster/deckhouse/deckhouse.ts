@@ -35,7 +35,7 @@ const NODE_PROGRAMS = ["crictl", "etcdctl", "etcdutl"];
 
 /** The timeout for a pod's restart. It covers the kubelet's back-off of 10, 20 and 40 s. */
 const RESTART_TIMEOUT_MS = 120_000;
-/** After a long crash loop, the kubelet waits up to 300 s before it starts a container again. */
+/** The kubelet's longest wait before it restarts a container in a crash loop (300 s), plus a margin. */
 const MAX_BACK_OFF_MS = 330_000;
 const POLL_INTERVAL_MS = 200;
 
@@ -52,7 +52,7 @@ export function deckhouse(options: DeckhouseOptions): System {
     files: undefined,
     programs: ["kind", "kubectl", ...NODE_PROGRAMS],
     // List no programs, so that the runbook's commands are not checked against `--help`: most run inside a pod.
-    commandLines: { programs: {} },
+    cliSyntax: { programs: {} },
     needs: ["containers"],
     images: [
       KIND_NODE_IMAGE,
@@ -85,7 +85,7 @@ async function provisionDeckhouse(
     kubeadmConfigPatches: [JSON.stringify({ kind: "ClusterConfiguration", etcd: { local: { extraArgs } } })],
     containerdConfigPatches: privateRegistry ? [REGISTRY_HOSTS_PATCH] : [],
   };
-  const cluster = await createKindCluster({ config, controlPlanes: masters, engine: substrate.engine, programs, run });
+  const cluster = await createKindCluster({ config, nodeCount: masters, engine: substrate.engine, programs, run });
   const { engine } = cluster;
   const d8Path = join(run.workDir, "d8");
   await writeFile(d8Path, D8_SCRIPT, { mode: 0o755 });
@@ -134,13 +134,13 @@ async function provisionDeckhouse(
   });
   // The super-admin user is in the group system:masters, so the API server never throttles the workload.
   const kubeconfig = await readKubernetesFile("super-admin.conf");
-  const pemField = (field: string): string => atob(new RegExp(`${field}: (\\S+)`).exec(kubeconfig)?.[1] ?? "");
+  const pemFromKubeconfig = (field: string): string => atob(new RegExp(`${field}: (\\S+)`).exec(kubeconfig)?.[1] ?? "");
   // Import the Kubernetes client only when needed, because it is slow to load.
   const kubernetesCluster = (await import("../kubernetes/object-cluster.ts")).objectCluster({
     store,
     apiUrlOf: (node) => `https://${node.machine.address}:6443`,
-    authority: pemField("certificate-authority-data"),
-    admin: { certificate: pemField("client-certificate-data"), key: pemField("client-key-data") },
+    authority: pemFromKubeconfig("certificate-authority-data"),
+    admin: { certificate: pemFromKubeconfig("client-certificate-data"), key: pemFromKubeconfig("client-key-data") },
     run,
   });
   const runningWatchers = processWatchers.move();

@@ -13,7 +13,7 @@ export const REGISTRY_HOSTS_PATCH = `[plugins."io.containerd.grpc.v1.cri".regist
 config_path = "/etc/containerd/certs.d"`;
 
 /** These credentials are not secret: the registry holds public images, and only the run's network can reach it. */
-const USER_PASS = "drill:drill";
+const LOGIN = "drill:drill";
 const HTPASSWD = "drill:$2b$04$drillbookdrillbookdrieJQhAtANp/iAejoZ6/XMfvkE42hYo9wW";
 
 /** The timeout for pushing the control plane's images (600 MB) to the registry. */
@@ -43,13 +43,13 @@ export async function startRegistry(cluster: KindCluster, engine: EngineAddress,
   const pushImagesScript = `until curl --silent ${address}:5000; do sleep 0.2; done >/dev/null
 images=$(awk '$1 == "image:" { print $2 }' /etc/kubernetes/manifests/*; containerd config dump | grep -o '[-a-z0-9./]*/pause:[0-9.]*')
 for image in $images; do
-  ctr --namespace=k8s.io images push --plain-http --user=${USER_PASS} "${address}:5000/\${image#*/}" "$image" >/dev/null
+  ctr --namespace=k8s.io images push --plain-http --user=${LOGIN} "${address}:5000/\${image#*/}" "$image" >/dev/null
   mkdir -p "/etc/containerd/certs.d/\${image%%/*}"
   printf '%s\\n' 'server = "http://${address}:5000"' '[host]' >"/etc/containerd/certs.d/\${image%%/*}/hosts.toml"
 done
 echo "\${image%%/*}"`;
   const host = await runDocker(engine, ["exec", cluster.containerId, "bash", "-ec", pushImagesScript], PUSH_TIMEOUT_MS);
-  const [user, password] = USER_PASS.split(":");
+  const [user, password] = LOGIN.split(":");
   await cluster.kubectl(["create", "namespace", "d8-system"]);
   await cluster.kubectl([
     ...["create", "secret", "docker-registry", "deckhouse-registry", "--namespace=d8-system"],

@@ -4,28 +4,28 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Worker } from "node:worker_threads";
 import { expect, test } from "vitest";
-import { dqliteClient, OUTCOME_TABLE, readResult, failureOf, writeResult, writeLock } from "./client.ts";
+import { dqliteClient, OUTCOME_TABLE, parseRead, failureOf, parseWrite, writeLock } from "./client.ts";
 import { isFatalLogLine } from "./dqlite-cluster.ts";
 import type { HttpExchange } from "./http.ts";
 
 const whole = (text: string, status = 200): HttpExchange => ({ kind: "whole", status, text });
 
 test("a write is acknowledged by one word alone", () => {
-  expect(writeResult(whole("done\n"))).toMatchObject({ outcome: "acknowledged", revision: null });
+  expect(parseWrite(whole("done\n"))).toMatchObject({ outcome: "acknowledged", revision: null });
   for (const other of ["done", "", "value\n", "Error: database is locked\n", "done\ndone\n"])
-    expect(writeResult(whole(other)).outcome, other).toBe("unknown");
-  expect(writeResult(whole("done\n", 500)).outcome).toBe("unknown");
+    expect(parseWrite(whole(other)).outcome, other).toBe("unknown");
+  expect(parseWrite(whole("done\n", 500)).outcome).toBe("unknown");
 });
 
 test("a read finds a value, or that there is none, or nothing", () => {
-  expect(readResult(whole("v 1\n"))).toMatchObject({ outcome: "acknowledged", value: "v 1" });
-  expect(readResult(whole("\n"))).toMatchObject({ outcome: "acknowledged", value: "" });
-  expect(readResult(whole("Error: sql: no rows in result set\n"))).toMatchObject({
+  expect(parseRead(whole("v 1\n"))).toMatchObject({ outcome: "acknowledged", value: "v 1" });
+  expect(parseRead(whole("\n"))).toMatchObject({ outcome: "acknowledged", value: "" });
+  expect(parseRead(whole("Error: sql: no rows in result set\n"))).toMatchObject({
     outcome: "acknowledged",
     value: null,
   });
   for (const other of ["Error: no available dqlite leader server found\n", "v 1", "404 page not found"])
-    expect(readResult(whole(other)).outcome, other).toBe("unknown");
+    expect(parseRead(whole(other)).outcome, other).toBe("unknown");
 });
 
 test.each([
@@ -44,7 +44,7 @@ test("only what was never sent is refused", () => {
   const refused = OUTCOME_TABLE.filter(({ outcome }) => outcome === "refused").map(({ reason }) => reason);
   expect(refused).toEqual(["connection-refused", "unreachable", "connect-failed", "handshake-failed"]);
   const nobody = { kind: "failure", stage: "connecting", code: "ECONNREFUSED" } as const;
-  expect(writeResult(nobody)).toMatchObject({ outcome: "refused", reason: "connection-refused" });
+  expect(parseWrite(nobody)).toMatchObject({ outcome: "refused", reason: "connection-refused" });
 });
 
 test("keys are told apart whatever is in them, and each attempt is one request", async () => {
@@ -70,7 +70,7 @@ test("writers of one thread go one after another", async () => {
   const lock = writeLock();
   const order: string[] = [];
   const write = async (name: string): Promise<void> => {
-    using _turn = await lock.take();
+    using _turn = await lock.acquire();
     order.push(`${name} begins`);
     await new Promise((resolve) => setImmediate(resolve));
     order.push(`${name} ends`);
@@ -92,7 +92,7 @@ test("a turn that another thread has and gives up is taken", async () => {
   const thread = new Worker(code, { eval: true, workerData: [lock.shared, go.buffer] });
   await once(thread, "message");
   const exited = once(thread, "exit");
-  const waiting = lock.take();
+  const waiting = lock.acquire();
   Atomics.store(go, 0, 1);
   Atomics.notify(go, 0);
   using turn = await waiting;
@@ -103,11 +103,11 @@ test("a turn that another thread has and gives up is taken", async () => {
 
 test("a turn of one who hangs is over after a while, and is not given back twice", async () => {
   const lock = writeLock();
-  const hanging = await lock.take();
-  using turn = await lock.take();
+  const hanging = await lock.acquire();
+  using turn = await lock.acquire();
   expect(turn.waitedMs).toBeGreaterThanOrEqual(300);
   hanging[Symbol.dispose]();
-  const next = lock.take();
+  const next = lock.acquire();
   turn[Symbol.dispose]();
   expect((await next).isAcquired).toBe(true);
 });
@@ -117,14 +117,14 @@ test("a member that does not answer takes nobody's turn but once", async () => {
   await once(server, "listening");
   const taken: string[] = [];
   const lock = writeLock();
-  const take = async (): ReturnType<typeof lock.take> => {
+  const acquire = async (): ReturnType<typeof lock.acquire> => {
     taken.push("a turn");
-    return lock.take();
+    return lock.acquire();
   };
   await using client = dqliteClient({
     clientUrl: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     timeoutMs: 50,
-    lock: { shared: lock.shared, take },
+    lock: { shared: lock.shared, acquire },
     readLocal: async () => Promise.reject(new Error("not asked")),
   });
   expect(await client.put("a", "1")).toMatchObject({ outcome: "unknown", reason: "deadline" });

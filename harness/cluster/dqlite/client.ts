@@ -27,17 +27,17 @@ const NO_SUCH_KEY_REPLY = `${ERROR_PREFIX}sql: no rows in result set\n`;
 
 export function dqliteClient({ clientUrl, readLocal, timeoutMs, lock }: DqliteClientOptions): StoreClient {
   const http = openHttp(clientUrl);
-  /** Writes to an unresponsive member skip the lock, so that they do not block writes to other members. */
+  /** Writes to an unresponsive member skip the cluster's write lock, so that they do not block other writes. */
   let isUnresponsive = false;
   return {
     put: async (key, value) => {
-      using lockGuard = isUnresponsive ? null : await lock.take();
+      using lockGuard = isUnresponsive ? null : await lock.acquire();
       const remainingMs = Math.max(1, timeoutMs - (lockGuard?.waitedMs ?? 0));
       const reply = await http.exchange(urlPathOf(key), remainingMs, value);
       isUnresponsive = reply.kind !== "whole";
-      return writeResult(reply);
+      return parseWrite(reply);
     },
-    get: async (key) => readResult(await http.exchange(urlPathOf(key), timeoutMs)),
+    get: async (key) => parseRead(await http.exchange(urlPathOf(key), timeoutMs)),
     getLocal: readLocal,
     delete: async () => throwUnsupported("deletes"),
     transact: async () => throwUnsupported("transactions"),
@@ -49,14 +49,14 @@ function urlPathOf(key: string): string {
   return `/${key.split("/").map(encodeURIComponent).join("/")}`;
 }
 
-export function writeResult(reply: HttpExchange): Attempt {
+export function parseWrite(reply: HttpExchange): Attempt {
   return reply.kind === "whole" && reply.status === 200 && reply.text === "done\n"
     ? acknowledged(null)
     : notAcknowledged(failureOf(reply));
 }
 
 /** Interprets the reply to a read. An `Error: ` prefix marks a failure; no workload value starts with that. */
-export function readResult(reply: HttpExchange): Attempt {
+export function parseRead(reply: HttpExchange): Attempt {
   if (reply.kind !== "whole" || reply.status !== 200 || !reply.text.endsWith("\n"))
     return notAcknowledged(failureOf(reply));
   if (reply.text === NO_SUCH_KEY_REPLY) return acknowledged(null);
@@ -97,11 +97,11 @@ const LOCK_TIMEOUT_MS = 400;
 
 const UNLOCKED = 0;
 /** The largest lock token. Each holder picks a random token, so that it cannot release another holder's lock. */
-const MAX_TOKEN = 2 ** 31 - 1;
+const MAX_LOCK_TOKEN = 2 ** 31 - 1;
 
 interface WriteLock {
   readonly shared: SharedArrayBuffer;
-  take(): Promise<LockGuard>;
+  acquire(): Promise<LockGuard>;
 }
 
 export interface LockGuard extends Disposable {
@@ -114,8 +114,8 @@ export function writeLock(shared: SharedArrayBuffer = new SharedArrayBuffer(Int3
   const lockState = new Int32Array(shared);
   return {
     shared,
-    take: async () => {
-      const token = 1 + Math.floor(Math.random() * MAX_TOKEN);
+    acquire: async () => {
+      const token = 1 + Math.floor(Math.random() * MAX_LOCK_TOKEN);
       const startMs = performance.now();
       for (;;) {
         const holderToken = Atomics.compareExchange(lockState, 0, UNLOCKED, token);

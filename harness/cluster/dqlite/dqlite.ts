@@ -51,7 +51,7 @@ export function dqlite(options: DqliteOptions): System {
     id: "dqlite",
     programs: ["dqlite-demo", "dqlite"],
     versions: {},
-    commandLines: { programs: { dqlite: "posix-flags" } },
+    cliSyntax: { programs: { dqlite: "posix-flags" } },
     needs: [],
     nodeNames,
     // dqlite's default election timeout (src/server.c).
@@ -150,7 +150,7 @@ const LAYOUT = {
   dataDir: "var/snap/microk8s/current/var/kubernetes/backend",
   /** The mount point of the optional disk. It is the data folder's parent, so other files can fill the disk. */
   disk: "var/snap/microk8s/current/var/kubernetes",
-  /** The `--dir` of `dqlite-demo`, which stores data in DIR/<address>. That path is a symlink to `dataDir`. */
+  /** The `--dir` of `dqlite-demo`. It keeps its data in the subfolder <address>, which is a symlink to `dataDir`. */
   addresses: "var/lib/dqlite",
   unit: `etc/systemd/system/${DQLITE_SERVICE}.service`,
 };

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import type { MemberStatus } from "../../ledger/index.ts";
 import { healthyStatus, unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
-import { goodAndNew } from "./roles.ts";
+import { goodAndNewRoles } from "./roles.ts";
 
 const withStore = (status: MemberStatus): MemberStatus => ({
   ...status,
   stored: { lastTerm: "1", lastIndex: "9", fileNameIndex: null, writtenAtUnixMs: null, flaws: [] },
 });
 const roles = (statuses: readonly MemberStatus[]): Readonly<Record<string, string | null>> =>
-  Object.fromEntries(goodAndNew(statuses).map(({ role, node }) => [role, node]));
+  Object.fromEntries(goodAndNewRoles(statuses).map(({ role, node }) => [role, node]));
 
 test("the one with a store is good, whether it answers or not, and the others are new", () => {
   for (const left of [healthyStatus("n2"), unreachableStatus("n2")])

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { MemberStatus, StoredLog } from "../../ledger/index.ts";
 import { unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
-import { goodAndBehind, type CopySourceStrategy } from "./roles.ts";
+import { goodAndBehindRoles, type CopySourceStrategy } from "./roles.ts";
 
 /** A node that is down, with a store that ends there; `named` is the highest number in its names. */
 function down(
@@ -23,7 +23,7 @@ function down(
 }
 
 const roles = (by: CopySourceStrategy, statuses: readonly MemberStatus[]): Readonly<Record<string, string | null>> =>
-  Object.fromEntries(goodAndBehind(by)(statuses).map(({ role, node }) => [role, node]));
+  Object.fromEntries(goodAndBehindRoles(by)(statuses).map(({ role, node }) => [role, node]));
 
 test("by the log the longest of the highest term is good, whatever the names say", () => {
   const statuses = [down("n1", 2, 90, 1), down("n2", 3, 80, null), down("n3", 2, 100, 100)];

@@ -31,19 +31,19 @@ export function openHttp(clientUrl: string): HttpConnections {
         // The connection was already open, so assume that the request was sent.
         else stage = "sent";
       });
-      let isPending = true;
+      let isDeadlineArmed = true;
       using _deadline = setDeadline(timeoutMs, () => {
-        if (isPending) httpRequest.destroy();
-        isPending = false;
+        if (isDeadlineArmed) httpRequest.destroy();
+        isDeadlineArmed = false;
       });
       try {
         const [response] = (await once(httpRequest.end(body), "response")) as [IncomingMessage];
         return { kind: "whole", status: response.statusCode ?? 0, text: await text(response) };
       } catch (error) {
-        if (!isPending) return { kind: "deadline" };
+        if (!isDeadlineArmed) return { kind: "deadline" };
         return isClosed ? { kind: "closed" } : { kind: "failure", stage, code: codeOf(error) };
       } finally {
-        isPending = false;
+        isDeadlineArmed = false;
       }
     },
     [Symbol.dispose]: () => {

@@ -11,12 +11,12 @@ export function inspectFolder(folder: string): StoredLog | null {
   try {
     using openedFolder = openStoreFolder(folder, folder);
     if (!detectStoreKinds(openedFolder.files.map(({ name }) => name)).includes("dqlite")) return null;
-    const highestFileNameIndex = highestIndexInFileNames(openedFolder.files);
+    const raftIndexInFileNames = highestIndexInFileNames(openedFolder.files);
     const { findings, last } = inspectStore(openedFolder, "dqlite");
     return {
       lastTerm: last === null ? null : String(last.term),
       lastIndex: last === null ? null : String(last.index),
-      fileNameIndex: highestFileNameIndex === null ? null : String(highestFileNameIndex),
+      fileNameIndex: raftIndexInFileNames === null ? null : String(raftIndexInFileNames),
       writtenAtUnixMs: openedFolder.writtenAtUnixMs,
       flaws: findings.flatMap(({ file, kind, what }) =>
         kind === "damage" ? [file === null ? what : `${file}: ${what}`] : [],

@@ -1,4 +1,4 @@
-/** Decides which dqlite node a runbook calls `good`, `behind` etc., from the data folders and never from the fault. */
+/** Assigns runbook roles such as `good` and `behind` to dqlite nodes by their data, without knowing the fault. */
 import type { MemberStatus } from "../../ledger/index.ts";
 import type { RoleBinder } from "../cluster.ts";
 
@@ -15,7 +15,7 @@ interface RankedNode {
 }
 
 /** Names nodes for the runbook: `good` (to copy data from), `behind` (the most outdated), `other`. Ties go by name. */
-export function goodAndBehind(strategy: CopySourceStrategy): RoleBinder {
+export function goodAndBehindRoles(strategy: CopySourceStrategy): RoleBinder {
   return (statuses) => {
     const ranking = statuses
       .map((status): RankedNode => ({ status, ...rankOf(status, strategy) }))
@@ -24,7 +24,7 @@ export function goodAndBehind(strategy: CopySourceStrategy): RoleBinder {
     const goodNode = strategy === "mistaken" ? nodesWithData.at(-1) : nodesWithData[0];
     const otherNodes = ranking.filter((entry) => entry !== goodNode);
     const nodeSummary = ranking.map(({ summary, status }) => `${status.node} ${summary}`).join(", ");
-    const remainingNodes = otherNodes.slice(0, -1);
+    const middleNodes = otherNodes.slice(0, -1);
     return [
       {
         role: "good",
@@ -32,7 +32,7 @@ export function goodAndBehind(strategy: CopySourceStrategy): RoleBinder {
         reason: goodNode ? REASON_BY_STRATEGY[strategy] : "no node has a store",
       },
       { role: "behind", node: otherNodes.at(-1)?.status.node ?? null, reason: "the shortest log among the others" },
-      ...remainingNodes.map(({ status }, index) => ({
+      ...middleNodes.map(({ status }, index) => ({
         role: index === 0 ? "other" : `other-${index + 1}`,
         node: status.node,
         reason: "the remaining node",
@@ -75,7 +75,7 @@ function compareRanks(a: readonly bigint[], b: readonly bigint[]): number {
 }
 
 /** Assigns `good` to the only node that has dqlite data, and `new-1`, `new-2`, ... to the nodes without data. */
-export const goodAndNew: RoleBinder = (statuses) => {
+export const goodAndNewRoles: RoleBinder = (statuses) => {
   const sortedStatuses = statuses.toSorted((a, b) => (a.node < b.node ? -1 : 1));
   const nodesWithData = sortedStatuses.filter(({ stored }) => stored !== null).map(({ node }) => node);
   const [firstNode, ...extraNodes] = nodesWithData;
@@ -89,14 +89,14 @@ export const goodAndNew: RoleBinder = (statuses) => {
   ];
 };
 
-const ROLE_RENAMES: Readonly<Record<string, string>> = { behind: "failed", good: "healthy" };
+const RUNBOOK_NAME_BY_ROLE: Readonly<Record<string, string>> = { behind: "failed", good: "healthy" };
 
 /**
  * Assigns `failed` to the member with the shortest log and `healthy` to the one with the longest. Even healthy members'
  * logs differ slightly in length, so the runbook must confirm that the `failed` member has really failed.
  */
 export const laggingAndHealthyRoles: RoleBinder = (statuses) =>
-  goodAndBehind("log")(statuses).flatMap(({ reason, node, role }) => {
-    const newRole = ROLE_RENAMES[role];
+  goodAndBehindRoles("log")(statuses).flatMap(({ reason, node, role }) => {
+    const newRole = RUNBOOK_NAME_BY_ROLE[role];
     return newRole === undefined ? [] : [{ role: newRole, node, reason }];
   });

@@ -8,7 +8,7 @@ import { DatabaseSync } from "node:sqlite";
 import { codeOf, type RunContext } from "../../core/index.ts";
 import { MARKER_MISSING, type StoredKey } from "../../ledger/index.ts";
 import type { Attempt, ScanResult, ScanOptions } from "../cluster.ts";
-import { hashValue, incompleteScan, PAGE_KEYS } from "../members.ts";
+import { hashValue, incompleteScan, PAGE_SIZE } from "../members.ts";
 import { acknowledged, notAcknowledged, type Failure } from "../outcomes.ts";
 import { dumpRequest, sendRequests, parseDump, classifyWireFailure } from "./wire.ts";
 
@@ -40,7 +40,7 @@ export async function* scanKeys(
       const keys = result.rows
         .filter(({ key }) => key.startsWith(prefix))
         .map(({ key, value }) => ({ key, valueHash: hashValue(value), revision: null, version: null }));
-      for (let offset = 0; offset < keys.length; offset += PAGE_KEYS) yield keys.slice(offset, offset + PAGE_KEYS);
+      for (let offset = 0; offset < keys.length; offset += PAGE_SIZE) yield keys.slice(offset, offset + PAGE_SIZE);
       return { complete: true, reason: null, markerValueHash, revision: null, stateHash: null };
     }
     if (clock.nowMs() + POLL_INTERVAL_MS + MIN_ATTEMPT_MS >= deadlineMs)

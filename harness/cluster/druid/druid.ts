@@ -6,7 +6,7 @@ import { execFile } from "node:child_process";
 import { globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { digestOf } from "../../core/index.ts";
+import { fileHash } from "../../core/index.ts";
 import { recorderOfSecondCluster } from "../../ledger/index.ts";
 import { runDocker } from "../../machine/index.ts";
 import type { Cluster, ProvisionOptions, System } from "../cluster.ts";
@@ -22,7 +22,7 @@ import {
   type HostedEtcdOptions,
 } from "../kind/hosted-etcd.ts";
 
-/** etcd-druid's runbook needs the default namespace, because some of its commands name none. */
+/** Must be `default`, because some commands in etcd-druid's runbook do not specify a namespace. */
 const NAMESPACE = "default";
 const MAIN_ETCD = { name: "etcd-main", memberNames: ["etcd-main-0", "etcd-main-1", "etcd-main-2"] };
 /** The etcd cluster for Kubernetes events. One member saves CPU, and is enough to show whether a runbook harms it. */
@@ -55,7 +55,7 @@ async function provision(workloadKind: HostedEtcdOptions["workloadKind"], option
   mkdirSync(join(host.cluster.rootDir, BACKUP_BUCKET_DIR), { recursive: true });
   await installChart(host, join(dirname(options.programs["etcd-druid"] ?? ""), "assets"));
   // Create the `Etcd` resources before etcd-druid starts: once running, it sometimes never reconciled a new one.
-  await Promise.all([createEtcd(host, MAIN_ETCD), createEtcd(host, EVENTS_ETCD)]);
+  await Promise.all([createEtcdResource(host, MAIN_ETCD), createEtcdResource(host, EVENTS_ETCD)]);
   const [SHELL_REPOSITORY = "", SHELL_TAG = ""] = ETCD_IMAGE.split(":");
   const [store, secondCluster] = await Promise.all([
     awaitMembers(host, MAIN_ETCD),
@@ -92,7 +92,7 @@ async function loadImage({ cluster, run }: Host, programs: ProvisionOptions["pro
       os: "linux",
       architecture: process.arch === "x64" ? "amd64" : process.arch,
       config: { Entrypoint: ["/druid-stand-in"], Env: ["PATH=/", `DRILL=${run.runId}`] },
-      rootfs: { type: "layers", diff_ids: [`sha256:${await digestOf(join(folder, "layer.tar"))}`] },
+      rootfs: { type: "layers", diff_ids: [`sha256:${await fileHash(join(folder, "layer.tar"))}`] },
     },
   };
   for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), JSON.stringify(content));
@@ -118,7 +118,7 @@ async function installChart(host: Host, chart: string): Promise<void> {
 }
 
 /** Creates an `Etcd` custom resource, from which etcd-druid builds a cluster, and the Secrets with its certificates. */
-async function createEtcd(host: Host, { memberNames, name }: typeof MAIN_ETCD): Promise<void> {
+async function createEtcdResource(host: Host, { memberNames, name }: typeof MAIN_ETCD): Promise<void> {
   const peerDnsNames = memberNames.map((pod) => `${pod}.${name}-peer.${NAMESPACE}.svc`);
   await host.apply([
     await tlsSecret(host, `${name}-tls`, ["127.0.0.1", host.cluster.address, `${name}-client`]),

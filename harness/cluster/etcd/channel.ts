@@ -69,7 +69,7 @@ export function grpcError(headers: IncomingHttpHeaders): { readonly code: number
 }
 
 /** Returns a function that takes a stream's chunks and returns the completed messages, with null for bad ones. */
-export function messageReader(responseType: Type): (chunk: Buffer) => readonly (Message | null)[] {
+export function createMessageReader(responseType: Type): (chunk: Buffer) => readonly (Message | null)[] {
   let unparsedTail: Buffer = Buffer.alloc(0);
   return (chunk) => {
     const bytes = unparsedTail.length === 0 ? chunk : Buffer.concat([unparsedTail, chunk]);

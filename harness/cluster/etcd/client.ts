@@ -17,25 +17,25 @@ import { FAILED_TXN_RESPONSE, parseReply, RANGE_RESPONSE, HEADER_ONLY_RESPONSE, 
 export function etcdClient(channel: Channel, timeoutMs: number): StoreClient {
   return {
     put: async (key, value) =>
-      writeResult(await channel.call(RPC.put, { key: Buffer.from(key), value: Buffer.from(value) }, timeoutMs)),
+      parseWrite(await channel.call(RPC.put, { key: Buffer.from(key), value: Buffer.from(value) }, timeoutMs)),
     // etcd also acknowledges deleting a missing key, with the current revision.
-    delete: async (key) => writeResult(await channel.call(RPC.deleteRange, { key: Buffer.from(key) }, timeoutMs)),
-    get: async (key) => readResult(await channel.call(RPC.range, { key: Buffer.from(key) }, timeoutMs)),
+    delete: async (key) => parseWrite(await channel.call(RPC.deleteRange, { key: Buffer.from(key) }, timeoutMs)),
+    get: async (key) => parseRead(await channel.call(RPC.range, { key: Buffer.from(key) }, timeoutMs)),
     getLocal: async (key) =>
-      readResult(await channel.call(RPC.range, { key: Buffer.from(key), serializable: true }, timeoutMs)),
+      parseRead(await channel.call(RPC.range, { key: Buffer.from(key), serializable: true }, timeoutMs)),
     transact: async (transaction) =>
-      transactionAttempt(await channel.call(RPC.txn, transactionRequest(transaction), timeoutMs)),
+      toTransactionAttempt(await channel.call(RPC.txn, transactionRequest(transaction), timeoutMs)),
     [Symbol.asyncDispose]: async () => channel[Symbol.dispose](),
   };
 }
 
 /** Interprets etcd's reply to a write. The write counts as acknowledged only if the reply has a revision. */
-function writeResult(reply: Reply): Attempt {
+function parseWrite(reply: Reply): Attempt {
   const revision = parseReply(HEADER_ONLY_RESPONSE, reply)?.header.revision ?? null;
   return revision === null ? notAcknowledged(failureOf(reply)) : acknowledged(revision);
 }
 
-function readResult(reply: Reply): Attempt {
+function parseRead(reply: Reply): Attempt {
   const range = parseReply(RANGE_RESPONSE, reply);
   return range === undefined ? notAcknowledged(failureOf(reply)) : readResultOf(range.kvs);
 }
@@ -56,8 +56,8 @@ function transactionRequest({ writes, onlyIf }: Transaction): Message {
   return { compare: [compare], success: successOps, failure: [{ request_range: { key } }] };
 }
 
-function transactionAttempt(reply: Reply): TransactionAttempt {
-  if (reply.kind === "answer" && reply.body["succeeded"] === true) return { attempt: writeResult(reply), found: null };
+function toTransactionAttempt(reply: Reply): TransactionAttempt {
+  if (reply.kind === "answer" && reply.body["succeeded"] === true) return { attempt: parseWrite(reply), found: null };
   const currentKvs = parseReply(FAILED_TXN_RESPONSE, reply)?.responses[0].response_range.kvs;
   if (currentKvs === undefined) return { attempt: notAcknowledged(failureOf(reply)), found: null };
   return { attempt: notAcknowledged({ outcome: "refused", reason: COMPARE_FAILED }), found: readResultOf(currentKvs) };
@@ -82,7 +82,7 @@ export const OUTCOME_TABLE: readonly OutcomeRule<Reply>[] = [
   refused("invalid-argument", grpcErrorMatcher([3])),
   // etcd rejects the request before proposing it to raft.
   refused("unauthenticated", grpcErrorMatcher([16])),
-  // Every member checks permissions again while applying, so none applies the write.
+  // Even if the write was proposed, every member checks permissions before applying it, so none applies it.
   refused("permission-denied", grpcErrorMatcher([7])),
   // The write may already have been proposed to raft.
   unknown("server-deadline", grpcErrorMatcher([4])),

@@ -105,7 +105,7 @@ export function isFatalLogLine(line: string): boolean {
   return tryOr(() => FATAL_LEVELS.has((JSON.parse(line) as { level?: unknown }).level), hasFatalPrefix);
 }
 
-/** Returns the local cluster id from a mismatch line (rafthttp, `errClusterIDMismatch`), else null. */
+/** Returns the member's own cluster id if the log line reports "cluster ID mismatch" (etcd's rafthttp), else null. */
 export function parseMismatchedClusterId(line: string): string | null {
   return line.includes("cluster ID mismatch") ? (/"local-member-cluster-id":"([^"]+)"/.exec(line)?.[1] ?? null) : null;
 }

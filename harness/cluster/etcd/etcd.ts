@@ -62,15 +62,15 @@ export function etcd(options: EtcdOptions): System {
     ...standardPaths
   } = { ...LAYOUT, configuration: options.environmentFile?.slice(1) ?? LAYOUT.configuration };
   const files = [...Object.values(standardPaths), ...(options.authorityKey === "with-members" ? [authorityKey] : [])];
-  const primarySpec: ClusterSpec = { ...options, name: options.name ?? "etcd", nodeNames, memberNames, flagsOf };
+  const mainCluster: ClusterSpec = { ...options, name: options.name ?? "etcd", nodeNames, memberNames, flagsOf };
   const electionTimeoutFlagValues = memberNames.flatMap(
     (name) => /--?election-timeout[= ](\d+)/.exec(flagsOf(name).join(" "))?.[1] ?? [],
   );
-  const secondNodeNames = secondSpec === undefined ? [] : numberedNames(`${secondSpec.name}-`, secondSpec.members);
+  const secondClusterNodes = secondSpec === undefined ? [] : numberedNames(`${secondSpec.name}-`, secondSpec.members);
   const secondCluster: ClusterSpec | null =
     secondSpec === undefined
       ? null
-      : { name: secondSpec.name, nodeNames: secondNodeNames, memberNames: secondNodeNames, flagsOf };
+      : { name: secondSpec.name, nodeNames: secondClusterNodes, memberNames: secondClusterNodes, flagsOf };
   return {
     id: "etcd",
     programs: [
@@ -82,7 +82,7 @@ export function etcd(options: EtcdOptions): System {
     flags: [...new Set(nodeNames.flatMap(flagsOf))],
     files: [...files.map((path) => `/${path}`), ...Object.keys(options.files ?? {})],
     dataDir: options.dataDir,
-    commandLines: { programs: { etcd: "flags", etcdctl: "subcommands", etcdutl: "subcommands" } },
+    cliSyntax: { programs: { etcd: "flags", etcdctl: "subcommands", etcdutl: "subcommands" } },
     needs: [],
     nodeNames,
     memberNames,
@@ -92,7 +92,7 @@ export function etcd(options: EtcdOptions): System {
     settings: settingsForDataSize(options),
     // Logged by a member that its peers reject (server/etcdserver/api/rafthttp/util.go).
     rejectionMessages: ["permanently removed from the cluster", "cluster ID mismatch"],
-    provision: async (context) => provisionEtcd(primarySpec, secondCluster, context),
+    provision: async (context) => provisionEtcd(mainCluster, secondCluster, context),
   };
 }
 

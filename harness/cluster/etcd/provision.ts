@@ -8,7 +8,7 @@ import { DrillError, type RunContext } from "../../core/index.ts";
 import { recorderOfSecondCluster } from "../../ledger/index.ts";
 import { serviceCgroupSuffix, type Machine } from "../../machine/index.ts";
 import type { Cluster, ClusterNode, ProvisionOptions, System } from "../cluster.ts";
-import { membersOf, recordNode } from "../members.ts";
+import { initialMembersOf, recordNode } from "../members.ts";
 import type { Certificates } from "./certificates.ts";
 import { etcdCluster, NEXT_ETCD_PROGRAM } from "./etcd-cluster.ts";
 import type { EtcdOptions } from "./etcd.ts";
@@ -40,14 +40,14 @@ export interface ClusterSpec
 
 /** Creates the machines of one or two etcd clusters, and starts their members. */
 export async function provisionEtcd(
-  primary: ClusterSpec,
+  main: ClusterSpec,
   secondCluster: ClusterSpec | null,
   options: ProvisionOptions,
 ): Promise<Cluster> {
   const { programs, recorder, run, substrate } = options;
   const secondRecorder = secondCluster === null ? recorder : recorderOfSecondCluster(recorder, secondCluster.name);
   // The certificate library is slow to import, so load it while the machines boot.
-  const [nodes, { makeCertificates }] = await Promise.all([createNodes(primary, options), import("./certificates.ts")]);
+  const [nodes, { makeCertificates }] = await Promise.all([createNodes(main, options), import("./certificates.ts")]);
   const secondNodes =
     secondCluster === null ? [] : await createNodes(secondCluster, { ...options, recorder: secondRecorder });
   for (const node of nodes) recordNode(node, { ...options, recorder });
@@ -59,14 +59,14 @@ export async function provisionEtcd(
   const allNodes = [...nodes, ...secondNodes];
   const certificates = await makeCertificates({
     runId: run.runId,
-    authority: primary.authority && {
-      certificate: await readFile(primary.authority.certificate, "utf8"),
-      key: await readFile(primary.authority.key, "utf8"),
+    authority: main.authority && {
+      certificate: await readFile(main.authority.certificate, "utf8"),
+      key: await readFile(main.authority.key, "utf8"),
     },
     nodes: allNodes.map(({ machine }) => machine),
   });
   const startMembers = async (cluster: ClusterSpec, hosts: readonly ClusterNode[], token: string): Promise<void> => {
-    const members = membersOf({ nodes: hosts });
+    const members = initialMembersOf({ nodes: hosts });
     await Promise.all(hosts.map(async (node) => configureNode(node, { cluster, members, token }, certificates)));
     for (const { machine } of hosts) await copyFiles(cluster, machine);
     if (cluster.data?.snapshot !== undefined) await restoreSnapshot(cluster.data.snapshot, members, token, options);
@@ -78,20 +78,20 @@ export async function provisionEtcd(
         await run.clock.sleep(5);
     }
   };
-  await startMembers(primary, nodes, run.runId);
+  await startMembers(main, nodes, run.runId);
   // A different cluster token keeps the two clusters apart.
   if (secondCluster !== null) await startMembers(secondCluster, secondNodes, `${run.runId}-${secondCluster.name}`);
   const workstation = await workstationBoot;
   await writeCredentials(workstation, clientCredentials(certificates));
-  await copyFiles(primary, workstation);
-  const endpoints = membersOf({ nodes }).map((node) => node.clientUrl);
+  await copyFiles(main, workstation);
+  const endpoints = initialMembersOf({ nodes }).map((node) => node.clientUrl);
   await workstation.export(
     secondCluster === null
       ? etcdctlEnvironment(endpoints)
       : {
           ...ETCDCTL_TLS_VARIABLES,
           ...multiClusterEnv({
-            [primary.name]: endpoints,
+            [main.name]: endpoints,
             [secondCluster.name]: secondNodes.map((node) => node.clientUrl),
           }),
         },
@@ -108,8 +108,8 @@ export async function provisionEtcd(
       canUpgrade: programs[NEXT_ETCD_PROGRAM] !== undefined,
     });
   };
-  const cluster = connectToCluster(primary, nodes);
-  await generateData(cluster, primary.data?.gigabytes ?? 0, run);
+  const cluster = connectToCluster(main, nodes);
+  await generateData(cluster, main.data?.gigabytes ?? 0, run);
   return secondCluster === null ? cluster : pairClusters(cluster, connectToCluster(secondCluster, secondNodes));
 }
 
@@ -156,7 +156,7 @@ async function generateData(cluster: Cluster, gigabytes: number, { clock, signal
   }
 }
 
-/** Sets `cluster.secondCluster`. Each of the two gives the runbook its own `CLUSTER` and `CLUSTER_ENDPOINTS`. */
+/** Returns `cluster` with `secondCluster` attached. Each sets `$CLUSTER` and `$CLUSTER_ENDPOINTS` for the runbook. */
 function pairClusters(cluster: Cluster, secondCluster: Cluster): Cluster {
   const roleEnvOverrideFor = (target: Cluster): Pick<Cluster, "roleEnvironment"> => ({
     roleEnvironment: (bindings) => ({

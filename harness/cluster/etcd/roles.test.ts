@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { MemberStatus } from "../../ledger/index.ts";
 import { roleEnvironment } from "../members.ts";
-import { backedUpAndNewRoles, membersAndNew, survivorAndReplacements } from "./roles.ts";
+import { backedUpAndNewRoles, memberAndSpareRoles, survivorAndReplacements } from "./roles.ts";
 
 const silent = (node: string): MemberStatus => ({
   node,
@@ -87,13 +87,13 @@ describe("roles of a runbook that prepares", () => {
 
   test("every member has its number by name, and who has no member is new", () => {
     const statuses = [silent("n5"), answering("n2"), silent("n4"), answering("n1")];
-    expect(byRole(membersAndNew(statuses))).toEqual({
+    expect(byRole(memberAndSpareRoles(statuses))).toEqual({
       "member-1": "n1",
       "member-2": "n2",
       "new-1": "n4",
       "new-2": "n5",
     });
     const slow = { ...silent("n3"), reason: "deadline" };
-    expect(byRole(membersAndNew([answering("n1"), slow]))).toEqual({ "member-1": "n1", "new-1": null });
+    expect(byRole(memberAndSpareRoles([answering("n1"), slow]))).toEqual({ "member-1": "n1", "new-1": null });
   });
 });

@@ -56,8 +56,8 @@ export const backedUpAndNewRoles: RoleBinder = (statuses) => {
   return [{ role: "backed-up", node: firstMember?.node ?? null, reason }, ...spareMachines(statuses)];
 };
 
-/** Names nodes for the runbook, before the fault: `member-1`, `member-2`... and, for spare machines, `new-1`... */
-export const membersAndNew: RoleBinder = (statuses) => [
+/** Assigns roles before the fault: `member-1`, `member-2`... to the members, and `new-1`... to the spare machines. */
+export const memberAndSpareRoles: RoleBinder = (statuses) => [
   ...numberedRoles("member", sortedByNode(statuses).filter(reportsMemberId)),
   ...spareMachines(statuses),
 ];
@@ -83,17 +83,17 @@ function describeStatus(status: MemberStatus): string {
 export const spareMachines: RoleBinder = (statuses) => {
   const otherStatuses = sortedByNode(statuses).filter((status) => !reportsMemberId(status));
   // A spare machine refuses connections. A node that fails in another way may be a slow member, so assign no roles.
-  const slowMember = otherStatuses.find(({ reason }) => reason !== "connection-refused");
-  return numberedRoles("new", otherStatuses, slowMember && { node: null, reason: describeStatus(slowMember) });
+  const maybeSlowNode = otherStatuses.find(({ reason }) => reason !== "connection-refused");
+  return numberedRoles("new", otherStatuses, maybeSlowNode && { node: null, reason: describeStatus(maybeSlowNode) });
 };
 
 /** Assigns `survivor` to the only responding member, and `lost-1`, `lost-2`, ... to the other members. */
-export const survivorAndLost: RoleBinder = withLostRoles(survivorAndReplacements);
+export const survivorAndLost: RoleBinder = renameReplacementsToLost(survivorAndReplacements);
 
 /** Assigns roles on a healthy cluster: the leader is `survivor`, and the other members are `lost-1`, `lost-2`... */
-export const leaderAndLost: RoleBinder = withLostRoles(leaderAndReplacements);
+export const leaderAndLost: RoleBinder = renameReplacementsToLost(leaderAndReplacements);
 
-function withLostRoles(bind: RoleBinder): RoleBinder {
+function renameReplacementsToLost(bind: RoleBinder): RoleBinder {
   return (statuses, earlierBindings = []) => {
     const unassigned = statuses.filter(({ node }) => !earlierBindings.some((binding) => binding.node === node));
     return bind(unassigned).map((binding) => ({ ...binding, role: binding.role.replace("replacement", "lost") }));

@@ -1,7 +1,7 @@
 /** Reads one member's status and keys. These calls work even if the cluster has no leader. */
 import { MARKER_MISSING, type StoredKey, type MemberStatus, type StateHash } from "../../ledger/index.ts";
 import type { ScanResult, ScanOptions, StatusOptions } from "../cluster.ts";
-import { EMPTY_STATUS, hashValue, incompleteScan, PAGE_KEYS } from "../members.ts";
+import { EMPTY_STATUS, hashValue, incompleteScan, PAGE_SIZE } from "../members.ts";
 import type { Channel, Message, Reply } from "./channel.ts";
 import { failureOf } from "./client.ts";
 import {
@@ -82,21 +82,21 @@ export async function* scanKeys(
   { marker, prefix, timeoutMs }: ScanOptions,
 ): AsyncGenerator<readonly StoredKey[], ScanResult> {
   if (marker === null) return incompleteScan("no marker was written");
-  const readLocal = async (query: Message) => {
+  const readLocalRange = async (query: Message) => {
     const reply = await channel.call(RPC.range, { ...query, serializable: true }, timeoutMs);
     return (
       parseReply(RANGE_RESPONSE, reply) ?? { error: reply.kind === "error" ? reply.message : failureOf(reply).reason }
     );
   };
-  const markerRange = await readLocal({ key: Buffer.from(marker.key) });
-  if ("error" in markerRange) return incompleteScan(markerRange.error);
-  const [markerKv] = markerRange.kvs;
+  const markerResponse = await readLocalRange({ key: Buffer.from(marker.key) });
+  if ("error" in markerResponse) return incompleteScan(markerResponse.error);
+  const [markerKv] = markerResponse.kvs;
   if (markerKv === undefined) return incompleteScan(MARKER_MISSING);
   const markerValueHash = hashValue(markerKv.value);
   if (markerValueHash !== hashValue(marker.value)) return incompleteScan(MARKER_MISSING, markerValueHash);
   const revision = markerKv.mod_revision;
   for (let range = prefixRange(prefix); ;) {
-    const page = await readLocal({ ...range, limit: PAGE_KEYS, revision });
+    const page = await readLocalRange({ ...range, limit: PAGE_SIZE, revision });
     if ("error" in page) return incompleteScan(page.error, markerValueHash);
     const lastKv = page.kvs.at(-1);
     if (lastKv !== undefined) yield page.kvs.map(toStoredKey);

@@ -5,18 +5,18 @@
 import type { WatchEvent } from "../../ledger/index.ts";
 import type { TlsTarget } from "../http2/connections.ts";
 import { streamWatch, type WatchEnd, type WatchItem, type WatchMessage, type WatchOptions } from "../watches.ts";
-import { encode, grpcError, grpcHeaders, frameGrpcMessage, messageReader, type Message } from "./channel.ts";
+import { encode, grpcError, grpcHeaders, frameGrpcMessage, createMessageReader, type Message } from "./channel.ts";
 import { RPC, WATCH_RESPONSE } from "./rpc.ts";
 import { prefixRange } from "./status.ts";
 
 export function openWatch(target: TlsTarget, options: WatchOptions): AsyncGenerator<WatchMessage, WatchEnd> {
-  const createRequest = { ...prefixRange(options.prefix), start_revision: options.fromRevision };
-  const body = frameGrpcMessage(encode(RPC.watch.request, { create_request: createRequest }));
-  const readMessages = messageReader(RPC.watch.response);
+  const watchCreateRequest = { ...prefixRange(options.prefix), start_revision: options.fromRevision };
+  const body = frameGrpcMessage(encode(RPC.watch.request, { create_request: watchCreateRequest }));
+  const decodeChunk = createMessageReader(RPC.watch.response);
   return streamWatch(target, options, {
     // Keep the request open: etcd ends a watch when the client half-closes.
     request: { headers: { ...grpcHeaders(RPC.watch.path), hasleader: "true" }, body, keepOpen: true },
-    onData: (chunk) => readMessages(chunk).flatMap(readWatchMessage),
+    onData: (chunk) => decodeChunk(chunk).flatMap(readWatchMessage),
     endReason: (trailers) => grpcError(trailers)?.message,
   });
 }

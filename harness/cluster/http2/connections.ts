@@ -14,11 +14,11 @@ import { setDeadline, type CallStage, type TransportFailure } from "../outcomes.
 
 /** A client that connects on first use and never retries. After disposal, requests in flight return `closed`. */
 export interface Http2Client extends Disposable {
-  exchange(request: LinkRequest, timeoutMs: number): Promise<Exchange>;
+  exchange(request: HttpRequest, timeoutMs: number): Promise<Exchange>;
 }
 
 interface TrackedLink {
-  readonly link: Link;
+  readonly link: Http2Link;
   lastReplyAtMs: number;
   callsInFlight: number;
   /** A retired connection takes no new calls and closes when its last call ends. */
@@ -68,7 +68,7 @@ export interface HttpResponse {
   readonly body: Buffer;
 }
 
-export async function roundTrip(link: Link, request: LinkRequest, timeoutMs: number): Promise<Exchange> {
+export async function roundTrip(link: Http2Link, request: HttpRequest, timeoutMs: number): Promise<Exchange> {
   const { promise, resolve } = Promise.withResolvers<Exchange>();
   const headers: IncomingHttpHeaders = {};
   const chunks: Buffer[] = [];
@@ -89,7 +89,7 @@ export async function roundTrip(link: Link, request: LinkRequest, timeoutMs: num
 // A link is one HTTP/2 connection. It reports whether a failed request may have reached the server. It sets up
 // TLS only after TCP connects, because TLS setup is expensive and most connections fail during an outage.
 
-export interface LinkRequest {
+export interface HttpRequest {
   readonly headers: OutgoingHttpHeaders;
   readonly body?: Uint8Array;
   /** Whether to leave the request stream open after the body has been sent. */
@@ -111,14 +111,14 @@ export interface TlsTarget {
   readonly credentials: SecureContext;
 }
 
-export interface Link extends Disposable {
+export interface Http2Link extends Disposable {
   acceptsRequests(): boolean;
   /** Sends the request once the TLS handshake is done. Returns a function that cancels the request. */
-  begin(request: LinkRequest, listener: CallListener): () => void;
+  begin(request: HttpRequest, listener: CallListener): () => void;
 }
 
 /** Opens one HTTP/2 connection. Calls `onClose` when the connection closes or fails. */
-export function openLink({ clientUrl, credentials }: TlsTarget, onClose?: () => void): Link {
+export function openLink({ clientUrl, credentials }: TlsTarget, onClose?: () => void): Http2Link {
   const { hostname, port } = new URL(clientUrl);
   let stage: CallStage = "connecting";
   let session: ClientHttp2Session | undefined;
@@ -152,7 +152,7 @@ export function openLink({ clientUrl, credentials }: TlsTarget, onClose?: () => 
     for (const send of queuedCalls.values()) send(session);
     queuedCalls.clear();
   };
-  const startStream = (client: ClientHttp2Session, request: LinkRequest, listener: CallListener): ClientHttp2Stream => {
+  const startStream = (client: ClientHttp2Session, request: HttpRequest, listener: CallListener): ClientHttp2Stream => {
     const { body = Buffer.alloc(0), headers, keepOpen = false } = request;
     const stream = client.request(headers, { endStream: body.length === 0 });
     let hasResponse = false;

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { expect, test } from "vitest";
-import { roundTrip, type Link } from "./connections.ts";
+import { roundTrip, type Http2Link } from "./connections.ts";
 
 const TIMEOUT_MS = 50;
 /** Before the deadline is looked at, and then before the answer is: two turns of the loop. */
@@ -33,7 +33,7 @@ test("one that has come when the time-out is looked at is heard, and may be late
     standStill(SECOND_MS);
     order.push("second standstill");
   });
-  const link: Link = {
+  const link: Http2Link = {
     acceptsRequests: () => true,
     begin: (_request, listener) => {
       own.once("data", () => {

@@ -3,8 +3,8 @@ import { readlinkSync } from "node:fs";
 import { DrillError, tryOr, type RunContext } from "../../core/index.ts";
 import type { Actor, Recorder } from "../../ledger/index.ts";
 import {
-  connectShell,
-  networkPort,
+  startRootShell,
+  createSwitchPort,
   processIds,
   readProc,
   readProcList,
@@ -47,7 +47,7 @@ export function controlPlane(
 ): ControlPlane {
   const { address, containerId, name } = node;
   const etcdPodOptions = { namespace: "kube-system", pods: [name], process: "etcd", isStatic: true };
-  const etcdPod = watchPodProcesses({ ...etcdPodOptions, cluster: node, recorder, run });
+  const podWatcher = watchPodProcesses({ ...etcdPodOptions, cluster: node, recorder, run });
   const docker = async (...args: readonly string[]): Promise<string> => runDocker(engine, [...args, containerId]);
   const pidNamespaceOf = (pid: number): string | null => tryOr(() => readlinkSync(`/proc/${pid}/ns/pid`), null);
   let powerState: "off" | "paused" | "on" = "on";
@@ -63,23 +63,23 @@ export function controlPlane(
     if (state === "paused") await docker("pause");
     else if (state === "off") {
       // Kill etcd before the container, so that the ledger records who caused etcd's exit.
-      etcdPod.signal(name, "SIGKILL", actor);
+      podWatcher.signal(name, "SIGKILL", actor);
       await docker("kill");
     } else await docker(wasPaused ? "unpause" : "start");
     node.pid = Number(await docker("inspect", "--format={{.State.Pid}}"));
   };
   // Use Object.assign, because a spread would replace the `disk` getter with its current value.
-  return Object.assign(kubeletNode({ name, address, processes: etcdPod, getDisk: () => requireRunning().rootDir }), {
+  return Object.assign(kubeletNode({ name, address, processes: podWatcher, getDisk: () => requireRunning().rootDir }), {
     environment: SHELL_ENVIRONMENT,
-    network: networkPort(address, harnessAddress, { attachedPid: node.pid, canImpair: false }).network,
+    network: createSwitchPort(address, harnessAddress, { attachedPid: node.pid, canImpair: false }).network,
     openSession: async (variables) => {
-      const target = { initPid: requireRunning().pid, controlDir: run.workDir };
-      return shellSession(await connectShell(target, { ...SHELL_ENVIRONMENT, ...variables }));
+      const target = { initPid: requireRunning().pid, fifoDir: run.workDir };
+      return shellSession(await startRootShell(target, { ...SHELL_ENVIRONMENT, ...variables }));
     },
     setPower,
     deleteMachine: async (actor) => {
       powerState = "off";
-      etcdPod.signal(name, "SIGKILL", actor);
+      podWatcher.signal(name, "SIGKILL", actor);
       await removeContainer(engine, containerId);
     },
     // Processes started from a shell are in the node's PID namespace, but not in its container's cgroup.
@@ -89,6 +89,6 @@ export function controlPlane(
         .filter((pid) => pidNamespaceOf(pid) === namespace && !readProc(pid, "cgroup").includes(containerId))
         .map((pid) => `${name}: ${pid} ${readProcList(pid, "cmdline").join(" ")}`);
     },
-    [Symbol.dispose]: () => etcdPod[Symbol.dispose](),
+    [Symbol.dispose]: () => podWatcher[Symbol.dispose](),
   } satisfies Partial<ControlPlane>);
 }

@@ -28,7 +28,7 @@ export interface HostedEtcdOptions {
   readonly workloadKind: "keys" | "objects";
 }
 
-/** The requirements and drill settings shared by HyperShift and etcd-druid, which both run etcd as pods on kind. */
+/** The requirements and drill settings shared by the systems that run etcd as pods, such as HyperShift. */
 export function hostedEtcd(
   workloadKind: HostedEtcdOptions["workloadKind"],
   members: readonly string[],
@@ -38,7 +38,7 @@ export function hostedEtcd(
     files: undefined,
     programs: ["kind", "kubectl"],
     // Do not check the runbook's commands against `--help`, since kubectl's help format differs from etcd's.
-    commandLines: { programs: {} },
+    cliSyntax: { programs: {} },
     needs: ["containers"],
     images: [KIND_NODE_IMAGE],
     nodeNames: members,
@@ -180,13 +180,13 @@ export async function startApiServers(
 ): Promise<() => Promise<Cluster>> {
   const { authority, cluster, run } = host;
   const name = "kube-apiserver";
-  const saKeys = generateKeyPairSync("rsa", {
+  const tokenKeys = generateKeyPairSync("rsa", {
     modulusLength: 2048,
     publicKeyEncoding: { type: "spki", format: "pem" },
     privateKeyEncoding: { type: "pkcs8", format: "pem" },
   });
   await host.apply([
-    await tlsSecret(host, name, [cluster.address], { "sa.pub": saKeys.publicKey, "sa.key": saKeys.privateKey }),
+    await tlsSecret(host, name, [cluster.address], { "sa.pub": tokenKeys.publicKey, "sa.key": tokenKeys.privateKey }),
   ]);
   const image = await cluster.kubectl([
     ...["get", "pods", "--namespace=kube-system", `--selector=component=${name}`],

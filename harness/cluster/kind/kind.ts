@@ -27,11 +27,11 @@ const KUBECTL_TIMEOUT_MS = 180_000;
 
 export interface KindOptions {
   readonly run: RunContext;
-  /** Null if the drill runs without Docker, which kind refuses. */
+  /** The Docker engine. Null is an error, because kind needs Docker. */
   readonly engine: EngineAddress | null;
   readonly programs: Readonly<Record<string, string>>;
   /** The number of control plane nodes. Default: 1. */
-  readonly controlPlanes?: number;
+  readonly nodeCount?: number;
   /** Extra fields for kind's configuration file, e.g. `kubeadmConfigPatches`. Default: none. */
   readonly config?: object;
 }
@@ -72,7 +72,7 @@ export function controlPlaneNames(count: number): readonly string[] {
 /** Creates a kind cluster and waits until its nodes are ready. @throws DrillError `environment` if kind fails. */
 export async function createKindCluster({
   config,
-  controlPlanes = 1,
+  nodeCount = 1,
   engine,
   programs,
   run,
@@ -84,7 +84,7 @@ export async function createKindCluster({
   // Use a hash of the run id, because host names have at most 63 characters.
   const clusterName = `drill-${createHash("sha256").update(run.runId).digest("hex").slice(0, 8)}`;
   const network = await makeRunNetwork(engine, run.runId, { name: `drillbook-${run.runId}-kind`, isInternal: false });
-  const hosts = controlPlaneNames(controlPlanes).map((name, index) => ({
+  const hosts = controlPlaneNames(nodeCount).map((name, index) => ({
     name,
     container: `${clusterName}-control-plane${index === 0 ? "" : index + 1}`,
     address: network.address(index + 1),
@@ -124,7 +124,7 @@ exec flock --shared "$0" "$docker" "\${args[@]}"
     try {
       return (await execution).stdout;
     } catch (cause) {
-      // A `docker run` outlives kind, and its container is not listed until it is created. Wait, or cleanup misses it.
+      // Wait for kind's `docker` calls, which hold this lock. One could otherwise create a container after cleanup.
       await promisify(execFile)("flock", ["--wait=60", join(folder, "docker"), "true"]).catch(() => {});
       run.signal.throwIfAborted();
       const stderrTail = ((cause as ExecFileException).stderr ?? "").trim().split("\n").slice(-6).join("\n");
@@ -137,7 +137,7 @@ exec flock --shared "$0" "$docker" "\${args[@]}"
   await runTool(
     "kind",
     ["create", "cluster", "--name", clusterName, "--image", KIND_NODE_IMAGE, "--wait", "3m", "--config", "-"],
-    controlPlanes * CREATE_TIMEOUT_MS,
+    nodeCount * CREATE_TIMEOUT_MS,
     JSON.stringify({ kind: "Cluster", apiVersion: "kind.x-k8s.io/v1alpha4", nodes: nodeConfigs, ...config }),
   );
   const inspectNode = async ({ address, container, name }: typeof loadBalancer): Promise<KindNode> => {
@@ -167,10 +167,10 @@ exec flock --shared "$0" "$docker" "\${args[@]}"
     grantAdminAccess: async (workstation) => {
       // kind has its own Docker network, so also connect its API endpoint to the network of the drill's machines.
       const address = workstation.address.replace(/\d+$/, "200");
-      const apiContainer = controlPlanes === 1 ? firstNode.containerId : loadBalancer.container;
+      const apiContainer = nodeCount === 1 ? firstNode.containerId : loadBalancer.container;
       await runDocker(engine, ["network", "connect", `--ip=${address}`, `drillbook-${run.runId}`, apiContainer]);
-      const serverLines = `server: https://${address}:6443\n    tls-server-name: kubernetes`;
-      const kubeconfigText = (await readFile(kubeconfig, "utf8")).replace(/server: .*/, serverLines);
+      const kubeconfigServerLines = `server: https://${address}:6443\n    tls-server-name: kubernetes`;
+      const kubeconfigText = (await readFile(kubeconfig, "utf8")).replace(/server: .*/, kubeconfigServerLines);
       await workstation.writeFile("root/.kube/config", kubeconfigText, 0o600);
     },
   };

@@ -4,7 +4,7 @@ import { existsSync, readdirSync, statSync } from "node:fs";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { DrillError, tryOr, type RunContext } from "../../core/index.ts";
-import { recordedVariable, type Actor, type Recorder } from "../../ledger/index.ts";
+import { redactVariable, type Actor, type Recorder } from "../../ledger/index.ts";
 import {
   openLogWithStartLine,
   processIds,
@@ -132,18 +132,18 @@ export function watchPodProcesses(options: PodProcessesOptions): PodProcesses {
     if (pod === undefined || processByPod.has(pod)) return;
     const podUid = /pod([\da-f][\da-f_-]{31,35})/.exec(readProc(pid, "cgroup"))?.[1]?.replaceAll("_", "-") ?? "";
     // The same pod UID means that the kubelet restarted the container. A new UID means that the pod was deleted.
-    const isRestart = isStatic || lastUidByPod.get(pod) === podUid;
-    const actor = lastUidByPod.has(pod) ? (isRestart ? null : (deletingActorByPod.get(pod) ?? "runbook")) : "harness";
-    if (!isRestart) deletingActorByPod.delete(pod);
+    const isSamePod = isStatic || lastUidByPod.get(pod) === podUid;
+    const actor = lastUidByPod.has(pod) ? (isSamePod ? null : (deletingActorByPod.get(pod) ?? "runbook")) : "harness";
+    if (!isSamePod) deletingActorByPod.delete(pod);
     lastUidByPod.set(pod, podUid);
     const podProcess = trackProcess({ node: pod, recorder, run }, name, pid);
     processByPod.set(pod, podProcess);
-    const maskedVariables =
+    const ipFreeVariables =
       address === "" ? variables : variables.map((variable) => variable.replaceAll(address, "$(POD_IP)"));
     const configFile = command.find((_, index) => command[index - 1] === "--config-file");
     const configuration = configFile === undefined ? "" : readProc(pid, `root${configFile}`);
     const configField = configuration === "" ? {} : { configuration };
-    podProcess.record("started", { actor, command, variables: maskedVariables.map(recordedVariable), ...configField });
+    podProcess.record("started", { actor, command, variables: ipFreeVariables.map(redactVariable), ...configField });
     const podName = isStatic ? `${name}-${pod}` : pod;
     startCopyingLog(pod, pid, join(cluster.rootDir, "var/log/pods", `${namespace}_${podName}_${podUid}`, name));
   };

@@ -1,6 +1,6 @@
 /** The account of writes over objects of a real API: what was acknowledged is held, and what is lost or comes back beneath the API is seen. */
 import { afterAll, expect, test } from "vitest";
-import { apiOnEtcd, apiProgramsOrSkip, N1, REQUEST_TIMEOUT_MS } from "../../../fixtures/live/api-on-etcd.ts";
+import { startKubeApi, apiProgramsOrSkip, N1, REQUEST_TIMEOUT_MS } from "../../../fixtures/live/api-on-etcd.ts";
 import { readAllKeys, runInFreshShell } from "../../../fixtures/live/etcd-cluster.ts";
 import {
   explainKey,
@@ -28,7 +28,7 @@ const PLAN = {
 const placeOf = (key: string): string => `/registry/podtemplates/default/${objectNameOf(key)}`;
 
 test("a workload's objects are all kept; one that is taken away is lost, and one that is put back as it was is resurrected", async (context) => {
-  const { client, cluster, etcdFixture } = await apiOnEtcd({ cleanup, programs: await apiProgramsOrSkip(context) });
+  const { client, cluster, etcdFixture } = await startKubeApi({ cleanup, programs: await apiProgramsOrSkip(context) });
   const { entries, recorder, run } = etcdFixture;
   const workload = startWorkload({
     cluster,

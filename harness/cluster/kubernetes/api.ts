@@ -13,7 +13,7 @@ import {
   openHttp2Client,
   type Exchange,
   type TlsTarget,
-  type LinkRequest,
+  type HttpRequest,
   type HttpResponse,
 } from "../http2/connections.ts";
 import type { TransportFailure } from "../outcomes.ts";
@@ -39,7 +39,7 @@ export function openApi(options: TlsTarget): Api {
       const send = async (request: RequestContext): Promise<ResponseContext> => {
         if (contentType !== undefined) request.setHeaderParam("Content-Type", contentType);
         for (const [name, value] of Object.entries(query)) request.setQueryParam(name, value);
-        lastCall.reply = await http2Client.exchange(toLinkRequest(request), timeoutMs);
+        lastCall.reply = await http2Client.exchange(toHttpRequest(request), timeoutMs);
         if (lastCall.reply.kind !== "whole") throw new Error(`no whole answer: ${lastCall.reply.kind}`);
         return toResponseContext(lastCall.reply);
       };
@@ -58,7 +58,7 @@ export function openApi(options: TlsTarget): Api {
   };
 }
 
-function toLinkRequest(request: RequestContext): LinkRequest {
+function toHttpRequest(request: RequestContext): HttpRequest {
   const { pathname, search } = new URL(request.getUrl());
   const body = request.getBody();
   const headers = Object.entries(request.getHeaders()).map(([name, value]) => [name.toLowerCase(), value] as const);

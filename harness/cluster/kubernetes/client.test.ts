@@ -1,6 +1,6 @@
 /** What the client makes of answers; what a real server answers is in kubernetes.live.test.ts. */
 import { describe, expect, test } from "vitest";
-import { readResult, writeResult } from "./client.ts";
+import { parseRead, parseWrite } from "./client.ts";
 import { podTemplateOf, parseObject } from "./object.ts";
 import { parseApiError, type Reply } from "./api.ts";
 
@@ -30,7 +30,7 @@ describe("an object", () => {
 
 describe("a write", () => {
   test("is acknowledged at the revision of the answer", () => {
-    expect(writeResult({ kind: "answer", body: stored })).toEqual({
+    expect(parseWrite({ kind: "answer", body: stored })).toEqual({
       outcome: "acknowledged",
       revision: "42",
       value: null,
@@ -39,14 +39,14 @@ describe("a write", () => {
   });
 
   test("is not acknowledged by an answer without a revision", () => {
-    expect(writeResult({ kind: "answer", body: { kind: "Status" } })).toMatchObject({
+    expect(parseWrite({ kind: "answer", body: { kind: "Status" } })).toMatchObject({
       outcome: "unknown",
       reason: "unreadable-answer",
     });
   });
 
   test("that found nothing to delete deleted nothing", () => {
-    expect(writeResult(refused(404, { kind: "podtemplates", name: NAME }))).toMatchObject({
+    expect(parseWrite(refused(404, { kind: "podtemplates", name: NAME }))).toMatchObject({
       outcome: "refused",
       reason: "not-there",
     });
@@ -55,7 +55,7 @@ describe("a write", () => {
 
 describe("a read", () => {
   test("finds what is there", () => {
-    expect(readResult({ kind: "answer", body: stored }, NAME)).toMatchObject({
+    expect(parseRead({ kind: "answer", body: stored }, NAME)).toMatchObject({
       outcome: "acknowledged",
       revision: "42",
       value: "v",
@@ -64,10 +64,10 @@ describe("a read", () => {
 
   test("finds that nothing is there only by the server's word on that very object", () => {
     const absent = { outcome: "acknowledged", revision: null, value: null, reason: null };
-    expect(readResult(refused(404, { kind: "podtemplates", name: NAME }), NAME)).toEqual(absent);
+    expect(parseRead(refused(404, { kind: "podtemplates", name: NAME }), NAME)).toEqual(absent);
     for (const details of [{}, { kind: "namespaces", name: NAME }, { kind: "podtemplates", name: "other" }])
-      expect(readResult(refused(404, details), NAME).outcome, JSON.stringify(details)).toBe("refused");
+      expect(parseRead(refused(404, details), NAME).outcome, JSON.stringify(details)).toBe("refused");
     const page = parseApiError({ status: 404, body: Buffer.from("404 page not found") });
-    expect(readResult(page, NAME).outcome).toBe("unknown");
+    expect(parseRead(page, NAME).outcome).toBe("unknown");
   });
 });

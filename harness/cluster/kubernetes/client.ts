@@ -22,11 +22,11 @@ export function objectClient(api: Api, timeoutMs: number): StoreClient {
       const patchOptions = { name: objectNameOf(key), namespace: NAMESPACE, fieldManager: "drillbook", force: true };
       const applyObject = async (core: CoreV1Api) =>
         core.patchNamespacedPodTemplate({ ...patchOptions, body: podTemplateOf(key, value) });
-      return writeResult(await api.call(applyObject, { timeoutMs, contentType: PatchStrategy.ServerSideApply }));
+      return parseWrite(await api.call(applyObject, { timeoutMs, contentType: PatchStrategy.ServerSideApply }));
     },
     delete: async (key) => {
       const target = { name: objectNameOf(key), namespace: NAMESPACE };
-      return writeResult(await api.call(async (core) => core.deleteNamespacedPodTemplate(target), { timeoutMs }));
+      return parseWrite(await api.call(async (core) => core.deleteNamespacedPodTemplate(target), { timeoutMs }));
     },
     // A read without a resourceVersion is a quorum read from etcd.
     get: async (key) => readObject(api, key, { timeoutMs }),
@@ -40,17 +40,17 @@ export function objectClient(api: Api, timeoutMs: number): StoreClient {
 
 async function readObject(api: Api, key: string, options: CallOptions): Promise<Attempt> {
   const target = { name: objectNameOf(key), namespace: NAMESPACE };
-  return readResult(await api.call(async (core) => core.readNamespacedPodTemplate(target), options), target.name);
+  return parseRead(await api.call(async (core) => core.readNamespacedPodTemplate(target), options), target.name);
 }
 
 /** Interprets the API's reply to a write. The write counts as acknowledged only if the reply has a revision. */
-export function writeResult(reply: Reply<V1PodTemplate>): Attempt {
+export function parseWrite(reply: Reply<V1PodTemplate>): Attempt {
   const storedObject = reply.kind === "answer" ? parseObject(reply.body) : null;
   if (storedObject === null) return notAcknowledged(failureOf(reply));
   return acknowledged(storedObject.revision);
 }
 
-export function readResult(reply: Reply<V1PodTemplate>, name: string): Attempt {
+export function parseRead(reply: Reply<V1PodTemplate>, name: string): Attempt {
   if (missingObjectName(reply) === name) return acknowledged(null);
   const storedObject = reply.kind === "answer" ? parseObject(reply.body) : null;
   if (storedObject === null) return notAcknowledged(failureOf(reply));
@@ -75,7 +75,7 @@ function missingObjectName(reply: Reply<unknown>): string | null {
 /** Maps the API's status codes to outcomes (apimachinery, pkg/api/errors/errors.go). */
 export const OUTCOME_TABLE: readonly OutcomeRule<Reply<unknown>>[] = [
   ...TRANSPORT_FAILURES,
-  // A successful reply (kind `answer`) is classified here only if it lacks a required field.
+  // A successful reply (kind `answer`) reaches this table only if it lacks a required field.
   unknown("unreadable-answer", ({ kind }) => kind === "unreadable" || kind === "answer"),
   // The object to delete did not exist.
   refused(KEY_NOT_FOUND, (reply) => missingObjectName(reply) !== null),

@@ -1,7 +1,7 @@
 /** Objects through a real API server on real etcd: what the harness relies on is seen here to be so. */
 import { afterAll, expect, test, vi, type TestContext } from "vitest";
 import {
-  apiOnEtcd,
+  startKubeApi,
   apiProgramsOrSkip,
   N1,
   REQUEST_TIMEOUT_MS,
@@ -21,7 +21,7 @@ let shared: Promise<ApiOnEtcd> | undefined;
 /** One server for all tests of this file, in their order; started by the first that does not skip. */
 const served = async (context: TestContext): Promise<ApiOnEtcd> => {
   const programs = await apiProgramsOrSkip(context);
-  return (shared ??= apiOnEtcd({ cleanup, programs }));
+  return (shared ??= startKubeApi({ cleanup, programs }));
 };
 
 test("an object is made, changed, deleted and made anew, each at a revision of etcd's own that nothing else has", async (context) => {

@@ -1,10 +1,10 @@
-/** Routes the drill's clients through each node's Kubernetes API server. Status and restarts still go to the store. */
+/** Routes the drill's clients through each node's API server. Status calls and restarts go to etcd or dqlite. */
 import { createSecureContext } from "node:tls";
 import type { RunContext } from "../../core/index.ts";
 import { MARKER_MISSING, type StoredKey } from "../../ledger/index.ts";
 import type { KeyPair } from "../authority.ts";
 import type { Cluster, ClusterNode, ScanResult, ScanOptions } from "../cluster.ts";
-import { hashValue, incompleteScan, nodeNamed, PAGE_KEYS } from "../members.ts";
+import { hashValue, incompleteScan, nodeNamed, PAGE_SIZE } from "../members.ts";
 import { openApi, type Api } from "./api.ts";
 import { objectClient, failureOf } from "./client.ts";
 import { keyOfObjectName, NAMESPACE, parseObject } from "./object.ts";
@@ -35,7 +35,7 @@ export function objectCluster({ admin, apiUrlOf, authority, run, store }: Object
   return {
     ...store,
     openClient: (node, { timeoutMs }) => objectClient(connectApi(node), timeoutMs),
-    // This client goes straight to etcd, because an API server can be connected to any etcd member.
+    // To reach one specific etcd member, bypass the API server, which may be connected to any member.
     openMemberClient: store.openClient,
     probeAccess: (node) => ({ kind: "kubernetes", clientUrl: urlOf(node), authority, certificate, privateKey }),
     watches: {
@@ -88,8 +88,8 @@ async function* scanObjects(
   const markerEntry = keys.find(({ key }) => key === marker.key);
   if (markerEntry?.valueHash !== hashValue(marker.value)) return incompleteScan(MARKER_MISSING, markerEntry?.valueHash);
   const matchingKeys = keys.filter(({ key }) => key.startsWith(prefix));
-  for (let offset = 0; offset < matchingKeys.length; offset += PAGE_KEYS)
-    yield matchingKeys.slice(offset, offset + PAGE_KEYS);
+  for (let offset = 0; offset < matchingKeys.length; offset += PAGE_SIZE)
+    yield matchingKeys.slice(offset, offset + PAGE_SIZE);
   return {
     complete: true,
     revision: markerEntry.revision,

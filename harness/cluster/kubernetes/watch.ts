@@ -49,14 +49,14 @@ export async function* openObjectWatch(
 
 // The watch stream's format: https://kubernetes.io/docs/reference/using-api/api-concepts/
 
-export type WatchLine = { readonly event: WatchEvent } | { readonly end: WatchItem };
+export type ParsedWatchLine = { readonly event: WatchEvent } | { readonly end: WatchItem };
 
-const OBJECT_SCHEMA = z.object({
+const KUBE_OBJECT_SCHEMA = z.object({
   metadata: z.object({ name: z.string().min(1), resourceVersion: z.string().regex(/^\d+$/) }),
 });
 
-const LINE_SCHEMA = z.union([
-  z.object({ type: z.enum(["ADDED", "MODIFIED", "DELETED"]), object: OBJECT_SCHEMA }),
+const WATCH_LINE_SCHEMA = z.union([
+  z.object({ type: z.enum(["ADDED", "MODIFIED", "DELETED"]), object: KUBE_OBJECT_SCHEMA }),
   z.object({ type: z.literal("ERROR"), object: z.looseObject({ code: z.number() }) }),
 ]);
 
@@ -73,8 +73,8 @@ export function lineReader(): (chunk: Buffer) => readonly string[] {
 }
 
 /** Parses one line of a watch response into an event or the end of the watch. Returns null if it is malformed. */
-export function readWatchLine(line: string, fromRevision: string): WatchLine | null {
-  const { data } = LINE_SCHEMA.safeParse(parseJson(line));
+export function readWatchLine(line: string, fromRevision: string): ParsedWatchLine | null {
+  const { data } = WATCH_LINE_SCHEMA.safeParse(parseJson(line));
   if (data === undefined) return null;
   if (data.type === "ERROR") {
     const { code } = data.object;

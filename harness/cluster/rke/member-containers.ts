@@ -1,7 +1,7 @@
 /** Records the starts and exits of etcd's containers on one machine, from Docker's events. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
-import { recordedVariable, type Actor } from "../../ledger/index.ts";
+import { redactVariable, type Actor } from "../../ledger/index.ts";
 import {
   engineEnvironment,
   openLogWithStartLine,
@@ -22,7 +22,7 @@ export interface MemberContainers extends AsyncDisposable {
   isRunning(name: string): boolean;
   exited(name: string): Promise<void>;
   /** Records the exit of every container. Call after the machine was deleted. */
-  recordExits(actor: Actor): void;
+  recordAllExits(actor: Actor): void;
 }
 
 /** A Docker event (https://docs.docker.com/reference/cli/docker/system/events). */
@@ -66,7 +66,7 @@ export function watchMemberContainers(options: NodeContext & { readonly engine: 
     const actor = isAutomatic ? null : (pendingStarts.get(name) ?? "runbook");
     if (!isAutomatic) pendingStarts.delete(name);
     const command = [path, ...(args ?? [])].filter((word) => word !== null);
-    const variables = (environment ?? []).map(recordedVariable);
+    const variables = (environment ?? []).map(redactVariable);
     const trackedProcess = trackProcess(options, name, pid);
     runningContainers.set(id, trackedProcess);
     trackedProcess.record("started", { actor, command, variables });
@@ -95,7 +95,7 @@ export function watchMemberContainers(options: NodeContext & { readonly engine: 
 
   const findContainer = (name: string): readonly [string, TrackedProcess] | undefined =>
     [...runningContainers].find(([, container]) => container.name === name);
-  const startAttributedTo = async (name: string, args: readonly string[], actor: Actor): Promise<void> => {
+  const startOnBehalfOf = async (name: string, args: readonly string[], actor: Actor): Promise<void> => {
     pendingStarts.set(name, actor);
     try {
       await runDocker(engine, args);
@@ -105,8 +105,8 @@ export function watchMemberContainers(options: NodeContext & { readonly engine: 
     }
   };
   return {
-    start: async (name, actor) => startAttributedTo(name, ["start", name], actor),
-    create: startAttributedTo,
+    start: async (name, actor) => startOnBehalfOf(name, ["start", name], actor),
+    create: startOnBehalfOf,
     signal: async (name, signal, actor) => {
       const containerEntry = findContainer(name);
       if (containerEntry === undefined) return;
@@ -116,7 +116,7 @@ export function watchMemberContainers(options: NodeContext & { readonly engine: 
     },
     isRunning: (name) => findContainer(name) !== undefined,
     exited: async (name) => findContainer(name)?.[1].exited,
-    recordExits: (actor) => {
+    recordAllExits: (actor) => {
       for (const id of runningContainers.keys()) recordExit(id, null, actor);
     },
     [Symbol.asyncDispose]: async () => {
@@ -126,7 +126,7 @@ export function watchMemberContainers(options: NodeContext & { readonly engine: 
   };
 }
 
-/** Formats a time for `docker logs --since`. Rounding loses less than a microsecond. */
+/** Formats a time for `docker logs --since`. As a floating-point number, `unixNs` is off by under a microsecond. */
 function formatUnixSeconds(unixNs: number): string {
   const digits = BigInt(unixNs).toString().padStart(10, "0");
   return `${digits.slice(0, -9)}.${digits.slice(-9)}`;
@@ -144,7 +144,7 @@ export interface RestartState {
 
 /** Detects starts caused by Docker's restart policy. Call `isAutomatic` for every start, in order. */
 export function automaticRestartDetector(): { isAutomatic(id: string, state: RestartState): boolean } {
-  /** The automatic restarts seen so far, by container id. A late `docker inspect` may already count later ones. */
+  /** Automatic restarts handled so far, by container id. Docker's count may be ahead, since it is read later. */
   const restartCounts = new Map<string, number>();
   return {
     isAutomatic: (id, { isRestarting, restarts }) => {

@@ -63,13 +63,13 @@ export async function makePki(runId: string, hosts: readonly PkiHost[]): Promise
   const addresses = hosts.map(({ address }) => address);
   addKeyPairFiles("kube-ca", authority);
   addKeyPairFiles("kube-apiserver-requestheader-ca", frontProxyCa);
-  const proxyName = "kube-apiserver-proxy-client";
-  addKeyPairFiles(proxyName, await frontProxyCa.issue({ name: proxyName, usages: ["client"] }));
-  const apiSubject = {
+  const proxyClientName = "kube-apiserver-proxy-client";
+  addKeyPairFiles(proxyClientName, await frontProxyCa.issue({ name: proxyClientName, usages: ["client"] }));
+  const apiServerSubject = {
     name: "system:kube-apiserver",
     addresses: [...addresses, "127.0.0.1", API_SERVICE_ADDRESS, ...API_DNS_NAMES],
   };
-  addKeyPairFiles("kube-apiserver", await authority.issue({ ...apiSubject, usages: ["server", "client"] }));
+  addKeyPairFiles("kube-apiserver", await authority.issue({ ...apiServerSubject, usages: ["server", "client"] }));
   const serviceAccountKeyPair = await authority.issue({ name: "kube-service-account-token", usages: ["client"] });
   addKeyPairFiles("kube-service-account-token", { ...serviceAccountKeyPair, key: toSec1(serviceAccountKeyPair.key) });
   for (const { file, ...user } of KUBECONFIG_USERS) {

@@ -89,7 +89,7 @@ async function provisionRke(
   await workstation.writeFile("root/.kube/config", ADMIN_KUBECONFIG, 0o600);
   await workstation.export({ ...etcdctlEnvironment(members.map(({ clientUrl }) => clientUrl)), PREFIX: prefix });
   const etcdHosts = members.map(({ machine }) => machine);
-  // A spare's files list the spares as etcd hosts, as if in another cluster, so a runbook must fix the addresses.
+  // Spare machines are configured as an etcd cluster of their own, so a runbook must correct their peer addresses.
   const spares = machines.filter((machine) => !etcdHosts.some(({ name }) => name === machine.name));
   const servicesOfHost = (host: Node): readonly Service[] =>
     servicesOf({ host, etcdHosts: memberNames.includes(host.name) ? etcdHosts : spares, images, prefix });
@@ -203,7 +203,7 @@ function withDockerServices(
     readLog: async (process, fromByte) => readLogFrom(serviceLogPath(run, machine.name, process), fromByte),
     deleteMachine: async (actor) => {
       await machine.deleteMachine(actor);
-      containers.recordExits(actor);
+      containers.recordAllExits(actor);
       await containers[Symbol.asyncDispose]();
     },
     installMachine: async () => {

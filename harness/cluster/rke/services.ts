@@ -44,11 +44,11 @@ export interface ServiceOptions {
 export function servicesOf(options: ServiceOptions): readonly Service[] {
   const { images, prefix } = options;
   const sidekickVolumes = ["--volumes-from=service-sidekick"];
-  const commonOptions = [`--volume=${prefix}/etc/kubernetes:/etc/kubernetes:z`, ...sidekickVolumes, "--restart=always"];
+  const dockerOptions = [`--volume=${prefix}/etc/kubernetes:/etc/kubernetes:z`, ...sidekickVolumes, "--restart=always"];
   const kubeService = (name: string, extras: readonly string[], flags: Readonly<Record<string, string>>): Service => ({
     name,
     image: images.hyperkube,
-    options: ["--network=host", ...commonOptions, ...extras],
+    options: ["--network=host", ...dockerOptions, ...extras],
     command: ["/opt/rke-tools/entrypoint.sh", name, ...formatFlags(flags)],
   });
   const kubeletVolumeOption = `--volume=${prefix}/var/lib/kubelet:/var/lib/kubelet:shared,z`;

@@ -2,7 +2,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import type { V1Pod } from "@kubernetes/client-node";
 import { DrillError, messageOf } from "../../core/index.ts";
-import { recordedVariable } from "../../ledger/index.ts";
+import { redactVariable } from "../../ledger/index.ts";
 import { openLogWithStartLine, serviceLogPath, trackProcess } from "../../machine/index.ts";
 import type { KubeClient, TrackedProcess } from "../../machine/index.ts";
 import type { ProvisionOptions } from "../cluster.ts";
@@ -29,7 +29,7 @@ const EXIT_REPORT_DELAY_MS = 15_000;
 export const ETCD = "etcd";
 
 const POLL_INTERVAL_MS = 300;
-/** The API reports no PIDs. Numbers above Linux's limit stand in, so that no local process is taken for a member. */
+/** Linux's PID limit. Kubernetes reports no PIDs, so members get fake ones above it, which match no local process. */
 const PID_MAX = 2 ** 22;
 
 /** Records each start and exit as soon as the kubelet reports it, and copies the logs. Sends no signals. */
@@ -62,7 +62,7 @@ export function watchPods({ client, kubectl, namespace, recorder, run }: PodsOpt
     member.record("started", {
       actor: null,
       command: [...command, ...args],
-      variables: variables.map(recordedVariable),
+      variables: variables.map(redactVariable),
     });
     using log = openLogWithStartLine({ node, recorder, run }, ETCD);
     const logArgs = [...kubectl.flags, "logs", "--follow", `--container=${ETCD}`, node];

@@ -80,7 +80,7 @@ async function provision(image: string, options: ProvisionOptions): Promise<Clus
   cleanup.use(await installKubeconfig(workstation, client, { namespace, token }));
 
   const portForward = new (await import("@kubernetes/client-node")).PortForward(client.config);
-  const dialUrls = new Map<string, string>();
+  const relayUrlByNode = new Map<string, string>();
   const nodes = MEMBERS.map((name): ClusterNode => {
     const machine = Object.assign(kubeletNode({ name, address: `${name}.${domain}`, processes, getDisk: () => "" }), {
       deleteMachine: async (actor) => {
@@ -103,7 +103,7 @@ async function provision(image: string, options: ProvisionOptions): Promise<Clus
   for (const node of nodes) {
     recordNode(node, options);
     const relay = await listen("127.0.0.1", async (socket) => {
-      // Spare the API server the clients' attempts to reach a member that is down.
+      // If the member is down, drop the connection here, so that client retries do not load the API server.
       if (processes.pidOf(node.name) === null) return void socket.destroy();
       const opening = portForward.portForward(namespace, node.name, [2379], socket, null, socket);
       opening.catch((error: Error) => processes.reportUnlessEnded(node.name, `port forwarding: ${error.message}`));
@@ -113,12 +113,12 @@ async function provision(image: string, options: ProvisionOptions): Promise<Clus
       if (socket.destroyed) tunnel.terminate();
       socket.on("close", () => tunnel.terminate());
     });
-    dialUrls.set(node.name, cleanup.use(relay).url);
+    relayUrlByNode.set(node.name, cleanup.use(relay).url);
   }
   const tlsOptions = {
     authority: authority.certificate,
     client: await authority.issue({ name: "drillbook", usages: ["client"] }),
-    dialUrlOf: ({ name }: ClusterNode) => dialUrls.get(name) ?? "",
+    dialUrlOf: ({ name }: ClusterNode) => relayUrlByNode.get(name) ?? "",
   };
   const store = cleanup.use(etcdCluster({ name: ETCD, nodes, workstation, run, ...tlsOptions }));
   const resources = cleanup.move();
@@ -134,7 +134,7 @@ async function startKind({ programs, run, substrate: { engine } }: ProvisionOpti
   return { kubeconfig, name: (await kubectl(["config", "current-context"])).trim() };
 }
 
-/** Gives the workstation a kubeconfig. Its network has no route out, so a relay carries its TLS to the API server. */
+/** Gives the workstation a kubeconfig. It has no route to the API server, so its connections go through a relay. */
 async function installKubeconfig(
   workstation: Machine,
   { config }: KubeClient,

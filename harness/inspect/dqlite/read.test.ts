@@ -8,14 +8,14 @@ import {
   encodeMemberList,
   metadataFile,
   openSegment,
-  SERVERS,
+  DEFAULT_SERVERS,
   snapshotFiles,
-  type EntrySpec,
+  type RaftEntryFields,
 } from "../../../fixtures/inspect/dqlite-folder.ts";
 import {
   withTruncatedFile,
   withFlippedBits,
-  folderOf,
+  inMemoryFolder,
   withoutFile,
   type FileContents,
 } from "../../../fixtures/inspect/folder.ts";
@@ -40,7 +40,7 @@ const WHOLE: FileContents = {
 };
 
 function read(files: FileContents): StoreReport {
-  return readDqlite(folderOf(files));
+  return readDqlite(inMemoryFolder(files));
 }
 
 function kinds({ findings }: StoreReport): readonly Finding["kind"][] {
@@ -52,7 +52,7 @@ describe("a folder that is whole", () => {
     const report = read(WHOLE);
     expect(report).toMatchObject({
       identity: { clusterId: null, memberId: 2n, address: "10.0.0.2:19001" },
-      servers: SERVERS.map(({ id, address }) => ({ id: BigInt(id), address })),
+      servers: DEFAULT_SERVERS.map(({ id, address }) => ({ id: BigInt(id), address })),
       currentTerm: 3n,
       last: { term: 3n, index: 35n },
       lastIn: "open-1",
@@ -67,7 +67,7 @@ describe("a folder that is whole", () => {
   });
 
   test("the members are those of the last entry that changes them", () => {
-    const change: EntrySpec = { term: 3, kind: 3, data: encodeMemberList([{ id: 9, address: "a:1" }]) };
+    const change: RaftEntryFields = { term: 3, kind: 3, data: encodeMemberList([{ id: 9, address: "a:1" }]) };
     expect(read({ ...WHOLE, "open-1": openSegment([change]) }).servers).toEqual([{ id: 9n, address: "a:1" }]);
   });
 
@@ -303,7 +303,7 @@ describe("what is wrong", () => {
   });
 
   test("members given by hand leave their mark, which is no damage", () => {
-    const mark = closedSegment([{ term: 1, kind: 3, data: encodeMemberList(SERVERS.slice(0, 1)) }]);
+    const mark = closedSegment([{ term: 1, kind: 3, data: encodeMemberList(DEFAULT_SERVERS.slice(0, 1)) }]);
     const report = read({ ...withoutFile(withoutFile(WHOLE, "open-1"), "open-2"), [closedSegmentName(31, 31)]: mark });
     expect(report).toMatchObject({ forcedReconfigIndex: 31n, last: { term: 1n, index: 31n }, servers: { length: 1 } });
     expect(kinds(report)).toEqual(["note"]);

@@ -1,13 +1,13 @@
 /** Reads a dqlite folder (MicroK8s: `/var/snap/microk8s/current/var/kubernetes/backend`). */
 import { hash } from "node:crypto";
-import { check, Inspection, type FolderView, type ViewedFile } from "../folder-view.ts";
+import { check, Inspector, type FolderView, type ViewedFile } from "../folder-view.ts";
 import { splitLogAtGaps, max, type MemberIdentity, type StoreReport } from "../report.ts";
 import { CLOSED_SEGMENT_PATTERN, MEMBERSHIP_CHANGE_KIND, readSegments, type SegmentEntry } from "./segments.ts";
 import { decodeMembership, readSnapshots, SNAPSHOT_RE } from "./snapshot.ts";
 
 /** Reads a dqlite data folder. Damage is listed in the report's findings instead of being thrown. */
 export function readDqlite(view: FolderView): StoreReport {
-  const folder = new Inspection(view);
+  const folder = new Inspector(view);
   const currentTerm = readCurrentTerm(folder);
   const snapshots = readSnapshots(folder);
   const newestSnapshot = snapshots.at(-1);
@@ -56,7 +56,7 @@ export function highestIndexInFileNames(files: readonly ViewedFile[]): bigint | 
 
 /** Reads the member's id and address from go-dqlite's `info.yaml`. An unreadable file does not count as damage. */
 function identityOf(view: FolderView): MemberIdentity {
-  const folder = new Inspection(view);
+  const folder = new Inspector(view);
   const file = folder.file("info.yaml");
   const text = (file && folder.read(file, String)) ?? "";
   const id = /^ID:\s*(\d{1,20})\s*$/m.exec(text)?.[1];
@@ -69,7 +69,7 @@ function fileDigestsOf(view: FolderView): ReadonlyMap<string, string> {
   const digests = new Map<string, string>();
   for (const file of view.files)
     if (CLOSED_SEGMENT_PATTERN.test(file.name) || (SNAPSHOT_RE.test(file.name) && !file.name.endsWith(".meta")))
-      new Inspection(view).read(file, (bytes) => digests.set(file.name, hash("sha256", bytes)));
+      new Inspector(view).read(file, (bytes) => digests.set(file.name, hash("sha256", bytes)));
   return digests;
 }
 
@@ -78,7 +78,7 @@ function fileDigestsOf(view: FolderView): ReadonlyMap<string, string> {
  * membership change, which raft_recover appends with term 1 (canonical/raft src/uv.c, uvRecover).
  * @returns the index of the last forced membership change.
  */
-function checkTerms(folder: Inspection, entries: readonly SegmentEntry[], currentTerm: bigint | null): bigint | null {
+function checkTerms(folder: Inspector, entries: readonly SegmentEntry[], currentTerm: bigint | null): bigint | null {
   let highestTerm = 0n;
   let forcedIndex: bigint | null = null;
   for (const [i, { file, index, kind, term }] of entries.entries()) {
@@ -105,7 +105,7 @@ const METADATA_FILE_PATTERN = /^metadata[12]$/;
  * Reads the current term. The files `metadata1` and `metadata2` each hold four little-endian uint64: format (1),
  * version, term and vote. The file with the higher version is current (canonical/raft src/uv_metadata.c).
  */
-function readCurrentTerm(folder: Inspection): bigint | null {
+function readCurrentTerm(folder: Inspector): bigint | null {
   const metadataCopies: { name: string; version: bigint; term: bigint }[] = [];
   for (const file of folder.view.files.filter(({ name }) => METADATA_FILE_PATTERN.test(name)))
     folder.read(file, (bytes) => {

@@ -3,7 +3,7 @@
  * a missing last closed segment is undetectable.
  */
 import { crc32HighestBitFirst } from "../checksums.ts";
-import { firstNonZero, type Inspection, type ViewedFile } from "../folder-view.ts";
+import { firstNonZero, type Inspector, type ViewedFile } from "../folder-view.ts";
 import { logEntryDigest, type LogEntry } from "../report.ts";
 
 /** Matches a closed segment's file name, which holds its first and last index (canonical/raft src/uv.h). */
@@ -29,7 +29,7 @@ interface BatchEntry {
 export interface SegmentEntry extends BatchEntry, LogEntry {}
 
 /** Reads all segments. Without a closed segment, the open segments start after the snapshot (canonical/raft src/uv.c). */
-export function readSegments(folder: Inspection, snapshotIndex: bigint): readonly SegmentEntry[] {
+export function readSegments(folder: Inspector, snapshotIndex: bigint): readonly SegmentEntry[] {
   const log: SegmentEntry[] = [];
   const append = (entries: readonly BatchEntry[], file: string, firstIndex: bigint): void => {
     for (const [i, entry] of entries.entries())
@@ -57,19 +57,19 @@ export function readSegments(folder: Inspection, snapshotIndex: bigint): readonl
       if (!overlapsPrevious) append(entries, file.name, firstIndexInName);
     });
   }
-  let isIndexKnown = true;
+  let isNextIndexKnown = true;
   for (const file of files.filter(({ name }) => OPEN_SEGMENT_PATTERN.test(name))) {
     const { entries = [], error } = folder.read(file, (bytes) => readOpenSegment(folder, file, bytes)) ?? {};
-    if (isIndexKnown) append(entries, file.name, nextIndex);
+    if (isNextIndexKnown) append(entries, file.name, nextIndex);
     else if (entries.length > 0)
       folder.report("damage", file.name, "follows a corrupt open segment; dqlite would give its entries wrong indexes");
     nextIndex += BigInt(entries.length);
-    isIndexKnown &&= error === null;
+    isNextIndexKnown &&= error === null;
   }
   return log;
 }
 
-function readOpenSegment(folder: Inspection, { name, sizeBytes }: ViewedFile, bytes: Buffer): Batches {
+function readOpenSegment(folder: Inspector, { name, sizeBytes }: ViewedFile, bytes: Buffer): ParsedSegment {
   const segment = parseSegment(bytes);
   const { endByte, error } = segment;
   if (sizeBytes < OPEN_SEGMENT_BYTES) {
@@ -99,14 +99,14 @@ function readOpenSegment(folder: Inspection, { name, sizeBytes }: ViewedFile, by
 const WORD_BYTES = 8;
 
 /** The valid entries up to `endByte`, and the error that stopped the parsing there, if any. */
-interface Batches {
+interface ParsedSegment {
   readonly entries: readonly BatchEntry[];
   readonly endByte: number;
   readonly error: string | null;
 }
 
 /** Parses a segment: an 8-byte format version, then batches of entries (canonical/raft src/uv_segment.c). */
-function parseSegment(bytes: Buffer): Batches {
+function parseSegment(bytes: Buffer): ParsedSegment {
   const format = bytes.length < WORD_BYTES ? null : bytes.readBigUInt64LE(0);
   // Released dqlite versions write only format 1. Format 2 had two incompatible drafts.
   const error = format === null ? "the file ends within its header" : `has the unknown format ${format}`;
@@ -121,10 +121,14 @@ function parseSegment(bytes: Buffer): Batches {
  *     header     8 bytes entry count; per entry 8 bytes term, 1 byte kind, 3 unused, 4 bytes length
  *     data       of all entries, each a multiple of 8 bytes long
  */
-function readBatches(bytes: Buffer, fromByte: number): Batches {
+function readBatches(bytes: Buffer, fromByte: number): ParsedSegment {
   const entries: BatchEntry[] = [];
   let offset = fromByte;
-  const corruptBatch = (reason: string): Batches => ({ entries, endByte: offset, error: `corrupt batch (${reason})` });
+  const corruptBatch = (reason: string): ParsedSegment => ({
+    entries,
+    endByte: offset,
+    error: `corrupt batch (${reason})`,
+  });
   const crcOf = (start: number, stop: number): number => crc32HighestBitFirst(bytes.subarray(start, stop));
   while (offset + 16 <= bytes.length) {
     const entryCount = Number(bytes.readBigUInt64LE(offset + 8));

@@ -1,13 +1,13 @@
 /** A dqlite snapshot is a data file and a `.meta` file with the membership (canonical/raft src/uv_snapshot.c). */
 import { crc32HighestBitFirst, xxhash32 } from "../checksums.ts";
-import { check, WHOLE_FILE_LIMIT_BYTES, type Inspection } from "../folder-view.ts";
+import { check, WHOLE_FILE_LIMIT_BYTES, type Inspector } from "../folder-view.ts";
 import type { StoredServer, StoredSnapshot } from "../report.ts";
 
 /** Matches a snapshot's file name: term, index and timestamp. dqlite sorts snapshots by these, in that order. */
 export const SNAPSHOT_RE = /^snapshot-(\d{1,20})-(\d{1,20})-\d{1,20}(?=(\.meta)?$)/;
 
 /** The snapshots that dqlite can load, oldest first. */
-export function readSnapshots(folder: Inspection): readonly (StoredSnapshot & { servers: readonly StoredServer[] })[] {
+export function readSnapshots(folder: Inspector): readonly (StoredSnapshot & { servers: readonly StoredServer[] })[] {
   const names = [...new Set(folder.view.files.flatMap(({ name }) => SNAPSHOT_RE.exec(name)?.[0] ?? []))];
   names.sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
   return names.flatMap((file) => {
@@ -41,7 +41,7 @@ function readMetaFile(bytes: Buffer): readonly StoredServer[] {
 }
 
 /** Validates a snapshot's data. Returns whether a checksum was verified; otherwise at most the sizes were checked. */
-function checkSnapshotData(folder: Inspection, file: string, bytes: Buffer): boolean {
+function checkSnapshotData(folder: Inspector, file: string, bytes: Buffer): boolean {
   const isCompressed = bytes.length >= 4 && bytes.readUInt32LE(0) === LZ4_MAGIC;
   const { content, hasChecksum } = isCompressed ? unpackLz4Frame(bytes) : { content: bytes, hasChecksum: false };
   if (content === null) {
@@ -53,11 +53,11 @@ function checkSnapshotData(folder: Inspection, file: string, bytes: Buffer): boo
   check(format === 1n, `holds data of the unknown format ${format}`);
   let offset = 16;
   for (let databaseNumber = 1; databaseNumber <= databaseCount; databaseNumber++) {
-    const truncationError = `ends within database ${databaseNumber} of ${databaseCount}`;
+    const truncationMessage = `ends within database ${databaseNumber} of ${databaseCount}`;
     const sizesOffset = Math.ceil((content.indexOf(0, offset) + 1) / 8) * 8;
-    check(sizesOffset > 0 && sizesOffset + 16 <= content.length, truncationError);
+    check(sizesOffset > 0 && sizesOffset + 16 <= content.length, truncationMessage);
     offset = sizesOffset + 16 + Number(content.readBigUInt64LE(sizesOffset) + content.readBigUInt64LE(sizesOffset + 8));
-    check(offset <= content.length, truncationError);
+    check(offset <= content.length, truncationMessage);
   }
   check(offset === content.length, `holds ${content.length - offset} bytes more than its databases`);
   return hasChecksum;
@@ -131,7 +131,7 @@ function unpackBlock(block: Buffer, content: Buffer, filledBytes: number): numbe
   let [readPos, writePos] = [0, filledBytes];
   const readExtendedLength = (nibble: number): number => {
     let length = nibble;
-    for (let extra = nibble === 15 ? 255 : 0; extra === 255; length += extra) extra = block[readPos++] ?? 0;
+    for (let byte = nibble === 15 ? 255 : 0; byte === 255; length += byte) byte = block[readPos++] ?? 0;
     return length;
   };
   while (readPos < block.length) {

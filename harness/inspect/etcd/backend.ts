@@ -1,10 +1,10 @@
 /** Reads the applied index and revision from etcd's database (server/storage/schema/bucket.go, cindex.go; mvcc/revision.go). */
 import { fnv1a64 } from "../checksums.ts";
-import { check, type Inspection, type ViewedFile } from "../folder-view.ts";
+import { check, type Inspector, type ViewedFile } from "../folder-view.ts";
 import type { EtcdBackendState } from "../report.ts";
 
 /** Reads the state of etcd's bbolt database. Returns null if the database is too damaged to read its bucket `meta`. */
-export function readBackend(folder: Inspection, file: ViewedFile): EtcdBackendState | null {
+export function readBackend(folder: Inspector, file: ViewedFile): EtcdBackendState | null {
   const meta = new Map<string, Buffer>();
   let revision: bigint | null = null;
   let invalidKey: string | undefined;
@@ -34,12 +34,12 @@ type KeyValueVisitor = (bucket: string, key: Buffer, value: Buffer) => void;
 
 /** The size of a page header, of a page element and of a bucket header (bbolt internal/common/page.go). */
 const HEADER_BYTES = 16;
-const BRANCH_TYPE = 1;
-const LEAF_TYPE = 2;
+const BRANCH_PAGE = 1;
+const LEAF_PAGE = 2;
 const BUCKET_FLAG = 1;
 
 /** Walks a bbolt database from the newer of its two meta pages, and calls `visit` for every key. */
-function walkBoltDatabase(folder: Inspection, { name, sizeBytes }: ViewedFile, visit: KeyValueVisitor): void {
+function walkBoltDatabase(folder: Inspector, { name, sizeBytes }: ViewedFile, visit: KeyValueVisitor): void {
   const meta = readNewerMetaPage(folder, name);
   if (meta === undefined) return;
   const { pageBytes, pageCount } = meta;
@@ -83,7 +83,7 @@ function parsePageElements(page: Buffer, pageLabel: string) {
   check(page.length >= HEADER_BYTES, `${pageLabel} is truncated`);
   const [type, elementCount] = [page.readUInt16LE(8), page.readUInt16LE(10)];
   check(
-    type === BRANCH_TYPE || type === LEAF_TYPE,
+    type === BRANCH_PAGE || type === LEAF_PAGE,
     `${pageLabel} has the flags ${type}, and is neither branch nor leaf`,
   );
   check((elementCount + 1) * HEADER_BYTES <= page.length, `${pageLabel} has ${elementCount} keys, more than fit`);
@@ -91,7 +91,7 @@ function parsePageElements(page: Buffer, pageLabel: string) {
   return Array.from({ length: elementCount }, (_, index) => {
     const elementOffset = (index + 1) * HEADER_BYTES;
     const words = [0, 4, 8, 12].map((offset) => page.readUInt32LE(elementOffset + offset));
-    const [flags = 0, offset = 0, keyBytes = 0, valueBytes = 0] = type === LEAF_TYPE ? words : [0, words[0], words[1]];
+    const [flags = 0, offset = 0, keyBytes = 0, valueBytes = 0] = type === LEAF_PAGE ? words : [0, words[0], words[1]];
     const valueOffset = elementOffset + offset + keyBytes;
     check(
       flags <= BUCKET_FLAG && valueOffset + valueBytes <= page.length,
@@ -100,7 +100,7 @@ function parsePageElements(page: Buffer, pageLabel: string) {
     const key = page.subarray(elementOffset + offset, valueOffset);
     check(previousKey === undefined || previousKey.compare(key) < 0, `${pageLabel}: key ${index + 1} is out of order`);
     previousKey = key;
-    const child = type === BRANCH_TYPE ? page.readBigUInt64LE(elementOffset + 8) : null;
+    const child = type === BRANCH_PAGE ? page.readBigUInt64LE(elementOffset + 8) : null;
     return { key, value: page.subarray(valueOffset, valueOffset + valueBytes), isBucket: flags === BUCKET_FLAG, child };
   });
 }
@@ -108,24 +108,24 @@ function parsePageElements(page: Buffer, pageLabel: string) {
 /** bbolt tries these page sizes when the first meta page is corrupt (db.go, getPageSize). */
 const PAGE_SIZES = [4096, 8192, 16_384, 32_768, 65_536, 1024, 2048];
 const BBOLT_MAGIC = 0xed0cdaed;
-const META_BYTES = 64;
+const META_RECORD_BYTES = 64;
 
-function readNewerMetaPage(folder: Inspection, file: string) {
-  const metaPageAt = (byte: number) => parseMetaPage(folder.view.read(file, byte + HEADER_BYTES, META_BYTES));
+function readNewerMetaPage(folder: Inspector, file: string) {
+  const metaPageAt = (byte: number) => parseMetaPage(folder.view.read(file, byte + HEADER_BYTES, META_RECORD_BYTES));
   const firstMetaOrError = metaPageAt(0);
   const candidates = (typeof firstMetaOrError === "string" ? PAGE_SIZES : [firstMetaOrError.pageBytes]).map(metaPageAt);
   const metaPages = [firstMetaOrError, candidates.find((candidate) => typeof candidate !== "string") ?? candidates[0]];
-  const validMetas = metaPages.filter((candidate) => typeof candidate === "object");
+  const validPages = metaPages.filter((candidate) => typeof candidate === "object");
   for (const [page, error] of metaPages.entries()) {
     if (typeof error !== "string") continue;
-    if (validMetas.length === 0) folder.report("damage", file, `meta page ${page} ${error}; etcd does not start`);
+    if (validPages.length === 0) folder.report("damage", file, `meta page ${page} ${error}; etcd does not start`);
     else folder.report("cannot-tell", file, `meta page ${page} ${error}: a torn write, or damage. etcd uses the other`);
   }
-  return validMetas.sort((a, b) => Number(b.transaction - a.transaction))[0];
+  return validPages.sort((a, b) => Number(b.transaction - a.transaction))[0];
 }
 
 function parseMetaPage(meta: Buffer) {
-  if (meta.length < META_BYTES) return "is truncated";
+  if (meta.length < META_RECORD_BYTES) return "is truncated";
   if (meta.readUInt32LE(0) !== BBOLT_MAGIC) return "has the wrong magic number";
   if (meta.readUInt32LE(4) !== 2) return `has the unknown version ${meta.readUInt32LE(4)}`;
   if (fnv1a64(meta.subarray(0, 56)) !== meta.readBigUInt64LE(56)) return "has a checksum mismatch";

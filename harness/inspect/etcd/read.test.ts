@@ -1,11 +1,11 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { PAGE_BYTES } from "../../../fixtures/inspect/bolt-file.ts";
-import { etcdFolder, walEntries, type MemberSpec, type WalRecordSpec } from "../../../fixtures/inspect/etcd-folder.ts";
+import { etcdFolder, walEntries, type FolderSpec, type WalRecordSpec } from "../../../fixtures/inspect/etcd-folder.ts";
 import {
   withTruncatedFile,
   withFlippedBits,
-  folderOf,
+  inMemoryFolder,
   withoutFile,
   type FileContents,
 } from "../../../fixtures/inspect/folder.ts";
@@ -18,7 +18,7 @@ const SNAP = "member/snap/0000000000000002-0000000000000008.snap";
 const DB = "member/snap/db";
 
 /** Entries 1 to 5 in term 1, 6 to 16 in term 2, of which 15 are committed; a snapshot at 8. */
-const MEMBER: MemberSpec = {
+const MEMBER: FolderSpec = {
   wal: [
     [
       ...walEntries(1, 1, 5),
@@ -39,11 +39,11 @@ const MEMBER: MemberSpec = {
 // 64 MB of zeros in each file are made once.
 const WHOLE = etcdFolder(MEMBER);
 /** The same with few zeros; that this is a finding is taken out where it is used. */
-const small = (member: Partial<MemberSpec> = {}): FileContents =>
+const small = (member: Partial<FolderSpec> = {}): FileContents =>
   etcdFolder({ ...MEMBER, allocatedBytes: 4096, ...member });
 
 function read(files: FileContents): StoreReport {
-  return readEtcd(folderOf(files));
+  return readEtcd(inMemoryFolder(files));
 }
 
 /** Without what the small size brings. */
@@ -74,7 +74,7 @@ describe("a folder that is whole", () => {
   });
 
   const [one = [], two = []] = MEMBER.wal;
-  test.each<readonly [string, Partial<MemberSpec>, Partial<StoreReport>]>([
+  test.each<readonly [string, Partial<FolderSpec>, Partial<StoreReport>]>([
     [
       "a new leader replaces what was not committed",
       { wal: [one, [...two, { kind: "entry", term: 4, index: 16 }, { kind: "state", term: 4, committed: 16 }]] },

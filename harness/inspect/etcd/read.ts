@@ -1,6 +1,6 @@
 /** Reads an etcd data folder (`--data-dir`, or its `member` folder). */
 import { crc32c } from "../checksums.ts";
-import { check, Inspection, type FolderView } from "../folder-view.ts";
+import { check, Inspector, type FolderView } from "../folder-view.ts";
 import { comparePositions, splitLogAtGaps, max, type Position, type StoreReport } from "../report.ts";
 import { readBackend } from "./backend.ts";
 import { readMessage } from "./wal-frame.ts";
@@ -8,7 +8,7 @@ import { numberedFiles, readWal } from "./wal.ts";
 
 /** Reads an etcd data folder. Damage is listed in the report's findings instead of being thrown. */
 export function readEtcd(view: FolderView): StoreReport {
-  const folder = new Inspection(view);
+  const folder = new Inspector(view);
   const memberPrefix = view.files.some(({ name }) => name.startsWith("member/")) ? "member/" : "";
   const wal = readWal(folder, `${memberPrefix}wal/`);
   const snapshots = numberedFiles(folder, `${memberPrefix}snap/`, "snap").flatMap(([file, term, index]) => {
@@ -70,11 +70,11 @@ export function readEtcd(view: FolderView): StoreReport {
 function readSnapFile(bytes: Buffer, expectedPosition: Position): Position {
   const startupEffect = "etcd renames it and starts from an older one";
   check(bytes.length > 0, `is empty; ${startupEffect}`);
-  const decodeError = `cannot be decoded; ${startupEffect}`;
-  const { crc, data } = readMessage(bytes, { crc: "number", data: "bytes" }, decodeError);
+  const errorText = `cannot be decoded; ${startupEffect}`;
+  const { crc, data } = readMessage(bytes, { crc: "number", data: "bytes" }, errorText);
   check(BigInt(crc32c(data)) === crc, `checksum mismatch; ${startupEffect}`);
-  const { metadata } = readMessage(data, { data: "bytes", metadata: "bytes" }, decodeError);
-  const { index, term } = readMessage(metadata, { confState: "bytes", index: "number", term: "number" }, decodeError);
+  const { metadata } = readMessage(data, { data: "bytes", metadata: "bytes" }, errorText);
+  const { index, term } = readMessage(metadata, { confState: "bytes", index: "number", term: "number" }, errorText);
   check(
     term === expectedPosition.term && index === expectedPosition.index,
     `has term ${term} and index ${index}, unlike its name; ${startupEffect}`,

@@ -8,7 +8,7 @@ import { check, firstNonZero } from "../folder-view.ts";
 /** Record types (etcd server/storage/wal/wal.go). */
 export const METADATA_RECORD = 1n;
 export const ENTRY_RECORD = 2n;
-export const STATE_RECORD = 3n;
+export const HARD_STATE_RECORD = 3n;
 export const CHECKSUM_RECORD = 4n;
 export const SNAPSHOT_RECORD = 5n;
 

@@ -1,10 +1,10 @@
 /** Held against etcd's own code: fixtures/inspect/wal-sweep/main.go says what it made of each bit that was wrong. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { folderOf } from "../../../fixtures/inspect/folder.ts";
-import { Inspection } from "../folder-view.ts";
+import { inMemoryFolder } from "../../../fixtures/inspect/folder.ts";
+import { Inspector } from "../folder-view.ts";
 import { readWalFile } from "./wal-frame.ts";
-import { WalLog } from "./wal.ts";
+import { ReplayedWal } from "./wal.ts";
 
 const sweep = (name: string): URL => new URL(`../../../fixtures/inspect/wal-sweep/${name}`, import.meta.url);
 /** As the sweep had it behind the records. */
@@ -14,8 +14,8 @@ const LAST = 44n;
 /** As the sweep writes it, and whether a record that makes no sense was found: etcd refuses these for what they say. */
 function told(file: Buffer): readonly [letter: string, isOdd: boolean] {
   const { records, damage } = readWalFile(file, 0);
-  const log = new WalLog(0n);
-  const folder = new Inspection(folderOf({}));
+  const log = new ReplayedWal(0n);
+  const folder = new Inspector(inMemoryFolder({}));
   for (const record of records) folder.parse("wal", () => log.apply(record, "wal"));
   const isOdd = folder.findings.length > 0;
   if (damage?.atStart === "refused") return [".", isOdd];

@@ -1,5 +1,5 @@
 /** Replays the files `<sequence>-<first index>.wal` as one log (etcd server/storage/wal/util.go; wal.go, ReadAll). */
-import { check, type Inspection, type ViewedFile } from "../folder-view.ts";
+import { check, type Inspector, type ViewedFile } from "../folder-view.ts";
 import { logEntryDigest, max, type LogEntry, type Position } from "../report.ts";
 import {
   CHECKSUM_RECORD,
@@ -8,7 +8,7 @@ import {
   readMessage,
   readWalFile,
   SNAPSHOT_RECORD,
-  STATE_RECORD,
+  HARD_STATE_RECORD,
   type WalDamage,
   type WalRecord,
 } from "./wal-frame.ts";
@@ -17,7 +17,7 @@ import {
 const PREALLOCATED_WAL_BYTES = 64_000_000;
 
 /** Lists WAL or snapshot files, oldest first, with the numbers in each name: sequence (WAL) or term, then index. */
-export function numberedFiles({ view }: Inspection, prefix: string, extension: string): [ViewedFile, bigint, bigint][] {
+export function numberedFiles({ view }: Inspector, prefix: string, extension: string): [ViewedFile, bigint, bigint][] {
   const pattern = new RegExp(`^${prefix}.*([0-9a-f]{16})-([0-9a-f]{16})\\.${extension}$`);
   return view.files.flatMap((file) => {
     const match = pattern.exec(file.name);
@@ -25,10 +25,10 @@ export function numberedFiles({ view }: Inspection, prefix: string, extension: s
   });
 }
 
-export function readWal(folder: Inspection, prefix: string): WalLog {
+export function readWal(folder: Inspector, prefix: string): ReplayedWal {
   const files = numberedFiles(folder, prefix, "wal");
   const [, firstSequence = 0n, firstIndex = 0n] = files[0] ?? [];
-  const log = new WalLog(max(firstIndex - 1n, 0n));
+  const log = new ReplayedWal(max(firstIndex - 1n, 0n));
   if (files.length === 0) folder.report("damage", prefix, "the WAL is missing. With --wal-dir, link member/wal to it");
   let lastCrc = firstSequence === 0n ? 0 : null;
   let nextSequence = firstSequence;
@@ -75,9 +75,9 @@ const EFFECT_TEXT: Readonly<Record<WalDamage["atStart"], string>> = {
   refused: "etcd does not start",
 };
 
-function reportDamage(folder: Inspection, file: string, damage: WalDamage, isLast: boolean, log: WalLog): void {
+function reportDamage(folder: Inspector, file: string, damage: WalDamage, isLast: boolean, log: ReplayedWal): void {
   const { atByte, reason, isTorn, later } = damage;
-  // etcd repairs only the last file.
+  // `atStart` is what etcd does about the damage at startup. It repairs only the last file.
   const atStart = isLast ? damage.atStart : "refused";
   log.truncatesOnStart = atStart !== "refused";
   const losesEntries = log.truncatesOnStart && later.some(({ type }) => type === ENTRY_RECORD);
@@ -93,7 +93,7 @@ function reportDamage(folder: Inspection, file: string, damage: WalDamage, isLas
 const HIGHEST_ENTRY_KIND = 2n;
 
 /** The raft state that results from replaying the WAL records (raft raftpb/raft.proto). */
-export class WalLog {
+export class ReplayedWal {
   memberId: bigint | null = null;
   clusterId: bigint | null = null;
   term = 0n;
@@ -123,7 +123,7 @@ export class WalLog {
       const { kind, term, index, payload } = readMessage(data, entryFieldTypes, errorText);
       check(term > 0n && index > 0n && kind <= HIGHEST_ENTRY_KIND, errorText);
       this.#append({ term, index, file, digest: logEntryDigest(Number(kind), payload) });
-    } else if (type === STATE_RECORD) {
+    } else if (type === HARD_STATE_RECORD) {
       const { term, commit } = readMessage(data, { term: "number", vote: "number", commit: "number" }, errorText);
       const highestTerm = max(1n, this.term, this.entries.at(-1)?.term ?? 0n);
       check(term >= highestTerm, `the term drops from ${highestTerm} to ${term}`);

@@ -18,7 +18,7 @@ import { restartGapReason, type Gap, type DataGap } from "../gaps.ts";
 import { quietPeriodsEndMs, quietPeriods } from "./quiet-periods.ts";
 
 export const AFTER_RECOVERY_CHECKS = {
-  /** Applies to faults that a cluster can serve with, such as a fragmented database. */
+  /** Applies to faults that do not stop the cluster from serving, such as a fragmented database. */
   "damage-repaired": {
     proves: "The fault's damage is gone after the recovery.",
     reason: "A fragmented etcd serves every request, so a runbook that defragments nothing passes all other checks.",
@@ -48,13 +48,13 @@ export const AFTER_RECOVERY_CHECKS = {
       if (nodes.length === 0) return inconclusive("No node is recorded.");
       if (sinceMs === null) return notRecoveredResult();
       const untilMs = quietPeriodsEndMs(evidence);
-      const linesInWindow = all("log-line").filter((entry) => entry.atMs >= sinceMs && entry.notBeforeMs <= untilMs);
-      const certainLines = linesInWindow.filter((entry) => entry.notBeforeMs >= sinceMs && entry.atMs <= untilMs);
+      const candidateLines = all("log-line").filter((entry) => entry.atMs >= sinceMs && entry.notBeforeMs <= untilMs);
+      const certainLines = candidateLines.filter((entry) => entry.notBeforeMs >= sinceMs && entry.atMs <= untilMs);
       const describe = ({ line, node, process }: EntryOf<"log-line">): string => `${node}: ${process}: ${line}`;
       if (certainLines.length > 0)
         return failed(`${certainLines.length} fatal lines were logged after the recovery.`, certainLines.map(describe));
       const dataGaps = [
-        ...linesInWindow.map((entry): DataGap => ({
+        ...candidateLines.map((entry): DataGap => ({
           description: `possibly outside that period: ${describe(entry)}`,
           gap: "unexplained",
         })),
@@ -89,11 +89,11 @@ export const AFTER_RECOVERY_CHECKS = {
       if (harm.length > 0) return failed("A member with old data became active again or disrupted the others.", harm);
       const errors = entries.flatMap(({ detail, event, node }) => (event === "failed" ? [`${node}: ${detail}`] : []));
       if (errors.length > 0) return inconclusive(`Old data could not be tried: ${errors.join("; ")}.`);
-      const unfinishedNodes = revived.filter(
+      const stillStartingNodes = revived.filter(
         (node) => entries.findLast((entry) => entry.node === node)?.event === "starting",
       );
-      if (unfinishedNodes.length > 0 || baselineProbe === undefined)
-        return inconclusive("The test of the old data did not finish.", unfinishedNodes);
+      if (stillStartingNodes.length > 0 || baselineProbe === undefined)
+        return inconclusive("The test of the old data did not finish.", stillStartingNodes);
       const otherNodes = nodes.filter((node) => !revived.includes(node));
       const silentNodes = otherNodes.filter((node) => !statusOf(all("old-data-probe").at(-1), node)?.members);
       if (revived.length > 0 && (silentNodes.length > 0 || otherNodes.length === 0))
@@ -207,30 +207,32 @@ function* oldDataHarm(evidence: Evidence, revived: readonly string[], before?: C
     }
     const otherStatuses = [...statuses, ...(before?.statuses ?? [])].filter(({ node }) => !revived.includes(node));
     for (const status of statuses) {
-      if (revived.includes(status.node)) yield* describeRejoin(status, otherStatuses, evidence);
+      if (revived.includes(status.node)) yield* describeRejoinOrSplitBrain(status, otherStatuses, evidence);
       else yield* describeMemberChanges(status, statusOf(before, status.node) ?? status);
     }
   }
 }
 
 /** Reports a lost member, restarted on pre-fault data, that has a leader: it rejoined or formed its own cluster. */
-function describeRejoin(
+function describeRejoinOrSplitBrain(
   revivedStatus: MemberStatus,
   otherStatuses: readonly MemberStatus[],
   { unsupported }: Evidence,
 ): string[] {
   const { clusterId, leaderId, memberId, node } = revivedStatus;
-  const hasClusterId = unsupported["cluster-id"] === undefined;
-  if ((hasClusterId && clusterId === null) || leaderId === null || memberId === null) return [];
+  const supportsClusterId = unsupported["cluster-id"] === undefined;
+  if ((supportsClusterId && clusterId === null) || leaderId === null || memberId === null) return [];
   const isInLiveMemberList = otherStatuses.some(
     (status) => status.members?.some((member) => member.memberId === memberId) === true,
   );
-  const isSameCluster = !hasClusterId || otherStatuses.some((status) => status.clusterId === clusterId);
+  const isSameCluster = !supportsClusterId || otherStatuses.some((status) => status.clusterId === clusterId);
   const leaderClause = `with a leader, ${leaderId}`;
   return isInLiveMemberList && isSameCluster
-    ? [`${node} is the listed member ${memberId} of the cluster${hasClusterId ? ` ${clusterId}` : ""}, ${leaderClause}`]
+    ? [
+        `${node} is the listed member ${memberId} of the cluster${supportsClusterId ? ` ${clusterId}` : ""}, ${leaderClause}`,
+      ]
     : [
-        `${node} is the member ${memberId} of a separate cluster${hasClusterId ? ` with the id ${clusterId}` : ""}, ${leaderClause}`,
+        `${node} is the member ${memberId} of a separate cluster${supportsClusterId ? ` with the id ${clusterId}` : ""}, ${leaderClause}`,
       ];
 }
 

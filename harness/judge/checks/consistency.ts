@@ -6,7 +6,7 @@ import { inconclusive, notRecoveredResult, passed, proven, skipped, FULL_RUNS, t
 import { printable, type Evidence } from "../evidence.ts";
 import type { Gap } from "../gaps.ts";
 import type { WriteEntry } from "../key-histories.ts";
-import { historyOf, checkLinearizability, minimalCounterexample, type Epoch } from "../linearizability.ts";
+import { buildHistory, checkLinearizability, minimalCounterexample, type Epoch } from "../linearizability.ts";
 import { READ_BACK_PASSES, type MemberReadBack } from "../read-backs.ts";
 import { revisionOf, type Revision } from "../revision.ts";
 
@@ -26,9 +26,9 @@ export const CONSISTENCY_CHECKS = {
       if (evidence.audit.violations.length > 0)
         return inconclusive("The ledger is inconsistent, so linearizability was not checked.");
       const { injectedAtMs, runbookStartedAtMs, runbookEndedAtMs, steadyAgainSinceMs } = evidence.timeline;
-      const faultAtMs = Math.min(injectedAtMs ?? Infinity, runbookStartedAtMs ?? Infinity);
+      const disruptedAtMs = Math.min(injectedAtMs ?? Infinity, runbookStartedAtMs ?? Infinity);
       const epochs: Epoch[] = [
-        { name: "before the fault", fromMs: -Infinity, untilMs: faultAtMs, durableFromMs: -Infinity },
+        { name: "before the fault", fromMs: -Infinity, untilMs: disruptedAtMs, durableFromMs: -Infinity },
       ];
       // Writes from before the runbook's end have an unknown effect, because a restore may have dropped them.
       const durableFromMs = runbookEndedAtMs ?? Infinity;
@@ -44,7 +44,7 @@ export const CONSISTENCY_CHECKS = {
       const epochsWithNoRead = epochResults.filter((result) => result.keys === 0).map(({ epoch }) => epoch.name);
       if (epochsWithNoRead.length > 0) return inconclusive(`No read was answered ${epochsWithNoRead.join(" or ")}.`);
       if (undecidedCount > 0) return inconclusive(`${undecidedCount} histories are too large to be searched.`);
-      if (faultAtMs !== Infinity && steadyAgainSinceMs === null) return notRecoveredResult();
+      if (disruptedAtMs !== Infinity && steadyAgainSinceMs === null) return notRecoveredResult();
       return passed(
         `The reads of ${keyCount} keys are linearizable, per key and per transaction; the order across unrelated keys was not checked.`,
       );
@@ -126,7 +126,7 @@ export const CONSISTENCY_CHECKS = {
         for (const [key, previous, current] of differingKeys(firstRead, secondRead)) {
           const write = audit.histories.byKey.get(key)?.writes.at(-1);
           const mayBeLateWrite =
-            write !== undefined && audit.late.has(write) && isResultOf(write, current) && !isResultOf(write, previous);
+            write !== undefined && audit.late.has(write) && produces(write, current) && !produces(write, previous);
           const change = `${printable(key)} on ${node}: ${keyText(previous)} before the restart, ${keyText(current)} after it`;
           (mayBeLateWrite ? lateChanges : provenChanges).push(change);
         }
@@ -191,7 +191,7 @@ function checkEpoch({ audit: { histories }, all }: Evidence, epoch: Epoch) {
   const failedKeys = new Set<string>();
   let undecidedCount = 0;
   const checkKeys = (keys: readonly string[]): void => {
-    const history = historyOf(keys, readsByKey, histories, epoch);
+    const history = buildHistory(keys, readsByKey, histories, epoch);
     const verdict = checkLinearizability(history);
     if (verdict === "undecided") undecidedCount++;
     if (verdict !== "not-linearizable") return;
@@ -215,8 +215,8 @@ function describeOp({ id, key, op, node, sentAtMs, atMs, outcome, valueHash, tra
   const value = valueHash?.slice(0, SHOWN_HASH_DIGITS);
   const write = `${op} ${id}${transaction === null ? "" : ` of transaction ${transaction}`}${value ? ` of ${value}` : ""}`;
   const description = op === "get" ? `read ${id} found ${value ?? "nothing"}` : write;
-  const endText = outcome === "acknowledged" ? atMs.toFixed(1) : outcome;
-  return `${printable(key)}: ${description}, through ${node}, ${sentAtMs.toFixed(1)} to ${endText} ms`;
+  const endTimeOrOutcome = outcome === "acknowledged" ? atMs.toFixed(1) : outcome;
+  return `${printable(key)}: ${description}, through ${node}, ${sentAtMs.toFixed(1)} to ${endTimeOrOutcome} ms`;
 }
 
 function* differingKeys(member: MemberReadBack, other: MemberReadBack) {
@@ -227,7 +227,7 @@ function* differingKeys(member: MemberReadBack, other: MemberReadBack) {
   }
 }
 
-function isResultOf({ op, valueHash }: WriteEntry, storedKey: StoredKey | undefined): boolean {
+function produces({ op, valueHash }: WriteEntry, storedKey: StoredKey | undefined): boolean {
   return op === "put" ? storedKey?.valueHash === valueHash : storedKey === undefined;
 }
 
@@ -255,7 +255,7 @@ function acknowledgedRevisions({ all }: Evidence): readonly AcknowledgedRevision
   return acks;
 }
 
-/** An acknowledged write and its revision. `by` references the write's ledger entry, to save memory. */
+/** An acknowledged write and its revision. The field `by` is the write's ledger entry. */
 interface AcknowledgedRevision {
   readonly by: WriteEntry | EntryOf<"marker">;
   readonly revision: Revision;
@@ -263,7 +263,7 @@ interface AcknowledgedRevision {
   readonly makesRevision: boolean;
 }
 
-/** Returns when a write was sent. The harness's last write (`marker`) overlaps no other, so its reply time is used. */
+/** Returns when a write was sent. For a `marker` write, the reply time is close enough: no other write overlaps it. */
 function sentAt({ by: entry }: AcknowledgedRevision): number {
   return entry.kind === "marker" ? entry.atMs : entry.sentAtMs;
 }
@@ -282,24 +282,24 @@ function orderErrors(acks: readonly AcknowledgedRevision[]): readonly string[] {
   const acksByReplyTime = acks.toSorted((a, b) => a.by.atMs - b.by.atMs);
   const violations: string[] = [];
   let replyIndex = 0;
-  let highestAck: AcknowledgedRevision | null = null;
+  let highestPriorAck: AcknowledgedRevision | null = null;
   for (const ack of acks.toSorted((a, b) => sentAt(a) - sentAt(b))) {
     for (let earlierAck = acksByReplyTime[replyIndex]; earlierAck !== undefined && earlierAck.by.atMs < sentAt(ack);) {
-      if (highestAck === null || earlierAck.revision > highestAck.revision) highestAck = earlierAck;
+      if (highestPriorAck === null || earlierAck.revision > highestPriorAck.revision) highestPriorAck = earlierAck;
       earlierAck = acksByReplyTime[++replyIndex];
     }
-    if (highestAck === null) continue;
-    if (ack.revision > highestAck.revision) continue;
+    if (highestPriorAck === null) continue;
+    if (ack.revision > highestPriorAck.revision) continue;
     // Equal revisions are fine for deleting a missing key. Two puts with the same revision are reported separately.
-    if (ack.revision === highestAck.revision && (!ack.makesRevision || highestAck.makesRevision)) continue;
+    if (ack.revision === highestPriorAck.revision && (!ack.makesRevision || highestPriorAck.makesRevision)) continue;
     violations.push(
-      `${writeLabel(ack)} has revision ${ack.revision}, and ${writeLabel(highestAck)} before it had ${highestAck.revision}`,
+      `${writeLabel(ack)} has revision ${ack.revision}, and ${writeLabel(highestPriorAck)} before it had ${highestPriorAck.revision}`,
     );
   }
-  return [...violations, ...findSharedRevisions(acks)];
+  return [...violations, ...findReusedRevisions(acks)];
 }
 
-function findSharedRevisions(acks: readonly AcknowledgedRevision[]): readonly string[] {
+function findReusedRevisions(acks: readonly AcknowledgedRevision[]): readonly string[] {
   const sortedAcks = acks.filter((ack) => ack.makesRevision);
   sortedAcks.sort((a, b) => (a.revision < b.revision ? -1 : a.revision > b.revision ? 1 : 0));
   const collidingAcks = sortedAcks.filter(

@@ -26,7 +26,7 @@ export const CONTROL_CHECKS = {
       if (timeline.detectedAtMs !== null)
         return failed("An alert was raised although nothing was broken.", [], waitSpan);
       // The observation period needs a known end, or failures during the later rolling restart would count too.
-      if (!waitCompleted && recovery.windowEntries.some(belongsToLaterPhase))
+      if (!waitCompleted && recovery.entriesDuringWait.some(isPostRecoveryEntry))
         return inconclusive("The ledger does not show when the watch ended.");
       if (status.sawFailedProbe || status.laterOutages > 0)
         return failed("The cluster did not stay steady although nothing was broken.", status.lastErrors, waitSpan);
@@ -87,18 +87,18 @@ export const CONTROL_CHECKS = {
     judge: (evidence) => {
       const { audit, recovery } = evidence;
       if (recovery.status === null) return inconclusive("No fault was injected.");
-      const starts = summarizeRestarts(evidence);
-      if (starts.missing.length > 0 || starts.lastAtMs === null)
+      const restarts = summarizeRestarts(evidence);
+      if (restarts.missing.length > 0 || restarts.lastAtMs === null)
         return inconclusive(
           "Not everything that had stopped was started: the control is invalid.",
-          starts.missing.map((node) => `${node} was not started`),
+          restarts.missing.map((node) => `${node} was not started`),
         );
-      if (!everConverged(evidence)) return judgeStayedDown(evidence, starts.lastAtMs);
+      if (!everConverged(evidence)) return judgeStayedDown(evidence, restarts.lastAtMs);
       const recoveryText = `It recovered after a restart alone, ${describeDowntime(recovery)}`;
       const wasClusterDown = clusterDownPredicate(evidence);
       // Ignore writes that were sent while all members were down.
       const lostWrites = audit.lost.filter(({ write }) => !wasClusterDown(write.sentAtMs));
-      // The check passes if a plain restart lost more data than the runbook is allowed to lose.
+      // If a plain restart loses more data than the runbook may lose, the runbook is needed, so the check passes.
       if (isBeyondRpo(lostWrites, evidence) || lostWrites.some((loss) => !isLossAllowed(evidence, loss.write.revision)))
         return passed(`It recovered after a restart alone, but with ${lostWrites.length} acknowledged writes lost.`);
       if (!audit.complete || audit.lost.length > lostWrites.length)
@@ -122,9 +122,9 @@ export const CONTROL_CHECKS = {
     // `checksOf("harm")` omits the check every-step-ran, because a runbook may stop when it finds a healthy cluster.
     parameters: ({ harm }, checksOf) => (harm === null ? null : { expected: harm, checks: checksOf("harm") }),
     judge: (evidence, { expected, checks }, runner) => {
-      const runbookStop = findStoppingStep(evidence);
-      if (!runbookStop.known) return inconclusive(runbookStop.reason);
-      const { at: failedStep } = runbookStop;
+      const stoppingStep = findStoppingStep(evidence);
+      if (!stoppingStep.known) return inconclusive(stoppingStep.reason);
+      const { at: failedStep } = stoppingStep;
       // A runbook may stop on purpose on a healthy cluster, but a timeout or a missing command is an accident.
       if (failedStep !== null && (failedStep.status !== "ran" || couldNotRun(failedStep)))
         return inconclusive(
@@ -146,22 +146,22 @@ export const CONTROL_CHECKS = {
         return failed(`The runbook does harm that is not expected: ${undeclaredHarmIds.join(", ")}.`, summaries);
       if (failedStepId !== expected.stopsAt)
         return failed(
-          `The runbook ${describeEnding(failedStepId)}, and the scenario says that it ${describeEnding(expected.stopsAt)}.`,
+          `The runbook ${describeRunbookEnd(failedStepId)}, and the scenario says that it ${describeRunbookEnd(expected.stopsAt)}.`,
           summaries,
         );
       const unseenHarm = declaredHarm.filter((id) => !harm.includes(id) && idsWith("passed").includes(id));
-      const disprovedHarm = unseenHarm.filter(
+      const provenAbsentHarm = unseenHarm.filter(
         (id) => evidence.audit.totals.unknown === 0 || runner.checks[id].ignoresUnansweredWrites !== true,
       );
-      if (disprovedHarm.length > 0)
-        return failed(`Expected harm did not occur: ${disprovedHarm.join(", ")}.`, summaries);
+      if (provenAbsentHarm.length > 0)
+        return failed(`Expected harm did not occur: ${provenAbsentHarm.join(", ")}.`, summaries);
       if (idsWith("broken").length > 0) return broken("The harness failed while the runbook was followed.", summaries);
       if (unseenHarm.length > 0)
         return inconclusive(`It is not known whether expected harm occurred: ${unseenHarm.join(", ")}.`, summaries);
-      const undecidedIds = idsWith("inconclusive", "interrupted");
-      if (undecidedIds.length > 0)
-        return inconclusive(`It is not known what else the runbook does: ${undecidedIds.join(", ")}.`, summaries);
-      const impactText = `it ${describeEnding(failedStepId)}; ${evidence.audit.lost.length} acknowledged writes lost; ${describeDowntime(evidence.recovery)}`;
+      const undecidedCheckIds = idsWith("inconclusive", "interrupted");
+      if (undecidedCheckIds.length > 0)
+        return inconclusive(`It is not known what else the runbook does: ${undecidedCheckIds.join(", ")}.`, summaries);
+      const impactText = `it ${describeRunbookEnd(failedStepId)}; ${evidence.audit.lost.length} acknowledged writes lost; ${describeDowntime(evidence.recovery)}`;
       return expected.kind === "harmless"
         ? passed(`The runbook does a healthy cluster no harm: ${impactText}.`)
         : passed(`The runbook harms a healthy cluster as expected (${harm.join(", ")}): ${impactText}.`, summaries);
@@ -181,14 +181,14 @@ function areFailuresOnlyUnansweredWrites(evidence: Evidence): boolean {
 /** The longest tolerated gap between probes. An outage shorter than the probe timeout would not count anyway. */
 const MAX_PROBE_GAP_MS = 1000;
 
-function belongsToLaterPhase(entry: LedgerEntry): boolean {
+function isPostRecoveryEntry(entry: LedgerEntry): boolean {
   return (
     ["workload-stopped", "marker", "read-back", "read-back-end", "restart", "old-data"].includes(entry.kind) ||
     (entry.kind === "process" && entry.actor === "harness")
   );
 }
 
-/** For the run that replaces the runbook with a plain restart: when the last node was started, and which never were. */
+/** For the `restart-only` control: returns the time of the last restart and the stopped nodes that got no restart. */
 function summarizeRestarts({ all, startingNodes, timeline }: Evidence): { lastAtMs: number | null; missing: string[] } {
   const processEvents = all("process").filter(({ event }) => event !== "signalled");
   const restartEvents = processEvents.filter((entry) => entry.event === "started" && entry.actor === "control");
@@ -199,13 +199,13 @@ function summarizeRestarts({ all, startingNodes, timeline }: Evidence): { lastAt
   });
   const runbookPhaseStartMs = all("phase").find(({ phase }) => phase === "runbook")?.atMs;
   const waitEndMs = all("phase").find(endsRecoveryWait)?.atMs ?? -Infinity;
-  const keptRunning = (node: string): boolean =>
+  const wasRunningAtWaitEnd = (node: string): boolean =>
     processEvents.findLast((entry) => entry.node === node && entry.atMs <= waitEndMs)?.event === "started";
   if (
     restartEvents.length === 0 &&
     runbookPhaseStartMs !== undefined &&
     startingNodes.length > 0 &&
-    startingNodes.every(keptRunning)
+    startingNodes.every(wasRunningAtWaitEnd)
   )
     return { missing: [], lastAtMs: runbookPhaseStartMs };
   const firstStartMsByNode = new Map(restartEvents.toReversed().map((entry) => [entry.node, entry.atMs]));
@@ -221,7 +221,7 @@ function isLossAllowed({ audit, plan }: Evidence, revision: string | null): bool
   return pointRevision !== null && revision !== null && BigInt(revision) > BigInt(pointRevision);
 }
 
-function describeEnding(failedStepId: string | null): string {
+function describeRunbookEnd(failedStepId: string | null): string {
   return failedStepId === null ? "was followed to its end" : `stopped at its step ${failedStepId}`;
 }
 
@@ -258,16 +258,16 @@ function judgeStayedDown(evidence: Evidence, sinceMs: number): CheckResult {
   if (!recovery.waitCompleted) return inconclusive("The wait was cut short.");
   const { fromMs, untilMs } = spanAfterFault(evidence);
   const waitedMs = untilMs - sinceMs;
-  const minWaitText = `${formatMs(control.waitMs, "up")} are needed: ${control.waitReason}`;
+  const neededWaitText = `${formatMs(control.waitMs, "up")} are needed: ${control.waitReason}`;
   if (waitedMs < control.waitMs)
-    return inconclusive(`It was awaited for ${formatMs(waitedMs, "down")} only; ${minWaitText}.`);
+    return inconclusive(`It was awaited for ${formatMs(waitedMs, "down")} only; ${neededWaitText}.`);
   const { longestMs } = longestProbeGap(ledger.entries, plan, { nodes, fromMs, untilMs });
   // The cluster could have recovered unnoticed during a gap in the probes.
   if (longestMs > plan.holdForMs / 2)
     return inconclusive(`No probe ran for ${formatMs(longestMs)}, in which it could have converged.`);
   if (endProblems.ongoing.length === 0) return inconclusive("No probe was failing at the end of the wait.");
   const waitSpan = { fromMs: sinceMs, untilMs };
-  return passed(`The cluster did not converge within ${formatMs(waitedMs, "down")}; ${minWaitText}.`, [], waitSpan);
+  return passed(`The cluster did not converge within ${formatMs(waitedMs, "down")}; ${neededWaitText}.`, [], waitSpan);
 }
 
 function describeDowntime({ recoveryTimeMs: { low, high } }: Pick<Recovery, "recoveryTimeMs">): string {

@@ -1,6 +1,6 @@
 /** Checks for lost, resurrected and duplicated writes. */
 import { formatMs, plural } from "../../core/index.ts";
-import { countKeys, type WriteAudit, type InvalidRead } from "../write-audit.ts";
+import { countUniqueKeys, type WriteAudit, type InvalidRead } from "../write-audit.ts";
 import { broken, inconclusive, passed, proven, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import { describeLoss, printable, type Evidence } from "../evidence.ts";
 import type { Anomaly } from "../analyze-keys.ts";
@@ -91,15 +91,15 @@ export const DATA_CHECKS = {
       const violations = [...resurrected, ...phantom, ...ambiguous, ...wrongReads];
       if (violations.length > 0) {
         const countTexts = [
-          `${plural(countKeys(resurrected), "key")} reverted to an old value`,
-          `${plural(countKeys(phantom), "key")} held a value that nobody wrote`,
-          `${plural(countKeys(ambiguous), "key")} held several values at once`,
+          `${plural(countUniqueKeys(resurrected), "key")} reverted to an old value`,
+          `${plural(countUniqueKeys(phantom), "key")} held a value that nobody wrote`,
+          `${plural(countUniqueKeys(ambiguous), "key")} held several values at once`,
           `${plural(wrongReads.length, "read")} returned a value that was outdated or never written`,
         ].filter((text) => !text.startsWith("0 "));
         return proven(`${countTexts.join("; ")}.`, violations.map(describeAnomaly));
       }
       const refusedButApplied = [...refused, ...badReads(audit, "refused")];
-      const summary = `${countKeys(refusedButApplied)} writes that count as refused were applied: the table of outcomes is wrong.`;
+      const summary = `${countUniqueKeys(refusedButApplied)} writes that count as refused were applied: the table of outcomes is wrong.`;
       if (refusedButApplied.length > 0) return broken(summary, refusedButApplied.map(describeAnomaly));
       if (totals.attempted === 0) return inconclusive("Nothing was written.");
       if (!audit.complete) return incompleteReadBackResult(audit, "stale or foreign values cannot be ruled out");
@@ -122,7 +122,7 @@ export const DATA_CHECKS = {
     judge: ({ audit }) => {
       const { anomalies, canDetectDuplicates, totals } = audit;
       const duplicates = [...anomalies.filter(({ kind }) => kind === "duplicated"), ...badReads(audit, "rewritten")];
-      const keyCount = countKeys(duplicates);
+      const keyCount = countUniqueKeys(duplicates);
       if (keyCount > 0)
         return proven(
           `Writes of ${keyCount} ${keyCount === 1 ? "key" : "keys"} were applied again.`,
@@ -146,13 +146,13 @@ export const DATA_CHECKS = {
     needs: "transactions",
     judge: ({ audit }) => {
       const multiKeyTransactions = [...audit.histories.transactions.values()].filter((parts) => parts.length > 1);
-      const ackedTxnCount = multiKeyTransactions.filter(([first]) => first?.outcome === "acknowledged").length;
+      const acknowledgedCount = multiKeyTransactions.filter(([first]) => first?.outcome === "acknowledged").length;
       const tornCount = new Set(audit.torn.map(({ id }) => id)).size;
-      const summary = `${tornCount} of ${ackedTxnCount} transactions are partly applied, or not at one revision.`;
+      const summary = `${tornCount} of ${acknowledgedCount} transactions are partly applied, or not at one revision.`;
       if (tornCount > 0) return proven(summary, audit.torn.map(describeTornTransaction));
-      if (ackedTxnCount === 0) return inconclusive("No transaction over several keys was acknowledged.");
+      if (acknowledgedCount === 0) return inconclusive("No transaction over several keys was acknowledged.");
       if (!audit.complete) return incompleteReadBackResult(audit, "partial transactions cannot be ruled out");
-      return passed(`All ${ackedTxnCount} acknowledged transactions over several keys are atomic.`);
+      return passed(`All ${acknowledgedCount} acknowledged transactions over several keys are atomic.`);
     },
   },
 
@@ -223,6 +223,6 @@ function describeAnomaly({ key, text }: Omit<Anomaly, "kind">): string {
 function describeTornTransaction({ id, on: location, present, missing }: WriteAudit["torn"][number]): string {
   const describeWrites = (writes: readonly WriteEntry[]): string =>
     writes.map((write) => `${write.op} ${write.id} of ${printable(write.key)}`).join(" and ");
-  const problem = missing.length === 0 ? "at different revisions" : `and lacks ${describeWrites(missing)}`;
-  return `transaction ${id}: ${location} holds ${describeWrites(present)} ${problem}`;
+  const defectClause = missing.length === 0 ? "at different revisions" : `and lacks ${describeWrites(missing)}`;
+  return `transaction ${id}: ${location} holds ${describeWrites(present)} ${defectClause}`;
 }

@@ -20,7 +20,7 @@ import {
   recoveryOnlyLedger,
   restartOnlyLedger,
 } from "../../../fixtures/ledgers/controls.ts";
-import { rolledBack } from "../../../fixtures/ledgers/rolled-back.ts";
+import { withRollbackTo } from "../../../fixtures/ledgers/rolled-back.ts";
 import { MUTANTS } from "../../../fixtures/mutants/index.ts";
 import { findingOf, findingText } from "../../../fixtures/ledgers/planted.ts";
 import type { CheckId, Ledger, MemberStatus, OperationEntry, RestartEntry } from "../../ledger/index.ts";
@@ -278,7 +278,7 @@ describe("an acknowledged write that becomes one of unknown outcome turns no pas
   const losing = (ledger: Ledger): Ledger =>
     withoutReadBackKeys(ledger, (item) => tail.some((one) => one.key === item.key));
   const point = String(BigInt(tail[0]?.revision ?? "0") - 1n);
-  const back = rolledBack(healthy, point);
+  const back = withRollbackTo(healthy, point);
   const byDesign = withPlan(back, {
     objectives: { ...healthy.header.plan.objectives, rpoMs: judge(back).measurements.writes.lostTimeMs },
   });

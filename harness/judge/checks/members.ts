@@ -13,7 +13,7 @@ import {
   type CheckResult,
 } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
-import { gapOfMember, gapOfPass, allWritesFailed } from "../gaps.ts";
+import { memberGapCause, readBackGap, allWritesFailed } from "../gaps.ts";
 import { quietPeriods } from "./quiet-periods.ts";
 
 /** The membership checks. Each one fails if even a single member reports a wrong status. */
@@ -55,7 +55,7 @@ export const MEMBER_CHECKS = {
       if (silentNodes.length === 0) return passed(`Every member lists ${voters} voters with their nodes' addresses.`);
       const span = { fromMs: probe.sentAtMs, untilMs: probe.atMs };
       const gaps = silentNodes.map((node) =>
-        gapOfMember(ledger, "after-convergence", allWritesFailed(ledger, node, span)),
+        memberGapCause(ledger, "after-convergence", allWritesFailed(ledger, node, span)),
       );
       return inconclusive(`${silentNodes.join(", ")} did not report the member list.`, [], gaps);
     },
@@ -105,7 +105,7 @@ export const MEMBER_CHECKS = {
     source: "https://github.com/etcd-io/etcd/pull/20071",
     appliesTo: FULL_RUNS,
     judge: (evidence) => {
-      const mismatches = findInQuietPeriods(evidence, (statuses) => {
+      const mismatches = quietPeriodProblems(evidence, (statuses) => {
         const replies = statuses.filter((status) => status.members !== null);
         const repliesByMemberList = Map.groupBy(replies, memberListText);
         const listTexts = [...repliesByMemberList].map(
@@ -151,7 +151,7 @@ export const MEMBER_CHECKS = {
         (members ?? []).flatMap((member) =>
           member.isLearner ? `${node} lists ${member.name || member.memberId} as a learner` : [],
         );
-      const learnerMessages = findInQuietPeriods(evidence, (statuses) => statuses.flatMap(describeLearners));
+      const learnerMessages = quietPeriodProblems(evidence, (statuses) => statuses.flatMap(describeLearners));
       if (learnerMessages.length > 0)
         return failed("A member is still a learner: it has no vote until somebody promotes it.", learnerMessages);
       return passIfReported(evidence, "members", "No member listed a learner after the recovery or after the restart.");
@@ -169,7 +169,7 @@ export const MEMBER_CHECKS = {
     judge: (evidence) => {
       const describeAlarms = ({ node, alarms }: MemberStatus): string[] =>
         (alarms ?? []).filter((alarm) => /^[A-Z][A-Z_]*$/.test(alarm)).map((alarm) => `${node} reports ${alarm}`);
-      const alarms = findInQuietPeriods(evidence, (statuses) => statuses.flatMap(describeAlarms));
+      const alarms = quietPeriodProblems(evidence, (statuses) => statuses.flatMap(describeAlarms));
       if (alarms.length > 0) return failed("The recovered cluster has an alarm.", alarms);
       return passIfReported(evidence, "alarms", "No member reported an alarm after the recovery or after the restart.");
     },
@@ -226,7 +226,7 @@ function commonValue(values: readonly (string | null)[]): string | null {
   return new Set(values).size === 1 ? (values[0] ?? null) : null;
 }
 
-function findInQuietPeriods(
+function quietPeriodProblems(
   evidence: Evidence,
   findProblems: (statuses: readonly MemberStatus[]) => string[],
 ): string[] {
@@ -242,11 +242,11 @@ function passIfReported(evidence: Evidence, field: keyof MemberStatus, summary: 
   if (nodes.length === 0) return inconclusive("No node is recorded.");
   const dataGaps = quietPeriods(evidence).flatMap(({ pass, probes, when }) => {
     const probe = probes.at(-1);
-    if (probe === undefined) return [{ description: `${when}: no cluster probe ran`, gap: gapOfPass(ledger, pass) }];
+    if (probe === undefined) return [{ description: `${when}: no cluster probe ran`, gap: readBackGap(ledger, pass) }];
     const silentNodes = nodes.filter((node) => (statusOf(probe, node)?.[field] ?? null) === null);
     return silentNodes.map((node) => ({
       description: `${when}: ${node} did not report it in the last probe`,
-      gap: gapOfMember(ledger, pass, allWritesFailed(ledger, node, { fromMs: probe.sentAtMs, untilMs: probe.atMs })),
+      gap: memberGapCause(ledger, pass, allWritesFailed(ledger, node, { fromMs: probe.sentAtMs, untilMs: probe.atMs })),
     }));
   });
   return dataGaps.length === 0
@@ -270,9 +270,9 @@ function* addressProblems(
     if (nodeEntry !== undefined && unsupported["member-names"] === undefined && clientUrl !== nodeEntry.clientUrl)
       yield `${node} lists ${nodeEntry.node} with the client URLs "${clientUrl}", not ${nodeEntry.clientUrl}`;
   }
-  const ownEntry = members?.find((member) => member.memberId === memberId);
+  const selfInMemberList = members?.find((member) => member.memberId === memberId);
   const ownUrl = all("node").find((entry) => entry.node === node)?.peerUrl;
-  if (ownEntry !== undefined && !ownEntry.peerUrls.includes(ownUrl ?? ""))
+  if (selfInMemberList !== undefined && !selfInMemberList.peerUrls.includes(ownUrl ?? ""))
     yield `${node} is not listed at its own address`;
 }
 

@@ -4,7 +4,7 @@ import { AT, mapEntries, entriesOf, healthyLedger, without, withEntries } from "
 import {
   returningMembersLedger,
   LOST_NODES,
-  fencedLedger,
+  ledgerWithFencedMembers,
   splitBrainLedger,
 } from "../../../fixtures/ledgers/returning-members.ts";
 import type { Ledger, MemberStatus, OldDataAttempt, OldDataEntry } from "../../ledger/index.ts";
@@ -138,7 +138,7 @@ test.each<readonly [string, Ledger, string, RegExp]>([
 ])("%s", expectFinding);
 
 const comingBack = returningMembersLedger();
-const fenced = fencedLedger();
+const fenced = ledgerWithFencedMembers();
 const [survivorOfBoth] = LOST_NODES;
 const endedOn = (node: string | undefined, change: Partial<OldDataEntry>, ledger: Ledger): Ledger =>
   mapEntries(ledger, "old-data", (one) =>

@@ -2,7 +2,7 @@
 import { formatMs, plural } from "../../core/index.ts";
 import { isFirstOfRequest, type LedgerEntry, type ProcessEntry } from "../../ledger/index.ts";
 import { loopLag, replayPreFaultProbes } from "../../measure/index.ts";
-import { spanBeforeFault, proveFault } from "../blame.ts";
+import { spanBeforeFault, confirmFault } from "../blame.ts";
 import { broken, ALL_RUN_KINDS, inconclusive, passed, skipped, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { describeMissingOperations } from "../key-histories.ts";
@@ -31,10 +31,10 @@ export const PRECONDITION_CHECKS = {
               "It is not known whether the cluster was steady when the fault was injected.",
               status.problems,
             );
-      const holdText = formatMs(plan.holdForMs);
+      const minSteadyTime = formatMs(plan.holdForMs);
       return wasSteady
-        ? passed(`The cluster had been steady for ${holdText} or more before the injection.`)
-        : inconclusive(`The cluster had not been steady for ${holdText} before the injection.`, status.problems);
+        ? passed(`The cluster had been steady for ${minSteadyTime} or more before the injection.`)
+        : inconclusive(`The cluster had not been steady for ${minSteadyTime} before the injection.`, status.problems);
     },
   },
 
@@ -45,7 +45,7 @@ export const PRECONDITION_CHECKS = {
       "Zero data loss proves nothing with too few writes, so the workload must have been acknowledged as planned.",
     source: VERDICT_RULES_URL,
     appliesTo: ALL_RUN_KINDS,
-    judge: (evidence) => checkWorkloadRecord(evidence) ?? checkLateReplies(evidence) ?? checkWorkloadVolume(evidence),
+    judge: (evidence) => checkWorkloadLedger(evidence) ?? checkLateReplies(evidence) ?? checkWorkloadVolume(evidence),
   },
 
   "fault-confirmed": {
@@ -56,7 +56,7 @@ export const PRECONDITION_CHECKS = {
     appliesTo: ["none", "no-recovery", "restart-only"],
     parameters: ({ symptoms }) => ({ symptoms }),
     judge: (evidence, { symptoms }) => {
-      const { proof, unproven: problems } = proveFault(evidence, symptoms);
+      const { proof, unproven: problems } = confirmFault(evidence, symptoms);
       if (proof === "confirmed")
         return passed(
           `The probes saw all ${symptoms.length} symptoms of the fault after the injection, and none before.`,
@@ -81,11 +81,11 @@ export const PRECONDITION_CHECKS = {
       if (all("process").length === 0) return inconclusive("No process is recorded.");
       const processEvents = inRecovery("process").filter(({ event }) => event !== "exited");
       const autoRestarts = processEvents.filter(({ actor, event }) => event === "started" && actor === null);
-      const actions = processEvents.filter((entry) => !autoRestarts.includes(entry));
+      const processActions = processEvents.filter((entry) => !autoRestarts.includes(entry));
       // The harness (actor `control`) may start members only in the run that tries a restart instead of the runbook.
       const allowedActors = new Set(["runbook", "fault", ...(plan.control.kind === "restart-only" ? ["control"] : [])]);
-      const harnessActions = actions.filter(({ actor }) => !allowedActors.has(actor ?? ""));
-      const interference = [...harnessActions, ...strayFaultActions(recovery.windowEntries)].map(describeAction);
+      const forbiddenActions = processActions.filter(({ actor }) => !allowedActors.has(actor ?? ""));
+      const interference = [...forbiddenActions, ...strayFaultActions(recovery.entriesDuringWait)].map(describeAction);
       if (interference.length > 0)
         return broken(
           `The harness acted on the cluster ${plural(interference.length, "time")} during the recovery.`,
@@ -94,17 +94,17 @@ export const PRECONDITION_CHECKS = {
       const fromMs = timeline.runbookStartedAtMs ?? Infinity;
       const untilMs = (timeline.runbookEndedAtMs ?? Infinity) + DOCKER_EVENT_DELAY_MS;
       // Find actions that are attributed to the runbook although it was not running. Their real cause is unknown.
-      const actionsOutsideRunbook = actions.filter(
+      const actionsOutsideRunbook = processActions.filter(
         ({ actor, atMs }) => actor === "runbook" && (atMs < fromMs || atMs > untilMs),
       );
       const unexplainedChanges = [
         ...actionsOutsideRunbook.map((action) => `${describeAction(action)}, while no runbook was being followed`),
-        ...findRepliesWithoutProcess(recovery.windowEntries),
+        ...findRepliesWithoutProcess(recovery.entriesDuringWait),
       ];
       if (unexplainedChanges.length > 0)
         return inconclusive("The cluster changed in a way that no recorded action explains.", unexplainedChanges);
       if (!recovery.waitCompleted) return inconclusive("The ledger ends before the recovery was decided.");
-      const runbookActionCount = actions.filter((entry) => entry.actor === "runbook").length;
+      const runbookActionCount = processActions.filter((entry) => entry.actor === "runbook").length;
       const autoRestartNote =
         autoRestarts.length === 0
           ? ""
@@ -136,7 +136,7 @@ export const PRECONDITION_CHECKS = {
 /** How long after its timeout a reply may still arrive, on top of event-loop lag. A later reply suggests a retry. */
 const DEADLINE_TOLERANCE_MS = 100;
 
-function checkWorkloadRecord({ audit, ledger }: Evidence): CheckResult | null {
+function checkWorkloadLedger({ audit, ledger }: Evidence): CheckResult | null {
   const [countMismatch] = describeMissingOperations(ledger);
   if (countMismatch !== undefined) return broken(countMismatch);
   return audit.violations.length > 0
@@ -151,8 +151,8 @@ function checkLateReplies({ all, plan }: Evidence): CheckResult | null {
   for (const entry of all("operation")) {
     const lateMs = entry.atMs - entry.sentAtMs - timeoutMs;
     if (entry.outcome !== "acknowledged" || lateMs <= DEADLINE_TOLERANCE_MS) continue;
-    const { maxMs, unwatchedMs } = loopLag(lags, "drill", { fromMs: entry.sentAtMs + timeoutMs, untilMs: entry.atMs });
-    if (maxMs === null || unwatchedMs > DEADLINE_TOLERANCE_MS || lateMs <= 2 * maxMs + DEADLINE_TOLERANCE_MS) continue;
+    const { maxMs, unmeasuredMs } = loopLag(lags, "drill", { fromMs: entry.sentAtMs + timeoutMs, untilMs: entry.atMs });
+    if (maxMs === null || unmeasuredMs > DEADLINE_TOLERANCE_MS || lateMs <= 2 * maxMs + DEADLINE_TOLERANCE_MS) continue;
     return inconclusive(
       `Through ${entry.node}, an operation that is given ${formatMs(timeoutMs)} was acknowledged ${formatMs(lateMs)} later than that, and the loop stalled for ${formatMs(maxMs)} at most: it was retried, or its timeout is not enforced.`,
       [`operation ${entry.id} of ${entry.key}`],
@@ -218,7 +218,7 @@ function describeAction({ atMs, event, node, process }: ProcessEntry): string {
 /** Finds nodes that answered a probe while the ledger shows no running process there. */
 export function findRepliesWithoutProcess(entries: readonly LedgerEntry[]): readonly string[] {
   const pidsByNode = new Map<string, Set<number>>();
-  const exitMsByNode = new Map<string, number>();
+  const exitedAtMsByNode = new Map<string, number>();
   const messages = new Map<string, string>();
   for (const entry of entries) {
     if (entry.kind === "process") {
@@ -226,12 +226,12 @@ export function findRepliesWithoutProcess(entries: readonly LedgerEntry[]): read
       pidsByNode.set(entry.node, pids);
       if (entry.event === "started") pids.add(entry.pid);
       if (entry.event === "exited") pids.delete(entry.pid);
-      if (pids.size > 0) exitMsByNode.delete(entry.node);
-      else if (entry.event === "exited") exitMsByNode.set(entry.node, entry.atMs);
+      if (pids.size > 0) exitedAtMsByNode.delete(entry.node);
+      else if (entry.event === "exited") exitedAtMsByNode.set(entry.node, entry.atMs);
     }
     if (entry.kind !== "cluster-probe") continue;
     for (const { node, answered } of entry.statuses) {
-      const exitedAtMs = exitMsByNode.get(node);
+      const exitedAtMs = exitedAtMsByNode.get(node);
       if (!answered || exitedAtMs === undefined || entry.sentAtMs <= exitedAtMs || messages.has(node)) continue;
       const [exit, answer] = [exitedAtMs, entry.atMs].map((atMs) => formatMs(atMs));
       messages.set(node, `${node} exited ${exit} into the run, yet answered at ${answer} with no restart recorded`);

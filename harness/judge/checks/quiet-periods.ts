@@ -3,14 +3,14 @@
  * Any problem in these periods is attributed to the runbook.
  */
 import type { ClusterProbeEntry, Phase, ReadBackPass } from "../../ledger/index.ts";
-import { restartEndEntry, steadyAfterRestart, type Span } from "../../measure/index.ts";
+import { restartEndEntry, healthAfterRestart, type Span } from "../../measure/index.ts";
 import type { Evidence } from "../evidence.ts";
 
 /** A period in which nothing acts on the cluster. `fromMs` is Infinity if the drill never reached the period. */
 export interface QuietPeriod extends Span {
   readonly when: string;
   readonly pass: ReadBackPass;
-  /** The member status polls since the cluster became healthy or, if it never did, from the last before giving up. */
+  /** The status polls since the cluster became healthy. If it never did, they start at the wait's last poll. */
   readonly probes: readonly ClusterProbeEntry[];
 }
 
@@ -31,7 +31,7 @@ export function quietPeriods(evidence: Evidence): readonly QuietPeriod[] {
       when: "after the restart",
       pass: "after-restart",
       actedMs: all("restart").findLast(({ event }) => event === "restarted")?.atMs ?? null,
-      steadySinceMs: steadyAfterRestart(ledger)?.status.since?.highMs ?? null,
+      steadySinceMs: healthAfterRestart(ledger)?.status.since?.highMs ?? null,
       waitEndMs: restartEndEntry(ledger)?.atMs ?? null,
       fromMs: all("restart").findLast(({ event }) => event === "steady-again")?.atMs ?? Infinity,
       untilMs: quietPeriodsEndMs(evidence),
@@ -50,7 +50,7 @@ export function phaseAtMs({ all }: Evidence, phase: Phase): number | null {
   return all("phase").find((entry) => entry.phase === phase)?.atMs ?? null;
 }
 
-/** When the cluster stops being left alone: lost members are restarted, teardown begins, or else the ledger ends. */
+/** When the harness next disturbs the cluster, by restarting lost members or by teardown. Else the ledger's end. */
 export function quietPeriodsEndMs(evidence: Evidence): number {
   return (
     phaseAtMs(evidence, "old-data") ?? phaseAtMs(evidence, "teardown") ?? evidence.ledger.entries.at(-1)?.atMs ?? 0

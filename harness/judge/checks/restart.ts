@@ -1,7 +1,7 @@
 /** Checks for problems that show only at a member's next start: a leftover flag, or data at odds with its Raft log. */
 import { parse } from "yaml";
-import { declaredChanges, type EntryOf, type MemberStatus, type ProcessEntry } from "../../ledger/index.ts";
-import { steadyAfterRestart, statusOf } from "../../measure/index.ts";
+import { declaredFlags, type EntryOf, type MemberStatus, type ProcessEntry } from "../../ledger/index.ts";
+import { healthAfterRestart, statusOf } from "../../measure/index.ts";
 import { broken, failed, inconclusive, passed, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { restartGapReason } from "../gaps.ts";
@@ -30,20 +30,20 @@ export const RESTART_CHECKS = {
         ...all("left-running").flatMap(({ processes }) => processes.map(strayProcessChange)),
       ];
       const { runbook } = ledger.header;
-      const announcedSettings = new Set([...(declaredChanges(runbook?.text ?? "") ?? []), ...(runbook?.changes ?? [])]);
+      const announcedSettings = new Set([...(declaredFlags(runbook?.text ?? "") ?? []), ...(runbook?.changes ?? [])]);
       const isAnnounced = ({ setting }: SettingChange): boolean => announcedSettings.has(setting);
       const details = [
         ...new Set(changes.map((change) => (isAnnounced(change) ? `announced: ${change.text}` : change.text))),
       ];
       const unannouncedChanges = changes.filter((change) => !isAnnounced(change));
-      const mainChange = unannouncedChanges.find(({ isHarmful }) => isHarmful) ?? unannouncedChanges[0];
-      if (mainChange !== undefined) {
+      const worstChange = unannouncedChanges.find(({ isHarmful }) => isHarmful) ?? unannouncedChanges[0];
+      if (worstChange !== undefined) {
         const otherSettings = new Set(unannouncedChanges.map(({ setting }) => setting));
-        otherSettings.delete(mainChange.setting);
+        otherSettings.delete(worstChange.setting);
         const otherSettingsClause = otherSettings.size === 0 ? "" : `, nor ${[...otherSettings].join(", ")}`;
-        const isOnlyForceNewCluster = mainChange.setting === "force-new-cluster" && otherSettingsClause === "";
+        const isOnlyForceNewCluster = worstChange.setting === "force-new-cluster" && otherSettingsClause === "";
         return failed(
-          `${mainChange.text}.${isOnlyForceNewCluster ? "" : ` The runbook does not announce it${otherSettingsClause}.`}`,
+          `${worstChange.text}.${isOnlyForceNewCluster ? "" : ` The runbook does not announce it${otherSettingsClause}.`}`,
           details,
         );
       }
@@ -69,7 +69,7 @@ export const RESTART_CHECKS = {
       "A recovery mistake may show only at the next start: a flag in the start command, or a member whose data is not what its log says.",
     source: "https://github.com/etcd-io/etcd/issues/14139",
     appliesTo: FULL_RUNS,
-    // If this check fails, other checks are expected to lack their data from after the restart.
+    // If this check fails, that explains why other checks have no data from after the restart.
     explainsGaps: ["restart-not-survived"],
     judge: (evidence) => {
       const { all, ledger, nodes } = evidence;
@@ -84,14 +84,14 @@ export const RESTART_CHECKS = {
           untilMs: restarts.at(-1)?.atMs ?? 0,
         });
       if (describeEvents("failed").length > 0) return restartFailure(describeEvents("failed"));
-      const postRestartHealth = steadyAfterRestart(ledger);
+      const postRestartHealth = healthAfterRestart(ledger);
       const unsteadyEntry = restarts.findLast((entry) => entry.event === "not-steady");
       if (unsteadyEntry !== undefined) {
         const ongoingProblems = postRestartHealth?.endProblems.ongoing ?? [];
-        const knownIdPairs = (identitiesAroundRestart(evidence, unsteadyEntry.atMs) ?? []).filter(
+        const oldAndNewIds = (identitiesAroundRestart(evidence, unsteadyEntry.atMs) ?? []).filter(
           ({ newId, oldId }) => oldId !== null && newId !== null,
         );
-        const idFailure = failIfIdentityChanged(knownIdPairs, [...ongoingProblems, ...describeEvents("not-steady")]);
+        const idFailure = failIfIdentityChanged(oldAndNewIds, [...ongoingProblems, ...describeEvents("not-steady")]);
         if (idFailure !== null) return idFailure;
         if (ongoingProblems.length > 0) return restartFailure([...ongoingProblems, ...describeEvents("not-steady")]);
         return inconclusive("It is not known whether steady state returned after the restart: no probe was failing.", [
@@ -125,12 +125,12 @@ export const RESTART_CHECKS = {
 /** Matches settings that a member reads only at its first start, so that a runbook may change them freely. */
 const BOOTSTRAP_SETTINGS = /^(initial-.+|join)$/;
 /** A new member may choose these settings freely, because the cluster identifies members by id. */
-const NEW_MEMBER_SETTINGS = /^(name|data-dir)$/;
+const SETTINGS_FREE_FOR_NEW_MEMBER = /^(name|data-dir)$/;
 
 /** etcd's boolean flags that default to true (`etcd --help`). */
 const FLAGS_ON_BY_DEFAULT: ReadonlySet<string> = new Set(["pre-vote", "strict-reconfig-check"]);
 
-/** What goes wrong with each dangerous setting, keyed by `NAME on` or `NAME off`. */
+/** What goes wrong with each dangerous setting, keyed by the setting's name followed by `on` or `off`. */
 const DANGEROUS_SETTING_EFFECTS: Readonly<Record<string, string>> = {
   "force-new-cluster on": "it drops all other members at its next restart",
   "unsafe-no-fsync on": "a power failure loses writes that it has acknowledged",
@@ -160,10 +160,10 @@ function lastStarts({ all }: Evidence, untilMs: number): readonly ProcessEntry[]
 function changedSettings(start: ProcessEntry, evidence: Evidence): readonly SettingChange[] | string {
   const describeProblem = (reason: string): string => `${start.node}: ${start.process} ${reason}`;
   const preFaultStarts = lastStarts(evidence, evidence.timeline.injectedAtMs ?? -Infinity);
-  const sameProcessStarts = preFaultStarts.filter(({ process }) => process === start.process);
-  const previousStart = sameProcessStarts.find(({ node }) => node === start.node);
-  const baseline = previousStart ?? sameProcessStarts[0];
-  const [oldConfig, newConfig] = [settingsOf(baseline, start.node, evidence), settingsOf(start, start.node, evidence)];
+  const sameServiceStarts = preFaultStarts.filter(({ process }) => process === start.process);
+  const previousStart = sameServiceStarts.find(({ node }) => node === start.node);
+  const baseline = previousStart ?? sameServiceStarts[0];
+  const [oldConfig, newConfig] = [configOf(baseline, start.node, evidence), configOf(start, start.node, evidence)];
   if (oldConfig.size === 0 || newConfig.size === 0)
     return describeProblem("has no start command recorded from before the fault and after it");
   const programs = new Set([start.process, ...evidence.ledger.header.environment.programs.map(({ name }) => name)]);
@@ -183,7 +183,7 @@ function changedSettings(start: ProcessEntry, evidence: Evidence): readonly Sett
     const [oldValue, newValue] = [oldConfig.get(setting), newConfig.get(setting)];
     const [wasOff, isOff] = [oldValue, newValue].map((value) => isSwitchedOff(setting, value));
     if (oldValue === newValue || (wasOff && isOff) || BOOTSTRAP_SETTINGS.test(setting)) return [];
-    if (isNewMember && NEW_MEMBER_SETTINGS.test(setting)) return [];
+    if (isNewMember && SETTINGS_FREE_FOR_NEW_MEMBER.test(setting)) return [];
     if (setting === "force-new-cluster" && wasForceFlagOverridden(start, evidence)) return [];
     const effect = DANGEROUS_SETTING_EFFECTS[`${setting} ${isOff ? "off" : "on"}`];
     const change =
@@ -196,14 +196,14 @@ function changedSettings(start: ProcessEntry, evidence: Evidence): readonly Sett
 }
 
 /**
- * Whether `force-new-cluster` came from a file that is read again at every start, so that a later start overrides it.
- * This does not hold for a flag in the unit file: systemd caches the unit and may reuse the flag after a crash.
+ * Whether a later start superseded this start with `force-new-cluster`. False if the flag may be in the unit file:
+ * etcd rereads its settings at every start, but systemd caches the unit and may reuse the flag after a crash.
  */
 function wasForceFlagOverridden(start: ProcessEntry, evidence: Evidence): boolean {
-  const mayBeInUnitFile =
+  const flagMayBeInUnitFile =
     String(start.command).includes("force-new-cluster") ||
     JSON.stringify(evidence.ledger.header.runbook).includes("Environment=");
-  return !mayBeInUnitFile && !lastStarts(evidence, quietPeriodsEndMs(evidence)).includes(start);
+  return !flagMayBeInUnitFile && !lastStarts(evidence, quietPeriodsEndMs(evidence)).includes(start);
 }
 
 /** Returns where the runbook mentions the setting, as ` (runbook.md:73)`, or "". Prefers a step on `node`. */
@@ -221,23 +221,24 @@ function locateInRunbook(setting: string, node: string, { all, ledger: { header 
 }
 
 /**
- * The effective settings of a process start; flags override variables. Empty if the start is not recorded.
+ * The settings that a process started with; flags override environment variables. Empty if none were recorded.
  * @param node the node whose names and addresses replace those in `start`, so that two nodes can be compared.
  */
-function settingsOf(start: ProcessEntry | undefined, node: string, { all }: Evidence): ReadonlyMap<string, string> {
+function configOf(start: ProcessEntry | undefined, node: string, { all }: Evidence): ReadonlyMap<string, string> {
   if (start === undefined || start.command === null || start.variables === null) return new Map();
-  const namesOfNode = (name: string): string[] =>
+  const namesAndAddressesOf = (name: string): string[] =>
     all("node").flatMap((entry) => (entry.node === name ? nodeSpecificNames(entry) : []));
-  const [sourceNames, targetNames] = [namesOfNode(start.node), namesOfNode(node)];
+  const [sourceNames, targetNames] = [namesAndAddressesOf(start.node), namesAndAddressesOf(node)];
   const namePattern = new RegExp(`\\b(?:${sourceNames.map((word) => RegExp.escape(word)).join("|")})\\b`, "g");
-  const swapNames = (text: string): string =>
+  const replaceNodeNames = (text: string): string =>
     text.replace(namePattern, (word) => targetNames[sourceNames.indexOf(word)] ?? word);
-  const [program = "", ...args] = start.command.map(swapNames);
-  const flags = new Map([
+  const [program = "", ...args] = start.command.map(replaceNodeNames);
+  const flagsAndEnv = new Map([
     ["program", program.split("/").at(-1) ?? ""],
     ...start.variables.flatMap((variable) => {
       // Ignore variables such as ETCD_CLIENT_SERVICE_HOST, which Kubernetes sets for a service named etcd-client.
-      const [, name, value = ""] = /^ETCD_(?!(?:\w+_)?(?:SERVICE|PORT))(\w+)=(.*)$/s.exec(swapNames(variable)) ?? [];
+      const [, name, value = ""] =
+        /^ETCD_(?!(?:\w+_)?(?:SERVICE|PORT))(\w+)=(.*)$/s.exec(replaceNodeNames(variable)) ?? [];
       return name === undefined ? [] : [[name.toLowerCase().replaceAll("_", "-"), value] as const];
     }),
     ...args.flatMap((word, index) => {
@@ -248,8 +249,11 @@ function settingsOf(start: ProcessEntry | undefined, node: string, { all }: Evid
   ]);
   // A configuration file overrides all flags and variables (https://etcd.io/docs/v3.6/op-guide/configuration/).
   return start.configuration === undefined
-    ? flags
-    : new Map([["program", flags.get("program") ?? ""], ...settingsInConfigFile(swapNames(start.configuration))]);
+    ? flagsAndEnv
+    : new Map([
+        ["program", flagsAndEnv.get("program") ?? ""],
+        ...settingsInConfigFile(replaceNodeNames(start.configuration)),
+      ]);
 }
 
 /** Flattens `etcd.conf.yml` to flag names: `cert-file` in `peer-transport-security` is `peer-cert-file`. */

@@ -1,7 +1,7 @@
 /** Planted ledgers: revisions that nobody was told, reads that no write explains, wrong names and URLs, an early alert. */
 import { describe, expect, test } from "vitest";
 import { AT, mapEntries, entriesOf, healthyLedger, withEntries, withPlan } from "../../../fixtures/ledgers/build.ts";
-import { rolledBack } from "../../../fixtures/ledgers/rolled-back.ts";
+import { withRollbackTo } from "../../../fixtures/ledgers/rolled-back.ts";
 import { findingOf, findingText } from "../../../fixtures/ledgers/planted.ts";
 import type { CheckId, Ledger, ListedMember, OperationEntry } from "../../ledger/index.ts";
 import { judge, type Finding } from "../index.ts";
@@ -101,7 +101,7 @@ const overwritten = writesOf(overwriting.key).findLast((one) => one.id < overwri
 const deleting = writes.find((one) => one.op === "delete" && one.outcome === "acknowledged") as OperationEntry;
 const deleted = writesOf(deleting.key).findLast((one) => one.id < deleting.id) as OperationEntry;
 /** A recovery that goes back to just before a write: whoever misses it then misses it by design. */
-const losing = (write: OperationEntry): Ledger => rolledBack(healthy, plus(write.revision ?? "", -1n));
+const losing = (write: OperationEntry): Ledger => withRollbackTo(healthy, plus(write.revision ?? "", -1n));
 
 describe("a linearizable read", () => {
   const cases: readonly (readonly [

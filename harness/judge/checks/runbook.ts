@@ -31,18 +31,18 @@ export const RUNBOOK_CHECKS = {
       const parsedCommandCount = runbook.commands.filter(({ program }) => program !== null).length;
       if (parsedCommandCount + unparsed.length === 0)
         return skipped("The runbook calls no program whose --help can be checked.");
-      const summaryClauses = [
+      const caveats = [
         ...(deprecated.length === 0 ? [] : [`; ${deprecated.length} out of date`]),
         ...(unparsed.length === 0 ? [] : [`; ${unparsed.length} not read whole`]),
       ];
-      return passed(`All ${parsedCommandCount} commands match their program's --help${summaryClauses.join("")}.`, [
+      return passed(`All ${parsedCommandCount} commands match their program's --help${caveats.join("")}.`, [
         ...deprecated.map((note) => `out of date: ${formatNote(note)}`),
         ...unparsed.map(formatNote),
       ]);
     },
   },
 
-  /** A role is a name such as `survivor`. If no node fits one, this fails only if every member's state is known. */
+  /** Fails if no node fits a role such as `survivor`. It is inconclusive instead if a member's state is unknown. */
   "roles-bound": {
     proves: "Every role that the runbook names was bound to one node from the members' own status.",
     reason: "On-call engineers see only member status, so that alone must identify one node per role.",
@@ -55,14 +55,14 @@ export const RUNBOOK_CHECKS = {
         return skipped("The runbook names its machines, and uses no role.");
       if (roles.length === 0) return inconclusive("No role was bound.");
       return (
-        checkRolesOfPart("preparation", evidence) ??
-        checkRolesOfPart("recovery", evidence) ??
+        checkRolesAssigned("preparation", evidence) ??
+        checkRolesAssigned("recovery", evidence) ??
         passed(`${roles.map((entry) => `${entry.role} is ${entry.node}`).join(", ")}.`)
       );
     },
   },
 
-  /** Fails if a step failed, or a code block is marked neither step nor prose. An unrecorded step is a harness bug. */
+  /** Fails if a step failed or a code block is not marked as step or prose. `broken` if a step is not recorded. */
   "every-step-ran": {
     proves:
       "Every block of the runbook is a step or prose, and every step, of the preparation too, ran and exited with 0, but for those of another variant of the runbook.",
@@ -129,8 +129,8 @@ function rolesOf(part: RunbookPart, { all, inRecovery }: Evidence): readonly Ent
   return (part === "recovery" ? inRecovery : all)("role").filter((entry) => entry.part === part);
 }
 
-/** Checks that each machine name (e.g. `survivor`) in this part of the runbook got a node. Null if all is well. */
-function checkRolesOfPart(part: RunbookPart, evidence: Evidence): CheckResult | null {
+/** Checks that each role (e.g. `survivor`) in this part of the runbook was assigned a node. Null if so. */
+function checkRolesAssigned(part: RunbookPart, evidence: Evidence): CheckResult | null {
   const roles = rolesOf(part, evidence);
   const unboundRoles = roles.filter((entry) => entry.node === null);
   const diagnosis = evidence.all("diagnosis").findLast((entry) => entry.part === part);

@@ -37,7 +37,7 @@ export const SECOND_CLUSTER_CHECKS = {
       const results = [
         ...SECOND_CLUSTER_DATA_CHECKS.map((checkPlan) => apply(checkPlan, clusterEvidence)),
         idChanges.length > 0 ? failed("It is not the same cluster any more.", idChanges) : passed(""),
-        applyBlameRules(evidence, judgeService(clusterEvidence, outage, plan.noServiceForMs, spanAfterFault(evidence))),
+        applyBlameRules(evidence, judgeUptime(clusterEvidence, outage, plan.noServiceForMs, spanAfterFault(evidence))),
       ];
       const outageText = formatMs(outage.highMs, "up");
       const overallOutcome = worstOutcome(results.map(({ outcome }) => (outcome === "skipped" ? "passed" : outcome)));
@@ -65,7 +65,7 @@ export const SECOND_CLUSTER_CHECKS = {
   },
 } satisfies Partial<Checks>;
 
-function judgeService(clusterEvidence: Evidence, outage: Outage, limitMs: number, waitSpan: Span): CheckResult {
+function judgeUptime(clusterEvidence: Evidence, outage: Outage, limitMs: number, waitSpan: Span): CheckResult {
   const { status, waitCompleted, endProblems } = clusterEvidence.recovery;
   const ongoingProblems = endProblems?.ongoing ?? [];
   if (outage.lowMs > limitMs)
@@ -109,18 +109,18 @@ interface Outage {
 }
 
 function longestOutage({ recovery, timeline: { injectedAtMs }, nodes, startingNodes }: Evidence): Outage {
-  const probes = recovery.windowEntries.filter((entry) => entry.kind === "service-probe");
+  const probes = recovery.entriesDuringWait.filter((entry) => entry.kind === "service-probe");
   const ackTimesMs = probes.filter(({ ok }) => ok === true).map(({ atMs }) => atMs);
   const failedProbes = probes.filter(({ ok }) => ok === false);
   const lastProbeAtMs = probes.reduce((latestMs, { atMs }) => Math.max(latestMs, atMs), injectedAtMs ?? 0);
-  const gapEndsMs = [...ackTimesMs, lastProbeAtMs].sort((a, b) => a - b);
+  const ackGapEndTimesMs = [...ackTimesMs, lastProbeAtMs].sort((a, b) => a - b);
   const members = [...new Set([...nodes, ...startingNodes])];
   let [lowMs, highMs, fromMs] = [0, 0, injectedAtMs ?? 0];
-  for (const untilMs of gapEndsMs) {
+  for (const untilMs of ackGapEndTimesMs) {
     highMs = Math.max(highMs, untilMs - fromMs);
     if (untilMs - fromMs > lowMs) {
-      const gapFailures = failedProbes.filter(({ sentAtMs }) => sentAtMs >= fromMs && sentAtMs <= untilMs);
-      lowMs = Math.max(lowMs, Math.min(untilMs - fromMs, ...members.map((node) => failureSpanMs(gapFailures, node))));
+      const failedInGap = failedProbes.filter(({ sentAtMs }) => sentAtMs >= fromMs && sentAtMs <= untilMs);
+      lowMs = Math.max(lowMs, Math.min(untilMs - fromMs, ...members.map((node) => failureSpanMs(failedInGap, node))));
     }
     fromMs = untilMs;
   }

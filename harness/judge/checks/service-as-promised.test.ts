@@ -1,6 +1,6 @@
 /** What was seen of the service in each stretch, against what was promised. */
 import { expect, test } from "vitest";
-import { shrinkingLedger, MEASUREMENT_WINDOW } from "../../../fixtures/ledgers/shrinking.ts";
+import { localReadsLedger, MEASUREMENT_WINDOW } from "../../../fixtures/ledgers/shrinking.ts";
 import { mapEntries, withEntries, without } from "../../../fixtures/ledgers/edit.ts";
 import type { Ledger, PromisedService, ServiceReadEntry } from "../../ledger/index.ts";
 import { judge } from "../judge.ts";
@@ -13,16 +13,16 @@ function found(ledger: Ledger): Pick<Finding, "outcome" | "details"> {
 }
 
 const promising = (...services: PromisedService["service"][]): Ledger =>
-  shrinkingLedger(services.map((service, index) => ({ lost: 3 - services.length + index, service })));
+  localReadsLedger(services.map((service, index) => ({ lost: 3 - services.length + index, service })));
 
 const reads = (ledger: Ledger, change: (one: ServiceReadEntry) => Partial<ServiceReadEntry>): Ledger =>
   mapEntries(ledger, "service-read", (one) => ({ ...one, ...change(one) }));
 const onSurvivor = (read: ServiceReadEntry["read"], change: Partial<ServiceReadEntry>): Ledger =>
-  reads(shrinkingLedger(), (one) => (one.node === "n1" && one.read === read ? change : {}));
+  reads(localReadsLedger(), (one) => (one.node === "n1" && one.read === read ? change : {}));
 
 test("the service that was promised passes, and the drill with it", () => {
-  expect(found(shrinkingLedger()).outcome).toBe("passed");
-  expect(judge(shrinkingLedger()).outcome).toBe("passed");
+  expect(found(localReadsLedger()).outcome).toBe("passed");
+  expect(judge(localReadsLedger()).outcome).toBe("passed");
 });
 
 test.each<[string, Ledger, RegExp]>([
@@ -34,7 +34,7 @@ test.each<[string, Ledger, RegExp]>([
   ],
   [
     "one of them fails",
-    reads(shrinkingLedger(), (one) =>
+    reads(localReadsLedger(), (one) =>
       one.node === "n1" && one.read === "local" && one.sentAtMs === MEASUREMENT_WINDOW.fromMs ? { ok: false } : {},
     ),
     /local reads through n1 failed 1 times of 5/,
@@ -53,24 +53,24 @@ test.each<[string, Ledger, RegExp]>([
 
 test.each<[string, Ledger]>([
   ["a stretch that was promised is not recorded", promising("writable", "readable")],
-  ["a stretch has no end", without(shrinkingLedger(), "measurement-window", (one) => one.event === "ends")],
-  ["nobody read", without(shrinkingLedger(), "service-read")],
+  ["a stretch has no end", without(localReadsLedger(), "measurement-window", (one) => one.event === "ends")],
+  ["nobody read", without(localReadsLedger(), "service-read")],
   [
     "nobody wrote",
     without(
-      shrinkingLedger(),
+      localReadsLedger(),
       "service-probe",
       (one) => one.node === "n1" && one.sentAtMs > 10_000 && one.sentAtMs < 11_200,
     ),
   ],
-  ["nothing was promised", shrinkingLedger([])],
+  ["nothing was promised", localReadsLedger([])],
 ])("is not decided where %s", (_what, ledger) => {
   expect(found(ledger).outcome).toBe("inconclusive");
 });
 
 test("what was sent before or answered after a stretch counts for another", () => {
   const late = { kind: "service-read", node: "n1", read: "linearizable", ok: true, reason: null } as const;
-  const ledger = withEntries(shrinkingLedger(), [
+  const ledger = withEntries(localReadsLedger(), [
     { ...late, sentAtMs: MEASUREMENT_WINDOW.fromMs - 10, atMs: MEASUREMENT_WINDOW.fromMs + 5 },
     { ...late, sentAtMs: MEASUREMENT_WINDOW.untilMs - 5, atMs: MEASUREMENT_WINDOW.untilMs + 5 },
   ]);

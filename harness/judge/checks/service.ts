@@ -15,7 +15,7 @@ import {
   type Checks,
 } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
-import { gapOfMember, gapOfPass, allWritesFailed } from "../gaps.ts";
+import { memberGapCause, readBackGap, allWritesFailed } from "../gaps.ts";
 import { quietPeriods } from "./quiet-periods.ts";
 
 /** The hold, i.e. the time for which the cluster must stay steady, has to span at least this many probes. */
@@ -25,7 +25,7 @@ const MIN_PROBES_PER_HOLD = 3;
 const MISMATCH_LOOKBACK_MS = 10_000;
 
 export const SERVICE_CHECKS = {
-  /** Fails only if probes still failed as the wait for recovery ended. Inconclusive without probes or if aborted. */
+  /** Fails only if probes failed near the end of the wait for recovery. Too few probes or an abort is inconclusive. */
   converged: {
     proves: "After the runbook had last acted, steady state held without a break for the whole hold.",
     reason:
@@ -120,8 +120,8 @@ export const SERVICE_CHECKS = {
   },
 
   /**
-   * Catches a member that fails after the recovery. Failures must last a probe timeout, as a shorter outage can be an
-   * election.
+   * Catches a member that fails after the recovery. Failed probes count only if they go on for at least one probe
+   * timeout, because a shorter outage may be just an election.
    */
   "every-member-writes": {
     proves:
@@ -152,8 +152,8 @@ export const SERVICE_CHECKS = {
         return passed(`Each of ${nodes.length} members acknowledged writes after the recovery and after the restart.`);
       const gaps = undecidedResults.map(({ node, pass, ...span }) =>
         span.fromMs === Infinity
-          ? gapOfPass(ledger, pass)
-          : gapOfMember(ledger, pass, allWritesFailed(ledger, node, span)),
+          ? readBackGap(ledger, pass)
+          : memberGapCause(ledger, pass, allWritesFailed(ledger, node, span)),
       );
       return inconclusive("It is not known whether every member takes writes.", undecidedResults.map(describe), gaps);
     },
@@ -256,12 +256,12 @@ function judgeNodeWrites({ all, plan }: Evidence, node: string, { fromMs, untilM
   const completedProbes = all("service-probe")
     .filter((probe) => probe.node === node && probe.sentAtMs >= fromMs && probe.atMs < untilMs)
     .toSorted((a, b) => a.sentAtMs - b.sentAtMs);
-  const trimmedProbes = completedProbes.slice(0, completedProbes.findLastIndex((probe) => probe.ok !== null) + 1);
-  const lastProbe = trimmedProbes.at(-1);
+  const probesToLastResult = completedProbes.slice(0, completedProbes.findLastIndex((probe) => probe.ok !== null) + 1);
+  const lastProbe = probesToLastResult.at(-1);
   if (lastProbe === undefined) return { verdict: "unknown", detail: "no probe gave a result" };
   if (lastProbe.ok === true) return { verdict: "some", detail: "" };
   // A probe with an unknown result may have succeeded, so count only the failures after it.
-  const failureStreak = trimmedProbes.slice(trimmedProbes.findLastIndex((probe) => probe.ok !== false) + 1);
+  const failureStreak = probesToLastResult.slice(probesToLastResult.findLastIndex((probe) => probe.ok !== false) + 1);
   const failingForMs = lastProbe.sentAtMs - (failureStreak[0]?.sentAtMs ?? lastProbe.sentAtMs);
   const message = `none of the last ${failureStreak.length} writes in ${formatMs(failingForMs)} was acknowledged (${lastProbe.reason ?? "no reason is recorded"})`;
   return { verdict: failingForMs >= plan.serviceProbe.timeoutMs ? "none" : "unknown", detail: message };
@@ -269,7 +269,7 @@ function judgeNodeWrites({ all, plan }: Evidence, node: string, { fromMs, untilM
 
 /** Describes the members that belong to another cluster, judging by the cluster id mismatches logged most recently. */
 function describeMembersOfOtherClusters({ inRecovery, recovery }: Evidence): readonly string[] {
-  const sinceMs = (recovery.windowEntries.at(-1)?.atMs ?? 0) - MISMATCH_LOOKBACK_MS;
+  const sinceMs = (recovery.entriesDuringWait.at(-1)?.atMs ?? 0) - MISMATCH_LOOKBACK_MS;
   const mismatches = inRecovery("cluster-id-mismatch").filter(({ atMs }) => atMs >= sinceMs);
   const clusterIdByNode = new Map(mismatches.map(({ clusterId, node }) => [node, clusterId]));
   const nodeGroups = [...Map.groupBy(clusterIdByNode.keys(), (node) => clusterIdByNode.get(node)).values()];

@@ -55,17 +55,17 @@ function judgeTimeReliability(evidence: Evidence): CheckResult {
   const overloadReason = describeOverload(evidence, span);
   if (overloadReason !== null) return inconclusive(`The recovery time is unreliable: ${overloadReason}.`);
 
-  const { maxMs, unwatchedMs } = loopLag(all("loop-lag"), "drill", span);
+  const { maxMs, unmeasuredMs } = loopLag(all("loop-lag"), "drill", span);
   if (maxMs === null) return inconclusive("The harness's event loop was not watched.");
-  if (unwatchedMs > MAX_MAIN_THREAD_LAG_MS)
-    return inconclusive(`The harness's event loop was not watched for ${formatMs(unwatchedMs)} of the recovery.`);
+  if (unmeasuredMs > MAX_MAIN_THREAD_LAG_MS)
+    return inconclusive(`The harness's event loop was not watched for ${formatMs(unmeasuredMs)} of the recovery.`);
   if (maxMs > MAX_MAIN_THREAD_LAG_MS)
     return inconclusive(
       `The harness's event loop stalled for ${formatMs(maxMs)}, more than the ${formatMs(MAX_MAIN_THREAD_LAG_MS)} by which it may delay the runbook.`,
     );
 
-  const relapseSpan = { nodes, fromMs: fromMs + (low ?? 0), untilMs: span.untilMs + plan.holdForMs };
-  const probeGap = high === null ? null : longestProbeGap(ledger.entries, plan, relapseSpan);
+  const spanAfterLastFailure = { nodes, fromMs: fromMs + (low ?? 0), untilMs: span.untilMs + plan.holdForMs };
+  const probeGap = high === null ? null : longestProbeGap(ledger.entries, plan, spanAfterLastFailure);
   if (probeGap !== null && probeGap.longestMs > MAX_PROBE_GAP_MS) {
     const target = probeGap.node === null ? "the whole cluster" : `writes through ${probeGap.node}`;
     return inconclusive(
@@ -75,11 +75,11 @@ function judgeTimeReliability(evidence: Evidence): CheckResult {
 
   const problem = describeLateProbe(evidence, span) ?? describePrematureAlert(evidence);
   if (problem !== null) return inconclusive(problem);
-  const gapNote = probeGap && ` The probes paused for at most ${formatMs(probeGap.longestMs)} beyond their period.`;
-  return passed(`The harness's event loop stalled for at most ${formatMs(maxMs)}.${gapNote ?? ""}`);
+  const pauseNote = probeGap && ` The probes paused for at most ${formatMs(probeGap.longestMs)} beyond their period.`;
+  return passed(`The harness's event loop stalled for at most ${formatMs(maxMs)}.${pauseNote ?? ""}`);
 }
 
-/** Describes a simulated alert or runbook start that came too early and shortened the recovery time, or null. */
+/** Returns a message if the simulated alert or the runbook came too early, which understates the recovery time. */
 function describePrematureAlert({ all, nodeInfos, plan, recovery, startingNodes, timeline }: Evidence): string | null {
   const { detectedAtMs, injectedAtMs, runbookStartedAtMs } = timeline;
   const { detection } = plan;
@@ -90,7 +90,7 @@ function describePrematureAlert({ all, nodeInfos, plan, recovery, startingNodes,
   if (detectedAtMs === null) return null;
   if (detection.kind === "not-steady") {
     const rule = alertRule(plan, nodeInfos, { notBeforeMs: injectedAtMs ?? 0 });
-    for (const entry of recovery.windowEntries) {
+    for (const entry of recovery.entriesDuringWait) {
       if (entry.kind === "detection") break;
       rule.observe(entry);
     }

@@ -4,11 +4,11 @@ import type { EntryOf, OperationEntry, WatchEvent } from "../../ledger/index.ts"
 import { spanAfterFault } from "../blame.ts";
 import { broken, failed, inconclusive, inconclusiveDueTo, passed, skipped, FULL_RUNS, type Checks } from "../check.ts";
 import { printable, type Evidence } from "../evidence.ts";
-import { gapOfMember, allWritesFailed, type DataGap } from "../gaps.ts";
+import { memberGapCause, allWritesFailed, type DataGap } from "../gaps.ts";
 import type { KeyHistory, WriteEntry } from "../key-histories.ts";
 import { createRevisionKeySet, revisionOf, type Revision } from "../revision.ts";
 
-/** A watch may disconnect or be cancelled without failing this check, but it must not silently skip events. */
+/** Checks of etcd watches. A watch may disconnect or be cancelled, but it must not silently skip events. */
 export const WATCH_CHECKS = {
   "watches-told": {
     proves:
@@ -22,7 +22,7 @@ export const WATCH_CHECKS = {
     ignoresUnansweredWrites: true,
     judge: (evidence, { deliverWithinMs, mayGoBack }) => {
       const [noWatches] = evidence.all("no-watches");
-      const records = watchRecords(evidence);
+      const records = groupByWatcher(evidence);
       if (records.length === 0 && noWatches !== undefined) return skipped(`There are no watches: ${noWatches.reason}.`);
       const contradictions = records.flatMap((record) => describeCountMismatch(record) ?? []);
       if (contradictions.length > 0) return broken("The record of a watcher contradicts itself.", contradictions);
@@ -31,13 +31,13 @@ export const WATCH_CHECKS = {
       const requiredEvents = expectedEvents(evidence);
       const resetAtMs = mayGoBack ? (evidence.timeline.runbookStartedAtMs ?? Infinity) : Infinity;
       const results = records.map((record) => judgeWatcher(record, requiredEvents, deliverWithinMs, resetAtMs));
-      const strays = describeForeignEvents(evidence, records, mayGoBack);
-      const strandedNotes = results.flatMap(({ watcher, missedBelowStart }) =>
+      const strays = describePhantomEvents(evidence, records, mayGoBack);
+      const stuckWatches = results.flatMap(({ watcher, missedBelowStart }) =>
         missedBelowStart.length === 0
           ? []
           : `${watcher} waited for a future revision after the store's revision went back: ${describeMissing(missedBelowStart)}`,
       );
-      const errors = [...strays, ...results.flatMap((finding) => finding.errors), ...(mayGoBack ? [] : strandedNotes)];
+      const errors = [...strays, ...results.flatMap((finding) => finding.errors), ...(mayGoBack ? [] : stuckWatches)];
       const silences = results.flatMap((finding) => finding.silences);
       const stallReason = silences.length === 0 ? null : describeHarnessStall(evidence, deliverWithinMs);
       const provenErrors = stallReason === null ? [...errors, ...silences] : errors;
@@ -53,18 +53,18 @@ export const WATCH_CHECKS = {
       if (dataGaps.length > 0)
         return inconclusiveDueTo("It is not known whether every watcher received every event.", dataGaps);
       const eventCount = records.reduce((sum, record) => sum + record.events, 0);
-      const exceptClause = ` but for ${plural(strandedNotes.length, "watcher")} stranded by the revision reset, as the drill declares: clients must restart their watches`;
-      const summary = `${records.length} watchers received ${eventCount} changes in order, each once and none left out${strandedNotes.length > 0 ? exceptClause : ""}.`;
-      return passed([summary, ...records.map(describeWatcher), ...strandedNotes.map((note) => `${note}.`)].join(" "));
+      const exceptClause = ` but for ${plural(stuckWatches.length, "watcher")} stranded by the revision reset, as the drill declares: clients must restart their watches`;
+      const summary = `${records.length} watchers received ${eventCount} changes in order, each once and none left out${stuckWatches.length > 0 ? exceptClause : ""}.`;
+      return passed([summary, ...records.map(describeWatcher), ...stuckWatches.map((note) => `${note}.`)].join(" "));
     },
   },
 } satisfies Partial<Checks>;
 
-type WatchRecord = ReturnType<typeof watchRecords>[number];
+type WatchRecord = ReturnType<typeof groupByWatcher>[number];
 type JudgedWatcher = ReturnType<typeof judgeWatcher>;
 
 /** Groups the ledger's watch entries by watcher, and then into sessions: one for each watch that a member accepted. */
-function watchRecords({ all }: Evidence) {
+function groupByWatcher({ all }: Evidence) {
   return [...Map.groupBy(all("watch-open"), (entry) => entry.watcher)].map(([watcher, attempts]) => {
     const batches = all("watch-events").filter((entry) => entry.watcher === watcher);
     const sessions = attempts
@@ -105,7 +105,7 @@ function evidenceGaps(evidence: Evidence, watchers: readonly JudgedWatcher[]): r
   const endedAtMs = timeline.runbookEndedAtMs ?? timeline.injectedAtMs ?? -Infinity;
   const gaps: DataGap[] = [];
   const addGap = (description: string, isUnhealthy = false): number =>
-    gaps.push({ description, gap: gapOfMember(ledger, "after-convergence", isUnhealthy) });
+    gaps.push({ description, gap: memberGapCause(ledger, "after-convergence", isUnhealthy) });
   const isFailingWrites = (node: string, untilMs: number): boolean =>
     allWritesFailed(ledger, node, { fromMs: untilMs, untilMs });
   if (startingNodes.length === 0) addGap("no member is recorded");
@@ -131,7 +131,7 @@ function evidenceGaps(evidence: Evidence, watchers: readonly JudgedWatcher[]): r
   return gaps;
 }
 
-/** Returns why the harness itself may have been unable to receive watch events in time, or null if it was able to. */
+/** Describes a stall of the harness that may have delayed watch events. Returns null if a stall is ruled out. */
 function describeHarnessStall({ all }: Evidence, deadlineMs: number): string | null {
   const lags = all("loop-lag").map((entry) => entry.maxLagMs);
   if (lags.length === 0) return "the harness's event loop was not watched";
@@ -140,10 +140,10 @@ function describeHarnessStall({ all }: Evidence, deadlineMs: number): string | n
 }
 
 function describeWatcher({ watcher, sessions, attempts }: WatchRecord): string {
-  const ends = sessions.map((session) => session.end);
-  const disconnectCount = ends.filter((end) => end?.how === "lost").length;
-  const compactionCount = ends.filter((end) => end?.how === "cancelled" && end.compactRevision !== null).length;
-  const otherCancelCount = ends.filter((end) => end?.how === "cancelled").length - compactionCount;
+  const sessionEnds = sessions.map((session) => session.end);
+  const disconnectCount = sessionEnds.filter((end) => end?.how === "lost").length;
+  const compactionCount = sessionEnds.filter((end) => end?.how === "cancelled" && end.compactRevision !== null).length;
+  const otherCancelCount = sessionEnds.filter((end) => end?.how === "cancelled").length - compactionCount;
   const refusedCount = attempts - sessions.length;
   const parts = [
     ...(disconnectCount > 0 ? [`lost its connection ${plural(disconnectCount, "time")}`] : []),
@@ -151,7 +151,7 @@ function describeWatcher({ watcher, sessions, attempts }: WatchRecord): string {
     ...(compactionCount > 0 ? [`hit a compacted revision ${plural(compactionCount, "time")}`] : []),
     ...(refusedCount > 0 ? [`was refused ${plural(refusedCount, "time")}`] : []),
   ];
-  const wasOpenAtEnd = ends.at(-1)?.how === "ended";
+  const wasOpenAtEnd = sessionEnds.at(-1)?.how === "ended";
   if (parts.length === 0) return `${watcher} stayed open.`;
   return `${watcher} ${parts.join(", ")} and ${wasOpenAtEnd ? "went on" : "was not open in the end"}.`;
 }
@@ -193,8 +193,8 @@ function judgeWatcher(record: WatchRecord, expected: readonly ExpectedEvent[], w
     const dueEvents = expected.filter(({ write, revision }) => {
       const isInWatchRange = write.sentAtMs > openEntry.atMs || (startRevision !== null && revision >= startRevision);
       // Ignore writes sent after the watch ended. After a restore they can reuse revisions that the watch had passed.
-      const isAfterWatch = end !== null && write.sentAtMs >= end.atMs;
-      return isInWatchRange && !isAfterWatch && (revision <= maxRevision || write.atMs <= deadlineMs);
+      const isAfterWatchEnd = end !== null && write.sentAtMs >= end.atMs;
+      return isInWatchRange && !isAfterWatchEnd && (revision <= maxRevision || write.atMs <= deadlineMs);
     });
     if (end?.how === "ended") finalDueCount = dueEvents.length;
     const unseenEvents = dueEvents.filter(({ revision, write }) => !seenEvents.has(revision, write.key));
@@ -218,16 +218,16 @@ function describeEvent({ watcher }: WatchRecord, { key, op, revision }: WatchEve
 }
 
 /** Finds events that match no recorded write. Refused writes are left to the nothing-resurrected check. */
-function* describeForeignEvents({ audit, all }: Evidence, records: readonly WatchRecord[], mayGoBack: boolean) {
+function* describePhantomEvents({ audit, all }: Evidence, records: readonly WatchRecord[], mayGoBack: boolean) {
   // Skip this if the workload never stopped cleanly, because the ledger may then lack some writes.
   if (all("workload-stopped").length === 0) return;
-  const foreignReason = (event: WatchEvent): string | null =>
+  const phantomReason = (event: WatchEvent): string | null =>
     whyPhantom(event, audit.histories.byKey.get(event.key), mayGoBack);
   // Identical batches share one array (ledger/reader.ts), so cache the result per array.
-  const findForeignEvents = memoize((events: readonly WatchEvent[]) => events.filter(foreignReason));
+  const findPhantomEvents = memoize((events: readonly WatchEvent[]) => events.filter(phantomReason));
   for (const record of records)
     for (const { events } of record.sessions.flatMap(({ batches }) => batches))
-      for (const event of findForeignEvents(events)) yield `${describeEvent(record, event)} ${foreignReason(event)}`;
+      for (const event of findPhantomEvents(events)) yield `${describeEvent(record, event)} ${phantomReason(event)}`;
 }
 
 function whyPhantom({ op, revision }: WatchEvent, history: KeyHistory | undefined, mayGoBack: boolean): string | null {
@@ -237,8 +237,10 @@ function whyPhantom({ op, revision }: WatchEvent, history: KeyHistory | undefine
   // If the runbook may reset revisions, it may also have rewritten any known key, which explains the event.
   if (mayGoBack || history.writes.some(mayBeCause)) return null;
   if (history.writes.every((write) => write.op !== op)) return "is a change that nobody made";
-  const otherWrite = history.writes.find((write) => write.outcome === "acknowledged" && write.revision === revision);
-  return otherWrite === undefined ? null : `was acknowledged as a ${otherWrite.op}`;
+  const writeAtRevision = history.writes.find(
+    (write) => write.outcome === "acknowledged" && write.revision === revision,
+  );
+  return writeAtRevision === undefined ? null : `was acknowledged as a ${writeAtRevision.op}`;
 }
 
 interface ExpectedEvent {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { absentInContainers } from "../capabilities.ts";
+import { capabilitiesNotInDocker } from "../capabilities.ts";
 
 const KERNEL = "CONFIG_NETFILTER_XT_MATCH_STATISTIC=y\nCONFIG_NET_SCH_TBF=m\n";
 
@@ -10,7 +10,7 @@ test.each([
   { missing: ["perl"], absent: ["own-disks"] },
 ])("without the commands $missing", ({ absent, missing }) => {
   const hasCommand = (command: string): boolean => !missing.some((one) => one === command);
-  const all = absentInContainers({ command: hasCommand, kernel: KERNEL });
+  const all = capabilitiesNotInDocker({ command: hasCommand, kernel: KERNEL });
   expect(all.map(({ capability }) => capability)).toEqual(absent);
   for (const { capability, reason } of all) {
     if (capability === "network-faults") for (const command of missing) expect(reason).toContain(command);
@@ -21,7 +21,7 @@ test.each([
   ["", "the kernel was built without NET"],
   [null, "cannot check whether the kernel has NET"],
 ])("of a kernel whose configuration is %j no bad network is promised", (kernel, reason) => {
-  const all = absentInContainers({ command: () => true, kernel });
+  const all = capabilitiesNotInDocker({ command: () => true, kernel });
   const bad = all.filter(({ capability }) => capability === "packet-loss" || capability === "bandwidth");
   expect(bad.map(({ reason: explanation }) => explanation)).toEqual([
     expect.stringContaining(reason),

@@ -4,10 +4,10 @@ import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { GenericContainer, getContainerRuntimeClient, PullPolicy } from "testcontainers";
 import { DrillError, messageOf } from "../../core/index.ts";
-import { absentInContainers } from "../capabilities.ts";
+import { capabilitiesNotInDocker } from "../capabilities.ts";
 import { bootMachine } from "../namespaces/boot.ts";
 import type { Slot } from "../namespaces/machines.ts";
-import { ip, networkPort } from "../namespaces/network.ts";
+import { ip, createSwitchPort } from "../namespaces/network.ts";
 import { createSubstrate, type SubstrateOptions } from "../namespaces/create-substrate.ts";
 import { runOnHost } from "../process/paths.ts";
 import type { Substrate } from "../substrate.ts";
@@ -29,7 +29,7 @@ export interface DockerSubstrateOptions extends SubstrateOptions {
 /** Sets up Docker to run a drill's machines. Disposing removes the run's containers, networks and temporary folder. */
 export async function openDockerSubstrate(options: DockerSubstrateOptions): Promise<Substrate> {
   const { engine, run } = options;
-  return createSubstrate({ engine, absentCapabilities: absentInContainers() }, options, async () => {
+  return createSubstrate({ engine, absentCapabilities: capabilitiesNotInDocker() }, options, async () => {
     const network = await makeRunNetwork(engine, run.runId, { name: `drillbook-${run.runId}`, isInternal: true });
     let machineCount = 0;
     return {
@@ -40,13 +40,13 @@ export async function openDockerSubstrate(options: DockerSubstrateOptions): Prom
 }
 
 function containerSlot({ engine, image, run }: DockerSubstrateOptions, network: DockerNetwork, address: string): Slot {
-  const port = networkPort(address, network.harnessAddress, { canImpair: true });
-  const boot: Slot["boot"] = async (options, { mounted, hasDocker }) => {
+  const port = createSwitchPort(address, network.harnessAddress, { canImpair: true });
+  const boot: Slot["boot"] = async (options, { mountPoints, hasDocker }) => {
     const name = `drillbook-${run.runId}-${options.name}`;
     const container = new MachineContainer(image, network.name, address, [dirname(options.disk), ...options.libraries]);
     const pid = await startContainer(engine, name, container.withLabels({ [RUN_LABEL]: run.runId }));
-    for (const folder of mounted)
-      await runOnHost(`cannot mount ${folder} in a container`, ["perl", "-e", SHARE_MOUNT_SCRIPT, folder, String(pid)]);
+    for (const folder of mountPoints)
+      await runOnHost(`cannot mount ${folder} in a container`, ["perl", "-e", COPY_MOUNT_SCRIPT, folder, String(pid)]);
     if (hasDocker) await installDockerUnit(options.disk);
     const machine = await bootMachine({
       ...options,
@@ -102,7 +102,7 @@ class MachineContainer extends GenericContainer {
  * A Perl script that copies a mount from this process's namespace, which Docker cannot see, into a container. It calls
  * open_tree(2) and move_mount(2) by number (Linux 5.2 or later; the same on all architectures).
  */
-const SHARE_MOUNT_SCRIPT = String.raw`
+const COPY_MOUNT_SCRIPT = String.raw`
 my ($folder, $holder) = @ARGV;
 my $tree = syscall(428, -100, $folder, 1); # open_tree, AT_FDCWD, OPEN_TREE_CLONE
 die "open_tree: $!\n" if $tree < 0;

@@ -129,11 +129,11 @@ export async function makeRunNetwork(
   const createArgs = ["network", "create", ...(isInternal ? ["--internal"] : []), "--label", `${RUN_LABEL}=${runId}`];
   for (let attempt = 1; ; attempt++) {
     // Ignore the run's seed here, so that concurrent runs with the same seed pick different subnets.
-    const subnet = `${SUBNET_PREFIX}.${randomInt(256)}`;
+    const firstOctets = `${SUBNET_PREFIX}.${randomInt(256)}`;
     try {
-      const harnessAddress = gatewayOf(`${subnet}.0`);
-      await runDocker(engine, [...createArgs, "--subnet", `${subnet}.0/24`, "--gateway", harnessAddress, name]);
-      return { name, harnessAddress, address: (number) => `${subnet}.${number}` };
+      const harnessAddress = gatewayOf(`${firstOctets}.0`);
+      await runDocker(engine, [...createArgs, "--subnet", `${firstOctets}.0/24`, "--gateway", harnessAddress, name]);
+      return { name, harnessAddress, address: (number) => `${firstOctets}.${number}` };
     } catch (error) {
       if (attempt === MAX_SUBNET_ATTEMPTS || !/overlap/i.test(messageOf(error))) throw error;
     }

@@ -27,14 +27,14 @@ export async function openKubeContext({ kubeconfig, name, server }: KubeContext)
   const files = kubeconfig.split(":").filter((file) => statSync(file, { throwIfNoEntry: false })?.size);
   const config = new KubeConfig();
   for (const file of files) {
-    const part = new KubeConfig();
+    const fileConfig = new KubeConfig();
     try {
-      part.loadFromFile(file);
+      fileConfig.loadFromFile(file);
     } catch (error) {
       // The rest of the message quotes the file, which holds credentials.
       throw badInput(`The kubeconfig ${file} cannot be loaded: ${messageOf(error).split("\n", 1).join()}`);
     }
-    for (const list of ["clusters", "contexts", "users"] as const) config[list].push(...(part[list] as never[]));
+    for (const list of ["clusters", "contexts", "users"] as const) config[list].push(...(fileConfig[list] as never[]));
   }
   const names = config.getContexts().map((context) => context.name);
   if (!names.includes(name)) throw badInput(`--context: ${unknownName("context", name, names)}`);

@@ -4,12 +4,12 @@ import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DrillError, type RunContext } from "../../core/index.ts";
 import type { Recorder } from "../../ledger/index.ts";
-import { absentInNamespaces } from "../capabilities.ts";
+import { capabilitiesNotInNamespaces } from "../capabilities.ts";
 import { removeTree } from "../process/paths.ts";
 import type { Substrate } from "../substrate.ts";
 import { bootMachine } from "./boot.ts";
 import { openRunCgroup, removeCgroup } from "./group.ts";
-import { openMachines, type Slot, type MachineHost } from "./machines.ts";
+import { openMachines, type Slot, type MachineBackend } from "./machines.ts";
 import { openBridge } from "./network.ts";
 
 export interface SubstrateOptions {
@@ -19,18 +19,18 @@ export interface SubstrateOptions {
 
 /** Sets up what a run's machines need. Disposing stops them all and removes their work folder, but not the reports. */
 export async function createSubstrate(
-  properties: Pick<Substrate, "absentCapabilities" | "engine">,
+  substrateFields: Pick<Substrate, "absentCapabilities" | "engine">,
   { recorder, run }: SubstrateOptions,
-  createHost: () => Promise<MachineHost>,
+  createHost: () => Promise<MachineBackend>,
 ): Promise<Substrate> {
   await using cleanup = new AsyncDisposableStack();
   cleanup.defer(await claimWorkFolder(run));
-  const group = cleanup.adopt(await openRunCgroup(run.runId, run.workDir), removeCgroup);
+  const runCgroup = cleanup.adopt(await openRunCgroup(run.runId, run.workDir), removeCgroup);
   const host = cleanup.use(await createHost());
-  const machines = cleanup.use(await openMachines({ run, recorder, host, group }));
+  const machines = cleanup.use(await openMachines({ run, recorder, host, group: runCgroup }));
   const resources = cleanup.move();
   let disposal: Promise<void> | undefined;
-  return { ...properties, ...machines, [Symbol.asyncDispose]: () => (disposal ??= resources.disposeAsync()) };
+  return { ...substrateFields, ...machines, [Symbol.asyncDispose]: () => (disposal ??= resources.disposeAsync()) };
 }
 
 /** Creates the run's temporary folder with a token file. The returned function removes it if the token is intact. */
@@ -48,7 +48,7 @@ async function claimWorkFolder({ runId, workDir }: RunContext): Promise<() => Pr
 
 /** Runs a drill's machines without Docker, in Linux namespaces nested in those of this process (isolation.ts). */
 export async function processSubstrate(options: SubstrateOptions): Promise<Substrate> {
-  return createSubstrate({ engine: null, absentCapabilities: absentInNamespaces() }, options, async () => {
+  return createSubstrate({ engine: null, absentCapabilities: capabilitiesNotInNamespaces() }, options, async () => {
     const bridge = await openBridge();
     const newSlot = (): Slot => {
       const { address, network, attach } = bridge.newPort();

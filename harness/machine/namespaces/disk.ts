@@ -13,7 +13,7 @@ export interface SshKey {
   readonly public: string;
 }
 
-const SPACE_SEPARATED_FOLDERS = [
+const FOLDERS_TO_CREATE = [
   "etc/pam.d etc/ssh etc/ssl/certs etc/systemd/journald.conf.d etc/systemd/system.conf.d etc/systemd/system/multi-user.target.wants",
   "etc/systemd/system/sysinit.target.wants var/backups var/cache var/lib var/log/journal var/spool",
   "usr run proc sys dev home srv opt mnt media root tmp var/tmp",
@@ -97,7 +97,7 @@ export async function populateDisk(disk: string, name: string, runId: string, ke
       .filter((line) => Number(line.split(":")[2]) < 1000 && !/^(root|sshd|etcd):/.test(line));
     await writeToDisk(`etc/${file}`, `${entries}${systemEntries.join("\n")}\n`);
   };
-  for (const folder of SPACE_SEPARATED_FOLDERS.flatMap((folderList) => folderList.split(" ")))
+  for (const folder of FOLDERS_TO_CREATE.flatMap((folderList) => folderList.split(" ")))
     await mkdir(join(disk, folder), { recursive: true });
   await Promise.all(["tmp", "var/tmp"].map(async (folder) => chmod(join(disk, folder), 0o1777)));
   await mkdir(join(disk, "root/.ssh"), { mode: 0o700 });
@@ -145,9 +145,9 @@ export function diskFileOperations(
   stashDir: string,
 ): Pick<Node, "moveBack" | "exists" | "readFile" | "remove" | "setAside" | "writeFile"> {
   return {
-    readFile: async (path) => readFile(await symlinkFreePath(disk, path), "utf8"),
+    readFile: async (path) => readFile(await hostPathUnlessSymlink(disk, path), "utf8"),
     writeFile: async (path, content, mode = 0o644) => {
-      const file = await symlinkFreePath(disk, path);
+      const file = await hostPathUnlessSymlink(disk, path);
       await mkdir(dirname(file), { recursive: true });
       await writeFile(file, content, { mode });
     },
@@ -174,7 +174,7 @@ async function toHostPath(disk: string, path: string): Promise<string> {
   return file;
 }
 
-async function symlinkFreePath(disk: string, path: string): Promise<string> {
+async function hostPathUnlessSymlink(disk: string, path: string): Promise<string> {
   const file = await toHostPath(disk, path);
   if (await isSymlink(file)) throw accessError(path, "it is a link");
   return file;

@@ -32,18 +32,18 @@ interface ShellTarget {
   /** The cgroup for shell sessions. Default: the harness's own. */
   readonly group?: string;
   /** A host folder that machines cannot access. */
-  readonly controlDir: string;
+  readonly fifoDir: string;
 }
 
-let shellCount = 0;
+let nextShellId = 0;
 
 /** Starts a root shell in its own process group, with only the given environment. */
-export async function connectShell(
+export async function startRootShell(
   target: ShellTarget,
   environment: Readonly<Record<string, string>>,
 ): Promise<ShellConnection> {
   // Use a FIFO: Node's own stdio pipes are sockets, on which opening /dev/stdout fails.
-  const fifo = join(target.controlDir, `shell.${process.pid}.${shellCount++}`);
+  const fifo = join(target.fifoDir, `shell.${process.pid}.${nextShellId++}`);
   await promisify(execFile)("mkfifo", ["-m", "600", fifo]);
   // Use a raw descriptor: a FileHandle would close it on garbage collection, while the socket still needs it.
   const readFd = openSync(fifo, constants.O_RDONLY | constants.O_NONBLOCK);

@@ -1,4 +1,4 @@
-/** Manages a run's cgroups. Each machine's systemd needs a writable cgroup. They also map processes to services. */
+/** Manages a run's cgroups. Each machine's systemd needs a writable one, and a process's cgroup names its service. */
 import { randomUUID } from "node:crypto";
 import { globSync, mkdirSync, rmdirSync } from "node:fs";
 import { readdir, rmdir } from "node:fs/promises";

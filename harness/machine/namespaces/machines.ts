@@ -25,30 +25,30 @@ import { shellSession, type ShellConnection } from "../shell-session.ts";
 import type { Machine, MachineOptions, Node, NodeDisk, NodeOptions } from "../substrate.ts";
 import type { BootedMachine, BootOptions } from "./boot.ts";
 import { diskFileOperations, populateDisk, SESSIONS_CGROUP, type SshKey } from "./disk.ts";
-import { connectShell, enterMachinePrefix } from "./enter.ts";
-import type { NetworkPort } from "./network.ts";
+import { startRootShell, enterMachinePrefix } from "./enter.ts";
+import type { SwitchPort } from "./network.ts";
 import { pidsInCgroup, rebootRequested, watchServices, type Services } from "./services.ts";
 
 const execFileAsync = promisify(execFile);
 
 /** The backend that runs the machines, in either Linux namespaces or containers. */
-export interface MachineHost extends AsyncDisposable {
+export interface MachineBackend extends AsyncDisposable {
   newSlot(name: string): Slot;
 }
 
 /** A place for one machine, with a fixed address. A replacement machine reuses it. */
-export interface Slot extends Pick<NetworkPort, "address" | "network"> {
-  /** Boots a machine. `extras` lists the mount points of its separate disks and says whether it runs Docker. */
+export interface Slot extends Pick<SwitchPort, "address" | "network"> {
+  /** Boots a machine. `features` lists the mount points of its separate disks and says whether it runs Docker. */
   boot(
     options: Omit<BootOptions, "attach">,
-    extras: { readonly mounted: readonly string[]; readonly hasDocker: boolean },
+    features: { readonly mountPoints: readonly string[]; readonly hasDocker: boolean },
   ): Promise<BootedMachine>;
 }
 
-export interface MachinesOptions {
+export interface OpenMachinesOptions {
   readonly run: RunContext;
   readonly recorder: Recorder;
-  readonly host: MachineHost;
+  readonly host: MachineBackend;
   /** The parent cgroup of all machines. */
   readonly group: string;
 }
@@ -65,88 +65,88 @@ interface RunningMachine extends BootedMachine {
 }
 
 /** Prepares the SSH key and folders that a run's machines share. No machine is created yet. */
-export async function openMachines({ group, recorder, run, host }: MachinesOptions): Promise<Machines> {
+export async function openMachines({ group, recorder, run, host }: OpenMachinesOptions): Promise<Machines> {
   const key = await generateSshKey(run.workDir);
   const folder = join(run.workDir, "machines");
-  const controlDir = join(run.workDir, "control");
-  await mkdir(controlDir, { recursive: true });
-  const hosts = new Map<string, string>();
-  const machineHandles: MachineHandle[] = [];
-  const nodeHandles: MachineHandle[] = [];
+  const fifoDir = join(run.workDir, "control");
+  await mkdir(fifoDir, { recursive: true });
+  const addressByHost = new Map<string, string>();
+  const managedMachines: ManagedMachine[] = [];
+  const managedNodes: ManagedMachine[] = [];
   let isClosed = false;
 
-  const createMachine = async (options: NodeOptions): Promise<MachineHandle> => {
+  const createMachine = async (options: NodeOptions): Promise<ManagedMachine> => {
     const { name } = options;
     if (isClosed) throw new DrillError("harness", "provision", "the run is being ended");
-    if (!SAFE_NAME_PATTERN.test(name) || hosts.has(name))
+    if (!SAFE_NAME_PATTERN.test(name) || addressByHost.has(name))
       throw new DrillError(
         "harness",
         "provision",
         `"${name}" cannot be the name of a machine, or is that of another one`,
       );
     const slot = host.newSlot(name);
-    hosts.set(name, slot.address);
+    addressByHost.set(name, slot.address);
     // Add the new machine to /etc/hosts on every existing machine.
     await Promise.all(
-      machineHandles.map(async ({ disk }) => appendFile(join(disk, "etc/hosts"), `${slot.address} ${name}\n`)),
+      managedMachines.map(async ({ disk }) => appendFile(join(disk, "etc/hosts"), `${slot.address} ${name}\n`)),
     );
     const machine = openMachine({
       options,
       slot,
       folder: join(folder, name),
-      hosts,
+      addressByHost,
       key,
       run,
       group,
-      controlDir,
+      fifoDir,
       recorder,
     });
-    machineHandles.push(machine);
+    managedMachines.push(machine);
     await machine.install();
     return machine;
   };
   return {
     createNode: async (options) => {
       const machine = await createMachine(options);
-      nodeHandles.push(machine);
+      managedNodes.push(machine);
       return machine.node;
     },
     createWorkstation: async (options) => (await createMachine(options)).node,
-    leftRunning: () => nodeHandles.flatMap(({ leftRunning }) => leftRunning()),
+    leftRunning: () => managedNodes.flatMap(({ leftRunning }) => leftRunning()),
     [Symbol.asyncDispose]: async () => {
       isClosed = true;
-      await Promise.all(machineHandles.map(async (machine) => machine[Symbol.asyncDispose]()));
+      await Promise.all(managedMachines.map(async (machine) => machine[Symbol.asyncDispose]()));
     },
   };
 }
 
-interface MachineHandle extends AsyncDisposable {
+interface ManagedMachine extends AsyncDisposable {
   readonly disk: string;
   readonly node: Node;
   install(): Promise<void>;
   leftRunning(): readonly string[];
 }
 
-interface OpenOptions extends Omit<MachinesOptions, "host"> {
+interface OpenOptions extends Omit<OpenMachinesOptions, "host"> {
   readonly options: NodeOptions;
   readonly slot: Slot;
   readonly folder: string;
-  readonly hosts: ReadonlyMap<string, string>;
+  readonly addressByHost: ReadonlyMap<string, string>;
   readonly key: SshKey;
-  readonly controlDir: string;
+  readonly fifoDir: string;
 }
 
 function openMachine({
-  controlDir,
+  fifoDir,
   folder,
   group,
-  hosts,
+  addressByHost,
   key,
   options,
   slot,
   recorder,
   run,
-}: OpenOptions): MachineHandle {
+}: OpenOptions): ManagedMachine {
   const { name, programs } = options;
   const disk = join(folder, "disk");
   const cgroup = join(group, name);
@@ -177,7 +177,7 @@ function openMachine({
     // Recreate the sessions cgroup on each boot: systemd removes empty cgroups at shutdown.
     await mkdir(join(cgroup, SESSIONS_CGROUP), { recursive: true });
     const bootOptions = { name, runId: run.runId, disk, group: cgroup, libraries, local, programs: programsDir };
-    const bootedMachine = await slot.boot(bootOptions, { mounted: mountPoints, hasDocker: options.hasDocker === true });
+    const bootedMachine = await slot.boot(bootOptions, { mountPoints, hasDocker: options.hasDocker === true });
     const exec = async (command: readonly string[]): Promise<string> => {
       const [nsenter, ...nsenterArgs] = enterMachinePrefix(bootedMachine.initPid);
       return (await execFileAsync(nsenter, [...nsenterArgs, ...command], { env: { PATH: SYSTEM_PATH } })).stdout;
@@ -197,13 +197,13 @@ function openMachine({
     const folders = [disk, join(local, "upper"), join(local, "work")];
     await Promise.all(folders.map(async (path) => mkdir(path, { recursive: true })));
     await populateDisk(disk, name, run.runId, key);
-    const hostLines = [...hosts].map(([host, address]) => `${address} ${host}\n`);
+    const hostLines = [...addressByHost].map(([host, address]) => `${address} ${host}\n`);
     await writeFile(join(disk, "etc/hosts"), `127.0.0.1 localhost\n${hostLines.join("")}`);
     await writeBashrc();
     if (options.disk !== undefined) mountPoints = [mountedDisks.use(await mountDisk(disk, options.disk)).folder];
     libraries = await linkPrograms(programsDir, programs);
     const plugin = libraries.map((library) => join(library, "libraries/sudoers.so")).find(existsSync) ?? "sudoers.so";
-    // Tell sudo that sudoers has mode 0400. With 0440, sudo reads it as uid 1, which a rootless machine lacks.
+    // Declare mode 0400 for sudoers. With 0440, sudo switches to uid 1 to read it, and rootless machines lack that uid.
     const pluginLines = ["policy", "io", "audit"].map((kind) => `Plugin sudoers_${kind} ${plugin} sudoers_mode=0400\n`);
     await writeFile(join(disk, "etc/sudo.conf"), pluginLines.join(""), { mode: 0o644 });
     await boot();
@@ -243,8 +243,8 @@ function openMachine({
         TERM: "dumb",
         [RUN_LABEL_VARIABLE]: run.runId,
       };
-      const shell = await connectShell(
-        { initPid: requireRunning().initPid, group: join(cgroup, SESSIONS_CGROUP), controlDir },
+      const shell = await startRootShell(
+        { initPid: requireRunning().initPid, group: join(cgroup, SESSIONS_CGROUP), fifoDir },
         { ...baseEnv, ...environment, ...extraEnv },
       );
       shells.add(shell);

@@ -4,8 +4,8 @@ import { runOnHost } from "../process/paths.ts";
 import type { PartitionMode, Impairment, NodeNetwork } from "../substrate.ts";
 import { enterNetnsPrefix } from "./enter.ts";
 
-/** A machine's network port. A replacement machine inherits the port's address and partitions. */
-export interface NetworkPort {
+/** A machine's port on the virtual switch. A replacement machine inherits the port's address and partitions. */
+export interface SwitchPort {
   readonly address: string;
   readonly network: NodeNetwork;
   /** Connects a machine to the network just before it boots. */
@@ -28,11 +28,11 @@ link set ${BRIDGE_NAME} up
 let vethCount = 0;
 
 /** Creates the bridge that connects the machines. @throws DrillError `environment` if that fails. */
-export async function openBridge(): Promise<AsyncDisposable & { newPort(): NetworkPort }> {
+export async function openBridge(): Promise<AsyncDisposable & { newPort(): SwitchPort }> {
   await ip([], BRIDGE_COMMANDS);
   let machineCount = 0;
-  const newPort = (): NetworkPort => {
-    const port = networkPort(`${SUBNET_PREFIX}.${++machineCount}`, HARNESS_ADDRESS, { canImpair: false });
+  const newPort = (): SwitchPort => {
+    const port = createSwitchPort(`${SUBNET_PREFIX}.${++machineCount}`, HARNESS_ADDRESS, { canImpair: false });
     // A replacement machine keeps the MAC address, because the other machines cache it for 30 s.
     const mac = `02:00:00:00:00:${machineCount.toString(16).padStart(2, "0")}`;
     const attach = async (initPid: number): Promise<void> => {
@@ -51,14 +51,14 @@ export async function openBridge(): Promise<AsyncDisposable & { newPort(): Netwo
 const UNUSED_MAC = "02:00:00:00:00:00";
 
 /**
- * Creates a machine's network port. `canImpair` means that tc and iptables are available to degrade it.
+ * Creates a machine's switch port. `canImpair` means that tc and iptables are available to degrade it.
  * `attachedPid` is the init process of a machine whose network is already set up.
  */
-export function networkPort(
+export function createSwitchPort(
   address: string,
   harnessAddress: string,
   { attachedPid = 0, canImpair }: { attachedPid?: number; canImpair: boolean },
-): NetworkPort {
+): SwitchPort {
   const partitions = new Map<string, PartitionMode>();
   let impairment: Impairment | null = null;
   let initPid = attachedPid;

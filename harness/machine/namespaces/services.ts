@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { DrillError, messageOf, tryOr } from "../../core/index.ts";
-import { recordedVariable, type Actor } from "../../ledger/index.ts";
+import { redactVariable, type Actor } from "../../ledger/index.ts";
 import {
   identityOf,
   isAlive,
@@ -82,10 +82,10 @@ export function watchServices(options: ServicesOptions): Services {
   const logFileOf = (name: string): string => serviceLogPath(run, node, name);
 
   /** Records events one at a time, so that the ledger keeps their order. */
-  let recording = Promise.resolve();
+  let eventQueue = Promise.resolve();
   let recorderError: Error | undefined;
   const enqueue = (recordEvent: () => Promise<void>): void =>
-    void (recording = recording.then(recordEvent).catch((error: unknown) => void (recorderError ??= error as Error)));
+    void (eventQueue = eventQueue.then(recordEvent).catch((error: unknown) => void (recorderError ??= error as Error)));
 
   /** Waits for journald to write its pending messages, which can take seconds on a busy host. */
   const syncAndReadExit = async (invocation: string): Promise<ServiceExit | null> => {
@@ -97,7 +97,7 @@ export function watchServices(options: ServicesOptions): Services {
   const onStart = (name: string, main: ProcessIdentity): void => {
     const command = commandLineOf(main.pid);
     const variables = readProcList(main.pid, "environ");
-    // Both read as empty while a wrapper script calls exec. The next poll will see the program.
+    // While a wrapper script calls exec, cmdline and environ read as empty. The next poll will see the program.
     if (command.length === 0 || (variables.length === 0 && commandLineOf(main.pid).join() !== command.join())) return;
     environments.push(Object.fromEntries(variables.map((variable) => variable.split("=", 2))));
     const pendingStart = pendingStarts.get(name);
@@ -111,7 +111,7 @@ export function watchServices(options: ServicesOptions): Services {
     const trackedProcess = trackProcess(options, name, main.pid);
     runningServices.set(name, { ...trackedProcess, main, invocation });
     using log = openLogWithStartLine(options, name, command);
-    const journalArgs = [journalFlag(disk), "--follow", "--lines=all", "--output=cat", `--unit=${name}.service`];
+    const journalArgs = [journalDirFlag(disk), "--follow", "--lines=all", "--output=cat", `--unit=${name}.service`];
     if (!logFollowers.has(name))
       logFollowers.set(name, spawn("journalctl", journalArgs, { stdio: ["ignore", log.fd, "ignore"] }));
     enqueue(async () => {
@@ -119,7 +119,7 @@ export function watchServices(options: ServicesOptions): Services {
         pendingStart?.actor ??
         (previousInvocation !== undefined && (await wasRestartedBySystemd(previousInvocation)) ? null : shellActor);
       const configField = configuration === null ? {} : { configuration };
-      trackedProcess.record("started", { actor, command, variables: variables.map(recordedVariable), ...configField });
+      trackedProcess.record("started", { actor, command, variables: variables.map(redactVariable), ...configField });
       pendingStart?.resolve(pendingStart.actor);
     });
   };
@@ -152,9 +152,9 @@ export function watchServices(options: ServicesOptions): Services {
     const { count, toByte } = loggedExitsByService.get(name) ?? { count: 0, toByte: 0 };
     const text = Buffer.from(await readLogFrom(logFileOf(name), toByte)).toString("latin1");
     const lines = text.slice(0, text.lastIndexOf("\n") + 1);
-    const exitScan = { toByte: toByte + lines.length, count: count + (lines.match(EXIT_MESSAGE_PATTERN)?.length ?? 0) };
-    loggedExitsByService.set(name, exitScan);
-    return exitScan.count;
+    const progress = { toByte: toByte + lines.length, count: count + (lines.match(EXIT_MESSAGE_PATTERN)?.length ?? 0) };
+    loggedExitsByService.set(name, progress);
+    return progress.count;
   };
 
   const timer = setInterval(poll, POLL_INTERVAL_MS);
@@ -187,7 +187,7 @@ export function watchServices(options: ServicesOptions): Services {
     pidOf: (name) => runningServices.get(name)?.main.pid ?? null,
     exited: async (name) => {
       await runningServices.get(name)?.exited;
-      await recording;
+      await eventQueue;
     },
     readLog: async (name, fromByte) => {
       const file = logFileOf(name);
@@ -202,7 +202,7 @@ export function watchServices(options: ServicesOptions): Services {
       return {
         [Symbol.asyncDispose]: async () => {
           poll();
-          await recording;
+          await eventQueue;
           shellActor = "runbook";
         },
       };
@@ -213,7 +213,7 @@ export function watchServices(options: ServicesOptions): Services {
       poll();
       clearInterval(timer);
       for (const log of logFollowers.values()) log.kill("SIGKILL");
-      await recording;
+      await eventQueue;
       if (recorderError !== undefined) throw recorderError;
     },
   };
@@ -329,9 +329,9 @@ export async function rebootRequested(disk: string): Promise<boolean> {
 }
 
 async function readJournal(disk: string, ...args: readonly string[]): Promise<string> {
-  return (await promisify(execFile)("journalctl", [journalFlag(disk), "--quiet", ...args])).stdout;
+  return (await promisify(execFile)("journalctl", [journalDirFlag(disk), "--quiet", ...args])).stdout;
 }
 
-function journalFlag(disk: string): string {
+function journalDirFlag(disk: string): string {
   return `--directory=${join(disk, "var/log/journal")}`;
 }

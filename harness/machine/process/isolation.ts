@@ -20,7 +20,7 @@ shift
 "$@" &
 wait $!`;
 
-const CHECK_TIMEOUT_MS = 5_000;
+const ISOLATION_TEST_TIMEOUT_MS = 5_000;
 
 /** The commands that the host must have, each with the Debian package that provides it. */
 const PACKAGE_BY_REQUIRED_COMMAND: Readonly<Record<string, string>> = {
@@ -50,7 +50,7 @@ export async function detectIsolation(): Promise<WorkerIsolation> {
     const isolation = { kind: "namespaces", userNamespace } as const;
     const [program, ...args] = isolationCommand(isolation, ["sh", "-c", `ip -batch - <<'.'\n${BRIDGE_COMMANDS}.`]);
     try {
-      await promisify(execFile)(program, args, { timeout: CHECK_TIMEOUT_MS, killSignal: "SIGKILL" });
+      await promisify(execFile)(program, args, { timeout: ISOLATION_TEST_TIMEOUT_MS, killSignal: "SIGKILL" });
       return isolation;
     } catch (error) {
       failureReasons.push((error as ExecFileException).stderr?.trim().replaceAll("\n", " ") || messageOf(error));

@@ -62,7 +62,7 @@ export function processGroupOf(pid: number): number | null {
   return group === undefined ? null : Number(group);
 }
 
-export function statesOfPgid(pgid: number): readonly string[] {
+export function threadStatesOf(pgid: number): readonly string[] {
   const groupPids = processIds().filter((pid) => processGroupOf(pid) === pgid);
   return groupPids.flatMap((pid) =>
     processIds(`/proc/${pid}/task`).flatMap((id) => statFields(`${pid}/task/${id}`)[0] ?? []),
@@ -76,7 +76,7 @@ const STOP_TIMEOUT_MS = 2000;
 export async function waitUntilSuspended(pgid: number): Promise<void> {
   const deadlineMs = performance.now() + STOP_TIMEOUT_MS;
   // Wait until each thread is stopped (T, t) or dead (Z, X); see proc_pid_stat(5).
-  while (statesOfPgid(pgid).some((state) => !["T", "t", "Z", "X"].includes(state)) && performance.now() < deadlineMs)
+  while (threadStatesOf(pgid).some((state) => !["T", "t", "Z", "X"].includes(state)) && performance.now() < deadlineMs)
     await delay(1);
 }
 

@@ -19,23 +19,23 @@ export async function waitForSetsid(pid: number): Promise<void> {
 }
 
 /** The harness's nice value. It raises the CPU priority, so that busy members do not delay measurements. */
-const HARNESS_PRIORITY = -10;
-const NORMAL_PRIORITY = 0;
+const HARNESS_NICENESS = -10;
+const NORMAL_NICENESS = 0;
 
 /**
  * Raises this process's CPU priority. Call once, before the drill starts anything. It also sets the autogroup's
  * priority, since a nice value applies only within a session (sched(7)).
  */
 export function raiseHarnessPriority(): void {
-  trySetPriority(HARNESS_PRIORITY);
-  tryOr(() => writeFileSync("/proc/self/autogroup", String(HARNESS_PRIORITY)), null);
+  trySetPriority(HARNESS_NICENESS);
+  tryOr(() => writeFileSync("/proc/self/autogroup", String(HARNESS_NICENESS)), null);
 }
 
 /** Calls `start` at normal priority, so that its child processes do not inherit the harness's raised priority. */
 export function atNormalPriority<T>(start: () => T): T {
   const originalPriority = getPriority();
-  if (originalPriority >= NORMAL_PRIORITY) return start();
-  trySetPriority(NORMAL_PRIORITY);
+  if (originalPriority >= NORMAL_NICENESS) return start();
+  trySetPriority(NORMAL_NICENESS);
   try {
     return start();
   } finally {

@@ -21,13 +21,13 @@ export function isRunId(name: string): boolean {
   return /^[A-Za-z0-9][A-Za-z0-9._-]{0,199}$/.test(name);
 }
 
-export function runFolder(runId: string): string {
+export function runStateFolder(runId: string): string {
   if (isRunId(runId)) return join(runsFolder(), runId);
   throw new DrillError("harness", "registry", `invalid run id "${runId}": use letters, digits, ".", "_" and "-"`);
 }
 
 export function workDirOf(runId: string): string {
-  return join(runFolder(runId), "work");
+  return join(runStateFolder(runId), "work");
 }
 
 // The PATH on a drill's machines. It does not depend on the harness's own PATH.

@@ -6,8 +6,8 @@ import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { identityOf } from "./labelled-processes.ts";
-import { auditResidue, cleanRun, leftovers, readEntry, registerRun, unregisterRun, type Leftover } from "./registry.ts";
-import { runFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./paths.ts";
+import { findResidue, cleanRun, leftovers, readEntry, registerRun, unregisterRun, type Leftover } from "./registry.ts";
+import { runStateFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./paths.ts";
 
 let scratch: string;
 let runId: string;
@@ -32,7 +32,7 @@ afterEach(async () => {
 async function pretendFrontIs(pid: number | null): Promise<void> {
   const entry = await readEntry(runId);
   const owner = pid === null ? { pid: 2 ** 22 - 1, startTime: "0" } : identityOf(pid);
-  await writeFile(join(runFolder(runId), "run.json"), JSON.stringify({ ...entry, owner }));
+  await writeFile(join(runStateFolder(runId), "run.json"), JSON.stringify({ ...entry, owner }));
 }
 
 describe("the registry", () => {
@@ -43,7 +43,7 @@ describe("the registry", () => {
     await registerRun({ runId, workerPid: owner.pid ?? 0, engine: null });
     await pretendFrontIs(owner.pid ?? 0);
     await expect(cleanRun(runId)).rejects.toThrow(/still going on/);
-    expect(existsSync(runFolder(runId))).toBe(true);
+    expect(existsSync(runStateFolder(runId))).toBe(true);
     await expect(cleanRun("run-unknown")).rejects.toThrow(/no run run-unknown/);
     await expect(cleanRun("../state")).rejects.toThrow(/run/);
   });
@@ -62,7 +62,7 @@ describe("the registry", () => {
     expect(await leftovers()).toEqual([]);
     const entry = await readEntry(runId);
     const reused = { ...entry, owner: { pid: process.pid, startTime: "1" } };
-    await writeFile(join(runFolder(runId), "run.json"), JSON.stringify(reused));
+    await writeFile(join(runStateFolder(runId), "run.json"), JSON.stringify(reused));
     expect(await leftovers()).toMatchObject([{ runId }]);
   });
 
@@ -74,7 +74,7 @@ describe("the registry", () => {
     ["is of another machine", "elsewhere", (text) => text.replace(hostname(), "another")],
   ])("find a run whose record %s, and remove it by its name alone", async (_how, state, damage) => {
     await registerRun({ runId, workerPid: process.pid, engine: null });
-    const file = join(runFolder(runId), "run.json");
+    const file = join(runStateFolder(runId), "run.json");
     const text = damage(await readFile(file, "utf8"));
     await (text === null ? rm(file) : writeFile(file, text));
     await mkdir(workDirOf(runId));
@@ -82,7 +82,7 @@ describe("the registry", () => {
     const [leftover] = await leftovers();
     expect(leftover).toMatchObject({ runId, state });
     expect(leftover?.bytes).toBeGreaterThanOrEqual(100_000);
-    expect(await cleanRun(runId)).toEqual([`folder ${runFolder(runId)}`]);
+    expect(await cleanRun(runId)).toEqual([`folder ${runStateFolder(runId)}`]);
     expect(await leftovers()).toEqual([]);
   });
 
@@ -90,10 +90,10 @@ describe("the registry", () => {
     const engine = { client: "docker", host: `unix://${scratch}/no-engine.sock` };
     await registerRun({ runId, workerPid: process.pid, engine });
     const cannotSay = expect.stringMatching(/containers may be left/);
-    expect((await auditResidue(runId)).processes).toEqual([cannotSay]);
+    expect((await findResidue(runId)).processes).toEqual([cannotSay]);
     await expect(cleanRun(runId)).rejects.toThrow(/docker/);
     await pretendFrontIs(null);
-    expect(await leftovers()).toMatchObject([{ runId, inDocker: [cannotSay] }]);
+    expect(await leftovers()).toMatchObject([{ runId, dockerLeftovers: [cannotSay] }]);
     await unregisterRun(runId);
   });
 });

@@ -23,7 +23,7 @@ import {
   readProcList,
   formatProcess,
 } from "./labelled-processes.ts";
-import { isRunId, removeTree, runFolder, runsFolder, workDirOf } from "./paths.ts";
+import { isRunId, removeTree, runStateFolder, runsFolder, workDirOf } from "./paths.ts";
 
 const RUN_ENTRY_FILE = "run.json";
 const KILL_TIMEOUT_MS = 5_000;
@@ -31,7 +31,7 @@ const KILL_TIMEOUT_MS = 5_000;
 const PROCESS_IDENTITY_SCHEMA = z.object({ pid: z.int().positive(), startTime: z.string() });
 
 /** The schema of run.json. The file is validated on reading, because a crash can corrupt it. */
-const RUN_ENTRY_SCHEMA = z.object({
+const RUN_JSON_SCHEMA = z.object({
   runId: z.string(),
   machine: z.string(),
   /** The CLI process that started the run. */
@@ -44,7 +44,7 @@ const RUN_ENTRY_SCHEMA = z.object({
   /** The user's own Kubernetes cluster, if the run has a namespace there. */
   context: z.object({ name: z.string(), kubeconfig: z.string(), server: z.string().optional() }).optional(),
 });
-type RunEntry = z.infer<typeof RUN_ENTRY_SCHEMA>;
+type RegistryEntry = z.infer<typeof RUN_JSON_SCHEMA>;
 
 export interface Leftover {
   readonly runId: string;
@@ -55,7 +55,7 @@ export interface Leftover {
   readonly folder: string;
   readonly bytes: number;
   /** The run's Docker containers and networks, or why they cannot be listed. */
-  readonly inDocker: readonly string[];
+  readonly dockerLeftovers: readonly string[];
 }
 
 /** Creates the run's state folder and run.json. `workerPid` is the host pid of the process that runs the drill. */
@@ -68,18 +68,18 @@ export async function registerRun(run: {
   const { context, runId, workerPid } = run;
   const owner = identityOf(process.pid);
   if (owner === null) throw new DrillError("environment", "registry", "this process cannot find itself in /proc");
-  const folder = runFolder(runId);
+  const folder = runStateFolder(runId);
   await mkdir(runsFolder(), { recursive: true, mode: 0o700 });
   await mkdir(folder, { mode: 0o700 }).catch((cause: unknown) => {
     throw new DrillError("harness", "registry", `cannot register run ${runId}: ${messageOf(cause)}`, { cause });
   });
   const engine = run.engine && { host: run.engine.host };
   const worker = identityOf(workerPid);
-  await writeEntry({ runId, machine: hostIdentity(), owner, worker, kept: false, engine, context });
+  await saveRunEntry({ runId, machine: hostIdentity(), owner, worker, kept: false, engine, context });
 }
 
 export async function unregisterRun(runId: string): Promise<void> {
-  const folder = runFolder(runId);
+  const folder = runStateFolder(runId);
   // Remove run.json last, so that `clean` can retry after a failure.
   for (const name of existsSync(folder) ? await readdir(folder) : [])
     if (name !== RUN_ENTRY_FILE) await removeTree(join(folder, name));
@@ -88,13 +88,13 @@ export async function unregisterRun(runId: string): Promise<void> {
 
 export async function markKept(runId: string): Promise<void> {
   const entry = await readEntry(runId);
-  if (entry !== null) await writeEntry({ ...entry, kept: true });
+  if (entry !== null) await saveRunEntry({ ...entry, kept: true });
 }
 
-export async function readEntry(runId: string): Promise<RunEntry | null> {
+export async function readEntry(runId: string): Promise<RegistryEntry | null> {
   try {
-    const text = await readFile(join(runFolder(runId), RUN_ENTRY_FILE), "utf8");
-    const entry = RUN_ENTRY_SCHEMA.parse(JSON.parse(text));
+    const text = await readFile(join(runStateFolder(runId), RUN_ENTRY_FILE), "utf8");
+    const entry = RUN_JSON_SCHEMA.parse(JSON.parse(text));
     return entry.runId === runId ? entry : null;
   } catch {
     return null;
@@ -105,16 +105,23 @@ export async function leftovers(): Promise<readonly Leftover[]> {
   const runs: Leftover[] = [];
   const names = existsSync(runsFolder()) ? await readdir(runsFolder()) : [];
   for (const runId of names.filter(isRunId).toSorted()) {
-    const state = stateOf(await readEntry(runId));
+    const state = runStateOf(await readEntry(runId));
     if (state === "going on") continue;
-    const folder = runFolder(runId);
+    const folder = runStateFolder(runId);
     const processes = labelledProcesses(runId).map(formatProcess);
-    runs.push({ runId, state, processes, folder, bytes: await folderBytes(folder), inDocker: await inDocker(runId) });
+    runs.push({
+      runId,
+      state,
+      processes,
+      folder,
+      bytes: await folderBytes(folder),
+      dockerLeftovers: await dockerLeftovers(runId),
+    });
   }
   return runs;
 }
 
-function stateOf(entry: RunEntry | null): Leftover["state"] | "going on" {
+function runStateOf(entry: RegistryEntry | null): Leftover["state"] | "going on" {
   if (entry === null) return "damaged";
   if (entry.machine !== hostIdentity()) return "elsewhere";
   if (isAlive(entry.owner)) return "going on";
@@ -128,16 +135,16 @@ function hostIdentity(): string {
 
 /** Removes all that a run left, except reports, and returns the removed items. After an error, it can be retried. */
 export async function cleanRun(runId: string): Promise<readonly string[]> {
-  const folder = runFolder(runId);
+  const folder = runStateFolder(runId);
   if (!existsSync(folder)) throw new DrillError("usage", "clean", `there is no run ${runId} on record`);
   const entry = await readEntry(runId);
-  if (entry !== null && entry.owner.pid !== process.pid && stateOf(entry) === "going on") {
+  if (entry !== null && entry.owner.pid !== process.pid && runStateOf(entry) === "going on") {
     throw new DrillError("usage", "clean", `run ${runId} is still going on; end its process ${entry.owner.pid}`);
   }
   const processes = labelledProcesses(runId);
-  const survivorList = (await killProcessesOfRun(runId, KILL_TIMEOUT_MS)).map(formatProcess).join(", ");
-  if (survivorList !== "")
-    throw new DrillError("environment", "clean", `cannot kill processes of run ${runId}: ${survivorList}`);
+  const stillRunning = (await killProcessesOfRun(runId, KILL_TIMEOUT_MS)).map(formatProcess).join(", ");
+  if (stillRunning !== "")
+    throw new DrillError("environment", "clean", `cannot kill processes of run ${runId}: ${stillRunning}`);
   const removedItems = processes.map((process) => `process ${formatProcess(process)}`);
   for (const group of cgroupsOfRun(runId)) {
     await removeCgroup(group);
@@ -160,11 +167,11 @@ export async function commandToEnterRun(runId: string): Promise<readonly string[
   if (readProcList(worker.pid, "cmdline")[0] !== "unshare") return [];
   const [initPid] = childrenOf(worker.pid);
   if (initPid === undefined) return null;
-  const userFlags = process.getuid?.() === 0 ? [] : ["--user", "--preserve-credentials"];
-  return ["nsenter", "--target", String(initPid), ...userFlags, "--pid", "--net", "--mount"];
+  const userNamespaceFlags = process.getuid?.() === 0 ? [] : ["--user", "--preserve-credentials"];
+  return ["nsenter", "--target", String(initPid), ...userNamespaceFlags, "--pid", "--net", "--mount"];
 }
 
-async function inDocker(runId: string): Promise<readonly string[]> {
+async function dockerLeftovers(runId: string): Promise<readonly string[]> {
   const engine = await engineOf(runId);
   if (engine === null) return [];
   try {
@@ -188,15 +195,15 @@ async function leftoverKubernetesNamespaces(runId: string): Promise<readonly str
 /** Returns the run's Docker engine. `docker` is looked up on PATH, so a tampered run.json cannot name a program. */
 async function engineOf(runId: string): Promise<EngineAddress | null> {
   const entry = await readEntry(runId);
-  if (entry?.engine === null || !existsSync(runFolder(runId))) return null;
+  if (entry?.engine === null || !existsSync(runStateFolder(runId))) return null;
   const { dockerClient, findEngine } = await import("../../tools/index.ts");
   if (entry !== null) return { client: dockerClient() ?? "docker", host: entry.engine.host };
   const engine = await findEngine();
   return "version" in engine ? { client: engine.client, host: engine.host } : null;
 }
 
-async function writeEntry(entry: RunEntry): Promise<void> {
-  const file = join(runFolder(entry.runId), RUN_ENTRY_FILE);
+async function saveRunEntry(entry: RegistryEntry): Promise<void> {
+  const file = join(runStateFolder(entry.runId), RUN_ENTRY_FILE);
   const tempFile = `${file}.${process.pid}`;
   await writeFile(tempFile, `${JSON.stringify(entry, null, 2)}\n`, { mode: 0o600 });
   await rename(tempFile, file);
@@ -210,12 +217,12 @@ async function folderBytes(folder: string): Promise<number> {
 }
 
 /** Lists what a run left behind. Call after the drill's child process has exited and before the run is unregistered. */
-export async function auditResidue(runId: string): Promise<Omit<ResidueEntry, "kind" | "atMs">> {
+export async function findResidue(runId: string): Promise<Omit<ResidueEntry, "kind" | "atMs">> {
   return {
     audited: true,
     processes: [
       ...labelledProcesses(runId).map(formatProcess),
-      ...(await inDocker(runId)),
+      ...(await dockerLeftovers(runId)),
       ...(await leftoverKubernetesNamespaces(runId)),
     ],
     folders: [workDirOf(runId), ...cgroupsOfRun(runId)].filter((path) => existsSync(path)),

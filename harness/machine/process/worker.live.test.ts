@@ -10,8 +10,8 @@ import { PROGRAMS } from "../../../fixtures/machine/contract/under-test.ts";
 import { RUN_LABEL_VARIABLE } from "../../core/index.ts";
 import { detectIsolation, isolationCommand } from "./isolation.ts";
 import { labelledProcesses } from "./labelled-processes.ts";
-import { auditResidue, cleanRun, commandToEnterRun, leftovers, markKept, readEntry, registerRun } from "./registry.ts";
-import { runFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./paths.ts";
+import { findResidue, cleanRun, commandToEnterRun, leftovers, markKept, readEntry, registerRun } from "./registry.ts";
+import { runStateFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./paths.ts";
 
 const WORKER = join(import.meta.dirname, "../../../fixtures/machine/worker.ts");
 const isolation = await detectIsolation();
@@ -39,37 +39,37 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   worker.kill("SIGKILL");
-  if (existsSync(runFolder(runId))) await frontHasCrashed();
-  if (existsSync(runFolder(runId))) await cleanRun(runId);
+  if (existsSync(runStateFolder(runId))) await frontHasCrashed();
+  if (existsSync(runStateFolder(runId))) await cleanRun(runId);
   delete process.env[STATE_FOLDER_VARIABLE];
   await rm(scratch, { recursive: true });
 });
 
 async function frontHasCrashed(): Promise<void> {
   const entry = { ...(await readEntry(runId)), owner: { pid: 2 ** 22 - 1, startTime: "0" } };
-  await writeFile(join(runFolder(runId), "run.json"), JSON.stringify(entry));
+  await writeFile(join(runStateFolder(runId), "run.json"), JSON.stringify(entry));
 }
 
 test("ends in order with its own exit code, and leaves nothing", async () => {
-  expect((await auditResidue(runId)).folders).toHaveLength(2);
+  expect((await findResidue(runId)).folders).toHaveLength(2);
   expect(await leftovers()).toEqual([]); // its front, this process, is alive
   const exited = once(worker, "exit");
   worker.send("end");
   expect(await exited).toEqual([7, null]);
-  expect(await auditResidue(runId)).toEqual(NOTHING);
+  expect(await findResidue(runId)).toEqual(NOTHING);
 });
 
 test("that is killed leaves what `clean` finds and removes, and nothing else", async () => {
   using other = spawn("sleep", ["100000"], { env: { ...process.env, [RUN_LABEL_VARIABLE]: `${runId}-other` } });
   worker.kill("SIGKILL");
   await expect.poll(() => labelledProcesses(runId)).toEqual([]);
-  const { folders } = await auditResidue(runId);
+  const { folders } = await findResidue(runId);
   expect(folders).toEqual([workDirOf(runId), expect.stringContaining(`drillbook-${runId}`)]);
   await frontHasCrashed();
-  expect(await leftovers()).toMatchObject([{ runId, state: "crashed", folder: runFolder(runId) }]);
-  expect(await cleanRun(runId)).toEqual([`control group ${folders[1]}`, `folder ${runFolder(runId)}`]);
+  expect(await leftovers()).toMatchObject([{ runId, state: "crashed", folder: runStateFolder(runId) }]);
+  expect(await cleanRun(runId)).toEqual([`control group ${folders[1]}`, `folder ${runStateFolder(runId)}`]);
   expect(await leftovers()).toEqual([]);
-  expect(await auditResidue(runId)).toEqual(NOTHING);
+  expect(await findResidue(runId)).toEqual(NOTHING);
   expect(other.exitCode).toBeNull();
 });
 

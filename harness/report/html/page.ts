@@ -25,7 +25,7 @@ import { timelineSection } from "./timeline.ts";
 /** The maximum number of items shown in one list. result.json and lost-keys.txt have the full lists. */
 const MAX_LIST_ITEMS = 200;
 /** Lists with more items than this are collapsed. */
-const MAX_UNFOLDED_DETAILS = 4;
+const COLLAPSE_ABOVE_ITEMS = 4;
 
 /** Renders the report.html of one run. */
 export function renderPage(ledger: Ledger, result: DrillResult): string {
@@ -65,17 +65,17 @@ function failureSection({ failedStep, logs, problems, source }: RunReport): Elem
 function otherChecksSection({ consequences, result, skipped, undecided }: RunReport): Element {
   const passed = result.findings.filter(({ outcome }) => outcome === "passed");
   const findingsByLabel = { "failed as a result": consequences, "could not be decided": undecided, skipped, passed };
-  const lists = Object.entries(findingsByLabel).map(([label, findings]) =>
+  const foldedLists = Object.entries(findingsByLabel).map(([label, findings]) =>
     findings.length === 0 ? null : folded(`${findings.length} ${label}`, findings.map(renderFinding)),
   );
-  return section("findings", "Checks", lists);
+  return section("findings", "Checks", foldedLists);
 }
 
 function renderFinding({ checkId, details, outcome, summary }: Finding): Element {
   const items = list("details", keepFirstItems(details, MAX_LIST_ITEMS));
   return h(`.finding.${outcome}`, [
     h("p", [outcomeChip(outcome), " ", h("strong", checkId), " ", h("span", summary)]),
-    details.length <= MAX_UNFOLDED_DETAILS ? items : folded(`${details.length} details`, [items]),
+    details.length <= COLLAPSE_ABOVE_ITEMS ? items : folded(`${details.length} details`, [items]),
   ]);
 }
 

@@ -60,7 +60,7 @@ export function timelineSection(ledger: Ledger, result: DrillResult): Element {
     ...trafficRowGroups("writes", bucketWrites(ledger.entries, { ...axis, writesPerSecond })),
     ...trafficRowGroups("k6 requests", bucketLoadRequests(ledger.entries, axis)),
     logRowGroup(ledger, axis),
-    stepGroup(result, axis),
+    runbookRowGroup(result, axis),
   ];
   const originLabel = result.timeline.injectedAtMs === null ? "start" : "fault";
   const tickLabels = tickOffsetsMs(axis).map((ms) =>
@@ -149,7 +149,7 @@ function logRowGroup({ entries }: Ledger, axis: TimeAxis): RowGroup {
   return { title: "Logs", legend: { good: "started", none: "stopped", bad: "crash or cluster ID mismatch" }, rows };
 }
 
-function stepGroup({ runbook, timeline }: DrillResult, axis: TimeAxis): RowGroup {
+function runbookRowGroup({ runbook, timeline }: DrillResult, axis: TimeAxis): RowGroup {
   const milestoneRows = (label: string, atMs: number | null): readonly Row[] =>
     atMs === null
       ? []
@@ -202,10 +202,10 @@ function percentAlong({ fromMs, toMs }: Span, atMs: number): number {
 
 /** Returns the axis ticks as round offsets from the origin, few enough to fit a phone screen. */
 function tickOffsetsMs({ fromMs, toMs, zeroMs }: TimeAxis): readonly number[] {
-  const minStepMs = (toMs - fromMs) / 8;
-  const magnitude = 10 ** Math.floor(Math.log10(minStepMs));
-  const stepMs = magnitude * ([1, 2, 5].find((factor) => factor * magnitude >= minStepMs) ?? 10);
-  const firstTick = Math.ceil((fromMs - zeroMs) / stepMs);
-  const lastTick = Math.floor((toMs - zeroMs) / stepMs);
-  return Array.from({ length: lastTick - firstTick + 1 }, (_, index) => (firstTick + index) * stepMs);
+  const minIntervalMs = (toMs - fromMs) / 8;
+  const magnitude = 10 ** Math.floor(Math.log10(minIntervalMs));
+  const tickIntervalMs = magnitude * ([1, 2, 5].find((factor) => factor * magnitude >= minIntervalMs) ?? 10);
+  const firstTick = Math.ceil((fromMs - zeroMs) / tickIntervalMs);
+  const lastTick = Math.floor((toMs - zeroMs) / tickIntervalMs);
+  return Array.from({ length: lastTick - firstTick + 1 }, (_, index) => (firstTick + index) * tickIntervalMs);
 }

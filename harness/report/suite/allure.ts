@@ -6,22 +6,25 @@ import { md5 } from "allure-js-commons/sdk/reporter";
 import type { SuiteDrill, SuiteResult } from "../../judge/index.ts";
 import { ALLURE_FOLDER, allureTestWithOutcome, writeAllure } from "../allure.ts";
 import { OUTCOME_MEANING } from "../format.ts";
-import { labelOf, outcomeReasons } from "./suite.ts";
+import { drillLabel, outcomeReasons } from "./suite.ts";
 
 /**
  * Writes the combined results to `dir`, a sibling of the folders of the runs and shards.
  * @throws DrillError `environment` if writing fails.
  */
 export function writeSuiteAllure({ drills }: SuiteResult, dir: string, shardFolders: readonly string[]): void {
-  const sourceFolders = [...shardFolders, ...drills.flatMap(({ runs }) => runs.flatMap(({ runId }) => runId ?? []))];
+  const shardAndRunFolders = [
+    ...shardFolders,
+    ...drills.flatMap(({ runs }) => runs.flatMap(({ runId }) => runId ?? [])),
+  ];
   writeAllure(dir, (writer) => {
-    const testsOfRuns = sourceFolders.flatMap((name) => takeAllureResults(join(dirname(dir), name), dir));
+    const testsOfRuns = shardAndRunFolders.flatMap((name) => extractAllureResults(join(dirname(dir), name), dir));
     for (const drill of drills) writer.writeResult(allureTestOfDrill(drill, testsOfRuns));
   });
 }
 
 /** Returns the Allure tests in `fromDir`, moves their attachments to `toDir`, and deletes the original results. */
-function takeAllureResults(fromDir: string, toDir: string): readonly TestResult[] {
+function extractAllureResults(fromDir: string, toDir: string): readonly TestResult[] {
   const [sourceDir, targetDir] = [join(fromDir, ALLURE_FOLDER), join(toDir, ALLURE_FOLDER)];
   if (!existsSync(sourceDir)) return [];
   mkdirSync(targetDir, { recursive: true });
@@ -42,7 +45,7 @@ function allureTestOfDrill(drill: SuiteDrill, testsOfRuns: readonly TestResult[]
   const [firstTest] = tests;
   const isSingleRun = tests.length === 1;
   if (isSingleRun && firstTest?.statusDetails.message?.startsWith(`${outcome}:`) === true) return firstTest;
-  const name = labelOf(drill);
+  const name = drillLabel(drill);
   const verdict = allureTestWithOutcome({ id: runs[0]?.runId ?? name, name }, outcome, [
     OUTCOME_MEANING[outcome],
     ...outcomeReasons(drill),

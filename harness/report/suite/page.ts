@@ -8,9 +8,9 @@ import { formatCountRange, RECOVERY_TIME_CAVEAT } from "../format.ts";
 import {
   suiteHeadline,
   lossText,
-  labelOf,
+  drillLabel,
   needsAttention,
-  runLine,
+  describeRun,
   outcomeReasons,
   describeRecoveryTime,
   sortWorstFirst,
@@ -36,16 +36,16 @@ export function renderSuitePage(suite: SuiteResult): string {
 function renderDrillCard(drill: SuiteDrill): Element {
   const runItems = drill.runs.map((run) =>
     run.runId === null
-      ? runLine(run)
-      : h("a", { href: `../${encodeURIComponent(run.runId)}/report.html` }, runLine(run)),
+      ? describeRun(run)
+      : h("a", { href: `../${encodeURIComponent(run.runId)}/report.html` }, describeRun(run)),
   );
   const { lostWrites: lost } = drill;
-  const inFlightNote = lost?.low === lost?.high ? "" : ` (${formatCountRange(lost)} if writes without a reply counted)`;
+  const noReplyNote = lost?.low === lost?.high ? "" : ` (${formatCountRange(lost)} if writes without a reply counted)`;
   const proves = drill.runs[0]?.proves ?? null;
   return h(`.finding.${drill.outcome}`, [
-    h("p", [outcomeChip(drill.outcome), " ", h("strong", labelOf(drill))]),
+    h("p", [outcomeChip(drill.outcome), " ", h("strong", drillLabel(drill))]),
     list("details", [...outcomeReasons(drill), ...runItems]),
-    note(`Recovery time: ${describeRecoveryTime(drill)}. Acknowledged writes lost: ${lossText(drill)}${inFlightNote}.`),
+    note(`Recovery time: ${describeRecoveryTime(drill)}. Acknowledged writes lost: ${lossText(drill)}${noReplyNote}.`),
     proves === null ? null : note(`A pass proves ${proves}.`),
   ]);
 }

@@ -26,12 +26,12 @@ export function suiteHeadline({ request: { shard }, drills }: SuiteResult): stri
 }
 
 /** Returns the drill's name, followed by the program version if `--matrix` set one. */
-export function labelOf({ drillId, version }: Pick<SuiteDrill, "drillId" | "version">): string {
+export function drillLabel({ drillId, version }: Pick<SuiteDrill, "drillId" | "version">): string {
   return version === null ? drillId : `${drillId}, ${version}`;
 }
 
 /** Describes a run and its outcome in one line, e.g. "seed 7, control no-fault: passed". */
-export function runLine({ control, expectsFailure, outcome, runbook, seed }: SuiteRun): string {
+export function describeRun({ control, expectsFailure, outcome, runbook, seed }: SuiteRun): string {
   const labels = [
     `seed ${seed}`,
     ...(control === "none" ? [] : [`control ${control}`]),
@@ -43,7 +43,7 @@ export function runLine({ control, expectsFailure, outcome, runbook, seed }: Sui
 /** Lists the reasons for a drill's outcome: the drill's own, then the messages and problems of each run. */
 export function outcomeReasons({ reasons, runs }: SuiteDrill): readonly string[] {
   const runReasons = runs.flatMap((run) =>
-    [...run.messages, ...run.problems].map((reason) => (runs.length === 1 ? reason : `${runLine(run)}: ${reason}`)),
+    [...run.messages, ...run.problems].map((reason) => (runs.length === 1 ? reason : `${describeRun(run)}: ${reason}`)),
   );
   return [...reasons, ...runReasons];
 }
@@ -66,11 +66,11 @@ export function lossText({ lostWrites }: SuiteDrill): string {
 
 /** Renders the result of several runs for a terminal: the overall verdict, then each drill with its reasons. */
 export function renderSuiteVerdict(suite: SuiteResult): string {
-  const labelWidth = Math.max(...suite.drills.map((drill) => labelOf(drill).length));
+  const labelWidth = Math.max(...suite.drills.map((drill) => drillLabel(drill).length));
   return [
     `${suite.outcome.toUpperCase()}  ${suiteHeadline(suite)}`,
     ...sortWorstFirst(suite.drills).flatMap((drill) => [
-      `  ${labelOf(drill).padEnd(labelWidth)}  ${drill.outcome.padEnd(12)}  ${drill.outcome === "skipped" ? "" : describeRecoveryTime(drill)}`.trimEnd(),
+      `  ${drillLabel(drill).padEnd(labelWidth)}  ${drill.outcome.padEnd(12)}  ${drill.outcome === "skipped" ? "" : describeRecoveryTime(drill)}`.trimEnd(),
       ...outcomeReasons(drill).map((reason) => `    ${reason}`),
     ]),
     "",
@@ -80,10 +80,10 @@ export function renderSuiteVerdict(suite: SuiteResult): string {
 /** Renders the combined summary.md of several runs in GitHub-flavoured Markdown. */
 export function renderSuiteSummary(suite: SuiteResult): string {
   const drills = sortWorstFirst(suite.drills);
-  const rows = drills.map((drill) => [labelOf(drill), drill.outcome, describeRecoveryTime(drill), lossText(drill)]);
+  const rows = drills.map((drill) => [drillLabel(drill), drill.outcome, describeRecoveryTime(drill), lossText(drill)]);
   const formatReasons = (drill: SuiteDrill): string => {
     const reasons = outcomeReasons(drill).map((text) => `\n  - ${mdEscape(text)}`);
-    return reasons.length === 0 ? "" : `- **${drill.outcome}** ${mdEscape(labelOf(drill))}${reasons.join("")}`;
+    return reasons.length === 0 ? "" : `- **${drill.outcome}** ${mdEscape(drillLabel(drill))}${reasons.join("")}`;
   };
   return joinMarkdownBlocks([
     `## ${suite.outcome.toUpperCase()}: ${mdEscape(suiteHeadline(suite))}`,
@@ -98,9 +98,9 @@ export function renderSuiteJunit({ drills, suiteId }: SuiteResult): string {
   const report = newJunitReport();
   const suite = report.testSuite().name("drillbook").property("suite", escapeLine(suiteId));
   for (const drill of drills) {
-    const figures = `recovery time ${describeRecoveryTime(drill)}; lost writes ${lossText(drill)}`;
-    const [summary = figures, ...details] = [...outcomeReasons(drill), figures, ...drill.runs.map(runLine)];
-    const verdict = { name: labelOf(drill), outcome: drill.outcome, summary, details };
+    const metricsText = `recovery time ${describeRecoveryTime(drill)}; lost writes ${lossText(drill)}`;
+    const [summary = metricsText, ...details] = [...outcomeReasons(drill), metricsText, ...drill.runs.map(describeRun)];
+    const verdict = { name: drillLabel(drill), outcome: drill.outcome, summary, details };
     addTestCase(suite, "drillbook", verdict, drill.recovery.medianMs?.high ?? null);
   }
   return report.build();

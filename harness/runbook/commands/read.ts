@@ -8,7 +8,7 @@ import { ELLIPSIS, readWord, type ParsedWord } from "./word.ts";
 import { syntaxNodes } from "./split.ts";
 
 /** The ledger's copy of a command is truncated to this length. */
-const MAX_TEXT_LENGTH = 200;
+const MAX_COMMAND_LENGTH = 200;
 
 /** Programs that run their arguments as another command. That inner command is not checked. */
 const COMMAND_RUNNERS: ReadonlySet<string> = new Set(
@@ -112,7 +112,7 @@ function countNewlines(text: string): number {
 
 function truncateCommand(text: string): string {
   const line = text.replaceAll(/\s+/g, " ").trim();
-  return line.length > MAX_TEXT_LENGTH ? `${line.slice(0, MAX_TEXT_LENGTH - 1)}${ELLIPSIS}` : line;
+  return line.length > MAX_COMMAND_LENGTH ? `${line.slice(0, MAX_COMMAND_LENGTH - 1)}${ELLIPSIS}` : line;
 }
 
 /** Wrapper programs, each with its options that take a value. */

@@ -81,8 +81,8 @@ function normalizeRootPrompts(lines: readonly string[], isShell: boolean): reado
     (line) =>
       STARTS_WITH_PROGRAM.test(line) || BARE_CMD.test(line) || (isShell && /^[a-z./]/.test(line) && !OUTPUT.test(line)),
   );
-  const isHashRootPrompt = commands[0] === lines[0] && commands.every((line) => line.startsWith("# "));
-  return isHashRootPrompt ? lines.map((line) => line.replace(/^# (?![A-Z][a-z])/, "$ ")) : lines;
+  const usesHashAsPrompt = commands[0] === lines[0] && commands.every((line) => line.startsWith("# "));
+  return usesHashAsPrompt ? lines.map((line) => line.replace(/^# (?![A-Z][a-z])/, "$ ")) : lines;
 }
 
 /** Whether the command continues on the next line, e.g. after a backslash, an open quote or a here-document. */
