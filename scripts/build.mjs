@@ -27,21 +27,21 @@ const ASSETS = [
 ];
 
 /** Bundling moves code into chunks, so rewrite `import.meta.url` to each module's original path under dist/. */
-const MODULE_URL_PLACEHOLDER = /__OWN_PLACE__\("([^"]+)"\)/g;
+const MODULE_URL_PATTERN = /__MODULE_URL__\("([^"]+)"\)/g;
 const moduleUrlPlugin = {
-  name: "own-place",
+  name: "module-url",
   transform: {
     filter: { id: { include: [/\.ts$/], exclude: [/node_modules/] }, code: "import.meta.url" },
     handler: (code, id) => {
       const modulePath = JSON.stringify(relative(root, id).replace(/\.ts$/, ".js"));
-      return { code: code.replaceAll("import.meta.url", `__OWN_PLACE__(${modulePath})`), map: null };
+      return { code: code.replaceAll("import.meta.url", `__MODULE_URL__(${modulePath})`), map: null };
     },
   },
   renderChunk: (code, { fileName }) => {
     const urlExpression = (_, modulePath) =>
       `new URL(${JSON.stringify(relative(dirname(fileName), modulePath))}, import.meta.url).href`;
-    return code.includes("__OWN_PLACE__")
-      ? { code: code.replace(MODULE_URL_PLACEHOLDER, urlExpression), map: null }
+    return code.includes("__MODULE_URL__")
+      ? { code: code.replace(MODULE_URL_PATTERN, urlExpression), map: null }
       : null;
   },
 };

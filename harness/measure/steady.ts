@@ -98,12 +98,12 @@ export function steadyTracker(
         const problems = ok === true ? [] : [`a write through ${node} was not acknowledged: ${reason ?? "?"}`];
         addSample(serviceStreams.get(node), { sentAtMs, atMs, errors: problems, missing: [], hashesComparable: false });
       } else if (entry.kind === "cluster-probe") {
-        const listedNodes = memberNodes(entry.statuses, nodeInfos);
-        if (listedNodes !== null && entry.sentAtMs >= notBeforeMs) {
-          members = listedNodes;
+        const reportedMembers = memberNodes(entry.statuses, nodeInfos);
+        if (reportedMembers !== null && entry.sentAtMs >= notBeforeMs) {
+          members = reportedMembers;
           streams = probeStreamsOf(members);
         }
-        const nodes = listedNodes ?? members;
+        const nodes = reportedMembers ?? members;
         const expected = { ...plan.steadyState, unsupported, nodes };
         const problems = clusterProblems(entry, expected);
         const hashesComparable = hashesAreComparable(entry, nodes);

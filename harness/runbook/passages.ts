@@ -8,7 +8,7 @@ import { commandsOf, isUnfinished, STARTS_WITH_PROGRAM, type Command } from "./c
 /** A paragraph or a code block. */
 export interface Passage {
   readonly kind: "text" | "code";
-  /** The first line (1-based), including any opening fence. */
+  /** The number of the first line, from 1. For a code block, that is the line of its opening fence. */
   readonly line: number;
   readonly text: string;
   /** The headings and tab titles above the passage, outermost first. Passages of one section share this array. */

@@ -57,7 +57,7 @@ export function outputOf(commandLabel: string, { ok, stdout, error }: CommandRes
   return stdout.trim();
 }
 
-const QUERY_TIMEOUT_MS = 10_000;
+const QUICK_COMMAND_TIMEOUT_MS = 10_000;
 /** The most output that `runAndCaptureOutput` returns. The output of `etcd --help` has about 25,000 characters. */
 const MAX_OUTPUT_CHARACTERS = 100_000;
 
@@ -76,7 +76,7 @@ export async function runAndCaptureOutput(
 ): Promise<ProgramOutput> {
   if (path === undefined) return { exitCode: null, output: "no such program was resolved" };
   const { promise, resolve } = Promise.withResolvers<ProgramOutput>();
-  const options = { env: {}, signal, timeout: QUERY_TIMEOUT_MS, maxBuffer: 10 * MAX_OUTPUT_CHARACTERS };
+  const options = { env: {}, signal, timeout: QUICK_COMMAND_TIMEOUT_MS, maxBuffer: 10 * MAX_OUTPUT_CHARACTERS };
   const child = execFile(path, [...args], options, (error, stdout, stderr) => {
     const exitCode = error === null ? 0 : typeof error.code === "number" ? error.code : null;
     const output = exitCode === null ? (error?.message ?? "") : `${stdout}${stderr}`;

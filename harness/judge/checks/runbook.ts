@@ -129,7 +129,7 @@ function rolesOf(part: RunbookPart, { all, inRecovery }: Evidence): readonly Ent
   return (part === "recovery" ? inRecovery : all)("role").filter((entry) => entry.part === part);
 }
 
-/** Checks that each role (e.g. `survivor`) in this part of the runbook was assigned a node. Null if so. */
+/** Returns null if every role (e.g. `survivor`) in this part of the runbook has a node, or else the problem. */
 function checkRolesAssigned(part: RunbookPart, evidence: Evidence): CheckResult | null {
   const roles = rolesOf(part, evidence);
   const unboundRoles = roles.filter((entry) => entry.node === null);

@@ -137,12 +137,12 @@ export async function populateDisk(disk: string, name: string, runId: string, ke
 // The functions below access a machine's files from the host. They must not follow symlinks out of its disk.
 
 /**
- * File operations on a machine's disk. Paths are relative to the machine's root. `stashDir` must be on the same file
+ * File operations on a machine's disk. Paths are relative to the machine's root. `setAsideDir` must be on the same file
  * system, but outside the disk.
  */
 export function diskFileOperations(
   disk: string,
-  stashDir: string,
+  setAsideDir: string,
 ): Pick<Node, "moveBack" | "exists" | "readFile" | "remove" | "setAside" | "writeFile"> {
   return {
     readFile: async (path) => readFile(await hostPathUnlessSymlink(disk, path), "utf8"),
@@ -154,13 +154,13 @@ export function diskFileOperations(
     exists: async (path) => existsSync(join(disk, path)),
     remove: async (path) => removeTree(await toHostPath(disk, path)),
     setAside: async (path, stashName) => {
-      await mkdir(stashDir, { recursive: true });
-      await rename(await toHostPath(disk, path), join(stashDir, stashName));
+      await mkdir(setAsideDir, { recursive: true });
+      await rename(await toHostPath(disk, path), join(setAsideDir, stashName));
     },
     moveBack: async (stashName, path) => {
       const destination = await toHostPath(disk, path);
       await mkdir(dirname(destination), { recursive: true });
-      await rename(join(stashDir, stashName), destination);
+      await rename(join(setAsideDir, stashName), destination);
     },
   };
 }
