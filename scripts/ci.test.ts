@@ -282,11 +282,15 @@ test("a skipped drill on Kubernetes is a failure when the images are there", asy
   expect({ code, last }).toEqual({ code: 1, last: expect.stringMatching(/^6 passed, 1 failed/) });
 });
 
-test("`kubernetes` runs every scenario on Kubernetes, and no test", async () => {
+test("`kubernetes` runs every scenario on Kubernetes, and the tests that need kind", async () => {
   const ids = addScenarios();
+  mkdirSync(join(root, "node_modules/vitest"));
+  const writeReport = `writeFileSync(process.argv.at(-1).split("=")[1], '${JSON.stringify(GREEN)}')`;
+  const vitest = `if (process.argv.includes("kubernetes")) (await import("node:fs")).${writeReport}`;
+  writeFileSync(join(root, "node_modules/vitest/vitest.mjs"), vitest);
   const { code, last } = await ci({ args: ["kubernetes"], kubernetes: ["passed"] });
-  // The package counts as one more.
-  expect({ code, last }).toEqual({ code: 0, last: `${ids.length + 1} passed, 0 failed, 0 skipped` });
+  // The package and the two tests count as three more.
+  expect({ code, last }).toEqual({ code: 0, last: `${ids.length + 3} passed, 0 failed, 0 skipped` });
 });
 
 test("`kubernetes` fails if no drill could run", async () => {
