@@ -104,7 +104,9 @@ execFileSync(join(root, "node_modules/.bin/tsc"), ["-p", root, ...emitFlags], { 
 await build({
   cwd: root,
   input: { index: join(declarationsDir, "harness/index.d.ts") },
-  external: [/^node:/],
+  // No public type uses the Kubernetes client, whose declarations would require @types/node.
+  external: [/^node:/, "@kubernetes/client-node"],
+  treeshake: { moduleSideEffects: false },
   plugins: [zodTypesPlugin, dts({ dtsOnly: true, generator: "oxc" })],
   output: { dir: join(dist, "harness"), postBanner: '/// <reference lib="esnext.disposable" />' },
 });
