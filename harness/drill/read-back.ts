@@ -16,10 +16,12 @@ const READ_TIMEOUT_MS = 10_000;
 /** Reads and records every member's keys. A failed read is recorded as incomplete. */
 export async function readBack(ctx: Context, pass: ReadBackPass): Promise<void> {
   const members = await currentMembers(ctx);
+  await Promise.all([readBackMembers(ctx, members, pass), awaitNextProbeRound(ctx, members)]);
+}
+
+async function readBackMembers(ctx: Context, members: readonly ClusterNode[], pass: ReadBackPass): Promise<void> {
   const marker = await writeMarker(ctx, members, pass);
-  if (marker === null) return;
-  if (marker.revision === null) await awaitNextProbeRound(ctx, members);
-  for (const node of members) await readBackMemberKeys(ctx, pass, node.name, marker);
+  if (marker !== null) for (const node of members) await readBackMemberKeys(ctx, pass, node.name, marker);
 }
 
 /** Writes a last key (the marker) that shows when a member has caught up. Tries each member once; null if all fail. */
@@ -78,7 +80,7 @@ async function awaitNextProbeRound(ctx: Context, members: readonly ClusterNode[]
   const pendingProbes = new Set<string>(["the cluster", ...members.map(({ name }) => name)]);
   await awaitEntry(ctx, CATCH_UP_TIMEOUT_MS, (entry) => {
     if (entry.kind !== "service-probe" && entry.kind !== "cluster-probe") return false;
-    if (entry.sentAtMs >= sinceMs) pendingProbes.delete(entry.kind === "service-probe" ? entry.node : "the cluster");
+    if (entry.sentAtMs > sinceMs) pendingProbes.delete(entry.kind === "service-probe" ? entry.node : "the cluster");
     return pendingProbes.size === 0;
   });
 }
