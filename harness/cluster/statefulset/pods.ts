@@ -1,7 +1,7 @@
 /** Tracks etcd pods through the Kubernetes API alone, for clusters whose nodes the harness cannot see. */
 import { spawn, type ChildProcess } from "node:child_process";
 import type { V1Pod } from "@kubernetes/client-node";
-import { DrillError, messageOf } from "../../core/index.ts";
+import { DrillError, messageOf, waitUntil } from "../../core/index.ts";
 import { redactVariable } from "../../ledger/index.ts";
 import { openLogWithStartLine, serviceLogPath, trackProcess } from "../../machine/index.ts";
 import type { KubeClient, TrackedProcess } from "../../machine/index.ts";
@@ -20,6 +20,8 @@ export interface Pods extends PodProcesses {
   reportApiFailure(error: unknown): void;
   /** The same for a call to a pod, unless that pod's container turns out to have ended. */
   reportUnlessEnded(pod: string, error: unknown): void;
+  /** Waits until each such failure has been reported or explained. Call it before the teardown. */
+  settle(): Promise<void>;
 }
 
 /** The kubelet reports that a container has ended within this time. */
@@ -46,11 +48,12 @@ export function watchPods({ client, kubectl, namespace, recorder, run }: PodsOpt
     const message = `a call to the Kubernetes API failed: ${messageOf(error)}`;
     recorder.record({ kind: "run-error", atMs: run.clock.nowMs(), outcome: "broken", phase: "run", message });
   };
-  const reportUnlessEnded = (pod: string, error: unknown, member = processByPod.get(pod)): void =>
-    void setTimeout(
-      () => member && processByPod.get(pod) === member && reportApiFailure(error),
-      EXIT_REPORT_DELAY_MS,
-    ).unref();
+  const pendingReports: Promise<unknown>[] = [];
+  const reportUnlessEnded = (pod: string, error: unknown, member = processByPod.get(pod)): void => {
+    if (member === undefined || isDisposed) return;
+    const hasEnded = waitUntil(run, EXIT_REPORT_DELAY_MS, () => processByPod.get(pod) !== member, POLL_INTERVAL_MS);
+    pendingReports.push(hasEnded.then((ended) => ended || reportApiFailure(error), reportApiFailure));
+  };
 
   const onStart = (node: string, pod: V1Pod, containerId: string): void => {
     const member = trackProcess({ node, recorder, run }, ETCD, PID_MAX + seenContainers.add(containerId).size);
@@ -96,6 +99,7 @@ export function watchPods({ client, kubectl, namespace, recorder, run }: PodsOpt
   return {
     reportApiFailure,
     reportUnlessEnded,
+    settle: async () => void (await Promise.all(pendingReports)),
     pidOf: (pod) => processByPod.get(pod)?.pid ?? null,
     exited: async (pod) => processByPod.get(pod)?.exited,
     signal: () => {

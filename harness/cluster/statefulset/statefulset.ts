@@ -70,6 +70,7 @@ async function provision(image: string, options: ProvisionOptions): Promise<Clus
   const labels = { [RUN_LABEL]: labelValueOf(run.runId), "pod-security.kubernetes.io/enforce": "baseline" };
   await client.core.createNamespace({ body: { metadata: { name: namespace, labels } } });
   const processes = cleanup.use(watchPods({ client, namespace, kubectl: { program, flags, env }, recorder, run }));
+  cleanup.defer(async () => processes.settle());
   const authority = await (await import("../authority.ts")).makeAuthority("etcd-ca");
   const secret = await tlsSecret({ authority }, "etcd-tls", ["127.0.0.1", `*.${domain}`]);
   const manifest = readFileSync(MANIFEST_URL, "utf8").replaceAll("${IMAGE}", image).replaceAll("${DOMAIN}", domain);
