@@ -2,6 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { listScenariosIn } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
@@ -19,8 +20,8 @@ import {
 const declared = new Map<string, ReadonlySet<string>>();
 /** What drills are expected to fail, each with its name. */
 const stories: (readonly [drill: string, story: string])[] = [];
-/** The steps that make the backups which are restored, each with its drill and the drill's runbook. */
-const backups: (readonly [drill: string, step: string, file: string])[] = [];
+/** The drills that restore a backup, each with its runbook. */
+const backups: (readonly [name: string, drill: Drill, file: string])[] = [];
 /** The steps at which runbooks are expected to stop, each with its drill and the drill's runbook. */
 const stops: (readonly [name: string, step: string, file: string, drill: Drill])[] = [];
 const fitted: (readonly [name: string, drill: Drill, file: string])[] = [];
@@ -37,7 +38,7 @@ for (const entry of listScenariosIn()) {
       if (followed.runbook !== null && (kind === "as-written" || followed !== drill))
         fitted.push([`${drillName(drill)}, ${kind}`, followed, join(dirname(entry.file), followed.runbook)]);
     }
-    if (recoveryPoint.kind === "backup") backups.push([drillName(drill), recoveryPoint.step, file]);
+    if (recoveryPoint.kind === "backup") backups.push([drillName(drill), drill, file]);
     if (expected.kind === "passed") continue;
     add(expected.corrected.runbook);
     stories.push([drillName(drill), expected.docsHeading]);
@@ -97,9 +98,18 @@ test.for(stops)(
   },
 );
 
-test.each(backups)("the backup of %s is made by %s, a step of its runbook's preparation", (_drill, id, file) => {
-  const steps = stepsOf(parseRunbook(readFileSync(file, "utf8"), file), "preparation");
-  expect(steps.map((step) => step.id)).toContain(id);
+test.for(backups)("the backup of %s is a step of its runbook's preparation", ([, drill, file], { skip }) => {
+  const [source, env] = [cachedSource(file) ?? skip(NOT_DOWNLOADED), runEnvOf(drill, false)];
+  const bound = bindRunbook(drill, source, drillPlan(drill, source, env), env);
+  const { recoveryPoint } = bound.drill;
+  const ids = stepsOf(bound.runbook, "preparation").map((step) => step.id);
+  expect(ids).toContain(recoveryPoint.kind === "backup" && recoveryPoint.step);
+});
+
+test.for(backups)("%s asks for a backup if the runbook takes none", ([, drill]) => {
+  const source = readSource(fileURLToPath(new URL("etcd-quorum-loss/runbook.md", import.meta.url)), basename);
+  const { questions } = drillPlan(drill, source, runEnvOf(drill, false));
+  expect(questions.map(({ answer }) => answer)).toContainEqual(["before"]);
 });
 
 describe.each(runbooks)("%s", (file) => {

@@ -122,6 +122,8 @@ export interface Cluster extends AsyncDisposable {
   startUpgraded?: ((node: string) => Promise<boolean>) | undefined;
   /** Lists processes that a shell left running on nodes that this cluster created itself, such as kind's nodes. */
   leftRunning?(): readonly string[];
+  /** Describes what the recovery has deleted or left changed around the store. Call it only while `members` serve. */
+  platformChanges?(members: readonly ClusterNode[]): Promise<readonly string[]>;
   /** Whether a log line is a fatal error or a panic. */
   isFatalLogLine(line: string): boolean;
   /** Returns the member's own cluster id if the log line reports an id mismatch, else null. Only etcd has this. */

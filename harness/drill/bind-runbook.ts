@@ -57,10 +57,10 @@ function placeholderStatus(node: string, answered: boolean): MemberStatus {
 export function drillPlan(drill: Drill, source: RunbookSource, env: RunEnv): Plan {
   const plan = resolvePlan(source, env);
   const { before, promises } = source.binding;
-  const questions: Question[] = [
-    ...plan.questions,
-    ...unknownChoiceProblems(runbookFromPlan(source, plan, env, 0), drill.choices ?? null),
-  ];
+  const runbook = runbookFromPlan(source, plan, env, 0);
+  const questions: Question[] = [...plan.questions, ...unknownChoiceProblems(runbook, drill.choices ?? null)];
+  if (drill.recoveryPoint.kind === "backup" && before === undefined && stepsOf(runbook, "preparation").length === 0)
+    questions.push({ line: null, message: "The drill needs a backup. Which command takes it?", answer: ["before"] });
   if (before !== undefined && promises?.rpo === undefined && drill.objectives.rpo === "0s") {
     const message = "Writes after the backup are lost, and the drill allows no loss. State your RPO, such as 1h.";
     questions.push({ line: null, message, answer: ["promises", "rpo"] });

@@ -37,7 +37,10 @@ export async function tryRejoinWithOldData(ctx: Context, oldData: OldData | null
   if (keepCluster)
     return record(ctx, null, { event: "none", detail: "the cluster is kept as the runbook has left it" });
   if (oldData === null)
-    return record(ctx, null, { event: "none", detail: "the fault leaves no data of a lost member" });
+    return record(ctx, null, {
+      event: "none",
+      detail: "after this fault, the drill does not start lost members again",
+    });
   const lostNodeNames = oldData.kind === "set-aside" ? [oldData.node] : oldData.nodes;
   const nodes = ctx.cluster.nodes.filter(({ name }) => lostNodeNames.includes(name));
   const startAttempts = nodes.map(async (node) => {

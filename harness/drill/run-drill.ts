@@ -117,6 +117,8 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   let survivedRestart = false;
   if (convergence.steady) {
     await fault.observe("recovered");
+    const changes = await cluster.platformChanges?.(await currentMembers(ctx));
+    if (changes !== undefined) ledger.record({ kind: "platform-changes", atMs: run.clock.nowMs(), changes });
     enterPhase(ctx, "rolling-restart");
     survivedRestart = await restartEveryMember(ctx);
     await readBack(ctx, "after-restart");

@@ -330,6 +330,8 @@ export const ENTRY_SCHEMAS = {
     },
     /** Processes that the runbook started outside systemd and left running, each as `NODE: PID COMMAND`. */
     "left-running": { processes: z.array(text) },
+    /** What the recovery has deleted or left changed on the platform around the store, one sentence each. */
+    "platform-changes": { changes: z.array(text) },
     /** A runbook step that finished, was skipped after a failure, or was not selected. */
     step: {
       part: runbookPart,

@@ -9,6 +9,7 @@ export default defineCases(
     runbook: "upstream.drill.yaml",
     roles: noRoles,
     detection: { kind: "no-member-serves" },
+    recoveryPoint: { kind: "backup", step: "before", description: "the full snapshot from before the fault" },
     membership: { clusterId: "changed" },
     objectives: { rto: "5m", rpo: "2m" },
     controls: {

@@ -11,6 +11,7 @@ import { etcdCluster } from "../etcd/etcd-cluster.ts";
 import { etcd } from "../etcd/etcd.ts";
 import { controlPlane } from "../kind/control-plane.ts";
 import { controlPlaneNames, createKindCluster, KIND_NODE_IMAGE, LOAD_BALANCER_IMAGE } from "../kind/kind.ts";
+import type { KindCluster } from "../kind/kind.ts";
 import { KUBE_API_SETTINGS, UNSUPPORTED_FOR_OBJECTS } from "../kubernetes/object.ts";
 import { nodeNamed, recordNode, stopMember } from "../members.ts";
 import { REGISTRY_HOSTS_PATCH, REGISTRY_IMAGE, startRegistry } from "./registry.ts";
@@ -143,15 +144,38 @@ async function provisionDeckhouse(
     admin: { certificate: pemFromKubeconfig("client-certificate-data"), key: pemFromKubeconfig("client-key-data") },
     run,
   });
+  const platformChanges = await watchPlatform(cluster, nodes);
   const runningWatchers = processWatchers.move();
   return {
     ...kubernetesCluster,
     restart: async (name) => restartStaticPod(nodeNamed(nodes, name), run),
+    platformChanges,
     leftRunning: () => machines.flatMap((master) => master.leftRunning()),
     [Symbol.asyncDispose]: async () => {
       runningWatchers.dispose();
       await kubernetesCluster[Symbol.asyncDispose]();
     },
+  };
+}
+
+/** Objects that no recovery should delete. Not listed are nodes, pods and leases, which come and go with the masters. */
+const LASTING_KINDS = "deployments,daemonsets,services,configmaps,secrets,serviceaccounts,clusterrolebindings";
+
+/** Notes Kubernetes' own objects. Returns a function that tells which of them, or of the static pods, are gone. */
+async function watchPlatform({ kubectl }: KindCluster, nodes: readonly ClusterNode[]) {
+  const listObjects = async ([node]: readonly ClusterNode[]): Promise<ReadonlySet<string>> => {
+    const output = "--output=jsonpath={range .items[*]}{.kind} {.metadata.namespace}/{.metadata.name},{end}";
+    const server = `--server=https://${node?.machine.address}:6443`;
+    return new Set((await kubectl(["get", LASTING_KINDS, "--all-namespaces", output, server])).split(","));
+  };
+  const objectsBefore = await listObjects(nodes);
+  return async (members: readonly ClusterNode[]): Promise<readonly string[]> => {
+    const lost = [...objectsBefore.difference(await listObjects(members))];
+    // Look for the manifests, because after an outage the kubelet may wait minutes before it starts these pods again.
+    for (const { machine, name } of members)
+      for (const file of ["kube-scheduler.yaml", "kube-controller-manager.yaml"])
+        if (!(await machine.exists(`etc/kubernetes/manifests/${file}`))) lost.push(`${file} on ${name}`);
+    return lost.map((what) => `${what.replace(" /", " ")} is gone`);
   };
 }
 

@@ -71,11 +71,19 @@ async function provision(workloadKind: HostedEtcdOptions["workloadKind"], option
   return {
     ...mainCluster,
     secondCluster,
+    platformChanges: async () => findSafeguardsLeftOff(host),
     [Symbol.asyncDispose]: async () => {
       await secondCluster[Symbol.asyncDispose]();
       await mainCluster[Symbol.asyncDispose]();
     },
   };
+}
+
+/** A runbook turns off reconciliation and the webhook's protection by annotations, and must remove them at its end. */
+async function findSafeguardsLeftOff({ cluster }: Host): Promise<readonly string[]> {
+  const annotations = await cluster.kubectl(["get", "etcd", "--output=jsonpath={.items[*].metadata.annotations}"]);
+  const names = annotations.match(/(?<=")druid\.gardener\.cloud\/(suspend|disable|ignore)-[a-z-]+/g) ?? [];
+  return names.map((name) => `An Etcd resource still has the annotation ${name}`);
 }
 
 /** Packs etcd, etcd-druid and their tools into an image and loads it into the kind node. Docker stores no copy. */

@@ -525,6 +525,22 @@ const cases: readonly Case[] = [
   ],
   [
     "configuration-kept",
+    "the runbook deleted something beside the store",
+    withEntries(healthy, [{ kind: "platform-changes", atMs: AT.readBack, changes: ["Secret default/tls is gone"] }]),
+    "failed",
+    /Secret default\/tls is gone\. The runbook does not announce it/,
+  ],
+  [
+    "configuration-kept",
+    "the drill itself asks for a larger quota",
+    withPlan(starting(started("n1", 15_000, Infinity, "--quota-backend-bytes=9000000000")), {
+      checks: [{ id: "configuration-kept" }, { id: "quota-as-promised", quota: "raised" }],
+    }),
+    "passed",
+    /announced: .*quota-backend-bytes/,
+  ],
+  [
+    "configuration-kept",
     "nobody looked for such processes",
     without(healthy, "left-running"),
     "inconclusive",

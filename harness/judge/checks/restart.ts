@@ -11,7 +11,7 @@ export const RESTART_CHECKS = {
   /** Checks each member's settings twice: as the runbook left them, and as loaded from disk at the next restart. */
   "configuration-kept": {
     proves:
-      "After the runbook and after a restart, every member has the settings from before the fault, except for announced changes and bootstrap flags; and no step left a process running on a node.",
+      "After the runbook and after a restart, every member has the settings from before the fault, except for announced changes and bootstrap flags; and no step left a process running on a node, or harmed the platform.",
     reason:
       "`--force-new-cluster` removes all other members at every start, `--unsafe-no-fsync` may lose data, and without `--client-cert-auth` no client needs a certificate: the cluster looks healthy all the same.",
     source: "https://etcd.io/docs/v3.6/op-guide/configuration/",
@@ -28,9 +28,12 @@ export const RESTART_CHECKS = {
       const changes = [
         ...changesOrErrors.flatMap((comparison) => (typeof comparison === "string" ? [] : comparison)),
         ...all("left-running").flatMap(({ processes }) => processes.map(strayProcessChange)),
+        ...all("platform-changes").flatMap(({ changes: texts }) => texts.map(platformChange)),
       ];
       const { runbook } = ledger.header;
       const announcedSettings = new Set([...(declaredFlags(runbook?.text ?? "") ?? []), ...(runbook?.changes ?? [])]);
+      if (evidence.plan.checks.some((check) => check.id === "quota-as-promised" && check.quota === "raised"))
+        announcedSettings.add("quota-backend-bytes");
       const isAnnounced = ({ setting }: SettingChange): boolean => announcedSettings.has(setting);
       const details = [
         ...new Set(changes.map((change) => (isAnnounced(change) ? `announced: ${change.text}` : change.text))),
@@ -148,6 +151,10 @@ interface SettingChange {
 function strayProcessChange(process: string): SettingChange {
   const text = `${process} was started by a step, outside the service manager, which will not start it again`;
   return { setting: "processes left running", isHarmful: true, text };
+}
+
+function platformChange(text: string): SettingChange {
+  return { setting: "platform", isHarmful: true, text };
 }
 
 /** The last start of each process on each node, up to `untilMs`. */
