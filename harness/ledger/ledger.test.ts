@@ -90,8 +90,21 @@ test("what is written is read back, every kind of entry", async () => {
   };
   const beside: LedgerEntry = { kind: "second-cluster", atMs: 5, cluster: "events", entry: node };
   const held: LedgerEntry = { kind: "recovery-point-keys", atMs: 5, node: "n1", items: [] };
+  const changes: LedgerEntry = { kind: "platform-changes", atMs: 5, changes: ["Secret default/tls is gone"] };
   const load = ledgerWithLoad().entries.filter(({ kind }) => kind.startsWith("load"));
-  const entries = [...healthy.entries, trouble, fatal, stranger, unwatched, stretch, read, beside, held, ...load];
+  const entries = [
+    ...healthy.entries,
+    trouble,
+    fatal,
+    stranger,
+    unwatched,
+    stretch,
+    read,
+    beside,
+    held,
+    changes,
+    ...load,
+  ];
   const path = write(entries);
   expect(await readLedger(path)).toEqual({ ...healthy, entries });
   const kinds = new Set(
