@@ -119,6 +119,15 @@ const planted: readonly PlantedBugCase[] = [
   ],
   [
     "only-the-runbook-acted",
+    "an API server exits, and the member beside it answers on",
+    mapEntries(withEntries(healthy, [started(AT.injecting + 100)]), "process", (one) =>
+      one.atMs === AT.injecting + 100 ? { ...one, event: "exited", process: "api", pid: 99, actor: null } : one,
+    ),
+    "passed",
+    /runbook/,
+  ],
+  [
+    "only-the-runbook-acted",
     "the harness starts a member",
     withEntries(healthy, [started(13_000)]),
     "broken",

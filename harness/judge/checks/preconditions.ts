@@ -97,9 +97,14 @@ export const PRECONDITION_CHECKS = {
       const actionsOutsideRunbook = processActions.filter(
         ({ actor, atMs }) => actor === "runbook" && (atMs < fromMs || atMs > untilMs),
       );
+      // Include the members that ran before the fault, or an API server's exit would count as its member's.
+      const memberProcesses = new Set(all("log-scan").map(({ process }) => process));
+      const earlierEvents = all("process").filter(
+        (entry) => memberProcesses.has(entry.process) && entry.atMs < (recovery.entriesDuringWait[0]?.atMs ?? 0),
+      );
       const unexplainedChanges = [
         ...actionsOutsideRunbook.map((action) => `${describeAction(action)}, while no runbook was being followed`),
-        ...findRepliesWithoutProcess(recovery.entriesDuringWait),
+        ...findRepliesWithoutProcess([...earlierEvents, ...recovery.entriesDuringWait]),
       ];
       if (unexplainedChanges.length > 0)
         return inconclusive("The cluster changed in a way that no recorded action explains.", unexplainedChanges);
