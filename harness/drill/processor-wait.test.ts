@@ -1,13 +1,9 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { expect, test, vi } from "vitest";
-import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
+import { expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { readProc } from "../machine/index.ts";
-import { monitorCpuWait } from "./processor-wait.ts";
-
-vi.mock("../machine/index.ts", { spy: true });
+import { increaseOf, monitorCpuWait } from "./processor-wait.ts";
 
 test.each([
   ["the turns of a process are counted", "/bin/sh", true],
@@ -44,24 +40,10 @@ test.each([
   expect(timeslices > 0).toBe(isCounted);
 });
 
-test("a thread that exits while it is read gives no negative wait", async () => {
-  let schedstat = "1 5000000 7";
-  using _proc = vi.mocked(readProc).mockImplementation((_pid, file) => (file === "comm" ? "etcd" : schedstat));
-  const entries: LedgerEntry[] = [];
-  const of = { node: "n1", process: "etcd", actor: "harness", variables: [], exitCode: null, signal: null } as const;
-  const ledger = {
-    record: (entry: LedgerEntry): void => void entries.push(entry),
-    flush: (): void => undefined,
-    subscribe: (listen: (entry: LedgerEntry) => void): Disposable => {
-      listen({ kind: "process", event: "started", atMs: 0, pid: process.pid, command: ["etcd"], ...of });
-      return { [Symbol.dispose]: () => undefined };
-    },
-  };
-  const [clock, { signal }] = [manualClock(), new AbortController()];
-  const run = { runId: "r", clock, random: seededRandom(1), signal, workDir: "", evidenceDir: "" };
-  const watch = monitorCpuWait({ ledger, run });
-  await clock.advance(1500);
-  schedstat = "";
-  await watch[Symbol.asyncDispose]();
-  expect(entries.map((one) => one.kind === "processor-wait" && Math.sign(one.waitedMs))).toEqual([1, 0]);
+test.each([
+  ["a thread that has run", { waitedMs: 8, timeslices: 9 }, { waitedMs: 3, timeslices: 2 }],
+  ["a thread that exits while it is read", { waitedMs: 0, timeslices: 0 }, { waitedMs: 0, timeslices: 0 }],
+  ["another thread with its id", { waitedMs: 6, timeslices: 1 }, { waitedMs: 0, timeslices: 0 }],
+])("the CPU wait of %s is never negative", (_what, stats, increase) => {
+  expect(increaseOf(stats, { waitedMs: 5, timeslices: 7 })).toEqual(increase);
 });

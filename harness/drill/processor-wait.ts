@@ -24,13 +24,10 @@ export function monitorCpuWait({ ledger, run }: Pick<Context, "ledger" | "run">)
     let waitedMs = 0;
     let timeslices = 0;
     for (const [thread, stats] of [...pidsByMember.values()].flat().flatMap(readThreadStats)) {
-      const previousStats = lastStatsByThread.get(thread);
+      const increase = increaseOf(stats, lastStatsByThread.get(thread));
       lastStatsByThread.set(thread, stats);
-      // Counters fall if the thread exited while it was read, or if its id was reused.
-      if (previousStats && (stats.waitedMs < previousStats.waitedMs || stats.timeslices < previousStats.timeslices))
-        continue;
-      waitedMs += stats.waitedMs - (previousStats?.waitedMs ?? 0);
-      timeslices += stats.timeslices - (previousStats?.timeslices ?? 0);
+      waitedMs += increase.waitedMs;
+      timeslices += increase.timeslices;
     }
     ledger.record({ kind: "processor-wait", atMs, sinceMs, waitedMs: Math.round(waitedMs), timeslices });
     sinceMs = atMs;
@@ -51,6 +48,12 @@ export function monitorCpuWait({ ledger, run }: Pick<Context, "ledger" | "run">)
 interface SchedulerStats {
   readonly waitedMs: number;
   readonly timeslices: number;
+}
+
+/** How much a thread's counters grew. Zero if they fell: the thread exited while it was read, or its id was reused. */
+export function increaseOf(stats: SchedulerStats, previous = { waitedMs: 0, timeslices: 0 }): SchedulerStats {
+  const [waitedMs, timeslices] = [stats.waitedMs - previous.waitedMs, stats.timeslices - previous.timeslices];
+  return waitedMs < 0 || timeslices < 0 ? { waitedMs: 0, timeslices: 0 } : { waitedMs, timeslices };
 }
 
 /** Finds a process's PIDs on the host. In a nested Docker engine, `pid` belongs to another PID namespace. */
