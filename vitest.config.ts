@@ -75,6 +75,8 @@ const config: ViteUserConfig = defineConfig({
           name: "live-process",
           expect: SLOW_POLL,
           pool: machinePool,
+          // The default of 40 characters cuts a drill's case out of the test's title.
+          taskTitleValueFormatTruncate: 100,
           include: [`{harness,scenarios,fixtures,scripts}/${LIVE}`],
           fileParallelism: false,
           // Run two concurrent tests at a time. Their clusters are mostly idle, so two fit on two cores.

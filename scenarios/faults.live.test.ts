@@ -6,7 +6,9 @@ import { expect, test, type TestContext } from "vitest";
 import { drillProgramsOrSkip, injectInIsolatedWorker, EXPECTED_OBSERVATIONS } from "../fixtures/live/isolated-fault.ts";
 import { listScenariosIn, type CatalogueEntry } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
-import { drillName } from "../harness/drill/index.ts";
+import { drillName, type Drill } from "../harness/drill/index.ts";
+
+const survivesCopy = ({ fault }: Drill): boolean => fault.effect.includes("a copy of another member's");
 
 /** One drill for each fault of each system. */
 const drills = [
@@ -19,6 +21,8 @@ const drills = [
       )
     )
       .flat()
+      // The last drill of a fault wins. Avoid those whose damage must survive a copy: by chance, it sometimes cannot.
+      .toSorted((a, b) => Number(survivesCopy(b.drill)) - Number(survivesCopy(a.drill)))
       .map(({ entry, drill }) => {
         const system = drill.system.id;
         return [`${system} ${drill.fault.id}`, { ...entry, id: drillName(drill), system }];

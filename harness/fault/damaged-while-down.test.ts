@@ -32,6 +32,8 @@ function folder(node: string): string {
 interface Options extends Partial<DamagedWhileDownOptions> {
   /** Called with each put, and how many there were. */
   readonly onPut?: (puts: number) => Promise<void>;
+  /** Called before a signal takes effect. */
+  readonly onSignal?: () => Promise<void>;
 }
 
 async function arm(options: Options, leader = "1"): Promise<Armed> {
@@ -46,7 +48,10 @@ async function arm(options: Options, leader = "1"): Promise<Armed> {
   };
   const machine = (node: string): Partial<Node> => ({
     disk: join(dir, node),
-    signal: async (_process, signal, actor) => void log.push(`${signal} ${actor}`),
+    signal: async (_process, signal, actor) => {
+      await options.onSignal?.();
+      log.push(`${signal} ${actor}`);
+    },
     start: async (_process, actor) => void log.push(`start ${actor}`),
     exited: async () => void log.push(`exited with ${(await readdir(folder(node))).length} files`),
   });
@@ -75,7 +80,6 @@ async function arm(options: Options, leader = "1"): Promise<Armed> {
   const fault = damagedWhileDown({
     target: "a-follower",
     damage: "closed-segment-missing",
-    stopMode: "killed",
     ...options,
   });
   const statuses = NODES.map((node) => healthyStatus(node));
@@ -103,12 +107,12 @@ test("all members end, and then the files of the target are damaged", async () =
 });
 
 test("what is written before goes through a member that acknowledges", async () => {
-  const { armed, log } = await arm({ stopMode: "stopped" });
+  const { armed, log } = await arm({});
   await armed.inject();
   const puts = log.filter((line) => line.startsWith("put"));
   expect(puts.slice(0, 3)).toEqual(["put n1 drillbook/fill/0", "put n2 drillbook/fill/0", "put n2 drillbook/fill/1"]);
   expect(puts).toHaveLength(1 + 1200);
-  expect(log.indexOf("SIGTERM fault")).toBeGreaterThan(log.lastIndexOf(puts.at(-1) ?? ""));
+  expect(log.indexOf("SIGKILL fault")).toBeGreaterThan(log.lastIndexOf(puts.at(-1) ?? ""));
 });
 
 test("one that ends by itself ends with the start of all members, the damaged one too", async () => {
@@ -134,13 +138,31 @@ test("more is written until no other member has a file that a copy would put in 
     survivesCopy: true,
     // The first put after those that were asked for closes a segment, of the target alone.
     onPut: async (puts) =>
-      void (puts === 1 + 1200 + 1 && (await writeFile(join(folder(target), cut), "x".repeat(100)))),
+      void (puts === 1 + 1024 + 1 && (await writeFile(join(folder(target), cut), "x".repeat(100)))),
   });
   expect(armed.blastRadius.find((line) => line.includes("is gone"))).toMatch(/^n2/);
   await armed.inject();
-  expect(log.filter((line) => line.startsWith("put n2"))).toHaveLength(1200 + 300);
+  expect(log.filter((line) => line.startsWith("put n2"))).toHaveLength(1024 + 100);
   expect(await readdir(folder(target))).toEqual([DAMAGED, LAST]);
   expect(await readdir(folder("n3"))).toEqual([DAMAGED, LAST]);
+});
+
+test("more is written if all members close the same segment just before they stop", async () => {
+  const [first, shared, own] = ["604-900", "901-1200", "1201-1500"].map((name) =>
+    name.replace(/\d+/g, (index) => index.padStart(16, "0")),
+  );
+  const close = async (node: string, name = ""): Promise<void> => writeFile(join(folder(node), name), "x".repeat(100));
+  const { armed, log } = await arm({
+    damage: "last-closed-segment-missing",
+    survivesCopy: true,
+    onPut: async (puts) =>
+      void ((puts === 1 || puts === 1 + 1024 + 1) && (await close("n2", puts === 1 ? first : own))),
+    onSignal: async () => void (await Promise.all(NODES.map(async (node) => close(node, shared)))),
+  });
+  await armed.inject();
+  expect(await readdir(folder("n2"))).toEqual([DAMAGED, LAST, first, shared]);
+  const signals = log.filter((line) => line.startsWith("SIG")).map((line) => line.split(" ")[0]);
+  expect(signals).toEqual(["SIGSTOP", "SIGCONT", "SIGSTOP", "SIGKILL"].flatMap((signal) => NODES.map(() => signal)));
 });
 
 test("where all go on to cut their files alike nothing is touched, and the error says so", async () => {

@@ -1,4 +1,4 @@
-/** Stops all dqlite members and corrupts one member's files, so the operator must work out which folder to trust. */
+/** Kills all dqlite members and corrupts one member's files, so the operator must work out which folder to trust. */
 import { readdir, readFile, rm, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { DrillError, formatMs } from "../core/index.ts";
@@ -7,18 +7,17 @@ import { countWorkloadWrites, FILLER_SIZE, FILLER_PREFIX, writeFillerData, waitF
 import { defineFault, type Observation, type FaultContext, type Fault } from "./define-fault.ts";
 import { flipBitAt, usedLength } from "./member-files.ts";
 import { processesGone } from "./probes.ts";
-import { endMember, injectionError, startAll, type StopMode } from "./steps.ts";
-import { chooseTarget, describeTargets, type SingleTarget } from "./targets.ts";
+import { injectionError, killAll, signalAll, startAll } from "./steps.ts";
+import { chooseTarget, describeTargets, type ChosenTarget, type SingleTarget } from "./targets.ts";
 
 export interface DamagedWhileDownOptions {
   /** The member to corrupt. */
   readonly target: SingleTarget;
   readonly damage: StoreDamage;
-  /** How the members are stopped. On a graceful stop, dqlite closes its open segments. */
-  readonly stopMode: StopMode;
   /**
    * If true, the fault keeps writing until copying another member's data folder over the damaged one would no longer
-   * repair the damage (see `whyPeerCopyWouldRepair`). Default: false.
+   * repair the damage. Only for closed segments and snapshots. Now and then dqlite's files never get there, and the run
+   * is inconclusive. Default: false.
    */
   readonly survivesCopy?: boolean;
   /** Restarts all members after this duration. Default: never. */
@@ -31,9 +30,12 @@ const SYMPTOMS = {
   truncated: { name: "is-shorter", label: "shorter" },
 } as const;
 
-/** Stops all members, corrupts one, and restarts them if `temporary` is set. */
+/**
+ * Kills all members, corrupts one, and restarts them if `temporary` is set. Closed segments and snapshots need about
+ * 10 s of bulk writes first. These disturb the clients, so they count as part of the fault and of the recovery time.
+ */
 export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
-  const { damage, stopMode, temporary = null, survivesCopy = false, target } = options;
+  const { damage, temporary = null, survivesCopy = false, target } = options;
   const { file, how } = parseDamage(damage);
   // Closed segments and snapshots only exist after many writes, so those kinds of damage need bulk writes first.
   const needsBulkWrites = file !== "open-segment" && file !== "metadata";
@@ -41,7 +43,7 @@ export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
   const restartNote = temporary === null ? "" : `; after ${formatMs(temporary.forMs)} all are started`;
   return defineFault({
     id: `damaged-while-down-${damage}`,
-    effect: `all members are ${stopMode}, and of ${describeTargets(target)} of them ${describeDamage(damage)}${copyNote}${restartNote}`,
+    effect: `all members are killed, and on one (${describeTargets(target)}) ${describeDamage(damage)}${copyNote}${restartNote}`,
     choose: (context) => {
       const selection = chooseTarget(target, context);
       return {
@@ -51,18 +53,19 @@ export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
       };
     },
     blastRadius: ({ node, nodes }) => [
-      ...nodes.map(({ name, process }) => `${name}: ends ${process} (${stopMode})`),
+      ...nodes.map(({ name, process }) => `${name}: kills ${process}`),
       `${node.name}: damages its store (${describeDamage(damage)})`,
       ...(needsBulkWrites ? [`writes keys below ${FILLER_PREFIX}`] : []),
     ],
-    inject: async ({ files, node, nodes }, context) => {
-      const otherMembers = nodes.filter((member) => member !== node);
-      const whyStillRepairable = async (): Promise<string | null> =>
-        survivesCopy ? whyPeerCopyWouldRepair(file as MemberSpecificFile, node, otherMembers) : null;
-      if (needsBulkWrites) await writeUntilCopyCannotRepair(nodes, whyStillRepairable, context);
-      await Promise.all(nodes.map(async (member) => endMember(member, stopMode, context.run)));
-      const reason = await whyStillRepairable();
-      if (reason !== null) throw repairableDamageError(reason);
+    inject: async (selection, context) => {
+      const { files, node, nodes } = selection;
+      if (survivesCopy) await writeUntilCopyCannotRepair(file as MemberSpecificFile, selection, context);
+      else if (needsBulkWrites) {
+        using writeCounter = countWorkloadWrites(context);
+        await writeFillerData(FILLER_SIZE.writes, nodes, context);
+        await waitForPuts(MIN_WORKLOAD_WRITES, writeCounter, context.run);
+      }
+      await killAll(nodes);
       await files.takeBaseline();
       await damageStore(damage, node);
     },
@@ -77,34 +80,36 @@ export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
 
 /** How many client writes to wait for after the fault's own bulk writes, so that the log ends with client data. */
 const MIN_WORKLOAD_WRITES = 40;
-/** The writes in each round of `writeUntilCopyCannotRepair`. They fill less than half of an 8 MiB raft segment. */
-const WRITES_PER_EXTRA_ROUND = 300;
-/** Enough rounds for five snapshots. Each is a 50% chance to reach the goal: damage that a peer's files cannot fix. */
-const MAX_EXTRA_ROUNDS = 16;
+/**
+ * At a snapshot, the leader closes its segment one entry before the followers. That is the best chance for file names
+ * that differ, and it lasts for one segment (about 290 writes). So the fault writes up to dqlite's first snapshot (1024
+ * entries), then checks in small rounds. Later snapshots help less: once the leader takes one an entry late, all members
+ * close the same segments from then on.
+ */
+const ROUNDS = { firstWrites: 1024, laterWrites: 100, max: 50 } as const;
 
-/** Writes data until the planned damage could no longer be repaired by copying a peer's data folder over it. */
+/** Writes data until a copy of a peer's data folder could no longer repair the damage. Leaves the members paused. */
 async function writeUntilCopyCannotRepair(
-  members: readonly ClusterNode[],
-  whyStillRepairable: () => Promise<string | null>,
+  file: MemberSpecificFile,
+  { node, nodes }: ChosenTarget,
   context: FaultContext,
 ): Promise<void> {
+  const peers = nodes.filter((member) => member !== node);
   using writeCounter = countWorkloadWrites(context);
   for (let round = 0; ; round++) {
-    await writeFillerData(round === 0 ? FILLER_SIZE.writes : WRITES_PER_EXTRA_ROUND, members, context);
-    let reason = await whyStillRepairable();
-    // Check again after some more workload writes, because the other members may still be writing their files.
+    await writeFillerData(round === 0 ? ROUNDS.firstWrites : ROUNDS.laterWrites, nodes, context);
+    let reason = await whyPeerCopyWouldRepair(file, node, peers);
     if (reason === null) {
       await waitForPuts(MIN_WORKLOAD_WRITES, writeCounter, context.run);
-      reason = await whyStillRepairable();
+      // A running member could close a segment or take a snapshot between this check and its end.
+      await signalAll(nodes, "SIGSTOP");
+      reason = await whyPeerCopyWouldRepair(file, node, peers);
+      if (reason === null) return;
+      await signalAll(nodes, "SIGCONT");
     }
-    if (reason === null) return;
-    if (round === MAX_EXTRA_ROUNDS) throw repairableDamageError(reason);
+    if (round === ROUNDS.max)
+      throw injectionError(`${reason}, however much was written: a copy would repair the damage. Run the drill again`);
   }
-}
-
-function repairableDamageError(detail: string): DrillError {
-  const explanation = "a copy of another member's folder would repair the damage";
-  return injectionError(`${detail}, however much was written: ${explanation}. Try another seed`);
 }
 
 /** Detects damage by comparing a member's files with their earlier content (the baseline). */

@@ -50,7 +50,7 @@ export default CASES.map(({ damage, reaction }) =>
       reaction === null
         ? "that the damaged member cannot start, the other two keep serving, and a runbook restores the third voter without data loss"
         : `that the member ${reaction} and catches up from its peers, with no data loss and no operator`,
-    fault: damagedWhileDown({ target: "a-follower", damage, stopMode: "killed", temporary: { forMs: DOWNTIME_MS } }),
+    fault: damagedWhileDown({ target: "a-follower", damage, temporary: { forMs: DOWNTIME_MS } }),
     // The RTO includes the writes with which the fault fills the log, which can take a minute on a busy host.
     objectives: { rto: "2m", rpo: "0s" },
     expected: reaction === null ? FAILS_TO_START : { kind: "passed" },

@@ -67,7 +67,6 @@ export default variants.map((variant) =>
       // The runbook copies a good node's files over the damaged node's. Pick the node where that least likely helps.
       target: variant.damage.startsWith("last-closed") ? "leader" : "a-follower",
       damage: variant.damage,
-      stopMode: "killed",
       // Make sure that copying the good node's data does not repair the damage by chance.
       survivesCopy: variant.leftovers === "stay" && !damagesOpenSegment(variant),
     }),
