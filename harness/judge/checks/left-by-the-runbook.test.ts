@@ -532,6 +532,16 @@ const cases: readonly Case[] = [
   ],
   [
     "configuration-kept",
+    "the runbook announces that it changes the platform",
+    announcing(
+      "platform",
+      withEntries(healthy, [{ kind: "platform-changes", atMs: AT.readBack, changes: ["Secret default/tls is gone"] }]),
+    ),
+    "passed",
+    /announced: Secret default\/tls is gone/,
+  ],
+  [
+    "configuration-kept",
     "the drill itself asks for a larger quota",
     withPlan(starting(started("n1", 15_000, Infinity, "--quota-backend-bytes=9000000000")), {
       checks: [{ id: "configuration-kept" }, { id: "quota-as-promised", quota: "raised" }],
