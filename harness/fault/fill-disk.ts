@@ -1,9 +1,10 @@
 /** Fills the members' disks, then writes until the store's preallocated space is gone too. */
 import { execFile } from "node:child_process";
+import { statfsSync } from "node:fs";
 import { open, rm, stat, statfs, writeFile, type FileHandle } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { codeOf, DrillError } from "../core/index.ts";
+import { codeOf, DrillError, waitUntil, type RunContext } from "../core/index.ts";
 import { initialMembersOf, type ClusterNode } from "../cluster/index.ts";
 import { defineFault, type Fault, type FaultDefinition, type Observation } from "./define-fault.ts";
 import { putLargeValue } from "./client-writes.ts";
@@ -47,8 +48,7 @@ export function fillDisk({ targets, writes }: FillDiskOptions): Fault {
         // Stop at the first failed write. A lock conflict with another write does not mean that the disk is full.
         if (outcome !== "acknowledged" && reason !== "locked") break;
       }
-      // Fill the disks again, because the store frees unused space when it closes a segment.
-      for (const node of nodes) await fillWithBallast(node);
+      await Promise.all(nodes.map(async (node) => keepFull(node, run)));
     },
     // This fault has no `lift`: the runbook must delete the file that fills the disk.
     symptoms: DISK_SYMPTOMS,
@@ -79,21 +79,23 @@ async function assertSmallDisk(node: ClusterNode): Promise<void> {
 const BALLAST_CHUNK = Buffer.alloc(256 * 1024, "x");
 /** A smaller chunk, to fill the space in which a whole BALLAST_CHUNK no longer fits. */
 const SMALL_BALLAST_CHUNK = BALLAST_CHUNK.subarray(0, 4096);
-/** How many times to try filling the disk, since a running store occasionally frees space. */
+/** How many times to fill the disk again before giving up. */
 const MAX_FILL_ATTEMPTS = 100;
+/** After a failed write, dqlite frees the unused part of its segments in steps. They were up to 30 ms apart. */
+const STAYS_FULL_MS = 500;
 
-/**
- * Appends to a ballast file until the disk is full.
- * @throws DrillError `environment` if the store keeps freeing space.
- */
 async function fillWithBallast(node: ClusterNode): Promise<void> {
   await using file = await open(join(dataDiskPath(node), "ballast"), "a");
-  for (let round = 0; round < MAX_FILL_ATTEMPTS; round++) {
-    for (const chunk of [BALLAST_CHUNK, SMALL_BALLAST_CHUNK]) while (await tryAppendChunk(file, chunk));
-    const { bavail } = await statfs(dataDiskPath(node));
-    if (bavail === 0) return;
+  for (const chunk of [BALLAST_CHUNK, SMALL_BALLAST_CHUNK]) while (await tryAppendChunk(file, chunk));
+}
+
+/** Fills the disk again until it stays full. @throws DrillError `environment` if the store keeps freeing space. */
+async function keepFull(node: ClusterNode, run: RunContext): Promise<void> {
+  const hasFreeSpace = (): boolean => statfsSync(dataDiskPath(node)).bavail > 0;
+  for (let round = 0; await waitUntil(run, STAYS_FULL_MS, hasFreeSpace); round++) {
+    if (round === MAX_FILL_ATTEMPTS) throw injectionError(`the disk of ${node.name} could not be filled`);
+    await fillWithBallast(node);
   }
-  throw injectionError(`the disk of ${node.name} could not be filled`);
 }
 
 async function tryAppendChunk(file: FileHandle, chunk: Buffer): Promise<boolean> {

@@ -1,0 +1,36 @@
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { expect, test } from "vitest";
+import { ACKNOWLEDGED, fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
+import { scratchRun } from "../../fixtures/machine/scratch-run.ts";
+import { fillDisk } from "./fill-disk.ts";
+
+test("the disk stays full if the store frees space just after its write failed", async ({ skip }) => {
+  await using scratch = scratchRun();
+  const { entries, recorder, run } = scratch;
+  const disk = join(run.workDir, "var/lib");
+  mkdirSync(disk, { recursive: true });
+  skip(
+    spawnSync("mount", ["-t", "tmpfs", "-o", "size=4m", "tmpfs", disk]).status !== 0,
+    "run as root, to mount a disk",
+  );
+  using _mount = { [Symbol.dispose]: () => void execFileSync("umount", [disk]) };
+  writeFileSync(join(disk, "open-1"), Buffer.alloc(1024 ** 2));
+  let freed: Promise<void> | undefined;
+  const cluster = fakeCluster({
+    nodes: ["n1"],
+    machine: { disk: run.workDir },
+    put: async () => {
+      freed = delay(100).then(() => rmSync(join(disk, "open-1")));
+      return { ...ACKNOWLEDGED, outcome: "unknown" };
+    },
+  });
+  const fault = fillDisk({ targets: { nodes: ["n1"] }, writes: 1 });
+  const armed = await fault.arm({ cluster, run, recorder, statuses: [] });
+  await armed.inject();
+  await freed;
+  await armed.observe("after");
+  expect(entries.filter(({ kind }) => kind === "witness")).toMatchObject([{ seen: true }, { seen: true }]);
+});
