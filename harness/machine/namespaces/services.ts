@@ -52,6 +52,9 @@ export interface Services extends AsyncDisposable {
   markPoweredOff(actor: Actor): void;
 }
 
+/** A process gets these from its own errors (signal(7)), as a dqlite leader does on a full disk. */
+const CRASH_SIGNALS = new Set(["SIGABRT", "SIGBUS", "SIGFPE", "SIGILL", "SIGSEGV", "SIGTRAP"]);
+
 /** How often to poll the services. It must be short, because a member with bad flags exits after about 20 ms. */
 const POLL_INTERVAL_MS = 10;
 const START_TIMEOUT_MS = 10_000;
@@ -135,7 +138,7 @@ export function watchServices(options: ServicesOptions): Services {
       const { exitCode = null, wasStopped = false, signal = poweredOffBy === null ? null : "SIGKILL" } = exit ?? {};
       const actor = service.killedBy() ?? poweredOffBy;
       // If the service was stopped or killed and the harness did not do it, attribute that to a shell command.
-      const isEndedByShell = actor === null && (wasStopped || signal !== null);
+      const isEndedByShell = actor === null && (wasStopped || (signal !== null && !CRASH_SIGNALS.has(signal)));
       if (isEndedByShell) service.record("signalled", { actor: shellActor, signal: wasStopped ? "SIGTERM" : signal });
       service.record("exited", { actor: isEndedByShell ? shellActor : actor, exitCode, signal });
     });
