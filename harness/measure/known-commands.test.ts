@@ -10,6 +10,9 @@ const HELP: Readonly<Record<string, string>> = {
     "NAME:\n\tmember - Members\n\nUSAGE:\n\tetcdctl member <subcommand> [flags]\n\nCOMMANDS:\n\tadd\tAdds\n\tlist\tLists\n\nOPTIONS:\n  -h, --help[=false]\thelp\n",
   "etcdctl member add --help":
     'NAME:\n\tmember add - Adds\n\nUSAGE:\n\tetcdctl member add <name> [options] [flags]\n\nOPTIONS:\n      --learner[=false]\tlearner\n      --peer-urls=""\tURLs\n\nGLOBAL OPTIONS:\n  -w, --write-out="simple"\tformat\n',
+  "etcdctl compact --help":
+    "NAME:\n\tcompaction - Compacts\n\nUSAGE:\n\tetcdctl compaction [options] <revision> [flags]\n\nOPTIONS:\n      --physical[=false]\twait\n",
+  "etcdctl member li --help": "NAME:\n\tmember list - Lists\n\nUSAGE:\n\tetcdctl member list [flags]\n",
   "etcdctl member lst --help": "Error: unknown command",
   "etcdctl snapshot --help":
     "Manages snapshots\n\nUsage:\n  etcdctl snapshot [command]\n\nAvailable Commands:\n  save        Stores\n  status      [deprecated] Gets\n\nFlags:\n  -h, --help   help\n",
@@ -90,6 +93,8 @@ describe("commands that are known", () => {
     "etcdctl --cacert file member add n1",
     "etcdctl member add n1 -- --bogus",
     "etcdctl member",
+    "etcdctl compact --physical 7",
+    "etcdctl member li",
     "etcd --name=x -force-new-cluster",
     "etcd --secret",
   ])("%s", (line) => {

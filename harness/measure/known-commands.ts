@@ -142,8 +142,9 @@ function checkCommand(
   }
 }
 
+/** etcdctl and etcdutl accept a unique prefix, such as `compact`, and print the help of the full name. */
 function isHelpFor(help: ProgramHelp | null, path: readonly string[]): boolean {
-  return path.every((word, index) => help?.path?.[index] === word);
+  return path.every((word, index) => help?.path?.[index]?.startsWith(word) === true);
 }
 
 /** Extracts the flag name: `--name` from `--name=x` or from Go-style `-name=x`, and `-w` from cobra's `-wtable`. */
