@@ -106,6 +106,8 @@ const finding = z.strictObject({
   summary: text,
   /** The affected keys, members, steps or entries. `lost-keys.txt` has the full key list. */
   details: z.array(text),
+  /** Harm that the check found and the drill allows, in one sentence. It stands in the verdict's first lines. */
+  allowed: z.exactOptional(text),
 });
 /** The result of one check. */
 export type Finding = Infer<typeof finding>;

@@ -70,10 +70,11 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
   const problems = failedChecks.length === 0 && result.outcome === "inconclusive" ? undecidedChecks : rootCauses;
   const failedStep = result.outcome === "passed" ? null : failedStepOf(ledger);
   const { reasons, notes } = explainOutcome(result, failedStep, problems);
+  const allowedHarm = result.findings.flatMap(({ allowed }) => allowed ?? []);
   return {
     result,
     verdict: result.expected?.asExpected === true ? `${result.outcome} as expected` : result.outcome,
-    summary: [...reasons, ...describeStepCoverage(ledger)].filter((text) => text !== "").join(" "),
+    summary: [...reasons, ...allowedHarm, ...describeStepCoverage(ledger)].filter((text) => text !== "").join(" "),
     remarks: [
       controlNote(result),
       expectedFailureNote(result),
@@ -82,6 +83,7 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
       laterOutagesNote(ledger, result),
       skippedUpgradeNote(result),
       etcdStartTimeoutHint(failedStep),
+      revisionBumpHint(ledger, failedChecks),
     ].filter((note) => note !== null),
     failedStep,
     source: excerptOf(ledger, failedStep, problems),
@@ -162,6 +164,12 @@ function etcdStartTimeoutHint(failedStep: FailedStep | null): string | null {
   return isTimedOutEtcdStart
     ? "`systemctl start etcd` returns only with a quorum (Type=notify). Use --no-block for all but the last member."
     : null;
+}
+
+/** Source: https://etcd.io/docs/v3.6/op-guide/recovery/#restoring-with-revision-bump */
+function revisionBumpHint({ header }: Ledger, failedChecks: readonly Finding[]): string | null {
+  if (!failedChecks.some(({ checkId }) => checkId === "revision-not-back") || header.system === "microk8s") return null;
+  return "Restore with `--bump-revision 1000000000 --mark-compacted`. If all clients restart their watches, allow this with `promises: { revisions: may-go-back }` in the binding.";
 }
 
 function skippedUpgradeNote({ findings, outcome }: DrillResult): string | null {

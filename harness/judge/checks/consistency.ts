@@ -174,11 +174,12 @@ export const CONSISTENCY_CHECKS = {
       const acksThatWentBack = acksAfter.filter(
         (ack) => ack.revision < maxBefore || (ack.revision === maxBefore && ack.makesRevision),
       );
-      return passed(
-        acksThatWentBack.length > 0
-          ? `The revision went back, as the drill declares: ${acksThatWentBack.length} revisions are not above ${maxBefore}.`
-          : `All ${acks.length} revisions are in order; the ${acksAfter.length} after the runbook began are above the previous maximum, ${maxBefore}.`,
-      );
+      if (acksThatWentBack.length === 0)
+        return passed(
+          `All ${acks.length} revisions are in order; the ${acksAfter.length} after the runbook began are above the previous maximum, ${maxBefore}.`,
+        );
+      const summary = `The revision went back, as the drill declares: ${acksThatWentBack.length} revisions are not above ${maxBefore}.`;
+      return { ...passed(summary), allowed: "The revision went back, as the drill allows." };
     },
   },
 } satisfies Partial<Checks>;

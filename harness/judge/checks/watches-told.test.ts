@@ -181,7 +181,10 @@ describe("a planted bug: failed", () => {
     const declared = { ...silent, header: { ...silent.header, plan: planThatGoesBack(silent) } };
     const allowed = find(declared);
     expect(allowed.outcome).toBe("passed");
-    expect(allowed.summary).toMatch(/3 watchers stranded by the revision reset, as the drill declares/);
+    // All three watchers miss the same writes, which count once.
+    const [, missed] = /(\d+) acknowledged writes never arrived/.exec(finding.details[0] ?? "") ?? [];
+    expect(finding.summary).toBe(`Watches missed ${missed} acknowledged writes, because the revision went back.`);
+    expect(allowed.allowed).toBe(`Watches missed ${missed} acknowledged writes after that.`);
   });
 });
 

@@ -37,6 +37,8 @@ export const WATCH_CHECKS = {
           ? []
           : `${watcher} waited for a future revision after the store's revision went back: ${describeMissing(missedBelowStart)}`,
       );
+      const missedWrites = new Set(results.flatMap(({ missedBelowStart }) => missedBelowStart));
+      const missedText = `Watches missed ${plural(missedWrites.size, "acknowledged write")}`;
       const errors = [...strays, ...results.flatMap((finding) => finding.errors), ...(mayGoBack ? [] : stuckWatches)];
       const silences = results.flatMap((finding) => finding.silences);
       const stallReason = silences.length === 0 ? null : describeHarnessStall(evidence, deliverWithinMs);
@@ -44,7 +46,9 @@ export const WATCH_CHECKS = {
       const waitSpan = errors.length === 0 ? spanAfterFault(evidence) : undefined;
       if (provenErrors.length > 0)
         return failed(
-          `Watchers missed events or received wrong ones in ${plural(provenErrors.length, "case")}.`,
+          stuckWatches.length > 0 && !mayGoBack
+            ? `${missedText}, because the revision went back.`
+            : `Watchers missed events or received wrong ones in ${plural(provenErrors.length, "case")}.`,
           provenErrors,
           waitSpan,
         );
@@ -55,7 +59,10 @@ export const WATCH_CHECKS = {
       const eventCount = records.reduce((sum, record) => sum + record.events, 0);
       const exceptClause = ` but for ${plural(stuckWatches.length, "watcher")} stranded by the revision reset, as the drill declares: clients must restart their watches`;
       const summary = `${records.length} watchers received ${eventCount} changes in order, each once and none left out${stuckWatches.length > 0 ? exceptClause : ""}.`;
-      return passed([summary, ...records.map(describeWatcher), ...stuckWatches.map((note) => `${note}.`)].join(" "));
+      return {
+        ...passed([summary, ...records.map(describeWatcher), ...stuckWatches.map((note) => `${note}.`)].join(" ")),
+        ...(missedWrites.size > 0 && { allowed: `${missedText} after that.` }),
+      };
     },
   },
 } satisfies Partial<Checks>;
