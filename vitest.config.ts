@@ -1,17 +1,13 @@
 /**
- * How the tests run. `unit` starts nothing but bash and node; `live-process` starts real programs, one file at a time; `live-docker` starts
- * containers, where a Docker engine answers; `package` installs the packed package; `drills` runs the drills themselves. Tests are never
- * retried.
+ * How the tests run. A file's suffix names its project, as in `etcd.live.test.ts`; CONTRIBUTING.md says what belongs
+ * where. Tests are never retried.
  */
 import { fileURLToPath } from "node:url";
 import { configDefaults, defineConfig, type TestProjectInlineConfiguration, type ViteUserConfig } from "vitest/config";
-import { machinePool } from "./fixtures/live/machine-pool.ts";
+import { isolationOrReason, machinePool, skipFiles } from "./fixtures/live/machine-pool.ts";
 import type * as drillTests from "./harness/cli/vitest.ts";
 
-const LIVE = "**/*.live.test.ts";
-const PACKAGE = "**/*.package.test.ts";
-const KUBERNETES = "**/*.kubernetes.test.ts";
-const DOCKER = "**/*.docker.test.ts";
+const filesOf = (suffix: string): string => `{harness,scenarios,fixtures,scripts}/**/*.${suffix}.test.ts`;
 
 /** A longer timeout for `expect.poll`. The default of 1 s would be flaky, since journald alone takes 250 ms. */
 const SLOW_POLL = { poll: { timeout: 15_000 } };
@@ -37,7 +33,7 @@ export function drills(options?: drillTests.DrillTestOptions): TestProjectInline
       fileParallelism: false,
       // Skip Vitest's isolation, because each drill already runs in a separate process.
       isolate: false,
-      sequence: { groupOrder: 5 },
+      sequence: { groupOrder: 6 },
       // Disable Vitest's timeout, because drills enforce their own.
       testTimeout: 0,
       // Keep the harness external, so that changing it does not rerun the drills in watch mode.
@@ -46,10 +42,33 @@ export function drills(options?: drillTests.DrillTestOptions): TestProjectInline
   };
 }
 
+/** Runs real programs on real machines, one file at a time, each in its own namespaces. */
+function onMachines(name: string, groupOrder: number): TestProjectInlineConfiguration {
+  return {
+    plugins: [skipFiles(/\.test\.ts$/, isolationOrReason)],
+    test: {
+      name,
+      expect: SLOW_POLL,
+      pool: machinePool,
+      // The default of 40 characters cuts a drill's case out of the test's title.
+      taskTitleValueFormatTruncate: 100,
+      include: [filesOf(name)],
+      fileParallelism: false,
+      // Run two concurrent tests at a time. Their clusters are mostly idle, so two fit on two cores.
+      maxConcurrency: 2,
+      // Runs after the unit tests, whose CPU load would distort timings.
+      sequence: { groupOrder },
+      globalSetup: ["fixtures/live/setup.ts"],
+      testTimeout: 300_000,
+      hookTimeout: 300_000,
+    },
+  };
+}
+
 const config: ViteUserConfig = defineConfig({
   test: {
     // Set explicitly, because Vitest's auto-detected reporter can hide skipped tests.
-    reporters: process.env["CI"] === undefined ? ["default"] : ["verbose"],
+    reporters: ["default", "./fixtures/live/skip-reporter.ts"],
     projects: [
       {
         test: {
@@ -62,7 +81,7 @@ const config: ViteUserConfig = defineConfig({
           env: { NODE_COMPILE_CACHE: fileURLToPath(new URL("node_modules/.cache/drillbook", import.meta.url)) },
           setupFiles: ["fixtures/property-seed.ts"],
           include: ["{harness,scenarios,fixtures,scripts}/**/*.test.ts"],
-          exclude: [...configDefaults.exclude, LIVE, DOCKER, KUBERNETES, PACKAGE],
+          exclude: [...configDefaults.exclude, filesOf("{live,slow,docker,kubernetes,package}")],
           // Set the order explicitly. By default, Vitest runs a project with one worker after all the others.
           sequence: { groupOrder: 1 },
           // The timeout is only meant to catch hangs, so it is long enough for a loaded two-core host.
@@ -70,31 +89,15 @@ const config: ViteUserConfig = defineConfig({
           hookTimeout: 60_000,
         },
       },
+      onMachines("live", 2),
+      onMachines("slow", 3),
       {
         test: {
-          name: "live-process",
+          name: "docker",
           expect: SLOW_POLL,
-          pool: machinePool,
-          // The default of 40 characters cuts a drill's case out of the test's title.
-          taskTitleValueFormatTruncate: 100,
-          include: [`{harness,scenarios,fixtures,scripts}/${LIVE}`],
+          include: [filesOf("docker")],
           fileParallelism: false,
-          // Run two concurrent tests at a time. Their clusters are mostly idle, so two fit on two cores.
-          maxConcurrency: 2,
-          // Runs after the unit tests, whose CPU load would distort timings.
-          sequence: { groupOrder: 2 },
-          globalSetup: ["fixtures/live/setup.ts"],
-          testTimeout: 300_000,
-          hookTimeout: 300_000,
-        },
-      },
-      {
-        test: {
-          name: "live-docker",
-          expect: SLOW_POLL,
-          include: [`{harness,scenarios,fixtures,scripts}/${DOCKER}`],
-          fileParallelism: false,
-          sequence: { groupOrder: 3 },
+          sequence: { groupOrder: 4 },
           testTimeout: 120_000,
           hookTimeout: 120_000,
         },
@@ -102,19 +105,19 @@ const config: ViteUserConfig = defineConfig({
       {
         test: {
           name: "package",
-          include: [`scripts/${PACKAGE}`],
-          sequence: { groupOrder: 4 },
+          include: [filesOf("package")],
+          sequence: { groupOrder: 5 },
           testTimeout: 300_000,
           hookTimeout: 300_000,
         },
       },
       {
-        // Each test starts a cluster of kind. `npm run drills:kubernetes` runs them, and `npm test` does not.
+        // Each test starts a cluster of kind.
         test: {
           name: "kubernetes",
-          include: [`scenarios/${KUBERNETES}`],
+          include: [filesOf("kubernetes")],
           fileParallelism: false,
-          sequence: { groupOrder: 6 },
+          sequence: { groupOrder: 7 },
           testTimeout: 900_000,
           hookTimeout: 120_000,
         },

@@ -23,7 +23,34 @@ async function verdictOf(
   return run.out() + run.err();
 }
 
-test("it runs untouched, and loses only what came after the backup", async (context) => {
+/** Restores an earlier backup without a revision bump. Only a script that the runbook calls uses sudo. */
+const PLAIN_RESTORE = {
+  "runbook.md": `# Backup
+\`\`\`sh
+etcdctl put marker backup && etcdctl compact 2
+etcdctl snapshot save /var/backups/etcd.db
+\`\`\`
+# Restore
+\`\`\`sh
+bash /opt/stop.sh
+etcdutl snapshot restore /var/backups/etcd.db --data-dir /var/lib/etcd --name n1 --initial-cluster n1=$PEER_URL --initial-advertise-peer-urls $PEER_URL
+systemctl start etcd
+\`\`\`
+`,
+  "stop.sh": "set -e; sudo --non-interactive systemctl stop etcd; rm -r /var/lib/etcd",
+  "runbook.drill.yaml": "runbook: runbook.md\nbefore: Backup\non: n1\npromises: { rpo: 1h }",
+};
+
+test.concurrent("a restore without a revision bump fails, and names the flag", async (context) => {
+  const cluster = `etcd({ members: 1, files: { "/opt/stop.sh": "stop.sh" } })`;
+  const fault = `kill({ targets: "all", temporary: null })`;
+  const verdict = await verdictOf(context, `cluster: ${cluster}, fault: ${fault}`, PLAIN_RESTORE);
+  expect(verdict).toMatch(/^FAILED .*\n.*5 of 5 steps ran as written\./m);
+  expect(verdict).toMatch(/Watches missed \d+ acknowledged writes, because the revision went back/);
+  expect(verdict).toContain("--bump-revision");
+});
+
+test.concurrent("it runs untouched, and the verdict states the harm that the user allows", async (context) => {
   const own = `authority: { certificate: "ca.crt", key: "ca.key" }, files: { "/opt/restore.sh": "restore.sh" }, data: { gigabytes: 0.002 }`;
   const flags = `flags: ["--pre-vote", "--warning-apply-duration=1s", "--auto-compaction-retention=1h"]`;
   const verdict = await verdictOf(
@@ -37,14 +64,15 @@ before: Nightly backup
 machines: { db-1: survivor, db-2: replacement-1, db-3: replacement-2, every server: each member }
 values: { /etc/ssl/ca.pem: /etc/etcd/pki/ca.crt }
 skip: { Update the status page: not drilled }
-promises: { rpo: 1h }`,
+promises: { rpo: 1h, revisions: may-go-back }`,
     },
   );
-  expect(verdict).toMatch(/Recovered in .* lost, as the recovery point allows\. 16 of 17 steps ran as written\./);
-  expect(verdict).not.toMatch(/^(?:FAILED|BROKEN)/m);
+  expect(verdict).toMatch(
+    /^PASSED .*\nRecovered in .* lost, as the recovery point allows\. The revision went back, as the drill allows\. Watches missed \d+ acknowledged writes after that\. 16 of 17 steps ran as written\./m,
+  );
 });
 
-test("a step that fails in an entered shell is named, with the member's last log line", async (context) => {
+test.concurrent("a step that fails in an entered shell is named, with the member's last log line", async (context) => {
   const drill = `cluster: etcd({ environmentFile: "/etc/default/etcd", dataDir: "/data/etcd" }), fault: kill({ targets: "a-follower", temporary: null }), settings: { convergeWithinMs: 8000 }`;
   const verdict = await verdictOf(context, drill, {
     "runbook.md": "```sh\nssh $HEALTHY_NAME\nsystemctl stop etcd\nrm -r /data/etcd\nsystemctl start etcd\n```",

@@ -1,4 +1,7 @@
-/** Bundles the CLI, its subprocess scripts and the drills into dist/, in the repository's layout so that paths work. */
+/**
+ * Bundles the CLI, its subprocess scripts and the drills, in the repository's layout so that paths work. The argument
+ * is a new folder for the result. Default: dist/, which is replaced.
+ */
 import { execFileSync } from "node:child_process";
 import { cpSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
@@ -6,7 +9,7 @@ import { build } from "rolldown";
 import { dts } from "rolldown-plugin-dts";
 
 const root = dirname(import.meta.dirname);
-const dist = join(root, "dist");
+const dist = process.argv[2] ?? join(root, "dist");
 
 /** Entry points that are loaded by path. Shared code goes to dist/chunks. */
 const ENTRY_POINTS = [
@@ -81,7 +84,7 @@ const zodTypesPlugin = {
   resolveId: { order: "pre", handler: (id) => (id === "zod" ? join(root, "node_modules/zod/index.d.ts") : null) },
 };
 
-rmSync(dist, { recursive: true, force: true });
+if (process.argv[2] === undefined) rmSync(dist, { recursive: true, force: true });
 await build({
   cwd: root,
   input: Object.fromEntries(ENTRY_POINTS.map((path) => [path.replace(/\.ts$/, ""), path])),

@@ -1,10 +1,9 @@
 /**
  * `npm run docker-engine -- start|stop|status|images|kind-node`: manages a private Docker engine on a Debian host without one, as in CI.
  * Needs root. Everything is cached, nothing is installed. `start` prints `DOCKER_HOST=...` unless another engine
- * is available. `images` builds fixtures/images/, and `kind-node` builds kind's node image (20 minutes the first time). Progress goes to
+ * is available. `images` builds the machines' images, and `kind-node` builds kind's node image (20 minutes the first time). Progress goes to
  * stderr. Exit codes: 0 success; 3 failure; 4 unsupported host (`status`: not running); 130 interrupted and cleaned up.
  */
-import { readdirSync } from "node:fs";
 import { messageOf } from "../harness/core/index.ts";
 import { ensureImageBuilt, findEngine, PRIVATE_DOCKER_HOST, type DockerEngine } from "../harness/tools/docker.ts";
 import { localHost } from "../harness/tools/program.ts";
@@ -35,7 +34,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<number>>> = {
   images: async () => {
     const engine = await requireEngine();
     await ensureBaseImage(engine, "trixie", options);
-    for (const name of readdirSync(engine.machine.imagesDir))
+    for (const name of ["node", "vm"])
       log(`${(await ensureImageBuilt(engine, name, options)).reference} is there, after ${elapsedText()}`);
     return 0;
   },

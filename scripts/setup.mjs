@@ -28,7 +28,7 @@ async function install() {
   if (!(existsSync(node24Path) && installMatchesLockfile())) await npmCi();
   if (!existsSync(node24Path)) {
     fail(
-      "npm ci ended well, but brought no Node 24: there is one for Linux on x86-64 and on arm64. " +
+      "npm ci ended well, but brought no Node 24: there is one for Linux and macOS, on x86-64 and on arm64. On Windows, use WSL. " +
         "See that `npm config get omit` does not name optional packages, and start again.",
     );
   }
@@ -56,8 +56,6 @@ async function npmCi() {
   log(`Setting up: npm ci, ${count} packages (Node 24 among them). Only the first time, and when they change.`);
   const startedMs = performance.now();
   const elapsedText = () => `${((performance.now() - startedMs) / 1000).toFixed(0)} s`;
-  // npm prints no progress without a terminal.
-  const heartbeat = setInterval(() => log(`  still installing, ${elapsedText()}`), 5000);
   // Hide engine warnings: the required Node version is installed as a dependency.
   const args = ["ci", "--no-audit", "--no-fund", "--loglevel=error"];
   // Send npm's output to stderr, to keep the command's stdout clean.
@@ -66,7 +64,6 @@ async function npmCi() {
     child.on("error", (error) => fail(`npm could not be started: ${error.message}`));
     child.on("close", resolve);
   });
-  clearInterval(heartbeat);
   if (code !== 0) fail(`npm ci failed (exit ${code}); its own words are above. Nothing was kept as done: start again.`);
   log(`Packages are there after ${elapsedText()}.`);
 }

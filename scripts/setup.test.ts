@@ -68,7 +68,10 @@ test("a failed npm ci is not taken for done", async () => {
 
 test("an npm ci that brought no Node, says for which computers there is one", async () => {
   npm("mkdir -p node_modules");
-  expect(await setup()).toMatchObject({ code: 3, stderr: expect.stringContaining("Linux on x86-64 and on arm64") });
+  expect(await setup()).toMatchObject({
+    code: 3,
+    stderr: expect.stringContaining("Linux and macOS, on x86-64 and on arm64"),
+  });
 });
 
 test.each([

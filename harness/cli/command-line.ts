@@ -171,7 +171,7 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
     )
     .option(
       "--upgrade",
-      "build the next etcd version for the upgrade check (1-2 minutes, once); by default the check runs only if that version is already built",
+      "install the next etcd version for the upgrade check; by default the check runs only if that version is already installed",
       false,
     )
     .addOption(
@@ -360,6 +360,15 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
     });
 
   program
+    .command("install")
+    .summary("download or build programs ahead of a run")
+    .description(
+      "Puts programs into the cache, e.g. for an image or a computer that will be offline. `run` does this by itself.",
+    )
+    .argument("<program...>", "e.g. etcd, etcd@3.5.21, dqlite, k6, kind, kubectl")
+    .action(async (names: string[]) => exitWith(await (await import("./doctor.ts")).install(names, terminal)));
+
+  program
     .command("clean")
     .summary("remove what crashed runs left behind")
     .description(
@@ -405,7 +414,7 @@ function addRunOptions(command: Command): Command {
     )
     .option(
       "--with <program=version>",
-      "run against this version, e.g. etcd=3.5.21, and build it if needed (repeatable)",
+      "run against this version, e.g. etcd=3.5.21, and install it if needed (repeatable)",
       parseVersion,
     )
     .addOption(

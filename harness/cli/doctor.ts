@@ -1,9 +1,11 @@
-/** `doctor`: checks the prerequisites and suggests fixes. Boots one machine and removes it again. */
+/** `doctor` checks the prerequisites and suggests fixes; it boots one machine. `install` fetches programs. */
 import { exitCodeOf, messageOf } from "../core/index.ts";
 import { capabilitiesNotInNamespaces, leftovers, bootTestMachine } from "../machine/index.ts";
-import { inspectDocker, inspectTools, type DockerReport, type ToolReport } from "../tools/index.ts";
+import { inspectDocker, inspectTools, resolvePrograms, type DockerReport, type ToolReport } from "../tools/index.ts";
 import { describeLeftover } from "./clean.ts";
-import { drillbookVersion, printable, writeText, type Terminal } from "./terminal.ts";
+import { watchInterrupts } from "./interrupts.ts";
+import { openProgress } from "./progress.ts";
+import { canRedrawLines, drillbookVersion, printable, writeText, type Terminal } from "./terminal.ts";
 
 /** Prints the checks. Returns 0 if drills can run (even if programs must be built first), else 3. */
 export async function doctor({ json }: { readonly json: boolean }, terminal: Terminal): Promise<number> {
@@ -18,7 +20,7 @@ export async function doctor({ json }: { readonly json: boolean }, terminal: Ter
     leftovers(),
   ]);
   const [drillbook, node] = [drillbookVersion(), process.versions.node];
-  const ready = tools.every((tool) => tool.isOptional || tool.state !== "missing");
+  const ready = bootResult.error === null && tools.every((tool) => tool.isOptional || tool.state !== "missing");
   const machines = { ...bootResult, absentCapabilities: capabilitiesNotInNamespaces() };
   const lines = [
     `drillbook ${drillbook}, Node ${node}`,
@@ -39,6 +41,16 @@ export async function doctor({ json }: { readonly json: boolean }, terminal: Ter
   return ready ? 0 : exitCodeOf("broken");
 }
 
+/** Installs the programs into the cache and prints their versions. @throws the errors of `resolvePrograms`. */
+export async function install(names: readonly string[], { environment, stdout }: Terminal): Promise<number> {
+  using interrupts = watchInterrupts();
+  await using progress = openProgress(stdout, { mode: canRedrawLines(stdout, environment) ? "live" : "lines" });
+  const options = { progress: progress.note, status: progress.status, signal: interrupts.graceful };
+  for (const { name, path, version } of await resolvePrograms(names, options))
+    progress.note(`${name} ${version}: ${path}`);
+  return 0;
+}
+
 function readinessLine(ready: boolean, tools: readonly ToolReport[]): string {
   if (!ready) return "Drills cannot run here: see what is missing above.";
   const missingTools = tools.filter(({ state }) => state === "missing").map(({ family }) => family);
@@ -48,8 +60,14 @@ function readinessLine(ready: boolean, tools: readonly ToolReport[]): string {
 }
 
 function toolLines(tool: ToolReport): readonly string[] {
-  const stateLabels = { ready: "ready", obtainable: "will be built by the next run that needs it", missing: "MISSING" };
-  const usedSource = tool.sources.find((toolSource) => toolSource.state !== "absent");
+  const stateLabels = {
+    ready: "ready",
+    obtainable: "will be installed by the next run that needs it",
+    missing: "MISSING",
+  };
+  const usedSource = tool.sources.find(({ source, state }) =>
+    tool.state === "ready" ? source === tool.resolved[0]?.source : state !== "absent",
+  );
   return [
     "",
     `${tool.family} (${tool.programs.join(", ")}): ${stateLabels[tool.state]}`,
@@ -66,7 +84,7 @@ function toolLines(tool: ToolReport): readonly string[] {
 function versionLines(tool: ToolReport): readonly string[] {
   if (tool.versions.length === 0) return [];
   return [
-    `  versions for --with: ${tool.versions.map(({ version, built }) => `${version}${built ? "" : " (built when asked for)"}`).join(", ")}${tool.buildsUnpinned ? "; any other published one is built when asked for" : ""}`,
+    `  versions for --with: ${tool.versions.map(({ version, built }) => `${version}${built ? "" : " (installed when asked for)"}`).join(", ")}${tool.buildsUnpinned ? "; any other published one is installed when asked for" : ""}`,
   ];
 }
 

@@ -12,8 +12,8 @@ import { fileURLToPath } from "node:url";
 
 /** The oldest usable Node version. Drillbook needs type stripping, `await using` and `process.execve`. */
 const NEEDED_MAJOR = 24;
-/** The npm package with the Node binary, available for Linux x64 and arm64. */
-const NODE_PACKAGE = `node-${process.platform}-${process.arch}`;
+/** The npm package with the Node binary, available for Linux and macOS on x64 and arm64. */
+const NODE_PACKAGE = `node-${process.platform}-${process.arch}`.replace("-darwin-arm64", "-bin-darwin-arm64");
 /** Set when the command restarts itself with the bundled Node. Prevents a loop if that Node is too old. */
 const RELAUNCH_VARIABLE = "DRILLBOOK_LAUNCHED";
 

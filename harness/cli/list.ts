@@ -40,6 +40,7 @@ function toListedDrill(drill: DrillSummary, runs: readonly PastRun[]) {
     title: drill.title ?? null,
     system: drill.system ?? null,
     proves: drill.proves ?? null,
+    needs: drill.needs ?? [],
     loadError: drill.loadError ?? null,
     usualDurationMs: asWrittenMedianMs === null ? null : asWrittenMedianMs + (correctedMedianMs ?? 0),
     runs: asWrittenRuns.length,

@@ -34,7 +34,6 @@ export type MessageFromWorker =
       readonly images?: readonly string[];
       readonly programImages?: Readonly<Record<string, string>> | undefined;
       readonly flags?: readonly string[] | undefined;
-      readonly usesSudo?: boolean;
       readonly runbookKind: RunbookKind;
       /** The k6 script to run during the drill, or null if there is none. */
       readonly load: LoadScriptFile | null;

@@ -8,6 +8,8 @@ import { printable, printableLines, type OutputStream } from "./terminal.ts";
 export interface Progress extends AsyncDisposable {
   /** Prints a message without a timestamp. */
   note(text: string): void;
+  /** Redraws the line that shows how long work is going. Prints nothing in a log. */
+  status(text: string): void;
   /** Starts showing the status line. `nowMs` returns the time since the run began. */
   begin(steps: readonly StepLocation[], nowMs: () => number): void;
   entry(entry: ProgressEntry): void;
@@ -54,6 +56,10 @@ export function openProgress(stream: OutputStream, { drillId, mode, typicalMs }:
   const print = (line: string): void =>
     void stream.write(`${ansiClearLine}${new Date().toISOString().slice(11, 19)} ${printable(line)}\n`);
 
+  const status = (text: string): void => {
+    if (mode === "live") stream.write(ansiClearLine + printable(text).slice(0, (stream.columns ?? 80) - 1));
+  };
+
   const showStatus = (nowMs: number): void => {
     if (phase === undefined) return;
     const step = inRunbook ? remainingSteps[0] : undefined;
@@ -64,11 +70,12 @@ export function openProgress(stream: OutputStream, { drillId, mode, typicalMs }:
     if (typicalMs === undefined) parts.push(`${Math.round(nowMs / 1000)} s so far`);
     else if (nowMs < typicalMs) parts.push(`about ${Math.ceil((typicalMs - nowMs) / 1000)} s left`);
     else parts.push(`${Math.ceil((nowMs - typicalMs) / 1000)} s longer than usual`);
-    if (mode === "live") stream.write(ansiClearLine + printable(parts.join("; ")).slice(0, (stream.columns ?? 80) - 1));
+    if (mode === "live") status(parts.join("; "));
     else print(`${mode === "notes" ? `${drillId}:` : " "} ${parts.join("; ")}`);
   };
   return {
     note: (text) => void stream.write(`${ansiClearLine}${printableLines(text)}\n`),
+    status,
     begin: (steps, nowMs) => {
       remainingSteps = steps;
       statusTimer ??= setInterval(() => showStatus(nowMs()), STATUS_INTERVAL_MS[mode]).unref();

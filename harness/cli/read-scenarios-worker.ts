@@ -5,6 +5,7 @@ import { drillName } from "../drill/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 import { loadScenario } from "./load-scenario.ts";
 import type { DrillSummary } from "./read-scenarios.ts";
+import { needsOf } from "./skipped-run.ts";
 
 parentPort?.on("message", (scenario: CatalogueEntry) => void loadAndReply(scenario));
 
@@ -15,6 +16,7 @@ async function loadAndReply(scenario: CatalogueEntry): Promise<void> {
     title: drill.title,
     system: drill.system.id,
     proves: drill.proves,
+    needs: needsOf(drill),
     expected: drill.expected.kind,
   }));
   // Yield once, so that an unhandled rejection surfaces now and is not blamed on the next drill.ts.

@@ -10,6 +10,8 @@ export interface DrillSummary extends CatalogueEntry {
   readonly title?: string;
   readonly system?: string;
   readonly proves?: string;
+  /** What the drill needs from the host. */
+  readonly needs?: readonly string[];
   readonly expected?: "passed" | "failed";
 }
 

@@ -51,7 +51,7 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
   const { cwd } = terminal;
   const entry = command.drill === undefined ? null : await findDrill(command.drill, cwd);
   const drill = entry && (await loadDrill(entry));
-  const env = drill && runEnvOf(drill, true);
+  const env = drill && runEnvOf(drill, process.platform === "linux");
   const planOfSource = (version: RunbookSource): Plan =>
     drill && env ? drillPlan(drill, version, env) : resolvePlan(version, null);
   const initialSource = await loadRunbookSource(command.file, cwd);

@@ -1,9 +1,9 @@
 /** Skips drills that need a capability the host lacks. A skipped drill gets a run folder, but never passes. */
 import { join } from "node:path";
-import { DrillError } from "../core/index.ts";
+import { DrillError, unique } from "../core/index.ts";
 import type { Drill } from "../drill/index.ts";
 import type { ControlPlan } from "../ledger/index.ts";
-import type { AbsentCapability } from "../machine/index.ts";
+import type { AbsentCapability, Capability } from "../machine/index.ts";
 import { SKIPPED_FILE } from "./past-runs.ts";
 import { makeRunFolder, newRunId, writeAtomically } from "./run-folder.ts";
 
@@ -19,18 +19,24 @@ export interface SkippedRun {
 /** Signals that the drill cannot run without Docker. */
 export class NeedsContainersError extends DrillError {}
 
+type NeedyDrill = Pick<Drill, "fault" | "needs"> & { readonly system: Pick<Drill["system"], "needs"> };
+
+/** Lists the capabilities that a drill, its fault and its cluster need. */
+export function needsOf({ fault, needs, system }: NeedyDrill): readonly Capability[] {
+  return unique([...(fault.needs ?? []), ...(needs ?? []), ...system.needs]);
+}
+
 /**
  * Skips the drill if it needs a capability that is missing here (`unsupportedHere`).
  * @throws NeedsContainersError if Docker has the capability, i.e. it is not in `unsupportedInDocker`.
  * @throws DrillError `skipped` otherwise.
  */
 export function skipUnlessCapable(
-  drill: Pick<Drill, "fault" | "needs"> & { readonly system: Pick<Drill["system"], "needs"> },
+  drill: NeedyDrill,
   unsupportedHere: readonly AbsentCapability[],
   unsupportedInDocker: readonly AbsentCapability[] = unsupportedHere,
 ): void {
-  const needs = new Set([...(drill.fault.needs ?? []), ...(drill.needs ?? []), ...drill.system.needs]);
-  const isNeeded = ({ capability }: AbsentCapability): boolean => needs.has(capability);
+  const isNeeded = ({ capability }: AbsentCapability): boolean => needsOf(drill).includes(capability);
   const unmetNeeds = unsupportedHere.filter(isNeeded);
   if (unmetNeeds.length === 0) return;
   const reasons = unmetNeeds.map(({ capability, reason }) => `${capability} (${reason})`).join(", ");

@@ -124,15 +124,9 @@ async function prepareStartPayload(
   const versions = { ...loadedDrill.versions, ...request.with };
   const versionLabels = Object.entries(versions).map(([name, version]) => `, ${name} ${version}`);
   progress.note(`${runKindText} ${drill.id}${runbookNote}, seed ${seed}${versionLabels.join("")}, run ${runId}`);
-  const fetchOptions = { progress: progress.note, signal };
+  const fetchOptions = { progress: progress.note, status: progress.status, signal };
   const options = { ...fetchOptions, versions, images: loadedDrill.programImages, buildNext: request.upgrade === true };
-  const programs = [...(await resolvePrograms(loadedDrill.programs, options))];
-  try {
-    if (loadedDrill.usesSudo === true) programs.push(...(await resolvePrograms(["sudo"], fetchOptions)));
-  } catch (error) {
-    // Without Debian's sudo package, a run as root can still continue, because its machines can use the host's sudo.
-    if (request.substrate !== "process" || process.getuid?.() !== 0 || !existsSync("/usr/bin/sudo")) throw error;
-  }
+  const programs = await resolvePrograms(loadedDrill.programs, options);
   const { flags = [] } = loadedDrill;
   const etcd = programs.find(({ name }) => name === "etcd");
   if (flags.length > 0 && etcd !== undefined)

@@ -23,8 +23,10 @@ import {
 } from "../ledger/index.ts";
 import { runsInVariant, NotCachedError, stepsOf } from "../runbook/index.ts";
 import {
+  capabilitiesOfCommands,
   raiseHarnessPriority,
   SUBSTRATES,
+  SYSTEM_PROGRAMS,
   unregisterRun,
   workDirOf,
   type AbsentCapability,
@@ -81,16 +83,17 @@ async function runWorker(): Promise<never> {
     const { drill, load, runbookKind, runbook } = runInputs;
     const missingCapabilities = (kind: SubstrateKind): readonly AbsentCapability[] =>
       SUBSTRATES[kind].describeHost().absentCapabilities;
-    skipUnlessCapable(drill, missingCapabilities(request.substrate), missingCapabilities("docker"));
     const steps = runbook === null ? [] : stepsOf(runbook);
+    const needs = [...(drill.needs ?? []), ...capabilitiesOfCommands(steps.map(({ text }) => text))];
+    skipUnlessCapable({ ...drill, needs }, missingCapabilities(request.substrate), missingCapabilities("docker"));
+    const systemPrograms = request.substrate === "process" ? SYSTEM_PROGRAMS : [];
     await send({
       kind: "ready",
-      programs: ["sshd", ...drill.system.programs, ...(load === null ? [] : ["k6"])],
+      programs: [...systemPrograms, ...drill.system.programs, ...(load === null ? [] : ["k6"])],
       load,
       versions: drill.system.versions,
       programImages: drill.system.programImages,
       flags: drill.system.flags,
-      usesSudo: steps.some(({ text }) => /\bsudo\b/.test(text)),
       nestedDocker: drill.system.needs.includes("own-engines"),
       // The user's own cluster pulls its images itself.
       images: request.kubeContext === undefined ? (drill.system.images ?? []) : [],

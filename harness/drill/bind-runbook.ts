@@ -14,6 +14,7 @@ import {
   type RunEnv,
   type RunbookSource,
 } from "../runbook/index.ts";
+import { SYSTEM_PROGRAMS } from "../machine/index.ts";
 import { EMPTY_STATUS, variablePrefix, type RoleBinder } from "../cluster/index.ts";
 import type { Drill } from "./drill.ts";
 
@@ -28,7 +29,7 @@ export function runEnvOf({ fault, preparation, variant, roles, system }: Drill, 
   const preparedRoles = preparation?.(statuses) ?? [];
   const rolesKnownInAdvance = preparation === null ? (fault.predictedRoles?.(statuses) ?? []) : preparedRoles;
   const installedProgramNames = new Set([
-    ...programs.map((name) => name.replace("@", "-")),
+    ...[...programs, ...SYSTEM_PROGRAMS].map((name) => name.replace("@", "-")),
     ...(files ?? []).map((file) => basename(file)),
   ]);
   const hasProgram = (name: string): boolean =>
@@ -104,7 +105,7 @@ export function bindRunbook(
         voters: members,
         ...(quota && { quota }),
         ...(promises["cluster-id"] && { clusterId: "changed" }),
-        ...(step !== undefined && { revisionMayGoBack: true }),
+        ...(promises.revisions && { revisionMayGoBack: true }),
       },
     },
   };

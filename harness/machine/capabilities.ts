@@ -4,6 +4,7 @@ import { release } from "node:os";
 import { gunzipSync } from "node:zlib";
 import { tryOr } from "../core/index.ts";
 import { isOnSystemPath, SYSTEM_PATH } from "./process/paths.ts";
+import { whyOneUser } from "./process/user-ids.ts";
 
 /** Optional features that depend on the host and on whether Docker is used. */
 export const CAPABILITIES = [
@@ -21,6 +22,8 @@ export const CAPABILITIES = [
   "containers",
   /** A separate Docker engine on each machine (`NodeOptions.hasDocker`). */
   "own-engines",
+  /** Users other than root on a machine, for `chown etcd` or `sudo -u etcd`. */
+  "several-users",
 ] as const;
 export type Capability = (typeof CAPABILITIES)[number];
 
@@ -36,20 +39,42 @@ function toAbsentCapabilities(reasons: Partial<Record<Capability, string | false
   return entries.flatMap(([capability, reason]) => (reason === false ? [] : [{ capability, reason }]));
 }
 
+/** Matches a command that gives a file or a process to a user other than root. */
+const OTHER_USER_COMMAND =
+  /\b(?:ch(?:own|grp)(?: -\S+)*|(?:sudo|runuser|systemd-run)(?: -\S+)* (?:-\w*u|--user|--uid)|install .*(?:-o|--owner)|su(?: -\w*)?)[ =](?!root\b|0\b|-)[\w$:"']/;
+
+/** Lists what a runbook's commands need, so that a host without it skips the drill and does not fail the runbook. */
+export function capabilitiesOfCommands(commands: readonly string[]): readonly Capability[] {
+  return commands.some((command) => OTHER_USER_COMMAND.test(command)) ? ["several-users"] : [];
+}
+
+const NEEDS_IMAGE = "it needs the tools of a container image: use `--substrate docker`";
+
+/** The capabilities that only Docker has, each with the reason. */
+export const DOCKER_ONLY: Readonly<Partial<Record<Capability, string>>> = {
+  "packet-loss": NEEDS_IMAGE,
+  bandwidth: NEEDS_IMAGE,
+  containers: "it needs a Docker engine: use `--substrate docker`",
+  "own-engines": "it needs a Docker engine on each machine: use `--substrate docker`",
+};
+
 export function capabilitiesNotInNamespaces(): readonly AbsentCapability[] {
-  const useDockerHint = "it needs the tools of a container image: use `--substrate docker`";
   return toAbsentCapabilities({
-    "packet-loss": useDockerHint,
-    bandwidth: useDockerHint,
+    ...DOCKER_ONLY,
     openssl: !isOnSystemPath("openssl") && `there is no command openssl in ${SYSTEM_PATH}`,
-    containers: "it needs a Docker engine: use `--substrate docker`",
-    "own-engines": "it needs a Docker engine on each machine: use `--substrate docker`",
+    "several-users": whyOneUser(),
   });
+}
+
+interface HostFacts {
+  readonly command: (name: string) => boolean;
+  readonly kernel: string | null;
+  readonly oneUser?: string | false;
 }
 
 /** Lists the capabilities that are missing when the machines run in Docker. Tests pass a fake `host`. */
 export function capabilitiesNotInDocker(
-  host = { command: isOnSystemPath, kernel: kernelConfiguration() },
+  host: HostFacts = { command: isOnSystemPath, kernel: kernelConfiguration(), oneUser: whyOneUser() },
 ): readonly AbsentCapability[] {
   const missingCommandsReason = (packages: string, ...commands: readonly string[]): string | false => {
     const missingCommands = commands.filter((command) => !host.command(command));
@@ -65,6 +90,7 @@ export function capabilitiesNotInDocker(
     "packet-loss": missingKernelOptionReason("NETFILTER_XT_MATCH_STATISTIC"),
     bandwidth: missingKernelOptionReason("NET_SCH_TBF"),
     "own-disks": missingCommandsReason("perl and util-linux", "perl", "nsenter"),
+    "several-users": host.oneUser ?? false,
   });
 }
 

@@ -11,10 +11,24 @@ export {
   type DockerNetwork,
 } from "./containers/engine.ts";
 export * from "./containers/kube-context.ts";
-export { capabilitiesNotInNamespaces, CAPABILITIES, type AbsentCapability, type Capability } from "./capabilities.ts";
+export {
+  capabilitiesNotInNamespaces,
+  capabilitiesOfCommands,
+  CAPABILITIES,
+  DOCKER_ONLY,
+  type AbsentCapability,
+  type Capability,
+} from "./capabilities.ts";
 export { processIds, readProc, readProcList } from "./process/labelled-processes.ts";
 export * from "./process/process-log.ts";
-export { openProcessSubstrate, SUBSTRATES, type HostSupport, type OpenOptions, type HostSetup } from "./kinds.ts";
+export {
+  openProcessSubstrate,
+  SUBSTRATES,
+  SYSTEM_PROGRAMS,
+  type HostSupport,
+  type OpenOptions,
+  type HostSetup,
+} from "./kinds.ts";
 export { isolationCommand, type WorkerIsolation } from "./process/isolation.ts";
 export { bootTestMachine } from "./process/try-machine.ts";
 export { startRootShell } from "./namespaces/enter.ts";

@@ -7,6 +7,9 @@ import type { SubstrateOptions } from "./namespaces/create-substrate.ts";
 import { detectIsolation, skippedError, type WorkerIsolation } from "./process/isolation.ts";
 import type { Substrate, SubstrateKind } from "./substrate.ts";
 
+/** What every machine needs besides the host's /usr. A container image brings its own. */
+export const SYSTEM_PROGRAMS: readonly string[] = ["sshd", "sudo"];
+
 /** What the host offers for running a drill's machines. */
 export interface HostSupport {
   /** How the child process that runs a drill is isolated from the host. */
@@ -38,7 +41,7 @@ export interface OpenOptions extends SubstrateOptions, Pick<HostSupport, "engine
 interface PrepareOptions {
   /** Whether each machine runs a Docker engine (`NodeOptions.hasDocker`). */
   readonly nestedDocker: boolean;
-  /** Extra images to pull. Default: none. */
+  /** Extra images to pull or build. Default: none. */
   readonly images?: readonly string[];
   readonly progress: (line: string) => void;
   readonly signal: AbortSignal;
@@ -54,7 +57,7 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
   docker: {
     find: async () => {
       if (process.platform !== "linux" || process.getuid?.() !== 0) throw skippedError(NEEDS_ROOT_MESSAGE);
-      const { ensureImageBuilt, findEngine, ensureImagePulled } = await import("../tools/index.ts");
+      const { ensureImage, ensureImageBuilt, findEngine } = await import("../tools/index.ts");
       const engine = await findEngine();
       if (!("version" in engine))
         throw skippedError(`no Docker engine answers: ${engine.reason}. To have one: ${engine.remedy}`);
@@ -63,7 +66,7 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
         isolation: { kind: "mounts" },
         engine: { client: engine.client, host: engine.host },
         prepare: async ({ images = [], nestedDocker, ...options }) => {
-          for (const image of images) await ensureImagePulled(engine, image, options);
+          for (const image of images) await ensureImage(engine, image, options);
           // The Dockerfiles of both images are in fixtures/images/.
           const { id, reference } = await ensureImageBuilt(engine, nestedDocker ? "vm" : "node", options);
           const [name = "", version = ""] = reference.split(":");

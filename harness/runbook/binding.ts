@@ -44,6 +44,7 @@ const BINDING_SCHEMA = z
         "cluster-id": z.literal("new"),
         names: z.literal("new"),
         quota: z.literal("raised"),
+        revisions: z.literal("may-go-back").describe("Allows a restore after which open watches miss writes."),
         settings: z.array(textField).describe("Flags that members have changed afterwards."),
         members: z.coerce.number().int().positive().describe("The number of members afterwards."),
         rto: DURATION_SCHEMA,

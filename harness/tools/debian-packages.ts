@@ -2,7 +2,8 @@
 import { createHash } from "node:crypto";
 import { globSync, mkdirSync, readdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { DrillError } from "../core/index.ts";
+import { parseEnv } from "node:util";
+import { DrillError, tryOr } from "../core/index.ts";
 import type { PackageInfo } from "./cache.ts";
 import { outputOf, runCommand } from "./command.ts";
 import { findOnPath, type LibraryRecord, type ToolHost } from "./program.ts";
@@ -14,6 +15,18 @@ export interface UnpackedPackage {
   readonly name: string;
   readonly version: string;
   readonly folder: string;
+}
+
+/** The host's Debian release, e.g. `trixie`. Undefined on other systems, also on those derived from Debian. */
+export function debianReleaseOf({ osReleaseFile }: ToolHost): string | undefined {
+  const { ID, VERSION_CODENAME } = parseEnv(tryOr(() => readFileSync(osReleaseFile, "utf8"), ""));
+  return ID === "debian" ? VERSION_CODENAME : undefined;
+}
+
+/** Says how to install packages, given their names in Debian. */
+export function installCommand(host: Pick<ToolHost, "searchPath">, packages: readonly string[]): string {
+  if (findOnPath(host, "apt-get") === undefined) return `install the packages that Debian calls ${packages.join(", ")}`;
+  return `run \`${process.getuid?.() === 0 ? "" : "sudo "}apt-get install ${packages.join(" ")}\``;
 }
 
 export function whyAptUnavailable(host: ToolHost): string | undefined {
@@ -36,7 +49,8 @@ export async function unpackPackages(
   const environment = { APT_CONFIG: writeAptConfiguration(folder, debianMirrorOf(host), release) };
   const run = async (file: string, ...args: string[]): Promise<string> =>
     outputOf([file, ...args].join(" "), await runCommand(host, file, args, { cwd: folder, environment, signal }));
-  await run("apt-get", "update");
+  // Without this flag, apt-get only warns if the mirror cannot be reached.
+  await run("apt-get", "update", "--error-on=any");
   await run("apt-get", "download", "-t", release, ...packages);
   const unpackedPackages: UnpackedPackage[] = [];
   for (const file of readdirSync(folder).filter((fileName) => fileName.endsWith(".deb"))) {

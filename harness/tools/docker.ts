@@ -1,10 +1,10 @@
 /** Finds a running Docker engine and provides a drill's images. */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { DrillError } from "../core/index.ts";
+import { DrillError, messageOf } from "../core/index.ts";
 import { runCommand, type CommandOptions, type CommandResult } from "./command.ts";
-import { findOnPath, localHost, type ObtainOptions, type ToolHost } from "./program.ts";
+import { findOnPath, IMAGES_DIR, localHost, type ObtainOptions, type ToolHost } from "./program.ts";
 
 const RESPONSE_TIMEOUT_MS = 10_000;
 /** The timeout for building an image, or for pulling one as large as kind's 400 MB node image. */
@@ -74,42 +74,72 @@ export interface DockerImage {
   readonly id: string;
 }
 
-/** Builds the image if it is missing. Its tag is the Dockerfile's digest, which is the build's only input. */
+/** Starts the name of an image that is built from a folder of fixtures/images/. */
+const OWN_IMAGE_PREFIX = "drillbook/";
+
+const NO_REGISTRY_REMEDY =
+  "Where no registry answers, `npm run docker-engine -- kind-node` in a clone of Drillbook makes kind's images.";
+
+/** Adds the tag to an image name such as `drillbook/node`: the digest of its Dockerfile, the build's only input. */
+export function builtImageReference(
+  image: string,
+  { imagesDir }: Pick<ToolHost, "imagesDir"> = { imagesDir: IMAGES_DIR },
+): string {
+  const dockerfile = readFileSync(join(imagesDir, image.slice(OWN_IMAGE_PREFIX.length), "Dockerfile"));
+  return `${image}:${hash("sha256", dockerfile).slice(0, 12)}`;
+}
+
+/** Builds an image of Drillbook, or pulls another, if it is missing. @throws DrillError `skipped` if that fails. */
+export async function ensureImage(engine: DockerEngine, image: string, options: ObtainOptions): Promise<void> {
+  if (!image.startsWith(OWN_IMAGE_PREFIX)) return ensureImagePulled(engine, image, options);
+  await ensureImageBuilt(engine, image.slice(OWN_IMAGE_PREFIX.length), options).catch((error: unknown) => {
+    if (!(error instanceof DrillError && error.code === "environment")) throw error;
+    throw new DrillError("skipped", "docker", `${messageOf(error.cause)}\n${NO_REGISTRY_REMEDY}`);
+  });
+}
+
+/**
+ * Builds the image of a folder in fixtures/images/ if it is missing. `base` replaces the Dockerfile's `ARG BASE`.
+ * @throws DrillError `environment` if the build fails.
+ */
 export async function ensureImageBuilt(
   engine: DockerEngine,
   name: string,
-  { progress, signal }: Pick<ObtainOptions, "progress" | "signal">,
+  { base, progress, signal }: ObtainOptions & { readonly base?: string },
 ): Promise<DockerImage> {
   const folder = join(engine.machine.imagesDir, name);
-  const digest = createHash("sha256").update(readFileSync(join(folder, "Dockerfile")));
-  const reference = `drillbook/${name}:${digest.digest("hex").slice(0, 12)}`;
+  const reference = builtImageReference(OWN_IMAGE_PREFIX + name, engine.machine);
   const existingId = await imageId(engine, reference, signal);
   if (existingId !== undefined) return { reference, id: existingId };
-  progress(`building ${reference} on ${BASE_IMAGE}`);
+  progress(`building ${reference}`);
+  const baseFlags = base === undefined ? [] : ["--build-arg", `BASE=${base}`];
   // Build on the host network, because containers of Drillbook's private engine have no outside access.
-  const args = ["build", "--tag", reference, "--network", "host", folder];
+  const args = ["build", "--tag", reference, "--network", "host", ...baseFlags, folder];
   const { ok, stderr, stdout, error } = await dockerCommand(engine, args, { signal, timeoutMs: IMAGE_TIMEOUT_MS });
   const id = ok ? await imageId(engine, reference, signal) : undefined;
   if (id !== undefined) return { reference, id };
   // Docker's classic builder writes errors to both stdout and stderr.
   const lines = `${stdout}\n${stderr}`.split("\n").filter((line) => line.trim() !== "");
-  const logTail = lines.slice(-6).join("\n") || error;
+  const cause = `docker build of ${folder} failed: ${lines.slice(-6).join("\n") || error}`;
   const remedy = `Where no registry gives ${BASE_IMAGE}: \`npm run docker-engine -- images\` in a clone of Drillbook.`;
-  throw new DrillError("environment", "docker", `docker build of ${folder} failed: ${logTail}\n${remedy}`);
+  throw new DrillError("environment", "docker", `${cause}\n${remedy}`, { cause });
 }
 
 /** Pulls the image if it is missing. @throws DrillError `skipped` if the pull fails. */
 export async function ensureImagePulled(
   engine: DockerEngine,
   reference: string,
-  { progress, signal }: Pick<ObtainOptions, "progress" | "signal">,
+  { progress, signal }: ObtainOptions,
 ): Promise<void> {
   if ((await imageId(engine, reference, signal)) !== undefined) return;
   progress(`pulling ${reference}`);
   const result = await dockerCommand(engine, ["pull", "--quiet", reference], { signal, timeoutMs: IMAGE_TIMEOUT_MS });
   if (result.ok) return;
-  const remedy = "where no registry answers, `npm run docker-engine -- kind-node` in a clone of Drillbook makes kind's";
-  throw new DrillError("skipped", "docker", `the engine has no image ${reference} (${result.error}); ${remedy}`);
+  throw new DrillError(
+    "skipped",
+    "docker",
+    `the engine has no image ${reference} (${result.error}). ${NO_REGISTRY_REMEDY}`,
+  );
 }
 
 export async function imageId(

@@ -1,5 +1,8 @@
 /** Every program that a drill may need: its sources, and how to read its version. */
-import type { ProgramGroup, ProgramSpec } from "./program.ts";
+import type { GoBuild, OfficialRelease, ProgramGroup, ProgramSpec } from "./program.ts";
+
+// Each release's addresses are from the project's install instructions. The digests of etcd, kubectl and crictl are
+// those in Kubespray's checksums.yml; those of kind and k6 are as other public projects pin them.
 
 /** etcd and its tools. fixtures/programs/etcd/go.mod pins the default version. */
 export const ETCD: ProgramGroup = {
@@ -19,8 +22,23 @@ export const ETCD: ProgramGroup = {
     })),
   ],
   minimum: { version: "3.5", reason: "etcdutl, which restores snapshots, does not exist before it" },
-  sources: ["cache", "path", "debian"],
+  sources: ["release", "cache", "path", "debian"],
   isOptional: false,
+  release: {
+    url: (version, arch) =>
+      `https://github.com/etcd-io/etcd/releases/download/v${version}/etcd-v${version}-linux-${arch}.tar.gz`,
+    checksumsUrl: (url) => new URL("SHA256SUMS", url).href,
+    sha256: {
+      "3.6.14": {
+        amd64: "ffe840ff9295808e88cce2794a18a5ac87f12a5203c8314d0bf6aa119b41bac5",
+        arm64: "fa1b80565ee6fc2df1ae6f57a508b221f3ecc7d591c317c581cd8281b0842b3e",
+      },
+      "3.5.21": {
+        amd64: "adddda4b06718e68671ffabff2f8cee48488ba61ad82900e639d108f2148501c",
+        arm64: "95bf6918623a097c0385b96f139d90248614485e781ec9bee4768dbb6c79c53f",
+      },
+    },
+  },
   go: { module: "go.etcd.io/etcd/server/v3", buildTime: "1-2 minutes", buildsUnpinned: true },
   debian: {
     release: "trixie",
@@ -75,7 +93,27 @@ const KINE: ProgramGroup = {
   },
 };
 
-/** The Kubernetes programs. fixtures/programs/kubernetes/go.mod pins the version. */
+const KUBERNETES_RELEASE: OfficialRelease = {
+  url: (version, arch, program) => `https://dl.k8s.io/release/v${version}/bin/linux/${arch}/${program}`,
+  checksumsUrl: (url) => `${url}.sha256`,
+};
+
+const KUBERNETES_BUILD: GoBuild = {
+  pins: "kubernetes",
+  module: "k8s.io/kubernetes",
+  buildTime: "10 minutes on two idle cores",
+  // Without these linker flags, the programs report no version.
+  linkerFlags: (version) => {
+    const [major = "", minor = ""] = version.split(".");
+    const values = { gitVersion: `v${version}`, gitMajor: major, gitMinor: minor, gitTreeState: "archive" };
+    // Set the version in the same Go packages as Kubernetes' own build does (hack/lib/version.sh).
+    return ["k8s.io/component-base/version", "k8s.io/client-go/pkg/version"].flatMap((name) =>
+      Object.entries(values).map(([variable, value]) => `-X=${name}.${variable}=${value}`),
+    );
+  },
+};
+
+/** The programs of Kubernetes' nodes. fixtures/programs/kubernetes/go.mod pins the version. */
 export const KUBERNETES: ProgramGroup = {
   name: "kubernetes",
   programs: [
@@ -83,32 +121,38 @@ export const KUBERNETES: ProgramGroup = {
       kubernetesProgram(name, ["--version"], /^Kubernetes v(\S+)$/m),
     ),
     kubernetesProgram("kubeadm", ["version", "--output=short"], /\bv(\S+)$/m),
-    kubernetesProgram("kubectl", ["version", "--client"], /^Client Version: v(\S+)$/m),
   ],
   minimum: { version: "1.34", reason: "only what is pinned here was tried" },
-  // PATH and Debian are not searched, because they usually have only kubectl.
-  sources: ["conda", "cache"],
+  sources: ["release", "conda", "cache"],
   isOptional: true,
+  release: KUBERNETES_RELEASE,
   conda: {
     version: "1.34.3",
     sha256: {
       "kubernetes-server": "631a0431adb3dde7c9599b4dc0f8b8b2c53d2c7bb3b1dc558f66adef0024c907",
       "kubernetes-node": "d1f62e267993e810823d9feecd9937b0295115d285a703e345630a9df4131c16",
-      "kubernetes-client": "1d64241b9bc5bd6513094543b98e19ce80918b9df392cee6e001aebaafadcc8e",
     },
   },
-  go: {
-    module: "k8s.io/kubernetes",
-    buildTime: "10 minutes on two idle cores",
-    // Without these linker flags, the programs report no version.
-    linkerFlags: (version) => {
-      const [major = "", minor = ""] = version.split(".");
-      const values = { gitVersion: `v${version}`, gitMajor: major, gitMinor: minor, gitTreeState: "archive" };
-      // Set the version in the same Go packages as Kubernetes' own build does (hack/lib/version.sh).
-      return ["k8s.io/component-base/version", "k8s.io/client-go/pkg/version"].flatMap((name) =>
-        Object.entries(values).map(([variable, value]) => `-X=${name}.${variable}=${value}`),
-      );
+  go: KUBERNETES_BUILD,
+};
+
+/** kubectl stands alone, because the drills on kind need no other program of Kubernetes on the host. */
+const KUBECTL: ProgramGroup = {
+  ...KUBERNETES,
+  name: "kubectl",
+  programs: [kubernetesProgram("kubectl", ["version", "--client"], /^Client Version: v(\S+)$/m)],
+  release: {
+    ...KUBERNETES_RELEASE,
+    sha256: {
+      "1.34.4": {
+        amd64: "d50c359d95e0841eaad08ddc27c7be37cba8fdccfba5c8e2ded65e121ff112db",
+        arm64: "5b982c0644ab1e27780246b9085a5886651b4a7ed86243acbb2bacc1bea01dda",
+      },
     },
+  },
+  conda: {
+    version: "1.34.3",
+    sha256: { "kubernetes-client": "1d64241b9bc5bd6513094543b98e19ce80918b9df392cee6e001aebaafadcc8e" },
   },
 };
 
@@ -123,8 +167,18 @@ const KIND: ProgramGroup = {
     { name: "kind", goPackage: "sigs.k8s.io/kind", versionArguments: ["version"], versionPattern: /^kind v(\S+)/m },
   ],
   minimum: { version: "0.30", reason: "only what is pinned here was tried" },
-  sources: ["cache", "path"],
+  sources: ["release", "cache", "path"],
   isOptional: true,
+  release: {
+    url: (version, arch) => `https://kind.sigs.k8s.io/dl/v${version}/kind-linux-${arch}`,
+    checksumsUrl: (url) => `${url}.sha256sum`,
+    sha256: {
+      "0.30.0": {
+        amd64: "517ab7fc89ddeed5fa65abf71530d90648d9638ef0c4cde22c2c11f8097b8889",
+        arm64: "7ea2de9d2d190022ed4a8a4e3ac0636c8a455e460b9a13ccf19f15d07f4f00eb",
+      },
+    },
+  },
   go: { module: "sigs.k8s.io/kind", buildTime: "10 seconds" },
 };
 
@@ -140,8 +194,19 @@ const CRICTL: ProgramGroup = {
     },
   ],
   minimum: { version: "1.34", reason: "only what is pinned here was tried" },
-  sources: ["cache", "path"],
+  sources: ["release", "cache", "path"],
   isOptional: true,
+  release: {
+    url: (version, arch) =>
+      `https://github.com/kubernetes-sigs/cri-tools/releases/download/v${version}/crictl-v${version}-linux-${arch}.tar.gz`,
+    checksumsUrl: (url) => `${url}.sha256`,
+    sha256: {
+      "1.34.0": {
+        amd64: "a8ff2a3edb37a98daf3aba7c3b284fe0aa5bff24166d896ab9ef64c8913c9f51",
+        arm64: "c31d252e203df5f4cf37f314bd3092eb79087e791631c1e607087c74b6d0423f",
+      },
+    },
+  },
   go: {
     module: "sigs.k8s.io/cri-tools",
     buildTime: "2 minutes",
@@ -167,7 +232,13 @@ const K6: ProgramGroup = {
   name: "k6",
   programs: [{ name: "k6", goPackage: "go.k6.io/k6", versionArguments: ["version"], versionPattern: /^k6 v(\S+)/m }],
   minimum: { version: "1.0", reason: "scripts are written for it" },
-  sources: ["conda", "cache", "path"],
+  sources: ["release", "conda", "cache", "path"],
+  release: {
+    url: (version, arch) =>
+      `https://github.com/grafana/k6/releases/download/v${version}/k6-v${version}-linux-${arch}.tar.gz`,
+    checksumsUrl: (url, version) => new URL(`k6-v${version}-checksums.txt`, url).href,
+    sha256: { "1.8.1": { amd64: "b02cd649a0e391576909502e9b7760d3fb9e1fd14d179e3da18ee4a185f4c583" } },
+  },
   conda: { version: "1.2.3", sha256: { k6: "ffc500c445c26afabeb83b708b39685fb6057748c2514f619807c089d2dbcdf7" } },
   isOptional: true,
   go: { module: "go.k6.io/k6", buildTime: "2-3 minutes" },
@@ -179,29 +250,24 @@ const OPENSSH: ProgramGroup = {
   programs: [{ name: "sshd", versionArguments: ["-V"], versionPattern: /OpenSSH_([\d.]+)/ }],
   minimum: { version: "8.0", reason: "older ones know no SetEnv" },
   sources: ["path", "debian"],
-  isOptional: true,
+  isOptional: false,
   debian: {
-    release: "bookworm",
-    reason: "its libraries are those of this release and later ones",
-    packages: ["openssh-server"],
-    libraries: ["libwrap0"],
+    reason: "it must fit the host's libraries",
+    packages: [],
+    libraries: ["openssh-server", "libwrap0"],
+    librariesOf: { trixie: ["libwtmpdb0"] },
   },
 };
 
-/** sudo, for runbooks that use it. This copy cannot run on the host, so its version is read from its package. */
+/** sudo, which every machine has. A copy cannot run on the host, so it is never asked for its version. */
 const SUDO: ProgramGroup = {
   name: "sudo",
   programs: [{ name: "sudo", versionArguments: [] }],
   minimum: { version: "1.9", reason: "older ones have no audit plugin" },
-  // Always use Debian's package, because the host's sudo does not work in rootless machines.
-  sources: ["debian"],
-  isOptional: true,
-  debian: {
-    release: "bookworm",
-    reason: "its libraries are those of this release and later ones",
-    packages: [],
-    libraries: ["sudo"],
-  },
+  // Always use a copy. sudo insists that root owns its files, and an ordinary user's machine has another root.
+  sources: ["host", "debian"],
+  isOptional: false,
+  debian: { reason: "it must fit the host's libraries", packages: [], libraries: ["sudo"] },
 };
 
 /** All external programs that Drillbook can provide, grouped by project. */
@@ -210,6 +276,7 @@ export const PROGRAM_GROUPS: readonly ProgramGroup[] = [
   DQLITE,
   KINE,
   KUBERNETES,
+  KUBECTL,
   KIND,
   CRICTL,
   DRUID,

@@ -18,12 +18,14 @@ async function inspectProgramGroup(group: ProgramGroup, host: ToolHost) {
     reason: messageOf(error),
     remedy: "reinstall Drillbook",
   });
-  let firstUsableLookup: Exclude<Lookup, { kind: "absent" }> | undefined;
+  let usedLookup: Exclude<Lookup, { kind: "absent" }> | undefined;
   const sources = [];
   for (const source of group.sources) {
-    const { reason, lookUp, title } = SOURCES[source];
+    const { isPinned, reason, lookUp, title } = SOURCES[source];
     const lookup = await lookUp(group, host).catch(lookupFromError);
-    if (lookup.kind !== "absent") firstUsableLookup ??= lookup;
+    // A tested version in the cache is used before any download or build.
+    if (lookup.kind === "ready" && isPinned && usedLookup?.kind !== "ready") usedLookup = lookup;
+    if (lookup.kind !== "absent") usedLookup ??= lookup;
     const remedy = lookup.kind === "absent" ? lookup.remedy : null;
     sources.push({ source, title, reason, state: lookup.kind, detail: describeLookup(lookup), remedy });
   }
@@ -32,8 +34,8 @@ async function inspectProgramGroup(group: ProgramGroup, host: ToolHost) {
     programs: group.programs.map(({ name }) => name),
     isOptional: group.isOptional,
     /** `obtainable` means that the next run builds or downloads the programs first. */
-    state: firstUsableLookup?.kind ?? ("missing" as const),
-    resolved: firstUsableLookup?.kind === "ready" ? firstUsableLookup.programs : [],
+    state: usedLookup?.kind ?? ("missing" as const),
+    resolved: usedLookup?.kind === "ready" ? usedLookup.programs : [],
     /** The built or pinned versions that `--with` can select. */
     versions: knownVersions(group, host),
     buildsUnpinned: group.go?.buildsUnpinned === true,

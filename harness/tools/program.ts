@@ -4,8 +4,8 @@ import { fileURLToPath } from "node:url";
 import { ownFolder, tryOr } from "../core/index.ts";
 import type { ProgramRecord } from "../ledger/index.ts";
 
-/** Where a program comes from. `cache` means that it was built from Go modules. */
-export type ProgramSourceId = "conda" | "cache" | "path" | "debian" | "image";
+/** Where a program comes from. `cache` means that it was built from Go modules, and `host` that it was copied. */
+export type ProgramSourceId = "release" | "conda" | "cache" | "path" | "host" | "debian" | "image";
 
 export interface ResolvedProgram extends ProgramRecord {
   readonly source: ProgramSourceId;
@@ -30,13 +30,16 @@ export type Lookup =
   | { readonly kind: "absent"; readonly reason: string; readonly remedy: string };
 
 export interface ObtainOptions {
+  /** Reports the start and the end of long work. */
   progress(line: string): void;
+  /** Reports how far that work is, about once a second. Each line replaces the previous one. */
+  status?(line: string): void;
   readonly signal?: AbortSignal | undefined;
 }
 
 /** A group of programs that must come from the same source, such as etcd, etcdctl and etcdutl. */
 export interface ProgramGroup {
-  /** The group's name, e.g. `etcd`. It is also the name of its folder in fixtures/programs/. */
+  /** The group's name, e.g. `etcd`. */
   readonly name: string;
   readonly programs: readonly ProgramSpec[];
   /** The lowest version that a drill can use, e.g. `3.5`, and the reason. */
@@ -45,6 +48,7 @@ export interface ProgramGroup {
   readonly sources: readonly Exclude<ProgramSourceId, "image">[];
   /** True if only some drills need these programs. */
   readonly isOptional: boolean;
+  readonly release?: OfficialRelease;
   readonly conda?: {
     readonly version: string;
     /** The SHA-256 checksum of each conda package (for Linux on x86-64), by package name. */
@@ -54,7 +58,21 @@ export interface ProgramGroup {
   readonly debian?: DebianPackages;
 }
 
+/** The files that a project publishes for Linux. The default version is that of the Go build. */
+export interface OfficialRelease {
+  /** The address of a program, or of the .tar.gz that contains it. */
+  url(version: string, arch: ReleaseArch, program: string): string;
+  /** The address of the file that lists the checksum of `url`. It is used unless `sha256` has the version. */
+  checksumsUrl(url: string, version: string): string;
+  /** Pinned SHA-256 digests, by version. Only for a release that is one file. */
+  readonly sha256?: Readonly<Record<string, Partial<Record<ReleaseArch, string>>>>;
+}
+
+export type ReleaseArch = "amd64" | "arm64";
+
 export interface GoBuild {
+  /** The folder in fixtures/programs/ with the pinned go.mod. Default: the group's name. */
+  readonly pins?: string;
   /** The Go module whose version in the pinned go.mod counts as the version of these programs. */
   readonly module: string;
   /** The approximate build time to show to the user, e.g. `1-2 minutes`. */
@@ -65,19 +83,22 @@ export interface GoBuild {
   /** If true, any published version can be built. Go verifies the modules against its checksum database. */
   readonly buildsUnpinned?: boolean;
   /** C libraries to link statically: the Debian packages that hold them, and their names for the linker. */
-  readonly cgo?: Pick<DebianPackages, "packages" | "release"> & {
+  readonly cgo?: Required<Pick<DebianPackages, "packages" | "release">> & {
     readonly staticLibraries: readonly string[];
     readonly tags: string;
   };
 }
 
 export interface DebianPackages {
-  readonly release: string;
+  /** The Debian release, e.g. `trixie`. Default: the host's own, which must then be Debian. */
+  readonly release?: string;
   /** Why this Debian release was chosen. */
   readonly reason: string;
   readonly packages: readonly string[];
   /** Library packages to unpack beside the programs. */
   readonly libraries: readonly string[];
+  /** Further library packages, by Debian release. */
+  readonly librariesOf?: Readonly<Record<string, readonly string[]>>;
 }
 
 export interface ProgramSpec {
@@ -97,22 +118,30 @@ export interface ToolHost {
   readonly pinsDir: string;
   readonly imagesDir: string;
   readonly aptDir: string;
+  /** The path of os-release(5). */
+  readonly osReleaseFile: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
+
+export const IMAGES_DIR: string = fileURLToPath(new URL("../../fixtures/images", import.meta.url));
+
+/** Debian leaves these out of an ordinary user's PATH. */
+const SBIN_DIRS = ["/usr/local/sbin", "/usr/sbin", "/sbin"];
 
 export function localHost(environment: NodeJS.ProcessEnv = process.env): ToolHost {
   return {
     // Ignore relative PATH entries, which depend on the working directory.
-    searchPath: (environment["PATH"] ?? "").split(delimiter).filter((folder) => isAbsolute(folder)),
+    searchPath: [...(environment["PATH"] ?? "").split(delimiter).filter((folder) => isAbsolute(folder)), ...SBIN_DIRS],
     cacheDir: ownFolder("cache", environment),
     pinsDir: fileURLToPath(new URL("../../fixtures/programs", import.meta.url)),
-    imagesDir: fileURLToPath(new URL("../../fixtures/images", import.meta.url)),
+    imagesDir: IMAGES_DIR,
     aptDir: "/etc/apt",
+    osReleaseFile: "/etc/os-release",
     environment,
   };
 }
 
-export function findOnPath(host: ToolHost, name: string): string | undefined {
+export function findOnPath(host: Pick<ToolHost, "searchPath">, name: string): string | undefined {
   const isProgram = (path: string): boolean => {
     accessSync(path, constants.X_OK);
     return statSync(path).isFile();

@@ -1,22 +1,21 @@
 /** Finds external programs. Related ones, such as etcd and etcdctl, come from the first place that has them all. */
-import { DrillError, PROGRAM } from "../core/index.ts";
+import { badInput, DrillError, PROGRAM, unknownName } from "../core/index.ts";
 import { PROGRAM_GROUPS } from "./families.ts";
 import {
   isAtLeast,
   nextMinor,
   localHost,
+  type ObtainOptions,
   type ProgramGroup,
   type Programs,
   type ResolvedProgram,
   type ToolHost,
 } from "./program.ts";
-import { knownVersions, lookUpGoBuild } from "./source-go.ts";
-import { copyProgramsFromImage, SOURCES } from "./sources.ts";
+import { knownVersions } from "./source-go.ts";
+import { ChecksumError } from "./source-release.ts";
+import { cachedPinnedPrograms, copyProgramsFromImage, SOURCES } from "./sources.ts";
 
-export interface ResolveOptions {
-  /** Reports builds and downloads. */
-  progress(line: string): void;
-  readonly signal?: AbortSignal;
+export interface ResolveOptions extends ObtainOptions {
   /** The host on which to look for programs. Default: this one. */
   readonly machine?: ToolHost;
   /** The versions to use, e.g. `{ etcd: "3.5.21" }`. Default: whichever version is found first. */
@@ -31,8 +30,8 @@ export interface ResolveOptions {
  * Finds, builds or downloads the programs. `etcd@3.6.14` adds that version as `etcd-3.6.14`. `etcd@next` adds the next
  * minor version as `etcd-next`, if available. With a warm cache, this only reads a few small files.
  *
- * @throws DrillError `environment` with remedies if no source has them; `usage` for an unavailable or unused version;
- * `harness` for an unknown name; `interrupted` when the signal aborts.
+ * @throws DrillError `environment` with remedies if no source has them, or if a checksum is wrong; `usage` for an unknown name, or an unavailable or unused version;
+ * `interrupted` when the signal aborts.
  */
 export async function resolvePrograms(names: readonly string[], options: ResolveOptions): Promise<Programs> {
   const { machine = localHost(), versions = {} } = options;
@@ -67,7 +66,7 @@ export async function installedPrograms(name: string): Promise<Programs> {
   return [];
 }
 
-/** Returns the latest known release of the next minor version. Without `buildNext`, only releases already built count. */
+/** Returns the latest known release of the next minor version. Without `buildNext`, only cached releases count. */
 async function findNextMinorRelease(
   baseProgram: ResolvedProgram,
   machine: ToolHost,
@@ -77,7 +76,7 @@ async function findNextMinorRelease(
   const nextMinorVersion = nextMinor(baseProgram.version);
   for (const { version } of knownVersions(group, machine).toReversed()) {
     if (!version.startsWith(`${nextMinorVersion}.`)) continue;
-    if (buildNext || (await lookUpGoBuild(group, machine, version)).kind === "ready") return version;
+    if (buildNext || (await cachedPinnedPrograms(group, machine, version)) !== undefined) return version;
   }
   if (buildNext) progress(`No version of ${group.name} ${nextMinorVersion} is known here.`);
   return undefined;
@@ -85,7 +84,10 @@ async function findNextMinorRelease(
 
 function programGroupOf(name: string): ProgramGroup {
   const group = PROGRAM_GROUPS.find(({ programs }) => programs.some((program) => program.name === name));
-  if (group === undefined) throw new DrillError("harness", "programs", `Unknown program ${name}.`);
+  if (group === undefined) {
+    const names = PROGRAM_GROUPS.flatMap(({ programs }) => programs.map((program) => program.name));
+    throw badInput(unknownName("program", name, names));
+  }
   return group;
 }
 
@@ -114,6 +116,8 @@ export async function resolveGroup(group: ProgramGroup, machine: ToolHost, optio
   const version = options.versions?.[group.name];
   const image = options.images?.[group.name];
   if (image !== undefined && version === undefined) return copyProgramsFromImage(group, image, machine, options);
+  const cachedPrograms = await cachedPinnedPrograms(group, machine, version);
+  if (cachedPrograms !== undefined) return cachedPrograms;
   /** Returns the programs from one place, such as PATH or Debian, or the reason why it cannot provide them. */
   const trySource = async (source: keyof typeof SOURCES): Promise<Programs | string> => {
     const lookup = await SOURCES[source].lookUp(group, machine, version);
@@ -122,9 +126,10 @@ export async function resolveGroup(group: ProgramGroup, machine: ToolHost, optio
       const mismatched = lookup.programs.find((program) => version !== undefined && program.version !== version);
       return mismatched === undefined ? lookup.programs : `${mismatched.name} is ${mismatched.version} there.`;
     }
-    if (version !== undefined && source !== "cache") return "skipped, because it offers no choice of version.";
+    if (version !== undefined && !SOURCES[source].choosesVersion)
+      return "skipped, because it offers no choice of version.";
     return lookup.obtain(options).catch((error: unknown) => {
-      if (!(error instanceof DrillError && error.code === "environment")) throw error;
+      if (!(error instanceof DrillError && error.code === "environment") || error instanceof ChecksumError) throw error;
       // Tell the user about the failure, since the next source may provide an older version.
       options.progress(`${SOURCES[source].title}: ${error.message}; looking elsewhere`);
       return error.message;

@@ -80,7 +80,7 @@ interface PinnedModules {
 
 /** Reads the pinned go.mod and go.sum. `subfolder` selects a non-default version. */
 export function readPins(group: ProgramGroup, machine: ToolHost, subfolder = ""): PinnedModules {
-  const folder = join(machine.pinsDir, group.name, subfolder);
+  const folder = join(machine.pinsDir, group.go?.pins ?? group.name, subfolder);
   const [goMod = "", goSum = ""] = ["go.mod", "go.sum"].map((file) => readFileSync(join(folder, file), "utf8"));
   const requireLine = goMod.split("\n").find((line) => line.trim().startsWith(`${group.go?.module} v`));
   const version = requireLine?.trim().split(/\s+/)[1]?.slice(1);
@@ -98,8 +98,6 @@ function pinnedVersions(group: ProgramGroup, machine: ToolHost): readonly string
   const others = readdirSync(folder).filter((name) => name !== version && existsSync(join(folder, name, "go.mod")));
   return [version, ...others.toSorted()];
 }
-
-const PROGRESS_PERIOD_MS = 3_000;
 
 export async function lookUpGoBuild(group: ProgramGroup, machine: ToolHost, wantedVersion?: string): Promise<Lookup> {
   let pins: PinnedModules | undefined = readPins(group, machine);
@@ -139,14 +137,15 @@ export function knownVersions(group: ProgramGroup, machine: ToolHost): readonly 
   if (group.go === undefined) return [];
   const pinnedList = pinnedVersions(group, machine);
   const builtVersions = cachedFolders(machine, `${group.name}-`).flatMap(
-    (name) => /^\w+-(\d+\.\d+\.\d+(?:-[a-z]+\.\d+)?)-(?:[0-9a-f]{12}|unpinned)-go/.exec(name)?.[1] ?? [],
+    (name) => /^\w+-(\d+\.\d+\.\d+(?:-[a-z]+\.\d+)?)-(?:(?:[0-9a-f]{12}|unpinned)-go|release$)/.exec(name)?.[1] ?? [],
   );
   return [...new Set([...pinnedList, ...builtVersions])]
     .toSorted((a, b) => a.localeCompare(b, "en", { numeric: true }))
     .map((version) => ({ version, built: builtVersions.includes(version), pinned: pinnedList.includes(version) }));
 }
 
-async function build(target: BuildTarget, folder: string, { progress, signal }: ObtainOptions): Promise<void> {
+async function build(target: BuildTarget, folder: string, options: ObtainOptions): Promise<void> {
+  const { progress, signal, status } = options;
   const { group, go, machine, pins, version } = target;
   const packages = group.programs.flatMap(({ goPackage }) => goPackage ?? []);
   const flags = [...buildFlags(group, version)];
@@ -164,9 +163,9 @@ async function build(target: BuildTarget, folder: string, { progress, signal }: 
   const elapsedText = (): string => formatMs(performance.now() - startedMs);
   let moduleCount = 0;
   let packageCount = 0;
-  const reportProgress = (): void =>
-    progress(`  ${moduleCount} modules downloaded, ${packageCount} packages compiled, ${elapsedText()}`);
-  using _progressTimer = setInterval(reportProgress, PROGRESS_PERIOD_MS);
+  const showStatus = (): void =>
+    status?.(`  ${moduleCount} modules downloaded, ${packageCount} packages compiled, ${elapsedText()}`);
+  using _statusTimer = setInterval(showStatus, 1000);
   const cLibrariesDir = join(folder, "apt");
   const result = await runCommand(machine, go.path, ["build", "-v", ...flags, "-o", folder, ...packages], {
     cwd: pins?.folder ?? folder,
@@ -182,8 +181,13 @@ async function build(target: BuildTarget, folder: string, { progress, signal }: 
     if (existsSync(binaryPath)) renameSync(binaryPath, join(folder, name));
   }
   if (group.go?.assets !== undefined) {
-    const options = { cwd: pins?.folder ?? folder, environment: GO_ENVIRONMENT, signal };
-    const goListResult = await runCommand(machine, go.path, ["list", "-m", "-f={{.Dir}}", group.go.module], options);
+    const listOptions = { cwd: pins?.folder ?? folder, environment: GO_ENVIRONMENT, signal };
+    const goListResult = await runCommand(
+      machine,
+      go.path,
+      ["list", "-m", "-f={{.Dir}}", group.go.module],
+      listOptions,
+    );
     const source = join(outputOf("go list", goListResult).trim(), group.go.assets);
     // Copy file by file: folders in Go's module cache are read-only, and so a copied folder could not be removed.
     for (const file of globSync("**/*.*", { cwd: source })) cpSync(join(source, file), join(folder, "assets", file));

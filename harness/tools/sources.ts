@@ -1,16 +1,18 @@
-/** The sources of external programs: conda-forge, a Go build, PATH, Debian packages and container images. */
+/** The sources of external programs. */
 import { hash } from "node:crypto";
 import {
   chmodSync,
+  cpSync,
   existsSync,
   mkdirSync,
   readdirSync,
   realpathSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { badInput, DrillError, messageOf } from "../core/index.ts";
 import {
   addToCache,
@@ -25,6 +27,8 @@ import {
 } from "./cache.ts";
 import { outputOf, runCommand } from "./command.ts";
 import {
+  debianReleaseOf,
+  installCommand,
   sha256OfFiles,
   installedPackageInfo,
   whyAptUnavailable,
@@ -38,27 +42,44 @@ import {
   type Lookup,
   type ObtainOptions,
   type ProgramGroup,
+  type Programs,
   type ProgramSpec,
   type ResolvedProgram,
   type ToolHost,
 } from "./program.ts";
 import { lookUpGoBuild } from "./source-go.ts";
+import { lookUpRelease } from "./source-release.ts";
 
-export const SOURCES = {
+export const SOURCES: Readonly<Record<ProgramGroup["sources"][number], Source>> = {
+  release: {
+    title: "the official release",
+    reason: "first, because it is what clusters run; its checksum is verified",
+    isPinned: true,
+    choosesVersion: true,
+    lookUp: lookUpRelease,
+  },
   conda: {
     title: "from conda-forge",
-    reason: "first for programs that take minutes to build; each package is pinned by its checksum",
+    reason: "faster than a build; each package is pinned by its checksum",
+    isPinned: true,
     lookUp: lookUpConda,
   },
   cache: {
     title: "built from pinned Go modules",
-    reason: "first, because only a build guarantees the tested or requested version",
+    reason: "slow, but it gives the tested or requested version",
+    isPinned: true,
+    choosesVersion: true,
     lookUp: lookUpGoBuild,
   },
   path: {
     title: "on PATH",
-    reason: "second, because it needs no download; the report records the version",
+    reason: "it needs no download; the report records the version",
     lookUp: lookUpOnPath,
+  },
+  host: {
+    title: "copied from this computer",
+    reason: "it needs no download",
+    lookUp: lookUpHostCopy,
   },
   debian: {
     title: "unpacked from Debian's packages",
@@ -66,6 +87,34 @@ export const SOURCES = {
     lookUp: lookUpDebianPackage,
   },
 };
+
+interface Source {
+  readonly title: string;
+  /** Why the source has its place in the order. */
+  readonly reason: string;
+  /** Set if the source gives a version that the drills were tested with. */
+  readonly isPinned?: true;
+  /** Set if the source can give a requested version. */
+  readonly choosesVersion?: true;
+  lookUp(group: ProgramGroup, host: ToolHost, version?: string): Promise<Lookup>;
+}
+
+/** Returns the programs if a source of tested versions has them in the cache. That saves a download or a build. */
+export async function cachedPinnedPrograms(
+  group: ProgramGroup,
+  host: ToolHost,
+  version?: string,
+): Promise<Programs | undefined> {
+  for (const { isPinned, lookUp } of group.sources.map((source) => SOURCES[source])) {
+    const lookup = isPinned && (await lookUp(group, host, version));
+    if (
+      lookup?.kind === "ready" &&
+      lookup.programs.every((program) => program.version === (version ?? program.version))
+    )
+      return lookup.programs;
+  }
+  return undefined;
+}
 
 async function lookUpConda(group: ProgramGroup, host: ToolHost): Promise<Lookup> {
   const { sha256 = {}, version } = group.conda ?? {};
@@ -92,7 +141,8 @@ async function lookUpConda(group: ProgramGroup, host: ToolHost): Promise<Lookup>
 }
 
 async function lookUpOnPath({ debian, minimum, programs: kinds }: ProgramGroup, host: ToolHost): Promise<Lookup> {
-  const installHint = debian ? ` (Debian ${debian.release}: apt-get install ${debian.packages.join(" ")})` : "";
+  const packages = debian?.release === undefined ? debian?.libraries.slice(0, 1) : debian.packages;
+  const installHint = packages ? ` (${installCommand(host, packages)})` : "";
   const remedy = `put ${kinds.map(({ name }) => name).join(", ")} ${minimum.version} or later on PATH${installHint}`;
   const absent = (reason: string): Lookup => ({ kind: "absent", reason, remedy });
   const identify = async (kind: ProgramSpec, foundPath: string): Promise<ResolvedProgram> => {
@@ -117,15 +167,47 @@ async function lookUpOnPath({ debian, minimum, programs: kinds }: ProgramGroup, 
   return absent(`${tooOldProgram.path} is ${tooOldProgram.version}; ${minimum.version} is needed: ${minimum.reason}`);
 }
 
+/** Copies an installed program, with its libraries in libexec/NAME or lib/NAME, so that the user owns the files. */
+async function lookUpHostCopy(group: ProgramGroup, host: ToolHost): Promise<Lookup> {
+  const { name } = group;
+  const path = findOnPath(host, name);
+  if (path === undefined) return { kind: "absent", reason: `no ${name} on PATH`, remedy: installCommand(host, [name]) };
+  const { size, mtimeMs } = statSync(path);
+  const entry: CacheEntry = {
+    group,
+    machine: host,
+    source: "host",
+    name: `${name}-host-${size}-${Math.round(mtimeMs)}`,
+  };
+  const programs = await readCachedPrograms(entry);
+  if (programs !== undefined) return { kind: "ready", programs };
+  return lookupToObtain(entry, `copy ${path}`, async (folder) => {
+    const [prefix, copy] = [dirname(dirname(realpathSync(path))), join(folder, "copy")];
+    try {
+      cpSync(path, join(copy, "usr/bin", name), { dereference: true });
+      for (const libraries of [`libexec/${name}`, `lib/${name}`].filter((dir) => existsSync(join(prefix, dir))))
+        cpSync(join(prefix, libraries), join(copy, "usr", libraries), { recursive: true, verbatimSymlinks: true });
+    } catch (cause) {
+      throw new DrillError("environment", "programs", `${messageOf(cause)}. Remedy: run Drillbook as root.`, { cause });
+    }
+    const { version = "unknown" } = await installedPackageInfo(host, realpathSync(path));
+    const metadata = extract(group, [{ name, version, folder: copy }], folder);
+    rmSync(copy, { recursive: true });
+    return metadata;
+  });
+}
+
 async function lookUpDebianPackage(group: ProgramGroup, host: ToolHost): Promise<Lookup> {
   if (group.debian === undefined) throw new DrillError("harness", "programs", `${group.name} has no Debian package.`);
-  const { reason: note, release } = group.debian;
+  const { reason: note, release = debianReleaseOf(host), librariesOf } = group.debian;
+  const absent = (reason: string): Lookup => ({ kind: "absent", reason, remedy: "use Debian with an apt mirror" });
+  if (release === undefined) return absent("this computer does not run Debian");
   const entry: CacheEntry = { group, machine: host, source: "debian", name: `${group.name}-debian-${release}` };
   const programs = await readCachedPrograms(entry);
   if (programs !== undefined) return { kind: "ready", programs };
   const reason = whyAptUnavailable(host);
-  if (reason !== undefined) return { kind: "absent", reason, remedy: "use Debian with a reachable apt mirror" };
-  const packages = [...group.debian.packages, ...group.debian.libraries];
+  if (reason !== undefined) return absent(reason);
+  const packages = [...group.debian.packages, ...group.debian.libraries, ...(librariesOf?.[release] ?? [])];
   const label = `${packages.join(", ")} of Debian ${release}`;
   return lookupToObtain(entry, `download ${label} and unpack them (${note})`, async (folder, { progress, signal }) => {
     progress(`downloading ${label}; nothing is installed`);
@@ -149,7 +231,7 @@ export function extract(
   folder: string,
 ): ReadonlyMap<string, PackageInfo> {
   const libraries = packages
-    .filter(({ name }) => debian?.libraries.includes(name))
+    .filter(({ name }) => debian?.packages.includes(name) !== true)
     .map(({ name, version, folder: packageDir }) => {
       const files = moveLibraries(packageDir, join(folder, "libraries"));
       return { name, version, sha256: sha256OfFiles(files) };
@@ -180,11 +262,11 @@ export function extract(
   return packageInfos;
 }
 
-/** Moves a package's shared libraries to `targetDir`. The search is recursive, since Debian has a folder per architecture. */
+/** Moves a package's shared libraries, sudo's plugin and sshd's helpers to `targetDir`. */
 function moveLibraries(packageDir: string, targetDir: string): readonly string[] {
   mkdirSync(targetDir, { recursive: true });
   return readdirSync(packageDir, { recursive: true, encoding: "utf8" })
-    .filter((name) => /^(usr\/)?lib(exec)?\/.*(\.so\.[\d.]+|sudoers\.so)$/.test(name))
+    .filter((name) => /^(usr\/)?lib(exec)?\/.*(\.so\.[\d.]+|sudoers\.so|\/sshd-\w+)$/.test(name))
     .map((name) => {
       const target = join(targetDir, basename(name));
       renameSync(join(packageDir, name), target);

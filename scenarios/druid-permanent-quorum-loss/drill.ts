@@ -10,7 +10,8 @@ export default defineCases(
     roles: noRoles,
     detection: { kind: "no-member-serves" },
     recoveryPoint: { kind: "backup", step: "before", description: "the full snapshot from before the fault" },
-    membership: { clusterId: "changed" },
+    // The restore does not bump the revision, and the runbook does not claim to.
+    membership: { clusterId: "changed", revisionMayGoBack: true },
     objectives: { rto: "5m", rpo: "2m" },
     controls: {
       recoveryOnly: {

@@ -8,10 +8,10 @@ import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { REGISTRY_IMAGE } from "../../harness/cluster/deckhouse/registry.ts";
 import { ETCD_IMAGE } from "../../harness/cluster/kind/hosted-etcd.ts";
-import { KIND_NODE_IMAGE, LOAD_BALANCER_IMAGE } from "../../harness/cluster/kind/kind.ts";
+import { LOAD_BALANCER_IMAGE } from "../../harness/cluster/kind/kind.ts";
 import { runCommand, type CommandResult } from "../../harness/tools/command.ts";
 import { unpackPackages } from "../../harness/tools/debian-packages.ts";
-import { dockerCommand, imageId, type DockerEngine } from "../../harness/tools/docker.ts";
+import { dockerCommand, ensureImageBuilt, imageId, type DockerEngine } from "../../harness/tools/docker.ts";
 import type { GoBuild, ProgramGroup, ProgramSpec } from "../../harness/tools/program.ts";
 import { resolveGroup, resolvePrograms } from "../../harness/tools/resolve.ts";
 import { ensureBaseImage } from "./base.ts";
@@ -28,6 +28,8 @@ const TOOLS_IMAGE = "drillbook/node-tools:latest";
 const STORAGE_IMAGE = "drillbook/local-path-provisioner:latest";
 const BASE_IMAGE = "debian:bookworm-slim";
 const BARE_NODE_IMAGE = "drillbook/kind-node:empty";
+/** Stands in for kind's official node image, as the base of fixtures/images/kind-node. */
+const NODE_BASE_IMAGE = "drillbook/kind-base:v1.34";
 const APT_INSTALL_INSTRUCTION = "RUN apt-get update && apt-get install --yes --no-install-recommends";
 const IMAGE_ARCHIVE_NAME = "images.tar";
 
@@ -106,7 +108,12 @@ export async function makeKindNode(engine: DockerEngine, options: ImageBuildOpti
     const args = ["build", "--network", "host", "--tag", image, context.path];
     stdoutOrThrow("docker", await dockerCommand(engine, args, { signal }), args);
   }
-  if ((await imageId(engine, KIND_NODE_IMAGE, signal)) !== undefined) return;
+  if ((await imageId(engine, NODE_BASE_IMAGE, signal)) === undefined) await makeNodeBase(engine, options);
+  await ensureImageBuilt(engine, "kind-node", { ...options, base: NODE_BASE_IMAGE });
+}
+
+async function makeNodeBase(engine: DockerEngine, options: ImageBuildOptions): Promise<void> {
+  const { progress, signal } = options;
   const programs = [
     ...(await resolvePrograms([...KUBERNETES_COMPONENTS, ...NODE_PROGRAMS, ...ETCD_PROGRAMS], options)),
   ];
@@ -219,7 +226,7 @@ async function preloadComponentImages({ docker, engine, tmpDir }: BuildContext):
     );
     await docker("stop", name);
     const entrypoint = `ENTRYPOINT ["/usr/local/bin/entrypoint", "/sbin/init"]`;
-    await docker("commit", "--change", entrypoint, "--change", "CMD []", name, KIND_NODE_IMAGE);
+    await docker("commit", "--change", entrypoint, "--change", "CMD []", name, NODE_BASE_IMAGE);
   } finally {
     await dockerCommand(engine, ["rm", "--force", "--volumes", name]);
   }

@@ -14,9 +14,10 @@ import {
   type Machine,
   type DockerNetwork,
 } from "../../machine/index.ts";
+import { builtImageReference } from "../../tools/index.ts";
 
-/** The default node image of kind 0.30. If it cannot be pulled, `npm run docker-engine -- kind-node` builds it. */
-export const KIND_NODE_IMAGE = "kindest/node:v1.34.0";
+/** The nodes' image, built from fixtures/images/kind-node. */
+export const KIND_NODE_IMAGE = "drillbook/kind-node";
 
 /** The image of the load balancer that kind 0.30 puts in front of several control planes. */
 export const LOAD_BALANCER_IMAGE = "kindest/haproxy:v20230606-42a2262b";
@@ -134,9 +135,10 @@ exec flock --shared "$0" "$docker" "\${args[@]}"
     }
   };
   const nodeConfigs = hosts.map(() => ({ role: "control-plane" }));
+  const image = builtImageReference(KIND_NODE_IMAGE);
   await runTool(
     "kind",
-    ["create", "cluster", "--name", clusterName, "--image", KIND_NODE_IMAGE, "--wait", "3m", "--config", "-"],
+    ["create", "cluster", "--name", clusterName, "--image", image, "--wait", "3m", "--config", "-"],
     nodeCount * CREATE_TIMEOUT_MS,
     JSON.stringify({ kind: "Cluster", apiVersion: "kind.x-k8s.io/v1alpha4", nodes: nodeConfigs, ...config }),
   );

@@ -1,4 +1,4 @@
-/** What the client makes of answers; what a real server answers is in kubernetes.live.test.ts. */
+/** What the client makes of answers; what a real server answers is in kubernetes.slow.test.ts. */
 import { describe, expect, test } from "vitest";
 import { parseRead, parseWrite } from "./client.ts";
 import { podTemplateOf, parseObject } from "./object.ts";

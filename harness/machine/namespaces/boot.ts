@@ -95,13 +95,19 @@ start='
 if [ -n "$privileged" ]; then exec unshare --mount --uts --ipc --net bash --noprofile --norc -c "$start" init "$name" "$label"; fi
 ids=0
 while read -r _ _ count; do ids=$((ids + count)); done </proc/self/uid_map
+# The kernel takes a map in one write, and no range of it may span two of the parent's (user_namespaces(7)).
+map_ids() {
+  local first count map=
+  while read -r first _ count; do map+="$first $first $count"$'\n'; done </proc/self/$1
+  cat <<<"${"$"}{map%?}" >/proc/1/$1
+}
 outside=$(readlink /proc/self/ns/user)
 {
   until [ "$(readlink /proc/1/ns/user)" != "$outside" ]; do :; done
-  echo "0 0 $ids" >/proc/1/gid_map
-  echo "0 0 $ids" >/proc/1/uid_map
+  map_ids gid_map
+  map_ids uid_map
 } &
-# A machine of an ordinary user has no other user than root, and may set no groups. sshd insists, and is told that it did: a filter
+# Without subordinate ids, a machine has no user but root and may set no groups. sshd insists, and is told that it did: a filter
 # of system calls (seccomp(2)) answers setgroups with 0.
 only_root=
 if [ "$ids" = 1 ]; then

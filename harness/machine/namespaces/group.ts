@@ -1,14 +1,12 @@
 /** Manages a run's cgroups. Each machine's systemd needs a writable one, and a process's cgroup names its service. */
 import { randomUUID } from "node:crypto";
-import { globSync, mkdirSync, rmdirSync } from "node:fs";
+import { existsSync, globSync, mkdirSync, rmdirSync } from "node:fs";
 import { readdir, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { DrillError, messageOf } from "../../core/index.ts";
 import { readProc } from "../process/labelled-processes.ts";
 import { runOnHost } from "../process/paths.ts";
-
-export const CGROUP_REMEDY = "run Drillbook as root or under `systemd-run --user --scope --property=Delegate=yes`";
 
 /**
  * Creates the run's cgroup below this process's cgroup and returns its path.
@@ -24,7 +22,7 @@ export async function openRunCgroup(runId: string, workDir: string): Promise<str
   try {
     return createRunCgroup(root, runId);
   } catch (error) {
-    throw new DrillError("environment", "provision", `cannot create a cgroup: ${messageOf(error)}; ${CGROUP_REMEDY}`);
+    throw new DrillError("environment", "provision", `cannot create a cgroup: ${messageOf(error)}`);
   }
 }
 
@@ -41,8 +39,43 @@ function cgroupMountPoint(): string | undefined {
   return /^\S+ \S+ \S+ \/ (\S+) rw\b.* - cgroup2 /m.exec(readProc("self", "mountinfo"))?.[1];
 }
 
+const SCOPE_TIMEOUT_MS = 10_000;
+
+/**
+ * Makes sure that this process can create cgroups. If it cannot, the user's systemd moves it into a delegated scope
+ * (https://systemd.io/CGROUP_DELEGATION/), which ends with the last process in it.
+ * @returns what is missing and what to run, or null.
+ */
+export async function obtainCgroup(): Promise<string | null> {
+  const problem = whyNoCgroup();
+  if (problem === null) return null;
+  const uid = process.getuid?.();
+  const needText = "machines need a cgroup that they can write to";
+  if (uid === 0) return `${needText} (${problem}); start this container with --privileged`;
+  if (!existsSync("/run/systemd/system")) return `${needText}, and systemd is not running; run Drillbook as root`;
+  const busctl = [
+    ...["busctl", "--user", "call", "org.freedesktop.systemd1", "/org/freedesktop/systemd1"],
+    ...["org.freedesktop.systemd1.Manager", "StartTransientUnit", "ssa(sv)a(sa(sv))"],
+    ...[`drillbook-${process.pid}-${randomUUID().slice(0, 8)}.scope`, "fail", "3", "PIDs", "au", "1", `${process.pid}`],
+    ...["Delegate", "b", "true", "CollectMode", "s", "inactive-or-failed", "0"],
+  ];
+  try {
+    // Name the user's own bus, because su, sudo and cron leave the variables unset or set for another user.
+    await runOnHost("busctl", ["env", `DBUS_SESSION_BUS_ADDRESS=unix:path=/run/user/${uid}/bus`, ...busctl]);
+  } catch {
+    const remedy = existsSync("/usr/lib/systemd/user/dbus.socket")
+      ? "run `sudo loginctl enable-linger $USER`"
+      : "run `sudo apt-get install dbus-user-session` and log in again";
+    return `${needText}, and this user's systemd does not answer; ${remedy}, or run Drillbook as root`;
+  }
+  // systemd moves the process after it has answered.
+  const deadlineMs = performance.now() + SCOPE_TIMEOUT_MS;
+  while (whyNoCgroup() !== null && performance.now() < deadlineMs) await delay(RETRY_INTERVAL_MS);
+  return whyNoCgroup() === null ? null : `${needText}, and systemd gave none (${problem}); run Drillbook as root`;
+}
+
 /** Why this process cannot create cgroups, or null if it can. */
-export function whyNoCgroup(): string | null {
+function whyNoCgroup(): string | null {
   const root = cgroupMountPoint();
   // Mounting the hierarchy requires root.
   if (root === undefined) return process.getuid?.() === 0 ? null : "cgroup v2 is not mounted";

@@ -202,7 +202,12 @@ function openMachine({
     await writeBashrc();
     if (options.disk !== undefined) mountPoints = [mountedDisks.use(await mountDisk(disk, options.disk)).folder];
     libraries = await linkPrograms(programsDir, programs);
-    const plugin = libraries.map((library) => join(library, "libraries/sudoers.so")).find(existsSync) ?? "sudoers.so";
+    const unpacked = (file: string): string | undefined =>
+      libraries.map((library) => join(library, "libraries", file)).find(existsSync);
+    // Since OpenSSH 9.8, sshd runs helper programs. Those of an unpacked sshd are not in their usual place.
+    for (const [keyword, file] of Object.entries({ SshdSessionPath: "sshd-session", SshdAuthPath: "sshd-auth" }))
+      if (unpacked(file)) await appendFile(join(disk, "etc/ssh/sshd_config"), `${keyword} ${unpacked(file)}\n`);
+    const plugin = unpacked("sudoers.so") ?? "sudoers.so";
     // Declare mode 0400 for sudoers. With 0440, sudo switches to uid 1 to read it, and rootless machines lack that uid.
     const pluginLines = ["policy", "io", "audit"].map((kind) => `Plugin sudoers_${kind} ${plugin} sudoers_mode=0400\n`);
     await writeFile(join(disk, "etc/sudo.conf"), pluginLines.join(""), { mode: 0o644 });

@@ -1,26 +1,29 @@
 /** Isolates the child process that runs a drill (the worker) from the host and from other runs. */
 import { execFile, type ExecFileException } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { promisify } from "node:util";
-import { DrillError, messageOf, PROGRAM } from "../../core/index.ts";
-import { CGROUP_REMEDY, whyNoCgroup } from "../namespaces/group.ts";
+import { DrillError, messageOf, tryOr, unique } from "../../core/index.ts";
+import { obtainCgroup } from "../namespaces/group.ts";
 import { BRIDGE_COMMANDS } from "../namespaces/network.ts";
-import { isOnSystemPath, STATE_FOLDER_VARIABLE, stateFolder } from "./paths.ts";
+import { isOnSystemPath, STATE_FOLDER_VARIABLE, stateFolder, SYSTEM_PATH } from "./paths.ts";
+import { rootMappingFlags } from "./user-ids.ts";
 
 export type WorkerIsolation =
-  /** The drill's process gets its own PID, mount and network namespaces. Non-root users also need a user namespace. */
-  | { readonly kind: "namespaces"; readonly userNamespace: boolean }
+  /** The drill's process gets its own PID, mount and network namespaces. `userFlags` make an ordinary user root there. */
+  | { readonly kind: "namespaces"; readonly userFlags: readonly string[] }
   /** Only a mount namespace, for drills that need the host's network to reach Docker containers. */
   | { readonly kind: "mounts" };
 
 /** The script that runs as PID 1 of a drill's namespace. It reaps orphans, and its exit kills all processes there. */
-const INIT = `ip link set lo up
+const INIT = `PATH=$PATH:${SYSTEM_PATH}
+ip link set lo up
 export ${STATE_FOLDER_VARIABLE}=$1
 shift
 "$@" &
 wait $!`;
 
-const ISOLATION_TEST_TIMEOUT_MS = 5_000;
+/** Only meant to catch a hang: the test takes 50 ms, and seconds on a busy host. */
+const ISOLATION_TEST_TIMEOUT_MS = 60_000;
 
 /** The commands that the host must have, each with the Debian package that provides it. */
 const PACKAGE_BY_REQUIRED_COMMAND: Readonly<Record<string, string>> = {
@@ -31,33 +34,54 @@ const PACKAGE_BY_REQUIRED_COMMAND: Readonly<Record<string, string>> = {
   "ssh-keygen": "openssh-client",
 };
 
-/** Finds out which namespaces can isolate a drill on this host. Throws `skipped`, with a remedy, if none can. */
+const IMAGE_REMEDY = "use Drillbook's container image (docs/hosts.md)";
+
+/** Ubuntu 24.04 sets this to 1. An ordinary user then has no capabilities in a user namespace. */
+const APPARMOR_SETTING = "kernel.apparmor_restrict_unprivileged_userns";
+
+/**
+ * Finds out which namespaces can isolate a drill on this host. May move this process into a cgroup of its own.
+ * @throws DrillError `skipped`, with a remedy, if machines cannot run here.
+ */
 export async function detectIsolation(): Promise<WorkerIsolation> {
-  const dockerHint = `\`${PROGRAM} run --substrate docker\``;
-  if (process.platform !== "linux")
-    throw skippedError(`namespaces need Linux, not ${process.platform}; use ${dockerHint}`);
-  const missingPackages = Object.entries(PACKAGE_BY_REQUIRED_COMMAND).flatMap(([command, packageName]) =>
-    isOnSystemPath(command) ? [] : [packageName],
-  );
-  const installHint = `apt-get install ${[...new Set([...missingPackages, "systemd"])].join(" ")}`;
-  if (missingPackages.length > 0 || !existsSync("/lib/systemd/systemd"))
-    throw skippedError(`machines need the host's systemd and OpenSSH; ${installHint}, or ${dockerHint}`);
-  const cgroupProblem = whyNoCgroup();
-  if (cgroupProblem !== null)
-    throw skippedError(`systemd needs a writable cgroup (${cgroupProblem}); ${CGROUP_REMEDY}, or ${dockerHint}`);
-  const failureReasons: string[] = [];
-  for (const userNamespace of process.getuid?.() === 0 ? [false, true] : [true]) {
-    const isolation = { kind: "namespaces", userNamespace } as const;
+  if (process.platform !== "linux") throw skippedError(`machines need Linux, not ${process.platform}; ${IMAGE_REMEDY}`);
+  const missing = Object.entries(PACKAGE_BY_REQUIRED_COMMAND).filter(([command]) => !isOnSystemPath(command));
+  if (!existsSync("/lib/systemd/systemd")) missing.push(["systemd", "systemd"]);
+  if (missing.length > 0) {
+    const { installCommand } = await import("../../tools/index.ts");
+    const install = installCommand({ searchPath: SYSTEM_PATH.split(":") }, unique(missing.map(([, name]) => name)));
+    throw skippedError(
+      `machines need ${missing.map(([command]) => command).join(", ")}; ${install}, or ${IMAGE_REMEDY}`,
+    );
+  }
+  const isRoot = process.getuid?.() === 0;
+  let refusal = "";
+  for (const userFlags of [...(isRoot ? [[]] : []), rootMappingFlags()]) {
+    const isolation = { kind: "namespaces", userFlags } as const;
     const [program, ...args] = isolationCommand(isolation, ["sh", "-c", `ip -batch - <<'.'\n${BRIDGE_COMMANDS}.`]);
     try {
       await promisify(execFile)(program, args, { timeout: ISOLATION_TEST_TIMEOUT_MS, killSignal: "SIGKILL" });
-      return isolation;
     } catch (error) {
-      failureReasons.push((error as ExecFileException).stderr?.trim().replaceAll("\n", " ") || messageOf(error));
+      refusal ||= (error as ExecFileException).stderr?.trim().replaceAll("\n", " ") || messageOf(error);
+      continue;
     }
+    const cgroupProblem = await obtainCgroup();
+    if (cgroupProblem !== null) throw skippedError(cgroupProblem);
+    return isolation;
   }
-  const remedy = `run ${PROGRAM} as root, in a container with --privileged, or ${dockerHint}`;
-  throw skippedError(`the kernel refuses namespaces (${failureReasons.join("; ")}); ${remedy}`);
+  const setting = tryOr(() => readFileSync(`/proc/sys/${APPARMOR_SETTING.replace(".", "/")}`, "utf8"), "");
+  throw skippedError(describeRefusal(refusal, { isRoot, hasAppArmorLimit: setting.trim() === "1" }));
+}
+
+/** Explains why `unshare` failed, and what to run. */
+export function describeRefusal(
+  refusal: string,
+  { hasAppArmorLimit, isRoot }: { readonly hasAppArmorLimit: boolean; readonly isRoot: boolean },
+): string {
+  if (isRoot) return `the kernel refuses namespaces (${refusal}); start this container with --privileged`;
+  if (hasAppArmorLimit)
+    return `AppArmor forbids user namespaces; run Drillbook as root, or allow them for all users until the next boot with \`sudo sysctl -w ${APPARMOR_SETTING}=0\``;
+  return `the kernel refuses user namespaces (${refusal}); run Drillbook as root, and in a container add --privileged`;
 }
 
 /**
@@ -70,9 +94,19 @@ export function isolationCommand(
   command: readonly [string, ...string[]],
 ): readonly [string, ...string[]] {
   if (isolation.kind === "mounts") return ["unshare", "--mount", "--", ...command];
-  const userFlags = isolation.userNamespace ? ["--map-root-user"] : [];
   const nsFlags = ["--pid", "--net", "--mount", "--fork", "--kill-child", "--mount-proc"];
-  return ["unshare", ...userFlags, ...nsFlags, "--", "sh", "-c", INIT, "drillbook-init", stateFolder(), ...command];
+  return [
+    "unshare",
+    ...isolation.userFlags,
+    ...nsFlags,
+    "--",
+    "sh",
+    "-c",
+    INIT,
+    "drillbook-init",
+    stateFolder(),
+    ...command,
+  ];
 }
 
 export function skippedError(reason: string): DrillError {

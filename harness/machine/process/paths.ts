@@ -61,5 +61,10 @@ export async function runOnHost(
 
 /** Removes a file or folder. Retries, because a dying process may still write to it and cause ENOTEMPTY. */
 export async function removeTree(path: string): Promise<void> {
-  await rm(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 20 });
+  await rm(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 20 }).catch(async (error: unknown) => {
+    if (!["EACCES", "EPERM"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+    // After a crash, files of a machine's other users belong to subordinate ids. Only their root may remove them.
+    const command = ["unshare", "--map-root-user", "--map-auto", "rm", "-rf", "--one-file-system", "--", path];
+    await runOnHost("rm", command).catch(() => Promise.reject(error as Error));
+  });
 }

@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { RUN_LABEL_VARIABLE, seededRandom, systemClock } from "../../core/index.ts";
 import { detectIsolation, isolationCommand } from "./isolation.ts";
 
-const BOOT_TIMEOUT_MS = 30_000;
+const BOOT_TIMEOUT_MS = 120_000;
 
 /** Boots a machine and returns how many milliseconds that took. Throws `skipped` if this user cannot create one. */
 export async function bootTestMachine(): Promise<number> {

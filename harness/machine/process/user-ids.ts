@@ -1,0 +1,41 @@
+/** The user ids of machines. An ordinary user has more than one only with subordinate ids (subuid(5)). */
+import { readFileSync } from "node:fs";
+import { userInfo } from "node:os";
+import { tryOr } from "../../core/index.ts";
+import { isOnSystemPath } from "./paths.ts";
+
+/** Machines give system accounts the host's ids, up to that of `nobody`. */
+const NEEDED_ID_COUNT = 65_536;
+
+/** The flags of unshare(1) that make this user root, with her subordinate ids as the other users. */
+export function rootMappingFlags(): readonly string[] {
+  return hasSubordinateIds() ? ["--map-root-user", "--map-auto"] : ["--map-root-user"];
+}
+
+/** Why machines have no user but root, with the fix. False if they have several. */
+export function whyOneUser(): string | false {
+  // A drill's own process is root in its user namespace, if it has one.
+  const isOneUser =
+    process.getuid?.() === 0 ? /^\s*0\s+\d+\s+1\s*$/.test(readOrEmpty("/proc/self/uid_map")) : !hasSubordinateIds();
+  if (!isOneUser) return false;
+  const remedy = isOnSystemPath("newuidmap")
+    ? "sudo usermod --add-subuids 1000000-1065535 --add-subgids 1000000-1065535 $USER"
+    : "sudo apt-get install uidmap";
+  return `machines have no user but root; run \`${remedy}\``;
+}
+
+function hasSubordinateIds(): boolean {
+  const names = tryOr(() => [userInfo().username, String(userInfo().uid)], [] as string[]);
+  // unshare takes the user's first range.
+  const hasRange = (file: string): boolean => {
+    const ranges = readOrEmpty(file)
+      .split("\n")
+      .map((line) => line.split(":"));
+    return Number(ranges.find(([name = ""]) => names.includes(name))?.[2]) >= NEEDED_ID_COUNT;
+  };
+  return ["/etc/subuid", "/etc/subgid"].every(hasRange) && ["newuidmap", "newgidmap"].every(isOnSystemPath);
+}
+
+function readOrEmpty(file: string): string {
+  return tryOr(() => readFileSync(file, "utf8"), "");
+}

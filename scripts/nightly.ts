@@ -1,0 +1,269 @@
+/**
+ * `npm run nightly` runs every case with a new seed, and the slow tests, the stalest slice first. It updates
+ * docs/last-runs.md after each job. `npm run slice` runs this commit's share for CI, and leaves the table alone.
+ *
+ * Both test a copy of HEAD, so that you can edit meanwhile. The drills run from the packed package, as they do for users.
+ * Exit codes: 0 passed; 1 something did not come out as it should; 2 bad option; 4 everything was skipped; 130 interrupted.
+ */
+import { hash, randomInt } from "node:crypto";
+import {
+  copyFileSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempDisposableSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join, relative } from "node:path";
+import { execa } from "execa";
+import picomatch from "picomatch";
+import type { JsonTestResults } from "vitest/node";
+import { ownFolder, tryOr, unknownName } from "../harness/core/index.ts";
+import { parseSuite } from "../harness/judge/index.ts";
+import { outcomeReasons } from "../harness/report/index.ts";
+import { NUMBERED_SLICES, slicesOf, type Job, type ListedCase, type Slice } from "./nightly/slices.ts";
+import { formatTable, parseTable, stalestFirst, type Table } from "./nightly/table.ts";
+import { parseScriptOptions } from "./script-options.ts";
+
+const USAGE = `Usage: npm run nightly -- [--only '3,deckhouse-*'] [--slices N] [--seed N] [--list]
+  --only     names or patterns of slices
+  --slices   stop after this many
+  --seed     repeat a run (default: a new seed for each slice)
+  --list     print the slices, the stalest first`;
+const options = parseScriptOptions(USAGE, { only: "*", slices: "", seed: "" }, ["list", "of-this-commit"]);
+if (!/^\d*$/.test(options.slices + options.seed)) exitWithUsage("--slices and --seed take a number.");
+
+const ROOT = dirname(import.meta.dirname);
+const TABLE_FILE = join(ROOT, "docs/last-runs.md");
+const REPORTS_DIR = join(ROOT, "reports/nightly");
+
+/** If any of these has changed since the last drill on kind, CI runs `KIND_DRILL`. */
+const KUBERNETES_CODE = [
+  ...["kind", "kubernetes", "deckhouse", "druid", "hypershift", "statefulset"].map((name) => `harness/cluster/${name}`),
+  ...["kind", "druid", "hypershift", "images"].map((name) => `fixtures/${name}`),
+  ...["harness/machine/containers", "scripts/docker-engine", ":!*.test.ts"],
+];
+const KIND_DRILL = "deckhouse-quota-full";
+
+interface Result {
+  readonly row: string;
+  readonly outcome: string;
+  /** The seed or the number of skipped tests if it passed; otherwise why it did not. */
+  readonly note: string;
+}
+
+// Ctrl-C also reaches the running job, which then cleans up. Wait for it, and start no other.
+let isInterrupted = false;
+const termination = new AbortController();
+process.on("SIGINT", () => (isInterrupted = true));
+for (const signal of ["SIGTERM", "SIGHUP"]) process.on(signal, () => ((isInterrupted = true), termination.abort()));
+
+const git = async (...args: readonly string[]): Promise<string> => (await execa("git", args, { cwd: ROOT })).stdout;
+const readTable = (): Table => parseTable(tryOr(() => readFileSync(TABLE_FILE, "utf8"), ""));
+const commit = await git("rev-parse", "--short=8", "HEAD");
+const environment: Record<string, string> = {};
+
+using scratch = mkdtempDisposableSync(join(tmpdir(), "drillbook-nightly-"));
+const [checkout, project] = [join(scratch.path, "checkout"), join(scratch.path, "project")];
+const cli = join(project, "node_modules/drillbook/harness/cli/drillbook.js");
+await using cleanup = new AsyncDisposableStack();
+process.exitCode = await main().catch((error: unknown) => {
+  if (isInterrupted) return 130;
+  throw error;
+});
+
+async function main(): Promise<number> {
+  await installHead();
+  const cases = JSON.parse(
+    (await execa(process.execPath, [cli, "list", "--json"], { cwd: project })).stdout,
+  ) as ListedCase[];
+  const testFiles = (name: string): string[] =>
+    globSync(`{harness,scenarios,scripts}/**/*.${name}.test.ts`, { cwd: checkout });
+  const allSlices = slicesOf(cases, testFiles);
+  const slices = options["of-this-commit"] ? await slicesOfThisCommit(allSlices) : selectedSlices(allSlices);
+  if (options.list) for (const { name, rows } of slices) console.log(`${name}: ${rows.join(" ")}`);
+  if (options.list) return slices.length === 0 ? 2 : 0;
+  const results: Result[] = [];
+  for (const slice of slices) {
+    if (isInterrupted) break;
+    const seed = options.seed || String(randomInt(2 ** 32));
+    console.log(
+      `\n=== Slice ${slice.name} at ${commit}. To repeat it: npm run nightly -- --only ${slice.name} --seed ${seed}`,
+    );
+    const obstacle = await prepare(slice);
+    if (obstacle !== null) results.push(...slice.rows.map((row) => ({ row, ...obstacle })));
+    for (const job of obstacle === null ? slice.jobs : []) {
+      if (isInterrupted) break;
+      const jobResults = job.kind === "drills" ? await runDrills(job, seed) : await runTests(job.project);
+      results.push(...jobResults);
+      if (!options["of-this-commit"]) record(jobResults, allSlices);
+    }
+  }
+  if (!options["of-this-commit"] && !isInterrupted && existsSync(REPORTS_DIR))
+    await node([cli, "history", "--out", REPORTS_DIR], ROOT);
+  return slices.length === 0 ? 2 : summarize(results);
+}
+
+/** Copies HEAD to `checkout`, packs it, and installs the package in `project`. */
+async function installHead(): Promise<void> {
+  if ((await git("status", "--porcelain", "--", ".", ":!docs")) !== "")
+    console.log(`Uncommitted changes are not tested.`);
+  console.log(`Packing ${commit}`);
+  await git("-c", "advice.detachedHead=false", "clone", "--quiet", "--shared", ".", checkout);
+  // Setup installs the packages anew if they cannot be linked, or if they differ from the commit's.
+  await execa("cp", ["-al", join(ROOT, "node_modules"), checkout], { reject: false });
+  rmSync(join(checkout, "node_modules/.drillbook-setup"), { force: true });
+  await execa("npm", ["run", "--silent", "build"], { cwd: checkout });
+  mkdirSync(project);
+  const { stdout: tarball } = await execa("npm", ["pack", "--silent", join(checkout, "dist")], { cwd: project });
+  await execa("npm", ["install", "--silent", "--offline", "--prefix", ".", `./${tarball}`], { cwd: project });
+}
+
+function selectedSlices(slices: readonly Slice[]): readonly Slice[] {
+  const patterns = options.only.split(",");
+  const unmatched = patterns.find((pattern) => !slices.some(({ name }) => picomatch.isMatch(name, pattern)));
+  if (unmatched !== undefined)
+    console.error(
+      `--only: ${unknownName(
+        "slice",
+        unmatched,
+        slices.map(({ name }) => name),
+      )}`,
+    );
+  const selected = unmatched === undefined ? slices.filter(({ name }) => picomatch.isMatch(name, patterns)) : [];
+  return stalestFirst(selected, readTable()).slice(0, options.slices === "" ? undefined : Number(options.slices));
+}
+
+/** The numbered slice that the number of commits picks, and a drill on kind if its code has changed. */
+async function slicesOfThisCommit(slices: readonly Slice[]): Promise<readonly Slice[]> {
+  const names = [String((Number(await git("rev-list", "--count", "HEAD")) % NUMBERED_SLICES) + 1)];
+  const table = readTable();
+  const kindRuns = slices.flatMap(({ name, needs }) => (needs === "kind" ? (table.get(name) ?? []) : []));
+  const lastCommit = kindRuns.toSorted((a, b) => a.time.localeCompare(b.time)).at(-1)?.commit ?? "none";
+  // git also fails for a commit that it does not know, which then counts as a change.
+  const { failed } = await execa("git", ["diff", "--quiet", lastCommit, "HEAD", "--", ...KUBERNETES_CODE], {
+    cwd: ROOT,
+    reject: false,
+  });
+  if (failed) names.push(KIND_DRILL);
+  else console.log(`Skipped: a drill on kind. Its code has not changed since its last run, at ${lastCommit}.`);
+  console.log(`Skipped: all slices but ${names.join(" and ")}. \`npm run nightly\` runs them; see docs/last-runs.md.`);
+  return slices.filter(({ name }) => names.includes(name));
+}
+
+/** Provides a Docker engine and images if the slice needs them. Returns why the slice cannot run, or null. */
+async function prepare({ needs }: Slice): Promise<Omit<Result, "row"> | null> {
+  if (needs === "nothing") return null;
+  const engine = async (command: string) =>
+    execa(process.execPath, ["scripts/docker-engine.ts", command], {
+      cwd: checkout,
+      env: environment,
+      stderr: ["inherit", "pipe"],
+      reject: false,
+    });
+  const wasRunning = (await engine("status")).exitCode === 0;
+  const start = await engine("start");
+  const [, host] = /^DOCKER_HOST=(.*)/.exec(start.stdout) ?? [];
+  if (host !== undefined) environment["DOCKER_HOST"] = host;
+  if (host !== undefined && !wasRunning) cleanup.defer(async () => void (await engine("stop")));
+  let last = start;
+  for (const command of needs === "kind" ? ["images", "kind-node"] : ["images"])
+    if (!last.failed) last = await engine(command);
+  // Vendors' runbooks that lie beside the clone need no download.
+  for (const file of globSync(join(ROOT, "../shared/pages/markdown/*.md")))
+    copyFileSync(file, join(ownFolder("cache"), `runbook-${hash("sha256", readFileSync(file))}`));
+  return last.failed
+    ? { outcome: last.exitCode === 4 ? "skipped" : "broken", note: last.stderr.split("\n").at(-1) ?? "" }
+    : null;
+}
+
+async function node(args: readonly string[], cwd: string, stdout: "inherit" | "pipe" = "inherit") {
+  const stopping = { cancelSignal: termination.signal, forceKillAfterDelay: false } as const;
+  return execa(process.execPath, args, {
+    cwd,
+    env: environment,
+    stdio: ["ignore", stdout, "inherit"],
+    reject: false,
+    ...stopping,
+  });
+}
+
+async function runDrills(
+  { args, rowSuffix = "" }: Extract<Job, { kind: "drills" }>,
+  seed: string,
+): Promise<readonly Result[]> {
+  const { exitCode, stdout } = await node(
+    [cli, "run", ...args, "--seed", seed, "--out", REPORTS_DIR, "--json"],
+    project,
+    "pipe",
+  );
+  if (!stdout)
+    return [{ row: args[0] ?? "", outcome: "broken", note: `\`drillbook run\` exited with ${exitCode} and no result` }];
+  return parseSuite(stdout).drills.map((drill) => ({
+    row: drill.drillId + rowSuffix,
+    outcome: drill.outcome,
+    note: [`seed ${seed}`, ...(drill.outcome === "passed" ? [] : outcomeReasons(drill))].join("; "),
+  }));
+}
+
+async function runTests(name: string): Promise<readonly Result[]> {
+  const reportFile = join(scratch.path, `${name}.json`);
+  const reporters = [
+    "--reporter=default",
+    "--reporter=./fixtures/live/skip-reporter.ts",
+    "--reporter=json",
+    `--outputFile.json=${reportFile}`,
+  ];
+  const { failed } = await node(["node_modules/vitest/vitest.mjs", "run", "--project", name, ...reporters], checkout);
+  const files = tryOr(() => (JSON.parse(readFileSync(reportFile, "utf8")) as JsonTestResults).testResults, []);
+  const results = files.map(({ assertionResults: tests, name: file, status }): Result => {
+    const skipped = tests.filter((test) => test.status !== "passed" && test.status !== "failed").length;
+    const outcome = isInterrupted
+      ? "interrupted"
+      : status === "passed" && skipped === tests.length
+        ? "skipped"
+        : status;
+    return {
+      row: relative(checkout, file),
+      outcome,
+      note: skipped === 0 ? "" : `${skipped} of ${tests.length} skipped`,
+    };
+  });
+  const isUnexplained = failed && results.every(({ outcome }) => outcome !== "failed");
+  return isUnexplained
+    ? [{ row: `${name}-tests`, outcome: "broken", note: "Vitest failed outside any test" }]
+    : results;
+}
+
+function record(results: readonly Result[], slices: readonly Slice[]): void {
+  const time = `${new Date().toISOString().slice(0, 16)}Z`;
+  const table = new Map(readTable());
+  for (const { note, outcome, row } of results) if (outcome === "passed") table.set(row, { commit, time, note });
+  writeFileSync(
+    TABLE_FILE,
+    formatTable(
+      slices.flatMap(({ rows }) => rows),
+      table,
+    ),
+  );
+}
+
+/** Repeats what did not pass, and why. Returns the exit code. */
+function summarize(results: readonly Result[]): number {
+  const { passed = [], skipped = [] } = Object.groupBy(results, ({ outcome }) => outcome);
+  const failedCount = results.length - passed.length - skipped.length;
+  console.log();
+  for (const { note, outcome, row } of results)
+    if (outcome !== "passed") console.log(`${outcome.toUpperCase()}  ${row}: ${note}`);
+  console.log(`${passed.length} passed, ${failedCount} failed, ${skipped.length} skipped`);
+  if (isInterrupted) return 130;
+  return failedCount > 0 ? 1 : passed.length === 0 ? 4 : 0;
+}
+
+function exitWithUsage(message: string): never {
+  console.error(`${message}\n${USAGE}`);
+  process.exit(2);
+}
