@@ -1,6 +1,6 @@
 /**
  * `npm run nightly` runs every case with a new seed, and the slow tests, the stalest slice first. It updates
- * docs/last-runs.md after each job. `npm run slice` runs this commit's share for CI, and leaves the table alone.
+ * docs/last-runs.md after each job. `npm run slice` runs this commit's share of that, for CI.
  *
  * Both test a copy of HEAD, so that you can edit meanwhile. The drills run from the packed package, as they do for users.
  * Exit codes: 0 passed; 1 something did not come out as it should; 2 bad option; 4 everything was skipped; 130 interrupted.
@@ -99,11 +99,10 @@ async function main(): Promise<number> {
       if (isInterrupted) break;
       const jobResults = job.kind === "drills" ? await runDrills(job, seed) : await runTests(job.project);
       results.push(...jobResults);
-      if (!options["of-this-commit"]) record(jobResults, allSlices);
+      record(jobResults, allSlices);
     }
   }
-  if (!options["of-this-commit"] && !isInterrupted && existsSync(REPORTS_DIR))
-    await node([cli, "history", "--out", REPORTS_DIR], ROOT);
+  if (!isInterrupted && existsSync(REPORTS_DIR)) await node([cli, "history", "--out", REPORTS_DIR], ROOT);
   return slices.length === 0 ? 2 : summarize(results);
 }
 

@@ -407,6 +407,11 @@ function addRunOptions(command: Command): Command {
       "writes per second of the workload (default: the drill's own)",
       integerParser("a rate", 1, MAX_WRITES_PER_SECOND),
     )
+    .addOption(
+      new Option("--max-rate <n>", "like --rate, but only for drills whose own rate is higher")
+        .argParser(integerParser("a rate", 1, MAX_WRITES_PER_SECOND))
+        .conflicts("rate"),
+    )
     .option(
       "--reaction <duration>",
       "your team's time from alert to runbook, e.g. 5m; reported separately from the recovery time",

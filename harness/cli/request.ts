@@ -19,6 +19,8 @@ export interface RunOptions {
   readonly load?: string | undefined;
   /** The workload's writes per second. */
   readonly rate?: number;
+  /** Lowers the workload's writes per second to this, if the drill's own rate is higher. */
+  readonly maxRate?: number;
   /** Assumed time from the alert to the start of the runbook, in milliseconds. Only the report uses it. */
   readonly reaction?: number;
   /** Where the nodes run. Defaults to `process`, or to `docker` if the drill needs containers. */

@@ -114,9 +114,10 @@ async function runWorker(): Promise<never> {
 
 async function runWithLedger({ drill, runbook, runbookKind }: PreparedRun, payload: StartPayload): Promise<void> {
   const { image, load, programs } = payload;
-  const { rate, reaction, runId, runDir, seed } = request;
+  const { maxRate = Infinity, reaction, runId, runDir, seed } = request;
+  const { rate = Math.min(maxRate, settingsOf(drill).writesPerSecond) } = request;
   const settings = settingsOf(drill, {
-    ...(rate === undefined ? {} : { writesPerSecond: rate }),
+    writesPerSecond: rate,
     ...(reaction === undefined ? {} : { assumedReactionMs: reaction }),
   });
   const control = controlPlan(drill, request.control, request.pastRecovery);

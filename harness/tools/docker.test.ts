@@ -83,7 +83,7 @@ test("an image of a registry is pulled once; where none answers, drills that nee
   using other = fakeEngine();
   await expect(ensureImagePulled(await found(other), "kindest/node:v1", { progress })).rejects.toMatchObject({
     code: "skipped",
-    message: expect.stringContaining("(no such host); where no registry answers"),
+    message: expect.stringContaining("(no such host). Where no registry answers"),
   });
 });
 

@@ -48,9 +48,7 @@ test("on PATH, the version is that of the package, and the library is on record"
 test("a program of which nothing says the version is not taken", async () => {
   using machine = fakeMachine();
   withInstalled(machine, false);
-  await expect(resolvePrograms(NAMES, { ...QUIET, machine })).rejects.toThrow(
-    /reports no version[^]*apt-get install go-dqlite/,
-  );
+  await expect(resolvePrograms(NAMES, { ...QUIET, machine })).rejects.toThrow(/reports no version[^]*go-dqlite/);
 });
 
 test("a machine without them is told of as such, and can drill etcd all the same", async () => {

@@ -1,4 +1,14 @@
-import { existsSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  statSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { DrillError } from "../core/index.ts";
@@ -92,9 +102,9 @@ describe("nothing anywhere", () => {
     }
   });
 
-  test("an unknown program is a defect of the caller", async () => {
+  test("an unknown program is refused with the nearest name", async () => {
     using machine = fakeMachine();
-    await expect(resolvePrograms(["zookeeper"], { progress() {}, machine })).rejects.toMatchObject({ code: "harness" });
+    await expect(resolvePrograms(["kubctl"], { progress() {}, machine })).rejects.toThrow("Did you mean kubectl?");
   });
 });
 
@@ -209,6 +219,34 @@ describe("the cache", () => {
   });
 });
 
+describe("sudo", () => {
+  test("is copied from the host with its plugin, and loses its setuid bit", async () => {
+    using machine = fakeMachine();
+    chmodSync(machine.addProgram("sudo", ""), 0o4755);
+    machine.addProgram("../libexec/sudo/sudoers.so", "");
+    const [{ path = "", source } = {}] = await resolvePrograms(["sudo"], { progress() {}, machine });
+    expect([source, statSync(join(path, "../programs/sudo")).mode & 0o7777]).toEqual(["host", 0o755]);
+    expect(readdirSync(join(path, "../libraries"))).toEqual(["sudoers.so"]);
+  });
+
+  test.for([
+    ["ID=debian\nVERSION_CODENAME=bookworm", "download sudo of Debian bookworm"],
+    ["ID=debian\nVERSION_CODENAME=trixie", "download sudo of Debian trixie"],
+    ["ID=ubuntu\nVERSION_CODENAME=noble", "does not run Debian"],
+  ])("comes from the host's own release: %j", async ([osRelease = "", detail = ""]) => {
+    using machine = fakeMachine();
+    writeFileSync(machine.osReleaseFile, osRelease);
+    for (const name of ["apt-get", "dpkg", "dpkg-deb"]) machine.addProgram(name, "");
+    mkdirSync(machine.aptDir);
+    writeFileSync(join(machine.aptDir, "sources.list"), "deb http://mirror.invalid/debian stable main");
+    const report = (await inspectTools(machine)).find(({ family }) => family === "sudo");
+    expect(report?.sources).toMatchObject([
+      { remedy: expect.stringContaining("apt-get install sudo") },
+      { detail: expect.stringContaining(detail) },
+    ]);
+  });
+});
+
 describe("inspectTools", () => {
   test("shows every place in the order of asking, and makes nothing", async () => {
     using machine = fakeMachine();
@@ -217,6 +255,7 @@ describe("inspectTools", () => {
     const [report] = await inspectTools(machine);
     expect(report?.state).toBe("obtainable");
     expect(report?.sources.map(({ source, state }) => [source, state])).toEqual([
+      ["release", process.platform === "linux" ? "obtainable" : "absent"],
       ["cache", "obtainable"],
       ["path", "ready"],
       ["debian", "absent"],
@@ -228,6 +267,8 @@ describe("inspectTools", () => {
 
   test("says missing when no place has them, and ready with the versions when one has", async () => {
     using machine = fakeMachine();
+    // A first request that gets no answer rules out the official release.
+    await expect(resolve(machine)).rejects.toThrow("no source has them all");
     expect((await inspectTools(machine))[0]).toMatchObject({ state: "missing", resolved: [] });
     machine.addEtcd("3.5.21");
     const [report] = await inspectTools(machine);

@@ -26,11 +26,8 @@ export interface Slice {
 /** The cases that need no Docker are divided into this many slices, named 1 to 10. CI runs one for each commit. */
 export const NUMBERED_SLICES = 10;
 
-/** Two etcd clusters fit on two cores at a quarter of their write rate. */
-const ETCD_RATE = ["--rate", "50"];
-
 /** Cases that need no Docker, but also run there, to test that substrate. */
-const ALSO_IN_DOCKER = { "etcd-quorum-loss": ETCD_RATE, "dqlite-leader-lost.killed": [] };
+const ALSO_IN_DOCKER = ["etcd-quorum-loss", "dqlite-leader-lost.killed"];
 
 const TEST_PROJECTS = { slow: "nothing", docker: "docker", kubernetes: "kind" } as const;
 
@@ -40,20 +37,10 @@ export function slicesOf(cases: readonly ListedCase[], testFiles: (project: stri
   const plainCases = cases.filter((drill) => !needsDocker(drill));
   return [
     ...Array.from({ length: NUMBERED_SLICES }, (_, index) => numberedSlice(index + 1, plainCases)),
-    ...Object.entries(ALSO_IN_DOCKER).map(([id, flags]): Slice => {
-      const job = {
-        kind: "drills",
-        args: [id, "--substrate", "docker", ...flags, ...ALONE],
-        rowSuffix: "@docker",
-      } as const;
-      return { name: id + job.rowSuffix, rows: [id + job.rowSuffix], needs: "docker", jobs: [job] };
-    }),
-    ...cases.filter(needsDocker).map(({ drillId, needs, system }): Slice => ({
-      name: drillId,
-      rows: [drillId],
-      needs: needs.includes("containers") ? "kind" : "docker",
-      jobs: [{ kind: "drills", args: [drillId, ...(system === "etcd" ? ETCD_RATE : []), ...ALONE] }],
-    })),
+    ...ALSO_IN_DOCKER.map((id) => dockerSlice(id, "docker", "@docker")),
+    ...cases
+      .filter(needsDocker)
+      .map(({ drillId, needs }) => dockerSlice(drillId, needs.includes("containers") ? "kind" : "docker")),
     ...Object.entries(TEST_PROJECTS).map(([project, needs]): Slice => ({
       name: `${project}-tests`,
       rows: testFiles(project),
@@ -63,17 +50,21 @@ export function slicesOf(cases: readonly ListedCase[], testFiles: (project: stri
   ];
 }
 
-/** With `--shard`, even one run gives a suite.json. */
-const ALONE = ["--shard", "1/1"];
+/** Two etcd clusters fit on two cores at this rate, a quarter of their own. */
+const MAX_RATE = ["--max-rate", "50"];
 
-/** One shard of each system's cases. MicroK8s has three API servers, so it runs alone. */
 function numberedSlice(index: number, cases: readonly ListedCase[]): Slice {
-  const parts = [...Map.groupBy(cases, ({ system }) => system)].flatMap(([system, systemCases]) => {
-    const ids = systemCases.map(({ drillId }) => drillId);
+  const idsOf = (isWanted: (system: string) => boolean): string[] =>
+    cases.filter(({ system }) => isWanted(system)).map(({ drillId }) => drillId);
+  // etcd's cases are the shortest, so they come last and fill the gaps. MicroK8s has three API servers and runs alone.
+  const inPairs = [
+    ...idsOf((system) => !["etcd", "microk8s"].includes(system)),
+    ...idsOf((system) => system === "etcd"),
+  ];
+  const parts = Object.entries({ 2: inPairs, 1: idsOf((system) => system === "microk8s") }).flatMap(([jobs, ids]) => {
     // `run` refuses more shards than cases.
     const shard = { index, of: Math.min(NUMBERED_SLICES, ids.length) };
-    const flags = [...(system === "etcd" ? ETCD_RATE : []), "--jobs", system === "microk8s" ? "1" : "2"];
-    const job: Job = { kind: "drills", args: [...ids, "--shard", `${index}/${shard.of}`, ...flags] };
+    const job: Job = { kind: "drills", args: [...ids, "--shard", `${index}/${shard.of}`, "--jobs", jobs, ...MAX_RATE] };
     return index > shard.of ? [] : [{ job, rows: ids.filter((_, position) => isInShard(position, shard)) }];
   });
   return {
@@ -82,4 +73,10 @@ function numberedSlice(index: number, cases: readonly ListedCase[]): Slice {
     needs: "nothing",
     jobs: parts.map(({ job }) => job),
   };
+}
+
+function dockerSlice(id: string, needs: Slice["needs"], rowSuffix = ""): Slice {
+  // With `--shard`, even one run gives a suite.json.
+  const args = [id, "--substrate", "docker", "--shard", "1/1", ...MAX_RATE];
+  return { name: id + rowSuffix, rows: [id + rowSuffix], needs, jobs: [{ kind: "drills", args, rowSuffix }] };
 }

@@ -1,0 +1,33 @@
+import { expect, test } from "vitest";
+import { installCommand } from "../tools/index.ts";
+import { capabilitiesOfCommands } from "./capabilities.ts";
+import { describeRefusal } from "./process/isolation.ts";
+
+test.for([
+  { isRoot: false, hasAppArmorLimit: true, remedy: "sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0" },
+  { isRoot: false, hasAppArmorLimit: false, remedy: "run Drillbook as root" },
+  { isRoot: true, hasAppArmorLimit: true, remedy: "start this container with --privileged" },
+])("refused namespaces say: $remedy", ({ remedy, ...host }) => {
+  expect(describeRefusal("unshare: Operation not permitted", host)).toContain(remedy);
+});
+
+test("a host without apt is not told to run it", () => {
+  expect(installCommand({ searchPath: [] }, ["iproute2"])).toBe("install the packages that Debian calls iproute2");
+});
+
+test.for([
+  ["chown -R etcd:etcd /var/lib/etcd", true],
+  ["sudo chown --recursive $OWNER /data", true],
+  ["sudo -E -u etcd etcdutl snapshot restore db", true],
+  ["sudo -iu etcd", true],
+  ["sudo --user=etcd ls", true],
+  ["install -d -m 700 -o etcd /data", true],
+  ["su - etcd", true],
+  ["chown root:root /etc/etcd/etcd.conf.yml", false],
+  ["sudo su -", false],
+  ["sudo -u root ls", false],
+  ["sudo journalctl -u etcd", false],
+  ["sudo su\nsystemctl stop etcd", false],
+] as const)("%j needs several users: %s", ([command, needsUsers]) => {
+  expect(capabilitiesOfCommands([command])).toEqual(needsUsers ? ["several-users"] : []);
+});

@@ -1,0 +1,104 @@
+/** Drills as the user `nobody`. This file has its own mount namespace, so its subordinate ids exist nowhere else. */
+import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join, relative } from "node:path";
+import { execa } from "execa";
+import { test as baseTest, expect } from "vitest";
+import { programsOrSkip } from "../../fixtures/live/programs.ts";
+import { openRunCgroup, removeCgroup } from "./namespaces/group.ts";
+import { isOnSystemPath } from "./process/paths.ts";
+
+const ROOT = join(import.meta.dirname, "../..");
+
+const FILES = {
+  "drill.ts": `import { defineDrill, etcd, kill } from "drillbook";
+    export default defineDrill({ title: "own", cluster: etcd({ members: 1 }), fault: kill({ targets: "all", temporary: null }) });`,
+  "runbook.drill.yaml": "runbook: runbook.md\non: n1",
+  "runbook.md": `\`\`\`sh
+install -d -m 700 -o etcd /srv/private
+sudo -u etcd touch /srv/private/by-sudo
+systemd-run --service-type=oneshot --uid=etcd touch /srv/private/by-systemd
+ssh workstation sudo true
+systemctl start etcd
+\`\`\``,
+};
+
+interface User {
+  readonly home: string;
+  giveSubordinateIds(): Promise<void>;
+  /** Runs Drillbook in a cgroup that the user owns, as her systemd would provide. */
+  drillbook(...args: readonly string[]): ReturnType<typeof start>;
+}
+
+function start(command: readonly string[], home: string) {
+  const env = { HOME: home, PATH: "/usr/bin:/bin" };
+  return execa("bash", ["-c", ...command], { cwd: home, env, extendEnv: false, all: true, reject: false });
+}
+
+const test = baseTest.extend<{ readonly user: User }>({
+  user: async ({ task, skip }, use) => {
+    skip(!/^\s*0\s+0\s/.test(readFileSync("/proc/self/uid_map", "utf8")), "only root can act as another user");
+    const programs = await programsOrSkip(task.context, "etcd");
+    await using cleanup = new AsyncDisposableStack();
+    const dir = cleanup.adopt(mkdtempSync(join(tmpdir(), "drillbook-user-")), (path) =>
+      rmSync(path, { recursive: true }),
+    );
+    const [home, clone] = [join(dir, "home"), join(dir, "clone")];
+    for (const folder of [clone, join(home, "own"), join(home, ".cache/drillbook")])
+      mkdirSync(folder, { recursive: true });
+    const mount = async (source: string, target: string): Promise<void> => {
+      await execa`mount --bind -o ro ${source} ${target}`;
+      cleanup.defer(async () => void (await execa`umount ${target}`));
+    };
+    for (const [name, text] of Object.entries(FILES)) writeFileSync(join(home, "own", name), text);
+    const cached = Object.values(programs).filter((path) => existsSync(join(dirname(path), "programs.json")));
+    await execa`cp -a ${cached.map(dirname)} ${home}/.cache/drillbook`;
+    const cgroup = cleanup.adopt(await openRunCgroup(crypto.randomUUID(), dir), removeCgroup);
+    await execa`chown -R nobody: ${dir} ${cgroup}`;
+    await mount(ROOT, clone);
+    const asNobody =
+      'echo $$ >"$0/cgroup.procs"; exec setpriv --reuid=nobody --regid="$(id -g nobody)" --clear-groups "$@"';
+    const cli = [join(clone, relative(ROOT, process.execPath)), join(clone, "harness/cli/drillbook.js")];
+    await use({
+      home,
+      giveSubordinateIds: async () => {
+        skip(!isOnSystemPath("newuidmap"), "newuidmap is missing: apt-get install uidmap");
+        writeFileSync(join(dir, "ids"), "nobody:3000000:65536\n");
+        for (const file of ["/etc/subuid", "/etc/subgid"]) await mount(join(dir, "ids"), file);
+      },
+      drillbook: (...args) => start([asNobody, cgroup, ...cli, ...args], home),
+    });
+  },
+});
+
+test("the first drill passes with one user id", async ({ user }) => {
+  const { all, exitCode } = await user.drillbook("run", "etcd-quorum-loss", "--rate", "50");
+  expect(exitCode, all).toBe(0);
+});
+
+test("with one user id, a runbook that needs more is skipped, not failed", async ({ user }) => {
+  const { all, exitCode } = await user.drillbook("run", "./own");
+  expect([exitCode, all]).toEqual([4, expect.stringMatching(/^SKIPPED .*no user but root; run `sudo /)]);
+});
+
+test("subordinate ids give machines several users", async ({ user }) => {
+  await user.giveSubordinateIds();
+  const { all, exitCode } = await user.drillbook("run", "./own", "--rate", "50");
+  expect(exitCode, all).toBe(0);
+});
+
+test("`clean` removes the files of those users after a crash", async ({ user }) => {
+  await user.giveSubordinateIds();
+  const run = user.drillbook("run", "./own", "--rate", "50");
+  const runs = join(user.home, ".local/state/drillbook/runs");
+  await expect
+    .poll(() => globSync(join(runs, "*/work/machines/n1/disk/srv/private/*")), { timeout: 120_000 })
+    .not.toEqual([]);
+  const { worker } = JSON.parse(readFileSync(globSync(join(runs, "*/run.json"))[0] ?? "", "utf8"));
+  run.kill("SIGSTOP");
+  process.kill(worker.pid, "SIGKILL");
+  run.kill("SIGKILL");
+  await run;
+  expect(await user.drillbook("clean")).toMatchObject({ exitCode: 0 });
+  expect(globSync(join(runs, "*"))).toEqual([]);
+});

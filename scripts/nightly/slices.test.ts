@@ -1,0 +1,66 @@
+import { expect, test } from "vitest";
+import { listScenariosIn, selectDrills } from "../../harness/cli/catalogue.ts";
+import { readScenarios } from "../../harness/cli/read-scenarios.ts";
+import { isInShard } from "../../harness/ledger/index.ts";
+import { slicesOf, type Job } from "./slices.ts";
+import { formatTable, parseTable, stalestFirst, type Table } from "./table.ts";
+
+const drills = await readScenarios(listScenariosIn());
+const cases = drills.map(({ id, needs = [], system = "" }) => ({ drillId: id, needs, system }));
+const slices = slicesOf(cases, (project) => [`one.${project}.test.ts`]);
+
+/** The cases that `drillbook run` picks for a job. */
+async function casesRunBy(job: Job): Promise<readonly string[]> {
+  if (job.kind === "tests") return [`one.${job.project}.test.ts`];
+  const selectors = job.args.slice(
+    0,
+    job.args.findIndex((arg) => arg.startsWith("--")),
+  );
+  const [index = 0, of = 0] = job.args[job.args.indexOf("--shard") + 1]?.split("/").map(Number) ?? [];
+  const selected = await selectDrills(selectors, {
+    known: listScenariosIn(),
+    cwd: ".",
+    expandCases: true,
+    loadDrills: async ([scenario]) => drills.filter(({ file }) => file === scenario?.file),
+  });
+  return selected
+    .filter((_, position) => isInShard(position, { index, of }))
+    .map(({ id }) => id + (job.rowSuffix ?? ""));
+}
+
+test("each case is in exactly one slice", () => {
+  const rows = slices.flatMap((slice) => slice.rows).filter((row) => !/@|\.test\.ts$/.test(row));
+  expect(rows.toSorted()).toEqual(cases.map(({ drillId }) => drillId).toSorted());
+});
+
+test("the ten numbered slices have every case that needs no Docker", () => {
+  const rows = slices.filter(({ name }) => /^([1-9]|10)$/.test(name)).flatMap((slice) => slice.rows);
+  const others = cases
+    .filter(({ drillId }) => !rows.includes(drillId))
+    .map(({ drillId }) => /^etcd-bad-network|^\w+/.exec(drillId)?.[0]);
+  expect([...new Set(others)]).toEqual(["deckhouse", "druid", "etcd-bad-network", "hypershift", "rke", "statefulset"]);
+});
+
+test("each slice runs the cases of its rows", async () => {
+  for (const { jobs, rows } of slices) expect((await Promise.all(jobs.map(casesRunBy))).flat()).toEqual(rows);
+});
+
+const TABLE: Table = new Map([
+  ["a", { commit: "0a1b2c3d", time: "2026-12-03T10:00Z", note: "seed 7" }],
+  ["b", { commit: "0a1b2c3d", time: "2026-12-01T10:00Z", note: "" }],
+  ["c", { commit: "4e5f6a7b", time: "2026-12-02T10:00Z", note: "1 of 5 skipped" }],
+]);
+
+test("the table lists a new case as never run, and forgets a deleted one", () => {
+  const text = formatTable(["new", "c", "b"], TABLE);
+  expect(text).toContain("| `new` | never |");
+  expect([...parseTable(text)]).toEqual([...TABLE].slice(1));
+});
+
+test("the slice with the oldest row runs first, after those with a case that never ran", () => {
+  const order = stalestFirst(
+    [["c"], ["a", "b"], ["a", "new"]].map((rows) => ({ rows })),
+    TABLE,
+  );
+  expect(order.map(({ rows }) => rows.join())).toEqual(["a,new", "a,b", "c"]);
+});
