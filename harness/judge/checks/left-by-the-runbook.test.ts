@@ -691,3 +691,23 @@ test("a restart that did not end in steady state leaves what follows open", () =
   );
   expect(findingOf(notSteady, "every-member-writes").outcome).toBe("inconclusive");
 });
+
+test.for([
+  ["has finished is no member", AT.runbookStarted + 20, "passed"],
+  ["still runs may be one", AT.steadyAfterRestart + 60_000, "inconclusive"],
+] as const)("a new service that %s", ([, exitMs, outcome]) => {
+  const job = { kind: "process", node: "n1", process: "backup", pid: 900, signal: null } as const;
+  const ledger = withEntries(healthy, [
+    {
+      ...job,
+      atMs: AT.runbookStarted + 10,
+      event: "started",
+      actor: "runbook",
+      command: ["/bin/cp", "a", "b"],
+      variables: [],
+      exitCode: null,
+    },
+    { ...job, atMs: exitMs, event: "exited", actor: null, command: null, variables: null, exitCode: 0 },
+  ]);
+  expect(findingOf(ledger, "configuration-kept").outcome).toBe(outcome);
+});

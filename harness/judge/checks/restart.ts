@@ -22,7 +22,7 @@ export const RESTART_CHECKS = {
       const readBackMs = phaseAtMs(evidence, "read-back");
       // Compare nothing if the run was interrupted: the runbook may have been about to undo its changes.
       const starts = (readBackMs === null ? [] : [readBackMs, quietPeriodsEndMs(evidence)])
-        .flatMap((untilMs) => lastStarts(evidence, untilMs))
+        .flatMap((untilMs) => lastStarts(evidence, untilMs).filter((start) => !isFinishedJob(start, untilMs, evidence)))
         .filter(({ node }) => nodes.includes(node));
       const changesOrErrors = starts.map((start) => changedSettings(start, evidence));
       const changes = [
@@ -161,6 +161,13 @@ function platformChange(text: string): SettingChange {
 function lastStarts({ all }: Evidence, untilMs: number): readonly ProcessEntry[] {
   const starts = all("process").filter(({ atMs, event }) => event === "started" && atMs <= untilMs);
   return [...new Map(starts.map((start) => [`${start.node}/${start.process}`, start])).values()];
+}
+
+/** Whether a service first ran after the fault and had exited by `untilMs`, as a backup job does. It is no member. */
+function isFinishedJob({ node, process }: ProcessEntry, untilMs: number, { all, timeline }: Evidence): boolean {
+  const events = all("process").filter((entry) => entry.process === process && entry.atMs <= untilMs);
+  const isNew = events.every(({ atMs }) => atMs > (timeline.injectedAtMs ?? Infinity));
+  return isNew && events.findLast((entry) => entry.node === node)?.event === "exited";
 }
 
 /** Returns the settings that differ from before the fault, or a message that says why they cannot be compared. */
