@@ -4,7 +4,7 @@
  */
 import { fileURLToPath } from "node:url";
 import { configDefaults, defineConfig, type TestProjectInlineConfiguration, type ViteUserConfig } from "vitest/config";
-import { isolationOrReason, machinePool, skipFiles } from "./fixtures/live/machine-pool.ts";
+import { machinePool, skipFilesWithoutMachines } from "./fixtures/live/machine-pool.ts";
 import type * as drillTests from "./harness/cli/vitest.ts";
 
 const filesOf = (suffix: string): string => `{harness,scenarios,fixtures,scripts}/**/*.${suffix}.test.ts`;
@@ -45,7 +45,7 @@ export function drills(options?: drillTests.DrillTestOptions): TestProjectInline
 /** Runs real programs on real machines, one file at a time, each in its own namespaces. */
 function onMachines(name: string, groupOrder: number): TestProjectInlineConfiguration {
   return {
-    plugins: [skipFiles(/\.test\.ts$/, isolationOrReason)],
+    plugins: [skipFilesWithoutMachines],
     test: {
       name,
       expect: SLOW_POLL,
@@ -106,6 +106,7 @@ const config: ViteUserConfig = defineConfig({
         test: {
           name: "package",
           include: [filesOf("package")],
+          fileParallelism: false,
           sequence: { groupOrder: 5 },
           testTimeout: 300_000,
           hookTimeout: 300_000,

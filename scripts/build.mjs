@@ -116,7 +116,7 @@ await build({
 rmSync(declarationsDir, { recursive: true });
 for (const path of globSync(ASSETS, { cwd: root }))
   if (!path.endsWith(".ts")) cpSync(join(root, path), join(dist, path), { recursive: true });
-cpSync(join(root, "README.md"), join(dist, "README.md"));
+for (const file of ["README.md", "CHANGELOG.md", "SECURITY.md"]) cpSync(join(root, file), join(dist, file));
 const { bin, description, license, name, type, version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
 const exports = { ".": { types: "./harness/index.d.ts", default: "./harness/index.js" } };
 const manifest = { name, version, description, license, type, bin, exports, engines: { node: ">=24" } };

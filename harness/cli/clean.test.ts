@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
 import { registerRun } from "../machine/index.ts";
 
 const LAUNCHER = fileURLToPath(new URL("drillbook.js", import.meta.url));
@@ -29,10 +30,8 @@ async function crash(runId: string): Promise<void> {
   mkdirSync(join(state, "runs", runId, "work", "nodes"), { recursive: true });
 }
 
-/** Needs Linux, and root or user namespaces. */
-const mayMount = spawnSync("unshare", ["--mount", "--map-root-user", "true"]).status === 0;
-
-test.skipIf(!mayMount)("it cleans the others, exits with 3, and a second try removes the rest", async () => {
+test("it cleans the others, exits with 3, and a second try removes the rest", async (context) => {
+  await skipWithoutMachines(context);
   for (const runId of runs) await crash(runId);
   const nodes = join(state, "runs", "run-a", "work", "nodes");
   const clean = [process.execPath, LAUNCHER, "clean"];

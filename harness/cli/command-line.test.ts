@@ -2,7 +2,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSy
 import { join } from "node:path";
 import type { TestResult } from "allure-js-commons";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
+import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
 import { schemaErrors } from "../../fixtures/reports/published-schema.ts";
 import { capturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
 import { setUpCommandLine, FAKE_WORKER } from "../../fixtures/workers/command-line.ts";
@@ -28,6 +29,8 @@ function allureTests(runDir: string): readonly TestResult[] {
   const tests = names.map((name) => JSON.parse(readFileSync(join(dir, name), "utf8")) as TestResult);
   return tests.toSorted((a, b) => (a.name ?? "").localeCompare(b.name ?? ""));
 }
+
+beforeEach(skipWithoutMachines);
 
 describe("a wrong command line exits with 2, says what is near, and starts nothing", () => {
   test.each([

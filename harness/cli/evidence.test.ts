@@ -3,6 +3,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } 
 import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { expect, test } from "vitest";
+import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 import { statementOf, type Manifest } from "../history/index.ts";
 import { verify } from "./evidence.ts";
@@ -28,7 +29,8 @@ function reseal(): void {
   writeFileSync(at("statement.json"), JSON.stringify(statementOf(manifest, hash("sha256", JSON.stringify(manifest)))));
 }
 
-test("a failed run is in the evidence, and deleting it leaves a trace", async () => {
+test("a failed run is in the evidence, and deleting it leaves a trace", async (context) => {
+  await skipWithoutMachines(context);
   await drillbook("run", "passes", "fails");
   expect([await drillbook("history"), await drillbook("history")]).toEqual([0, 0]);
   expect(terminal().err()).toMatch(/Added 2 of 2 runs[^]*Added 0 of 2 runs/);

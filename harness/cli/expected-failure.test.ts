@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
 import { capturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 import { EXPECTED_FAILURE_DRILLS } from "../../fixtures/workers/expected-failure.ts";
@@ -13,6 +14,8 @@ const verdict = (): SuiteDrill => {
   if (drill === undefined) throw new Error("no drill");
   return drill;
 };
+
+beforeEach(skipWithoutMachines);
 
 test("a runbook that fails as expected is green only with its corrected runbook, in every output", async () => {
   expect(await drillbook("run", "fails-as-expected", "--seed", "7")).toBe(0);

@@ -2,6 +2,7 @@ import { execSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
+import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 
 const { drillbook, reports, reportDir, terminal } = setUpCommandLine(["passes", "fails"]);
@@ -12,6 +13,8 @@ beforeEach(() => {
   const commit = "git -c user.name=test -c user.email=test@localhost commit -qm runbook";
   execSync(`echo old >${RUNBOOK} && git init -q && git add . && ${commit}`, { cwd: terminal().cwd });
 });
+
+beforeEach(skipWithoutMachines);
 
 test("compare finds the runbook's drill, and runs each seed with both versions", async () => {
   expect(await drillbook("compare", "--base=HEAD", "--runbook", RUNBOOK, "--seed=1", "--fail-on=worse")).toBe(0);

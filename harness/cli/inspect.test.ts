@@ -189,7 +189,8 @@ describe("what it cannot use", () => {
     expect({ code, out }).toEqual({ code: 2, out: "" });
   });
 
-  test.skipIf(process.getuid?.() === 0)("a folder that this user may not read: exit code 3", async () => {
+  test("a folder that this user may not read: exit code 3", async ({ skip }) => {
+    skip(process.getuid?.() === 0, "root may read every folder; run the tests as an ordinary user");
     write("locked", FRESH);
     chmodSync(join(root, "locked"), 0);
     const { code, errors } = await inspect("locked");

@@ -1,20 +1,17 @@
 /** A run whose disk is full: a real one, a file system of some kilobytes in a mount namespace of its own. */
-import { execFile, spawnSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, beforeEach, expect, test } from "vitest";
+import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
 import type { SmallDiskResult } from "../../fixtures/workers/on-small-disk.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../fixtures/workers/on-small-disk.ts", import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), "drillbook-disk-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
-/** Needs Linux, and root or user namespaces. */
-const mayMount =
-  spawnSync("unshare", ["--mount", "--map-root-user", "mount", "-t", "tmpfs", "small", folder]).status === 0;
 
 interface SmallDisk {
   /** Options of its mount. */
@@ -43,7 +40,9 @@ async function runOn({ mount, holds, leftKib }: SmallDisk): Promise<SmallDiskRes
   }
 }
 
-test.skipIf(!mayMount).each([
+beforeEach(skipWithoutMachines);
+
+test.each([
   ["reports", "size=1m", "is full", "--out"],
   ["reports", "ro", "read-only file system", "--out"],
   ["state", "size=1m", "is full", "XDG_STATE_HOME"],
@@ -66,34 +65,30 @@ const ENDS: Readonly<Record<string, RegExp>> = {
   "report.html": /<\/html>\n*$/,
 };
 
-test.skipIf(!mayMount)(
-  "full at any time, the run is broken and says where and what to do; no file is half there",
-  async () => {
-    const disk = { mount: "size=32m", holds: "reports" } as const;
-    const enough = await runOn({ ...disk, leftKib: null });
-    expect(enough).toMatchObject({ exitCode: 0, err: "" });
-    expect(Object.keys(enough.files)).toEqual(expect.arrayContaining(Object.keys(ENDS)));
-    const seen = new Set<string>();
-    const kib = (...names: readonly string[]): number =>
-      names.reduce((sum, name) => sum + Math.ceil((enough.files[name]?.bytes ?? 0) / 4096) * 4, 0);
-    const beforeReport = kib("ledger.ndjson", "worker.log", "result.json", "junit.xml", "summary.md");
-    for (const leftKib of [16, Math.round(kib("ledger.ndjson") / 2), beforeReport + kib("report.html") / 2]) {
-      const run = await runOn({ ...disk, leftKib });
-      const missing = Object.keys(ENDS).filter((name) => run.files[name] === undefined);
-      for (const [name, end] of Object.entries(ENDS)) {
-        if (run.files[name] !== undefined) expect(run.files[name].end).toMatch(end);
-      }
-      expect(Object.keys(run.files).filter((name) => name.endsWith(".part"))).toEqual([]);
-      seen.add(missing.join());
-      if (missing.length === 0) continue;
-      expect(run.exitCode).toBe(3);
-      expect(run.err).toMatch(/no space left/i);
-      expect(run.err).toContain(folder);
-      if (missing.includes("report.html")) expect(run.out).not.toContain("report.html");
+test("full at any time, the run is broken and says where and what to do; no file is half there", async () => {
+  const disk = { mount: "size=32m", holds: "reports" } as const;
+  const enough = await runOn({ ...disk, leftKib: null });
+  expect(enough).toMatchObject({ exitCode: 0, err: "" });
+  expect(Object.keys(enough.files)).toEqual(expect.arrayContaining(Object.keys(ENDS)));
+  const seen = new Set<string>();
+  const kib = (...names: readonly string[]): number =>
+    names.reduce((sum, name) => sum + Math.ceil((enough.files[name]?.bytes ?? 0) / 4096) * 4, 0);
+  const beforeReport = kib("ledger.ndjson", "worker.log", "result.json", "junit.xml", "summary.md");
+  for (const leftKib of [16, Math.round(kib("ledger.ndjson") / 2), beforeReport + kib("report.html") / 2]) {
+    const run = await runOn({ ...disk, leftKib });
+    const missing = Object.keys(ENDS).filter((name) => run.files[name] === undefined);
+    for (const [name, end] of Object.entries(ENDS)) {
+      if (run.files[name] !== undefined) expect(run.files[name].end).toMatch(end);
     }
-    // Full while the ledger was written, and while the reports were.
-    expect(seen).toContain("result.json,junit.xml,summary.md,report.html");
-    expect(seen).toContain("report.html");
-  },
-  600_000,
-);
+    expect(Object.keys(run.files).filter((name) => name.endsWith(".part"))).toEqual([]);
+    seen.add(missing.join());
+    if (missing.length === 0) continue;
+    expect(run.exitCode).toBe(3);
+    expect(run.err).toMatch(/no space left/i);
+    expect(run.err).toContain(folder);
+    if (missing.includes("report.html")) expect(run.out).not.toContain("report.html");
+  }
+  // Full while the ledger was written, and while the reports were.
+  expect(seen).toContain("result.json,junit.xml,summary.md,report.html");
+  expect(seen).toContain("report.html");
+}, 600_000);

@@ -1,12 +1,15 @@
 import { cpSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 import { parseSuite, type SuiteResult } from "../judge/index.ts";
 
 const { drillbook, reports, reportDir, terminal } = setUpCommandLine(["passes", "refuses", "is-killed"]);
 const suiteDir = (): string => reportDir("suite-");
 const readSuite = (): SuiteResult => parseSuite(readFileSync(join(suiteDir(), "suite.json"), "utf8"));
+
+beforeEach(skipWithoutMachines);
 
 test("a drill that is repeated has consecutive seeds and a folder for each run", async () => {
   expect(await drillbook("run", "passes", "--repeat", "3", "--seed", "4294967294", "--json")).toBe(0);

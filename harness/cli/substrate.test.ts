@@ -1,10 +1,13 @@
 /** Where nodes live, as the command line takes it, where no engine answers. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test, vi } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
+import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 
 const { drillbook, reports, reportDir, terminal } = setUpCommandLine(["passes"]);
+
+beforeEach(skipWithoutMachines);
 
 test("without an engine that answers, every drill in containers is skipped for all to see, and nothing passes", async () => {
   vi.stubEnv("DOCKER_HOST", `unix://${join(terminal().cwd, "no-engine.sock")}`);

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
 import { capturedTerminal, type CapturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
 import { systemClock } from "../core/index.ts";
 import { SUBSTRATES } from "../machine/index.ts";
@@ -48,6 +49,8 @@ function supervision(): SupervisorDependencies {
     interrupts: { graceful: never, forced: never, [Symbol.dispose]: () => {} },
   };
 }
+
+beforeEach(skipWithoutMachines);
 
 test.each([
   [{}, "skipped"],

@@ -6,7 +6,8 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { stripVTControlCharacters } from "node:util";
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
 import { capturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
 
 const VITEST = fileURLToPath(new URL("../../node_modules/vitest/vitest.mjs", import.meta.url));
@@ -14,6 +15,8 @@ const CONFIG = fileURLToPath(new URL("../../fixtures/workers/vitest.config.ts", 
 const GREEN = "\u001B[32m✓";
 const RED = "\u001B[31m×";
 const SKIPPED = "\u001B[2m\u001B[90m↓";
+
+beforeEach(skipWithoutMachines);
 
 test("in Vitest only a drill that passes, or fails as expected, is green", async () => {
   using project = capturedTerminal();

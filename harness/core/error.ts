@@ -24,8 +24,11 @@ export class DrillError extends Error {
   }
 }
 
-/** How messages tell users to call Drillbook. `--no-install` stops npx from fetching an unrelated package. */
-export const PROGRAM = "npx --no-install drillbook";
+/**
+ * How messages tell users to call Drillbook. `--no-install` stops npx from fetching an unrelated package. The container
+ * image has no npx, and sets the variable.
+ */
+export const PROGRAM: string = process.env["DRILLBOOK_COMMAND"] ?? "npx --no-install drillbook";
 
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);

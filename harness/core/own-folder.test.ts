@@ -2,6 +2,7 @@
 import {
   chmodSync,
   chownSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   realpathSync,
@@ -82,13 +83,15 @@ const foreign: readonly [string, RegExp, () => void][] = [
   ],
 ];
 
-test.skipIf(process.getuid?.() !== 0).each(foreign)("one %s is refused", (_what, flaw, spoil) => {
+test.for(foreign)("one %s is refused", ([, flaw, spoil], { skip }) => {
+  skip(process.getuid?.() !== 0, "only root can give a folder away; run the tests as root");
   own();
   spoil();
   expect(own).toThrow(flaw);
 });
 
-test("where HOME is another user's, the home folder of this user's account is taken", () => {
+test("where HOME is another user's, the home folder of this user's account is taken", ({ skip }) => {
+  skip(!existsSync(userInfo().homedir), "this account has no home folder");
   if (process.getuid?.() === 0) chownSync(base, OTHER_ID, 0);
   vi.stubEnv("HOME", process.getuid?.() === 0 ? base : "/");
   expect(ownFolder("cache", {})).toBe(realpathSync(join(userInfo().homedir, ".cache", "drillbook")));

@@ -1,9 +1,12 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import { increaseOf, monitorCpuWait } from "./processor-wait.ts";
+
+beforeEach(skipWithoutMachines);
 
 test.each([
   ["the turns of a process are counted", "/bin/sh", true],

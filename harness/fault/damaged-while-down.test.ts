@@ -100,7 +100,9 @@ test("all members end, and then the files of the target are damaged", async () =
   expect(armed.blastRadius.filter((line) => line.includes("is gone"))).toHaveLength(1);
   expect(entries[0]).toMatchObject({ targets: NODES, rationale: expect.stringContaining("a-follower") as string });
   await armed.observe("after");
-  expect(entries.filter(({ kind }) => kind === "witness")).toMatchObject([
+  // The probes run side by side, so their entries come in any order.
+  const witnesses = entries.filter((entry) => entry.kind === "witness");
+  expect(witnesses.toSorted((a, b) => a.symptom.localeCompare(b.symptom))).toMatchObject([
     { symptom: "closed-segment-is-gone", seen: true, detail: `${DAMAGED} of 2 (${DAMAGED}, ${LAST}): gone` },
     { symptom: "target-processes-are-gone", seen: true },
   ]);

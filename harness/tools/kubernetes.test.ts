@@ -61,8 +61,8 @@ test("conda-forge's packages are taken where micromamba is, each by its checksum
   machine.addProgram(
     "micromamba",
     `while [ "$1" != --prefix ]; do shift; done; mkdir -p "$2/bin"; version="\${*: -1}"; version=\${version#*version=}
-     [ "$(echo "$*" | grep -oE 'sha256=[0-9a-f]{64}\\]' | wc -l)" = 2 ] || exit 1
-     for name in ${KUBERNETES.programs.map(({ name }) => name).join(" ")}; do
+     [ "$(echo "$*" | grep -oE 'sha256=[0-9a-f]{64}\\]' | wc -l)" = "$(echo "$*" | grep -o 'kubernetes-[a-z]*\\[' | wc -l)" ] || exit 1
+     for name in kubectl ${KUBERNETES.programs.map(({ name }) => name).join(" ")}; do
        label=Kubernetes; [ "$name" = kubectl ] && label="Client Version:"
        printf '#!/bin/bash\necho "%s v%s"\n' "$label" "\${version%%,*}" >"$2/bin/$name"; chmod +x "$2/bin/$name"
      done`,

@@ -224,7 +224,8 @@ describe("sudo", () => {
     using machine = fakeMachine();
     chmodSync(machine.addProgram("sudo", ""), 0o4755);
     machine.addProgram("../libexec/sudo/sudoers.so", "");
-    const [{ path = "", source } = {}] = await resolvePrograms(["sudo"], { progress() {}, machine });
+    const [sudo] = await resolvePrograms(["sudo"], { progress() {}, machine });
+    const { path, source } = sudo ?? expect.unreachable();
     expect([source, statSync(join(path, "../programs/sudo")).mode & 0o7777]).toEqual(["host", 0o755]);
     expect(readdirSync(join(path, "../libraries"))).toEqual(["sudoers.so"]);
   });

@@ -2,7 +2,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
 import { seededRandom } from "../core/index.ts";
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
@@ -25,6 +26,8 @@ wait
 
 /** A limit here ends a hang; it measures nothing. */
 const LIMIT = { timeout: 50_000 };
+
+beforeEach(skipWithoutMachines);
 
 test("k6 knows the cluster, is started again when it has ended, and ends when it is told to", async () => {
   const workDir = mkdtempSync(join(tmpdir(), "drillbook-load-"));

@@ -10,7 +10,8 @@ ADD node.tgz /opt/node/
 COPY cache /root/.cache/drillbook
 COPY dist /opt/drillbook
 COPY entrypoint /opt/entrypoint
-ENV PATH=/opt/node/package/bin:$PATH
+ENV PATH=/opt/node/package/bin:$PATH \
+  DRILLBOOK_COMMAND='docker run --rm --privileged -v "$PWD:/project" drillbook'
 RUN chmod -R go-w /root/.cache /opt \
   && ln -s /opt/drillbook/harness/cli/drillbook.js /usr/local/bin/drillbook \
   && chmod +x /opt/drillbook/harness/cli/drillbook.js \

@@ -34,9 +34,9 @@ test("each case is in exactly one slice", () => {
 });
 
 test("the ten numbered slices have every case that needs no Docker", () => {
-  const rows = slices.filter(({ name }) => /^([1-9]|10)$/.test(name)).flatMap((slice) => slice.rows);
+  const rows = new Set(slices.filter(({ name }) => /^([1-9]|10)$/.test(name)).flatMap((slice) => slice.rows));
   const others = cases
-    .filter(({ drillId }) => !rows.includes(drillId))
+    .filter(({ drillId }) => !rows.has(drillId))
     .map(({ drillId }) => /^etcd-bad-network|^\w+/.exec(drillId)?.[0]);
   expect([...new Set(others)]).toEqual(["deckhouse", "druid", "etcd-bad-network", "hypershift", "rke", "statefulset"]);
 });

@@ -29,7 +29,7 @@ export const NUMBERED_SLICES = 10;
 /** Cases that need no Docker, but also run there, to test that substrate. */
 const ALSO_IN_DOCKER = ["etcd-quorum-loss", "dqlite-leader-lost.killed"];
 
-const TEST_PROJECTS = { slow: "nothing", docker: "docker", kubernetes: "kind" } as const;
+const TEST_PROJECTS = { slow: "nothing", package: "nothing", docker: "docker", kubernetes: "kind" } as const;
 
 /** Lists all slices, the cheapest first. `testFiles` finds the files of a Vitest project. */
 export function slicesOf(cases: readonly ListedCase[], testFiles: (project: string) => readonly string[]): Slice[] {

@@ -1,9 +1,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
+import { skipWithoutMachines } from "../../../fixtures/live/hosts.ts";
 import { processGroupOf } from "./labelled-processes.ts";
 import { inNewSession, waitForSetsid } from "./own-session.ts";
-import { isOnSystemPath } from "./paths.ts";
+
+beforeEach(skipWithoutMachines);
 
 describe("a program in a session of its own", () => {
   test("leads its group, and its group can be signalled, as soon as that was awaited", async () => {
@@ -28,7 +30,7 @@ describe("a program in a session of its own", () => {
   });
 
   // What `spawn` waits for is the child until it has become a program: that must not be in a session that is new and far back.
-  test.runIf(isOnSystemPath("setsid"))("begins its session after `spawn`, not before", () => {
+  test("begins its session after `spawn`, not before", () => {
     const child = spawn(...inNewSession("true", []), { stdio: "ignore" });
     expect(child.spawnfile).toMatch(/\/setsid$/);
   });

@@ -5,6 +5,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promis
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { skipWithoutMachines } from "../../../fixtures/live/hosts.ts";
 import { identityOf } from "./labelled-processes.ts";
 import { findResidue, cleanRun, leftovers, readEntry, registerRun, unregisterRun, type Leftover } from "./registry.ts";
 import { runStateFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./paths.ts";
@@ -34,6 +35,8 @@ async function pretendFrontIs(pid: number | null): Promise<void> {
   const owner = pid === null ? { pid: 2 ** 22 - 1, startTime: "0" } : identityOf(pid);
   await writeFile(join(runStateFolder(runId), "run.json"), JSON.stringify({ ...entry, owner }));
 }
+
+beforeEach(skipWithoutMachines);
 
 describe("the registry", () => {
   it("refuse to clean a run whose front is alive, and a run they do not know", async () => {

@@ -1,0 +1,97 @@
+/** Runs the nightly jobs that `init --ci` writes, with the packed package. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { parseAllDocuments } from "yaml";
+import { installPackage, isUndecided, project, shell } from "../fixtures/live/user-project.ts";
+import { ownFolder } from "../harness/core/index.ts";
+
+const ci = mkdtempSync(join(tmpdir(), "drillbook-ci-"));
+const COMMIT = "git add . && git -c user.name=test -c user.email=test@localhost commit -qm drills";
+const QUICK = {
+  "drill.ts": `import { commands, defineDrill, etcd } from "drillbook";
+    const fault = commands({ effect: "is stopped", targets: "all", run: "pkill -9 -x etcd; systemctl stop etcd", symptom: "! pidof etcd" });
+    export default defineDrill({ title: "etcd is stopped", cluster: etcd({ members: 1 }), fault });`,
+  "runbook.md": "On etcd-1:\n\n```sh\nsystemctl start etcd\n```\n",
+  "runbook.drill.yaml": "runbook: runbook.md\nmachines: { etcd-1: n1 }\n",
+};
+const restoreCache = (to: string): string =>
+  `mkdir -p ${to} && find ${ownFolder("cache")} -maxdepth 1 -regex '.*/\\(etcd-3.6\\|openssh\\|sudo\\)[^/]*' -exec cp -r -t ${to} {} +`;
+const read = (file: string): unknown =>
+  parseAllDocuments(readFileSync(join(project, file), "utf8"))
+    .at(-1)
+    ?.toJS();
+
+/** Leaves out the step that installs system packages. */
+async function job(lines: readonly (string | undefined)[], env: object): ReturnType<typeof shell> {
+  const script = lines.join("\n").replace(/^.*nightly.sh system$/m, "");
+  return shell(script, mkdtempSync(join(ci, "job-")), { ...env, XDG_CACHE_HOME: mkdtempSync(join(ci, "cache-")) });
+}
+
+/** Runs the shards side by side and then the report, each in a fresh clone. */
+async function pipeline(
+  shards: readonly object[],
+  drills: readonly string[],
+  report: readonly string[],
+): ReturnType<typeof shell> {
+  const [artifacts, checkout] = [mkdtempSync(join(ci, "artifacts-")), `git clone -q --depth 1 file://${project} .`];
+  const upload = `trap 'cp -r shards/* ${artifacts}' EXIT`;
+  const logs = await Promise.all(
+    shards.map(async (env) => job([checkout, restoreCache(".drillbook-cache"), upload, ...drills], env)),
+  );
+  const last = await job([checkout, `cp -r ${artifacts} shards`, ...report], {
+    GITHUB_STEP_SUMMARY: join(ci, "summary.md"),
+  });
+  return { ...last, all: [...logs, last].map(({ all }) => all).join("\n") };
+}
+
+beforeAll(async () => {
+  expect(await installPackage()).toMatchObject({ exitCode: 0 });
+  rmSync(join(project, "drills"), { recursive: true });
+  for (const name of ["first", "second"]) {
+    mkdirSync(join(project, "drills", name), { recursive: true });
+    for (const [file, text] of Object.entries(QUICK)) writeFileSync(join(project, "drills", name, file), text);
+  }
+  const inits = "for ci in github gitlab kubernetes; do npx --no-install drillbook init --ci $ci; done";
+  expect(await shell(`${inits}; git init -q; ${COMMIT}`)).toMatchObject({ exitCode: 0 });
+});
+afterAll(() => [ci, project].forEach((folder) => rmSync(folder, { recursive: true, force: true })));
+
+test("GitHub: a green night fills the job summary", async (context) => {
+  type Job = { steps: { run?: string }[]; strategy: { matrix: { shard: number[] } } };
+  const { jobs } = read(".github/workflows/drills.yml") as { jobs: Record<"drill" | "report", Job> };
+  const steps = (one: Job): string[] =>
+    one.steps.flatMap((step) => step.run?.replace(/\{\{ \S+\W(\w+) \}\}/g, "$1") ?? []);
+  const shards = jobs.drill.strategy.matrix.shard.map((shard, _, all) => ({ shard, total: all.length }));
+  const { all, exitCode } = await pipeline(shards, steps(jobs.drill), steps(jobs.report));
+  if (isUndecided(all)) context.skip(all.slice(-1000));
+  expect(exitCode, all).toBe(0);
+  expect(readFileSync(join(ci, "summary.md"), "utf8")).toMatch(/PASSED[^]*first[^]*second[^]*History/);
+});
+
+test("GitLab: a red night is added to the history branch", async (context) => {
+  const records = async (): Promise<number> => Number((await shell("git ls-tree -r drill-history 2>&- | wc -l")).all);
+  const before = await records();
+  await shell(`sed -i 's/start etcd/&\\nfalse/' drills/second/runbook.md; ${COMMIT}`);
+  type Job = { script: string[]; parallel: { matrix: [{ SHARD: number[] }] } };
+  const jobs = read(".gitlab/drills.yml") as Record<"drill" | "drill-report", Job>;
+  const shards = jobs.drill.parallel.matrix[0].SHARD.map((SHARD, _, all) => ({ SHARD, CI_NODE_TOTAL: all.length }));
+  const { all, exitCode } = await pipeline(shards, jobs.drill.script, jobs["drill-report"].script);
+  if (exitCode !== 1 && isUndecided(all)) context.skip(all.slice(-1000));
+  expect([exitCode, await records()], all).toEqual([1, before + 2]);
+  expect(all).toMatch(/^ {4}second .*\s+failing since/m);
+});
+
+test("Kubernetes: the volume keeps history, metrics and evidence", async (context) => {
+  await shell(`rm -r drills/second; ${COMMIT}`);
+  type CronJob = { spec: { jobTemplate: { spec: { template: { spec: { containers: [{ args: string[] }] } } } } } };
+  const [{ args }] = (read("drills.cronjob.yml") as CronJob).spec.jobTemplate.spec.template.spec.containers;
+  const env = { REPOSITORY: `file://${project}`, DATA: join(ci, "volume") };
+  const { all, exitCode } = await job([restoreCache("$DATA/.drillbook-cache"), ...args], env);
+  if (isUndecided(all)) context.skip(all.slice(-1000));
+  expect(exitCode, all).toBe(0);
+  const check =
+    "ls $DATA/{drill-history/first,reports/metrics.prom}; npx --no-install drillbook verify $DATA/evidence-*";
+  expect(await shell(check, project, env)).toEqual({ exitCode: 0, all: expect.stringContaining("1 of 1 verdicts") });
+});
