@@ -5,42 +5,12 @@
 import { fileURLToPath } from "node:url";
 import { configDefaults, defineConfig, type TestProjectInlineConfiguration, type ViteUserConfig } from "vitest/config";
 import { machinePool, skipFilesWithoutMachines } from "./fixtures/live/machine-pool.ts";
-import type * as drillTests from "./harness/cli/vitest.ts";
+import { drills } from "./harness/vitest.ts";
 
 const filesOf = (suffix: string): string => `{harness,scenarios,fixtures,scripts}/**/*.${suffix}.test.ts`;
 
 /** A longer timeout for `expect.poll`. The default of 1 s would be flaky, since journald alone takes 250 ms. */
 const SLOW_POLL = { poll: { timeout: 15_000 } };
-
-/** Runs each drill as a test. `npm test` excludes this project. */
-export function drills(options?: drillTests.DrillTestOptions): TestProjectInlineConfiguration {
-  return {
-    plugins: [
-      {
-        name: "drills-as-tests",
-        load: async (id) => {
-          if (!id.endsWith("/drill.ts")) return undefined;
-          // Import the module by URL. Otherwise Vite would bundle it with this file and slow down every Vitest start.
-          const { href } = new URL("harness/cli/vitest.ts", import.meta.url);
-          const { testFileOf } = (await import(href)) as typeof drillTests;
-          return testFileOf(id, options);
-        },
-      },
-    ],
-    test: {
-      name: "drills",
-      include: ["scenarios/*/drill.ts"],
-      fileParallelism: false,
-      // Skip Vitest's isolation, because each drill already runs in a separate process.
-      isolate: false,
-      sequence: { groupOrder: 6 },
-      // Disable Vitest's timeout, because drills enforce their own.
-      testTimeout: 0,
-      // Keep the harness external, so that changing it does not rerun the drills in watch mode.
-      server: { deps: { external: [/\/harness\/cli\/vitest\.ts$/] } },
-    },
-  };
-}
 
 /** Runs real programs on real machines, one file at a time, each in its own namespaces. */
 function onMachines(name: string, groupOrder: number): TestProjectInlineConfiguration {
@@ -123,7 +93,7 @@ const config: ViteUserConfig = defineConfig({
           hookTimeout: 120_000,
         },
       },
-      drills(),
+      drills({ include: ["scenarios/*/*/drill.ts"] }),
     ],
   },
 });

@@ -18,7 +18,7 @@ test.each<[string, (options: never) => unknown, object]>([
   ["objectives.rto: expected a duration", defineDrill, { ...SOUND, objectives: { rto: "60" } }],
   ['unknown node "n4"', defineDrill, { ...SOUND, fault: loseDisks({ targets: { nodes: ["n4"] } }) }],
   ["Did you mean members?", etcd, { member: 3 }],
-  ['unknown node "m1"', etcd, { memberFlags: { m1: [] } }],
+  ["Did you mean n1?", etcd, { memberFlags: { m1: [] } }],
   ["the drill sets", etcd, { flags: ["--data-dir=/a"] }],
   ["data.snapshot: there is no such file", etcd, { data: { snapshot: "gone.db" } }],
   ["does not fit the quota", etcd, { data: { gigabytes: 3 } }],

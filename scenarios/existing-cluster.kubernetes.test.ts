@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, expect, test, vi } from "vitest";
 import { startDrillbook, type DrillbookProcess } from "../fixtures/live/drillbook-process.ts";
 import { scratchRun } from "../fixtures/machine/scratch-run.ts";
-import { createKindCluster } from "../harness/cluster/kind/kind.ts";
+import { createKindCluster } from "../harness/machine/kind/kind.ts";
 import { removeRunResources } from "../harness/machine/containers/engine.ts";
 import { SUBSTRATES } from "../harness/machine/index.ts";
 import { labelledProcesses } from "../harness/machine/process/labelled-processes.ts";

@@ -107,7 +107,7 @@ test.for(backups)("the backup of %s is a step of its runbook's preparation", ([,
 });
 
 test.for(backups)("%s asks for a backup if the runbook takes none", ([, drill]) => {
-  const source = readSource(fileURLToPath(new URL("etcd-quorum-loss/runbook.md", import.meta.url)), basename);
+  const source = readSource(fileURLToPath(new URL("etcd/quorum-loss/runbook.md", import.meta.url)), basename);
   const { questions } = drillPlan(drill, source, runEnvOf(drill, false));
   expect(questions.map(({ answer }) => answer)).toContainEqual(["before"]);
 });

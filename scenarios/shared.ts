@@ -1,7 +1,5 @@
 /** Fields that several scenarios share. */
-import type { Drill, DrillDefinition } from "../harness/drill/index.ts";
-import { loseMachines } from "../harness/fault/lose-machines.ts";
-import { dqlite, noRoles } from "../harness/cluster/index.ts";
+import { dqlite, loseMachines, noRoles, type DeclaredDrill, type DrillDefinition } from "drillbook";
 
 /** Fields for drills in which three dqlite members recover without a runbook. */
 export const SELF_HEALING_DQLITE = {
@@ -11,7 +9,7 @@ export const SELF_HEALING_DQLITE = {
 } satisfies Partial<DrillDefinition>;
 
 /** Settings for `--controls`: do not try the runbook on a healthy cluster, since it needs a failed member. */
-export const FAILED_MEMBER_CONTROLS: Drill["controls"] = {
+export const FAILED_MEMBER_CONTROLS: DeclaredDrill["controls"] = {
   selfHealing: null,
   recoveryOnly: { kind: "not-applicable", reason: "a healthy cluster has no failed member to run the runbook on" },
 };
@@ -25,7 +23,7 @@ export const ALL_MACHINES_LOST = {
 } satisfies Partial<DrillDefinition>;
 
 /** Settings for `--controls` in defragmentation drills, where the fault causes no outage. */
-export const DEFRAGMENTATION_CONTROLS: Drill["controls"] = {
+export const DEFRAGMENTATION_CONTROLS: DeclaredDrill["controls"] = {
   selfHealing: "fragmentation causes no outage; it only makes the database file larger",
   recoveryOnly: {
     kind: "not-applicable",

@@ -2,9 +2,9 @@
  * Bundles the CLI, its subprocess scripts and the drills, in the repository's layout so that paths work. The argument
  * is a new folder for the result. Default: dist/, which is replaced.
  */
-import { execFileSync } from "node:child_process";
-import { cpSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
+import { execa } from "execa";
 import { build } from "rolldown";
 import { dts } from "rolldown-plugin-dts";
 
@@ -14,9 +14,10 @@ const dist = process.argv[2] ?? join(root, "dist");
 /** Entry points that are loaded by path. Shared code goes to dist/chunks. */
 const ENTRY_POINTS = [
   "harness/index.ts",
-  "harness/cli/main.ts",
+  "harness/vitest.ts",
+  ...["main", "catalogue", "read-scenarios", "vitest"].map((name) => `harness/cli/${name}.ts`),
   "harness/machine/process/try-machine.ts",
-  ...globSync(["harness/**/*worker.ts", "scenarios/*/drill.ts"], { cwd: root }),
+  ...globSync(["harness/**/*worker.ts", "scenarios/*/*/drill.ts"], { cwd: root }),
 ];
 
 /** Files read at run time. */
@@ -24,9 +25,8 @@ const ASSETS = [
   "harness/cli/drillbook.js",
   "scenarios/**/*.{md,sh,yaml}",
   "docs/*.{md,json,yml}",
-  ...["init", "programs", "images", "microk8s", "rke", "kind", "hypershift", "druid"].map(
-    (folder) => `fixtures/${folder}/**`,
-  ),
+  "harness/{platforms,cli/templates,tools/images,tools/programs}/**",
+  "scenarios/*/commands/*",
 ];
 
 /** Bundling moves code into chunks, so rewrite `import.meta.url` to each module's original path under dist/. */
@@ -103,10 +103,10 @@ await build({
 });
 const declarationsDir = join(dist, "declarations");
 const emitFlags = ["--noEmit", "false", "--emitDeclarationOnly", "--noCheck", "--outDir", declarationsDir];
-execFileSync(join(root, "node_modules/.bin/tsc"), ["-p", root, ...emitFlags], { stdio: "inherit" });
+await execa(join(root, "node_modules/.bin/tsc"), ["-p", root, ...emitFlags], { stdio: "inherit" });
 await build({
   cwd: root,
-  input: { index: join(declarationsDir, "harness/index.d.ts") },
+  input: Object.fromEntries(["index", "vitest"].map((name) => [name, join(declarationsDir, `harness/${name}.d.ts`)])),
   // No public type uses the Kubernetes client, whose declarations would require @types/node.
   external: [/^node:/, "@kubernetes/client-node"],
   treeshake: { moduleSideEffects: false },
@@ -115,9 +115,10 @@ await build({
 });
 rmSync(declarationsDir, { recursive: true });
 for (const path of globSync(ASSETS, { cwd: root }))
-  if (!path.endsWith(".ts")) cpSync(join(root, path), join(dist, path), { recursive: true });
+  if (!path.endsWith(".ts") && statSync(join(root, path)).isFile()) cpSync(join(root, path), join(dist, path));
 for (const file of ["README.md", "CHANGELOG.md", "SECURITY.md"]) cpSync(join(root, file), join(dist, file));
 const { bin, description, license, name, type, version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
-const exports = { ".": { types: "./harness/index.d.ts", default: "./harness/index.js" } };
+const entryOf = (file) => ({ types: `./harness/${file}.d.ts`, default: `./harness/${file}.js` });
+const exports = { ".": entryOf("index"), "./vitest": entryOf("vitest") };
 const manifest = { name, version, description, license, type, bin, exports, engines: { node: ">=24" } };
 writeFileSync(join(dist, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);

@@ -29,7 +29,7 @@ const CLI_PATH = ["harness/cli/drillbook.js"];
 const LOW_RATE_ARGS = ["--rate", "20"];
 
 /** The checks that may be inconclusive on a busy host. */
-const TIMING_CHECK_IDS: ReadonlySet<string> = new Set(["time-trustworthy", "recovery-time-within-objective"]);
+const TIMING_CHECK_IDS: ReadonlySet<string> = new Set(["timing-reliable", "recovery-time-within-objective"]);
 
 interface SummaryRow {
   readonly label: string;

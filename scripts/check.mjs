@@ -1,7 +1,7 @@
 /** Runs all checks, even after one fails. Options are passed to Vitest, but a lone `--static` skips the unit tests. */
-import { spawnSync } from "node:child_process";
 import { dirname, join } from "node:path";
 import process from "node:process";
+import { execa } from "execa";
 
 const root = dirname(import.meta.dirname);
 const binPath = (name) => join(root, "node_modules", ".bin", name);
@@ -23,10 +23,14 @@ const failedChecks = [];
 for (const [name, command, args] of checks) {
   process.stdout.write(`\n--- ${name}\n`);
   const startedMs = performance.now();
-  const { status, error } = spawnSync(command, args, { cwd: root, stdio: ["ignore", "inherit", "inherit"] });
+  const { failed, exitCode, code } = await execa(command, args, {
+    cwd: root,
+    stdio: ["ignore", "inherit", "inherit"],
+    reject: false,
+  });
   const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
-  if (status !== 0) failedChecks.push(name);
-  const result = status === 0 ? `good (${seconds} s)` : `FAILED (${error?.message ?? `exit ${status}`})`;
+  if (failed) failedChecks.push(name);
+  const result = failed ? `FAILED (${code ?? `exit ${exitCode}`})` : `good (${seconds} s)`;
   process.stdout.write(`--- ${name}: ${result}\n`);
 }
 process.stdout.write(failedChecks.length === 0 ? "\ncheck: good\n" : `\ncheck: FAILED: ${failedChecks.join("; ")}\n`);

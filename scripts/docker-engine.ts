@@ -1,13 +1,11 @@
 /**
- * `npm run docker-engine -- start|stop|status|images|kind-node`: manages a private Docker engine on a Debian host without one, as in CI.
- * Needs root. Everything is cached, nothing is installed. `start` prints `DOCKER_HOST=...` unless another engine
- * is available. `images` builds the machines' images, and `kind-node` builds kind's node image (20 minutes the first time). Progress goes to
- * stderr. Exit codes: 0 success; 3 failure; 4 unsupported host (`status`: not running); 130 interrupted and cleaned up.
+ * `npm run docker-engine -- start|stop|status`: manages a private Docker engine on a Debian host without one, as in CI.
+ * Needs root. Everything is cached, nothing is installed. `start` prints `DOCKER_HOST=...` unless another engine is
+ * available. Exit codes: 0 success; 3 failure; 4 unsupported host (`status`: not running); 130 interrupted.
  */
 import { messageOf } from "../harness/core/index.ts";
-import { ensureImageBuilt, findEngine, PRIVATE_DOCKER_HOST, type DockerEngine } from "../harness/tools/docker.ts";
+import { findEngine, PRIVATE_DOCKER_HOST } from "../harness/tools/docker.ts";
 import { localHost } from "../harness/tools/program.ts";
-import { ensureBaseImage } from "./docker-engine/base.ts";
 import { startPrivateEngine, engineStatus, stopPrivateEngine } from "./docker-engine/private.ts";
 import { whyEngineUnavailable } from "./docker-engine/programs.ts";
 
@@ -31,24 +29,12 @@ const COMMANDS: Readonly<Record<string, () => Promise<number>>> = {
     return 0;
   },
   status: async () => Promise.resolve(printStatus()),
-  images: async () => {
-    const engine = await requireEngine();
-    await ensureBaseImage(engine, "trixie", options);
-    for (const name of ["node", "vm"])
-      log(`${(await ensureImageBuilt(engine, name, options)).reference} is there, after ${elapsedText()}`);
-    return 0;
-  },
-  "kind-node": async () => {
-    const { makeKindNode } = await import("./docker-engine/kind-node.ts");
-    await makeKindNode(await requireEngine(), options);
-    return 0;
-  },
 };
 const startedMs = performance.now();
 const command = COMMANDS[process.argv[2] ?? ""];
 try {
   if (command === undefined) {
-    log("usage: npm run docker-engine -- start|stop|status|images|kind-node");
+    log("usage: npm run docker-engine -- start|stop|status");
     process.exitCode = 2;
   } else process.exitCode = await command();
 } catch (error) {
@@ -94,12 +80,6 @@ function printStatus(): number {
   if (state !== "running") return 4;
   process.stdout.write(`DOCKER_HOST=${PRIVATE_DOCKER_HOST}\n`);
   return 0;
-}
-
-async function requireEngine(): Promise<DockerEngine> {
-  const engine = await findEngine();
-  if ("version" in engine) return engine;
-  throw new Error(`No Docker engine answers: ${engine.reason}. To have one: ${engine.remedy}.`);
 }
 
 function elapsedText(): string {

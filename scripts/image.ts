@@ -8,7 +8,7 @@ import { engineEnvironment } from "../harness/machine/index.ts";
 import { outputOf } from "../harness/tools/command.ts";
 import { dockerCommand, findEngine, type DockerEngine } from "../harness/tools/docker.ts";
 import { resolvePrograms } from "../harness/tools/index.ts";
-import { ensureBaseImage } from "./docker-engine/base.ts";
+import { ensureBaseImage } from "../harness/tools/base-image.ts";
 
 const ROOT = dirname(import.meta.dirname);
 

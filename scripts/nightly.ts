@@ -42,9 +42,11 @@ const REPORTS_DIR = join(ROOT, "reports/nightly");
 
 /** If any of these has changed since the last drill on kind, CI runs `KIND_DRILL`. */
 const KUBERNETES_CODE = [
-  ...["kind", "kubernetes", "deckhouse", "druid", "hypershift", "statefulset"].map((name) => `harness/cluster/${name}`),
-  ...["kind", "druid", "hypershift", "images"].map((name) => `fixtures/${name}`),
-  ...["harness/machine/containers", "scripts/docker-engine", ":!*.test.ts"],
+  ...["kind", "hosted", "druid", "hypershift", "statefulset"].map((name) => `harness/platforms/${name}`),
+  ...["cluster", "store/kubernetes", "machine/kind", "machine/containers", "tools/images"].map(
+    (name) => `harness/${name}`,
+  ),
+  ...["harness/tools/kind-images.ts", "scripts/docker-engine", ":!*.test.ts"],
 ];
 const KIND_DRILL = "deckhouse-quota-full";
 
@@ -156,21 +158,16 @@ async function slicesOfThisCommit(slices: readonly Slice[]): Promise<readonly Sl
 /** Provides a Docker engine and images if the slice needs them. Returns why the slice cannot run, or null. */
 async function prepare({ needs }: Slice): Promise<Omit<Result, "row"> | null> {
   if (needs === "nothing") return null;
+  const engineOptions = { cwd: checkout, env: environment, stderr: ["inherit", "pipe"], reject: false } as const;
   const engine = async (command: string) =>
-    execa(process.execPath, ["scripts/docker-engine.ts", command], {
-      cwd: checkout,
-      env: environment,
-      stderr: ["inherit", "pipe"],
-      reject: false,
-    });
+    execa(process.execPath, ["scripts/docker-engine.ts", command], engineOptions);
   const wasRunning = (await engine("status")).exitCode === 0;
   const start = await engine("start");
   const [, host] = /^DOCKER_HOST=(.*)/.exec(start.stdout) ?? [];
   if (host !== undefined) environment["DOCKER_HOST"] = host;
   if (host !== undefined && !wasRunning) cleanup.defer(async () => void (await engine("stop")));
-  let last = start;
-  for (const command of needs === "kind" ? ["images", "kind-node"] : ["images"])
-    if (!last.failed) last = await engine(command);
+  const imageArgs = [cli, "images", ...(needs === "kind" ? ["--kind"] : [])];
+  const last = start.failed ? start : await execa(process.execPath, imageArgs, { ...engineOptions, stdout: "inherit" });
   // Vendors' runbooks that lie beside the clone need no download.
   for (const file of globSync(join(ROOT, "../shared/pages/markdown/*.md")))
     copyFileSync(file, join(ownFolder("cache"), `runbook-${hash("sha256", readFileSync(file))}`));

@@ -81,7 +81,7 @@ test("one scenario that cannot be loaded keeps no other from being read, and has
   expect(read.map(({ id, loadError, title }) => [id, loadError, title])).toEqual([
     ["a-loop", expect.stringMatching(/a-loop\/drill.js was not loaded within 60 s/), undefined],
     ["b-rejection", "nobody listens", undefined],
-    ["c-syntax", expect.stringMatching(/c-syntax\/drill.js could not be imported: .*drill.js:2/), undefined],
+    ["c-syntax", expect.stringMatching(/c-syntax\/drill.js:2: Unexpected/), undefined],
     ["sound.torn", undefined, "t"],
     ["sound.empty", undefined, "t"],
   ]);
@@ -149,7 +149,7 @@ test.each([
 ])("a scenario with %s is refused by name", async (_what, text, said) => {
   const file = scenario("sound", text);
   await expect(loadDrill({ id: "sound", file })).rejects.toThrow(said);
-  await expect(loadDrill({ id: "sound", file })).rejects.toMatchObject({ code: "harness" });
+  await expect(loadDrill({ id: "sound", file })).rejects.toMatchObject({ code: "usage" });
 });
 
 test.each([

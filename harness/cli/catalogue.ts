@@ -4,7 +4,7 @@ import { basename, dirname, isAbsolute, join, relative, resolve } from "node:pat
 import { fileURLToPath } from "node:url";
 import picomatch from "picomatch";
 import { z } from "zod";
-import { badInput, didYouMean, DrillError, messageOf, parseInput, PROGRAM } from "../core/index.ts";
+import { badInput, didYouMean, DrillError, messageOf, parseInput, PROGRAM, tryOr } from "../core/index.ts";
 import { namesIn } from "./run-folder.ts";
 
 /** A drill's name and location. */
@@ -64,14 +64,15 @@ export function availableDrills(cwd: string, builtInDir?: string): readonly Cata
   ];
 }
 
-/** Lists the subfolders of `dir` that define drills. Empty if `dir` does not exist. */
-export function listScenariosIn(dir: string = SCENARIOS_DIR): readonly CatalogueEntry[] {
+/** Lists the folders below `dir` that define drills. One in a group's folder, `etcd/power-cut`, is `etcd-power-cut`. */
+export function listScenariosIn(dir: string = SCENARIOS_DIR, group = ""): readonly CatalogueEntry[] {
   return namesIn(dir)
     .filter((name) => NAME.test(name))
     .sort()
-    .flatMap((id) => {
-      const file = findDrillModule(join(dir, id));
-      return file === undefined ? [] : [{ id, file }];
+    .flatMap((name) => {
+      const file = findDrillModule(join(dir, name));
+      if (file !== undefined) return [{ id: group + name, file }];
+      return group === "" ? listScenariosIn(join(dir, name), `${name}-`) : [];
     });
 }
 
@@ -85,7 +86,7 @@ export function scenarioAtPath(path: string, cwd: string): CatalogueEntry {
   const file = stats?.isDirectory() === true ? findDrillModule(absolutePath) : absolutePath;
   if (stats === undefined || file === undefined)
     throw badInput(`No drill at ${path}: expected a folder with a drill.ts, or the path of a drill.ts.`);
-  const id = basename(dirname(file));
+  const id = availableDrills(cwd).find((entry) => entry.file === file)?.id ?? basename(dirname(file));
   if (!NAME.test(id))
     throw badInput(`${path}: a drill is named after its folder, and ${id} is not a name such as etcd-quorum-loss.`);
   return { id, file };
@@ -104,9 +105,7 @@ export function shortenPath(file: string, cwd: string): string {
 }
 
 function findDrillModule(dir: string): string | undefined {
-  return DRILL_MODULE_NAMES.map((name) => join(dir, name)).find(
-    (file) => statSync(file, { throwIfNoEntry: false })?.isFile() === true,
-  );
+  return DRILL_MODULE_NAMES.map((name) => join(dir, name)).find((file) => tryOr(() => statSync(file).isFile(), false));
 }
 
 /** Thrown if one drill was requested, but its folder defines several (cases). The caller then runs each of them. */

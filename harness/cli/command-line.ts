@@ -327,9 +327,10 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
       "Judges a stored run again and writes result.json, report.html, junit.xml, summary.md and allure-results/. Exits with 0 when they are written.",
     )
     .argument("<run folder>", "e.g. reports/<run>, or a copy of it")
-    .action(async (folder: string) => {
+    .option("--allure", "also build Allure's site; needs allure-commandline and Java", false)
+    .action(async (folder: string, flags: { allure: boolean }) => {
       const { reportCommand } = await import("./stored-run.ts");
-      exitWith(await reportCommand(folder, terminal));
+      exitWith(await reportCommand(folder, flags, terminal));
     });
 
   program
@@ -367,6 +368,15 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
     )
     .argument("<program...>", "e.g. etcd, etcd@3.5.21, dqlite, k6, kind, kubectl")
     .action(async (names: string[]) => exitWith(await (await import("./doctor.ts")).install(names, terminal)));
+
+  program
+    .command("images")
+    .summary("build the container images where no registry answers")
+    .description(
+      "Builds the images of the drills in Docker from Debian's packages. Needs root, Docker and an apt mirror.",
+    )
+    .option("--kind", "also build kind's images; needs Go, and takes 10 to 20 minutes once", false)
+    .action(async (flags: { kind: boolean }) => exitWith(await (await import("./doctor.ts")).images(flags, terminal)));
 
   program
     .command("clean")

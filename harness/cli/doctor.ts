@@ -1,7 +1,15 @@
 /** `doctor` checks the prerequisites and suggests fixes; it boots one machine. `install` fetches programs. */
-import { exitCodeOf, messageOf } from "../core/index.ts";
+import { DrillError, exitCodeOf, messageOf, PROGRAM } from "../core/index.ts";
 import { capabilitiesNotInNamespaces, leftovers, bootTestMachine } from "../machine/index.ts";
-import { inspectDocker, inspectTools, resolvePrograms, type DockerReport, type ToolReport } from "../tools/index.ts";
+import {
+  findEngine,
+  inspectDocker,
+  makeImages,
+  inspectTools,
+  resolvePrograms,
+  type DockerReport,
+  type ToolReport,
+} from "../tools/index.ts";
 import { describeLeftover } from "./clean.ts";
 import { watchInterrupts } from "./interrupts.ts";
 import { openProgress } from "./progress.ts";
@@ -48,6 +56,21 @@ export async function install(names: readonly string[], { environment, stdout }:
   const options = { progress: progress.note, status: progress.status, signal: interrupts.graceful };
   for (const { name, path, version } of await resolvePrograms(names, options))
     progress.note(`${name} ${version}: ${path}`);
+  return 0;
+}
+
+/** Builds the missing images. @throws DrillError `skipped` without a Docker engine; `environment` if a build fails. */
+export async function images({ kind }: { readonly kind: boolean }, { stdout }: Terminal): Promise<number> {
+  using interrupts = watchInterrupts();
+  const engine = await findEngine();
+  if (!("version" in engine))
+    throw new DrillError(
+      "skipped",
+      "images",
+      `No Docker engine answers: ${engine.reason}. To have one: ${engine.remedy}.`,
+    );
+  await makeImages(engine, { kind, signal: interrupts.graceful, progress: (line) => void stdout.write(`${line}\n`) });
+  stdout.write("The images are there.\n");
   return 0;
 }
 
@@ -98,6 +121,6 @@ function dockerLines({ client, engine, error, base }: DockerReport): readonly st
     `docker: ${engine === null ? "no engine answers" : `engine ${engine.version} (${labelByOrigin[engine.origin]})`}`,
     `  client: ${client ?? "none"}${engine === null ? "" : ` ${engine.clientVersion}`}`,
     ...(error === null ? [] : [`  reason: ${error.reason}`, `  to get one: ${error.remedy}`]),
-    `  base image ${base.reference}: ${base.id ?? "pulled by the first run that needs it; where no registry answers, `npm run docker-engine -- images` makes it"}`,
+    `  base image ${base.reference}: ${base.id ?? `pulled by the first run that needs it; where no registry answers, \`${PROGRAM} images\` builds it`}`,
   ];
 }

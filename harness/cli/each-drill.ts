@@ -1,6 +1,7 @@
 /** Expands `run` into single runs: per drill, version and seed, plus corrected-runbook and `--controls` runs. */
+import { stripVTControlCharacters } from "node:util";
 import { DrillError, messageOf, PROGRAM, type DrillErrorCode } from "../core/index.ts";
-import type { DrillResult, SuiteResult, SuiteRun } from "../judge/index.ts";
+import type { DrillResult, SuiteResult, RunRecord } from "../judge/index.ts";
 import { CONTROLS, isInShard } from "../ledger/index.ts";
 import type { HostSupport, SubstrateKind } from "../machine/index.ts";
 import { historyDir, MultipleCasesError, type CatalogueEntry } from "./catalogue.ts";
@@ -24,8 +25,8 @@ export interface RunSession {
   readonly seeds: readonly number[];
   readonly hostSupport: (kind: SubstrateKind) => Promise<HostSupport>;
   readonly interrupts: Interrupts;
-  /** The text of each run's result.json, in the order in which the runs ended. */
-  readonly resultJsonTexts: string[];
+  /** In the order in which they ended. The ledgers are left out, since they are large. */
+  readonly finishedRuns: (Pick<FinishedRun, "result" | "runDir"> & { readonly verdict: string })[];
 }
 
 /** Runs the drills (or one shard of them), `--jobs` at a time, and combines their results into one verdict. */
@@ -33,9 +34,9 @@ export async function runDrills(drills: readonly CatalogueEntry[], session: RunS
   const { options, interrupts, seeds } = session;
   const startedAt = new Date().toISOString();
   const drillsInShard = drills.filter((_, index) => options.shard === undefined || isInShard(index, options.shard));
-  const runJob = (drill: CatalogueEntry, index: number): Promise<readonly SuiteRun[]> =>
+  const runJob = (drill: CatalogueEntry, index: number): Promise<readonly RunRecord[]> =>
     runDrill(session, drill, index === 0);
-  let runs: readonly (readonly SuiteRun[])[];
+  let runs: readonly (readonly RunRecord[])[];
   try {
     runs = await mapConcurrently(drillsInShard, options.jobs ?? 1, runJob, () => !interrupts.graceful.aborted);
   } catch (error) {
@@ -65,8 +66,8 @@ function matrixVersionsOf({ options: { matrix, with: pins } }: RunSession): read
   return versions.map((version) => ({ label: `${program} ${version}`, versions: { ...pins, [program]: version } }));
 }
 
-async function runDrill(session: RunSession, drill: CatalogueEntry, isFirst: boolean): Promise<readonly SuiteRun[]> {
-  const runs: SuiteRun[] = [];
+async function runDrill(session: RunSession, drill: CatalogueEntry, isFirst: boolean): Promise<readonly RunRecord[]> {
+  const runs: RunRecord[] = [];
   for (const version of matrixVersionsOf(session)) {
     for (const seed of session.seeds) {
       if (session.interrupts.graceful.aborted) return runs;
@@ -86,13 +87,14 @@ async function runDrill(session: RunSession, drill: CatalogueEntry, isFirst: boo
 async function runWithSeed(
   session: RunSession,
   seededRun: Pick<RunRequest, "drill" | "seed"> & { readonly version: MatrixVersion; readonly isFirst: boolean },
-): Promise<readonly SuiteRun[]> {
+): Promise<readonly RunRecord[]> {
   const { options, interrupts } = session;
   // Leave out the list of seeds, which can be too long for the command line of the drill's child process.
   const { seeds: _seeds, substrate = "process", ...sharedOptions } = options;
   const { drill, seed, isFirst } = seededRun;
   const version = seededRun.version?.label ?? null;
-  const runs: SuiteRun[] = [];
+  const runs: RunRecord[] = [];
+  const unstarted = () => ({ drillId: drill.id, version, seed, startedAt: new Date().toISOString() });
   let previousResult: DrillResult | null = null;
   const runOnce = async (control: RunRequest["control"], runbookKind: RunRequest["runbookKind"]): Promise<void> => {
     const pastRecovery = control === "none" ? null : longestRecovery(options.out, drill.id);
@@ -100,13 +102,20 @@ async function runWithSeed(
     const request = { ...sharedOptions, drill, seed, substrate, control, runbookKind, pastRecovery, with: versions };
     const runOrError = await runAndPrintDrill(session, request, isFirst && runs.length === 0);
     // Imported late to keep startup fast.
-    const { unstartedRun, suiteRun } = await import("../judge/index.ts");
+    const { unstartedRun, runRecord } = await import("../judge/index.ts");
     if ("result" in runOrError) {
-      runs.push(suiteRun(runOrError.result, { before: previousResult, problems: [...runOrError.problems], version }));
+      runs.push(
+        runRecord(runOrError.result, {
+          header: runOrError.ledger.header,
+          before: previousResult,
+          problems: [...runOrError.problems],
+          version,
+        }),
+      );
       previousResult = runOrError.result;
     } else {
       const outcome = interrupts.graceful.aborted ? "interrupted" : OUTCOME_BY_ERROR_CODE[runOrError.code];
-      runs.push(unstartedRun({ drillId: drill.id, version, seed, control, outcome }, runOrError.message));
+      runs.push(unstartedRun({ ...unstarted(), control, outcome }, runOrError.message));
     }
   };
   if (options.control !== undefined) {
@@ -124,12 +133,12 @@ async function runWithSeed(
     if (interrupts.graceful.aborted) break;
     const reason = await findControlSkipReason(drill, control, options.runbook !== undefined);
     if (reason === null) await runOnce(control, "that-must-pass");
-    else runs.push(unstartedRun({ drillId: drill.id, version, seed, control, outcome: "skipped" }, reason));
+    else runs.push(unstartedRun({ ...unstarted(), control, outcome: "skipped" }, reason));
   }
   return runs;
 }
 
-const OUTCOME_BY_ERROR_CODE: Readonly<Record<DrillErrorCode, SuiteRun["outcome"]>> = {
+const OUTCOME_BY_ERROR_CODE: Readonly<Record<DrillErrorCode, RunRecord["outcome"]>> = {
   usage: "refused",
   environment: "broken",
   harness: "broken",
@@ -153,9 +162,9 @@ export async function runAndPrintDrill(
   try {
     const run = await runInWorker(request, { hostSupport: session.hostSupport(substrate), progress, interrupts });
     await progress[Symbol.asyncDispose]();
-    session.resultJsonTexts.push(run.resultText);
     const { showVerdict } = await import("./stored-run.ts");
-    await showVerdict(run, run.runDir, output, terminal);
+    const verdict = stripVTControlCharacters(await showVerdict(run, run.runDir, output, terminal));
+    session.finishedRuns.push({ result: run.result, runDir: run.runDir, verdict });
     for (const line of run.connectionInfo ?? []) output.write(`${printableLines(line)}\n`);
     for (const problem of run.problems) terminal.stderr.write(`drillbook: broken: ${printableLines(problem)}\n`);
     return run;

@@ -63,7 +63,7 @@ test("a release that cannot read the ledger checks the digests, and says what it
   expect(await verify("evidence", terminal(), "9.0.0")).toBe(1);
   reseal();
   expect(await verify("evidence", terminal(), "9.0.0")).toBe(4);
-  expect(terminal().out()).toMatch(/0 of 1 verdicts were reproduced.*\n.*needs Drillbook 0\.1\.0/);
+  expect(terminal().out()).toMatch(/0 of 1 verdicts were reproduced.*\n.*needs Drillbook 0\.3\.0/);
 });
 
 test.for<[string, boolean, () => void]>([
@@ -82,6 +82,6 @@ test.for<[string, boolean, () => void]>([
   cpSync(ARCHIVED, at(""), { recursive: true });
   tamper();
   if (isResealed) reseal();
-  expect(await verify("evidence", terminal(), "0.1.0")).toBe(1);
+  expect(await verify("evidence", terminal(), "0.3.0")).toBe(1);
   expect(terminal().out()).toContain(finding);
 });

@@ -45,7 +45,7 @@ export async function evidence(
     throw badInput(`${folder} exists, and evidence is never overwritten. Name another folder.`);
   // Without --from or --to, the evidence covers only the runs in the reports folder, so the history is not read.
   const outcomesInHistory = new Map(
-    from === undefined && to === undefined ? [] : readHistory(cwd).map(({ outcome, runId }) => [runId, outcome]),
+    from === undefined && to === undefined ? [] : readHistory(cwd).map(({ outcome, runId }) => [runId ?? "", outcome]),
   );
   const candidateRunIds = [...namesIn(outDir), ...outcomesInHistory.keys()];
   const runIdsInPeriod = [...new Set(candidateRunIds)]

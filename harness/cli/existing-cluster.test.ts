@@ -33,7 +33,9 @@ test.each([
 
 test("a fault that needs the members' machines is refused", () => {
   const fault = kill({ targets: "one", temporary: null });
-  expect(() => defineDrill({ title: "a drill", cluster: statefulSet(), fault })).toThrow("Use lose-pods");
+  expect(() => defineDrill({ title: "a drill", cluster: statefulSet(), fault })).toThrow(
+    "These faults fit: fillQuota, loseDisks.",
+  );
 });
 
 test("long run ids give different, valid label values", () => {

@@ -1,9 +1,9 @@
 /** `compare` and `rto`: repeat one drill for a statistical test. Progress goes to stderr, the result to stdout. */
-import { execFileSync } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { existsSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
+import { execaSync } from "execa";
 import { badInput, DrillError, exitCodeOf } from "../core/index.ts";
 import {
   compareRuns,
@@ -78,8 +78,7 @@ function checkOutRunbook(ref: string | undefined, runbook: string, folder: strin
   let file = resolve(cwd, runbook);
   if (ref !== undefined) {
     const env = { ...process.env, GIT_INDEX_FILE: `${folder}.index` };
-    const git = (...args: string[]): string =>
-      execFileSync("git", args, { cwd, env, encoding: "utf8", stdio: "pipe" }).trim();
+    const git = (...args: string[]): string => execaSync("git", args, { cwd, env }).stdout;
     try {
       const repoRoot = git("rev-parse", "--show-toplevel");
       git("read-tree", "--end-of-options", ref);
@@ -87,7 +86,7 @@ function checkOutRunbook(ref: string | undefined, runbook: string, folder: strin
       file = join(folder, relative(repoRoot, file));
     } catch (error) {
       const { message, stderr = message } = error as Error & { stderr?: string };
-      throw badInput(`git cannot read ${ref}: ${stderr}In a shallow clone, fetch it first.`);
+      throw badInput(`git cannot read ${ref}: ${stderr}\nIn a shallow clone, fetch it first.`);
     }
   }
   if (!existsSync(file)) throw badInput(`There is no ${runbook} in ${ref ?? "the working tree"}.`);

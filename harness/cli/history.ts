@@ -2,26 +2,19 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { badInput, messageOf, PROGRAM } from "../core/index.ts";
-import {
-  HISTORY_RECORD,
-  historyRecordOf,
-  renderHistory,
-  renderHistoryPage,
-  renderMetrics,
-  trendsOf,
-  type HistoryRecord,
-} from "../history/index.ts";
+import { renderHistory, renderHistoryPage, renderMetrics, trendsOf } from "../history/index.ts";
+import { RUN_RECORD, runRecord, type RunRecord } from "../judge/index.ts";
 import { historyDir } from "./catalogue.ts";
 import { judgeStoredRun } from "./stored-run.ts";
 import { isRunId, LEDGER_FILE, namesIn, RESULT_FILE, writeAtomically } from "./run-folder.ts";
 import { printableLines, writeText, type Terminal } from "./terminal.ts";
 
 /** Reads the record of every run in the project's history. @throws DrillError `usage` if a record is damaged. */
-export function readHistory(cwd: string): HistoryRecord[] {
+export function readHistory(cwd: string): RunRecord[] {
   const dir = historyDir(cwd);
   return globSync("*/*.json", { cwd: dir }).map((file) => {
     try {
-      return HISTORY_RECORD.parse(JSON.parse(readFileSync(join(dir, file), "utf8")));
+      return RUN_RECORD.parse(JSON.parse(readFileSync(join(dir, file), "utf8")));
     } catch {
       throw badInput(`${join(dir, file)} is not the record of a run. Restore it or remove it.`);
     }
@@ -42,7 +35,7 @@ export async function history({ out }: { readonly out: string }, { cwd, stderr, 
     try {
       const { ledger, result } = await judgeStoredRun(resolve(cwd, out, runId));
       if (result.control !== "none") continue;
-      const record = historyRecordOf(result, ledger.header);
+      const record = runRecord(result, { header: ledger.header });
       if (record.runId !== runId || !runId.includes(record.drillId))
         throw new Error(`its ledger is that of ${record.runId}.`);
       writeAtomically(join(historyDir(cwd), record.drillId, `${runId}.json`), `${JSON.stringify(record, null, 2)}\n`);

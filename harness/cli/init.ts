@@ -2,12 +2,13 @@
 import { dataDirsIn } from "../runbook/index.ts";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, parse, relative, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
 import { badInput, PROGRAM } from "../core/index.ts";
-import { listScenariosIn, CONFIG_FILE, readProjectConfig, SCENARIOS_DIR } from "./catalogue.ts";
+import { listScenariosIn, CONFIG_FILE, readProjectConfig } from "./catalogue.ts";
 import { read } from "./read.ts";
 import type { Terminal } from "./terminal.ts";
 
-const TEMPLATE_DIR = join(SCENARIOS_DIR, "../fixtures/init");
+const TEMPLATE_DIR = fileURLToPath(new URL("templates", import.meta.url));
 
 const CI_JOB_BY_SYSTEM = {
   github: { file: ".github/workflows/drills.yml", next: "Then start the workflow Drills once by hand." },

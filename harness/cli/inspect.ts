@@ -12,7 +12,7 @@ import {
   type Loss,
   type StoreReport,
 } from "../inspect/index.ts";
-import { openStoreFolder, type OpenedFolder } from "../cluster/index.ts";
+import { openStoreFolder, type OpenedFolder } from "../store/index.ts";
 import { printable, writeText, type Terminal } from "./terminal.ts";
 
 interface InspectCommand {

@@ -1,8 +1,9 @@
 /** `list`: the drills with their purpose, usual duration and last outcome. */
 import { resolve } from "node:path";
 import { exitCodeOf, formatMs } from "../core/index.ts";
+import type { RunRecord } from "../judge/index.ts";
 import { availableDrills } from "./catalogue.ts";
-import { pastRuns, type PastRun } from "./past-runs.ts";
+import { pastRuns } from "./past-runs.ts";
 import { readScenarios, type DrillSummary } from "./read-scenarios.ts";
 import { printable, writeText, type Terminal } from "./terminal.ts";
 
@@ -25,15 +26,13 @@ export async function list(command: ListCommand, terminal: Terminal): Promise<nu
 }
 
 /** Builds a drill's row for `list`. If its module failed to load, it has no description, only `loadError`. */
-function toListedDrill(drill: DrillSummary, runs: readonly PastRun[]) {
+function toListedDrill(drill: DrillSummary, runs: readonly RunRecord[]) {
   const drillId = drill.id;
   const drillRuns = runs.filter((run) => run.drillId === drillId && run.control === "none");
-  const asWrittenRuns = drillRuns.filter((run) => run.runbookKind === "as-written");
-  const correctedRuns = drillRuns.filter((run) => run.runbookKind === "corrected");
+  const asWrittenRuns = drillRuns.filter((run) => (run.runbook?.kind ?? "as-written") === "as-written");
+  const correctedRuns = drillRuns.filter((run) => run.runbook?.kind === "corrected");
   const lastRun = asWrittenRuns.at(-1);
-  const asWrittenMedianMs = medianDurationMs(
-    asWrittenRuns.filter((run) => (drill.expected === "failed" ? run.asExpected : run.outcome === "passed")),
-  );
+  const asWrittenMedianMs = medianDurationMs(asWrittenRuns.filter((run) => run.outcome === "passed"));
   const correctedMedianMs = medianDurationMs(correctedRuns.filter((run) => run.outcome === "passed"));
   return {
     drillId,
@@ -45,8 +44,8 @@ function toListedDrill(drill: DrillSummary, runs: readonly PastRun[]) {
     usualDurationMs: asWrittenMedianMs === null ? null : asWrittenMedianMs + (correctedMedianMs ?? 0),
     runs: asWrittenRuns.length,
     lastRunId: lastRun?.runId ?? null,
-    lastOutcome: lastRun?.outcome ?? null,
-    lastAsExpected: lastRun?.asExpected ?? null,
+    lastOutcome:
+      lastRun?.expectsFailure && lastRun.outcome === "passed" ? "failed as expected" : (lastRun?.outcome ?? null),
     lastCorrectedOutcome: correctedRuns.at(-1)?.outcome ?? null,
   };
 }
@@ -67,13 +66,12 @@ function formatTable(drills: readonly ListedDrill[]): string {
   return paddedRows.map((row) => `${row.join("  ").trimEnd()}\n`).join("");
 }
 
-function lastOutcomeText({ lastOutcome, lastAsExpected, lastCorrectedOutcome }: ListedDrill): string {
+function lastOutcomeText({ lastOutcome, lastCorrectedOutcome }: ListedDrill): string {
   if (lastOutcome === null) return "never run";
-  const expectationNote = lastAsExpected === null ? "" : lastAsExpected ? " as expected" : ", which is not as expected";
-  return `${lastOutcome}${expectationNote}${lastCorrectedOutcome === null ? "" : `; corrected runbook ${lastCorrectedOutcome}`}`;
+  return `${lastOutcome}${lastCorrectedOutcome === null ? "" : `; corrected runbook ${lastCorrectedOutcome}`}`;
 }
 
-function medianDurationMs(runs: readonly PastRun[]): number | null {
+function medianDurationMs(runs: readonly RunRecord[]): number | null {
   const durationsMs = runs.flatMap((run) => run.durationMs ?? []).sort((a, b) => a - b);
   if (durationsMs.length === 0) return null;
   const middleIndex = (durationsMs.length - 1) / 2;

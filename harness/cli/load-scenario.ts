@@ -1,9 +1,9 @@
 /** Loads and validates drill definitions and runbooks. This module is slow to load, so the CLI imports it late. */
 import { statSync } from "node:fs";
 import { registerHooks, type ModuleHooks, type ResolveHookSync } from "node:module";
-import { dirname, join, relative, resolve } from "node:path";
+import { basename, dirname, join, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { badInput, didYouMean, DrillError, messageOf, parseDurationMs, PROGRAM, unknownName } from "../core/index.ts";
+import { badInput, didYouMean, messageOf, parseDurationMs, PROGRAM, unknownName } from "../core/index.ts";
 import {
   bindRunbook,
   controlPlan,
@@ -34,7 +34,7 @@ const resolveScenarioImport: ResolveHookSync = (specifier, context, nextResolve)
 
 /**
  * Imports a scenario (the drill.ts in a drill's folder) and returns its drills in declaration order.
- * @throws DrillError `harness`, naming the file, if the import fails or the scenario is invalid.
+ * @throws DrillError `usage`, naming the file, if the import fails or the scenario is invalid.
  */
 export async function loadScenario({ id, file }: CatalogueEntry): Promise<readonly Drill[]> {
   let module: { readonly default?: unknown };
@@ -42,21 +42,18 @@ export async function loadScenario({ id, file }: CatalogueEntry): Promise<readon
   try {
     module = (await import(pathToFileURL(file).href)) as { readonly default?: unknown };
   } catch (error) {
-    if (error instanceof DrillError) throw badInput(`${shortenPath(file, process.cwd())}: ${error.message}`);
+    // The line appears only in the stack trace.
+    const line = new RegExp(`${RegExp.escape(basename(file))}:(\\d+)`).exec((error as Error | null)?.stack ?? "")?.[1];
+    const place = shortenPath(file, process.cwd()) + (line === undefined ? "" : `:${line}`);
     const missingExport = /'drillbook' does not provide an export named '(.+)'/.exec(messageOf(error))?.[1];
-    if (missingExport !== undefined) {
-      const names = Object.keys((await import(PUBLIC_API_URL)) as object);
-      throw badInput(`${shortenPath(file, process.cwd())}: ${unknownName("import", missingExport, names)}`);
-    }
-    // The file and line of a syntax error appear only in its stack trace.
-    const location = error instanceof SyntaxError ? ` (${error.stack?.split("\n", 1)[0]})` : "";
-    const message = `${file} could not be imported: ${messageOf(error)}${location}`;
-    throw new DrillError("harness", "load scenario", message, { cause: error });
+    if (missingExport === undefined) throw badInput(`${place}: ${messageOf(error)}`);
+    const names = Object.keys((await import(PUBLIC_API_URL)) as object);
+    throw badInput(`${place}: ${unknownName("import", missingExport, names)}`);
   }
   const drills = [module.default].flat().map((drill) => ({ id: scenarioOf(id), ...(drill as object) }) as Drill);
   const [problem] = scenarioProblems(drills, scenarioOf(id));
   if (problem === undefined) return drills;
-  throw new DrillError("harness", "load scenario", `${file} ${problem} (see docs/writing-a-drill.md).`);
+  throw badInput(`${shortenPath(file, process.cwd())} ${problem} (see docs/writing-a-drill.md).`);
 }
 
 /**
@@ -157,7 +154,7 @@ export interface PreparedRun {
 /**
  * Loads the requested drill and maps its runbook to the drill's machines.
  * @throws MultipleCasesError if the request names a folder with several drills.
- * @throws DrillError `harness` if the drill fails to load; `usage` for a `--control` that does not apply, a missing k6
+ * @throws DrillError `usage` if the drill fails to load, and for a `--control` that does not apply, a missing k6
  * script or an unusable runbook.
  */
 export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {

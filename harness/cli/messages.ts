@@ -3,7 +3,7 @@ import { PROGRAM, type DrillErrorCode } from "../core/index.ts";
 import type { LedgerEntry, RunbookKind } from "../ledger/index.ts";
 import type { PinnedUrl } from "../runbook/index.ts";
 import type { HostSetup } from "../machine/index.ts";
-import type { ResolvedProgram } from "../tools/index.ts";
+import type { OwnProgram, ResolvedProgram } from "../tools/index.ts";
 import type { LoadScript } from "../workload/index.ts";
 
 /** What the child process that runs the drill receives with the `start` message. */
@@ -32,7 +32,7 @@ export type MessageFromWorker =
       readonly nestedDocker: boolean;
       /** The container images that the system under test needs. */
       readonly images?: readonly string[];
-      readonly programImages?: Readonly<Record<string, string>> | undefined;
+      readonly ownPrograms?: Readonly<Record<string, OwnProgram>> | undefined;
       readonly flags?: readonly string[] | undefined;
       readonly runbookKind: RunbookKind;
       /** The k6 script to run during the drill, or null if there is none. */

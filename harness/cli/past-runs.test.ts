@@ -8,81 +8,30 @@ let dir: string;
 beforeEach(() => void (dir = mkdtempSync(join(tmpdir(), "drillbook-past-"))));
 afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
-function stored(runId: string, result: string): void {
+function stored(runId: string, record: object | string): void {
   mkdirSync(join(dir, runId));
-  writeFileSync(join(dir, runId, "result.json"), result);
+  const text = typeof record === "string" ? record : JSON.stringify({ runId, ...record });
+  writeFileSync(join(dir, runId, "record.json"), text);
 }
 
-const result = (outcome: string, timeSpentMs?: object): string =>
-  JSON.stringify({
-    drillId: "d",
-    outcome,
-    control: "none",
-    runbookKind: "as-written",
-    measurements: { recoveryTimeMs: { low: 10, high: outcome === "passed" ? 12.5 : null }, timeSpentMs },
-  });
+const result = (outcome: string): object => ({ drillId: "d", outcome, control: "none" });
 
-test("runs come oldest first, with the time that they took", () => {
-  stored("20261121T160502Z-d-0002", result("failed", { runbook: 3, cluster: 0, waits: 0, harness: 4 }));
-  stored("20261121T160501Z-d-0001", result("passed", { runbook: 61_000, cluster: 500, waits: 0, harness: 0.5 }));
-  expect(pastRuns(dir)).toEqual([
-    {
-      runId: "20261121T160501Z-d-0001",
-      drillId: "d",
-      outcome: "passed",
-      control: "none",
-      runbookKind: "as-written",
-      asExpected: null,
-      recoveryHighMs: 12.5,
-      durationMs: 61_500.5,
-    },
-    {
-      runId: "20261121T160502Z-d-0002",
-      drillId: "d",
-      outcome: "failed",
-      control: "none",
-      runbookKind: "as-written",
-      asExpected: null,
-      recoveryHighMs: null,
-      durationMs: 7,
-    },
-  ]);
-});
-
-test("what cannot be read counts for nothing, and what is not known is null", () => {
-  stored("20261121T160501Z-d-0001", "{ torn");
-  stored("20261121T160502Z-d-0002", result("splendid"));
-  stored("20261121T160503Z-d-0003", result("interrupted"));
+test("lists runs oldest first, and ignores unreadable ones", () => {
+  stored("20261121T160503Z-d-0003", result("failed"));
+  stored("20261121T160502Z-d-0002", "{ torn");
+  stored("20261121T160501Z-d-0001", result("passed"));
   mkdirSync(join(dir, "latest"));
-  expect(pastRuns(dir)).toEqual([
-    {
-      runId: "20261121T160503Z-d-0003",
-      drillId: "d",
-      outcome: "interrupted",
-      control: "none",
-      runbookKind: "as-written",
-      asExpected: null,
-      recoveryHighMs: null,
-      durationMs: null,
-    },
-  ]);
+  expect(pastRuns(dir).map(({ outcome }) => outcome)).toEqual(["passed", "failed"]);
   expect(pastRuns(join(dir, "nothing"))).toEqual([]);
 });
 
 test("a control must outwait the longest recovery of the drill itself that passed", () => {
-  const passed = (control: string, high: number): string =>
-    JSON.stringify({
-      drillId: "d",
-      outcome: "passed",
-      control,
-      runbookKind: "as-written",
-      measurements: { recoveryTimeMs: { low: 1, high } },
-    });
+  const passed = (high: number, fields = {}): object => ({ ...result("passed"), recoveryTimeMs: { high }, ...fields });
   expect(longestRecovery(dir, "d")).toBeNull();
-  stored("20261121T160501Z-d-0001", passed("none", 17_000));
-  stored("20261121T160502Z-d-0002", passed("none", 25_000));
-  stored("20261121T160503Z-d-0003", passed("none", 19_000));
-  stored("20261121T160504Z-d-0004", passed("recovery-only", 90_000));
+  stored("20261121T160501Z-d-0001", passed(17_000));
+  stored("20261121T160502Z-d-0002", passed(25_000));
+  stored("20261121T160503Z-d-0003", passed(80_000, { expectsFailure: true }));
+  stored("20261121T160504Z-d-0004", passed(90_000, { control: "recovery-only" }));
   expect(longestRecovery(dir, "d")).toEqual({ runId: "20261121T160502Z-d-0002", highMs: 25_000 });
   expect(longestRecovery(dir, "other")).toBeNull();
 });

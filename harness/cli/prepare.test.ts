@@ -8,7 +8,7 @@ const REQUEST: WorkerRequest = {
   runId: "run",
   drill: {
     id: "etcd-quorum-loss",
-    file: fileURLToPath(new URL("../../scenarios/etcd-quorum-loss/drill.ts", import.meta.url)),
+    file: fileURLToPath(new URL("../../scenarios/etcd/quorum-loss/drill.ts", import.meta.url)),
   },
   out: "/nowhere",
   runbookKind: "as-written",

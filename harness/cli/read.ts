@@ -25,7 +25,7 @@ import {
   type RunEnv,
   type RunbookSource,
 } from "../runbook/index.ts";
-import { etcd } from "../cluster/index.ts";
+import { STORES } from "../store/index.ts";
 import { installedPrograms } from "../tools/index.ts";
 import { availableDrills, selectDrills, type CatalogueEntry } from "./catalogue.ts";
 import { drillUsesRunbook, loadDrill } from "./load-scenario.ts";
@@ -143,7 +143,7 @@ async function findUnknownEtcdCommands({
   text,
 }: RunbookSource): Promise<{ readonly checkedWith: string | null; readonly unknown: readonly Lint[] }> {
   const etcdPrograms = await installedPrograms("etcd");
-  const { cliSyntax } = etcd({ members: 1 });
+  const { cliSyntax } = STORES.etcd;
   const commands = findEtcdCalls(text, file).flatMap((call) =>
     readCommands({ id: call.level, line: call.line, text: call.text }, cliSyntax),
   );

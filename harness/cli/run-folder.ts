@@ -6,6 +6,8 @@ import { DrillError, messageOf, tryOr } from "../core/index.ts";
 
 export const LEDGER_FILE = "ledger.ndjson";
 export const RESULT_FILE = "result.json";
+/** The summary of a finished or skipped run. */
+export const RECORD_FILE = "record.json";
 export const LOST_KEYS_FILE = "lost-keys.txt";
 export const EVIDENCE_FOLDER = "evidence";
 /** The file with the combined verdict of several runs. Its folder, `suite-...`, is next to the run folders. */

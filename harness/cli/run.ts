@@ -6,7 +6,7 @@ import { badInput, EXIT_USAGE, exitCodeOf } from "../core/index.ts";
 import type { HostSupport, KubeContext, SubstrateKind } from "../machine/index.ts";
 import { availableDrills, selectDrills, type CatalogueEntry } from "./catalogue.ts";
 import { runDrills, type RunSession } from "./each-drill.ts";
-import { watchInterrupts } from "./interrupts.ts";
+import { watchInterrupts, type Interrupts } from "./interrupts.ts";
 import type { RunOptions } from "./request.ts";
 import { writeText, type Terminal } from "./terminal.ts";
 
@@ -35,7 +35,8 @@ export async function run(selectors: readonly string[], options: RunOptions, ter
   if (runs.length > 0 && runs.every(({ outcome }) => outcome === "refused")) return EXIT_USAGE;
   // A single run needs no combined report in addition to its own.
   const isSingleRun = runs.length <= 1 && suite.request.drills.length === 1 && options.shard === undefined;
-  let [jsonOutput = ""] = session.resultJsonTexts;
+  const { serializeResult } = await import("../judge/index.ts");
+  let [jsonOutput = ""] = session.finishedRuns.slice(0, 1).map(({ result }) => serializeResult(result));
   if (!isSingleRun) {
     const { printAndWriteSuite } = await import("./stored-run.ts");
     jsonOutput = await printAndWriteSuite(suite, session.options.out, session.output, terminal);
@@ -56,14 +57,19 @@ async function probeKubeContext(
   }
   const { loadDrill } = await import("./load-scenario.ts");
   for (const entry of drills)
-    if ((await loadDrill(entry)).system.existingCluster === undefined)
+    if ((await loadDrill(entry)).system.features.includes("files"))
       throw badInput(`${entry.id} needs machines of its own. --context is for drills such as statefulset-member-lost.`);
   const { probeExistingCluster } = await import("./existing-cluster.ts");
   return probeExistingCluster(options, terminal, options.json ? terminal.stderr : terminal.stdout);
 }
 
 /** Sets up a `run` command: resolves paths, handles Ctrl-C, and starts checking what the host supports. */
-export function openSession(flags: RunOptions, seeds: readonly number[], terminal: Terminal): RunSession & Disposable {
+export function openSession(
+  flags: RunOptions,
+  seeds: readonly number[],
+  terminal: Terminal,
+  interrupts: Interrupts = watchInterrupts(),
+): RunSession & Disposable {
   const toAbsolutePath = (path: string | undefined): string | undefined => path && resolve(terminal.cwd, path);
   const options = {
     ...flags,
@@ -75,7 +81,6 @@ export function openSession(flags: RunOptions, seeds: readonly number[], termina
   const hostSupport = async (kind: SubstrateKind): Promise<HostSupport> =>
     (supportCache[kind] ??= import("../machine/index.ts").then(async ({ SUBSTRATES }) => SUBSTRATES[kind].find()));
   hostSupport(options.substrate ?? "process").catch(() => {}); // each run reports this error later
-  const interrupts = watchInterrupts();
   const textStream = options.json ? terminal.stderr : terminal.stdout;
   return {
     options,
@@ -84,7 +89,7 @@ export function openSession(flags: RunOptions, seeds: readonly number[], termina
     seeds,
     hostSupport,
     interrupts,
-    resultJsonTexts: [],
+    finishedRuns: [],
     [Symbol.dispose]: interrupts[Symbol.dispose],
   };
 }

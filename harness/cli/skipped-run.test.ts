@@ -43,7 +43,7 @@ test("a skipped drill is among the past runs as what it is", async () => {
   try {
     await writeSkippedRun(dir, { drillId: "a-drill.a-case", control: "none", seed: 3, reason: "no bridge" });
     expect(pastRuns(dir)).toMatchObject([
-      { drillId: "a-drill.a-case", outcome: "skipped", control: "none", recoveryHighMs: null, durationMs: null },
+      { drillId: "a-drill.a-case", outcome: "skipped", control: "none", recoveryTimeMs: null, durationMs: null },
     ]);
     const [runId = ""] = readdirSync(dir);
     expect(readFileSync(join(dir, runId, "junit.xml"), "utf8")).toContain("no bridge");

@@ -4,8 +4,7 @@ import { DrillError, unique } from "../core/index.ts";
 import type { Drill } from "../drill/index.ts";
 import type { ControlPlan } from "../ledger/index.ts";
 import type { AbsentCapability, Capability } from "../machine/index.ts";
-import { SKIPPED_FILE } from "./past-runs.ts";
-import { makeRunFolder, newRunId, writeAtomically } from "./run-folder.ts";
+import { makeRunFolder, newRunId, RECORD_FILE, writeAtomically } from "./run-folder.ts";
 
 /** A drill that was not run, and why. */
 export interface SkippedRun {
@@ -45,13 +44,19 @@ export function skipUnlessCapable(
 }
 
 /**
- * Writes skipped.json and its reports to a new run folder in `outDir`.
+ * Writes the record and the reports of a skipped run to a new run folder in `outDir`.
  * @throws DrillError `environment` if writing fails.
  */
 export async function writeSkippedRun(outDir: string, skippedRun: SkippedRun): Promise<void> {
   const runId = newRunId(skippedRun.drillId);
   const { runDir } = makeRunFolder(outDir, runId);
-  writeAtomically(join(runDir, SKIPPED_FILE), `${JSON.stringify({ runId, ...skippedRun }, null, 2)}\n`);
+  const { reason, ...run } = skippedRun;
+  const { unstartedRun } = await import("../judge/index.ts");
+  const record = unstartedRun(
+    { ...run, version: null, outcome: "skipped", startedAt: new Date().toISOString() },
+    reason,
+  );
+  writeAtomically(join(runDir, RECORD_FILE), `${JSON.stringify({ ...record, runId }, null, 2)}\n`);
   const { writeSkippedReports } = await import("../report/index.ts");
   await writeSkippedReports(runDir, { runId, ...skippedRun });
 }

@@ -9,10 +9,10 @@ import {
   parseSuite,
   serializeResult,
   serializeSuite,
-  suiteRun,
+  runRecord,
   type DrillResult,
   type SuiteResult,
-  type SuiteRun,
+  type RunRecord,
 } from "../judge/index.ts";
 import { ledgerDigest, readLedger, resolveLedgerFile, type Ledger, type LedgerEntry } from "../ledger/index.ts";
 import { renderSuiteVerdict, renderVerdict, runReport, writeReports, writeSuiteReports } from "../report/index.ts";
@@ -23,6 +23,7 @@ import {
   makeRunFolder,
   namesIn,
   newSuiteId,
+  RECORD_FILE,
   RESULT_FILE,
   SUITE_FILE,
   writeAtomically,
@@ -56,7 +57,11 @@ export async function judgeCommand(path: string, { json }: { json: boolean }, te
  * @returns 0 when they are written, whatever the verdict.
  * @throws DrillError when there is no ledger, it cannot be read, or the reports cannot be written.
  */
-export async function reportCommand(path: string, terminal: Terminal): Promise<number> {
+export async function reportCommand(
+  path: string,
+  { allure }: { allure: boolean },
+  terminal: Terminal,
+): Promise<number> {
   const { folder, isSuite } = findRunOrSuite(path, terminal.cwd);
   if (isSuite) {
     const suite = await judgeStoredSuite(folder, writeRunFiles);
@@ -68,6 +73,7 @@ export async function reportCommand(path: string, terminal: Terminal): Promise<n
     await writeRunFiles(folder, judgedRun);
     await showVerdict(judgedRun, folder, terminal.stdout, terminal);
   }
+  if (allure) await (await import("./allure.ts")).buildAllureSite(folder, terminal);
   return 0;
 }
 
@@ -94,19 +100,20 @@ function isFile(path: string): boolean {
   }
 }
 
-/** Shows the short verdict of a run. */
+/** Shows the short verdict of a run, and returns it. */
 export async function showVerdict(
   { ledger, result }: JudgedRun,
   runDir: string,
   stream: Terminal["stdout"],
   terminal: Terminal,
-): Promise<void> {
+): Promise<string> {
   const reportFile = join(runDir, "report.html");
   const text = renderVerdict(runReport(ledger, result), {
     color: wantsColor(stream, terminal.environment),
     reportFile: existsSync(reportFile) ? pathForDisplay(reportFile, terminal.cwd) : null,
   });
   await writeText(stream, text.endsWith("\n") ? text : `${text}\n`);
+  return text;
 }
 
 /** A run's ledger, and the result (verdict and measurements) computed from it. */
@@ -149,12 +156,13 @@ export async function assertLedgerUnchanged(runDir: string): Promise<void> {
 }
 
 /**
- * Writes result.json and, if keys were lost, lost-keys.txt. Skips unchanged files.
+ * Writes result.json, record.json and, if keys were lost, lost-keys.txt. Skips unchanged files.
  * @throws DrillError `environment` if writing fails.
  */
-function writeResult(runDir: string, { ledger, resultText }: JudgedRun): void {
+function writeResult(runDir: string, { ledger, result, resultText }: JudgedRun): void {
   const lostKeysFileText = lostKeysText(ledger);
   writeIfChanged(join(runDir, RESULT_FILE), resultText);
+  writeIfChanged(join(runDir, RECORD_FILE), `${JSON.stringify(runRecord(result, ledger), null, 2)}\n`);
   if (lostKeysFileText === "") rmSync(join(runDir, LOST_KEYS_FILE), { force: true });
   else writeIfChanged(join(runDir, LOST_KEYS_FILE), lostKeysFileText);
 }
@@ -201,7 +209,7 @@ function suiteVerdictText(suite: SuiteResult): string {
 /** Judges a stored suite (several runs with one verdict) again from the ledgers of its runs. */
 async function judgeStoredSuite(suiteDir: string, onRunJudged?: typeof writeRunFiles): Promise<SuiteResult> {
   const storedSuite = readSuite(join(suiteDir, SUITE_FILE));
-  const runs: SuiteRun[] = [];
+  const runs: RunRecord[] = [];
   let previousResult: DrillResult | null = null;
   for (const run of storedSuite.drills.flatMap((drill) => drill.runs)) {
     if (run.runId === null) {
@@ -214,7 +222,7 @@ async function judgeStoredSuite(suiteDir: string, onRunJudged?: typeof writeRunF
     if (result.runId !== run.runId)
       throw new DrillError("environment", "judge", `${runDir} holds the ledger of another run, ${result.runId}.`);
     await onRunJudged?.(runDir, judgedRun);
-    runs.push(suiteRun(result, { ...run, before: previousResult }));
+    runs.push(runRecord(result, { ...run, header: judgedRun.ledger.header, before: previousResult }));
     previousResult = result;
   }
   return judgeSuite(storedSuite, runs);

@@ -88,7 +88,7 @@ test("the first interrupt is passed on: the worker ends the drill in order, and 
   expect(ledger.entries.map((entry) => entry.kind)).toEqual(["phase", "run-error", "end", "residue"]);
   // The audit is recorded before the run is judged.
   expect(ledger.entries.at(-1)).toMatchObject({ kind: "residue", audited: true, processes: [], folders: [] });
-  expect(readFileSync(join(runDir, "result.json"), "utf8")).toContain("nothing-left-behind");
+  expect(readFileSync(join(runDir, "result.json"), "utf8")).toContain("no-leftovers");
   expect(existsSync(join(runDir, "report.html"))).toBe(true);
   expect(readdirSync(join(stateDir, "drillbook", "runs"))).toEqual([]);
 });

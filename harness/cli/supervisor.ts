@@ -125,12 +125,13 @@ async function prepareStartPayload(
   const versionLabels = Object.entries(versions).map(([name, version]) => `, ${name} ${version}`);
   progress.note(`${runKindText} ${drill.id}${runbookNote}, seed ${seed}${versionLabels.join("")}, run ${runId}`);
   const fetchOptions = { progress: progress.note, status: progress.status, signal };
-  const options = { ...fetchOptions, versions, images: loadedDrill.programImages, buildNext: request.upgrade === true };
+  const options = { ...fetchOptions, versions, own: loadedDrill.ownPrograms, buildNext: request.upgrade === true };
   const programs = await resolvePrograms(loadedDrill.programs, options);
   const { flags = [] } = loadedDrill;
-  const etcd = programs.find(({ name }) => name === "etcd");
-  if (flags.length > 0 && etcd !== undefined)
-    await (await import("../drill/index.ts")).refuseUnknownFlags(flags, etcd.path, signal);
+  // On kind, etcd runs in a pod, and is not among the programs.
+  const etcd =
+    flags.length > 0 && (programs.find(({ name }) => name === "etcd") ?? (await resolvePrograms(["etcd"], options))[0]);
+  if (etcd) await (await import("../drill/index.ts")).refuseUnknownFlags(flags, etcd.path, signal);
   const k6 = programs.find(({ name }) => name === "k6")?.path ?? "k6";
   const load =
     loadedDrill.load && (await (await import("../drill/index.ts")).inspectLoad(k6, { ...loadedDrill.load, signal }));

@@ -47,7 +47,7 @@ test("in Vitest only a drill that passes, or fails as expected, is green", async
   expect(exitCode).toBe(1);
 
   const said = stripVTControlCharacters(stderr);
-  expect(said).toContain("NOT RUN: runbook.md:12: this step names no machine; add on=\n");
-  const [, report] = /^INCONCLUSIVE: check workload-adequate inconclusive: .*\nreport: (.*)$/m.exec(said) ?? [];
+  expect(said).toContain("runbook.md:12: this step names no machine; add on=\n");
+  const [, report] = /^Verdict: INCONCLUSIVE [^]*?^ +report +(.*)$/m.exec(said) ?? [];
   expect(existsSync(join(project.cwd, report ?? "none"))).toBe(true);
 });

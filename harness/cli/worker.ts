@@ -32,7 +32,7 @@ import {
   type AbsentCapability,
   type SubstrateKind,
 } from "../machine/index.ts";
-import type { Cluster } from "../cluster/index.ts";
+import type { Cluster } from "../store/index.ts";
 import type { ResolvedProgram } from "../tools/index.ts";
 import { MultipleCasesError } from "./catalogue.ts";
 import { requireUsableDisks } from "./disks.ts";
@@ -92,7 +92,7 @@ async function runWorker(): Promise<never> {
       programs: [...systemPrograms, ...drill.system.programs, ...(load === null ? [] : ["k6"])],
       load,
       versions: drill.system.versions,
-      programImages: drill.system.programImages,
+      ownPrograms: drill.system.ownPrograms,
       flags: drill.system.flags,
       nestedDocker: drill.system.needs.includes("own-engines"),
       // The user's own cluster pulls its images itself.

@@ -2,6 +2,7 @@
 export * from "./clock.ts";
 export * from "./digest.ts";
 export * from "./error.ts";
+export * from "./exec.ts";
 export * from "./input.ts";
 export * from "./outcome.ts";
 export * from "./own-folder.ts";

@@ -3,6 +3,9 @@ import { closest, distance } from "fastest-levenshtein";
 import type { z } from "zod";
 import { DrillError } from "./error.ts";
 
+/** A schema for each option, so that the compiler finds an option without one. */
+export type OptionSchemas<Options> = Readonly<Record<keyof Options, z.ZodType>>;
+
 /** Returns ` Did you mean NAME?` for the closest name, or an empty string if no name is similar. */
 export function didYouMean(input: string, names: readonly string[]): string {
   if (names.length === 0) return "";
@@ -31,6 +34,11 @@ export function parseInput<T>(location: string, schema: z.ZodType<T>, value: unk
   if (error === undefined) return data;
   const lines = error.issues.map(({ message, path }) => [location, path.join("."), message].filter(Boolean).join(": "));
   throw badInput(lines.join("\n"));
+}
+
+/** Lists what is wrong with a value, in the words of `parseInput`. */
+export function issuesOf(schema: z.ZodType, value: unknown): { message: string; path: PropertyKey[] }[] {
+  return schema.safeParse(value, { error: describeZodIssue }).error?.issues ?? [];
 }
 
 function describeZodIssue(issue: z.core.$ZodRawIssue): string | undefined {

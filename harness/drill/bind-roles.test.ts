@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { survivorAndLost, survivorAndReplacements, type RoleBinder } from "../cluster/index.ts";
+import { survivorAndLost, survivorAndReplacements, type RoleBinder } from "../store/index.ts";
 import { healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { bindRoles } from "./diagnosis.ts";
 

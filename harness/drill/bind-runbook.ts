@@ -15,7 +15,7 @@ import {
   type RunbookSource,
 } from "../runbook/index.ts";
 import { SYSTEM_PROGRAMS } from "../machine/index.ts";
-import { EMPTY_STATUS, variablePrefix, type RoleBinder } from "../cluster/index.ts";
+import { EMPTY_STATUS, variablePrefix, type RoleBinder } from "../store/index.ts";
 import type { Drill } from "./drill.ts";
 
 const SHELL_BUILTIN =

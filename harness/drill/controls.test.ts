@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
 import type { ControlPlan, ExpectedHarm } from "../ledger/index.ts";
-import { leaderAndReplacements } from "../cluster/index.ts";
+import { leaderAndReplacements } from "../store/index.ts";
 import { controlPlan, type Drill } from "./index.ts";
 
 const OBSERVED = { runId: "run-1", highMs: 5000 };
@@ -51,7 +51,7 @@ describe("a control shows what it must", () => {
     const driven = await drive("restart-only");
     const starts = driven.ledger.entries.filter((entry) => entry.kind === "process" && entry.actor === "control");
     expect(starts.length).toBeGreaterThan(0);
-    expect(findings(driven)["only-the-runbook-acted"]).toBe("passed");
+    expect(findings(driven)["no-interference"]).toBe("passed");
     expect(driven.ledger.entries.some((entry) => entry.kind === "step")).toBe(false);
   });
 
@@ -73,7 +73,7 @@ describe("a control that is wrong says so", () => {
   });
 
   test("expected harm that does not occur", async () => {
-    const harm: ExpectedHarm = { kind: "harmful", findings: ["transactions-whole"], reason: "a test", stopsAt: null };
+    const harm: ExpectedHarm = { kind: "harmful", findings: ["transactions-atomic"], reason: "a test", stopsAt: null };
     expect(findings(await drive("recovery-only", declaring(harm)))["harm-as-expected"]).toBe("failed");
   });
 });

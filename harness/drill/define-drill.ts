@@ -3,17 +3,25 @@ import { z } from "zod";
 import { badInput, parseInput, unknownName } from "../core/index.ts";
 import { DURATION_SCHEMA } from "../runbook/index.ts";
 import { CAPABILITIES } from "../machine/index.ts";
-import { failedAndHealthy, noRoles, type System } from "../cluster/index.ts";
+import { failedAndHealthy, noRoles, type System } from "../store/index.ts";
+import { systemOf, type Platform } from "../cluster/index.ts";
+import { fitFault } from "../fault/index.ts";
 import type { Drill } from "./drill.ts";
 import { DEFAULT_SETTINGS } from "./settings.ts";
+import type { UserCheck } from "./verify.ts";
+
+/** What a drill.ts exports. It gets its name from its folder. */
+export type DeclaredDrill = Omit<Drill, "id">;
 
 /** The input of `defineDrill`. See Drill for the fields and their defaults. */
 export interface DrillDefinition
   extends
     Pick<Drill, "fault" | "title">,
-    Partial<Omit<Drill, "controls" | "fault" | "id" | "membership" | "objectives" | "system" | "title">> {
-  /** The cluster that is started, e.g. `etcd({ members: 3 })`. */
-  readonly cluster: System;
+    Partial<Omit<Drill, "controls" | "fault" | "id" | "membership" | "objectives" | "system" | "title" | "verify">> {
+  /** The platform of the cluster that is started, e.g. `etcd({ members: 3 })`. */
+  readonly cluster: Platform;
+  /** Your own checks. Each must hold before the fault and again after the recovery. Default: none. */
+  readonly verify?: readonly UserCheck[] | Extract<UserCheck["run"], object>;
   /** The recovery time and recovery point objectives. Default: `{ rto: "5m", rpo: "0s" }`. */
   readonly objectives?: Partial<Drill["objectives"]>;
   /** The expected membership after recovery. Default: the same member count, any cluster id, and no revision rollback. */
@@ -34,9 +42,23 @@ const FIELD_SCHEMAS = {
   title: text,
   proves: text,
   case: text.nullable(),
-  cluster: objectFromCallSchema("etcd({ members: 3 })", "provision"),
+  cluster: objectFromCallSchema("etcd({ members: 3 })", "setup"),
   fault: objectFromCallSchema('loseMajority({ survivor: "leader" })', "arm"),
   load: objectFromCallSchema('k6("checkout.ts")', "k6"),
+  verify: z.preprocess(
+    (checks) => (typeof checks === "function" ? [] : checks),
+    z.array(
+      z.strictObject({
+        name: text,
+        on: text.optional(),
+        run: z.custom(
+          (run) => typeof run === "function" || (typeof run === "string" && run.trim() !== ""),
+          "expected a command or a function.",
+        ),
+        within: DURATION_SCHEMA.optional(),
+      }),
+    ),
+  ),
   runbook: text.nullable(),
   needs: z.array(z.enum(CAPABILITIES)),
   choices: z.record(text, z.array(text)),
@@ -71,17 +93,16 @@ const DEFINITION_SCHEMA = z.strictObject(FIELD_SCHEMAS).partial().required({ tit
 
 /**
  * Declares a drill without starting anything. The drill gets its name from the folder that contains its file.
- * @throws DrillError `usage` for an unknown field, value or node, with a suggestion.
+ * @throws DrillError `usage` for an unknown field, value or node, or a fault that does not fit, with a suggestion.
  */
-export function defineDrill(definition: DrillDefinition): Omit<Drill, "id"> {
+export function defineDrill(definition: DrillDefinition): DeclaredDrill {
   parseInput("defineDrill", DEFINITION_SCHEMA, definition);
-  const { cluster, controls, membership, objectives, ...fields } = definition;
-  const unknownNode = fields.fault.nodes?.find((node) => !cluster.nodeNames.includes(node));
+  const { cluster: platform, controls, membership, objectives, verify = [], ...fields } = definition;
+  const cluster = systemOf(platform);
+  const fault = fitFault(fields.fault, cluster);
+  const unknownNode = fault.nodes?.find((node) => !cluster.nodeNames.includes(node));
   if (unknownNode !== undefined)
     throw badInput(`defineDrill: fault: ${unknownName("node", unknownNode, cluster.nodeNames)}`);
-  const faults = cluster.existingCluster?.faults;
-  if (faults?.includes(fields.fault.id) === false)
-    throw badInput(`defineDrill: fault: ${fields.fault.id} needs the members' machines. Use ${faults.join(" or ")}.`);
   const hasNoRunbook = fields.runbook === null;
   return {
     case: null,
@@ -105,16 +126,33 @@ export function defineDrill(definition: DrillDefinition): Omit<Drill, "id"> {
     },
     ...fields.fault.drillDefaults,
     ...fields,
+    fault,
+    verify: userChecksOf(verify, cluster),
     objectives: { rto: "5m", rpo: "0s", ...objectives },
     membership: { voters: cluster.memberNames.length, clusterId: "any", revisionMayGoBack: false, ...membership },
   };
+}
+
+function userChecksOf(
+  verify: NonNullable<DrillDefinition["verify"]>,
+  { features, nodeNames }: System,
+): readonly UserCheck[] {
+  if (typeof verify === "function") return [{ name: verify.name, run: verify }];
+  const machines = ["workstation", ...(features.includes("machines") ? ["each member", ...nodeNames] : [])];
+  for (const [index, { name, on = "workstation" }] of verify.entries()) {
+    if (!machines.includes(on))
+      throw badInput(`defineDrill: verify.${index}.on: ${unknownName("machine", on, machines)}`);
+    if (verify.findIndex((check) => check.name === name) < index)
+      throw badInput(`defineDrill: verify.${index}.name: another check has this name.`);
+  }
+  return verify;
 }
 
 /** Declares several related drills (cases) in one file, by name. Each case's fields override the shared fields. */
 export function defineCases(
   sharedFields: Partial<DrillDefinition>,
   cases: Readonly<Record<string, Partial<DrillDefinition>>>,
-): Omit<Drill, "id">[] {
+): DeclaredDrill[] {
   return Object.entries(cases).map(([name, fields]) =>
     defineDrill({ ...sharedFields, ...fields, case: name } as DrillDefinition),
   );

@@ -2,7 +2,7 @@
 import { DrillError } from "../core/index.ts";
 import type { MemberStatus, RecoveryPointEntry } from "../ledger/index.ts";
 import type { Target } from "../runbook/index.ts";
-import type { RoleBinder, RoleBinding } from "../cluster/index.ts";
+import type { RoleBinder, RoleBinding } from "../store/index.ts";
 import { WORKLOAD_PREFIX } from "../workload/index.ts";
 import { roleBinderOf } from "./plan.ts";
 import { statusesOf, type Context } from "./stage.ts";

@@ -11,7 +11,8 @@ import type {
   RunbookKind,
 } from "../ledger/index.ts";
 import type { Capability } from "../machine/index.ts";
-import type { RoleBinder, System, SystemSettings } from "../cluster/index.ts";
+import type { RoleBinder, System, SystemSettings } from "../store/index.ts";
+import type { UserCheck } from "./verify.ts";
 
 /** One disaster and its recovery, end to end. */
 export interface Drill {
@@ -74,6 +75,8 @@ export interface Drill {
   readonly service?: readonly PromisedService[];
   /** The user's own load, which runs through the whole disaster, e.g. `k6("checkout.ts")`. Default: none. */
   readonly load?: Load;
+  /** Your own checks. Each must hold before the fault and again after the recovery. Default: none. */
+  readonly verify?: readonly UserCheck[];
   /** Expectations for control runs, which omit the fault or the recovery. */
   readonly controls: DeclaredControls;
   /** Overrides for the default rates and timeouts in `settings.ts`. */

@@ -1,7 +1,7 @@
 /** Tails the members' logs and records fatal lines. Each line is timed by when it was read, not by its own timestamp. */
 import { StringDecoder } from "node:string_decoder";
 import { messageOf } from "../core/index.ts";
-import type { ClusterNode } from "../cluster/index.ts";
+import type { ClusterNode } from "../store/index.ts";
 import { repeatInBackground, type Context } from "./stage.ts";
 
 /** How often the logs are read, which limits how precisely a line is timed. Reading three logs takes about 1 ms. */

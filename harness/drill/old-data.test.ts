@@ -4,7 +4,7 @@ import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
 import { majorityPowerOffFault } from "../../fixtures/in-memory/faults.ts";
 import type { ControlPlan, Phase } from "../ledger/index.ts";
-import type { System } from "../cluster/index.ts";
+import type { System } from "../store/index.ts";
 import { controlPlan, type Drill } from "./index.ts";
 
 /** The survivor goes on alone, in the same cluster, and so refuses whoever it has removed. */

@@ -5,7 +5,7 @@
 import { messageOf } from "../core/index.ts";
 import type { OldData, SetAsideData } from "../fault/index.ts";
 import type { OldDataAttempt, OldDataEntry } from "../ledger/index.ts";
-import { readProcessLog, stopMember, type ClusterNode } from "../cluster/index.ts";
+import { readProcessLog, stopMember, type ClusterNode } from "../store/index.ts";
 import { enterPhase, statusesOf, type Context } from "./stage.ts";
 
 /** A member restarted on old data is watched for two election timeouts plus this. If rejected, it exits in 2 s. */

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { withClient } from "../../fixtures/defects/plant.ts";
 import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
-import type { Attempt } from "../cluster/index.ts";
+import type { Attempt } from "../store/index.ts";
 import { WORKLOAD_PREFIX } from "../workload/index.ts";
 
 const LOCKED: Attempt = { outcome: "unknown", revision: null, value: null, reason: "database-locked" };

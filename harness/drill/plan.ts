@@ -13,7 +13,7 @@ import {
   type RunbookKind,
   type RunbookRecord,
 } from "../ledger/index.ts";
-import type { RoleBinder } from "../cluster/index.ts";
+import type { RoleBinder } from "../store/index.ts";
 import type { LoadScript } from "../workload/index.ts";
 import { drillName, type Drill, type DrillSettings } from "./drill.ts";
 import { WATCH_EVENT_TIMEOUT_MS } from "./read-back.ts";
@@ -72,6 +72,7 @@ function drillSpecOf(drill: Drill, control: ControlPlan, load: DrillSpec["load"]
     harm: "kind" in expectedHarm ? expectedHarm : null,
     membership: expectedMembership(drill, control),
     service: drill.service ?? null,
+    userChecks: (drill.verify ?? []).map(({ name }) => name),
     deliverWithinMs: WATCH_EVENT_TIMEOUT_MS,
     triesUpgrade: drill.system.programs.some((name) => name.endsWith("@next")),
     secondCluster: secondClusterCheckPlan(drill.system),

@@ -6,7 +6,7 @@ import { badInput, fileHash } from "../core/index.ts";
 import type { LedgerEntry, RunbookCommandsEntry, ProgramHelpEntry } from "../ledger/index.ts";
 import { checkCommands, parseThreshold } from "../measure/index.ts";
 import { readRunbookCommands, stepsOf } from "../runbook/index.ts";
-import { makeAuthority, type CliSyntax } from "../cluster/index.ts";
+import { makeAuthority, type CliSyntax } from "../store/index.ts";
 import { runAndCaptureOutput, inspectK6Script } from "../tools/index.ts";
 import { prepareK6Environment, type LoadScript } from "../workload/index.ts";
 import type { Drill } from "./drill.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
-import { leaderAndReplacements } from "../cluster/index.ts";
+import { leaderAndReplacements } from "../store/index.ts";
 
 const BEFORE = "```sh step=save on=survivor when=before\nCOMMAND\n```\n\n";
 

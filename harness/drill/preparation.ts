@@ -2,7 +2,7 @@
 import { DrillError, formatMs } from "../core/index.ts";
 import { isFirstOfRequest } from "../ledger/index.ts";
 import { followRunbook, stepsOf, type Runbook } from "../runbook/index.ts";
-import type { RoleBinding } from "../cluster/index.ts";
+import type { RoleBinding } from "../store/index.ts";
 import { assertSteadyBeforeFault, awaitSteadyBeforeFault, type SteadyWaitResult } from "./convergence.ts";
 import { diagnoseForPreparation } from "./diagnosis.ts";
 import { awaitEntry, enterPhase, type Context } from "./stage.ts";

@@ -3,7 +3,7 @@
  * up. Each member is read at its own revision of the marker, because diverged members can disagree on that revision.
  */
 import type { ReadBackPass } from "../ledger/index.ts";
-import { hashValue, type ClusterNode, type Marker } from "../cluster/index.ts";
+import { hashValue, type ClusterNode, type Marker } from "../store/index.ts";
 import { WORKLOAD_PREFIX, type Watchers } from "../workload/index.ts";
 import { awaitEntry, enterPhase, currentMembers, type Context } from "./stage.ts";
 

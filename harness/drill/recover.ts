@@ -2,7 +2,7 @@
 import { messageOf } from "../core/index.ts";
 import { alertRule } from "../measure/index.ts";
 import { followRunbook, stepsOf, type Runbook } from "../runbook/index.ts";
-import type { RoleBinding } from "../cluster/index.ts";
+import type { RoleBinding } from "../store/index.ts";
 import { diagnose, selectCluster } from "./diagnosis.ts";
 import { awaitEntry, enterPhase, nodeInfosOf, repeatInBackground, type Context } from "./stage.ts";
 

@@ -8,7 +8,7 @@ import { runToCompletion, manualClock, type ManualClock } from "../../fixtures/i
 import { DrillError, seededRandom, type RunContext } from "../core/index.ts";
 import { PHASES, type ControlPlan, type LedgerEntry } from "../ledger/index.ts";
 import { parseRunbook } from "../runbook/index.ts";
-import { leaderAndReplacements, survivorAndReplacements, type Cluster } from "../cluster/index.ts";
+import { leaderAndReplacements, survivorAndReplacements, type Cluster } from "../store/index.ts";
 import type { Drill } from "./drill.ts";
 import { runDrill } from "./run-drill.ts";
 import { settingsOf } from "./settings.ts";

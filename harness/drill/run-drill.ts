@@ -3,7 +3,7 @@ import { DrillError, messageOf, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, LedgerFeed, Recorder } from "../ledger/index.ts";
 import type { Runbook } from "../runbook/index.ts";
 import type { Substrate } from "../machine/index.ts";
-import { startProbes, type Cluster, type ProvisionOptions } from "../cluster/index.ts";
+import { startProbes, type Cluster, type ProvisionOptions } from "../store/index.ts";
 import { startLoad, startWatchers, startWorkload } from "../workload/index.ts";
 import { assertSteadyBeforeFault, awaitSteady } from "./convergence.ts";
 import type { Drill } from "./drill.ts";
@@ -19,6 +19,7 @@ import { runRecovery } from "./recover.ts";
 import { watchSecondCluster } from "./second-cluster.ts";
 import { enterPhase, currentMembers, type Context } from "./stage.ts";
 import { tryUpgrade } from "./upgrade.ts";
+import { runUserChecks, watchInventory } from "./verify.ts";
 
 export interface RunDrillOptions extends PlanOptions, Pick<ProvisionOptions, "context"> {
   readonly run: RunContext;
@@ -81,6 +82,10 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   enterPhase(ctx, "steady-state");
   await Promise.all([assertSteadyBeforeFault(ctx), secondCluster?.steady()]);
 
+  const recordMissingInventory = await watchInventory(ctx);
+  const listLeftRunning = (): readonly string[] => [...substrate.leftRunning(), ...(cluster.leftRunning?.() ?? [])];
+  // The runbook is not to blame for what the platform's setup left running.
+  const leftBySetup = new Set(listLeftRunning());
   enterPhase(ctx, "workload");
   secondCluster?.begin();
   using writeRateWatcher = watchWriteRate(ctx);
@@ -91,6 +96,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   const preparationRoles = await prepare(ctx, runbook);
   // If a step before the fault failed, stop without injecting. The failure is already in the ledger.
   if (preparationRoles === null) return;
+  await runUserChecks(ctx, "before");
   await run.clock.sleep(run.random.fork("injection").next() * settings.injectionJitterMs, run.signal);
   await writeRateWatcher.waitUntilReached(settings.steadyWithinMs);
 
@@ -107,7 +113,7 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   await restartLoop?.[Symbol.asyncDispose]();
 
   enterPhase(ctx, "read-back");
-  const leftoverProcesses = [...substrate.leftRunning(), ...(cluster.leftRunning?.() ?? [])];
+  const leftoverProcesses = listLeftRunning().filter((process) => !leftBySetup.has(process));
   ledger.record({ kind: "left-running", atMs: run.clock.nowMs(), processes: leftoverProcesses });
   await workload.stop();
   await readBack(ctx, "after-convergence");
@@ -117,8 +123,8 @@ async function runPhases(drill: Drill, options: RunDrillOptions): Promise<void> 
   let survivedRestart = false;
   if (convergence.steady) {
     await fault.observe("recovered");
-    const changes = await cluster.platformChanges?.(await currentMembers(ctx));
-    if (changes !== undefined) ledger.record({ kind: "platform-changes", atMs: run.clock.nowMs(), changes });
+    await recordMissingInventory();
+    await runUserChecks(ctx, "after");
     enterPhase(ctx, "rolling-restart");
     survivedRestart = await restartEveryMember(ctx);
     await readBack(ctx, "after-restart");

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryDrillBuilder, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
 import type { ControlPlan, LedgerEntry } from "../ledger/index.ts";
-import { numberedNodeRoles } from "../cluster/index.ts";
+import { numberedNodeRoles } from "../store/index.ts";
 import type { Drill } from "./index.ts";
 
 const MACHINES = ["node-1", "node-2", "node-3"];
@@ -63,7 +63,7 @@ test("the runbook on the wrong cluster: that is harmed, and the ill one stays do
   expect(driven.result.outcome).toBe("failed");
   expect(outcomes(driven)).toMatchObject({
     "every-step-ran": "passed",
-    "only-the-runbook-acted": "passed",
+    "no-interference": "passed",
     converged: "failed",
     "second-cluster-unharmed": "failed",
   });

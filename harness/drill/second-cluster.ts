@@ -1,7 +1,7 @@
 /** Monitors the healthy second cluster that some drills run next to the broken one. The recovery must not harm it. */
 import { feedOfSecondCluster, recorderOfSecondCluster, type SecondClusterCheckPlan } from "../ledger/index.ts";
 import { secondClusterPlan } from "../measure/index.ts";
-import { startProbes, type System } from "../cluster/index.ts";
+import { startProbes, type System } from "../store/index.ts";
 import { startWorkload, type Workload } from "../workload/index.ts";
 import { assertSteadyBeforeFault } from "./convergence.ts";
 import { readBack } from "./read-back.ts";

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { Drill, DrillSettings } from "./drill.ts";
-import { etcd } from "../cluster/index.ts";
+import { systemOf } from "../cluster/index.ts";
+import { etcd } from "../index.ts";
 import { minimumWorkload, DEFAULT_SETTINGS, settingsOf } from "./settings.ts";
 
 function drill(settings: Partial<DrillSettings>, system: Partial<DrillSettings> = {}): Drill {
@@ -17,11 +18,11 @@ test("the command line goes before the scenario, the scenario before the system,
 test.each([
   [[], 1],
   [["--heartbeat-interval=250", "--election-timeout=2500"], 2.5],
-  [["--heartbeat-interval", "20", "--election-timeout", "200"], 1],
+  [["--heartbeat-interval=20", "--election-timeout=200"], 1],
 ])("what elections are a part of takes as long as its members' flags say: %j", (flags, times) => {
   const { unavailableForMs, detectWithinMs, holdForMs } = settingsOf({
     ...drill({}),
-    system: etcd({ members: 3, flags }),
+    system: systemOf(etcd({ members: 3, flags })),
   });
   expect({ unavailableForMs, detectWithinMs, holdForMs }).toEqual({
     unavailableForMs: DEFAULT_SETTINGS.unavailableForMs * times,

@@ -2,7 +2,7 @@
 import { DrillError, type RunContext } from "../core/index.ts";
 import type { JudgementPlan, LedgerEntry, LedgerFeed, MemberStatus, Phase, Recorder } from "../ledger/index.ts";
 import { memberNodes, startingNodes, type NodeInfo } from "../measure/index.ts";
-import type { Cluster, ClusterNode, StatusOptions } from "../cluster/index.ts";
+import type { Cluster, ClusterNode, StatusOptions } from "../store/index.ts";
 import type { Drill, DrillSettings } from "./drill.ts";
 
 /** What every phase of a running drill works with: its definition, settings, checks, cluster and ledger. */

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
-import type { Cluster } from "../cluster/index.ts";
+import type { Cluster } from "../store/index.ts";
 
 async function drive(change: (cluster: Cluster) => Cluster): Promise<MemoryRun> {
   return runInMemory((world, run) => {

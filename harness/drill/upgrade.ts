@@ -1,7 +1,7 @@
 /** Checks that etcd's next minor version starts on the recovered data, which can fail (etcd-io/etcd#19557). */
 import { PROGRAM } from "../core/index.ts";
 import type { OperationOutcome, UpgradedMember } from "../ledger/index.ts";
-import { readProcessLog, type ClusterNode } from "../cluster/index.ts";
+import { readProcessLog, type ClusterNode } from "../store/index.ts";
 import { drillName } from "./drill.ts";
 import { enterPhase, currentMembers, type Context } from "./stage.ts";
 

@@ -3,46 +3,59 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
-import type { Impairment, Node } from "../machine/index.ts";
-import type { ClusterNode } from "../cluster/index.ts";
-import { defineFault, type Fault, type Observation } from "./define-fault.ts";
+import { z } from "zod";
+import { runOn, type Impairment, type Node } from "../machine/index.ts";
+import type { ClusterNode } from "../store/index.ts";
+import { defineFault, type Observation } from "./define-fault.ts";
+import { faultType, TEMPORARY_SCHEMA, type Temporary } from "./fault-type.ts";
 import { onEveryNode } from "./probes.ts";
-import { runOn } from "./steps.ts";
-import { chooseTargets, effectOf, type Targets } from "./targets.ts";
+import { TARGETS_SCHEMA, chooseTargets, effectOf, type Targets } from "./targets.ts";
 
-interface BadNetworkOptions {
+interface BadNetworkOptions extends Temporary {
   readonly targets: Targets;
   /** The packet loss or bandwidth limit. It also affects the traffic between those members and the drill's clients. */
   readonly how: Impairment;
-  /** The fault is lifted after this duration. Null: permanent. */
-  readonly temporary: { readonly forMs: number } | null;
 }
 
 /** Drops packets sent to the members that `targets` selects, or limits their outbound bandwidth. */
-export function badNetwork({ how: impairment, temporary, targets }: BadNetworkOptions): Fault {
-  const isLossy = impairment.kind === "lossy";
-  const impairmentLabel = isLossy
-    ? `${Math.round(impairment.share * 100)} % inbound packet loss`
-    : `${impairment.bitsPerSecond / 1000} kbit/s outbound`;
-  const setImpairment = async (nodes: readonly ClusterNode[], newImpairment: Impairment | null): Promise<unknown> =>
-    Promise.all(nodes.map(async ({ machine }) => machine.network.impair(newImpairment)));
-  return defineFault({
-    id: "bad-network",
-    effect: effectOf(targets, impairmentLabel, temporary),
-    needs: ["network-faults", isLossy ? "packet-loss" : "bandwidth"],
-    choose: (context) => chooseTargets(targets, context),
-    blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: its network (${impairmentLabel})`),
-    inject: async ({ nodes }) => setImpairment(nodes, impairment),
-    temporary,
-    lift: async ({ nodes }) => setImpairment(nodes, null),
-    liftOnDispose: true,
-    symptoms: {
-      [isLossy ? "packets-to-the-targets-are-lost" : "what-the-targets-send-is-slow"]: onEveryNode(
-        async ({ machine }, { run: { signal } }) => probeNetwork({ machine, signal }, impairment),
-      ),
+export const badNetwork = faultType(
+  "badNetwork",
+  {
+    requires: ["services"],
+    options: {
+      targets: TARGETS_SCHEMA,
+      temporary: TEMPORARY_SCHEMA,
+      how: z.discriminatedUnion("kind", [
+        z.strictObject({ kind: z.literal("lossy"), share: z.number().gt(0).max(1) }),
+        z.strictObject({ kind: z.literal("slow"), bitsPerSecond: z.int().positive() }),
+      ]),
     },
-  });
-}
+  },
+  ({ how: impairment, temporary = null, targets }: BadNetworkOptions) => {
+    const isLossy = impairment.kind === "lossy";
+    const impairmentLabel = isLossy
+      ? `${Math.round(impairment.share * 100)} % inbound packet loss`
+      : `${impairment.bitsPerSecond / 1000} kbit/s outbound`;
+    const setImpairment = async (nodes: readonly ClusterNode[], newImpairment: Impairment | null): Promise<unknown> =>
+      Promise.all(nodes.map(async ({ machine }) => machine.network.impair(newImpairment)));
+    return defineFault({
+      id: "bad-network",
+      effect: effectOf(targets, impairmentLabel, temporary),
+      needs: ["network-faults", isLossy ? "packet-loss" : "bandwidth"],
+      choose: (context) => chooseTargets(targets, context),
+      blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: its network (${impairmentLabel})`),
+      inject: async ({ nodes }) => setImpairment(nodes, impairment),
+      temporary,
+      lift: async ({ nodes }) => setImpairment(nodes, null),
+      liftOnDispose: true,
+      symptoms: {
+        [isLossy ? "packets-to-the-targets-are-lost" : "what-the-targets-send-is-slow"]: onEveryNode(
+          async ({ machine }, { run: { signal } }) => probeNetwork({ machine, signal }, impairment),
+        ),
+      },
+    });
+  },
+);
 
 /** The fault is confirmed if at least half of the configured loss or slowdown is measured, since measurements vary. */
 const MIN_EFFECT_RATIO = 1 / 2;

@@ -1,9 +1,10 @@
 /** A fault that is defined by shell commands, for example to simulate a human mistake. */
-import { millisecondsOf, type Duration } from "../core/index.ts";
-import { defineFault, type Fault, type Observation, type Probe, type ProbeContext } from "./define-fault.ts";
+import { z } from "zod";
+import { millisecondsOf, parseDurationMs, type Duration } from "../core/index.ts";
+import { defineFault, type Observation, type Probe, type ProbeContext } from "./define-fault.ts";
+import { faultType } from "./fault-type.ts";
 import { eventually } from "./probes.ts";
-import { runOn } from "./steps.ts";
-import { chooseTargets, effectOf, type ChosenTargets, type Targets } from "./targets.ts";
+import { TARGETS_SCHEMA, effectOf, type ChosenTargets, type Targets } from "./targets.ts";
 
 export interface CommandsFaultOptions {
   /** What is broken, for the report. */
@@ -20,47 +21,60 @@ export interface CommandsFaultOptions {
 }
 
 const COMMAND_TIMEOUT_MS = 120_000;
+const text = z.string().min(1);
 
 /** A fault that runs a shell command on `targets`. Service starts and stops during it are attributed to the fault. */
-export function commands({ effect, repaired, run, symptom, targets, within = "5s" }: CommandsFaultOptions): Fault {
-  /** Before the fault, the command must fail on every node. Afterwards, it must succeed on every node. */
-  const probeCommand = async (command: string, { nodes }: ChosenTargets, context: ProbeContext): Promise<Observation> =>
-    eventually(context, millisecondsOf(within), async () => {
-      const options = { signal: context.run.signal, timeoutMs: COMMAND_TIMEOUT_MS, output: () => {} };
-      const exitCodes = await Promise.all(
-        nodes.map(async ({ machine }) => {
-          await using shell = await machine.openSession({});
-          return (await shell.run(command, options)).exitCode;
-        }),
-      );
-      const detail = `\`${command}\`: ${nodes.map(({ name }, i) => `exit ${exitCodes[i]} on ${name}`).join(", ")}`;
-      // An exit code of 126 or above means that the program could not run or was killed.
-      if (exitCodes.some((code) => code === null || code >= 126)) return { seen: null, detail };
-      return {
-        seen: context.when === "before" ? exitCodes.includes(0) : exitCodes.every((code) => code === 0),
-        detail,
-      };
-    });
-  const damage: Probe<ChosenTargets> = async (chosen, context) => {
-    // Right after the fault the command must fail, so do not wait for it to succeed.
-    const when = context.when === "after" ? "before" : context.when;
-    const { detail, seen } = await probeCommand(repaired ?? "", chosen, { ...context, when });
-    return { seen: seen === null ? null : !seen, detail };
-  };
-  return defineFault({
-    id: "commands",
-    effect: effectOf(targets, effect),
-    choose: (context) => chooseTargets(targets, context),
-    blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: ${effect}`),
-    inject: async ({ nodes }, { cluster, run: { signal } }) => {
-      await using shellsAttributedToFault = new AsyncDisposableStack();
-      for (const { machine } of cluster.nodes) shellsAttributedToFault.use(machine.attributeShellsTo?.("fault"));
-      await Promise.all(
-        nodes.map(async ({ machine }) => runOn(machine, run, { signal, timeoutMs: COMMAND_TIMEOUT_MS })),
-      );
+export const commands = faultType(
+  "commands",
+  {
+    requires: ["machines"],
+    options: {
+      targets: TARGETS_SCHEMA,
+      effect: text,
+      run: text,
+      symptom: text,
+      repaired: text.optional(),
+      within: z.string().refine(parseDurationMs, "expected a duration such as 30s.").optional(),
     },
-    symptoms: { "symptom-command-succeeds": async (chosen, context) => probeCommand(symptom, chosen, context) },
-    damage: repaired === undefined ? undefined : damage,
-    hasSlowSymptoms: true,
-  });
-}
+  },
+  ({ effect, repaired, run, symptom, targets, within = "5s" }: CommandsFaultOptions) => {
+    /** Before the fault, the command must fail on every node. Afterwards, it must succeed on every node. */
+    const probeCommand = async (
+      command: string,
+      { nodes }: ChosenTargets,
+      context: ProbeContext,
+    ): Promise<Observation> =>
+      eventually(context, millisecondsOf(within), async () => {
+        const options = { signal: context.run.signal, timeoutMs: COMMAND_TIMEOUT_MS, output: () => {} };
+        const exitCodes = await Promise.all(
+          nodes.map(async ({ machine }) => {
+            await using shell = await machine.openSession({});
+            return (await shell.run(command, options)).exitCode;
+          }),
+        );
+        const detail = `\`${command}\`: ${nodes.map(({ name }, i) => `exit ${exitCodes[i]} on ${name}`).join(", ")}`;
+        // An exit code of 126 or above means that the program could not run or was killed.
+        if (exitCodes.some((code) => code === null || code >= 126)) return { seen: null, detail };
+        return {
+          seen: context.when === "before" ? exitCodes.includes(0) : exitCodes.every((code) => code === 0),
+          detail,
+        };
+      });
+    const damage: Probe<ChosenTargets> = async (chosen, context) => {
+      // Right after the fault the command must fail, so do not wait for it to succeed.
+      const when = context.when === "after" ? "before" : context.when;
+      const { detail, seen } = await probeCommand(repaired ?? "", chosen, { ...context, when });
+      return { seen: seen === null ? null : !seen, detail };
+    };
+    return defineFault({
+      id: "commands",
+      effect: effectOf(targets, effect),
+      targets,
+      blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: ${effect}`),
+      inject: async ({ nodes }) => Promise.all(nodes.map(async (node) => node.run(run))),
+      symptoms: { "symptom-command-succeeds": async (chosen, context) => probeCommand(symptom, chosen, context) },
+      damage: repaired === undefined ? undefined : damage,
+      hasSlowSymptoms: true,
+    });
+  },
+);

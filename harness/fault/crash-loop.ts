@@ -1,12 +1,14 @@
 /** Corrupts the databases of etcd pods, which then enter CrashLoopBackOff. */
 import { randomFillSync } from "node:crypto";
 import { rename, writeFile } from "node:fs/promises";
-import type { ClusterNode } from "../cluster/index.ts";
-import { defineFault, type Fault, type ProbeContext } from "./define-fault.ts";
+import { z } from "zod";
+import { runOn } from "../machine/index.ts";
+import type { ClusterNode } from "../store/index.ts";
+import { defineFault, type ProbeContext } from "./define-fault.ts";
+import { faultType } from "./fault-type.ts";
 import { databasePathOf } from "./member-files.ts";
 import { eventually, othersAcknowledgeNoWrite } from "./probes.ts";
-import { onWorkstation, runOn } from "./steps.ts";
-import { chooseTargets } from "./targets.ts";
+import { onWorkstation } from "./steps.ts";
 
 const GARBAGE_BYTES = 2 ** 20;
 
@@ -18,48 +20,51 @@ const COMMAND_TIMEOUT_MS = 10_000;
 
 export interface CrashLoopOptions {
   readonly target: "one" | "majority";
-  /** Whether the members are the static pods of the cluster's own control plane. Default: false. */
-  readonly staticPods?: boolean;
 }
 
 /**
  * Overwrites the databases of the members that `target` selects with random bytes, and kills them. Corrupting the WAL
  * would not work: etcd truncates the unreadable part and catches up.
  */
-export function crashLoop({ staticPods = false, target }: CrashLoopOptions): Fault {
-  const targetLabel = target === "one" ? "one member" : "a majority of the members";
-  return defineFault({
-    id: `crash-loop-${target}`,
-    effect: `the database of ${targetLabel} is replaced by random bytes, so that its pod crashes at every start`,
-    noRestartReason: "the kubelet starts the members again and again, and they crash",
-    hasSlowSymptoms: staticPods,
-    choose: (context) => chooseTargets(target, context),
-    blastRadius: ({ nodes }) =>
-      nodes.map((node) => `${node.name}: kills ${node.process}, replaces its database by garbage`),
-    inject: async ({ nodes }) =>
-      Promise.all(
-        nodes.map(async (node) => {
-          // Rename a new file into place, so that the running member cannot overwrite the garbage.
-          const databasePath = databasePathOf(node);
-          await writeFile(`${databasePath}.garbage`, randomFillSync(Buffer.alloc(GARBAGE_BYTES)));
-          await rename(`${databasePath}.garbage`, databasePath);
-          await node.machine.signal(node.process, "SIGKILL", "fault");
+export const crashLoop = faultType(
+  "crashLoop",
+  { requires: ["pods", "files"], options: { target: z.enum(["one", "majority"]) } },
+  ({ target }: CrashLoopOptions, platform) => {
+    const staticPods = platform.features.includes("machines");
+    const targetLabel = target === "one" ? "one member" : "a majority of the members";
+    return defineFault({
+      id: "crash-loop",
+      effect: `the database of ${targetLabel} is replaced by random bytes, so that its pod crashes at every start`,
+      noRestartReason: "the kubelet starts the members again and again, and they crash",
+      hasSlowSymptoms: staticPods,
+      targets: target,
+      blastRadius: ({ nodes }) =>
+        nodes.map((node) => `${node.name}: kills ${node.process}, replaces its database by garbage`),
+      inject: async ({ nodes }) =>
+        Promise.all(
+          nodes.map(async (node) => {
+            // Rename a new file into place, so that the running member cannot overwrite the garbage.
+            const databasePath = databasePathOf(node);
+            await writeFile(`${databasePath}.garbage`, randomFillSync(Buffer.alloc(GARBAGE_BYTES)));
+            await rename(`${databasePath}.garbage`, databasePath);
+            await node.machine.signal(node.process, "SIGKILL", "fault");
+          }),
+        ),
+      symptoms: {
+        "targets-crash-loop": async ({ nodes }, context) =>
+          eventually(context, staticPods ? STATIC_POD_TIMEOUT_MS : CRASH_LOOP_TIMEOUT_MS, async () => {
+            const waitReasons = await Promise.all(nodes.map(async (node) => podState(node, staticPods, context)));
+            const detail = nodes.map(({ name }, index) => `${name}: ${waitReasons[index] || "not waiting"}`).join(", ");
+            return { seen: waitReasons.every((waitingReason) => waitingReason.includes("CrashLoopBackOff")), detail };
+          }),
+        ...(target === "majority" && {
+          "survivor-acknowledges-no-write": async (targets, context) =>
+            eventually(context, CRASH_LOOP_TIMEOUT_MS, async () => othersAcknowledgeNoWrite(targets, context)),
         }),
-      ),
-    symptoms: {
-      "targets-crash-loop": async ({ nodes }, context) =>
-        eventually(context, staticPods ? STATIC_POD_TIMEOUT_MS : CRASH_LOOP_TIMEOUT_MS, async () => {
-          const waitReasons = await Promise.all(nodes.map(async (node) => podState(node, staticPods, context)));
-          const detail = nodes.map(({ name }, index) => `${name}: ${waitReasons[index] || "not waiting"}`).join(", ");
-          return { seen: waitReasons.every((waitingReason) => waitingReason.includes("CrashLoopBackOff")), detail };
-        }),
-      ...(target === "majority" && {
-        "survivor-acknowledges-no-write": async (targets, context) =>
-          eventually(context, CRASH_LOOP_TIMEOUT_MS, async () => othersAcknowledgeNoWrite(targets, context)),
-      }),
-    },
-  });
-}
+      },
+    });
+  },
+);
 
 /** Returns why the member's pod is waiting, e.g. `CrashLoopBackOff`, or an empty string if it is not waiting. */
 async function podState({ machine, name }: ClusterNode, isStaticPod: boolean, context: ProbeContext): Promise<string> {

@@ -1,20 +1,22 @@
 /** Kills one etcd member, corrupts its files and restarts it. */
 import { hash } from "node:crypto";
 import { readFile, rm, stat, truncate } from "node:fs/promises";
+import { z } from "zod";
 import { DrillError, waitUntil } from "../core/index.ts";
-import type { ClusterNode } from "../cluster/index.ts";
-import {
-  defineFault,
-  type ClusterRun,
-  type Fault,
-  type Observation,
-  type Probe,
-  type ProbeContext,
-} from "./define-fault.ts";
+import type { ClusterNode } from "../store/index.ts";
+import { defineFault, type ClusterRun, type Observation, type Probe, type ProbeContext } from "./define-fault.ts";
+import { faultType } from "./fault-type.ts";
 import { flipBitAt, databasePathOf, walRecordsOf, logSegmentsOf, usedLength, type WalRecord } from "./member-files.ts";
 import { REPLY_TIMEOUT_MS, eventually, processesGone } from "./probes.ts";
 import { waitForExit, injectionError, killAll } from "./steps.ts";
-import { chooseTarget, describeTargets, statusesOf, type ChosenTarget, type SingleTarget } from "./targets.ts";
+import {
+  SINGLE_TARGET_SCHEMA,
+  chooseTarget,
+  describeTargets,
+  statusesOf,
+  type ChosenTarget,
+  type SingleTarget,
+} from "./targets.ts";
 
 /**
  * - `changed-value`: one byte of a value in the database, which the member goes on serving.
@@ -31,29 +33,33 @@ export interface DamageOptions {
 }
 
 /** A fault that kills one etcd member, corrupts its files as `how` says, and restarts it. */
-export function damageData({ how, target }: DamageOptions): Fault {
-  const { effect, symptoms } = DAMAGE_BY_KIND[how];
-  return defineFault<DamageTarget>({
-    id: `damage-data-${how}`,
-    effect: `${describeTargets(target)} of the members is killed (SIGKILL), ${effect}, and it is started again`,
-    choose: async (context) => {
-      const selection = chooseTarget(target, context);
-      const canary = how === "changed-value" ? await writeCanary(selection.node, context) : null;
-      return { ...selection, canary, baseline: await readFileBaseline(selection.node) };
-    },
-    blastRadius: ({ node: { dataDir, name, process } }) => [
-      `${name}: kills ${process}, damages /${dataDir} (${effect}), starts it again`,
-    ],
-    inject: async ({ node, nodes, canary }, context) => {
-      await killAll(nodes);
-      await damage(how, node, canary?.value ?? "");
-      await node.machine.start(node.process, "fault");
-      // Any damage but `changed-value` should crash the member, so wait for that. If it does not, a probe says so.
-      if (canary === null) await waitForExit(node, context.run);
-    },
-    symptoms,
-  });
-}
+export const damageData = faultType(
+  "damageData",
+  { requires: ["etcd", "services", "keys"], options: { target: SINGLE_TARGET_SCHEMA, how: z.enum(DAMAGE_KINDS) } },
+  ({ how, target }: DamageOptions) => {
+    const { effect, symptoms } = DAMAGE_BY_KIND[how];
+    return defineFault<DamageTarget>({
+      id: `damage-data-${how}`,
+      effect: `${describeTargets(target)} of the members is killed (SIGKILL), ${effect}, and it is started again`,
+      choose: async (context) => {
+        const selection = chooseTarget(target, context);
+        const canary = how === "changed-value" ? await writeCanary(selection.node, context) : null;
+        return { ...selection, canary, baseline: await readFileBaseline(selection.node) };
+      },
+      blastRadius: ({ node: { dataDir, name, process } }) => [
+        `${name}: kills ${process}, damages /${dataDir} (${effect}), starts it again`,
+      ],
+      inject: async ({ node, nodes, canary }, context) => {
+        await killAll(nodes);
+        await damage(how, node, canary?.value ?? "");
+        await node.machine.start(node.process, "fault");
+        // Any damage but `changed-value` should crash the member, so wait for that. If it does not, a probe says so.
+        if (canary === null) await waitForExit(node, context.run);
+      },
+      symptoms,
+    });
+  },
+);
 
 interface DamageTarget extends ChosenTarget {
   /** The value to corrupt. Null unless the damage is `changed-value`. */

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { seededRandom, systemClock } from "../core/index.ts";
 import type { WitnessEntry } from "../ledger/index.ts";
-import type { ClusterNode } from "../cluster/index.ts";
+import type { ClusterNode } from "../store/index.ts";
 import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { damage, damageData, type DamageKind } from "./damage-data.ts";
 

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, Recorder } from "../ledger/index.ts";
 import type { Node } from "../machine/index.ts";
-import type { Attempt } from "../cluster/index.ts";
+import type { Attempt } from "../store/index.ts";
 import { ACKNOWLEDGED, fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
 import { damagedWhileDown, type DamagedWhileDownOptions } from "./damaged-while-down.ts";
 import type { ArmedFault } from "./define-fault.ts";
@@ -36,7 +36,7 @@ interface Options extends Partial<DamagedWhileDownOptions> {
   readonly onSignal?: () => Promise<void>;
 }
 
-async function arm(options: Options, leader = "1"): Promise<Armed> {
+async function arm({ onPut, onSignal, ...options }: Options, leader = "1"): Promise<Armed> {
   const log: string[] = [];
   const entries: LedgerEntry[] = [];
   const recorder: Recorder = {
@@ -49,7 +49,7 @@ async function arm(options: Options, leader = "1"): Promise<Armed> {
   const machine = (node: string): Partial<Node> => ({
     disk: join(dir, node),
     signal: async (_process, signal, actor) => {
-      await options.onSignal?.();
+      await onSignal?.();
       log.push(`${signal} ${actor}`);
     },
     start: async (_process, actor) => void log.push(`start ${actor}`),
@@ -61,7 +61,7 @@ async function arm(options: Options, leader = "1"): Promise<Armed> {
     status: async (node) => Promise.resolve({ ...healthyStatus(node), leaderId: leader }),
     put: async (node, key): Promise<Attempt> => {
       log.push(`put ${node} ${key}`);
-      await options.onPut?.(log.filter((line) => line.startsWith("put")).length);
+      await onPut?.(log.filter((line) => line.startsWith("put")).length);
       return node === "n1" ? { ...ACKNOWLEDGED, outcome: "unknown" } : ACKNOWLEDGED;
     },
   });

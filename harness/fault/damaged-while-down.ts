@@ -1,16 +1,24 @@
 /** Kills all dqlite members and corrupts one member's files, so the operator must work out which folder to trust. */
 import { readdir, readFile, rm, truncate } from "node:fs/promises";
 import { join } from "node:path";
+import { z } from "zod";
 import { DrillError, formatMs } from "../core/index.ts";
-import { initialMembersOf, type ClusterNode } from "../cluster/index.ts";
+import { initialMembersOf, type ClusterNode } from "../store/index.ts";
 import { countWorkloadWrites, FILLER_SIZE, FILLER_PREFIX, writeFillerData, waitForPuts } from "./client-writes.ts";
-import { defineFault, type Observation, type FaultContext, type Fault } from "./define-fault.ts";
+import { defineFault, type Observation, type FaultContext } from "./define-fault.ts";
+import { faultType, TEMPORARY_SCHEMA, type Temporary } from "./fault-type.ts";
 import { flipBitAt, usedLength } from "./member-files.ts";
 import { processesGone } from "./probes.ts";
 import { injectionError, killAll, signalAll, startAll } from "./steps.ts";
-import { chooseTarget, describeTargets, type ChosenTarget, type SingleTarget } from "./targets.ts";
+import {
+  SINGLE_TARGET_SCHEMA,
+  chooseTarget,
+  describeTargets,
+  type ChosenTarget,
+  type SingleTarget,
+} from "./targets.ts";
 
-export interface DamagedWhileDownOptions {
+export interface DamagedWhileDownOptions extends Temporary {
   /** The member to corrupt. */
   readonly target: SingleTarget;
   readonly damage: StoreDamage;
@@ -20,8 +28,6 @@ export interface DamagedWhileDownOptions {
    * is inconclusive. Default: false.
    */
   readonly survivesCopy?: boolean;
-  /** Restarts all members after this duration. Default: never. */
-  readonly temporary?: { readonly forMs: number };
 }
 
 const SYMPTOMS = {
@@ -34,49 +40,68 @@ const SYMPTOMS = {
  * Kills all members, corrupts one, and restarts them if `temporary` is set. Closed segments and snapshots need about
  * 10 s of bulk writes first. These disturb the clients, so they count as part of the fault and of the recovery time.
  */
-export function damagedWhileDown(options: DamagedWhileDownOptions): Fault {
-  const { damage, temporary = null, survivesCopy = false, target } = options;
-  const { file, how } = parseDamage(damage);
-  // Closed segments and snapshots only exist after many writes, so those kinds of damage need bulk writes first.
-  const needsBulkWrites = file !== "open-segment" && file !== "metadata";
-  const copyNote = survivesCopy ? ", in a file that a copy of another member's would neither replace nor outrank" : "";
-  const restartNote = temporary === null ? "" : `; after ${formatMs(temporary.forMs)} all are started`;
-  return defineFault({
-    id: `damaged-while-down-${damage}`,
-    effect: `all members are killed, and on one (${describeTargets(target)}) ${describeDamage(damage)}${copyNote}${restartNote}`,
-    choose: (context) => {
-      const selection = chooseTarget(target, context);
-      return {
-        ...selection,
-        nodes: initialMembersOf(context.cluster),
-        files: fileDamageDetector(damage, selection.node),
-      };
+export const damagedWhileDown = faultType(
+  "damagedWhileDown",
+  {
+    requires: ["dqlite"],
+    options: {
+      target: SINGLE_TARGET_SCHEMA,
+      damage: z.enum([
+        ...["closed-segment", "last-closed-segment", "open-segment", "snapshot"].flatMap((file) =>
+          Object.keys(SYMPTOMS).map((how) => `${file}-${how}`),
+        ),
+        "metadata-missing",
+      ]),
+      survivesCopy: z.boolean().optional(),
+      temporary: TEMPORARY_SCHEMA,
     },
-    blastRadius: ({ node, nodes }) => [
-      ...nodes.map(({ name, process }) => `${name}: kills ${process}`),
-      `${node.name}: damages its store (${describeDamage(damage)})`,
-      ...(needsBulkWrites ? [`writes keys below ${FILLER_PREFIX}`] : []),
-    ],
-    inject: async (selection, context) => {
-      const { files, node, nodes } = selection;
-      if (survivesCopy) await writeUntilCopyCannotRepair(file as MemberSpecificFile, selection, context);
-      else if (needsBulkWrites) {
-        using writeCounter = countWorkloadWrites(context);
-        await writeFillerData(FILLER_SIZE.writes, nodes, context);
-        await waitForPuts(MIN_WORKLOAD_WRITES, writeCounter, context.run);
-      }
-      await killAll(nodes);
-      await files.takeBaseline();
-      await damageStore(damage, node);
-    },
-    temporary,
-    lift: async ({ nodes }) => startAll(nodes),
-    symptoms: {
-      "target-processes-are-gone": processesGone,
-      [`${file}-${SYMPTOMS[how].name}`]: async ({ files }) => files.observe(),
-    },
-  });
-}
+  },
+  (options: DamagedWhileDownOptions) => {
+    const { damage, temporary = null, survivesCopy = false, target } = options;
+    const { file, how } = parseDamage(damage);
+    // Closed segments and snapshots only exist after many writes, so those kinds of damage need bulk writes first.
+    const needsBulkWrites = file !== "open-segment" && file !== "metadata";
+    const copyNote = survivesCopy
+      ? ", in a file that a copy of another member's would neither replace nor outrank"
+      : "";
+    const restartNote = temporary === null ? "" : `; after ${formatMs(temporary.forMs)} all are started`;
+    return defineFault({
+      id: `damaged-while-down-${damage}`,
+      effect: `all members are killed, and on one (${describeTargets(target)}) ${describeDamage(damage)}${copyNote}${restartNote}`,
+      choose: (context) => {
+        const selection = chooseTarget(target, context);
+        return {
+          ...selection,
+          nodes: initialMembersOf(context.cluster),
+          files: fileDamageDetector(damage, selection.node),
+        };
+      },
+      blastRadius: ({ node, nodes }) => [
+        ...nodes.map(({ name, process }) => `${name}: kills ${process}`),
+        `${node.name}: damages its store (${describeDamage(damage)})`,
+        ...(needsBulkWrites ? [`writes keys below ${FILLER_PREFIX}`] : []),
+      ],
+      inject: async (selection, context) => {
+        const { files, node, nodes } = selection;
+        if (survivesCopy) await writeUntilCopyCannotRepair(file as MemberSpecificFile, selection, context);
+        else if (needsBulkWrites) {
+          using writeCounter = countWorkloadWrites(context);
+          await writeFillerData(FILLER_SIZE.writes, nodes, context);
+          await waitForPuts(MIN_WORKLOAD_WRITES, writeCounter, context.run);
+        }
+        await killAll(nodes);
+        await files.takeBaseline();
+        await damageStore(damage, node);
+      },
+      temporary,
+      lift: async ({ nodes }) => startAll(nodes),
+      symptoms: {
+        "target-processes-are-gone": processesGone,
+        [`${file}-${SYMPTOMS[how].name}`]: async ({ files }) => files.observe(),
+      },
+    });
+  },
+);
 
 /** How many client writes to wait for after the fault's own bulk writes, so that the log ends with client data. */
 const MIN_WORKLOAD_WRITES = 40;

@@ -2,7 +2,8 @@
  * `defineFault`: builds a fault from its targets, injection and symptoms. runbook/ must not import this folder, so that
  * a runbook cannot know which fault was injected.
  */
-import { messageOf, type RunContext } from "../core/index.ts";
+import { z } from "zod";
+import { messageOf, parseInput, type OptionSchemas, type RunContext } from "../core/index.ts";
 import type {
   FaultEntry,
   LedgerFeed,
@@ -11,13 +12,20 @@ import type {
   RecoveryPointPlan,
   WitnessEntry,
 } from "../ledger/index.ts";
-import type { Capability } from "../machine/index.ts";
-import type { Cluster, RoleBinder } from "../cluster/index.ts";
-import { assertRoleUnchanged, type ChosenTargets } from "./targets.ts";
+import { CAPABILITIES, type Capability } from "../machine/index.ts";
+import { PLATFORM_FEATURES, type Cluster, type PlatformFeature, type RoleBinder, type System } from "../store/index.ts";
+import { assertRoleUnchanged, chooseTargets, TARGETS_SCHEMA, type ChosenTargets, type Targets } from "./targets.ts";
 
 /** A way to break the cluster, with the symptoms that confirm that the fault took effect. */
 export interface Fault {
+  /** Reports show it, e.g. `quorum-loss`. */
   readonly id: string;
+  /** The function that made it, for messages. Default: `id`. */
+  readonly name?: string;
+  /** What the platform must offer. A drill on another platform is refused when it is loaded. Default: nothing. */
+  readonly requires?: readonly PlatformFeature[];
+  /** Returns the fault as it works on this platform. Default: it works the same everywhere. */
+  on?(platform: FaultPlatform): Fault;
   /** One sentence: what is broken, for the report. */
   readonly effect: string;
   /** The names of the fault's observable effects. Each must be absent before the injection and present after it. */
@@ -46,6 +54,9 @@ export interface Fault {
    */
   arm(context: FaultContext): Promise<ArmedFault>;
 }
+
+/** What a fault may know about its platform. */
+export type FaultPlatform = Pick<System, "features" | "memberNames">;
 
 /** The cluster and run that a fault acts on. */
 export interface FaultContext {
@@ -117,46 +128,100 @@ export interface ProbeContext extends FaultContext {
 /** Checks for one symptom without relying on the code that injected the fault. May throw if the check cannot run. */
 export type Probe<T = Pick<ChosenTargets, "nodes">> = (targets: T, context: ProbeContext) => Promise<Observation>;
 
-export interface FaultDefinition<T extends ChosenTargets> extends Omit<Fault, "arm" | "hasDamageProbe" | "symptoms"> {
+/** A probe that may also just say whether the symptom is present. */
+export type Symptom<T = ChosenTargets> = (targets: T, context: ProbeContext) => Promise<Observation | boolean>;
+
+/** The input of `defineFault`. `T` is what `choose` returns. */
+export interface FaultDefinition<T extends ChosenTargets = ChosenTargets> extends Omit<
+  Fault,
+  "arm" | "hasDamageProbe" | "name" | "nodes" | "on" | "symptoms"
+> {
+  /** The members to hit. Give either this or `choose`. */
+  readonly targets?: Targets;
   /** Chooses the target nodes, and gathers any state that the injection and the probes need. Must not break anything. */
-  readonly choose: (context: FaultContext) => T | Promise<T>;
-  /** Affected resources, one per line, printed before the injection. */
-  readonly blastRadius: (targets: T) => readonly string[];
+  readonly choose?: (context: FaultContext) => T | Promise<T>;
+  /** Affected resources, one per line, printed before the injection. Default: `effect` for each target. */
+  readonly blastRadius?: (targets: T) => readonly string[];
   /** Waits for the right moment to inject. Default: no wait. */
   readonly waitToInject?: (targets: T, context: FaultContext) => Promise<unknown>;
+  /** Breaks the cluster. If it throws, the run is broken. */
   readonly inject: (targets: T, context: FaultContext) => Promise<unknown>;
   /** How long the fault lasts before `lift` ends it. Default: the fault is permanent. */
   readonly temporary?: { readonly forMs: number } | null;
+  /** Ends a temporary fault. */
   readonly lift?: (targets: T) => Promise<unknown>;
   /** If true, teardown also calls `lift`. Needed for changes that would outlive the machines. */
   readonly liftOnDispose?: boolean;
   readonly oldData?: (targets: T) => OldData;
   /** Probes by symptom name. Each symptom must be absent before the injection and present after it. */
-  readonly symptoms: Readonly<Record<string, Probe<T>>>;
+  readonly symptoms: Readonly<Record<string, Symptom<T>>>;
   /** Looks for damage that the runbook must repair even though the cluster looks healthy. Default: none. */
-  readonly damage?: Probe<T> | undefined;
+  readonly damage?: Symptom<T> | undefined;
 }
 
-export function defineFault<T extends ChosenTargets>(fault: FaultDefinition<T>): Fault {
+const callback = z.custom((value) => typeof value === "function", "expected a function.");
+const text = z.string().min(1);
+const DEFINITION_SCHEMA = z
+  .strictObject({
+    id: text.regex(/^[a-z\d]+(-[a-z\d]+)*$/, "expected a name such as wal-loss."),
+    effect: text,
+    targets: TARGETS_SCHEMA,
+    requires: z.array(z.enum(Object.keys(PLATFORM_FEATURES))),
+    needs: z.array(z.enum(CAPABILITIES)),
+    symptoms: z
+      .record(text, callback)
+      .refine((probes) => Object.keys(probes).length > 0, "a fault needs a symptom that proves it."),
+    temporary: z.strictObject({ forMs: z.number().positive() }).nullable(),
+    ...{ choose: callback, blastRadius: callback, waitToInject: callback, inject: callback, lift: callback },
+    ...{ oldData: callback, damage: callback, predictedRoles: callback, drillDefaults: z.looseObject({}) },
+    ...{ noRestartReason: text, hasSlowSymptoms: z.boolean(), liftOnDispose: z.boolean() },
+  } satisfies OptionSchemas<FaultDefinition>)
+  .partial()
+  .required({ id: true, effect: true, inject: true, symptoms: true })
+  .refine(
+    ({ choose, targets }) => (choose === undefined) !== (targets === undefined),
+    "expected either targets or choose.",
+  )
+  .refine(({ lift, temporary }) => !temporary || lift !== undefined, "a temporary fault needs lift.");
+
+/**
+ * Declares a fault. Each of its `symptoms` must be absent before `inject` and present after it, or the drill cannot
+ * pass. A probe must look for itself, and not rely on what `inject` did. See docs/add-a-fault.md.
+ * @throws DrillError `usage` for an unknown field or a wrong value.
+ */
+export function defineFault<T extends ChosenTargets = ChosenTargets>(fault: FaultDefinition<T>): Fault {
+  parseInput("defineFault", DEFINITION_SCHEMA, fault);
+  return createFault(fault);
+}
+
+function createFault<T extends ChosenTargets>(fault: FaultDefinition<T>): Fault {
+  const { targets = "all", choose = (context) => chooseTargets(targets, context) as T } = fault;
   // Damage is a symptom too, or a probe that never sees any would pass every runbook.
   const symptoms = { ...fault.symptoms, ...(fault.damage && { damage: fault.damage }) };
-  const arm: Fault["arm"] = async (context) => armFault({ ...fault, symptoms }, await fault.choose(context), context);
-  return { ...fault, symptoms: Object.keys(symptoms), hasDamageProbe: "damage" in symptoms, arm };
+  const arm: Fault["arm"] = async (context) => armFault({ ...fault, symptoms }, await choose(context), context);
+  const nodes = typeof targets === "object" && { nodes: targets.nodes };
+  return { ...fault, ...nodes, symptoms: Object.keys(symptoms), hasDamageProbe: "damage" in symptoms, arm };
 }
 
 function armFault<T extends ChosenTargets>(fault: FaultDefinition<T>, selection: T, context: FaultContext): ArmedFault {
-  const { recorder, run } = context;
+  const { cluster, recorder, run } = context;
   const { damage, id, inject, temporary = null, lift, liftOnDispose = false, oldData, waitToInject, symptoms } = fault;
+  /** Services that a shell starts or stops meanwhile are recorded as the fault's doing, not the runbook's. */
+  const act = async (action: () => Promise<unknown> | undefined): Promise<void> => {
+    await using attribution = new AsyncDisposableStack();
+    for (const { machine } of cluster.nodes) attribution.use(machine.attributeShellsTo?.("fault"));
+    await action();
+  };
   const targets = selection.nodes.map(({ name }) => name);
-  const blastRadius = fault.blastRadius(selection);
+  const blastRadius = fault.blastRadius?.(selection) ?? targets.map((name) => `${name}: ${fault.effect}`);
   const recordEvent = (event: FaultEntry["event"]): void => {
     const atMs = run.clock.nowMs();
     recorder.record({ kind: "fault", atMs, event, fault: id, targets, rationale: selection.rationale, blastRadius });
     if (event === "injecting" || event === "lifting") recorder.flush();
   };
-  const observe = async (symptom: string, probe: Probe<T>, probeContext: ProbeContext): Promise<void> => {
+  const observe = async (symptom: string, probe: Symptom<T>, probeContext: ProbeContext): Promise<void> => {
     const sentAtMs = run.clock.nowMs();
-    const observation = await Promise.try(probe, selection, probeContext).catch(observationOfProbeError);
+    const observation = await Promise.try(probe, selection, probeContext).then(toObservation, observationOfProbeError);
     const { when } = probeContext;
     recorder.record({ kind: "witness", atMs: run.clock.nowMs(), sentAtMs, when, symptom, ...observation });
   };
@@ -169,14 +234,14 @@ function armFault<T extends ChosenTargets>(fault: FaultDefinition<T>, selection:
       await assertRoleUnchanged(selection, context);
       await waitToInject?.(selection, context);
       recordEvent("injecting");
-      await inject(selection, context);
+      await act(async () => inject(selection, context));
       recordEvent("injected");
     },
     temporary: temporary && {
       forMs: temporary.forMs,
       lift: async () => {
         recordEvent("lifting");
-        await lift?.(selection);
+        await act(async () => lift?.(selection));
         recordEvent("lifted");
       },
     },
@@ -189,16 +254,24 @@ function armFault<T extends ChosenTargets>(fault: FaultDefinition<T>, selection:
   };
 }
 
+/** Anything but a boolean or an observation proves nothing. */
+export function toObservation(result: Observation | boolean): Observation {
+  if (typeof result === "boolean") return { seen: result, detail: result ? "present" : "absent" };
+  const isValid = [true, false, null].includes(result?.seen) && typeof result.detail === "string";
+  return isValid
+    ? { seen: result.seen, detail: result.detail }
+    : { seen: null, detail: "the probe returned no boolean" };
+}
+
 function observationOfProbeError(error: unknown): Observation {
   return { seen: null, detail: `the probe failed: ${messageOf(error)}` };
 }
 
 /** A no-op fault for `--control` runs that leave the cluster unbroken. It only records the injection time. */
-export const noFault: Fault = defineFault({
+export const noFault: Fault = createFault({
   id: "none",
   effect: "nothing is broken",
   choose: () => ({ nodes: [], rationale: "nobody" }),
-  blastRadius: () => [],
   inject: async () => Promise.resolve(),
   symptoms: {},
 });

@@ -1,7 +1,9 @@
 /** Stops one member and, after more writes, all other members, so the operator must find the freshest data folder. */
-import { initialMembersOf, type ClusterNode } from "../cluster/index.ts";
+import { z } from "zod";
+import { initialMembersOf, type ClusterNode } from "../store/index.ts";
 import { countWorkloadWrites, FILLER_SIZE, FILLER_PREFIX, writeFillerData, waitForPuts } from "./client-writes.ts";
-import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
+import { defineFault, type FaultContext } from "./define-fault.ts";
+import { faultType } from "./fault-type.ts";
 import { processesGone } from "./probes.ts";
 import { endMember, type StopMode } from "./steps.ts";
 import { chooseTarget, claimsLeadership, statusesOf } from "./targets.ts";
@@ -24,46 +26,59 @@ const STATUS_TIMEOUT_MS = 5000;
 const MIN_ENTRIES_BEHIND = 40n;
 
 /** Stops one member, keeps writing to the others, then stops them too. */
-export function fallBehind({ behind, stopMode, missed, othersStopMode }: FallBehindOptions): Fault {
-  const needsBulkWrites = missed === "many";
-  const bulkWritesText = needsBulkWrites ? ` and ${FILLER_SIZE.writes} more of ${FILLER_SIZE.valueBytes} bytes` : "";
-  return defineFault({
-    id: "fall-behind",
-    effect: `${behind} of the members ${stopMode}; when it has missed at least ${MIN_MISSED_WRITES} writes of the clients${bulkWritesText}, the others ${othersStopMode}`,
-    choose: (context) => {
-      const selection = chooseTarget(behind, context);
-      const others = initialMembersOf(context.cluster).filter((node) => node !== selection.node);
-      return { ...selection, nodes: [selection.node, ...others], others };
+export const fallBehind = faultType(
+  "fallBehind",
+  {
+    requires: ["dqlite"],
+    options: {
+      behind: z.enum(["leader", "a-follower"]),
+      stopMode: z.enum(["killed", "stopped"]),
+      othersStopMode: z.enum(["killed", "stopped"]),
+      missed: z.enum(["few", "many"]),
     },
-    blastRadius: ({ node, others }) => [
-      `${node.name}: ends ${node.process} first (${stopMode})`,
-      ...others.map(({ name, process }) => `${name}: ends ${process} later (${othersStopMode})`),
-      ...(needsBulkWrites ? [`writes keys below ${FILLER_PREFIX}`] : []),
-    ],
-    inject: async ({ node, others }, context) => {
-      using writeCounter = countWorkloadWrites(context);
-      await endMember(node, stopMode, context.run);
-      if (needsBulkWrites) await writeFillerData(FILLER_SIZE.writes, others, context);
-      await waitForPuts(MIN_MISSED_WRITES, writeCounter, context.run);
-      if (othersStopMode === "killed")
-        await Promise.all(others.map(async (other) => endMember(other, othersStopMode, context.run)));
-      else for (const member of await leaderLast(others, context)) await endMember(member, othersStopMode, context.run);
-    },
-    symptoms: {
-      "target-processes-are-gone": processesGone,
-      "one-folder-is-behind": async ({ nodes }, context) => {
-        const statuses = await statusesOf(nodes, context, { includeStoredLog: true });
-        const lastIndexes = statuses.map(({ stored }) => stored?.lastIndex ?? null);
-        const [staleIndex, ...peerIndexes] = lastIndexes.flatMap((index) => (index === null ? [] : [BigInt(index)]));
-        const areAllIndexesKnown = !lastIndexes.includes(null) && staleIndex !== undefined;
-        return {
-          seen: areAllIndexesKnown ? peerIndexes.every((index) => index - staleIndex >= MIN_ENTRIES_BEHIND) : null,
-          detail: statuses.map(({ node }, i) => `${node} ends at ${lastIndexes[i] ?? "an unknown index"}`).join(", "),
-        };
+  },
+  ({ behind, stopMode, missed, othersStopMode }: FallBehindOptions) => {
+    const needsBulkWrites = missed === "many";
+    const bulkWritesText = needsBulkWrites ? ` and ${FILLER_SIZE.writes} more of ${FILLER_SIZE.valueBytes} bytes` : "";
+    return defineFault({
+      id: "fall-behind",
+      effect: `${behind} of the members ${stopMode}; when it has missed at least ${MIN_MISSED_WRITES} writes of the clients${bulkWritesText}, the others ${othersStopMode}`,
+      choose: (context) => {
+        const selection = chooseTarget(behind, context);
+        const others = initialMembersOf(context.cluster).filter((node) => node !== selection.node);
+        return { ...selection, nodes: [selection.node, ...others], others };
       },
-    },
-  });
-}
+      blastRadius: ({ node, others }) => [
+        `${node.name}: ends ${node.process} first (${stopMode})`,
+        ...others.map(({ name, process }) => `${name}: ends ${process} later (${othersStopMode})`),
+        ...(needsBulkWrites ? [`writes keys below ${FILLER_PREFIX}`] : []),
+      ],
+      inject: async ({ node, others }, context) => {
+        using writeCounter = countWorkloadWrites(context);
+        await endMember(node, stopMode, context.run);
+        if (needsBulkWrites) await writeFillerData(FILLER_SIZE.writes, others, context);
+        await waitForPuts(MIN_MISSED_WRITES, writeCounter, context.run);
+        if (othersStopMode === "killed")
+          await Promise.all(others.map(async (other) => endMember(other, othersStopMode, context.run)));
+        else
+          for (const member of await leaderLast(others, context)) await endMember(member, othersStopMode, context.run);
+      },
+      symptoms: {
+        "target-processes-are-gone": processesGone,
+        "one-folder-is-behind": async ({ nodes }, context) => {
+          const statuses = await statusesOf(nodes, context, { includeStoredLog: true });
+          const lastIndexes = statuses.map(({ stored }) => stored?.lastIndex ?? null);
+          const [staleIndex, ...peerIndexes] = lastIndexes.flatMap((index) => (index === null ? [] : [BigInt(index)]));
+          const areAllIndexesKnown = !lastIndexes.includes(null) && staleIndex !== undefined;
+          return {
+            seen: areAllIndexesKnown ? peerIndexes.every((index) => index - staleIndex >= MIN_ENTRIES_BEHIND) : null,
+            detail: statuses.map(({ node }, i) => `${node} ends at ${lastIndexes[i] ?? "an unknown index"}`).join(", "),
+          };
+        },
+      },
+    });
+  },
+);
 
 /** Sorts the leader last, so that stopping the members in this order causes no leadership transfer. */
 async function leaderLast(nodes: readonly ClusterNode[], context: FaultContext): Promise<readonly ClusterNode[]> {

@@ -10,7 +10,7 @@ import { DISK_SYMPTOMS, fillDisk } from "./fill-disk.ts";
 
 const home = mkdtempSync(join(tmpdir(), "drillbook-fill-disk-"));
 afterAll(() => rmSync(home, { recursive: true }));
-mkdirSync(join(home, "var/lib"), { recursive: true });
+mkdirSync(join(home, "var/lib/etcd"), { recursive: true });
 
 const cluster = fakeCluster({ nodes: ["n1", "n2", "n3"], machine: { disk: home } });
 const entries: LedgerEntry[] = [];
@@ -29,7 +29,7 @@ test("the disk of this computer is not filled", async () => {
   const arming = fillDisk({ targets: "leader", writes: 1 }).arm({ cluster, run, recorder, statuses });
   await expect(arming).rejects.toThrow("is not on a small dedicated disk");
   expect(entries).toEqual([]);
-  expect(existsSync(join(home, "var/lib/ballast"))).toBe(false);
+  expect(existsSync(join(home, "var/lib/etcd/ballast"))).toBe(false);
 });
 
 test("a disk with room is seen to have some, and nothing is left on it", async () => {
@@ -38,5 +38,5 @@ test("a disk with room is seen to have some, and nothing is left on it", async (
     expect(await probe(targets, { cluster, run, recorder, statuses: [], when: "before" })).toMatchObject({
       seen: false,
     });
-  expect(existsSync(join(home, "var/lib/witness"))).toBe(false);
+  expect(existsSync(join(home, "var/lib/etcd/witness"))).toBe(false);
 });

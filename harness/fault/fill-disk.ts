@@ -1,21 +1,21 @@
 /** Fills the members' disks, then writes until the store's preallocated space is gone too. */
-import { execFile } from "node:child_process";
 import { statfsSync } from "node:fs";
 import { open, rm, stat, statfs, writeFile, type FileHandle } from "node:fs/promises";
-import { dirname, join } from "node:path";
-import { promisify } from "node:util";
-import { codeOf, DrillError, waitUntil, type RunContext } from "../core/index.ts";
-import { initialMembersOf, type ClusterNode } from "../cluster/index.ts";
-import { defineFault, type Fault, type FaultDefinition, type Observation } from "./define-fault.ts";
-import { putLargeValue } from "./client-writes.ts";
+import { join } from "node:path";
+import { z } from "zod";
+import { exec, codeOf, DrillError, waitUntil, type RunContext } from "../core/index.ts";
+import { initialMembersOf, type ClusterNode } from "../store/index.ts";
+import { defineFault, type Observation, type Probe } from "./define-fault.ts";
+import { faultType } from "./fault-type.ts";
+import { openMemberClient, putLargeValue } from "./client-writes.ts";
 import { onEveryNode } from "./probes.ts";
 import { injectionError } from "./steps.ts";
-import { chooseTargets, effectOf, type ChosenTargets, type Targets } from "./targets.ts";
+import { TARGETS_SCHEMA, chooseTargets, effectOf, type Targets } from "./targets.ts";
 
 export interface FillDiskOptions {
   readonly targets: Targets;
-  /** The maximum number of 512 KiB writes after the disk is full. Writing stops at the first failure. */
-  readonly writes: number;
+  /** The maximum number of 512 KiB writes after the disk is full. Writing stops at the first failure. Default: 64. */
+  readonly writes?: number;
 }
 
 /** How many keys the large writes use. A few are enough, because overwrites also grow the log. */
@@ -24,44 +24,47 @@ const KEY_COUNT = 4;
 const OPERATION_TIMEOUT_MS = 5000;
 
 /** Fills the data disks of the members in `targets`, then writes large values, if possible through another member. */
-export function fillDisk({ targets, writes }: FillDiskOptions): Fault {
-  return defineFault({
-    id: "fill-disk",
-    effect: effectOf(targets, "the data disk is full, and clients keep writing"),
-    needs: ["own-disks"],
-    choose: async (context) => {
-      const selection = chooseTargets(targets, context);
-      await Promise.all(selection.nodes.map(assertSmallDisk));
-      return selection;
-    },
-    blastRadius: ({ nodes }) => [
-      ...nodes.map((node) => `${node.name}: fills the disk with a file`),
-      "writes keys below drillbook/fill/",
-    ],
-    inject: async ({ nodes }, { cluster, run }) => {
-      const memberToWriteThrough = initialMembersOf(cluster).find((node) => !nodes.includes(node)) ?? nodes[0];
-      for (const node of nodes) await fillWithBallast(node);
-      await using client = cluster.openClient(memberToWriteThrough?.name ?? "", { timeoutMs: OPERATION_TIMEOUT_MS });
-      for (let putIndex = 0; putIndex < writes; putIndex++) {
-        run.signal.throwIfAborted();
-        const { outcome, reason } = await putLargeValue(client, putIndex % KEY_COUNT);
-        // Stop at the first failed write. A lock conflict with another write does not mean that the disk is full.
-        if (outcome !== "acknowledged" && reason !== "locked") break;
-      }
-      await Promise.all(nodes.map(async (node) => keepFull(node, run)));
-    },
-    // This fault has no `lift`: the runbook must delete the file that fills the disk.
-    symptoms: DISK_SYMPTOMS,
-  });
-}
+export const fillDisk = faultType(
+  "fillDisk",
+  { requires: ["small-disk"], options: { targets: TARGETS_SCHEMA, writes: z.int().nonnegative().optional() } },
+  ({ targets, writes = 64 }: FillDiskOptions) => {
+    return defineFault({
+      id: "fill-disk",
+      effect: effectOf(targets, "the data disk is full, and clients keep writing"),
+      choose: async (context) => {
+        const selection = chooseTargets(targets, context);
+        await Promise.all(selection.nodes.map(assertSmallDisk));
+        return selection;
+      },
+      blastRadius: ({ nodes }) => [
+        ...nodes.map((node) => `${node.name}: fills the disk with a file`),
+        "writes keys below drillbook/fill/",
+      ],
+      inject: async ({ nodes }, { cluster, run }) => {
+        const memberToWriteThrough = initialMembersOf(cluster).find((node) => !nodes.includes(node)) ?? nodes[0];
+        for (const node of nodes) await fillWithBallast(node);
+        await using client = openMemberClient(cluster, memberToWriteThrough?.name ?? "", OPERATION_TIMEOUT_MS);
+        for (let putIndex = 0; putIndex < writes; putIndex++) {
+          run.signal.throwIfAborted();
+          const { outcome, reason } = await putLargeValue(client, putIndex % KEY_COUNT);
+          // Stop at the first failed write. A lock conflict with another write does not mean that the disk is full.
+          if (outcome !== "acknowledged" && reason !== "locked") break;
+        }
+        await Promise.all(nodes.map(async (node) => keepFull(node, run)));
+      },
+      // This fault has no `lift`: the runbook must delete the file that fills the disk.
+      symptoms: DISK_SYMPTOMS,
+    });
+  },
+);
 
-export const DISK_SYMPTOMS: FaultDefinition<ChosenTargets>["symptoms"] = {
+export const DISK_SYMPTOMS: Readonly<Record<string, Probe>> = {
   "disks-of-targets-are-full": onEveryNode(probeDiskFull),
   "no-file-finds-room-there": onEveryNode(probeNoRoomForFile),
 };
 
-function dataDiskPath({ dataDir, machine }: ClusterNode): string {
-  return join(machine.disk, dirname(dataDir));
+function dataDiskPath({ dataDir, diskDir = dataDir, machine }: ClusterNode): string {
+  return join(machine.disk, diskDir);
 }
 
 /** The largest disk that this fault fills. A larger one may be the host's own. */
@@ -112,7 +115,7 @@ async function tryAppendChunk(file: FileHandle, chunk: Buffer): Promise<boolean>
 const MIN_FREE_BYTES = 256 * 1024;
 
 async function probeDiskFull(node: ClusterNode): Promise<Observation> {
-  const { stdout } = await promisify(execFile)("df", ["--output=avail", dataDiskPath(node)]);
+  const stdout = await exec("df", ["--output=avail", dataDiskPath(node)]);
   const availableKib = Number(stdout.trim().split("\n").at(-1));
   return { seen: availableKib * 1024 < MIN_FREE_BYTES, detail: `${availableKib} KiB available` };
 }

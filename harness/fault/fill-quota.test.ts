@@ -3,7 +3,7 @@ import { seededRandom, type RunContext } from "../core/index.ts";
 import { manualClock, runToCompletion } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import { ACKNOWLEDGED, fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
-import type { Attempt } from "../cluster/index.ts";
+import type { Attempt } from "../store/index.ts";
 import { fillQuota } from "./fill-quota.ts";
 
 const NO_SPACE: Attempt = { outcome: "unknown", revision: null, value: null, reason: "no-space" };

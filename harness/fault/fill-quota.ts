@@ -1,5 +1,6 @@
 /** Exhausts etcd's space quota. */
-import { defineFault, type Fault } from "./define-fault.ts";
+import { defineFault } from "./define-fault.ts";
+import { faultType } from "./fault-type.ts";
 import {
   targetAllMembers,
   LARGE_VALUE_BYTES,
@@ -18,7 +19,7 @@ const MAX_PUTS = 1024;
 const ALARM_TIMEOUT_MS = 2000;
 
 /** Overwrites keys until etcd rejects a write and raises NOSPACE. */
-export function fillQuota(): Fault {
+export const fillQuota = faultType("fillQuota", { requires: ["etcd"], options: {} }, () => {
   return defineFault({
     id: "fill-quota",
     effect: "values are overwritten until the database has used up its quota and the cluster takes no more writes",
@@ -52,7 +53,7 @@ export function fillQuota(): Fault {
       },
     },
   });
-}
+});
 
 const probeNoSpaceAlarm = onEveryNode(async ({ name }, { cluster }) => {
   const { alarms } = await cluster.status(name, { timeoutMs: REPLY_TIMEOUT_MS });

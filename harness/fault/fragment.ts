@@ -1,6 +1,9 @@
 /** Fragments the databases by writing, deleting and compacting. Causes no outage. */
-import type { Attempt, ClusterNode } from "../cluster/index.ts";
-import { defineFault, type Fault, type ProbeContext } from "./define-fault.ts";
+import { z } from "zod";
+import { runOn } from "../machine/index.ts";
+import type { Attempt, ClusterNode } from "../store/index.ts";
+import { defineFault, type ProbeContext } from "./define-fault.ts";
+import { faultType } from "./fault-type.ts";
 import {
   targetAllMembers,
   LARGE_VALUE_BYTES,
@@ -10,55 +13,60 @@ import {
   putLargeValue,
 } from "./client-writes.ts";
 import { onEveryNode } from "./probes.ts";
-import { injectionError, runOn } from "./steps.ts";
+import { injectionError } from "./steps.ts";
 
 const COMPACT_TIMEOUT_MS = 60_000;
 const STATUS_TIMEOUT_MS = 10_000;
 
-/** Leaves `freeBytes` of free pages in each member's database file. */
-export function fragment({ freeBytes }: { readonly freeBytes: number }): Fault {
-  return defineFault({
-    id: "fragment",
-    effect: "values are written, deleted and compacted away, so that most of each member's database file is free pages",
-    choose: targetAllMembers,
-    blastRadius: ({ nodes }) =>
-      nodes.map(({ name }) => `${name}: writes and deletes keys below drillbook/fill/, compacts all old revisions`),
-    inject: async ({ nodes }, { cluster, run }) => {
-      await using client = openMemberClient(cluster, nodes[0]?.name ?? "", LARGE_WRITE_TIMEOUT_MS);
-      let lastRevision = 0n;
-      const put = async (keyIndex: number): Promise<Attempt> => putLargeValue(client, keyIndex);
-      const remove = async (keyIndex: number): Promise<Attempt> => client.delete(largeValueKey(keyIndex));
-      for (const operation of [put, remove]) {
-        for (let keyIndex = 0; keyIndex < Math.ceil(freeBytes / LARGE_VALUE_BYTES); keyIndex++) {
-          run.signal.throwIfAborted();
-          const { outcome, reason, revision } = await operation(keyIndex);
-          if (outcome !== "acknowledged" || revision === null)
-            throw injectionError(`the database could not be filled: a write ended with ${reason}`);
-          lastRevision = BigInt(revision);
+/** Leaves `freeBytes` of free pages in each member's database file. etcdctl on each node must reach its member without flags. */
+export const fragment = faultType(
+  "fragment",
+  { requires: ["etcd", "machines"], options: { freeBytes: z.int().positive() } },
+  ({ freeBytes }: { readonly freeBytes: number }) => {
+    return defineFault({
+      id: "fragment",
+      effect:
+        "values are written, deleted and compacted away, so that most of each member's database file is free pages",
+      choose: targetAllMembers,
+      blastRadius: ({ nodes }) =>
+        nodes.map(({ name }) => `${name}: writes and deletes keys below drillbook/fill/, compacts all old revisions`),
+      inject: async ({ nodes }, { cluster, run }) => {
+        await using client = openMemberClient(cluster, nodes[0]?.name ?? "", LARGE_WRITE_TIMEOUT_MS);
+        let lastRevision = 0n;
+        const put = async (keyIndex: number): Promise<Attempt> => putLargeValue(client, keyIndex);
+        const remove = async (keyIndex: number): Promise<Attempt> => client.delete(largeValueKey(keyIndex));
+        for (const operation of [put, remove]) {
+          for (let keyIndex = 0; keyIndex < Math.ceil(freeBytes / LARGE_VALUE_BYTES); keyIndex++) {
+            run.signal.throwIfAborted();
+            const { outcome, reason, revision } = await operation(keyIndex);
+            if (outcome !== "acknowledged" || revision === null)
+              throw injectionError(`the database could not be filled: a write ended with ${reason}`);
+            lastRevision = BigInt(revision);
+          }
         }
-      }
-      // Compact through each member in turn, because `--physical` only waits for the member that was called. Each call
-      // needs its own revision, because etcd refuses to compact the same revision twice.
-      for (const [index, { clientUrl, machine }] of nodes.entries()) {
-        const revision = lastRevision - BigInt(nodes.length - 1 - index);
-        const compactCommand = `ETCDCTL_ENDPOINTS=${clientUrl} etcdctl compaction --physical --command-timeout=60s ${revision}`;
-        await runOn(machine, compactCommand, { signal: run.signal, timeoutMs: COMPACT_TIMEOUT_MS });
-      }
-    },
-    symptoms: {
-      "databases-are-mostly-free": onEveryNode(async (node, context) => {
-        const { detail, free, size } = await databaseSize(node, context);
-        return { seen: free > size / 2, detail };
-      }),
-    },
-    // The workload alone frees far less than half of `freeBytes`, so that much free space must come from the fault.
-    damage: async ({ nodes }, context) => {
-      const sizes = await Promise.all(nodes.map(async (node) => databaseSize(node, context)));
-      const details = sizes.map(({ detail }, index) => `${nodes[index]?.name}: ${detail}`);
-      return { seen: sizes.some(({ free }) => free > freeBytes / 2), detail: details.join(", ") };
-    },
-  });
-}
+        // Compact through each member in turn, because `--physical` only waits for the member that was called. Each call
+        // needs its own revision, because etcd refuses to compact the same revision twice.
+        for (const [index, { clientUrl, machine }] of nodes.entries()) {
+          const revision = lastRevision - BigInt(nodes.length - 1 - index);
+          const compactCommand = `ETCDCTL_ENDPOINTS=${clientUrl} etcdctl compaction --physical --command-timeout=60s ${revision}`;
+          await runOn(machine, compactCommand, { signal: run.signal, timeoutMs: COMPACT_TIMEOUT_MS });
+        }
+      },
+      symptoms: {
+        "databases-are-mostly-free": onEveryNode(async (node, context) => {
+          const { detail, free, size } = await databaseSize(node, context);
+          return { seen: free > size / 2, detail };
+        }),
+      },
+      // The workload alone frees far less than half of `freeBytes`, so that much free space must come from the fault.
+      damage: async ({ nodes }, context) => {
+        const sizes = await Promise.all(nodes.map(async (node) => databaseSize(node, context)));
+        const details = sizes.map(({ detail }, index) => `${nodes[index]?.name}: ${detail}`);
+        return { seen: sizes.some(({ free }) => free > freeBytes / 2), detail: details.join(", ") };
+      },
+    });
+  },
+);
 
 /** Returns the size of a member's database file and of its free pages, in bytes. @throws if etcd reports none. */
 async function databaseSize({ machine }: ClusterNode, { run }: ProbeContext) {

@@ -1,78 +1,132 @@
-/** Permanent loss of disks or machines. A replacement machine has the old address and the programs, but no data. */
+/** Permanent loss of disks or machines. */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { ClusterNode } from "../cluster/index.ts";
+import type { ClusterNode } from "../store/index.ts";
 import { defineFault, type Fault, type Observation } from "./define-fault.ts";
+import { faultType } from "./fault-type.ts";
 import {
   dataFoldersGone,
-  probeDockerEmpty,
+  eventually,
   existsOn,
   onEveryNode,
   othersAcknowledgeNoWrite,
+  outageSymptoms,
+  probeDockerEmpty,
   processesGone,
   refusesConnections,
+  REPLY_TIMEOUT_MS,
 } from "./probes.ts";
-import { killAll } from "./steps.ts";
-import { chooseTargets, effectOf, type ChosenTargets, type TargetContext, type Targets } from "./targets.ts";
+import { killAll, onWorkstation } from "./steps.ts";
+import { chooseTargets, effectOf, leavesMinority, TARGETS_SCHEMA, type Targets } from "./targets.ts";
 
-/** Kills the members in `targets` (SIGKILL) and destroys their data folders; certificates and settings stay. */
-export function loseDisks({ targets }: { readonly targets: Targets }): Fault {
-  return defineFault({
-    ...diskLossFields(targets),
-    id: "lose-disks",
-    symptoms: { ...MEMBER_DOWN_SYMPTOMS, "target-data-folders-are-gone": dataFoldersGone },
-  });
+interface LossOptions {
+  readonly targets: Targets;
 }
 
-/** Like `loseDisks`, for pods. Their addresses change, so a failed write confirms the fault instead of a port probe. */
-export function loseVolumes({ targets }: { readonly targets: Targets }): Fault {
-  return defineFault({
-    ...diskLossFields(targets),
-    id: "lose-volumes",
-    noRestartReason: "the kubelet starts the containers again, and they wait for a quorum",
-    symptoms: {
-      "target-processes-are-gone": processesGone,
-      "target-data-folders-are-gone": dataFoldersGone,
-      "others-acknowledge-no-write": othersAcknowledgeNoWrite,
-    },
-  });
-}
+const options = { targets: TARGETS_SCHEMA };
+const KUBELET_RESTARTS = "the kubelet starts the containers again by itself";
 
-function diskLossFields(targets: Targets) {
-  return {
+/**
+ * Kills the members in `targets` (SIGKILL) and deletes their data folders; certificates and settings stay. Where
+ * Drillbook has only the Kubernetes API, it deletes their pods and volume claims.
+ */
+export const loseDisks = faultType("loseDisks", { requires: [], options }, ({ targets }: LossOptions, platform) => {
+  if (!platform.features.includes("files")) return loseClaims(targets);
+  const isPod = platform.features.includes("pods");
+  return defineFault({
+    id: "disk-loss",
     effect: effectOf(targets, "processes killed, their data destroyed"),
-    choose: (context: TargetContext) => chooseTargets(targets, context),
-    blastRadius: ({ nodes }: ChosenTargets) =>
+    ...(isPod && { noRestartReason: KUBELET_RESTARTS }),
+    targets,
+    blastRadius: ({ nodes }) =>
       nodes.map(({ dataDir, name, process }) => `${name}: kills ${process}, deletes /${dataDir}`),
-    inject: async ({ nodes }: ChosenTargets) => {
+    inject: async ({ nodes }) => {
       await killAll(nodes);
       await Promise.all(nodes.map(async ({ dataDir, machine }) => machine.remove(dataDir)));
     },
-  };
-}
-
-/** Deletes the target machines and replaces each with an empty one at the same address. */
-export function loseMachines({ targets }: { readonly targets: Targets }): Fault {
-  return defineFault({
-    id: "lose-machines",
-    effect: effectOf(targets, "processes killed, their machines deleted; empty ones stand at their addresses"),
-    noRestartReason: "what stopped was on machines that are gone, with their start files",
-    choose: (context) => chooseTargets(targets, context),
-    blastRadius: ({ nodes }) =>
-      nodes.map(({ name }) => `${name}: deletes the machine with its disk; a new one gets its address`),
-    inject: async ({ nodes }) => {
-      // Kill all these members first, so that none accepts writes while another one's machine is being deleted.
-      await killAll(nodes);
-      await Promise.all(
-        nodes.map(async ({ machine }) => {
-          await machine.deleteMachine("fault");
-          await machine.installMachine();
-        }),
-      );
+    symptoms: {
+      // The harness cannot reach a pod's own ports, so a failed write stands in for them.
+      ...(isPod ? { "target-processes-are-gone": processesGone } : MEMBER_DOWN_SYMPTOMS),
+      ...(isPod && leavesMinority(targets, platform) && { "others-acknowledge-no-write": othersAcknowledgeNoWrite }),
+      "target-data-folders-are-gone": dataFoldersGone,
     },
-    symptoms: { ...MEMBER_DOWN_SYMPTOMS, "target-machines-hold-programs-only": onEveryNode(probeEmptyMachine) },
+  });
+});
+
+/** How long a deleted member may still answer. Its pod's grace period is 10 s. */
+const DELETION_TIMEOUT_MS = 20_000;
+
+/** The StatefulSet starts each pod again, on an empty volume. */
+function loseClaims(targets: Targets): Fault {
+  const listClaims = "kubectl get pvc --output=custom-columns=:metadata.name,:metadata.uid";
+  return defineFault({
+    id: "disk-loss",
+    effect: effectOf(targets, "pods and volume claims deleted"),
+    noRestartReason: KUBELET_RESTARTS,
+    choose: async (context) => {
+      const chosen = chooseTargets(targets, context);
+      const claims = [...(await onWorkstation(context, listClaims, DELETION_TIMEOUT_MS)).matchAll(/^(\S+) +(\S+)$/gm)];
+      const isTarget = (claim: string): boolean => chosen.nodes.some(({ name }) => claim.endsWith(`-${name}`));
+      return { ...chosen, uids: claims.flatMap(([, claim = "", uid = ""]) => (isTarget(claim) ? uid : [])) };
+    },
+    blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: deletes the pod and its volume claim`),
+    inject: async ({ nodes }) => Promise.all(nodes.map(async ({ machine }) => machine.deleteMachine("fault"))),
+    symptoms: {
+      "target-claims-are-gone": async ({ uids }, context) =>
+        eventually(context, 3 * DELETION_TIMEOUT_MS, async () => {
+          const claims = await onWorkstation(context, listClaims, DELETION_TIMEOUT_MS);
+          const remaining = uids.filter((uid) => claims.includes(uid)).length;
+          return { seen: remaining === 0, detail: `${remaining} of ${uids.length} claims remain` };
+        }),
+      "targets-do-not-answer": onEveryNode(async ({ name }, context) =>
+        eventually(context, DELETION_TIMEOUT_MS, async () => {
+          const { answered, reason } = await context.cluster.status(name, { timeoutMs: 3 * REPLY_TIMEOUT_MS });
+          return { seen: !answered, detail: reason ?? "answers" };
+        }),
+      ),
+    },
+    hasSlowSymptoms: true,
   });
 }
+
+/**
+ * Deletes the machines in `targets` with their disks. Each is replaced by an empty one with the same address and
+ * programs, except on kind, where nothing replaces a node.
+ */
+export const loseMachines = faultType(
+  "loseMachines",
+  { requires: ["machines"], options },
+  ({ targets }: LossOptions, platform) => {
+    const isReplaced = !platform.features.includes("pods");
+    return defineFault({
+      id: "machine-loss",
+      effect: effectOf(
+        targets,
+        `processes killed, their machines deleted${isReplaced ? "; empty ones stand at their addresses" : ""}`,
+      ),
+      noRestartReason: "what stopped was on machines that are gone, with their start files",
+      hasSlowSymptoms: !isReplaced,
+      targets,
+      blastRadius: ({ nodes }) =>
+        nodes.map(
+          ({ name }) => `${name}: deletes the machine with its disk${isReplaced ? "; a new one gets its address" : ""}`,
+        ),
+      inject: async ({ nodes }) => {
+        // Kill all these members first, so that none accepts writes while another one's machine is being deleted.
+        if (isReplaced) await killAll(nodes);
+        await Promise.all(
+          nodes.map(async ({ machine }) => {
+            await machine.deleteMachine("fault");
+            if (isReplaced) await machine.installMachine();
+          }),
+        );
+      },
+      symptoms: isReplaced
+        ? { ...MEMBER_DOWN_SYMPTOMS, "target-machines-hold-programs-only": onEveryNode(probeEmptyMachine) }
+        : { "target-processes-are-gone": processesGone, ...outageSymptoms(targets, platform) },
+    });
+  },
+);
 
 const MEMBER_DOWN_SYMPTOMS = {
   "target-processes-are-gone": processesGone,

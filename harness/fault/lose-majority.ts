@@ -1,20 +1,16 @@
 /** Sudden, permanent loss of a majority: either its data is gone or its machines stay off. */
+import { z } from "zod";
 import { DrillError, waitUntil } from "../core/index.ts";
-import {
-  leaderAndReplacements,
-  initialMembersOf,
-  survivorAndReplacements,
-  type ClusterNode,
-} from "../cluster/index.ts";
+import { leaderAndReplacements, initialMembersOf, survivorAndReplacements, type ClusterNode } from "../store/index.ts";
 import {
   defineFault,
   type ClusterRun,
-  type Fault,
   type FaultContext,
   type Observation,
   type Probe,
   type ProbeContext,
 } from "./define-fault.ts";
+import { faultType } from "./fault-type.ts";
 import {
   REPLY_TIMEOUT_MS,
   dataFoldersGone,
@@ -42,77 +38,85 @@ const SURVIVOR_LABELS: Readonly<Record<LoseMajorityOptions["survivor"], string>>
 };
 
 /** Kills a majority of the members and destroys their data. The chosen survivor keeps running. */
-export function loseMajority({ survivor: selector }: LoseMajorityOptions): Fault {
-  const isStalest = selector === "stalest";
-  const quorumSymptoms = quorumLossSymptoms(isStalest ? PAUSED_STEP_DOWN_MARGIN_MS : STEP_DOWN_MARGIN_MS);
-  const recoveryPoint = { kind: "survivor-commit", description: "what the survivor had committed" } as const;
-  return defineFault<MajorityTargetsWithConfig>({
-    id: "lose-majority-for-good",
-    effect: `a majority of the members is killed and its data destroyed; ${SURVIVOR_LABELS[selector]}`,
-    choose: async (context) => {
-      const targets = chooseMajority(isStalest ? "a-follower" : selector, context);
-      const { first, survivor } = targets;
-      const configuration = await first.machine.readFile(first.configuration);
-      return { ...targets, configuration, lagControl: isStalest ? survivorLagSteps(survivor, first, context) : null };
-    },
-    blastRadius: ({ lagControl, first, nodes, survivor }) => [
-      ...nodes.map((node) => {
-        const copyNote = node === first ? " (a copy is kept, to check that old data cannot rejoin)" : "";
-        return `${node.name}: kills ${node.process}, deletes /${node.dataDir}${copyNote}`;
+export const loseMajority = faultType(
+  "loseMajority",
+  { requires: ["etcd", "services"], options: { survivor: z.enum(["leader", "a-follower", "stalest"]) } },
+  ({ survivor: selector }: LoseMajorityOptions) => {
+    const isStalest = selector === "stalest";
+    const quorumSymptoms = quorumLossSymptoms(isStalest ? PAUSED_STEP_DOWN_MARGIN_MS : STEP_DOWN_MARGIN_MS);
+    const recoveryPoint = { kind: "survivor-commit", description: "what the survivor had committed" } as const;
+    return defineFault<MajorityTargetsWithConfig>({
+      id: "quorum-loss",
+      effect: `a majority of the members is killed and its data destroyed; ${SURVIVOR_LABELS[selector]}`,
+      choose: async (context) => {
+        const targets = chooseMajority(isStalest ? "a-follower" : selector, context);
+        const { first, survivor } = targets;
+        const configuration = await first.machine.readFile(first.configuration);
+        return { ...targets, configuration, lagControl: isStalest ? survivorLagSteps(survivor, first, context) : null };
+      },
+      blastRadius: ({ lagControl, first, nodes, survivor }) => [
+        ...nodes.map((node) => {
+          const copyNote = node === first ? " (a copy is kept, to check that old data cannot rejoin)" : "";
+          return `${node.name}: kills ${node.process}, deletes /${node.dataDir}${copyNote}`;
+        }),
+        ...(lagControl === null
+          ? []
+          : [`${survivor.name}: stops ${survivor.process} (SIGSTOP) until the others are gone`]),
+      ],
+      // One lost member's data is moved aside, not deleted, so that the drill can later test that it cannot rejoin.
+      oldData: ({ configuration, first: { name } }) => ({
+        kind: "set-aside",
+        node: name,
+        setAsideAs: LOST_DATA_FOLDER,
+        configuration,
       }),
-      ...(lagControl === null
-        ? []
-        : [`${survivor.name}: stops ${survivor.process} (SIGSTOP) until the others are gone`]),
-    ],
-    // One lost member's data is moved aside, not deleted, so that the drill can later test that it cannot rejoin.
-    oldData: ({ configuration, first: { name } }) => ({
-      kind: "set-aside",
-      node: name,
-      setAsideAs: LOST_DATA_FOLDER,
-      configuration,
-    }),
-    inject: async ({ lagControl, first, nodes }) => {
-      await lagControl?.pause();
-      await killAll(nodes);
-      await lagControl?.resume();
-      await first.machine.setAside(first.dataDir, LOST_DATA_FOLDER);
-      await Promise.all(nodes.slice(1).map(async ({ dataDir, machine }) => machine.remove(dataDir)));
-    },
-    symptoms: {
-      ...quorumSymptoms,
-      "data-folders-are-gone": dataFoldersGone,
-      ...(isStalest && {
-        "survivor-lacks-what-was-acknowledged": async (targets, context) => {
-          // Wait until the survivor has no leader, because it can still receive entries before that.
-          await quorumSymptoms["survivor-has-no-leader"]?.(targets, context);
-          return targets.lagControl?.observe(context.when) ?? { seen: null, detail: "" };
-        },
-      }),
-    },
-    drillDefaults: { roles: survivorAndReplacements, detection: { kind: "no-member-serves" }, recoveryPoint },
-    ...(selector === "leader" && { predictedRoles: leaderAndReplacements }),
-  });
-}
+      inject: async ({ lagControl, first, nodes }) => {
+        await lagControl?.pause();
+        await killAll(nodes);
+        await lagControl?.resume();
+        await first.machine.setAside(first.dataDir, LOST_DATA_FOLDER);
+        await Promise.all(nodes.slice(1).map(async ({ dataDir, machine }) => machine.remove(dataDir)));
+      },
+      symptoms: {
+        ...quorumSymptoms,
+        "data-folders-are-gone": dataFoldersGone,
+        ...(isStalest && {
+          "survivor-lacks-what-was-acknowledged": async (targets, context) => {
+            // Wait until the survivor has no leader, because it can still receive entries before that.
+            await quorumSymptoms["survivor-has-no-leader"]?.(targets, context);
+            return targets.lagControl?.observe(context.when) ?? { seen: null, detail: "" };
+          },
+        }),
+      },
+      drillDefaults: { roles: survivorAndReplacements, detection: { kind: "no-member-serves" }, recoveryPoint },
+      ...(selector === "leader" && { predictedRoles: leaderAndReplacements }),
+    });
+  },
+);
 
 /**
  * Kills a majority and keeps its disks. Unlike a power loss, SIGKILL preserves the page cache. The members stay off
  * until drill/old-data.ts starts them after the recovery.
  */
-export function powerOffMajority({ survivor }: { readonly survivor: "leader" | "a-follower" }): Fault {
-  return defineFault<MajorityTargets>({
-    id: "majority-goes-dark",
-    effect: `a majority of the machines goes offline with intact disks and returns at the end of the drill; ${survivor === "leader" ? "the leader" : "a follower"} is left`,
-    noRestartReason: "the stopped members are on unreachable machines",
-    choose: (context) => chooseMajority(survivor, context),
-    blastRadius: ({ nodes }) =>
-      nodes.map(
-        ({ name, process }) => `${name}: kills ${process}, which comes back with its data at the end of the drill`,
-      ),
-    oldData: ({ nodes }) => ({ kind: "in-place", nodes: nodes.map(({ name }) => name) }),
-    inject: async ({ nodes }) => killAll(nodes),
-    symptoms: { ...quorumLossSymptoms(STEP_DOWN_MARGIN_MS), "target-processes-are-gone": processesGone },
-  });
-}
+export const powerOffMajority = faultType(
+  "powerOffMajority",
+  { requires: ["etcd", "services"], options: { survivor: z.enum(["leader", "a-follower"]) } },
+  ({ survivor }: { readonly survivor: "leader" | "a-follower" }) => {
+    return defineFault<MajorityTargets>({
+      id: "power-off",
+      effect: `a majority of the machines goes offline with intact disks and returns at the end of the drill; ${survivor === "leader" ? "the leader" : "a follower"} is left`,
+      noRestartReason: "the stopped members are on unreachable machines",
+      choose: (context) => chooseMajority(survivor, context),
+      blastRadius: ({ nodes }) =>
+        nodes.map(
+          ({ name, process }) => `${name}: kills ${process}, which comes back with its data at the end of the drill`,
+        ),
+      oldData: ({ nodes }) => ({ kind: "in-place", nodes: nodes.map(({ name }) => name) }),
+      inject: async ({ nodes }) => killAll(nodes),
+      symptoms: { ...quorumLossSymptoms(STEP_DOWN_MARGIN_MS), "target-processes-are-gone": processesGone },
+    });
+  },
+);
 
 const LOST_DATA_FOLDER = "lost-data";
 

@@ -4,8 +4,9 @@
  */
 import { waitUntil } from "../core/index.ts";
 import type { MemberStatus } from "../ledger/index.ts";
-import { startReadProbes, type ClusterNode } from "../cluster/index.ts";
-import { defineFault, type FaultContext, type Fault } from "./define-fault.ts";
+import { startReadProbes, type ClusterNode } from "../store/index.ts";
+import { defineFault, type FaultContext } from "./define-fault.ts";
+import { faultType } from "./fault-type.ts";
 import { CLOSED_PORT_SYMPTOMS } from "./probes.ts";
 import { killAll, startAll } from "./steps.ts";
 import { maxElectionMs, statusesOf } from "./targets.ts";
@@ -22,7 +23,7 @@ const ELECTION_MARGIN_MS = 13_000;
 const STATUS_TIMEOUT_MS = 500;
 
 /** Kills every member in seeded random order, then restarts all. */
-export function loseOneByOne(): Fault {
+export const loseOneByOne = faultType("loseOneByOne", { requires: ["services"], options: {} }, () => {
   return defineFault({
     id: FAULT_ID,
     effect: "the members are killed one after another until none is left; then all are started again",
@@ -51,7 +52,7 @@ export function loseOneByOne(): Fault {
     lift: async ({ nodes }) => startAll(nodes),
     symptoms: CLOSED_PORT_SYMPTOMS,
   });
-}
+});
 
 /** Waits until the survivors agree on a leader, or all report none if they lack a quorum. A timeout is not an error. */
 async function waitForElection(survivors: readonly ClusterNode[], context: FaultContext): Promise<void> {

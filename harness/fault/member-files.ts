@@ -4,7 +4,7 @@
  */
 import { open, readdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { ClusterNode } from "../cluster/index.ts";
+import type { ClusterNode } from "../store/index.ts";
 
 /** Absolute path of the member's database. */
 export function databasePathOf({ dataDir, machine }: ClusterNode): string {

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { ClusterNode } from "../cluster/index.ts";
+import type { ClusterNode } from "../store/index.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { whyPeerCopyWouldRepair, type MemberSpecificFile } from "./damaged-while-down.ts";
 

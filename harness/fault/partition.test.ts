@@ -5,7 +5,7 @@ import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, MemberStatus } from "../ledger/index.ts";
 import type { Node } from "../machine/index.ts";
 import { fakeCluster, healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
-import type { ClusterNode } from "../cluster/index.ts";
+import type { ClusterNode } from "../store/index.ts";
 import type { ArmedFault } from "./define-fault.ts";
 import { partition, type PartitionKind, type PartitionOptions } from "./partition.ts";
 

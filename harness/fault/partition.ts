@@ -2,11 +2,21 @@
  * Network partitions between members. Clients still reach every member. The probes test connections and leadership, and never
  * read the routes or neighbour tables that the fault changed.
  */
-import type { ClusterNode } from "../cluster/index.ts";
-import { defineFault, type Observation, type Probe, type ProbeContext, type Fault } from "./define-fault.ts";
+import { z } from "zod";
+import { runOn } from "../machine/index.ts";
+import type { ClusterNode } from "../store/index.ts";
+import { defineFault, type Observation, type Probe, type ProbeContext } from "./define-fault.ts";
+import { faultType, TEMPORARY_SCHEMA, type Temporary } from "./fault-type.ts";
 import { eventually } from "./probes.ts";
-import { runOn } from "./steps.ts";
-import { chooseTargets, effectOf, maxElectionMs, statusesOf, type ChosenTargets, type Targets } from "./targets.ts";
+import {
+  TARGETS_SCHEMA,
+  chooseTargets,
+  effectOf,
+  maxElectionMs,
+  statusesOf,
+  type ChosenTargets,
+  type Targets,
+} from "./targets.ts";
 
 /**
  * How the isolated members (the targets) are cut off.
@@ -19,12 +29,10 @@ import { chooseTargets, effectOf, maxElectionMs, statusesOf, type ChosenTargets,
 export type PartitionKind = (typeof PARTITION_KINDS)[number];
 export const PARTITION_KINDS = ["refuse", "drop", "drop-sent", "drop-received"] as const;
 
-export interface PartitionOptions {
+export interface PartitionOptions extends Temporary {
   /** The members to isolate. Each is cut off from every other node, including the other targets. */
   readonly targets: Targets;
   readonly mode: PartitionKind;
-  /** The fault is lifted after this duration. Null: permanent. */
-  readonly temporary: { readonly forMs: number } | null;
 }
 
 const EFFECT_BY_MODE: Readonly<Record<PartitionKind, string>> = {
@@ -35,62 +43,69 @@ const EFFECT_BY_MODE: Readonly<Record<PartitionKind, string>> = {
 };
 
 /** Cuts the members in `targets` off from all others. Clients and the operator's machine still reach every member. */
-export function partition({ temporary, mode, targets }: PartitionOptions): Fault {
-  const cutMode = mode === "refuse" ? "refuse" : "drop";
-  // Symptom probes that run together share one connectivity test.
-  const connectivityByContext = new WeakMap<ProbeContext, Promise<readonly NodeConnectivity[]>>();
-  const measureConnectivityOnce = async (context: ProbeContext): Promise<readonly NodeConnectivity[]> => {
-    const measurement = connectivityByContext.get(context) ?? probeConnectivity(context);
-    connectivityByContext.set(context, measurement);
-    return measurement;
-  };
-  const noConnectionProbe =
-    (side: keyof Link): Probe =>
-    async ({ nodes }, context) => {
-      const workingLinks = (await measureConnectivityOnce(context))
-        .flatMap(({ outboundLinks }) => outboundLinks)
-        .filter((link) => nodes.includes(link[side]));
-      const linkLabels = workingLinks.map(({ from, to }) => `${from.name} to ${to.name}`);
-      return { seen: workingLinks.length === 0, detail: `connections were made: ${linkLabels.join(", ") || "none"}` };
+export const partition = faultType(
+  "partition",
+  {
+    requires: ["machines"],
+    options: { targets: TARGETS_SCHEMA, mode: z.enum(PARTITION_KINDS), temporary: TEMPORARY_SCHEMA },
+  },
+  ({ temporary = null, mode, targets }: PartitionOptions) => {
+    const cutMode = mode === "refuse" ? "refuse" : "drop";
+    // Symptom probes that run together share one connectivity test.
+    const connectivityByContext = new WeakMap<ProbeContext, Promise<readonly NodeConnectivity[]>>();
+    const measureConnectivityOnce = async (context: ProbeContext): Promise<readonly NodeConnectivity[]> => {
+      const measurement = connectivityByContext.get(context) ?? probeConnectivity(context);
+      connectivityByContext.set(context, measurement);
+      return measurement;
     };
-  return defineFault<ChosenTargets & { readonly cutLinks: readonly Link[] }>({
-    id: "partition",
-    effect: effectOf(targets, EFFECT_BY_MODE[mode], temporary),
-    needs: ["network-faults"],
-    choose: (context) => {
-      const selection = chooseTargets(targets, context);
-      const { nodes } = context.cluster;
-      const isCut = ({ from, to }: Link): boolean =>
-        (selection.nodes.includes(from) && mode !== "drop-received") ||
-        (selection.nodes.includes(to) && mode !== "drop-sent");
-      const links = nodes.flatMap((from) => nodes.filter((to) => to !== from).map((to) => ({ from, to })));
-      return { ...selection, cutLinks: links.filter(isCut) };
-    },
-    blastRadius: ({ cutLinks }) =>
-      cutLinks.map(({ from, to }) => `${from.name}: drops what it sends to ${to.name} (${cutMode})`),
-    inject: async ({ cutLinks }) =>
-      Promise.all(cutLinks.map(async ({ from, to }) => from.machine.network.cut(to.machine.address, cutMode))),
-    temporary,
-    lift: async ({ cutLinks }) =>
-      Promise.all(cutLinks.map(async ({ from, to }) => from.machine.network.heal(to.machine.address))),
-    liftOnDispose: true,
-    symptoms: {
-      "targets-reach-no-other-node": noConnectionProbe("from"),
-      "no-other-node-reaches-the-targets": noConnectionProbe("to"),
-      // In a one-way partition, a connection stays half open: the SYN arrives but the reply is lost.
-      ...(mode === "drop-sent" && {
-        "requests-of-the-others-arrive": async ({ nodes }, context) =>
-          observeHalfOpen((await measureConnectivityOnce(context)).filter(({ node }) => nodes.includes(node))),
-      }),
-      ...(mode === "drop-received" && {
-        "requests-of-the-targets-arrive": async ({ nodes }, context) =>
-          observeHalfOpen((await measureConnectivityOnce(context)).filter(({ node }) => !nodes.includes(node))),
-      }),
-      // Isolating a majority of the members, or all, leaves no group with a quorum.
-      ...((targets === "majority" || targets === "all") && { "no-member-names-a-leader": probeNoLeader }),
-    },
-  });
-}
+    const noConnectionProbe =
+      (side: keyof Link): Probe =>
+      async ({ nodes }, context) => {
+        const workingLinks = (await measureConnectivityOnce(context))
+          .flatMap(({ outboundLinks }) => outboundLinks)
+          .filter((link) => nodes.includes(link[side]));
+        const linkLabels = workingLinks.map(({ from, to }) => `${from.name} to ${to.name}`);
+        return { seen: workingLinks.length === 0, detail: `connections were made: ${linkLabels.join(", ") || "none"}` };
+      };
+    return defineFault<ChosenTargets & { readonly cutLinks: readonly Link[] }>({
+      id: "partition",
+      effect: effectOf(targets, EFFECT_BY_MODE[mode], temporary),
+      needs: ["network-faults"],
+      choose: (context) => {
+        const selection = chooseTargets(targets, context);
+        const { nodes } = context.cluster;
+        const isCut = ({ from, to }: Link): boolean =>
+          (selection.nodes.includes(from) && mode !== "drop-received") ||
+          (selection.nodes.includes(to) && mode !== "drop-sent");
+        const links = nodes.flatMap((from) => nodes.filter((to) => to !== from).map((to) => ({ from, to })));
+        return { ...selection, cutLinks: links.filter(isCut) };
+      },
+      blastRadius: ({ cutLinks }) =>
+        cutLinks.map(({ from, to }) => `${from.name}: drops what it sends to ${to.name} (${cutMode})`),
+      inject: async ({ cutLinks }) =>
+        Promise.all(cutLinks.map(async ({ from, to }) => from.machine.network.cut(to.machine.address, cutMode))),
+      temporary,
+      lift: async ({ cutLinks }) =>
+        Promise.all(cutLinks.map(async ({ from, to }) => from.machine.network.heal(to.machine.address))),
+      liftOnDispose: true,
+      symptoms: {
+        "targets-reach-no-other-node": noConnectionProbe("from"),
+        "no-other-node-reaches-the-targets": noConnectionProbe("to"),
+        // In a one-way partition, a connection stays half open: the SYN arrives but the reply is lost.
+        ...(mode === "drop-sent" && {
+          "requests-of-the-others-arrive": async ({ nodes }, context) =>
+            observeHalfOpen((await measureConnectivityOnce(context)).filter(({ node }) => nodes.includes(node))),
+        }),
+        ...(mode === "drop-received" && {
+          "requests-of-the-targets-arrive": async ({ nodes }, context) =>
+            observeHalfOpen((await measureConnectivityOnce(context)).filter(({ node }) => !nodes.includes(node))),
+        }),
+        // Isolating a majority of the members, or all, leaves no group with a quorum.
+        ...((targets === "majority" || targets === "all") && { "no-member-names-a-leader": probeNoLeader }),
+      },
+    });
+  },
+);
 
 /** One direction between two nodes. */
 interface Link {

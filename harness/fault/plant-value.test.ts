@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../core/index.ts";
 import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
-import type { Attempt, Cluster, ClusterNode } from "../cluster/index.ts";
+import type { Attempt, Cluster, ClusterNode } from "../store/index.ts";
 import { ACKNOWLEDGED, fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { databasePathOf } from "./member-files.ts";
 import { writeCanary } from "./damage-data.ts";

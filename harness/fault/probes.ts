@@ -6,27 +6,34 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { formatMs, waitUntil } from "../core/index.ts";
-import type { Attempt, ClusterNode } from "../cluster/index.ts";
-import type { Observation, Probe, ProbeContext } from "./define-fault.ts";
+import { initialMembersOf, type Attempt, type ClusterNode } from "../store/index.ts";
+import { toObservation, type FaultPlatform, type Observation, type Probe, type ProbeContext } from "./define-fault.ts";
+import { leavesMinority, type Targets } from "./targets.ts";
 
 /** Checks for a symptom once before the fault. After the fault, repeats the check until it appears or time runs out. */
 export async function eventually(
   { run, when }: ProbeContext,
   withinMs: number,
-  probe: () => Promise<Observation>,
+  probe: () => Promise<Observation | boolean>,
 ): Promise<Observation> {
   let lastResult: Observation = { seen: null, detail: "" };
-  await waitUntil(run, when === "before" ? 0 : withinMs, async () => (lastResult = await probe()).seen === true);
+  await waitUntil(
+    run,
+    when === "before" ? 0 : withinMs,
+    async () => (lastResult = toObservation(await probe())).seen === true,
+  );
   return lastResult;
 }
 
 /** Probes every node that the fault hits. True if all show the symptom, false if any does not, else null. */
-export function onEveryNode(probe: (node: ClusterNode, context: ProbeContext) => Promise<Observation>): Probe {
+export function onEveryNode(
+  probe: (node: ClusterNode, context: ProbeContext) => Promise<Observation | boolean>,
+): Probe {
   return async ({ nodes }, context) => {
-    const observations = await Promise.all(nodes.map(async (node) => probe(node, context)));
-    const acceptedPerUrl = new Set(observations.map(({ seen }) => seen));
+    const observations = await Promise.all(nodes.map(async (node) => toObservation(await probe(node, context))));
+    const results = new Set(observations.map(({ seen }) => seen));
     return {
-      seen: acceptedPerUrl.has(false) ? false : acceptedPerUrl.has(null) ? null : true,
+      seen: results.has(false) ? false : results.has(null) ? null : true,
       detail: observations.map(({ detail }, index) => `${nodes[index]?.name}: ${detail}`).join(", "),
     };
   };
@@ -46,7 +53,7 @@ export async function rejectsWrites({ name }: ClusterNode, { cluster, run, when 
 
 /** Runs `rejectsWrites` on the first member that the fault does not hit. */
 export const othersAcknowledgeNoWrite: Probe = async ({ nodes }, context) => {
-  const unharmed = context.cluster.nodes.find((node) => !nodes.includes(node));
+  const unharmed = initialMembersOf(context.cluster).find((node) => !nodes.includes(node));
   return unharmed === undefined ? { seen: null, detail: "there is no other member" } : rejectsWrites(unharmed, context);
 };
 
@@ -159,4 +166,15 @@ export async function probeDockerEmpty({ machine, name }: ClusterNode, kind: key
   const items: unknown = JSON.parse(body);
   if (!Array.isArray(items)) return { seen: null, detail: `the engine of ${name} does not answer with a list` };
   return { seen: items.length === 0, detail: `the engine of ${name} lists ${items.length} ${kind}` };
+}
+
+/** Checks that the targets do not respond and, if too few members remain, that those acknowledge no write. */
+export function outageSymptoms(targets: Targets, platform: FaultPlatform): Readonly<Record<string, Probe>> {
+  return {
+    "targets-do-not-answer": onEveryNode(async ({ name }, { cluster }) => {
+      const { answered, reason } = await cluster.status(name, { timeoutMs: REPLY_TIMEOUT_MS });
+      return { seen: !answered, detail: answered ? "answers" : `does not answer (${reason ?? ""})` };
+    }),
+    ...(leavesMinority(targets, platform) && { "others-acknowledge-no-write": othersAcknowledgeNoWrite }),
+  };
 }

@@ -1,8 +1,8 @@
 /** Shared injection steps: stopping members and running commands. */
 import { DrillError, finishesWithin, formatMs, waitUntil, type RunContext } from "../core/index.ts";
-import type { Machine } from "../machine/index.ts";
-import type { ClusterNode } from "../cluster/index.ts";
-import type { ClusterRun } from "./define-fault.ts";
+import { runOn } from "../machine/index.ts";
+import type { ClusterNode } from "../store/index.ts";
+import type { ClusterRun, FaultContext } from "./define-fault.ts";
 
 /** Creates the error for a fault that could not be injected. Running the drill again may succeed. */
 export function injectionError(message: string): DrillError {
@@ -59,27 +59,35 @@ export async function waitForExit({ machine, process }: ClusterNode, run: RunCon
   return waitUntil(run, EXIT_TIMEOUT_MS, () => !machine.isRunning(process));
 }
 
-/**
- * Runs a command in a new shell.
- * @returns what it printed.
- * @throws DrillError `environment` when it does not exit with 0 in time.
- */
-export async function runOn(
-  machine: Pick<Machine, "name" | "openSession">,
-  command: string,
-  { signal, timeoutMs }: { readonly signal: AbortSignal; readonly timeoutMs: number },
-): Promise<string> {
-  await using session = await machine.openSession({});
-  const chunks: Uint8Array[] = [];
-  const output = (chunk: Uint8Array): void => void chunks.push(chunk);
-  const { exitCode, status } = await session.run(command, { timeoutMs, signal, output });
-  const outputText = Buffer.concat(chunks).toString("utf8");
-  if (exitCode === 0) return outputText;
-  const failure = status === "ran" ? `exited with ${exitCode}` : status;
-  throw injectionError(`\`${command.replace(/\n[^]*/, " ...")}\` on ${machine.name} ${failure}: ${outputText.trim()}`);
-}
-
 /** Runs a command on the operator's machine. */
 export async function onWorkstation({ cluster, run }: ClusterRun, command: string, timeoutMs: number): Promise<string> {
   return runOn(cluster.workstation, command, { signal: run.signal, timeoutMs });
+}
+
+/** Returns the node's member id. @throws DrillError `harness` if the node reports none. */
+export function memberIdOf(node: string, { statuses }: Pick<FaultContext, "statuses">): string {
+  const memberId = statuses.find((status) => status.node === node)?.memberId ?? null;
+  if (memberId !== null) return memberId;
+  throw new DrillError("harness", "fault", `${node} has no member to remove; arm the fault in steady state`);
+}
+
+/** How long to retry the removal. etcd rejects it until the remaining members have been connected for 5 s. */
+const REMOVE_WITHIN_MS = 15_000;
+
+/**
+ * Runs `etcdctl member remove` on the given machine. Retries while etcd reports the cluster as unhealthy, which it does
+ * for the first seconds after a start.
+ * @throws DrillError `environment` on timeout or any other error.
+ */
+export async function removeMember(
+  node: ClusterNode,
+  memberId: string,
+  context: FaultContext,
+  commandMachine = context.cluster.workstation,
+): Promise<void> {
+  const endpoints = context.cluster.nodes.filter((peer) => peer !== node).map((peer) => peer.clientUrl);
+  const removeCommand = `ETCDCTL_ENDPOINTS=${endpoints.join(",")} etcdctl member remove ${BigInt(memberId).toString(16)} 2>&1`;
+  const failUnlessUnhealthyCluster = 'echo "$said" | grep -q "unhealthy cluster" || { echo "$said"; false; }';
+  const script = `until said=$(${removeCommand}); do\n${failUnlessUnhealthyCluster}\nsleep 0.2\ndone`;
+  await runOn(commandMachine, script, { signal: context.run.signal, timeoutMs: REMOVE_WITHIN_MS });
 }

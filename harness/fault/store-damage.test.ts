@@ -3,7 +3,7 @@ import { appendFile, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { ClusterNode } from "../cluster/index.ts";
+import type { ClusterNode } from "../store/index.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import {
   fileDamageDetector,

@@ -1,8 +1,9 @@
 /** Resolves selectors such as `leader` to nodes just before the injection. If several match, the run's seed picks one. */
+import { z } from "zod";
 import { DrillError, formatMs, type Random, type RunContext } from "../core/index.ts";
 import type { MemberStatus } from "../ledger/index.ts";
-import { nodeNamed, type Cluster, type ClusterNode } from "../cluster/index.ts";
-import type { FaultContext } from "./define-fault.ts";
+import { nodeNamed, type Cluster, type ClusterNode } from "../store/index.ts";
+import type { FaultContext, FaultPlatform } from "./define-fault.ts";
 
 /**
  * - `one`: any member. `all`: every member.
@@ -17,6 +18,25 @@ export type Targets = TargetSelector | { readonly nodes: readonly string[] };
 
 /** A selector for one member, or a node name. */
 export type SingleTarget = Exclude<Targets, "followers" | "minority" | "majority" | "all">;
+
+const namesSchema = z.array(z.string()).min(1);
+export const TARGETS_SCHEMA = z.union([z.enum(TARGET_SELECTORS), z.strictObject({ nodes: namesSchema })]);
+export const SINGLE_TARGET_SCHEMA = z.union([
+  z.enum(["one", "leader", "a-follower"]),
+  z.strictObject({ nodes: namesSchema.max(1) }),
+]);
+
+/** Whether some members remain without the targets, but too few for a quorum. */
+export function leavesMinority(targets: Targets, { memberNames: { length } }: FaultPlatform): boolean {
+  const count = typeof targets === "object" ? targets.nodes.length : countOf(targets, length);
+  return count < length && length - count <= length / 2;
+}
+
+function countOf(selector: TargetSelector, members: number): number {
+  const majority = Math.floor(members / 2) + 1;
+  const counts = { one: 1, leader: 1, "a-follower": 1, followers: members - 1, minority: members - majority, majority };
+  return selector === "all" ? members : counts[selector];
+}
 
 /** The nodes that a fault targets. */
 export interface ChosenTargets {
@@ -126,11 +146,10 @@ function candidatesOf(selector: TargetSelector, members: readonly MemberStatus[]
   if (selector === "leader" || selector === "a-follower" || selector === "followers") {
     const leader = agreedLeader(members);
     const candidates = members.filter((status) => (status === leader) === (selector === "leader"));
-    return { count: selector === "followers" ? candidates.length : 1, candidates, reason: `${leader.node} leads` };
+    return { count: countOf(selector, members.length), candidates, reason: `${leader.node} leads` };
   }
-  const majority = Math.floor(members.length / 2) + 1;
-  const counts = { one: 1, minority: members.length - majority, majority, all: members.length };
-  return { count: counts[selector], candidates: members, reason: `of ${members.map(({ node }) => node).join(", ")}` };
+  const reason = `of ${members.map(({ node }) => node).join(", ")}`;
+  return { count: countOf(selector, members.length), candidates: members, reason };
 }
 
 /** The leader that all members agree on. */

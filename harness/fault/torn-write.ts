@@ -1,13 +1,13 @@
 /** Simulates a crash in the middle of a WAL write, as in a power cut. SIGKILL alone rarely leaves a torn record. */
 import { existsSync } from "node:fs";
 import { open, readFile } from "node:fs/promises";
-import type { ClusterNode } from "../cluster/index.ts";
-import { defineFault, type Fault } from "./define-fault.ts";
+import type { ClusterNode } from "../store/index.ts";
+import { defineFault } from "./define-fault.ts";
+import { faultType, TEMPORARY_SCHEMA, type Temporary } from "./fault-type.ts";
 import { walRecordsOf, logSegmentsOf } from "./member-files.ts";
 import { onEveryNode, processesGone } from "./probes.ts";
-import type { ProcessFaultOptions } from "./process-fault.ts";
 import { killAll, startAll } from "./steps.ts";
-import { chooseTargets, effectOf } from "./targets.ts";
+import { TARGETS_SCHEMA, effectOf, type Targets } from "./targets.ts";
 
 /** The disk sector size. etcd treats a record with an all-zero sector as torn (server/storage/wal/decoder.go). */
 const SECTOR_BYTES = 512;
@@ -16,22 +16,26 @@ const SECTOR_BYTES = 512;
  * Kills etcd members, appends a half-written record to each WAL, and restarts them when the fault ends. The page cache
  * survives, so this does not test fsync.
  */
-export function tornWrite({ temporary, targets }: ProcessFaultOptions): Fault {
-  return defineFault({
-    id: "torn-write",
-    effect: effectOf(targets, "processes killed (SIGKILL), with a half-written WAL record", temporary),
-    choose: (context) => chooseTargets(targets, context),
-    blastRadius: ({ nodes }) =>
-      nodes.map(({ name, process }) => `${name}: kills ${process}, appends half a WAL record`),
-    inject: async ({ nodes }) => {
-      await killAll(nodes);
-      await Promise.all(nodes.map(appendHalfRecord));
-    },
-    temporary,
-    lift: async ({ nodes }) => startAll(nodes),
-    symptoms: { "target-processes-are-gone": processesGone, "last-wal-record-is-torn": probeLastRecordIsTorn },
-  });
-}
+export const tornWrite = faultType(
+  "tornWrite",
+  { requires: ["etcd", "services"], options: { targets: TARGETS_SCHEMA, temporary: TEMPORARY_SCHEMA } },
+  ({ temporary = null, targets }: Temporary & { readonly targets: Targets }) => {
+    return defineFault({
+      id: "torn-write",
+      effect: effectOf(targets, "processes killed (SIGKILL), with a half-written WAL record", temporary),
+      targets,
+      blastRadius: ({ nodes }) =>
+        nodes.map(({ name, process }) => `${name}: kills ${process}, appends half a WAL record`),
+      inject: async ({ nodes }) => {
+        await killAll(nodes);
+        await Promise.all(nodes.map(appendHalfRecord));
+      },
+      temporary,
+      lift: async ({ nodes }) => startAll(nodes),
+      symptoms: { "target-processes-are-gone": processesGone, "last-wal-record-is-torn": probeLastRecordIsTorn },
+    });
+  },
+);
 
 async function readLastWalRecord(node: ClusterNode): Promise<{ path: string; data: Buffer; endByte: number }> {
   const path = (await logSegmentsOf(node)).at(-1) ?? "";

@@ -1,7 +1,7 @@
 /** Compares two versions of a runbook from pairs of runs with the same seed. */
-import type { DrillResult, StepResult } from "../judge/index.ts";
+import { recoveryMsOf, runRecord, type DrillResult, type StepResult } from "../judge/index.ts";
 import { count, mdEscape, markdownTable, seconds } from "../report/index.ts";
-import { hasVerdict, historyRecordOf } from "./history.ts";
+import { hasVerdict } from "./history.ts";
 import { ALPHA, binomialCdf, medianWithCi, type MedianWithCi } from "./statistics.ts";
 
 interface ComparedRun {
@@ -71,7 +71,7 @@ export function compareRuns(allPairs: readonly RunPair[]): Comparison {
   const failedRuns = (side: keyof RunPair): readonly ComparedRun[] =>
     pairs.map((pair) => pair[side]).filter((run) => run.result.outcome === "failed");
   const failureDiff = metricDifference(pairs, ({ outcome }) => Number(outcome === "failed"));
-  const timeDiff = metricDifference(pairs, (result) => historyRecordOf(result).recoveryMs?.high);
+  const timeDiff = metricDifference(pairs, (result) => recoveryMsOf(runRecord(result))?.high);
   const lossDiff = metricDifference(pairs, ({ measurements }) => measurements.writes.lost?.low);
   const reasons = (["head", "base"] as const).flatMap((side) =>
     failedRuns(side)

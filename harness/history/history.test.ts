@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { seededRandom, type Outcome } from "../core/index.ts";
-import { judge, type DrillResult } from "../judge/index.ts";
+import { judge, runRecord, type DrillResult, type RunRecord } from "../judge/index.ts";
 import { readLedger } from "../ledger/index.ts";
 import { compareRuns, type RunPair } from "./compare.ts";
-import { ALARM, findRecoveryTimeShifts, historyRecordOf, trendsOf, type HistoryRecord } from "./history.ts";
+import { ALARM, findRecoveryTimeShifts, trendsOf } from "./history.ts";
 import { renderHistory, renderMetrics } from "./render.ts";
 import { decideRto, runsNeeded } from "./rto.ts";
 import { binomialCdf, medianWithCi, mannWhitneyPValue } from "./statistics.ts";
@@ -12,6 +12,7 @@ import { binomialCdf, medianWithCi, mannWhitneyPValue } from "./statistics.ts";
 const PASSED = judge(
   await readLedger(join(import.meta.dirname, "../../fixtures/ledgers/recorded/etcd-two-to-one.passed.ndjson")),
 );
+const RUNBOOK = runRecord(PASSED).runbook as NonNullable<RunRecord["runbook"]>;
 const times = <T>(length: number, make: (index: number) => T): T[] => Array.from({ length }, (_, index) => make(index));
 
 const random = seededRandom(1);
@@ -43,12 +44,12 @@ describe("history", () => {
     expect(flagged.length).toBeGreaterThanOrEqual(950);
   });
 
-  const night = (day: number, change: Partial<HistoryRecord>): HistoryRecord => ({
-    ...historyRecordOf(PASSED),
+  const night = (day: number, change: Partial<RunRecord>): RunRecord => ({
+    ...runRecord(PASSED),
     startedAt: new Date(Date.UTC(2026, 0, day + 1)).toISOString(),
     ...change,
   });
-  const shown = (records: readonly HistoryRecord[]): string => renderHistory(trendsOf(records), new Date("2026-01-10"));
+  const shown = (records: readonly RunRecord[]): string => renderHistory(trendsOf(records), new Date("2026-01-10"));
 
   test("an invalid run neither ends a failure nor counts as a drill", () => {
     const outcomes = ["passed", "failed", "passed", "failed", "broken", "failed", "inconclusive"] as const;
@@ -58,19 +59,26 @@ describe("history", () => {
   });
 
   test("a corrected runbook is not flaky", () => {
-    expect(shown([night(0, { outcome: "failed", runbookSha256: "old" }), night(1, {})])).not.toMatch(/flipped|failing/);
+    expect(shown([night(0, { outcome: "failed", runbook: { ...RUNBOOK, sha256: "old" } }), night(1, {})])).not.toMatch(
+      /flipped|failing/,
+    );
   });
 
   test("seven slow nights are a change, and seven slow repeats in one night are not", () => {
-    const slowFrom = (lastDay: number): HistoryRecord[] =>
-      times(35, (day) => night(Math.min(day, lastDay), { recoveryMs: { low: 0, high: day < 28 ? 1000 : 2000 } }));
+    const slowFrom = (lastDay: number): RunRecord[] =>
+      times(35, (day) =>
+        night(Math.min(day, lastDay), { recoveryTimeMs: { low: 0, high: day < 28 ? 1000 : 2000, censored: false } }),
+      );
     expect(shown(slowFrom(34))).toMatch(/slower +from 1.00 s to 2.00 s, flagged on 2026-02-04/);
     expect(shown(slowFrom(28))).not.toContain("slower");
   });
 
   test("metrics escape labels, omit what is unknown, and drop a retired version", () => {
     const metrics = renderMetrics(
-      trendsOf([night(0, { version: "retired" }), night(9, { runbook: 'a"\n', lostWrites: null })]),
+      trendsOf([
+        night(0, { programs: "retired" }),
+        night(9, { runbook: { ...RUNBOOK, file: 'a"\n' }, lostWrites: null }),
+      ]),
     );
     expect(metrics).toMatch(/^drillbook_failing\{.*runbook="a\\"\\n".*\} 0$/m);
     expect(metrics).not.toMatch(/retired|^drillbook_lost_writes/m);

@@ -1,6 +1,6 @@
 /** Statistics over many runs: trends, runbook comparisons and RTO tests. Does no I/O. */
 export { compareRuns, bothHaveVerdict, renderComparison, type RunPair } from "./compare.ts";
 export { auditRecord, MANIFEST_SCHEMA, statementOf, type Manifest } from "./evidence.ts";
-export { HISTORY_RECORD, historyRecordOf, trendsOf, type HistoryRecord } from "./history.ts";
+export { trendsOf } from "./history.ts";
 export { renderHistory, renderHistoryPage, renderMetrics } from "./render.ts";
 export { decideRto, renderRtoPage, runsNeeded } from "./rto.ts";

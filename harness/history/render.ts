@@ -2,26 +2,32 @@
 import type { Element } from "hast";
 import { h, s } from "hastscript";
 import { OUTCOMES_WORST_FIRST } from "../core/index.ts";
+import { recoveryMsOf, type RunRecord } from "../judge/index.ts";
 import { count, html, renderDocument, seconds } from "../report/index.ts";
-import { ALARM, dayOf, type HistoryRecord, type Trend } from "./history.ts";
+import { ALARM, dayOf, type Trend } from "./history.ts";
 
 const CHANGE_DETECTION_NOTE = `Changes: the last ${ALARM.recentNights} nights are tested against the ${ALARM.recentNights} to ${ALARM.baselineNights} before, with at most 1 false alarm in ${count(1 / ALARM.falseAlarmRate)} nights per drill.`;
 
 /** How many runs the page shows per drill: three months of nightly runs. */
 const RUNS_SHOWN = 90;
 
-function nameOf({ drillId, runbook, substrate, version }: HistoryRecord): string {
-  return `${drillId} (${[version, substrate, runbook].filter(Boolean).join(", ")})`;
+function nameOf({ drillId, programs, runbook, substrate }: RunRecord): string {
+  return `${drillId} (${[programs, substrate, runbook?.file].filter(Boolean).join(", ")})`;
 }
 
-function verdictOf({ expectsFailure, outcome }: HistoryRecord): string {
+function verdictOf({ expectsFailure, outcome }: RunRecord): string {
   return expectsFailure && outcome === "passed" ? "failed as expected" : outcome;
 }
 
-function recoveryText({ recoveryMs }: HistoryRecord): string {
+function recoveryText(run: RunRecord): string {
+  const recoveryMs = recoveryMsOf(run);
   return recoveryMs === null
     ? "not measured"
     : `${seconds(recoveryMs.low, "down")} to ${seconds(recoveryMs.high, "up")}`;
+}
+
+function lossText({ lostWrites }: RunRecord): string {
+  return count(lostWrites?.low ?? null);
 }
 
 function factRows({ change, failingSince, flaky, last, lastValid, recoveryMs }: Trend, now: Date): [string, string][] {
@@ -29,10 +35,10 @@ function factRows({ change, failingSince, flaky, last, lastValid, recoveryMs }: 
   const ageDays = Math.floor((now.getTime() - Date.parse(lastValid?.startedAt ?? "")) / 86_400_000);
   const confidenceText = high === Infinity ? "an interval needs 6 nights" : `95 %: ${seconds(low)} to ${seconds(high)}`;
   const facts = {
-    "failing since": failingSince && `${dayOf(failingSince)}; ${lastValid?.reason}`,
+    "failing since": failingSince && `${dayOf(failingSince)}; ${lastValid?.messages[0]}`,
     [change && change.newMs < change.oldMs ? "faster" : "slower"]:
       change && `from ${seconds(change.oldMs)} to ${seconds(change.newMs)}, flagged on ${change.day}`,
-    "last run": `${verdictOf(last)} on ${dayOf(last)}; recovery ${recoveryText(last)}; lost writes: ${count(last.lostWrites)}`,
+    "last run": `${verdictOf(last)} on ${dayOf(last)}; recovery ${recoveryText(last)}; lost writes: ${lossText(last)}`,
     "last valid run": lastValid
       ? new Intl.RelativeTimeFormat("en", { numeric: "auto" }).format(-ageDays, "day")
       : "never",
@@ -57,7 +63,7 @@ export function renderHistory(trends: readonly Trend[], now: Date): string {
 export function renderHistoryPage(trends: readonly Trend[], now: Date): string {
   const sections = trends.map((trend) => {
     const runs = trend.runs.slice(-RUNS_SHOWN);
-    const rows = runs.toReversed().map((run) => [run.runId, verdictOf(run), recoveryText(run), count(run.lostWrites)]);
+    const rows = runs.toReversed().map((run) => [run.runId ?? "", verdictOf(run), recoveryText(run), lossText(run)]);
     return h("section", [
       h("h2", [html.outcomeChip((trend.failingSince ?? trend.last).outcome), " ", nameOf(trend.last)]),
       html.terms(factRows(trend, now)),
@@ -73,11 +79,11 @@ export function renderHistoryPage(trends: readonly Trend[], now: Date): string {
   });
 }
 
-function drawChart(runs: readonly HistoryRecord[]): readonly Element[] {
-  const longestMs = Math.max(1, ...runs.map(({ recoveryMs }) => recoveryMs?.high ?? 0));
+function drawChart(runs: readonly RunRecord[]): readonly Element[] {
+  const longestMs = Math.max(1, ...runs.map((run) => recoveryMsOf(run)?.high ?? 0));
   const bars = runs.map((run, x) => {
-    const height = (run.recoveryMs?.high ?? longestMs) / longestMs;
-    const style = `fill: var(--${run.outcome}, var(--unsure)); opacity: ${run.recoveryMs === null ? 0.3 : 1}`;
+    const height = (recoveryMsOf(run)?.high ?? longestMs) / longestMs;
+    const style = `fill: var(--${run.outcome}, var(--unsure)); opacity: ${recoveryMsOf(run) === null ? 0.3 : 1}`;
     return s(
       "rect",
       { x, y: 1 - height, width: 0.8, height, style },
@@ -101,9 +107,9 @@ const METRICS: Readonly<Record<string, readonly [help: string, samples: (trend: 
   failing: ["1 if the last valid run failed.", ({ failingSince }) => [[failingSince ? 1 : 0]]],
   recovery_seconds: [
     "Recovery time of the last valid run. Absent if it was not measured.",
-    ({ lastValid }) => [[lastValid?.recoveryMs && lastValid.recoveryMs.high / 1000]],
+    ({ lastValid }) => [[lastValid && (recoveryMsOf(lastValid)?.high ?? NaN) / 1000]],
   ],
-  lost_writes: ["Acknowledged writes that the last valid run lost.", ({ lastValid }) => [[lastValid?.lostWrites]]],
+  lost_writes: ["Acknowledged writes that the last valid run lost.", ({ lastValid }) => [[lastValid?.lostWrites?.low]]],
   // Export a timestamp and not an age, because an age would go stale once the drills stop running.
   last_valid_timestamp_seconds: [
     "Start of the last run that passed or failed, or 0. Subtract it from time() for its age.",
@@ -113,7 +119,7 @@ const METRICS: Readonly<Record<string, readonly [help: string, samples: (trend: 
 
 /** Renders Prometheus metrics. Drops configurations over a week older than the drill's last run, so alerts clear. */
 export function renderMetrics(trends: readonly Trend[]): string {
-  const isSuperseded = ({ drillId, startedAt }: HistoryRecord): boolean =>
+  const isSuperseded = ({ drillId, startedAt }: RunRecord): boolean =>
     trends.some(
       ({ last }) => last.drillId === drillId && Date.parse(last.startedAt) - Date.parse(startedAt) > 7 * 86_400_000,
     );
@@ -121,17 +127,17 @@ export function renderMetrics(trends: readonly Trend[]): string {
   for (const [name, [help, samplesOf]] of Object.entries(METRICS)) {
     lines.push(`# HELP drillbook_${name} ${help}`, `# TYPE drillbook_${name} gauge`);
     for (const trend of trends.filter(({ last }) => !isSuperseded(last))) {
-      const { drillId: drill, expectsFailure, runbook, substrate, version } = trend.last;
+      const { drillId: drill, expectsFailure, programs: version, runbook, substrate } = trend.last;
       for (const [value, extraLabels] of samplesOf(trend)) {
         const labels = Object.entries({
           drill,
           version,
           substrate,
-          runbook,
+          runbook: runbook?.file ?? "",
           expected: expectsFailure ? "failed" : "passed",
           ...extraLabels,
         }).map(([label, text]) => `${label}="${text.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n")}"`);
-        if (typeof value === "number") lines.push(`drillbook_${name}{${labels.join()}} ${value}`);
+        if (Number.isFinite(value)) lines.push(`drillbook_${name}{${labels.join()}} ${value}`);
       }
     }
   }

@@ -1,10 +1,10 @@
 /** Uses an exact binomial test to decide whether a given percentage of recoveries meets a recovery time objective. */
 import { h } from "hastscript";
 import { formatMs } from "../core/index.ts";
-import type { DrillResult } from "../judge/index.ts";
+import { runRecord, type DrillResult } from "../judge/index.ts";
 import type { LedgerHeader } from "../ledger/index.ts";
 import { count, html, RECOVERY_TIME_CAVEAT, renderDocument, seconds } from "../report/index.ts";
-import { hasVerdict, historyRecordOf } from "./history.ts";
+import { hasVerdict } from "./history.ts";
 import { ALPHA, binomialCdf, medianWithCi } from "./statistics.ts";
 
 interface RtoClaim {
@@ -92,7 +92,7 @@ export function renderRtoPage(
   const { cpus, drillbook, isolation, memoryBytes, os } = environment;
   const title = `Recovery time objective: ${firstRun.title}`;
   const conditions = html.terms([
-    ["drill", `${drillId}, ${historyRecordOf(firstRun).version}, seeds ${firstRun.seed} to ${lastRun.seed}`],
+    ["drill", `${drillId}, ${runRecord(firstRun).programs}, seeds ${firstRun.seed} to ${lastRun.seed}`],
     ["fault", fault.effect],
     ["runbook", runbook === null ? "none: the cluster heals itself" : `${runbook.file}, SHA-256 ${runbook.sha256}`],
     [

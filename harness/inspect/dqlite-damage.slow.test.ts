@@ -10,7 +10,7 @@ import { fileURLToPath } from "node:url";
 import { afterAll, expect, test, vi, type TestContext } from "vitest";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
 import { startProgram, type StartedProgram } from "../../fixtures/live/started-program.ts";
-import { openStoreFolder } from "../cluster/open-store-folder.ts";
+import { openStoreFolder } from "../store/open-store-folder.ts";
 import { damageStore, type StoreDamage } from "../fault/damaged-while-down.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import { inspectStore } from "./index.ts";

@@ -129,7 +129,7 @@ describe("it is not decided when", () => {
     const unheard = mapEntries(stopped, "loop-lag", (one) => (one.loop === "drill" ? { ...one, maxLagMs: 280 } : one));
     const { expected: came } = judged(expecting(unheard, "every-step-ran"));
     expect(came).toMatchObject({ asExpected: null, countsAs: "inconclusive" });
-    expect(came.details.join(" ")).toContain("time-trustworthy is inconclusive, and no expected failure explains that");
+    expect(came.details.join(" ")).toContain("timing-reliable is inconclusive, and no expected failure explains that");
   });
 
   test("the failure that would explain it is not a declared one that failed", () => {

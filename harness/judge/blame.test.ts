@@ -41,8 +41,8 @@ test("a recovery on an overloaded machine has no time of its own; one that is on
     ...one,
     waitedMs: MAX_CPU_WAIT_MS * one.timeslices,
   }));
-  expect(findingOf(busy, "time-trustworthy").outcome).toBe("passed");
-  expect(findingOf(overloaded(busy), "time-trustworthy")).toMatchObject({
+  expect(findingOf(busy, "timing-reliable").outcome).toBe("passed");
+  expect(findingOf(overloaded(busy), "timing-reliable")).toMatchObject({
     outcome: "inconclusive",
     summary: expect.stringMatching(/overloaded/),
   });
@@ -55,5 +55,5 @@ test("that a cluster stays down on an overloaded machine does not credit the run
 
 test("a run in which no member was found has no measured wait, and its time is not trusted", () => {
   const unseen = mapEntries(healthyLedger(), "processor-wait", (one) => ({ ...one, waitedMs: 0, timeslices: 0 }));
-  expect(findingOf(unseen, "time-trustworthy").outcome).toBe("inconclusive");
+  expect(findingOf(unseen, "timing-reliable").outcome).toBe("inconclusive");
 });

@@ -81,7 +81,7 @@ describe("lost by design", () => {
   test("is no hole where revisions may start again: then a later revision is no sign of a later state", () => {
     const hole = losing(beyond(earlier), [earlier.key]);
     const { checks } = hole.header.plan;
-    const mayGoBack = checks.map((plan) => (plan.id === "revision-not-back" ? { ...plan, mayGoBack: true } : plan));
+    const mayGoBack = checks.map((plan) => (plan.id === "revision-monotonic" ? { ...plan, mayGoBack: true } : plan));
     expect(find(withPlan(hole, { checks: mayGoBack }), "loss-within-objective").outcome).toBe("passed");
   });
 
@@ -138,7 +138,7 @@ describe("a transaction that is not there explains nothing", () => {
       })
       .at(-1) as readonly [OperationEntry, OperationEntry];
     const lost = losing(beyond(both[1]), [both[1].key]);
-    expect(find(lost, "transactions-whole").outcome).toBe("failed");
+    expect(find(lost, "transactions-atomic").outcome).toBe("failed");
     // One of both is wrong, and only that much is counted.
     expect(judge(lost).measurements.writes.lost?.low).toBe(1);
   });

@@ -46,6 +46,7 @@ export interface DrillSpec {
     readonly revisionMayGoBack: boolean;
   };
   readonly service: readonly PromisedService[] | null;
+  readonly userChecks?: readonly string[];
   /** The deadline for an open watch to deliver an acknowledged write. */
   readonly deliverWithinMs: number;
   readonly triesUpgrade: boolean;

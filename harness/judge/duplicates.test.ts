@@ -56,7 +56,7 @@ describe("findDuplicatePut", () => {
   });
 });
 
-describe("nothing-duplicated", () => {
+describe("no-duplicate-writes", () => {
   const healthy = healthyLedger();
   const writes = entriesOf(healthy, "operation").filter((one) => one.op !== "get");
   const heldNow = entriesOf(healthy, "read-back").flatMap((one) => one.items);
@@ -78,11 +78,11 @@ describe("nothing-duplicated", () => {
   const mayGoBack = (ledger: Ledger): Ledger =>
     withPlan(ledger, {
       checks: ledger.header.plan.checks.map((one) =>
-        one.id === "revision-not-back" ? { ...one, mayGoBack: true } : one,
+        one.id === "revision-monotonic" ? { ...one, mayGoBack: true } : one,
       ),
     });
   const find = (ledger: Ledger): Finding =>
-    judge(ledger).findings.find((one) => one.checkId === "nothing-duplicated") as Finding;
+    judge(ledger).findings.find((one) => one.checkId === "no-duplicate-writes") as Finding;
 
   test("fails for a put of unknown outcome that one member applied twice, and only that member is named", () => {
     const ledger = atVersion(unknown.key, String(Number(unknown.version) + 1), "n3");
@@ -96,7 +96,7 @@ describe("nothing-duplicated", () => {
   test("is the only check that fails for it, when all members did so", () => {
     const { findings, outcome } = judge(atVersion(early.key, "1000"));
     expect(findings.filter((one) => one.outcome !== "passed").map((one) => one.checkId)).toEqual([
-      "nothing-duplicated",
+      "no-duplicate-writes",
     ]);
     expect(outcome).toBe("failed");
   });

@@ -4,4 +4,5 @@ export type { DrillSpec } from "./check.ts";
 export { judge } from "./judge.ts";
 export { lostKeysText } from "./evidence.ts";
 export * from "./result.ts";
+export * from "./run-record.ts";
 export * from "./suite.ts";

@@ -82,6 +82,7 @@ describe("nothing passes by default", () => {
       ...[
         "recovery-point-keys",
         "platform-changes",
+        "user-check",
         "log-line",
         "cluster-id-mismatch",
         "no-watches",
@@ -112,7 +113,7 @@ describe("nothing passes by default", () => {
     expect(result.outcome).toBe("broken");
     const kept = mapEntries(healthy, "residue", (one) => ({ ...one, audited: false }));
     expect(judge(kept).outcome).toBe("passed");
-    expect(judge(withPlan(kept, { checks: [{ id: "nothing-left-behind" }] })).outcome).toBe("inconclusive");
+    expect(judge(withPlan(kept, { checks: [{ id: "no-leftovers" }] })).outcome).toBe("inconclusive");
   });
 
   test("a plan that leaves out the proof of the fault cannot pass (law 3)", () => {
@@ -242,7 +243,7 @@ describe("the account", () => {
         .filter((part) => part.node === one.node && part.pass === one.pass)
         .flatMap((part) => part.items).length,
     }));
-    const finding = judge(counted).findings.find((one) => one.checkId === "nothing-resurrected");
+    const finding = judge(counted).findings.find((one) => one.checkId === "no-stale-values");
     expect(finding).toMatchObject({ outcome: "broken", summary: expect.stringMatching(/table of outcomes is wrong/) });
   });
 });

@@ -63,15 +63,15 @@ describe("stays as expected", () => {
         "read-back-complete",
         "acknowledged-writes-kept",
         "loss-within-objective",
-        "nothing-resurrected",
-        "nothing-duplicated",
-        "transactions-whole",
+        "no-stale-values",
+        "no-duplicate-writes",
+        "transactions-atomic",
         "linearizable",
         "members-agree",
         "restart-keeps-data",
         "membership-as-promised",
         "cluster-id-as-promised",
-        "same-list-from-every-member",
+        "member-lists-agree",
         "no-learner",
         "no-alarm",
         "quota-as-promised",
@@ -80,7 +80,7 @@ describe("stays as expected", () => {
         "old-data-cannot-rejoin",
         "can-be-upgraded",
         "survives-rolling-restart",
-        "watches-told",
+        "watches-complete",
         "recovery-time-within-objective",
       ]),
     );
@@ -99,7 +99,7 @@ describe("stays as expected", () => {
   test("a watcher is taken in when nobody takes a write any more, so that there is nothing to tell it", () => {
     const { asExpected, undecidedChecks, details: why } = expectedOf(withLateWatch(noMemberWritesLedger()));
     expect([asExpected, why]).toEqual([true, [expect.stringMatching(/^Exactly what is expected/)]]);
-    expect(undecidedChecks).toContain("watches-told");
+    expect(undecidedChecks).toContain("watches-complete");
   });
 
   test("a member cannot be started again in the restart", () => {
@@ -146,7 +146,7 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
   ],
   [
     "a member that took writes again when it was to be read",
-    "nothing-resurrected",
+    "no-stale-values",
     () =>
       mapEntries(neverSteady, "service-probe", (one) =>
         one.node === "n3" && one.sentAtMs >= AT.workloadStopped ? { ...one, ok: true, reason: null } : one,
@@ -234,17 +234,17 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
   ],
   [
     "a watcher whose record was cut off",
-    "watches-told",
+    "watches-complete",
     () => without(neverSteady, "watcher-stopped", (one) => one.node === "n1"),
   ],
   [
     "a watcher that a member turned away, though it served",
-    "watches-told",
+    "watches-complete",
     () => withWatchRefused(neverSteady, "n1", 15_100),
   ],
   [
     "a watcher that was open in the end, to be told nothing, though members took writes",
-    "watches-told",
+    "watches-complete",
     () => withLateWatch(neverSteady),
   ],
   [

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { mapEntries, entriesOf, healthyLedger, withEntries } from "../../fixtures/ledgers/build.ts";
 import type { Ledger } from "../ledger/index.ts";
-import { judge, suiteRun } from "./index.ts";
+import { judge, runRecord } from "./index.ts";
 
 const healthy = healthyLedger();
 
@@ -31,7 +31,7 @@ test.each<readonly [string, Ledger, string]>([
   const result = judge(ledger);
   expect(result.outcome).toBe("broken");
   expect(result.notes.join(" ")).toContain(said);
-  expect(suiteRun(result, { before: null, problems: [], version: null }).recoveryTimeMs).toBeNull();
+  expect(runRecord(result).recoveryTimeMs).toBeNull();
 });
 
 function first<K extends "fault" | "runbook" | "detection" | "role">(

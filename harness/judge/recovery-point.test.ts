@@ -59,7 +59,7 @@ describe("a backup", () => {
 
   test("that lacks whole transactions is not said to have kept their deletes: those keys are gone, too", () => {
     for (const untilMs of [0, MUST_HOLD_UNTIL_MS])
-      expect(find(restoredTo(untilMs, [stepOf("save", 9900)]), "transactions-whole").outcome).toBe("passed");
+      expect(find(restoredTo(untilMs, [stepOf("save", 9900)]), "transactions-atomic").outcome).toBe("passed");
   });
 
   test("of a runbook without a step of that name began with its preparation", () => {

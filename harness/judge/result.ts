@@ -10,7 +10,7 @@ import { LOAD_PHASE_STATS, RECOVERY_PART, RECOVERY_TIME, TIME_SPENT_SCHEMA, TIME
 export type { LoadPhase, RecoveryPart, RecoveryTime, Timeline, TimeSpent } from "../measure/index.ts";
 
 /** The current schema version of result.json. */
-export const RESULT_SCHEMA_VERSION = 8;
+export const RESULT_SCHEMA_VERSION = 9;
 
 const text = z.string();
 const ms = z.number();

@@ -5,31 +5,23 @@ import { schemaErrors } from "../../fixtures/reports/published-schema.ts";
 import { OUTCOMES_WORST_FIRST, type Outcome } from "../core/index.ts";
 import { CONTROLS, isInShard, type CheckId } from "../ledger/index.ts";
 import type { ExpectedResult, DrillResult, Finding, RecoveryTime } from "./result.ts";
-import {
-  judgeSuite,
-  parseSuite,
-  unstartedRun,
-  serializeSuite,
-  suiteJsonSchema,
-  suiteRun,
-  type SuiteResult,
-  type SuiteRun,
-} from "./suite.ts";
+import { judgeSuite, parseSuite, serializeSuite, suiteJsonSchema, type SuiteResult } from "./suite.ts";
+import { runRecord, unstartedRun, type RunRecord } from "./run-record.ts";
 
 const A = sampleResult().drillId;
 const NOW = { suiteId: "suite-1", startedAt: "2026-01-02T03:04:05.000Z", interrupted: false };
 const ONE = { drills: [A], shard: null, versions: [], seeds: 1, controls: false };
 
-const ran = (result: Partial<DrillResult> = {}, more: Partial<Parameters<typeof suiteRun>[1]> = {}): SuiteRun =>
-  suiteRun(sampleResult(result), { before: null, problems: [], version: null, ...more });
-const judged = (runs: readonly SuiteRun[], asked: Partial<SuiteResult["request"]> = {}): SuiteResult =>
+const ran = (result: Partial<DrillResult> = {}, more: Partial<Parameters<typeof runRecord>[1]> = {}): RunRecord =>
+  runRecord(sampleResult(result), { before: null, problems: [], version: null, ...more });
+const judged = (runs: readonly RunRecord[], asked: Partial<SuiteResult["request"]> = {}): SuiteResult =>
   judgeSuite({ ...NOW, request: { ...ONE, ...asked } }, runs);
 const reasons = ({ drills }: SuiteResult): string =>
   drills.flatMap((drill) => [...drill.reasons, ...drill.runs.flatMap(({ messages: says }) => says)]).join(" ");
 
 describe("several drills", () => {
   const ids = ["a", "b", "c"];
-  const each = (change: Partial<Record<string, Outcome>> = {}): readonly SuiteRun[] =>
+  const each = (change: Partial<Record<string, Outcome>> = {}): readonly RunRecord[] =>
     ids.map((drillId) => ran({ drillId, outcome: change[drillId] ?? "passed" }));
 
   test.each(OUTCOMES_WORST_FIRST)("are %s when the worst of them is", (outcome) => {
@@ -55,7 +47,10 @@ describe("several drills", () => {
     ["refused", "broken", "broken"],
     ["broken", "broken", "broken"],
   ] as const)("one that was not started, %s: all are %s", (outcome, all, own) => {
-    const not = unstartedRun({ drillId: "a", version: null, seed: 7, control: "none", outcome }, "no bridge");
+    const not = unstartedRun(
+      { startedAt: "2026-01-01T00:00:00Z", drillId: "a", version: null, seed: 7, control: "none", outcome },
+      "no bridge",
+    );
     const suite = judged([not, ...each().slice(1)], { drills: ids, seeds: 1 });
     expect(suite).toMatchObject({ outcome: all, drills: [{ outcome: own }, {}, {}] });
     // It is not tried with other seeds, and alone it is no pass.
@@ -81,7 +76,7 @@ describe("several drills", () => {
 
 describe("several versions", () => {
   const versions = ["etcd 3.5.21", "etcd 3.6.14"];
-  const of = (version: string, ranWith = version): SuiteRun => {
+  const of = (version: string, ranWith = version): RunRecord => {
     const [name = "", number = ""] = ranWith.split(" ");
     const programs = [
       { name, version: number, source: "cache", sha256: "ab" },
@@ -90,7 +85,7 @@ describe("several versions", () => {
     return ran({ environment: { ...sampleResult().environment, programs } }, { version });
   };
 
-  test.each<readonly [string, readonly SuiteRun[], Outcome]>([
+  test.each<readonly [string, readonly RunRecord[], Outcome]>([
     ["each ran", versions.map((one) => of(one)), "passed"],
     ["one did not run", [of("etcd 3.5.21")], "inconclusive"],
     ["another one ran", [of("etcd 3.5.21"), of("etcd 3.6.14", "etcd 3.5.21")], "broken"],
@@ -102,7 +97,7 @@ describe("several versions", () => {
 });
 
 describe("a drill with its controls", () => {
-  const runs = (outcomes: Partial<Record<SuiteRun["control"], Outcome>> = {}): readonly SuiteRun[] =>
+  const runs = (outcomes: Partial<Record<RunRecord["control"], Outcome>> = {}): readonly RunRecord[] =>
     (["none", ...CONTROLS] as const).map((control) => ran({ control, outcome: outcomes[control] ?? "passed" }));
 
   test.each<readonly [string, Parameters<typeof runs>[0], Outcome, boolean]>([
@@ -120,7 +115,10 @@ describe("a drill with its controls", () => {
   test.each(CONTROLS)("without %s it is no pass, unless the scenario says why", (control) => {
     const rest = runs().filter((run) => run.control !== control);
     expect(judged(rest, { controls: true }).outcome).toBe("inconclusive");
-    const not = unstartedRun({ drillId: A, version: null, seed: 7, control, outcome: "skipped" }, "it heals by itself");
+    const not = unstartedRun(
+      { startedAt: "2026-01-01T00:00:00Z", drillId: A, version: null, seed: 7, control, outcome: "skipped" },
+      "it heals by itself",
+    );
     expect(judged([...rest, not], { controls: true }).outcome).toBe("passed");
   });
 });
@@ -139,7 +137,7 @@ describe("a runbook that is expected to fail", () => {
     sampleResult({ outcome, expected: { ...DECLARED, ...expected } });
   const both = (before: DrillResult, corrected: Partial<DrillResult> | null, problems: string[] = []): SuiteResult =>
     judged([
-      suiteRun(before, { before: null, problems: [], version: null }),
+      runRecord(before),
       ...(corrected === null ? [] : [ran({ runbookKind: "corrected", ...corrected }, { before, problems })]),
     ]);
   const withOutcome = (checkId: CheckId, outcome: Finding["outcome"]): readonly Finding[] =>
@@ -213,7 +211,7 @@ describe("the recovery time of several runs", () => {
     expect(ran().recoveryTimeMs).not.toBeNull();
     expect(ran({ notes: ["The ledger is incomplete"] }).recoveryTimeMs).toBeNull();
     expect(ran({}, { problems: ["no space"] }).recoveryTimeMs).toBeNull();
-    const lagged = sampleResult().findings.filter(({ checkId }) => checkId !== "time-trustworthy");
+    const lagged = sampleResult().findings.filter(({ checkId }) => checkId !== "timing-reliable");
     expect(ran({ findings: lagged }).recoveryTimeMs).toBeNull();
   });
 
@@ -234,12 +232,15 @@ describe("suite.json", () => {
   });
 
   test("fits it, and is read back", () => {
-    const not = unstartedRun({ drillId: "b", version: null, seed: 7, control: "none", outcome: "refused" }, "no on=");
+    const not = unstartedRun(
+      { startedAt: "2026-01-01T00:00:00Z", drillId: "b", version: null, seed: 7, control: "none", outcome: "refused" },
+      "no on=",
+    );
     const suite = judged([ran(), not], { drills: [A, "b"], shard: { index: 1, of: 1 } });
     const json = serializeSuite(suite);
     expect(schemaErrors("suite", json)).toBeNull();
     expect(parseSuite(json)).toEqual(suite);
     expect(schemaErrors("suite", json.replace('"broken"', '"splendid"'))).not.toBeNull();
-    expect(() => parseSuite(json.replace('"schemaVersion": 5', '"schemaVersion": 3'))).toThrow();
+    expect(() => parseSuite(json.replace('"schemaVersion": 6', '"schemaVersion": 3'))).toThrow();
   });
 });

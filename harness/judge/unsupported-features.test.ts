@@ -36,13 +36,13 @@ const everywhere = (change: KeysTransform): Ledger =>
   );
 
 const NOT_JUDGED: readonly CheckId[] = [
-  "nothing-duplicated",
-  "transactions-whole",
+  "no-duplicate-writes",
+  "transactions-atomic",
   "cluster-id-as-promised",
   "no-alarm",
   "quota-as-promised",
-  "revision-not-back",
-  "watches-told",
+  "revision-monotonic",
+  "watches-complete",
 ];
 
 describe("without anything planted", () => {
@@ -77,21 +77,21 @@ const planted: readonly PlantedBugCase[] = [
   ],
   ["loss-within-objective", "a key is gone everywhere", everywhere(omitKey(late.key)), "failed", /have survived/],
   [
-    "nothing-resurrected",
+    "no-stale-values",
     "a replaced value is back",
     everywhere(withValue(replaced.key, replaced.valueHash ?? "")),
     "failed",
     /holds an old value/,
   ],
   [
-    "nothing-resurrected",
+    "no-stale-values",
     "a value of nobody is there",
     withStoredKeys(baseline, "n3", plainly(withValue(early.key, "ff".repeat(16)))),
     "failed",
     /nobody wrote/,
   ],
   [
-    "nothing-resurrected",
+    "no-stale-values",
     "one member holds two values of one key at once",
     withStoredKeys(
       baseline,
@@ -155,13 +155,7 @@ const planted: readonly PlantedBugCase[] = [
     /n1 after-convergence: it was not read back/,
   ],
   ["linearizable", "a read finds what was replaced long before", reading(replaced), "failed", /have no order/],
-  [
-    "nothing-resurrected",
-    "a read finds what was replaced long before",
-    reading(replaced),
-    "failed",
-    /found an old value/,
-  ],
+  ["no-stale-values", "a read finds what was replaced long before", reading(replaced), "failed", /found an old value/],
   [
     "membership-as-promised",
     "a member is listed at an address of nobody",

@@ -41,7 +41,7 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
   const violations = [...histories.violations, ...writesAfterMarker(ledger), ...describeMissingOperations(ledger)];
   const recoveryPoint = pointOf(ledger, timeline, histories);
   const runbookStartMs = timeline.runbookStartedAtMs;
-  const mayGoBack = ledger.header.plan.checks.some((plan) => plan.id === "revision-not-back" && plan.mayGoBack);
+  const mayGoBack = ledger.header.plan.checks.some((plan) => plan.id === "revision-monotonic" && plan.mayGoBack);
   const isWorkloadValid = violations.length === 0;
   const facts: Facts = {
     histories,

@@ -332,6 +332,14 @@ export const ENTRY_SCHEMAS = {
     "left-running": { processes: z.array(text) },
     /** What the recovery has deleted or left changed on the platform around the store, one sentence each. */
     "platform-changes": { changes: z.array(text) },
+    /** The result of one of the user's own checks. `holds` is null if the check could not run. */
+    "user-check": {
+      sentAtMs: atMs,
+      name: text,
+      when: z.enum(["before", "after"]),
+      holds: z.boolean().nullable(),
+      detail: text,
+    },
     /** A runbook step that finished, was skipped after a failure, or was not selected. */
     step: {
       part: runbookPart,

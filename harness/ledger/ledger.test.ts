@@ -17,6 +17,7 @@ import fc from "fast-check";
 import { afterAll, describe, expect, test } from "vitest";
 import { healthyLedger } from "../../fixtures/ledgers/build.ts";
 import { ledgerWithLoad } from "../../fixtures/ledgers/with-load.ts";
+import { ledgerWithUserCheck } from "../../fixtures/ledgers/with-user-check.ts";
 import { fileHash, DrillError, tryOr } from "../core/index.ts";
 import {
   appendToLedger,
@@ -91,7 +92,9 @@ test("what is written is read back, every kind of entry", async () => {
   const beside: LedgerEntry = { kind: "second-cluster", atMs: 5, cluster: "events", entry: node };
   const held: LedgerEntry = { kind: "recovery-point-keys", atMs: 5, node: "n1", items: [] };
   const changes: LedgerEntry = { kind: "platform-changes", atMs: 5, changes: ["Secret default/tls is gone"] };
-  const load = ledgerWithLoad().entries.filter(({ kind }) => kind.startsWith("load"));
+  const load = [...ledgerWithLoad().entries, ...ledgerWithUserCheck().entries].filter(({ kind }) =>
+    /^(?:load|user-check)/.test(kind),
+  );
   const entries = [
     ...healthy.entries,
     trouble,
@@ -340,10 +343,10 @@ describe("what is refused, and where it is", () => {
 
   test("another schema version, with both versions named", async () => {
     const path = write();
-    writeFileSync(path, readFileSync(path, "utf8").replace('"schemaVersion":9', '"schemaVersion":10'));
+    writeFileSync(path, readFileSync(path, "utf8").replace('"schemaVersion":10', '"schemaVersion":11'));
     const error = await refusal(path);
     expect(error.code).toBe("usage");
-    expect(error.message).toMatch(/:1: .*version 10.*reads version 9/);
+    expect(error.message).toMatch(/:1: .*version 11.*reads version 10/);
   });
 
   test("a check that this version does not know", async () => {

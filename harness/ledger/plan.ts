@@ -5,7 +5,7 @@ import { CHECK_IDS } from "./check-ids.ts";
 import { id, taggedSchemas, text, type Infer } from "./parts.ts";
 
 /** The current ledger schema version. The reader rejects any other. */
-export const LEDGER_SCHEMA_VERSION = 9;
+export const LEDGER_SCHEMA_VERSION = 10;
 
 const durationMs = z.number().positive();
 
@@ -49,6 +49,8 @@ export type PromisedService = Infer<typeof promisedService>;
 const PARAMETERS = taggedSchemas("id")({
   /** Signs of the fault, e.g. `survivor-has-no-leader`, that must be absent before it and present after it. */
   "fault-confirmed": { symptoms: z.array(text) },
+  /** The names of the checks in the drill's `verify`. */
+  "user-checks": { names: z.array(text) },
   /** The expected number of voters. Each member must also be listed with its node's peer URL. */
   "membership-as-promised": { voters: id },
   /** Whether the cluster id must stay the same or change. */
@@ -56,8 +58,8 @@ const PARAMETERS = taggedSchemas("id")({
   /** Whether the recovery must keep or raise every member's backend quota (`--quota-backend-bytes`). */
   "quota-as-promised": { quota: z.enum(["kept", "raised"]) },
   /** `mayGoBack`: the runbook declares that the revision can decrease. */
-  "revision-not-back": { mayGoBack: z.boolean() },
-  "watches-told": {
+  "revision-monotonic": { mayGoBack: z.boolean() },
+  "watches-complete": {
     /** The deadline for an open watch to deliver an acknowledged write. */
     deliverWithinMs: durationMs,
     /** Whether the runbook is allowed to roll revisions back. Stale watches are then reported but do not fail the check. */
@@ -304,7 +306,7 @@ export const environment = z.strictObject({
   isolation: z.enum(["namespaces", "containers"]),
   /** What this kind of node cannot do, e.g. simulate packet loss, each with the reason. */
   absentCapabilities: z.array(z.strictObject({ capability: text, reason: text })),
-  /** External programs, with their reported version and source: `cache`, `path`, `docker` or `debian`. */
+  /** External programs, with their reported version and source: `release`, `path`, `file`.... */
   programs: z.array(z.strictObject({ name: text, version: text, source: text, sha256: text })),
 });
 export type EnvironmentRecord = Infer<typeof environment>;

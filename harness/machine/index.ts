@@ -3,9 +3,7 @@ export type * from "./substrate.ts";
 export {
   engineEnvironment,
   gatewayOf,
-  makeRunNetwork,
   RUN_LABEL,
-  removeContainer,
   runDocker,
   type EngineAddress,
   type DockerNetwork,
@@ -19,7 +17,7 @@ export {
   type AbsentCapability,
   type Capability,
 } from "./capabilities.ts";
-export { processIds, readProc, readProcList } from "./process/labelled-processes.ts";
+export { readProc } from "./process/labelled-processes.ts";
 export * from "./process/process-log.ts";
 export {
   openProcessSubstrate,
@@ -31,11 +29,14 @@ export {
 } from "./kinds.ts";
 export { isolationCommand, type WorkerIsolation } from "./process/isolation.ts";
 export { bootTestMachine } from "./process/try-machine.ts";
-export { startRootShell } from "./namespaces/enter.ts";
-export { createSwitchPort } from "./namespaces/network.ts";
-export { shellSession } from "./shell-session.ts";
 export { serviceCgroupSuffix } from "./namespaces/group.ts";
 export { atNormalPriority, raiseHarnessPriority, inNewSession } from "./process/own-session.ts";
 export * from "./process/registry.ts";
 export { stateFolder, workDirOf } from "./process/paths.ts";
 export { UNSET_LIST_VARIABLE } from "./shell-driver.ts";
+export { runOn } from "./run-on.ts";
+export { withMemberContainers } from "./containers/member-containers.ts";
+export { watchPods } from "./kind/api-pods.ts";
+export { controlPlane, kindMachine } from "./kind/control-plane.ts";
+export { createKindCluster, type KindCluster } from "./kind/kind.ts";
+export { kubeletNode, podNode, watchPodProcesses, type PodProcesses } from "./kind/pod-node.ts";

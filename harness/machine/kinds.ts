@@ -67,7 +67,7 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
         engine: { client: engine.client, host: engine.host },
         prepare: async ({ images = [], nestedDocker, ...options }) => {
           for (const image of images) await ensureImage(engine, image, options);
-          // The Dockerfiles of both images are in fixtures/images/.
+          // The Dockerfiles of both images are in harness/tools/images/.
           const { id, reference } = await ensureImageBuilt(engine, nestedDocker ? "vm" : "node", options);
           const [name = "", version = ""] = reference.split(":");
           return { image: { name, version, source: "docker", sha256: id.replace("sha256:", "") } };

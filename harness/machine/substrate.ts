@@ -87,7 +87,7 @@ export interface Node extends Machine {
    * if the machine is still running.
    */
   installMachine(): Promise<void>;
-  /** Powers the machine off, freezes all its processes, or brings it back. Only kind's nodes support this. */
+  /** Powers the machine off, freezes all its processes, or brings it back. Pods do not support this. */
   setPower?(state: "off" | "paused" | "on", actor: Actor): Promise<void>;
   /**
    * Starts a systemd service and records the start. Does not wait for readiness. Throws a `harness` error if the
@@ -97,7 +97,7 @@ export interface Node extends Machine {
   /** Signals all processes of a running service and records the signal. The unit's restart policy applies. */
   signal(service: string, signal: "SIGCONT" | "SIGKILL" | "SIGSTOP" | "SIGTERM", actor: Actor): Promise<void>;
   /** Until disposed, service starts and stops from a shell are recorded as caused by `actor`, not by the runbook. */
-  attributeShellsTo?(actor: Actor): AsyncDisposable;
+  attributeShellsTo?(actor: Actor): AsyncDisposable | undefined;
   isRunning(service: string): boolean;
   /** Reads the next chunk of a service's log from a byte offset; empty at the end. A `===` line marks each start. */
   readLog(service: string, fromByte: number): Promise<Uint8Array>;

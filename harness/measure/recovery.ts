@@ -303,7 +303,7 @@ export function timeSpent(
       convergence:
         Math.max(0, (faultEndedAtMs ?? fromMs) - fromMs) +
         Math.min(plan.holdForMs, untilMs - (steadyAgainSinceMs ?? untilMs)),
-      watches: plan.checks.find((check) => check.id === "watches-told")?.deliverWithinMs ?? 0,
+      watches: plan.checks.find((check) => check.id === "watches-complete")?.deliverWithinMs ?? 0,
       "rolling-restart": isSteadyAfterRestart ? plan.holdForMs : 0,
     };
     let stepsUs = 0;

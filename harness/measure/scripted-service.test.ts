@@ -10,7 +10,7 @@ import { seededRandom } from "../core/index.ts";
 import { manualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
 import { ACKNOWLEDGED, fakeCluster, healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
-import { startProbes } from "../cluster/index.ts";
+import { startProbes } from "../store/index.ts";
 import { measureRecovery } from "./index.ts";
 
 /** What a case is made of; times in periods of the service grid. */

@@ -115,7 +115,7 @@ test("only a step that ran and exited with 0 is good", () => {
 
 test("a recovery time that the harness's own delays spoiled is not stated as if it were sound", () => {
   for (const outcome of ["inconclusive", "failed", "skipped"] as const) {
-    const findings = withFinding("time-trustworthy", outcome);
+    const findings = withFinding("timing-reliable", outcome);
     expect(report({ findings }).summary).toContain("unreliable");
     expect(fact("full redundancy", { findings })).toContain("unreliable");
   }

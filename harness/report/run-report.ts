@@ -168,7 +168,8 @@ function etcdStartTimeoutHint(failedStep: FailedStep | null): string | null {
 
 /** Source: https://etcd.io/docs/v3.6/op-guide/recovery/#restoring-with-revision-bump */
 function revisionBumpHint({ header }: Ledger, failedChecks: readonly Finding[]): string | null {
-  if (!failedChecks.some(({ checkId }) => checkId === "revision-not-back") || header.system === "microk8s") return null;
+  if (!failedChecks.some(({ checkId }) => checkId === "revision-monotonic") || header.system === "microk8s")
+    return null;
   return "Restore with `--bump-revision 1000000000 --mark-compacted`. If all clients restart their watches, allow this with `promises: { revisions: may-go-back }` in the binding.";
 }
 
@@ -305,8 +306,8 @@ function describeLoss({ measurements: { writes } }: DrillResult): string {
 
 /** Returns a warning if the recovery time may be unreliable. The extra runs of `--controls` never get one. */
 function unreliableTimeNote({ control, findings }: DrillResult): string {
-  const isTrustworthy = findings.some(({ checkId, outcome }) => checkId === "time-trustworthy" && outcome === "passed");
-  return isTrustworthy || control !== "none" ? "" : " (unreliable: see time-trustworthy)";
+  const isTrustworthy = findings.some(({ checkId, outcome }) => checkId === "timing-reliable" && outcome === "passed");
+  return isTrustworthy || control !== "none" ? "" : " (unreliable: see timing-reliable)";
 }
 
 /** What a pass shows for each of the extra runs of `--controls`, which omit the fault or the runbook. */

@@ -34,7 +34,7 @@ test("a failed drill names the failed checks and counts those that could not be 
   const text = verdictOf(sampleResult({ outcome: "failed", findings, notes: ["the record was cut"] }));
   expect(text).toContain("check every-step-ran failed");
   expect(text).toContain("could not be decided: 1");
-  expect(text).not.toContain("only-the-runbook-acted");
+  expect(text).not.toContain("no-interference");
   expect(text).toContain("the record was cut");
 });
 

@@ -7,7 +7,7 @@ import { execa } from "execa";
 import { chromium, type Browser, type Page } from "playwright-core";
 import { afterAll, expect, test, type TestContext } from "vitest";
 import { longLedger } from "../../fixtures/ledgers/long.ts";
-import { judge, judgeSuite, suiteRun, type DrillResult } from "../judge/index.ts";
+import { judge, judgeSuite, runRecord, type DrillResult } from "../judge/index.ts";
 import { readLedger } from "../ledger/index.ts";
 import { writeReports, writeSuiteReports } from "./index.ts";
 
@@ -40,7 +40,7 @@ const recorded = async (name: string): Promise<DrillResult> =>
 async function suite(): Promise<string> {
   const results = await Promise.all([RECORDED[0], RECORDED[1], RECORDED[3]].map(async ([name]) => recorded(name)));
   const asked = { drills: results.map(({ drillId }) => drillId), shard: null, versions: [], seeds: 1, controls: false };
-  const runs = results.map((result) => suiteRun(result, { before: null, problems: [], version: null }));
+  const runs = results.map((result) => runRecord(result));
   const about = { suiteId: "suite", startedAt: "2026-01-02T03:04:05.000Z", interrupted: false, request: asked };
   await writeSuiteReports(judgeSuite(about, runs), join(root, about.suiteId), []);
   return about.suiteId;

@@ -7,7 +7,7 @@ import { manualClock, type ManualClock } from "../../fixtures/in-memory/manual-c
 import type { LedgerEntry, StepEntry } from "../ledger/index.ts";
 import type { RunBlockOptions, BlockResult, Node, ShellSession } from "../machine/index.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
-import type { RoleBinding } from "../cluster/index.ts";
+import type { RoleBinding } from "../store/index.ts";
 import { followRunbook, type FollowOptions, type Target } from "./follow.ts";
 import { parseRunbook } from "./parse.ts";
 

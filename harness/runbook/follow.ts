@@ -3,7 +3,7 @@ import { basename, join, posix } from "node:path";
 import { DrillError, secretFinder, type RunContext, type SecretFinder } from "../core/index.ts";
 import type { RunbookPart, Variant, Recorder, StepEntry } from "../ledger/index.ts";
 import { UNSET_LIST_VARIABLE, type BlockResult, type Machine, type ShellSession } from "../machine/index.ts";
-import type { Cluster, RoleBinding } from "../cluster/index.ts";
+import type { Cluster, RoleBinding } from "../store/index.ts";
 import { formatProblem, runsInVariant, stepsOf, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
 import { openStepOutput } from "./step-output.ts";
 

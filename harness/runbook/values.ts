@@ -1,7 +1,7 @@
 /** Substitutes the values from a `.drill.yaml` into a plan, and reports anything that the drill's machines lack. */
 import { unknownName } from "../core/index.ts";
 import type { Variant, RunbookPart } from "../ledger/index.ts";
-import { ROLE_VARIABLE, variablePrefix } from "../cluster/index.ts";
+import { ROLE_VARIABLE, variablePrefix } from "../store/index.ts";
 import type { RunbookSource } from "./binding.ts";
 import { programsIn } from "./commands/read.ts";
 import { PLACEHOLDER, syntaxNodes } from "./commands/split.ts";

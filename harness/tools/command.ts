@@ -1,5 +1,4 @@
 /** Runs external commands. execa is loaded lazily, because most invocations of Drillbook do not need it. */
-import { execFile } from "node:child_process";
 import { createInterface } from "node:readline";
 import { DrillError } from "../core/index.ts";
 import { localHost, type ToolHost } from "./program.ts";
@@ -75,15 +74,11 @@ export async function runAndCaptureOutput(
   signal: AbortSignal,
 ): Promise<ProgramOutput> {
   if (path === undefined) return { exitCode: null, output: "no such program was resolved" };
-  const { promise, resolve } = Promise.withResolvers<ProgramOutput>();
-  const options = { env: {}, signal, timeout: QUICK_COMMAND_TIMEOUT_MS, maxBuffer: 10 * MAX_OUTPUT_CHARACTERS };
-  const child = execFile(path, [...args], options, (error, stdout, stderr) => {
-    const exitCode = error === null ? 0 : typeof error.code === "number" ? error.code : null;
-    const output = exitCode === null ? (error?.message ?? "") : `${stdout}${stderr}`;
-    resolve({ exitCode, output: output.slice(0, MAX_OUTPUT_CHARACTERS) });
-  });
-  child.stdin?.end();
-  return promise;
+  const { execa } = await import("execa");
+  const options = { extendEnv: false, stdin: "ignore", reject: false, stripFinalNewline: false } as const;
+  const result = await execa(path, args, { ...options, cancelSignal: signal, timeout: QUICK_COMMAND_TIMEOUT_MS });
+  const { exitCode = null, shortMessage = "", stderr, stdout } = result;
+  return { exitCode, output: (exitCode === null ? shortMessage : stdout + stderr).slice(0, MAX_OUTPUT_CHARACTERS) };
 }
 
 export async function inspectK6Script(

@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { DrillError, messageOf } from "../core/index.ts";
+import { DrillError, messageOf, PROGRAM } from "../core/index.ts";
 import { runCommand, type CommandOptions, type CommandResult } from "./command.ts";
 import { findOnPath, IMAGES_DIR, localHost, type ObtainOptions, type ToolHost } from "./program.ts";
 
@@ -11,6 +11,10 @@ const RESPONSE_TIMEOUT_MS = 10_000;
 const IMAGE_TIMEOUT_MS = 600_000;
 
 export const BASE_IMAGE = "debian:trixie-slim";
+/** The image of kind's nodes, built from images/kind-node. */
+export const KIND_NODE_IMAGE = "drillbook/kind-node";
+/** The image of the load balancer that kind 0.30 puts in front of several control planes. */
+export const LOAD_BALANCER_IMAGE = "kindest/haproxy:v20230606-42a2262b";
 
 /** The socket of Drillbook's own engine, started by `npm run docker-engine`. A reboot clears it, as it is in /run. */
 export const PRIVATE_DOCKER_HOST = "unix:///run/drillbook-engine/docker.sock";
@@ -74,11 +78,10 @@ export interface DockerImage {
   readonly id: string;
 }
 
-/** Starts the name of an image that is built from a folder of fixtures/images/. */
+/** Starts the name of an image that is built from a folder of harness/tools/images/. */
 const OWN_IMAGE_PREFIX = "drillbook/";
 
-const NO_REGISTRY_REMEDY =
-  "Where no registry answers, `npm run docker-engine -- kind-node` in a clone of Drillbook makes kind's images.";
+const NO_REGISTRY_REMEDY = `Where no registry answers, \`${PROGRAM} images --kind\` builds kind's images.`;
 
 /** Adds the tag to an image name such as `drillbook/node`: the digest of its Dockerfile, the build's only input. */
 export function builtImageReference(
@@ -99,7 +102,7 @@ export async function ensureImage(engine: DockerEngine, image: string, options: 
 }
 
 /**
- * Builds the image of a folder in fixtures/images/ if it is missing. `base` replaces the Dockerfile's `ARG BASE`.
+ * Builds the image of a folder in harness/tools/images/ if it is missing. `base` replaces the Dockerfile's `ARG BASE`.
  * @throws DrillError `environment` if the build fails.
  */
 export async function ensureImageBuilt(
@@ -121,7 +124,7 @@ export async function ensureImageBuilt(
   // Docker's classic builder writes errors to both stdout and stderr.
   const lines = `${stdout}\n${stderr}`.split("\n").filter((line) => line.trim() !== "");
   const cause = `docker build of ${folder} failed: ${lines.slice(-6).join("\n") || error}`;
-  const remedy = `Where no registry gives ${BASE_IMAGE}: \`npm run docker-engine -- images\` in a clone of Drillbook.`;
+  const remedy = `Where no registry gives ${BASE_IMAGE}: \`${PROGRAM} images\` builds it.`;
   throw new DrillError("environment", "docker", `${cause}\n${remedy}`, { cause });
 }
 

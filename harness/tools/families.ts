@@ -4,7 +4,7 @@ import type { GoBuild, OfficialRelease, ProgramGroup, ProgramSpec } from "./prog
 // Each release's addresses are from the project's install instructions. The digests of etcd, kubectl and crictl are
 // those in Kubespray's checksums.yml; those of kind and k6 are as other public projects pin them.
 
-/** etcd and its tools. fixtures/programs/etcd/go.mod pins the default version. */
+/** etcd and its tools. harness/tools/programs/etcd/go.mod pins the default version. */
 export const ETCD: ProgramGroup = {
   name: "etcd",
   programs: [
@@ -64,7 +64,7 @@ export const DQLITE: ProgramGroup = {
   },
 };
 
-/** kine (etcd's API on SQL) with an embedded dqlite member, like MicroK8s' k8s-dqlite (fixtures/programs/kine). */
+/** kine (etcd's API on SQL) with an embedded dqlite member, like MicroK8s' k8s-dqlite (harness/tools/programs/kine). */
 const KINE: ProgramGroup = {
   name: "kine",
   programs: [
@@ -113,7 +113,7 @@ const KUBERNETES_BUILD: GoBuild = {
   },
 };
 
-/** The programs of Kubernetes' nodes. fixtures/programs/kubernetes/go.mod pins the version. */
+/** The programs of Kubernetes' nodes. harness/tools/programs/kubernetes/go.mod pins the version. */
 export const KUBERNETES: ProgramGroup = {
   name: "kubernetes",
   programs: [
@@ -214,7 +214,7 @@ const CRICTL: ProgramGroup = {
   },
 };
 
-/** Gardener's etcd operator, and a stand-in for the containers in its etcd pods (fixtures/programs/etcd-druid). */
+/** Gardener's etcd operator, and a stand-in for the containers in its etcd pods (harness/tools/programs/etcd-druid). */
 const DRUID: ProgramGroup = {
   name: "etcd-druid",
   programs: [

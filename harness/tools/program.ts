@@ -5,7 +5,18 @@ import { ownFolder, tryOr } from "../core/index.ts";
 import type { ProgramRecord } from "../ledger/index.ts";
 
 /** Where a program comes from. `cache` means that it was built from Go modules, and `host` that it was copied. */
-export type ProgramSourceId = "release" | "conda" | "cache" | "path" | "host" | "debian" | "image";
+export type ProgramSourceId = "release" | "conda" | "cache" | "path" | "host" | "debian" | "image" | "file";
+
+/**
+ * A program that a platform brings itself. It must run on the drill's machines, so link it statically if you can.
+ * - `file`: an executable on this computer, as an absolute path or `new URL("NAME", import.meta.url)`.
+ * - `image`: a container image that has it in /usr/local/bin, /usr/bin or /bin. It needs Docker.
+ * - `url`: the program, or a .tar.gz that contains it. `sha256` is the digest of the download.
+ */
+export type OwnProgram =
+  | { readonly file: string | URL }
+  | { readonly image: string }
+  | { readonly url: string; readonly sha256: string };
 
 export interface ResolvedProgram extends ProgramRecord {
   readonly source: ProgramSourceId;
@@ -45,7 +56,7 @@ export interface ProgramGroup {
   /** The lowest version that a drill can use, e.g. `3.5`, and the reason. */
   readonly minimum: { readonly version: string; readonly reason: string };
   /** Where to look for the programs, in order. */
-  readonly sources: readonly Exclude<ProgramSourceId, "image">[];
+  readonly sources: readonly Exclude<ProgramSourceId, "image" | "file">[];
   /** True if only some drills need these programs. */
   readonly isOptional: boolean;
   readonly release?: OfficialRelease;
@@ -71,7 +82,7 @@ export interface OfficialRelease {
 export type ReleaseArch = "amd64" | "arm64";
 
 export interface GoBuild {
-  /** The folder in fixtures/programs/ with the pinned go.mod. Default: the group's name. */
+  /** The folder in harness/tools/programs/ with the pinned go.mod. Default: the group's name. */
   readonly pins?: string;
   /** The Go module whose version in the pinned go.mod counts as the version of these programs. */
   readonly module: string;
@@ -123,7 +134,7 @@ export interface ToolHost {
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-export const IMAGES_DIR: string = fileURLToPath(new URL("../../fixtures/images", import.meta.url));
+export const IMAGES_DIR: string = fileURLToPath(new URL("./images", import.meta.url));
 
 /** Debian leaves these out of an ordinary user's PATH. */
 const SBIN_DIRS = ["/usr/local/sbin", "/usr/sbin", "/sbin"];
@@ -133,7 +144,7 @@ export function localHost(environment: NodeJS.ProcessEnv = process.env): ToolHos
     // Ignore relative PATH entries, which depend on the working directory.
     searchPath: [...(environment["PATH"] ?? "").split(delimiter).filter((folder) => isAbsolute(folder)), ...SBIN_DIRS],
     cacheDir: ownFolder("cache", environment),
-    pinsDir: fileURLToPath(new URL("../../fixtures/programs", import.meta.url)),
+    pinsDir: fileURLToPath(new URL("./programs", import.meta.url)),
     imagesDir: IMAGES_DIR,
     aptDir: "/etc/apt",
     osReleaseFile: "/etc/os-release",

@@ -1,18 +1,20 @@
 /** Finds external programs. Related ones, such as etcd and etcdctl, come from the first place that has them all. */
-import { badInput, DrillError, PROGRAM, unknownName } from "../core/index.ts";
+import { fileURLToPath } from "node:url";
+import { badInput, DrillError, fileHash, PROGRAM, unique, unknownName } from "../core/index.ts";
 import { PROGRAM_GROUPS } from "./families.ts";
 import {
   isAtLeast,
   nextMinor,
   localHost,
   type ObtainOptions,
+  type OwnProgram,
   type ProgramGroup,
   type Programs,
   type ResolvedProgram,
   type ToolHost,
 } from "./program.ts";
 import { knownVersions } from "./source-go.ts";
-import { ChecksumError } from "./source-release.ts";
+import { ChecksumError, lookUpRelease } from "./source-release.ts";
 import { cachedPinnedPrograms, copyProgramsFromImage, SOURCES } from "./sources.ts";
 
 export interface ResolveOptions extends ObtainOptions {
@@ -20,8 +22,8 @@ export interface ResolveOptions extends ObtainOptions {
   readonly machine?: ToolHost;
   /** The versions to use, e.g. `{ etcd: "3.5.21" }`. Default: whichever version is found first. */
   readonly versions?: Readonly<Record<string, string>>;
-  /** Maps a program name, such as `etcd`, to the container image to copy it from. `versions` takes precedence. */
-  readonly images?: Readonly<Record<string, string>> | undefined;
+  /** The programs that a platform brings itself, by name. The image of `etcd` also gives etcdctl and etcdutl. */
+  readonly own?: Readonly<Record<string, OwnProgram>> | undefined;
   /** Whether to build the next minor version (`NAME@next`) if it is missing. Default: false, since that takes minutes. */
   readonly buildNext?: boolean | undefined;
 }
@@ -35,10 +37,14 @@ export interface ResolveOptions extends ObtainOptions {
  */
 export async function resolvePrograms(names: readonly string[], options: ResolveOptions): Promise<Programs> {
   const { machine = localHost(), versions = {} } = options;
-  const unversionedNames = names.filter((name) => !name.includes("@"));
+  const ownPrograms = Object.entries(options.own ?? {}).filter(
+    ([name, source]) => !("image" in source && PROGRAM_GROUPS.some((group) => group.name === name)),
+  );
+  const builtInNames = names.filter((name) => ownPrograms.every(([ownName]) => ownName !== name));
+  const unversionedNames = builtInNames.filter((name) => !name.includes("@"));
   validateVersions(versions, unversionedNames);
   const programsByName = new Map<string, ResolvedProgram>();
-  for (const name of names) {
+  for (const name of builtInNames) {
     if (programsByName.has(name)) continue;
     const [baseName = name, tag] = name.split("@");
     const group = programGroupOf(baseName);
@@ -49,11 +55,39 @@ export async function resolvePrograms(names: readonly string[], options: Resolve
     const baseProgram = programsByName.get(baseName);
     const version =
       tag === "next" && baseProgram !== undefined ? await findNextMinorRelease(baseProgram, machine, options) : tag;
-    if (version === undefined) continue;
+    if (version === undefined || version === "next") continue;
     for (const program of await resolveGroup(group, machine, { ...options, versions: { [group.name]: version } }))
       programsByName.set(`${program.name}@${tag}`, { ...program, name: `${program.name}-${tag}` });
   }
-  return names.flatMap((name) => programsByName.get(name) ?? []);
+  for (const [name, source] of ownPrograms) programsByName.set(name, await resolveOwn(name, source, machine, options));
+  return unique(names).flatMap((name) => programsByName.get(name) ?? []);
+}
+
+/** Provides a platform's own program. It is not asked for its version, so its origin stands for that. */
+async function resolveOwn(
+  name: string,
+  source: OwnProgram,
+  host: ToolHost,
+  options: ObtainOptions,
+): Promise<ResolvedProgram> {
+  if ("file" in source) {
+    const path = source.file instanceof URL ? fileURLToPath(source.file) : source.file;
+    const sha256 = await fileHash(path);
+    return { name, version: sha256.slice(0, 12), source: "file", sha256, path, libraries: [] };
+  }
+  const minimum = { version: "0", reason: "" };
+  const group = { name, programs: [{ name, versionArguments: [] }], minimum, sources: [], isOptional: true };
+  if ("image" in source)
+    return (
+      await copyProgramsFromImage(group, source.image, host, { ...options, version: source.image })
+    )[0] as ResolvedProgram;
+  const { sha256, url } = source;
+  const release = { url: () => url, checksumsUrl: () => url, sha256: { [sha256]: { amd64: sha256, arm64: sha256 } } };
+  // The address may answer even if the official ones do not.
+  const lookup = await lookUpRelease({ ...group, release }, host, sha256, { isOfficial: false });
+  if (lookup.kind === "absent") throw new DrillError("environment", "programs", `${name}: ${lookup.reason}`);
+  const [program] = lookup.kind === "ready" ? lookup.programs : await lookup.obtain(options);
+  return { ...(program as ResolvedProgram), version: sha256.slice(0, 12) };
 }
 
 /** Returns the named program and related ones (e.g. etcdctl for etcd). Empty if they need a build or download first. */
@@ -114,8 +148,9 @@ function validateVersions(versions: Readonly<Record<string, string>>, names: rea
 /** Finds, builds or downloads a group of related programs. Throws the same errors as `resolvePrograms`. */
 export async function resolveGroup(group: ProgramGroup, machine: ToolHost, options: ResolveOptions): Promise<Programs> {
   const version = options.versions?.[group.name];
-  const image = options.images?.[group.name];
-  if (image !== undefined && version === undefined) return copyProgramsFromImage(group, image, machine, options);
+  const own = options.own?.[group.name];
+  if (own !== undefined && "image" in own && version === undefined)
+    return copyProgramsFromImage(group, own.image, machine, options);
   const cachedPrograms = await cachedPinnedPrograms(group, machine, version);
   if (cachedPrograms !== undefined) return cachedPrograms;
   /** Returns the programs from one place, such as PATH or Debian, or the reason why it cannot provide them. */

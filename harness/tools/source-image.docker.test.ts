@@ -20,7 +20,7 @@ test("etcd is taken out of the user's image", async (context) => {
   await dockerCommand(engine, ["import", archive, image]);
   context.onTestFinished(async () => void (await dockerCommand(engine, ["rmi", image])));
   const machine = { ...localHost(), cacheDir: folder.path };
-  expect(await resolvePrograms(["etcd"], { images: { etcd: image }, machine, progress: () => {} })).toMatchObject([
+  expect(await resolvePrograms(["etcd"], { own: { etcd: { image } }, machine, progress: () => {} })).toMatchObject([
     { source: "image", sha256: await fileHash(etcd) },
   ]);
 });

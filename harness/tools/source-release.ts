@@ -26,7 +26,12 @@ export class ChecksumError extends DrillError {}
 /** Why the first request went unanswered, by mirror ("" for none). Later programs then do not wait again. */
 const offlineReasons = new Map<string, string>();
 
-export async function lookUpRelease(group: ProgramGroup, host: ToolHost, wantedVersion?: string): Promise<Lookup> {
+export async function lookUpRelease(
+  group: ProgramGroup,
+  host: ToolHost,
+  wantedVersion?: string,
+  { isOfficial = true } = {},
+): Promise<Lookup> {
   const version = wantedVersion ?? readPins(group, host).version;
   const name = `${group.name}-${version}-release`;
   const entry = { group, machine: host, source: "release", name, version } as const;
@@ -36,10 +41,10 @@ export async function lookUpRelease(group: ProgramGroup, host: ToolHost, wantedV
   if (release === undefined || arch === undefined || process.platform !== "linux")
     return { kind: "absent", reason: "there is none for this platform", remedy: "use Linux on x86-64 or arm64" };
   const offlineReason = offlineReasons.get(mirrorOf(host));
-  if (offlineReason !== undefined)
+  if (isOfficial && offlineReason !== undefined)
     return { kind: "absent", reason: offlineReason, remedy: `connect to the internet, or set ${MIRROR_VARIABLE}` };
   return lookupToObtain(entry, `download ${group.name} ${version}`, async (folder, options) => {
-    options.progress(`downloading ${group.name} ${version}`);
+    options.progress(`downloading ${group.name} ${version.slice(0, 16)}`);
     const programsByUrl = Map.groupBy(group.programs, (program) => release.url(version, arch, program.name));
     for (const [url, specs] of programsByUrl) {
       const scratch = join(folder, "download");

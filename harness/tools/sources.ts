@@ -275,7 +275,7 @@ function moveLibraries(packageDir: string, targetDir: string): readonly string[]
 }
 
 /** The folders that hold the binaries in the images of etcd, Kubernetes, OpenShift and Bitnami. */
-const IMAGE_BIN_DIRS = ["/usr/local/bin", "/usr/bin", "/opt/bitnami/etcd/bin"];
+const IMAGE_BIN_DIRS = ["/usr/local/bin", "/usr/bin", "/bin", "/opt/bitnami/etcd/bin"];
 
 /**
  * Copies programs out of the user's container image, to run them on the drill's machines.
@@ -285,7 +285,7 @@ export async function copyProgramsFromImage(
   group: ProgramGroup,
   image: string,
   host: ToolHost,
-  options: ObtainOptions,
+  options: ObtainOptions & { readonly version?: string },
 ): Promise<readonly ResolvedProgram[]> {
   const engine = await findEngine(host);
   if (!("version" in engine))
@@ -307,6 +307,12 @@ export async function copyProgramsFromImage(
       await dockerCommand(engine, ["rm", "--volumes", container]);
     }
   };
-  const entry: CacheEntry = { group, machine: host, name, source: "image" };
+  const entry: CacheEntry = {
+    group,
+    machine: host,
+    name,
+    source: "image",
+    ...(options.version && { version: options.version }),
+  };
   return (await readCachedPrograms(entry)) ?? addToCache(entry, options, extractFromImage);
 }

@@ -5,12 +5,13 @@ import { startKubeApi, apiProgramsOrSkip } from "../../fixtures/live/api-on-etcd
 import { provisionedEtcd, type TestCluster } from "../../fixtures/live/etcd-cluster.ts";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
 import type { LedgerEntry } from "../ledger/index.ts";
-import { etcd } from "../cluster/index.ts";
+import { systemOf } from "../cluster/index.ts";
+import { etcd } from "../index.ts";
 import { startLoad } from "./load.ts";
 
 type Served = Pick<TestCluster, "cluster" | "run">;
 
-const STORE = etcd({ members: 3 });
+const STORE = systemOf(etcd({ members: 3 }));
 
 async function members(context: TestContext, cleanup: AsyncDisposableStack): Promise<Served> {
   return provisionedEtcd(STORE, { cleanup, programs: await programsOrSkip(context, ...STORE.programs) });

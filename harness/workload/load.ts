@@ -16,7 +16,7 @@ import {
   type Recorder,
 } from "../ledger/index.ts";
 import { atNormalPriority, inNewSession } from "../machine/index.ts";
-import { startTasks, type Cluster, type TlsAccess, type Stoppable } from "../cluster/index.ts";
+import { startTasks, type Cluster, type TlsAccess, type Stoppable } from "../store/index.ts";
 
 export interface LoadScript {
   readonly path: string;

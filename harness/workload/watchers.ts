@@ -4,7 +4,7 @@
  */
 import { sleepUnlessAborted } from "../core/index.ts";
 import type { WatchEvent } from "../ledger/index.ts";
-import { startTasks, type ClusterContext, type Stoppable, type Watches } from "../cluster/index.ts";
+import { startTasks, type ClusterContext, type Stoppable, type Watches } from "../store/index.ts";
 import { failoverEndpointFor, nodeNames, WORKLOAD_PREFIX } from "./clients.ts";
 
 /** The pause before a watch is reopened. It is longer than in etcd's client (100 ms), to keep the ledger small. */

@@ -3,7 +3,7 @@ import { memoryWorld } from "../../fixtures/in-memory/cluster.ts";
 import { seededRandom, type RunContext } from "../core/index.ts";
 import { runToCompletion, manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import { isFirstOfRequest, type LedgerEntry, type OperationEntry, type WorkloadPlan } from "../ledger/index.ts";
-import { hashValue, type Cluster, type StoreClient } from "../cluster/index.ts";
+import { hashValue, type Cluster, type StoreClient } from "../store/index.ts";
 import { startWorkload, type Workload } from "./workload.ts";
 
 const PLAN: WorkloadPlan = {

@@ -10,7 +10,7 @@ import {
   type Stoppable,
   type StoreClient,
   type TransactionAttempt,
-} from "../cluster/index.ts";
+} from "../store/index.ts";
 import { clientKeys, failoverEndpointFor, nodeNames, type ClientKeys, type FailoverEndpoint } from "./clients.ts";
 
 /** The size of each value: small, but large enough to make every value unique. */

@@ -28,10 +28,10 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
     <testcase classname="etcd-quorum-loss" name="fault-confirmed">
       <system-out><![CDATA[passed: The probes saw all 4 symptoms of the fault after the injection, and none before.]]></system-out>
     </testcase>
-    <testcase classname="etcd-quorum-loss" name="only-the-runbook-acted">
+    <testcase classname="etcd-quorum-loss" name="no-interference">
       <system-out><![CDATA[passed: The runbook started or stopped processes 6 times during the recovery, the harness never.]]></system-out>
     </testcase>
-    <testcase classname="etcd-quorum-loss" name="nothing-left-behind">
+    <testcase classname="etcd-quorum-loss" name="no-leftovers">
       <system-out><![CDATA[passed: Nothing of the run was left behind.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="commands-known">
@@ -49,7 +49,7 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
     <testcase classname="etcd-quorum-loss" name="every-member-writes">
       <system-out><![CDATA[passed: Each of 3 members acknowledged writes after the recovery and after the restart.]]></system-out>
     </testcase>
-    <testcase classname="etcd-quorum-loss" name="time-trustworthy">
+    <testcase classname="etcd-quorum-loss" name="timing-reliable">
       <system-out><![CDATA[passed: The harness's event loop stalled for at most 23 ms. The probes paused for at most 6 ms beyond their period.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="recovery-time-within-objective">
@@ -61,13 +61,13 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
     <testcase classname="etcd-quorum-loss" name="acknowledged-writes-kept">
       <system-out><![CDATA[passed: All 5119 acknowledged writes are present on every member.]]></system-out>
     </testcase>
-    <testcase classname="etcd-quorum-loss" name="nothing-resurrected">
+    <testcase classname="etcd-quorum-loss" name="no-stale-values">
       <system-out><![CDATA[passed: No member holds a replaced, deleted or foreign value. 81 of 1517 writes without a reply were applied, which is allowed.]]></system-out>
     </testcase>
-    <testcase classname="etcd-quorum-loss" name="nothing-duplicated">
+    <testcase classname="etcd-quorum-loss" name="no-duplicate-writes">
       <system-out><![CDATA[passed: Every acknowledged put is stored at its original revision, and no put was applied twice.]]></system-out>
     </testcase>
-    <testcase classname="etcd-quorum-loss" name="transactions-whole">
+    <testcase classname="etcd-quorum-loss" name="transactions-atomic">
       <system-out><![CDATA[passed: All 463 acknowledged transactions over several keys are atomic.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="loss-within-objective">
@@ -82,7 +82,7 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
     <testcase classname="etcd-quorum-loss" name="restart-keeps-data">
       <system-out><![CDATA[passed: All 3 members kept their data over the restart, key by key.]]></system-out>
     </testcase>
-    <testcase classname="etcd-quorum-loss" name="revision-not-back">
+    <testcase classname="etcd-quorum-loss" name="revision-monotonic">
       <system-out><![CDATA[passed: All 4420 revisions are in order; the 2985 after the runbook began are above the previous maximum, 2754.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="membership-as-promised">
@@ -91,7 +91,7 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
     <testcase classname="etcd-quorum-loss" name="cluster-id-as-promised">
       <system-out><![CDATA[passed: The cluster id was kept, as every member reports.]]></system-out>
     </testcase>
-    <testcase classname="etcd-quorum-loss" name="same-list-from-every-member">
+    <testcase classname="etcd-quorum-loss" name="member-lists-agree">
       <system-out><![CDATA[passed: All members reported the same ids, names and peer addresses after the recovery and after the restart.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="member-names-unique">
@@ -112,7 +112,7 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
     <testcase classname="etcd-quorum-loss" name="survives-rolling-restart">
       <system-out><![CDATA[passed: All 3 members were restarted in turn; the same members in the same cluster were steady again.]]></system-out>
     </testcase>
-    <testcase classname="etcd-quorum-loss" name="watches-told">
+    <testcase classname="etcd-quorum-loss" name="watches-complete">
       <system-out><![CDATA[passed: 3 watchers received 14892 changes in order, each once and none left out. watcher-n1 lost its connection 1 time, was refused 68 times and went on. watcher-n2 lost its connection 1 time, was refused 98 times and went on. watcher-n3 lost its connection 2 times, was refused 12 times and went on.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="no-fatal-log-line">

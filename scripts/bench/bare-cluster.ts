@@ -6,7 +6,7 @@ import { readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { execa } from "execa";
 import { parseRunbook, stepsOf } from "../../harness/runbook/index.ts";
-import { etcdctlEnvironment, LAYOUT, type MemberAddress } from "../../harness/cluster/etcd/layout.ts";
+import { etcdctlEnvironment, LAYOUT, type MemberAddress } from "../../harness/platforms/etcd/layout.ts";
 import { resolvePrograms } from "../../harness/tools/index.ts";
 import {
   connectToN1,
@@ -16,7 +16,7 @@ import {
   withRelativePaths,
 } from "./member-folder.ts";
 
-const RUNBOOK_PATH = "scenarios/etcd-quorum-loss/runbook.md";
+const RUNBOOK_PATH = "scenarios/etcd/quorum-loss/runbook.md";
 /** About as many writes as a drill makes before its fault: 200 per second for 6 s, plus the probes. */
 const WRITES_BEFORE_FAULT = 1500;
 

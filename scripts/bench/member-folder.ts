@@ -3,10 +3,10 @@ import { readFileSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { createSecureContext } from "node:tls";
-import { makeCertificates } from "../../harness/cluster/etcd/certificates.ts";
-import { openChannel } from "../../harness/cluster/etcd/channel.ts";
-import { etcdClient } from "../../harness/cluster/etcd/client.ts";
-import { etcdConfiguration, LAYOUT, type MemberAddress } from "../../harness/cluster/etcd/layout.ts";
+import { makeAuthority } from "../../harness/store/index.ts";
+import { openChannel } from "../../harness/store/etcd/channel.ts";
+import { etcdClient } from "../../harness/store/etcd/client.ts";
+import { etcdConfiguration, LAYOUT, type MemberAddress } from "../../harness/platforms/etcd/layout.ts";
 
 /** The flag that starts etcd with the configuration in a member's folder. */
 export const CONFIG_FILE_FLAG: string = `--config-file=${LAYOUT.configuration}`;
@@ -23,17 +23,19 @@ export async function createMemberFolders(folder: string, count: number): Promis
     const address = `${SUBNET_PREFIX}.${index + 1}`;
     return { name: `n${index + 1}`, address, clientUrl: `https://${address}:2379`, peerUrl: `https://${address}:2380` };
   });
-  const { authority, client, members } = await makeCertificates({ runId: "bench", nodes });
+  const authority = await makeAuthority("bench");
+  const client = await authority.issue({ name: "client" });
   for (const member of nodes) {
+    const { certificate, key } = await authority.issue({ name: member.name, addresses: [member.address, "127.0.0.1"] });
     const files = {
       [LAYOUT.configuration]: withRelativePaths(etcdConfiguration({ member, initialCluster: nodes, token: "bench" })),
       [LAYOUT.authority]: authority.certificate,
-      [LAYOUT.memberCertificate]: members[member.name]?.certificate,
-      [LAYOUT.memberKey]: members[member.name]?.key,
+      [LAYOUT.memberCertificate]: certificate,
+      [LAYOUT.memberKey]: key,
       [LAYOUT.clientCertificate]: client.certificate,
       [LAYOUT.clientKey]: client.key,
     };
-    for (const [path, content = ""] of Object.entries(files)) {
+    for (const [path, content] of Object.entries(files)) {
       await mkdir(join(folder, member.name, dirname(path)), { recursive: true });
       await writeFile(join(folder, member.name, path), content, { mode: 0o600 });
     }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { execa } from "execa";
-import { LAYOUT } from "../../harness/cluster/etcd/layout.ts";
+import { LAYOUT } from "../../harness/platforms/etcd/layout.ts";
 import { resolvePrograms } from "../../harness/tools/index.ts";
 import { resultRow, measureRounds, sum } from "./figures.ts";
 import { connectToN1, CONFIG_FILE_FLAG, N1_CLIENT_URL, createMemberFolders } from "./member-folder.ts";

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { fakeEngine } from "../../fixtures/tools/fake-engine.ts";
 import { fakeMachine, type FakeMachine } from "../../fixtures/tools/fake-machine.ts";
 import { findEngine, privateProgramsFolder } from "../../harness/tools/docker.ts";
-import { ensureBaseImage } from "./base.ts";
+import { ensureBaseImage } from "../../harness/tools/base-image.ts";
 import type { KernelFolders } from "./group.ts";
 import { whyEngineUnavailable } from "./programs.ts";
 

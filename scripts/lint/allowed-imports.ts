@@ -10,17 +10,20 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   ledger: ["core"],
   tools: ["core", "ledger"],
   machine: ["core", "ledger", "tools"],
-  // cluster/ needs inspect/ to read dqlite's data folders.
-  cluster: ["core", "inspect", "ledger", "tools", "machine"],
-  workload: ["core", "ledger", "tools", "machine", "cluster"],
-  fault: ["core", "ledger", "tools", "machine", "cluster"],
-  runbook: ["core", "ledger", "tools", "machine", "cluster"],
+  // store/ needs inspect/ to read dqlite's data folders.
+  store: ["core", "inspect", "ledger", "tools", "machine"],
+  cluster: ["core", "ledger", "tools", "machine", "store"],
+  // platforms/ imports only api.ts.
+  platforms: [],
+  workload: ["core", "ledger", "tools", "machine", "store"],
+  fault: ["core", "ledger", "tools", "machine", "store"],
+  runbook: ["core", "ledger", "tools", "machine", "store"],
   measure: ["core", "ledger"],
   judge: ["core", "ledger", "measure"],
   report: ["core", "ledger", "measure", "judge"],
   history: ["core", "ledger", "judge", "report"],
   // drill/ needs measure/ to decide as the verdict does when a cluster is healthy, and judge/ to select the checks.
-  drill: ["core", "ledger", "tools", "machine", "cluster", "workload", "fault", "runbook", "measure", "judge"],
+  drill: ["core", "ledger", "tools", "machine", "store", "cluster", "workload", "fault", "runbook", "measure", "judge"],
   // inspect/ is a standalone tool that shares nothing with the drills.
   inspect: [],
   cli: "everything",
@@ -49,16 +52,19 @@ export function importProblem(rootDir: string, fromFile: string, specifier: stri
   const toSegments = relative(rootDir, join(dirname(fromFile), specifier)).split(sep);
   const toFolder = restrictedFolderOf(toSegments);
   if (fromFolder === toFolder) return undefined;
-  if (fromSegments[0] === "harness" && toSegments[0] !== "harness") {
+  if (fromFolder === "scenarios") return 'A scenario imports only "drillbook", as a user does.';
+  if (fromFolder === "platforms")
+    return toSegments.join("/") === "harness/api.ts"
+      ? undefined
+      : "A platform imports only harness/api.ts, the public API.";
+  if (toSegments[0] !== "harness") {
     return `harness/${fromFolder} must not import ${toSegments[0]}/: the harness knows no scenario, fixture or script.`;
   }
-  if (toFolder === undefined || toSegments[0] !== "harness") return undefined;
+  if (toFolder === undefined) return `harness/${fromFolder} must not import the public API, which imports it.`;
   const allowed = ALLOWED_IMPORTS[fromFolder];
-  if (fromSegments[0] === "harness" && allowed !== "everything" && !allowed?.includes(toFolder)) {
+  if (allowed !== "everything" && !allowed?.includes(toFolder)) {
     return `harness/${fromFolder} must not import harness/${toFolder} (scripts/lint/allowed-imports.ts has the table).`;
   }
-  // A scenario may import a fault's file directly, so that a new fault needs no entry in index.ts.
-  if (fromSegments[0] === "scenarios" && toFolder === "fault" && toSegments.length === 3) return undefined;
   if (toSegments.length !== 3 || toSegments[2] !== "index.ts") {
     return `Import harness/${toFolder}/index.ts: a folder shows its public face in that one file.`;
   }
@@ -68,8 +74,7 @@ export function importProblem(rootDir: string, fromFile: string, specifier: stri
 /** Returns the lint error for an import with a computed path, or undefined if this file may use such imports. */
 export function computedImportProblem(rootDir: string, fromFile: string): string | undefined {
   const fromSegments = relative(rootDir, fromFile).split(sep);
-  if (fromFile.endsWith(".test.ts") || fromSegments[0] !== "harness" || restrictedFolderOf(fromSegments) === "cli")
-    return undefined;
+  if (fromFile.endsWith(".test.ts") || [undefined, "cli"].includes(restrictedFolderOf(fromSegments))) return undefined;
   return "Only harness/cli may compute what it imports: a computed import cannot be checked against the table.";
 }
 

@@ -13,17 +13,26 @@ import { ALLOWED_IMPORTS } from "./allowed-imports.ts";
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
 // The architecture's own words (docs/architecture.md), not the table that the rule reads: both must say the same.
-const LIVE = [["core"], ["ledger"], ["tools"], ["machine"], ["cluster"], ["workload", "fault", "runbook"], ["drill"]];
+const LIVE = [
+  ["core"],
+  ["ledger"],
+  ["tools"],
+  ["machine"],
+  ["store"],
+  ["cluster", "workload", "fault", "runbook"],
+  ["drill"],
+];
 const PURE = [["core"], ["ledger"], ["measure"], ["judge"], ["report"], ["history"]];
-const APART = ["inspect"];
+const APART = ["inspect", "platforms"];
 const FOLDERS = [...new Set([...LIVE, ...PURE, APART, ["cli"]].flat())];
 
 function isAllowed(from: string, to: string): boolean {
+  if (to === "platforms") return from === "cli";
   if (from === "history" && to === "measure") return false;
   if (
     from === "cli" ||
     (from === "drill" && ["measure", "judge"].includes(to)) ||
-    (from === "cluster" && to === "inspect")
+    (from === "store" && to === "inspect")
   )
     return true;
   return [LIVE, PURE].some((chain) => {
@@ -58,12 +67,14 @@ const forms: readonly Planted[] = [
   { file: "harness/runbook/star.ts", source: `export * from "../fault/index.ts";\n` },
   { file: "harness/runbook/named.ts", source: `export { loseMajority } from "../fault/index.ts";\n` },
   { file: "harness/runbook/detour.ts", source: `export * from "../../harness/fault/index.ts";\n` },
-  { file: "harness/cluster/etcd/deep.ts", source: `export * from "../../fault/index.ts";\n` },
-  { file: "harness/drill/inside.ts", source: `export * from "../fault/lose-for-good.ts";\n` },
+  { file: "harness/store/etcd/deep.ts", source: `export * from "../../fault/index.ts";\n` },
+  { file: "harness/drill/inside.ts", source: `export * from "../fault/partition.ts";\n` },
   { file: "harness/drill/below.ts", source: `export * from "../cluster/etcd/index.ts";\n` },
   { file: "harness/drill/scenario.ts", source: `export * from "../../scenarios/one/drill.ts";\n` },
   { file: "harness/tools/script.ts", source: `export * from "../../scripts/setup.ts";\n` },
   { file: "scenarios/one/inside.ts", source: `export * from "../../harness/drill/inject.ts";\n` },
+  { file: "scenarios/one/folder.ts", source: `export * from "../../harness/drill/index.ts";\n` },
+  { file: "harness/drill/api.ts", source: `export * from "../api.ts";\n` },
   { file: "harness/measure/disk.ts", source: `export * from "node:fs";\n` },
   { file: "harness/judge/network.ts", source: `export * from "node:net";\n` },
   { file: "harness/inspect/etcd/disk.ts", source: `export * from "node:fs";\n` },
@@ -72,12 +83,12 @@ const forms: readonly Planted[] = [
 const fine: readonly Planted[] = [
   { file: "harness/drill/whole.ts", source: `export * from "../fault/index.ts";\n` },
   { file: "harness/cli/computed.ts", source: `export const late = (name: string) => import(name);\n` },
-  { file: "harness/cluster/etcd/own.ts", source: `export * from "../cluster.ts";\n` },
+  { file: "harness/store/etcd/own.ts", source: `export * from "../cluster.ts";\n` },
   { file: "harness/judge/digest.ts", source: `export * from "node:crypto";\n` },
-  { file: "harness/runbook/anything.test.ts", source: `export * from "../fault/lose-for-good.ts";\n` },
-  { file: "scripts/bench.ts", source: `export * from "../harness/fault/lose-for-good.ts";\n` },
-  { file: "scenarios/one/drill.ts", source: `export * from "../../harness/drill/index.ts";\n` },
-  { file: "scenarios/one/fault.ts", source: `export * from "../../harness/fault/partition.ts";\n` },
+  { file: "harness/runbook/anything.test.ts", source: `export * from "../fault/partition.ts";\n` },
+  { file: "scripts/bench.ts", source: `export * from "../harness/fault/partition.ts";\n` },
+  { file: "scenarios/one/drill.ts", source: `export * from "drillbook";\n` },
+  { file: "harness/platforms/one/one.ts", source: `export * from "../../api.ts";\n` },
 ].map((planted) => ({ ...planted, refused: false }));
 
 const planted = [...pairs, ...forms, ...fine];

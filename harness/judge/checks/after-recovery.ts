@@ -18,6 +18,36 @@ import { restartGapReason, type Gap, type DataGap } from "../gaps.ts";
 import { quietPeriodsEndMs, quietPeriods } from "./quiet-periods.ts";
 
 export const AFTER_RECOVERY_CHECKS = {
+  /** A check counts against the runbook only if it held before the fault. */
+  "user-checks": {
+    proves: "Each check in the drill's `verify` held before the fault and holds again after the recovery.",
+    reason: "A healthy store is not a working application, and only its owner knows what that needs.",
+    source: "docs/add-a-check.md#add-a-check",
+    appliesTo: FULL_RUNS,
+    parameters: ({ userChecks: names = [] }) => (names.length === 0 ? null : { names }),
+    judge: ({ all, timeline }, { names }) => {
+      if (timeline.steadyAgainSinceMs === null) return notRecoveredResult();
+      const resultOf = (name: string, when: string) =>
+        all("user-check").find((entry) => entry.name === name && entry.when === when);
+      const results = names.map((name) =>
+        resultOf(name, "before")?.holds === true ? resultOf(name, "after") : undefined,
+      );
+      const details = results.map((result, index) => {
+        const state =
+          result?.holds === true ? "holds" : result?.holds === false ? "no longer holds" : "was not checked";
+        return `"${names[index]}" ${state}${result?.detail ? `: ${result.detail}` : ""}`;
+      });
+      const failure = results.find((result) => result?.holds === false);
+      if (failure !== undefined)
+        return failed(`Your check ${details[results.indexOf(failure)]}.`, details, {
+          fromMs: failure.sentAtMs,
+          untilMs: failure.atMs,
+        });
+      return results.every((result) => result?.holds === true)
+        ? passed(`Your checks hold: ${names.join("; ")}.`, details)
+        : inconclusive("Not all of your checks ran before the fault and after the recovery.", details);
+    },
+  },
   /** Applies to faults that do not stop the cluster from serving, such as a fragmented database. */
   "damage-repaired": {
     proves: "The fault's damage is gone after the recovery.",

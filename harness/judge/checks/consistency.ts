@@ -145,7 +145,7 @@ export const CONSISTENCY_CHECKS = {
    * A revision that goes back breaks watches and caches even if no key is lost. If the drill allows that (`mayGoBack`),
    * the order of revisions is checked separately before and after the runbook's start.
    */
-  "revision-not-back": {
+  "revision-monotonic": {
     proves:
       "Every write has a later revision than all that were acknowledged before it was sent, and no two puts share one, unless the drill declares that revisions start again with the runbook.",
     reason:

@@ -464,8 +464,8 @@ function nothingStopped(): Ledger {
 
 test("what the control restart-only may start, no other run may", () => {
   const ledger = restartOnlyLedger();
-  expect(finding(ledger, "only-the-runbook-acted").outcome).toBe("passed");
-  expect(finding(withPlan(ledger, { control: { kind: "none" } }), "only-the-runbook-acted").outcome).toBe("broken");
+  expect(finding(ledger, "no-interference").outcome).toBe("passed");
+  expect(finding(withPlan(ledger, { control: { kind: "none" } }), "no-interference").outcome).toBe("broken");
 });
 
 describe("a planted bug", () => {

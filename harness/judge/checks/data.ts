@@ -70,7 +70,7 @@ export const DATA_CHECKS = {
    * Ignores old values that a rollback brought back, since those count as lost writes. If a write that was
    * recorded as refused is stored, the harness misclassified an error, so the run is `broken`.
    */
-  "nothing-resurrected": {
+  "no-stale-values": {
     proves:
       "No member holds a value that an acknowledged write had replaced or deleted, or one that nobody wrote, and no read found such.",
     reason:
@@ -110,7 +110,7 @@ export const DATA_CHECKS = {
   },
 
   /** Finds writes that were applied twice, which breaks transactions, locks and watches even if the value is right. */
-  "nothing-duplicated": {
+  "no-duplicate-writes": {
     proves:
       "No acknowledged put is stored or read at another revision than the acknowledged one, and no key was put more often than puts were sent to it.",
     reason:
@@ -137,7 +137,7 @@ export const DATA_CHECKS = {
   },
 
   /** A transaction has a single revision, so even a restore must keep all of its writes or none. */
-  "transactions-whole": {
+  "transactions-atomic": {
     proves:
       "Of every transaction over several keys each member holds all writes that were not superseded, at one revision, or none.",
     reason: "An operation is completed in full or not at all, and all writes of one transaction have one revision.",

@@ -118,7 +118,7 @@ const planted: readonly PlantedBugCase[] = [
     /no symptom/,
   ],
   [
-    "only-the-runbook-acted",
+    "no-interference",
     "an API server exits, and the member beside it answers on",
     mapEntries(withEntries(healthy, [started(AT.injecting + 100)]), "process", (one) =>
       one.atMs === AT.injecting + 100 ? { ...one, event: "exited", process: "api", pid: 99, actor: null } : one,
@@ -127,14 +127,14 @@ const planted: readonly PlantedBugCase[] = [
     /runbook/,
   ],
   [
-    "only-the-runbook-acted",
+    "no-interference",
     "the harness starts a member",
     withEntries(healthy, [started(13_000)]),
     "broken",
     /n1: etcd started/,
   ],
   [
-    "only-the-runbook-acted",
+    "no-interference",
     "the fault starts a member although it was not being ended",
     withEntries(
       mapEntries(healthy, "process", (one) =>
@@ -146,7 +146,7 @@ const planted: readonly PlantedBugCase[] = [
     /acted on the cluster 4 time/,
   ],
   [
-    "only-the-runbook-acted",
+    "no-interference",
     "somebody unnamed signals a member",
     withEntries(healthy, [
       {
@@ -167,21 +167,21 @@ const planted: readonly PlantedBugCase[] = [
     /signalled/,
   ],
   [
-    "only-the-runbook-acted",
+    "no-interference",
     "an engine restarts members by itself, whenever",
     withEntries(healthy, [started(11_000, null), started(13_000, null), started(AT.readBack - 1, null)]),
     "passed",
     /The runbook started or stopped processes 6 times.*the harness never, and an engine restarted one by itself 3 times/,
   ],
   [
-    "only-the-runbook-acted",
+    "no-interference",
     "a member is started as the runbook would, before the runbook began",
     withEntries(healthy, [started(AT.runbookStarted - 1, "runbook")]),
     "inconclusive",
     /n1: etcd started at 12099 ms/,
   ],
   [
-    "only-the-runbook-acted",
+    "no-interference",
     "a member is started as the runbook would, long after the runbook's end",
     withEntries(
       mapEntries(healthy, "runbook", (one) => (one.event === "ended" ? { ...one, atMs: 13_000 } : one)),
@@ -191,29 +191,29 @@ const planted: readonly PlantedBugCase[] = [
     /n1: etcd started at 18001 ms/,
   ],
   [
-    "only-the-runbook-acted",
+    "no-interference",
     "what the runbook's last step started is told of a moment after the runbook's end",
     withEntries(healthy, [started(AT.runbookEnded + 1000, "runbook")]),
     "passed",
     /7 times/,
   ],
   [
-    "only-the-runbook-acted",
+    "no-interference",
     "a member is started as the runbook would, and no runbook was followed",
     without(healthy, "runbook", () => true),
     "inconclusive",
     /no recorded action explains/,
   ],
-  ["only-the-runbook-acted", "the record ends before", cutAt(healthy, 20_000), "inconclusive", /ends before/],
+  ["no-interference", "the record ends before", cutAt(healthy, 20_000), "inconclusive", /ends before/],
   [
-    "nothing-left-behind",
+    "no-leftovers",
     "a process is left",
     mapEntries(healthy, "residue", (one) => ({ ...one, processes: ["101 etcd"] })),
     "broken",
     /101 etcd/,
   ],
   [
-    "nothing-left-behind",
+    "no-leftovers",
     "the cluster was kept",
     mapEntries(healthy, "residue", (one) => ({ ...one, audited: false, processes: ["101 etcd"] })),
     "skipped",

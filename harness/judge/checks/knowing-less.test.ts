@@ -284,7 +284,7 @@ describe("an acknowledged write that becomes one of unknown outcome turns no pas
   });
   const goingBack = withPlan(healthy, {
     checks: healthy.header.plan.checks.map((one) =>
-      one.id === "revision-not-back" ? { ...one, mayGoBack: true } : one,
+      one.id === "revision-monotonic" ? { ...one, mayGoBack: true } : one,
     ),
   });
   const restarted = mapEntries(healthy, "process", (one) =>
@@ -322,12 +322,12 @@ describe("an acknowledged write that becomes one of unknown outcome turns no pas
   const failing = (
     [
       "acknowledged-writes-kept",
-      "nothing-resurrected",
-      "nothing-duplicated",
-      "transactions-whole",
+      "no-stale-values",
+      "no-duplicate-writes",
+      "transactions-atomic",
       "linearizable",
       "members-agree",
-      "revision-not-back",
+      "revision-monotonic",
     ] as const
   ).map((id): readonly [string, Ledger] => [`the mutant of ${id}`, MUTANTS[id].plant(healthy)]);
 

@@ -36,7 +36,7 @@ test.each<[why: string, outcome: string, ledger: Ledger]>([
     ),
   ],
 ])("an answer %s: %s", (_why, outcome, ledger) => {
-  const finding = judge(ledger).findings.find(({ checkId }) => checkId === "time-trustworthy");
+  const finding = judge(ledger).findings.find(({ checkId }) => checkId === "timing-reliable");
   expect(finding?.outcome).toBe(outcome);
   if (outcome !== "passed") expect(finding?.summary).toMatch(/was retried, or its timeout is not enforced/);
 });

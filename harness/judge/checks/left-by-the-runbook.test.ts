@@ -14,7 +14,7 @@ import {
 import { clientUrl, peerUrl } from "../../../fixtures/ledgers/header.ts";
 import { findingOf, findingText } from "../../../fixtures/ledgers/planted.ts";
 import type { CheckId, Ledger, LogScanEntry, MemberStatus, ProcessEntry, RestartEntry } from "../../ledger/index.ts";
-import { etcdConfiguration } from "../../cluster/etcd/layout.ts";
+import { etcdConfiguration } from "../../platforms/etcd/layout.ts";
 import { judge, type Finding } from "../index.ts";
 
 const healthy = healthyLedger();
@@ -268,7 +268,7 @@ const cases: readonly Case[] = [
     /before the fault is not known/,
   ],
   [
-    "same-list-from-every-member",
+    "member-lists-agree",
     "one lacks a member",
     seen(21_900, 22_400, (status) =>
       status.node === "n2" ? { ...status, members: status.members?.slice(0, 2) ?? null } : status,
@@ -277,7 +277,7 @@ const cases: readonly Case[] = [
     /n1, n3: .*; n2: /,
   ],
   [
-    "same-list-from-every-member",
+    "member-lists-agree",
     "the same in another order",
     seen(18_000, Infinity, (status) =>
       status.node === "n2" ? { ...status, members: status.members?.toReversed() ?? null } : status,
@@ -646,7 +646,7 @@ describe("a wait that was cut short decides nothing", () => {
     "no-learner",
     "quota-as-promised",
     "cluster-id-as-promised",
-    "same-list-from-every-member",
+    "member-lists-agree",
     "every-member-writes",
   ];
   test.each(ids)("%s", (id) => {
@@ -679,7 +679,7 @@ test("knowing less of a look never accuses: each of its members unheard", () => 
       "no-learner",
       "quota-as-promised",
       "cluster-id-as-promised",
-      "same-list-from-every-member",
+      "member-lists-agree",
     ] as const)
       expect(findingOf(ledger, id).outcome).toBe("inconclusive");
   }

@@ -97,7 +97,7 @@ export const MEMBER_CHECKS = {
   },
 
   /** Fails if member lists differ in even one probe, since no membership change is in progress after the recovery. */
-  "same-list-from-every-member": {
+  "member-lists-agree": {
     proves:
       "In every probe between convergence and the end of the drill all members reported the same ids, names and peer addresses.",
     reason:

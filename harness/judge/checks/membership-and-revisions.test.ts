@@ -80,7 +80,7 @@ const planted: readonly PlantedBugCase[] = [
     /before the recovery was decided/,
   ],
   [
-    "revision-not-back",
+    "revision-monotonic",
     "the revision starts again",
     mapEntries(
       mapEntries(healthy, "operation", (one) =>
@@ -95,14 +95,14 @@ const planted: readonly PlantedBugCase[] = [
     /went back/,
   ],
   [
-    "revision-not-back",
+    "revision-monotonic",
     "the marker is below what was acknowledged",
     mapEntries(healthy, "marker", (one) => ({ ...one, revision: "5" })),
     "failed",
     /marker write/,
   ],
   [
-    "revision-not-back",
+    "revision-monotonic",
     "an absent key is deleted first of all, which changes nothing and so leaves the revision as it was",
     mapEntries(healthy, "operation", (one) =>
       one.id === firstWriteAfterRunbook.id ? { ...one, op: "delete", valueHash: null, revision: highestBefore } : one,
@@ -111,7 +111,7 @@ const planted: readonly PlantedBugCase[] = [
     /above the previous maximum/,
   ],
   [
-    "revision-not-back",
+    "revision-monotonic",
     "a delete is told a revision from before",
     mapEntries(healthy, "operation", (one) =>
       one.id === firstWriteAfterRunbook.id
@@ -122,7 +122,7 @@ const planted: readonly PlantedBugCase[] = [
     /went back/,
   ],
   [
-    "revision-not-back",
+    "revision-monotonic",
     "the revision goes back as expected",
     withPlan(
       mapEntries(
@@ -134,7 +134,7 @@ const planted: readonly PlantedBugCase[] = [
         "marker",
         (one) => ({ ...one, revision: String(BigInt(one.revision ?? 0) - 9_007_199_254_740_000n) }),
       ),
-      { checks: [{ id: "revision-not-back", mayGoBack: true }] },
+      { checks: [{ id: "revision-monotonic", mayGoBack: true }] },
     ),
     "passed",
     /as the drill declares/,

@@ -69,7 +69,7 @@ export const PRECONDITION_CHECKS = {
   },
 
   /** Restarts by Docker's restart policy are allowed, because they are part of the cluster's own behaviour. */
-  "only-the-runbook-acted": {
+  "no-interference": {
     proves:
       "From the injection until convergence was decided, the harness started and stopped no process of the cluster, the fault none but while it was injected or ended, and nobody else any but while the runbook was followed; automatic container restarts are reported.",
     reason:
@@ -120,7 +120,7 @@ export const PRECONDITION_CHECKS = {
     },
   },
 
-  "nothing-left-behind": {
+  "no-leftovers": {
     proves: "An audit after the end found no process, folder, control group or container of the run.",
     reason: "A process or folder that outlives its run can change the result of the next run.",
     source: VERDICT_RULES_URL,

@@ -74,7 +74,7 @@ const planted: readonly PlantedBugCase[] = [
     /through n3: no probe result/,
   ],
   [
-    "time-trustworthy",
+    "timing-reliable",
     "the event loop lagged",
     mapEntries(healthy, "loop-lag", (one) =>
       one.atMs === 15_000 && one.loop === "drill" ? { ...one, maxLagMs: 280 } : one,
@@ -83,28 +83,28 @@ const planted: readonly PlantedBugCase[] = [
     /280 ms/,
   ],
   [
-    "time-trustworthy",
+    "timing-reliable",
     "nobody looked at a member for a while within the hold",
     without(healthy, "service-probe", (one) => one.node === "n2" && one.sentAtMs > 18_500 && one.sentAtMs < 18_900),
     "inconclusive",
     /writes through n2 for 300 ms/,
   ],
   [
-    "time-trustworthy",
+    "timing-reliable",
     "nobody watched for a while",
     without(healthy, "loop-lag", (one) => one.atMs === 15_000),
     "inconclusive",
     /not watched for 1.00 s/,
   ],
   [
-    "time-trustworthy",
+    "timing-reliable",
     "the runbook began before detection",
     mapEntries(healthy, "detection", (one) => ({ ...one, atMs: 12_200 })),
     "inconclusive",
     /before the fault was detected/,
   ],
   [
-    "time-trustworthy",
+    "timing-reliable",
     "every probe between the fault and the alert proves nothing",
     mapEntries(healthy, "service-probe", (one) =>
       one.sentAtMs > 9900 && one.sentAtMs < 11_050 ? { ...one, ok: null, reason: "harness-stood-still" } : one,
@@ -113,7 +113,7 @@ const planted: readonly PlantedBugCase[] = [
     /alert is not confirmed: no probe through n1, n2, n3/,
   ],
   [
-    "time-trustworthy",
+    "timing-reliable",
     "nobody probed one member between the fault and the alert",
     without(healthy, "service-probe", (one) => one.node === "n2" && one.sentAtMs > 9900 && one.sentAtMs < 11_050),
     "inconclusive",

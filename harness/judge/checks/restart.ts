@@ -16,7 +16,7 @@ export const RESTART_CHECKS = {
       "`--force-new-cluster` removes all other members at every start, `--unsafe-no-fsync` may lose data, and without `--client-cert-auth` no client needs a certificate: the cluster looks healthy all the same.",
     source: "https://etcd.io/docs/v3.6/op-guide/configuration/",
     appliesTo: FULL_RUNS,
-    causes: ["survives-rolling-restart", "every-member-writes", "same-list-from-every-member", "quota-as-promised"],
+    causes: ["survives-rolling-restart", "every-member-writes", "member-lists-agree", "quota-as-promised"],
     judge: (evidence) => {
       const { all, ledger, nodes } = evidence;
       const readBackMs = phaseAtMs(evidence, "read-back");

@@ -37,13 +37,13 @@ const heldAt = (key: string, by: bigint, node?: string): Ledger =>
 const mayGoBack = (ledger: Ledger): Ledger =>
   withPlan(ledger, {
     checks: ledger.header.plan.checks.map((one) =>
-      one.id === "revision-not-back" ? { ...one, mayGoBack: true } : one,
+      one.id === "revision-monotonic" ? { ...one, mayGoBack: true } : one,
     ),
   });
 
 describe("a value at a revision that nobody was told", () => {
   test("fails on every member: a log entry was applied twice", () => {
-    const finding = findingOf(heldAt(early.key, 100_000n), "nothing-duplicated");
+    const finding = findingOf(heldAt(early.key, 100_000n), "no-duplicate-writes");
     expect(finding.outcome).toBe("failed");
     expect(finding.summary).toMatch(/Writes of 1 key were applied again/);
     expect(findingText(finding)).toContain(
@@ -52,23 +52,23 @@ describe("a value at a revision that nobody was told", () => {
   });
 
   test("fails on one member", () => {
-    expect(findingOf(heldAt(early.key, -1n, "n3"), "nothing-duplicated").details).toHaveLength(2);
+    expect(findingOf(heldAt(early.key, -1n, "n3"), "no-duplicate-writes").details).toHaveLength(2);
   });
 
   test("is nothing new for a write of unknown outcome", () => {
-    expect(findingOf(heldAt(applied.key, 5n), "nothing-duplicated").outcome).toBe("passed");
+    expect(findingOf(heldAt(applied.key, 5n), "no-duplicate-writes").outcome).toBe("passed");
   });
 
   test("is declared where revisions start again, for what was written before the runbook began only", () => {
-    expect(findingOf(mayGoBack(heldAt(early.key, 100_000n)), "nothing-duplicated").outcome).toBe("passed");
-    expect(findingOf(mayGoBack(heldAt(late.key, 100_000n)), "nothing-duplicated").outcome).toBe("failed");
+    expect(findingOf(mayGoBack(heldAt(early.key, 100_000n)), "no-duplicate-writes").outcome).toBe("passed");
+    expect(findingOf(mayGoBack(heldAt(late.key, 100_000n)), "no-duplicate-writes").outcome).toBe("failed");
   });
 
   test("knowing less accuses less: with the write's outcome unknown it passes", () => {
     const unknown = mapEntries(heldAt(early.key, 100_000n), "operation", (one) =>
       one.id === early.id ? { ...one, outcome: "unknown", revision: null, reason: "deadline" } : one,
     );
-    expect(findingOf(unknown, "nothing-duplicated").outcome).toBe("passed");
+    expect(findingOf(unknown, "no-duplicate-writes").outcome).toBe("passed");
   });
 });
 
@@ -121,42 +121,42 @@ describe("a linearizable read", () => {
     [
       "finds an old value after it was replaced",
       readOf(overwriting.key, overwriting.atMs + 1, overwritten),
-      "nothing-resurrected",
+      "no-stale-values",
       "failed",
       /found an old value/,
     ],
     [
       "finds a value after it was deleted",
       readOf(deleting.key, deleting.atMs + 1, deleted),
-      "nothing-resurrected",
+      "no-stale-values",
       "failed",
       /and delete \d+ at revision/,
     ],
     [
       "finds a value that nobody wrote",
       readOf(early.key, early.atMs + 1, { valueHash: "foreign", revision: "9" }),
-      "nothing-resurrected",
+      "no-stale-values",
       "failed",
       /nobody had written/,
     ],
     [
       "finds a value of a key that was never written",
       readOf("drillbook/key/never", 9000, { valueHash: "foreign", revision: "9" }),
-      "nothing-resurrected",
+      "no-stale-values",
       "failed",
       /nobody had written/,
     ],
     [
       "finds a value before it was sent",
       readOf(early.key, early.sentAtMs - 10, early),
-      "nothing-resurrected",
+      "no-stale-values",
       "failed",
       /nobody had written/,
     ],
     [
       "finds a value at a revision that nobody was told",
       readOf(early.key, early.atMs + 1, { ...early, revision: plus(early.revision ?? "", 7n) }),
-      "nothing-duplicated",
+      "no-duplicate-writes",
       "failed",
       /found the value of put/,
     ],
@@ -165,7 +165,7 @@ describe("a linearizable read", () => {
       ((refused: OperationEntry) => readOf(refused.key, refused.atMs + 1, { ...refused, revision: "9" }))(
         writes.find((one) => one.op === "put" && one.outcome === "refused") as OperationEntry,
       ),
-      "nothing-resurrected",
+      "no-stale-values",
       "broken",
       /table of outcomes/,
     ],
@@ -179,14 +179,14 @@ describe("a linearizable read", () => {
     [
       "finds the old value while the new one is under way",
       readOf(overwriting.key, overwriting.sentAtMs + 1, overwritten),
-      "nothing-resurrected",
+      "no-stale-values",
       "passed",
       /No member/,
     ],
     [
       "finds what a write of unknown outcome put",
       readOf(applied.key, AT.runbookEnded, { valueHash: applied.valueHash, revision: "9" }),
-      "nothing-resurrected",
+      "no-stale-values",
       "passed",
       /No member/,
     ],
@@ -279,18 +279,18 @@ describe("revisions in real time", () => {
       /has revision/,
     ],
   ])("%s", (_what, ledger, says) => {
-    const finding = findingOf(ledger, "revision-not-back");
+    const finding = findingOf(ledger, "revision-monotonic");
     expect(finding.outcome).toBe("failed");
     expect(findingText(finding)).toMatch(says);
     // Declaring that revisions start again with the runbook excuses none of it.
-    expect(findingOf(mayGoBack(ledger), "revision-not-back").outcome).toBe("failed");
+    expect(findingOf(mayGoBack(ledger), "revision-monotonic").outcome).toBe("failed");
   });
 
   test("a delete may be told the revision of the put before it", () => {
     const kept = mapEntries(told(second.id, first.revision), "operation", (one) =>
       one.id === second.id ? { ...one, op: "delete", valueHash: null } : one,
     );
-    expect(findingOf(kept, "revision-not-back").outcome).toBe("passed");
+    expect(findingOf(kept, "revision-monotonic").outcome).toBe("passed");
   });
 
   test("writes that overlap may be in any order, but share nothing", () => {
@@ -305,13 +305,13 @@ describe("revisions in real time", () => {
     expect(
       findingOf(
         overlap((one) => one.revision),
-        "revision-not-back",
+        "revision-monotonic",
       ).outcome,
     ).toBe("passed");
     expect(
       findingOf(
         overlap(() => first.revision),
-        "revision-not-back",
+        "revision-monotonic",
       ).outcome,
     ).toBe("failed");
   });
@@ -358,15 +358,15 @@ describe("an alert before its time", () => {
     withEntries(healthy, [{ kind: "service-probe", atMs, node: "n1", sentAtMs: atMs - 5, ok: true, reason: null }]);
 
   test("makes the time untrustworthy, and the objective undecided", () => {
-    const finding = findingOf(served(AT.detected - 5), "time-trustworthy");
+    const finding = findingOf(served(AT.detected - 5), "timing-reliable");
     expect(finding.outcome).toBe("inconclusive");
     expect(finding.summary).toMatch(/acknowledged 5 ms before the alert/);
     expect(findingOf(served(AT.detected - 5), "recovery-time-within-objective").outcome).toBe("inconclusive");
-    expect(findingOf(served(AT.detected - 999), "time-trustworthy").outcome).toBe("inconclusive");
+    expect(findingOf(served(AT.detected - 999), "timing-reliable").outcome).toBe("inconclusive");
   });
 
   test("is none when the probe was answered as long before as the alert says, or after the alert", () => {
-    expect(findingOf(served(AT.detected - 1000), "time-trustworthy").outcome).toBe("passed");
-    expect(findingOf(served(AT.detected + 1), "time-trustworthy").outcome).toBe("passed");
+    expect(findingOf(served(AT.detected - 1000), "timing-reliable").outcome).toBe("passed");
+    expect(findingOf(served(AT.detected + 1), "timing-reliable").outcome).toBe("passed");
   });
 });

@@ -9,10 +9,10 @@ import { evidenceOf, type Evidence } from "../evidence.ts";
 const SECOND_CLUSTER_DATA_CHECKS: readonly CheckPlan[] = [
   { id: "workload-adequate" },
   { id: "acknowledged-writes-kept" },
-  { id: "nothing-resurrected" },
-  { id: "nothing-duplicated" },
-  { id: "transactions-whole" },
-  { id: "revision-not-back", mayGoBack: false },
+  { id: "no-stale-values" },
+  { id: "no-duplicate-writes" },
+  { id: "transactions-atomic" },
+  { id: "revision-monotonic", mayGoBack: false },
 ];
 
 /** Fails if a bystander cluster, which the drill should leave alone, lost data or changed members in any way. */

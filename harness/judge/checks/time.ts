@@ -13,7 +13,7 @@ const MAX_PROBE_GAP_MS = 200;
 
 /** Checks that the measured recovery time is reliable and meets the RTO. An unreliable time is inconclusive. */
 export const TIME_CHECKS = {
-  "time-trustworthy": {
+  "timing-reliable": {
     proves: `The members on this host got a CPU within ${MAX_CPU_WAIT_MS} ms on average, the harness itself did not delay the recovery by more than ${MAX_MAIN_THREAD_LAG_MS} ms at a time, its probes paused for no more than ${MAX_PROBE_GAP_MS} ms from the last failure to the end of the hold, and the runbook started after a real alert.`,
     reason:
       "While the event loop of Node.js is blocked, timers and replies are delayed, so the measurement would include the harness.",

@@ -10,7 +10,7 @@ import { createRevisionKeySet, revisionOf, type Revision } from "../revision.ts"
 
 /** Checks of etcd watches. A watch may disconnect or be cancelled, but it must not silently skip events. */
 export const WATCH_CHECKS = {
-  "watches-told": {
+  "watches-complete": {
     proves:
       "A watcher on each member, open since before the fault, received every acknowledged change in order and once, or was notified that its watch had ended.",
     reason:
@@ -224,7 +224,7 @@ function describeEvent({ watcher }: WatchRecord, { key, op, revision }: WatchEve
   return `${watcher}: ${op} of ${printable(key)} at revision ${revision}`;
 }
 
-/** Finds events that match no recorded write. Refused writes are left to the nothing-resurrected check. */
+/** Finds events that match no recorded write. Refused writes are left to the no-stale-values check. */
 function* describePhantomEvents({ audit, all }: Evidence, records: readonly WatchRecord[], mayGoBack: boolean) {
   // Skip this if the workload never stopped cleanly, because the ledger may then lack some writes.
   if (all("workload-stopped").length === 0) return;

@@ -147,7 +147,7 @@ const planted: readonly PlantedBugCase[] = [
   ],
   ["linearizable", "reads go back and forth", MUTANTS.linearizable.plant(healthy), "failed", /no order of these/],
   [
-    "transactions-whole",
+    "transactions-atomic",
     "half of one is gone",
     withoutReadBackKeys(healthy, (one) => one.key === halved.key),
     "failed",
@@ -185,21 +185,21 @@ const planted: readonly PlantedBugCase[] = [
     /No recovery point/,
   ],
   [
-    "nothing-resurrected",
+    "no-stale-values",
     "an overwritten value is back",
     everywhere(withValue(overwritten.key, overwritten.valueHash ?? "")),
     "failed",
     /old value/,
   ],
   [
-    "nothing-resurrected",
+    "no-stale-values",
     "a deleted key is back on one member",
     withStoredKeys(healthy, "n3", withValue(deleted.key, putBeforeDelete.valueHash ?? "")),
     "failed",
     /n3 after-convergence/,
   ],
   [
-    "nothing-resurrected",
+    "no-stale-values",
     "a value that nobody wrote",
     withStoredKeys(healthy, "n1", withValue("drillbook/key/foreign", "x")),
     "failed",

@@ -1,11 +1,10 @@
-import { execFile, type ExecFileException } from "node:child_process";
+import type { ExecaError } from "execa";
 import { randomInt } from "node:crypto";
 import { glob, writeFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { promisify } from "node:util";
-import { DrillError, messageOf } from "../../core/index.ts";
+import { exec, DrillError, messageOf } from "../../core/index.ts";
 
 /** How to reach a Docker engine. Must be serializable, because it is sent to the child process that runs the drill. */
 export interface EngineAddress {
@@ -32,16 +31,11 @@ export async function runDocker(
   timeoutMs: number = COMMAND_TIMEOUT_MS,
 ): Promise<string> {
   try {
-    const { stdout } = await promisify(execFile)(engine.client, [...args], {
-      env: { ...process.env, ...engineEnvironment(engine) },
-      timeout: timeoutMs,
-      killSignal: "SIGKILL",
-      maxBuffer: 16 * 1024 * 1024,
-    });
-    return stdout.trim();
+    const env = { ...process.env, ...engineEnvironment(engine) };
+    return (await exec(engine.client, args, { env, timeout: timeoutMs, killSignal: "SIGKILL" })).trim();
   } catch (error) {
-    const { code, killed, stderr } = error as ExecFileException;
-    const fallbackMessage = killed === true ? "the engine did not answer in time" : messageOf(error);
+    const { code, stderr, timedOut } = error as ExecaError<{ encoding: "utf8" }>;
+    const fallbackMessage = timedOut ? "the engine did not answer in time" : messageOf(error);
     const problem = code === "ENOENT" ? "there is no docker on PATH" : stderr?.trim() || fallbackMessage;
     throw new DrillError("environment", "docker", `docker ${args[0] ?? ""}: ${problem}`, { cause: error });
   }

@@ -1,11 +1,11 @@
 /** Runs commands and shells in a machine's namespaces. */
-import { execFile, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, constants, openSync, readlinkSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { Socket } from "node:net";
 import { join } from "node:path";
-import { promisify } from "node:util";
+import { exec } from "../../core/index.ts";
 import { sendSignal } from "../process/labelled-processes.ts";
 import { atNormalPriority, inNewSession, waitForSetsid } from "../process/own-session.ts";
 import { SHELL_DRIVER } from "../shell-driver.ts";
@@ -44,7 +44,7 @@ export async function startRootShell(
 ): Promise<ShellConnection> {
   // Use a FIFO: Node's own stdio pipes are sockets, on which opening /dev/stdout fails.
   const fifo = join(target.fifoDir, `shell.${process.pid}.${nextShellId++}`);
-  await promisify(execFile)("mkfifo", ["-m", "600", fifo]);
+  await exec("mkfifo", ["-m", "600", fifo]);
   // Use a raw descriptor: a FileHandle would close it on garbage collection, while the socket still needs it.
   const readFd = openSync(fifo, constants.O_RDONLY | constants.O_NONBLOCK);
   const output = new Socket({ fd: readFd, readable: true, writable: false });

@@ -1,6 +1,5 @@
 /** Creates, boots, deletes and replaces a run's machines. */
-import { execFile } from "node:child_process";
-import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { existsSync, globSync, readFileSync, realpathSync } from "node:fs";
 import {
   access,
   appendFile,
@@ -14,10 +13,17 @@ import {
   writeFile,
 } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { promisify } from "node:util";
-import { DrillError, messageOf, RUN_LABEL_VARIABLE, secretFinder, type RunContext } from "../../core/index.ts";
+import {
+  exec,
+  DrillError,
+  messageOf,
+  RUN_LABEL_VARIABLE,
+  secretFinder,
+  waitUntil,
+  type RunContext,
+} from "../../core/index.ts";
 import type { Actor, Recorder } from "../../ledger/index.ts";
-import { waitUntilSuspended } from "../process/labelled-processes.ts";
+import { sendSignal, waitUntilSuspended } from "../process/labelled-processes.ts";
 import { SYSTEM_PATH } from "../process/paths.ts";
 import { redactLogs, readLogFrom, serviceLogPath } from "../process/process-log.ts";
 import { SHELL_DRIVER, UNSET_LIST_VARIABLE } from "../shell-driver.ts";
@@ -28,8 +34,6 @@ import { diskFileOperations, populateDisk, SESSIONS_CGROUP, type SshKey } from "
 import { startRootShell, enterMachinePrefix } from "./enter.ts";
 import type { SwitchPort } from "./network.ts";
 import { pidsInCgroup, rebootRequested, watchServices, type Services } from "./services.ts";
-
-const execFileAsync = promisify(execFile);
 
 /** The backend that runs the machines, in either Linux namespaces or containers. */
 export interface MachineBackend extends AsyncDisposable {
@@ -60,8 +64,11 @@ export interface Machines extends AsyncDisposable {
   leftRunning(): readonly string[];
 }
 
+const SERVICE_START_TIMEOUT_MS = 10_000;
+
 interface RunningMachine extends BootedMachine {
   readonly services: Services;
+  runAsRoot(command: readonly string[]): Promise<string>;
 }
 
 /** Prepares the SSH key and folders that a run's machines share. No machine is created yet. */
@@ -178,12 +185,12 @@ function openMachine({
     await mkdir(join(cgroup, SESSIONS_CGROUP), { recursive: true });
     const bootOptions = { name, runId: run.runId, disk, group: cgroup, libraries, local, programs: programsDir };
     const bootedMachine = await slot.boot(bootOptions, { mountPoints, hasDocker: options.hasDocker === true });
-    const exec = async (command: readonly string[]): Promise<string> => {
+    const runAsRoot = async (command: readonly string[]): Promise<string> => {
       const [nsenter, ...nsenterArgs] = enterMachinePrefix(bootedMachine.initPid);
-      return (await execFileAsync(nsenter, [...nsenterArgs, ...command], { env: { PATH: SYSTEM_PATH } })).stdout;
+      return exec(nsenter, [...nsenterArgs, ...command], { env: { PATH: SYSTEM_PATH } });
     };
-    const watchOptions = { node: name, run, recorder: options.recorder ?? recorder, group: cgroup, disk, exec };
-    liveMachine = { ...bootedMachine, services: watchServices(watchOptions) };
+    const watchOptions = { node: name, run, recorder: options.recorder ?? recorder, group: cgroup, disk, runAsRoot };
+    liveMachine = { ...bootedMachine, runAsRoot, services: watchServices(watchOptions) };
     void bootedMachine.ended.then(async () => {
       // Nothing to do if the harness itself powered the machine off.
       if (isClosed || liveMachine?.initPid !== bootedMachine.initPid) return;
@@ -223,6 +230,28 @@ function openMachine({
     await oldMachine.services[Symbol.asyncDispose]();
     await Promise.all([...shells].map(async ({ ended }) => ended));
   };
+  /** The services that ran when the machine was switched off. */
+  let stoppedServices: readonly string[] = [];
+  const setPower: Node["setPower"] = async (state, actor) => {
+    if (state === "off") {
+      stoppedServices = liveMachine?.services.names() ?? stoppedServices;
+      for (const service of stoppedServices) liveMachine?.services.signal(service, "SIGKILL", actor);
+      return switchOff(actor);
+    }
+    if (liveMachine !== null) {
+      const signal = state === "paused" ? "SIGSTOP" : "SIGCONT";
+      for (const service of liveMachine.services.names()) await node.signal(service, signal, actor);
+      const groups = globSync(join(cgroup, "**/cgroup.procs")).map((file) => dirname(file));
+      for (const pid of groups.flatMap(pidsInCgroup)) sendSignal(pid, signal);
+      return;
+    }
+    await boot();
+    const { runAsRoot, services } = requireRunning();
+    await using _attribution = services.attributeShellsTo(actor);
+    // The services are not enabled, so start those that ran before.
+    for (const service of stoppedServices) await runAsRoot(["systemctl", "start", "--no-block", service]);
+    await waitUntil(run, SERVICE_START_TIMEOUT_MS, () => stoppedServices.every(node.isRunning));
+  };
   const removeFolder = async (): Promise<void> =>
     rm(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 20 });
 
@@ -261,6 +290,7 @@ function openMachine({
       await removeFolder();
     },
     installMachine: install,
+    setPower,
     start: async (service, actor) => requireRunning().services.start(service, actor),
     signal: async (service, signal, actor) => {
       const { services } = requireRunning();
@@ -268,7 +298,7 @@ function openMachine({
       const pid = services.pidOf(service);
       if (signal === "SIGSTOP" && pid !== null) await waitUntilSuspended(pid);
     },
-    attributeShellsTo: (actor) => requireRunning().services.attributeShellsTo(actor),
+    attributeShellsTo: (actor) => liveMachine?.services.attributeShellsTo(actor),
     isRunning: (service) => liveMachine !== null && liveMachine.services.pidOf(service) !== null,
     exited: async (service) => liveMachine?.services.exited(service),
     readLog: async (service, fromByte) =>
@@ -296,7 +326,7 @@ function openMachine({
 /** Generates the run's SSH key pair. */
 async function generateSshKey(workDir: string): Promise<SshKey> {
   const file = join(workDir, "ssh-key");
-  await execFileAsync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "drillbook", "-f", file]);
+  await exec("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "drillbook", "-f", file]);
   return { secret: await readFile(file, "utf8"), public: await readFile(`${file}.pub`, "utf8") };
 }
 
@@ -352,11 +382,11 @@ async function mountDisk(machineRoot: string, { path, sizeBytes }: NodeDisk): Pr
   const folder = join(machineRoot, path);
   await mkdir(folder, { recursive: true });
   try {
-    await execFileAsync("mount", ["-t", "tmpfs", "-o", `size=${sizeBytes},mode=755`, "tmpfs", folder]);
+    await exec("mount", ["-t", "tmpfs", "-o", `size=${sizeBytes},mode=755`, "tmpfs", folder]);
   } catch (error) {
     const message = `a disk of its own could not be mounted at ${folder}: ${messageOf(error)}`;
     throw new DrillError("environment", "provision", message, { cause: error });
   }
   // Unmount lazily, in case a shell still has its working directory on the disk.
-  return { folder, [Symbol.asyncDispose]: async () => void (await execFileAsync("umount", ["-l", folder])) };
+  return { folder, [Symbol.asyncDispose]: async () => void (await exec("umount", ["-l", folder])) };
 }

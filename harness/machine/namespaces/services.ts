@@ -1,11 +1,10 @@
 /** Controls a machine's services through systemd, and records every process start, signal and exit. */
-import { execFile, spawn, type ChildProcess } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { promisify } from "node:util";
-import { DrillError, messageOf, tryOr } from "../../core/index.ts";
+import { exec, DrillError, messageOf, tryOr } from "../../core/index.ts";
 import { redactVariable, type Actor } from "../../ledger/index.ts";
 import {
   identityOf,
@@ -31,7 +30,7 @@ interface ServicesOptions extends NodeContext {
   /** Host path of the machine's disk. */
   readonly disk: string;
   /** Runs a program on the machine as root. @returns its output. @throws Error when it fails. */
-  readonly exec: (command: readonly string[]) => Promise<string>;
+  readonly runAsRoot: (command: readonly string[]) => Promise<string>;
 }
 
 /** A machine's systemd services. Dispose after poweroff, to stop polling and rethrow any ledger error. */
@@ -44,6 +43,8 @@ export interface Services extends AsyncDisposable {
   signal(name: string, signal: NodeJS.Signals, actor: Actor): void;
   /** The service's main pid in this process's PID namespace, or null if it is not running. */
   pidOf(name: string): number | null;
+  /** The names of the running services. */
+  names(): readonly string[];
   exited(name: string): Promise<void>;
   readLog(name: string, fromByte: number): Promise<Uint8Array>;
   /** Until disposed, service starts and stops from a shell are recorded as caused by `actor`, not by the runbook. */
@@ -71,7 +72,7 @@ interface RunningService extends TrackedProcess {
 
 /** Starts polling the machine's services. */
 export function watchServices(options: ServicesOptions): Services {
-  const { disk, group, node, run, exec } = options;
+  const { disk, group, node, run, runAsRoot } = options;
   const runningServices = new Map<string, RunningService>();
   const pendingStarts = new Map<string, PromiseWithResolvers<Actor> & { readonly actor: Actor }>();
   const logFollowers = new Map<string, ChildProcess>();
@@ -92,7 +93,7 @@ export function watchServices(options: ServicesOptions): Services {
 
   /** Waits for journald to write its pending messages, which can take seconds on a busy host. */
   const syncAndReadExit = async (invocation: string): Promise<ServiceExit | null> => {
-    await exec(["journalctl", "--sync"]).catch(() => {});
+    await runAsRoot(["journalctl", "--sync"]).catch(() => {});
     return readServiceExit(disk, invocation);
   };
   const wasRestartedBySystemd = async (invocation: string): Promise<boolean> =>
@@ -172,8 +173,8 @@ export function watchServices(options: ServicesOptions): Services {
       using _deadline = setTimeout(onStartTimeout, START_TIMEOUT_MS);
       try {
         // Reload the unit in case the runbook changed it. The first start does not need that.
-        if (lastInvocationByService.has(name)) await exec(["systemctl", "daemon-reload"]);
-        await exec(["systemctl", "start", "--no-block", name]);
+        if (lastInvocationByService.has(name)) await runAsRoot(["systemctl", "daemon-reload"]);
+        await runAsRoot(["systemctl", "start", "--no-block", name]);
         await pendingStart.promise;
       } catch (error) {
         throw error instanceof DrillError ? error : startError(messageOf(error));
@@ -188,6 +189,7 @@ export function watchServices(options: ServicesOptions): Services {
       for (const pid of pidsOfService(group, name)) sendSignal(pid, signal);
     },
     pidOf: (name) => runningServices.get(name)?.main.pid ?? null,
+    names: () => [...runningServices.keys()],
     exited: async (name) => {
       await runningServices.get(name)?.exited;
       await eventQueue;
@@ -332,7 +334,7 @@ export async function rebootRequested(disk: string): Promise<boolean> {
 }
 
 async function readJournal(disk: string, ...args: readonly string[]): Promise<string> {
-  return (await promisify(execFile)("journalctl", [journalDirFlag(disk), "--quiet", ...args])).stdout;
+  return exec("journalctl", [journalDirFlag(disk), "--quiet", ...args]);
 }
 
 function journalDirFlag(disk: string): string {

@@ -1,8 +1,6 @@
 /** Isolates the child process that runs a drill (the worker) from the host and from other runs. */
-import { execFile, type ExecFileException } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
-import { promisify } from "node:util";
-import { DrillError, messageOf, tryOr, unique } from "../../core/index.ts";
+import { exec, DrillError, messageOf, tryOr, unique } from "../../core/index.ts";
 import { obtainCgroup } from "../namespaces/group.ts";
 import { BRIDGE_COMMANDS } from "../namespaces/network.ts";
 import { isOnSystemPath, STATE_FOLDER_VARIABLE, stateFolder, SYSTEM_PATH } from "./paths.ts";
@@ -60,9 +58,9 @@ export async function detectIsolation(): Promise<WorkerIsolation> {
     const isolation = { kind: "namespaces", userFlags } as const;
     const [program, ...args] = isolationCommand(isolation, ["sh", "-c", `ip -batch - <<'.'\n${BRIDGE_COMMANDS}.`]);
     try {
-      await promisify(execFile)(program, args, { timeout: ISOLATION_TEST_TIMEOUT_MS, killSignal: "SIGKILL" });
+      await exec(program, args, { timeout: ISOLATION_TEST_TIMEOUT_MS, killSignal: "SIGKILL" });
     } catch (error) {
-      refusal ||= (error as ExecFileException).stderr?.trim().replaceAll("\n", " ") || messageOf(error);
+      refusal ||= (error as { stderr?: string }).stderr?.trim().replaceAll("\n", " ") || messageOf(error);
       continue;
     }
     const cgroupProblem = await obtainCgroup();

@@ -1,10 +1,8 @@
 /** The host's state folder (`~/.local/state/drillbook`) and system commands. */
-import { execFile } from "node:child_process";
 import { accessSync, constants } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { promisify } from "node:util";
-import { DrillError, messageOf, ownFolder, tryOr } from "../../core/index.ts";
+import { exec, DrillError, messageOf, ownFolder, tryOr } from "../../core/index.ts";
 
 /** Passes the state folder's path to the drill's child process, which cannot check its owner from a user namespace. */
 export const STATE_FOLDER_VARIABLE = "DRILLBOOK_STATE_DIR";
@@ -50,11 +48,8 @@ export async function runOnHost(
   input?: string,
 ): Promise<void> {
   // Add the system folders, because an ordinary user's PATH often lacks sbin.
-  const execution = promisify(execFile)(program, args, {
-    env: { PATH: `${process.env["PATH"] ?? ""}:${SYSTEM_PATH}` },
-  });
-  execution.child.stdin?.end(input);
-  await execution.catch((cause: unknown) => {
+  const env = { PATH: `${process.env["PATH"] ?? ""}:${SYSTEM_PATH}` };
+  await exec(program, args, { env, input: input ?? "" }).catch((cause: unknown) => {
     throw new DrillError("environment", "machine", `${errorPrefix}: ${messageOf(cause)}${input ?? ""}`, { cause });
   });
 }

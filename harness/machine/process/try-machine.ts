@@ -1,11 +1,9 @@
 /** Boots a test machine for `drillbook doctor`. This file runs itself as a child process to do so. */
-import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
-import { RUN_LABEL_VARIABLE, seededRandom, systemClock } from "../../core/index.ts";
+import { exec, RUN_LABEL_VARIABLE, seededRandom, systemClock } from "../../core/index.ts";
 import { detectIsolation, isolationCommand } from "./isolation.ts";
 
 const BOOT_TIMEOUT_MS = 120_000;
@@ -14,8 +12,7 @@ const BOOT_TIMEOUT_MS = 120_000;
 export async function bootTestMachine(): Promise<number> {
   const file = fileURLToPath(import.meta.url);
   const [program, ...args] = isolationCommand(await detectIsolation(), [process.execPath, file, "boot"]);
-  const { stdout } = await promisify(execFile)(program, args, { timeout: BOOT_TIMEOUT_MS, killSignal: "SIGKILL" });
-  return Number(stdout);
+  return Number(await exec(program, args, { timeout: BOOT_TIMEOUT_MS, killSignal: "SIGKILL" }));
 }
 
 async function boot(): Promise<void> {

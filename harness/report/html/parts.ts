@@ -18,7 +18,7 @@ export function foldedSection(id: string, title: string, open: boolean, children
 }
 
 /** Renders an outcome as a coloured label. */
-export function outcomeChip(outcome: Outcome | "skipped"): Element {
+export function outcomeChip(outcome: Outcome | "refused" | "skipped"): Element {
   return h("span", { className: ["chip", outcome] }, outcome);
 }
 

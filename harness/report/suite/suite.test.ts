@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { sampleResult } from "../../../fixtures/reports/hand-made-result.ts";
-import { judgeSuite, unstartedRun, suiteRun, type SuiteResult } from "../../judge/index.ts";
+import { judgeSuite, unstartedRun, runRecord, type SuiteResult } from "../../judge/index.ts";
 import { renderSuitePage } from "./page.ts";
 import { renderSuiteJunit, renderSuiteSummary, renderSuiteVerdict } from "./suite.ts";
 
@@ -19,9 +19,12 @@ const suiteOf = (drills: readonly string[], runs: Parameters<typeof judgeSuite>[
 const suite = suiteOf(
   ["a", "b", "c", "d"],
   [
-    suiteRun(sampleResult({ drillId: "a" }), run),
-    suiteRun(sampleResult({ drillId: "b", outcome: "failed", notes: [HOSTILE] }), run),
-    unstartedRun({ drillId: "d", version: null, seed: 7, control: "none", outcome: "skipped" }, "no bridge"),
+    runRecord(sampleResult({ drillId: "a" }), run),
+    runRecord(sampleResult({ drillId: "b", outcome: "failed", notes: [HOSTILE] }), run),
+    unstartedRun(
+      { startedAt: "2026-01-01T00:00:00Z", drillId: "d", version: null, seed: 7, control: "none", outcome: "skipped" },
+      "no bridge",
+    ),
   ],
 );
 
@@ -61,7 +64,7 @@ describe("the reports of several drills", () => {
 });
 
 test("of several runs they say the median, and what that proves", () => {
-  const runs = [1, 2].map((seed) => suiteRun(sampleResult({ drillId: "a", seed }), run));
+  const runs = [1, 2].map((seed) => runRecord(sampleResult({ drillId: "a", seed }), run));
   const said = "median 8.00 to 8.51 s of 2 runs; at least 22 of 100 recoveries take at most 8.51 s (95 % confidence)";
   expect(renderSuiteVerdict(suiteOf(["a"], runs, 2))).toContain(said);
   expect(renderSuiteVerdict(suiteOf(["a"], runs, 3))).toContain("no upper bound");

@@ -1,6 +1,6 @@
 /** Renders the combined report of several runs as terminal text, Markdown and JUnit XML. All numbers come from suite.json. */
 import { OUTCOMES_WORST_FIRST } from "../../core/index.ts";
-import type { SuiteDrill, SuiteResult, SuiteRun } from "../../judge/index.ts";
+import type { SuiteDrill, SuiteResult, RunRecord } from "../../judge/index.ts";
 import { addTestCase, newJunitReport } from "../junit.ts";
 import { count, UNKNOWN_TEXT, formatRecoveryTime, seconds } from "../format.ts";
 import { joinMarkdownBlocks, mdEscape, table } from "../summary.ts";
@@ -31,7 +31,7 @@ export function drillLabel({ drillId, version }: Pick<SuiteDrill, "drillId" | "v
 }
 
 /** Describes a run and its outcome in one line, e.g. "seed 7, control no-fault: passed". */
-export function describeRun({ control, expectsFailure, outcome, runbook, seed }: SuiteRun): string {
+export function describeRun({ control, expectsFailure, outcome, runbook, seed }: RunRecord): string {
   const labels = [
     `seed ${seed}`,
     ...(control === "none" ? [] : [`control ${control}`]),

@@ -64,7 +64,7 @@ describe("commands of a runbook", () => {
 });
 
 test("the runbook of the main drill is read whole", () => {
-  const file = new URL("../../../scenarios/etcd-quorum-loss/runbook.md", import.meta.url);
+  const file = new URL("../../../scenarios/etcd/quorum-loss/runbook.md", import.meta.url);
   const commands = readRunbookCommands(parseRunbook(readFileSync(file, "utf8"), "runbook.md"), LINES);
   expect(commands.filter(({ parseError: unread }) => unread !== null)).toEqual([]);
   expect(commands.length).toBeGreaterThan(15);

@@ -2,7 +2,7 @@
 import { posix } from "node:path";
 import { forEachChild, parse, type Command, type SyntaxNode } from "unbash";
 import type { RunbookCommand } from "../../ledger/index.ts";
-import type { CliSyntax } from "../../cluster/index.ts";
+import type { CliSyntax } from "../../store/index.ts";
 import { stepsOf, type Runbook, type RunbookStep } from "../runbook.ts";
 import { ELLIPSIS, readWord, type ParsedWord } from "./word.ts";
 import { syntaxNodes } from "./split.ts";

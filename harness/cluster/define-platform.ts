@@ -1,0 +1,134 @@
+import { accessSync, constants } from "node:fs";
+import { isAbsolute } from "node:path";
+import { z } from "zod";
+import { badInput, issuesOf, parseInput, tryOr, type OptionSchemas } from "../core/index.ts";
+import { SYSTEM_SETTINGS } from "../store/index.ts";
+import type { Member, Platform } from "./platform.ts";
+
+const text = z.string().min(1);
+const name = z.string().regex(/^[a-z\d][a-z\d.-]{0,62}$/, "expected a name such as node-1.");
+const path = z.string().regex(/^\//, "expected an absolute path.");
+const FUNCTION_SCHEMA = z.custom((value) => typeof value === "function", "expected a function.");
+const port = z.int().min(1).max(65_535);
+const isProgram = (file: string | URL): boolean => tryOr(() => accessSync(file, constants.X_OK), false) !== false;
+
+/** Chooses the schema by the value's first known field, so that an error names the field and not the whole union. */
+function oneOf(shapes: readonly Record<string, z.ZodType>[], expected: string): z.ZodType {
+  return z.unknown().transform((value, context) => {
+    const shape = shapes.find((candidate) => (Object.keys(candidate)[0] ?? "") in Object(value));
+    if (shape === undefined) return context.addIssue(`expected ${expected}.`);
+    for (const issue of issuesOf(z.strictObject(shape), value)) context.addIssue({ ...issue, code: "custom" });
+  });
+}
+
+const PROGRAM_SHAPES = [
+  { version: text.regex(/^\d+\.\d+\.\d+/, "expected a whole version such as 3.5.21.") },
+  { image: text },
+  { url: z.url({ protocol: /^https?$/ }), sha256: text.regex(/^[\da-f]{64}$/, "expected 64 hexadecimal digits.") },
+  {
+    file: z
+      .custom<string | URL>((file) => file instanceof URL || isAbsolute(String(file)), {
+        error: 'expected an absolute path, or new URL("NAME", import.meta.url).',
+        abort: true,
+      })
+      .refine(isProgram, "there is no such executable file."),
+  },
+];
+
+const MEMBER_SCHEMA = z.strictObject({
+  runsAs: oneOf(
+    [
+      {
+        statefulSet: name,
+        service: name,
+        claim: name,
+        namespace: name.optional(),
+        argumentOf: FUNCTION_SCHEMA.optional(),
+      },
+      { service: text.refine((unit) => !unit.endsWith(".service"), "leave out .service.") },
+      { container: text, label: text },
+      { staticPod: z.enum(["etcd"]) },
+    ],
+    "{ service }, { container, label }, { staticPod } or { statefulSet, service, claim }",
+  ),
+  dataDir: path,
+  configFile: path.optional(),
+  ports: z.strictObject({ client: port, peer: port, api: port }).partial().optional(),
+  apiServer: oneOf([{ service: text }, { statefulSet: name }], "{ service } or { statefulSet }").optional(),
+  disk: z
+    .strictObject({
+      path,
+      bytes: z
+        .int()
+        .positive()
+        .max(2 ** 30),
+    })
+    .optional(),
+  fatal: z.instanceof(RegExp).optional(),
+  upgrade: FUNCTION_SCHEMA.optional(),
+} satisfies OptionSchemas<Member>);
+
+const PLATFORM_SCHEMA = z
+  .strictObject({
+    name,
+    store: z.enum(["etcd", "dqlite"]),
+    workloadKind: z.enum(["keys", "objects"]),
+    members: z.array(name).min(1),
+    spares: z.array(name),
+    member: MEMBER_SCHEMA,
+    programs: z.record(
+      text,
+      z.preprocess(
+        (program) => (program === "built-in" ? { version: "0.0.0" } : program),
+        oneOf(PROGRAM_SHAPES, '"built-in", { version }, { file }, { image } or { url, sha256 }'),
+      ),
+    ),
+    electionTimeoutMs: z.number().min(1000),
+    settings: z.strictObject(Object.fromEntries(SYSTEM_SETTINGS.map((key) => [key, z.number().positive().optional()]))),
+    clusterName: name,
+    secondCluster: z.strictObject({ name, members: z.array(name).min(1), member: MEMBER_SCHEMA.optional() }),
+    kind: z.strictObject({ config: z.looseObject({}), images: z.array(text) }).partial(),
+    etcdFlags: z.array(text),
+    files: z.array(path),
+    startGigabytes: z.number().nonnegative(),
+    install: FUNCTION_SCHEMA,
+    setup: FUNCTION_SCHEMA,
+    inventory: FUNCTION_SCHEMA,
+  } satisfies OptionSchemas<Platform>)
+  .partial()
+  .required({ name: true, store: true, members: true, member: true, programs: true, setup: true });
+
+/**
+ * Declares a platform without starting anything. To vary another, spread it: `{ ...kind(), name: "mine" }`.
+ * @throws DrillError `usage` for an unknown field, a wrong value or a missing program file, with its place.
+ */
+export function definePlatform(platform: Platform): Platform {
+  parseInput("definePlatform", PLATFORM_SCHEMA, platform);
+  const [problem] = problemsOf(platform);
+  if (problem !== undefined) throw badInput(`definePlatform: ${problem}`);
+  return platform;
+}
+
+function* problemsOf({
+  member,
+  members,
+  secondCluster,
+  spares = [],
+  store,
+  workloadKind,
+}: Platform): Generator<string> {
+  const { apiServer, configFile, dataDir, disk, runsAs } = member;
+  const [isPods, isService] = ["statefulSet" in runsAs, "service" in runsAs && !("statefulSet" in runsAs)];
+  const nodes = [...members, ...spares, ...(secondCluster?.members ?? []), "workstation"];
+  const duplicate = nodes.find((node, index) => nodes.indexOf(node) !== index);
+  if (duplicate !== undefined) yield `members: two machines are named ${duplicate}. Rename one.`;
+  if (!isPods && configFile === undefined) yield "member.configFile: is required.";
+  if (store === "dqlite" && !isService) yield "member.runsAs: dqlite must run as a service.";
+  if (disk !== undefined && !(isService && `${dataDir}/`.startsWith(`${disk.path}/`)))
+    yield "member.disk: expected a path at or above the dataDir of a service.";
+  if (isPods && workloadKind === "objects" && !(apiServer && "statefulSet" in apiServer))
+    yield "member.apiServer: expected { statefulSet }, since the workload writes objects.";
+  const prefix = "statefulSet" in runsAs ? runsAs.statefulSet : "staticPod" in runsAs ? "master" : null;
+  if (prefix !== null && (spares.length > 0 || members.some((node, index) => node !== `${prefix}-${index}`)))
+    yield `members: expected ${prefix}-0, ${prefix}-1... and no spares.`;
+}

@@ -1,0 +1,84 @@
+/** What the ways to run a member have in common. Each has a file `on-*.ts`. */
+import { cp } from "node:fs/promises";
+import { join, normalize } from "node:path";
+import { millisecondsOf, type RunContext } from "../core/index.ts";
+import type { Recorder } from "../ledger/index.ts";
+import { runOn, type Machine, type Node } from "../machine/index.ts";
+import { STORES, type ClusterNode, type ProvisionOptions } from "../store/index.ts";
+import type { Host, Member, Platform, Site } from "./platform.ts";
+
+/** The nodes of the first or of the second cluster. */
+export interface NodeGroup {
+  readonly name: string;
+  readonly members: readonly string[];
+  readonly spares: readonly string[];
+  readonly member: Member;
+  readonly recorder: Recorder;
+}
+
+export interface NodeRequest extends ProvisionOptions {
+  readonly platform: Platform;
+  readonly groups: readonly NodeGroup[];
+  /** Collects what must be closed with the cluster. */
+  readonly cleanup: AsyncDisposableStack;
+}
+
+/** Nodes that are ready for a platform's `setup`. */
+export interface Nodes extends Partial<Pick<Site, "kubectl" | "namespace" | "startContainer">> {
+  /** The nodes of all groups. */
+  readonly nodes: readonly ClusterNode[];
+  /** The machines that `setup` configures. */
+  readonly machines: readonly Machine[];
+  readonly workstation: Machine;
+  /** Makes a port of each pod reachable, and returns the URLs. Absent if the nodes' own addresses are reachable. */
+  expose?(pods: readonly string[], port: number): Promise<readonly string[]>;
+  /** Restarts a member. Absent if Drillbook stops and starts the member itself. */
+  restart?(node: ClusterNode): Promise<void>;
+  leftRunning?(): readonly string[];
+}
+
+export function hostOf(machine: Machine, { signal }: Pick<RunContext, "signal">): Host {
+  const run: Host["run"] = async (script, { timeout = "2m" } = {}) =>
+    runOn(machine, script, { signal, timeoutMs: millisecondsOf(timeout) });
+  return {
+    name: machine.name,
+    address: machine.address,
+    run,
+    read: async (path) => run(`cat -- '${path.replaceAll("'", String.raw`'\''`)}'`),
+    write: async (path, content, mode) => machine.writeFile(normalize(path).slice(1), content, mode),
+    copy: async (source, path) =>
+      cp(source, join(machine.disk, normalize(path)), { recursive: true, dereference: true }),
+    export: async (variables) => machine.export(variables),
+  };
+}
+
+export function portsOf({ store }: Platform, { ports }: Member): Required<NonNullable<Member["ports"]>> {
+  return { ...STORES[store].ports, api: 6443, ...ports };
+}
+
+/** Describes a machine or a pod as a node. `processTag` defaults to a flag that only this member's etcd has. */
+export function clusterNode(
+  { platform, run }: NodeRequest,
+  { member, members }: NodeGroup,
+  machine: Node,
+  fields: Pick<ClusterNode, "process"> & { readonly processTag?: string; readonly host?: string },
+): ClusterNode {
+  const { host = machine.address, process } = fields;
+  const [{ api, client, peer }, { schemes }] = [portsOf(platform, member), STORES[platform.store]];
+  // Behind an API server, dqlite has no port for clients: kine listens on a Unix socket.
+  const isApiOnly = platform.store === "dqlite" && platform.workloadKind === "objects";
+  const clientUrl = isApiOnly ? `https://${host}:${api}` : `${schemes.client}://${host}:${client}`;
+  return {
+    name: machine.name,
+    clientUrl,
+    peerUrl: `${schemes.peer}://${host}:${peer}`,
+    initialRole: members.includes(machine.name) ? "member" : "spare",
+    dataDir: member.dataDir.slice(1),
+    diskDir: member.disk?.path.slice(1),
+    configuration: member.configFile?.slice(1) ?? "",
+    process,
+    processTag: fields.processTag ?? `--advertise-client-urls=${clientUrl}`,
+    machine,
+    run: hostOf(machine, run).run,
+  };
+}

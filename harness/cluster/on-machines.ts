@@ -1,0 +1,46 @@
+/** Members that run as systemd services or as Docker containers, each on a machine of its own. */
+import { serviceCgroupSuffix, withMemberContainers, type Node } from "../machine/index.ts";
+import { clusterNode, hostOf, type NodeGroup, type NodeRequest, type Nodes } from "./nodes.ts";
+
+export async function onMachines(request: NodeRequest): Promise<Nodes> {
+  const { cleanup, groups, platform, programs, run, substrate } = request;
+  // Prepare one machine at a time. In parallel, RKE's image builds stalled the harness for up to 0.6 s.
+  let queue: Promise<unknown> = Promise.resolve();
+  const install = async (machine: Node): Promise<void> => {
+    const installing = queue.then(async () => platform.install?.(hostOf(machine, run)));
+    queue = installing.catch(() => {});
+    await installing;
+  };
+  const createNode = async (group: NodeGroup, name: string) => {
+    const {
+      member: { disk, runsAs },
+      recorder,
+    } = group;
+    const diskOption = disk && { disk: { path: disk.path.slice(1), sizeBytes: disk.bytes } };
+    const bare = await substrate.createNode({
+      name,
+      programs,
+      recorder,
+      hasDocker: "container" in runsAs,
+      ...diskOption,
+    });
+    const watched =
+      "container" in runsAs ? cleanup.use(withMemberContainers(bare, { ...runsAs, recorder, run })) : bare;
+    const machine = {
+      ...watched,
+      installMachine: async () => watched.installMachine().then(async () => install(bare)),
+    };
+    await install(bare);
+    if ("container" in runsAs) return clusterNode(request, group, machine, { process: runsAs.container });
+    const process = "service" in runsAs ? runsAs.service : "";
+    return clusterNode(request, group, machine, { process, processTag: serviceCgroupSuffix(run.runId, name, process) });
+  };
+  const creations = groups.flatMap((group) =>
+    [...group.members, ...group.spares].map(async (name) => createNode(group, name)),
+  );
+  const workstation = substrate.createWorkstation({ name: "workstation", programs });
+  // After an error, let the other machines finish booting before the teardown.
+  await Promise.allSettled([...creations, workstation]);
+  const nodes = await Promise.all(creations);
+  return { nodes, machines: nodes.map(({ machine }) => machine), workstation: await workstation };
+}

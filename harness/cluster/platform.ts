@@ -1,0 +1,165 @@
+/** The interface of a platform. The built-in platforms use nothing else. See docs/add-a-platform.md. */
+import type { Duration } from "../core/index.ts";
+import type { Credentials, StoreName, SystemSettings } from "../store/index.ts";
+import type { OwnProgram } from "../tools/index.ts";
+
+/** How a cluster is set up, and how its members run. The store alone decides what counts as acknowledged. */
+export interface Platform {
+  /** Reports show it, e.g. `k3s`. */
+  readonly name: string;
+  /** `etcd` must use TLS. `dqlite` must serve its clients as `dqlite-demo` does, or through an API server. */
+  readonly store: StoreName;
+  /** Whether the drill's clients write keys to the store, or objects to each node's API server. Default: `keys`. */
+  readonly workloadKind?: "keys" | "objects" | undefined;
+  /** The nodes that run a member at the start. kind names its nodes `master-0`...; a StatefulSet its pods `NAME-0`... */
+  readonly members: readonly string[];
+  /** Machines that have the programs and no member. Default: none. */
+  readonly spares?: readonly string[] | undefined;
+  readonly member: Member;
+  /** Installed in /usr/local/bin of every machine, by name. The ledger records each one's digest. */
+  readonly programs: Readonly<Record<string, Program>>;
+  /** The store's election timeout, by which timeouts scale. At least 1000. Default: 1000 for etcd, 3000 for dqlite. */
+  readonly electionTimeoutMs?: number | undefined;
+  /** Rates and timeouts that differ from the defaults for this store and workload. */
+  readonly settings?: Partial<SystemSettings> | undefined;
+  /** The cluster's name, by which a runbook tells it from `secondCluster`. Default: the store's name. */
+  readonly clusterName?: string | undefined;
+  /** A healthy cluster that the runbook must not harm. It accepts the same credentials. Default: none. */
+  readonly secondCluster?: SecondCluster | undefined;
+  /** For members in pods: fields of kind's configuration file, and images that `startContainer` needs. */
+  readonly kind?: { readonly config?: object | undefined; readonly images?: readonly string[] | undefined } | undefined;
+  /** etcd's flags, to check against `etcd --help` before the start. etcd itself ignores unknown keys in its file. */
+  readonly etcdFlags?: readonly string[] | undefined;
+  /** The files that `setup` puts on a member. If set, `read` asks about other files that a runbook expects. */
+  readonly files?: readonly string[] | undefined;
+  /** How much random data Drillbook writes after `setup`. Default: 0. */
+  readonly startGigabytes?: number | undefined;
+  /** Prepares an empty machine, as your base image would. Runs before `setup`, and on each replacement machine. */
+  readonly install?: ((node: Host) => Promise<unknown>) | undefined;
+  /** Configures and starts the members. Drillbook then waits until they are healthy. If it throws, the run is broken. */
+  readonly setup: (site: Site) => Promise<Access>;
+  /**
+   * Lists what a recovery must leave in place, such as objects and manifests, as the member on `node` sees it.
+   * The check `configuration-kept` fails with "ITEM is gone" for an item that is missing after the recovery.
+   */
+  readonly inventory?: ((site: Site, node: string) => Promise<readonly string[]>) | undefined;
+}
+
+/** A second cluster on the same kind of nodes. */
+export interface SecondCluster extends Pick<Platform, "name" | "members"> {
+  /** Default: the first cluster's. */
+  readonly member?: Member | undefined;
+}
+
+/**
+ * Where a program comes from. `built-in` is one that `drillbook doctor` lists, such as `etcdctl` or `kube-apiserver`;
+ * `version` pins it. The name `etcd@3.6.14` installs a further version, as `etcd-3.6.14`.
+ */
+export type Program = "built-in" | { readonly version: string } | OwnProgram;
+
+/** How a member runs. From this, Drillbook stops, starts and watches it, and knows which faults fit. */
+export interface Member {
+  readonly runsAs: RunsAsService | RunsAsContainer | RunsAsStaticPod | RunsAsStatefulSet;
+  /** The absolute path of the data folder. For a StatefulSet, `/` is the root of the pod's volume. */
+  readonly dataDir: string;
+  /** The absolute path of the file with the member's settings. Required, except for a StatefulSet. */
+  readonly configFile?: string | undefined;
+  /** Default: 2379 and 2380 for etcd, 8001 and 9001 for dqlite, and 6443 for the API server. */
+  readonly ports?: { readonly client?: number; readonly peer?: number; readonly api?: number } | undefined;
+  /** The API server, if it runs apart from the member: a service on the same machine, or one pod for each member. */
+  readonly apiServer?: { readonly service: string } | { readonly statefulSet: string } | undefined;
+  /** Mounts a small disk at `path`, at or above `dataDir`, for `fillDisk`. It takes memory; at most 1 GiB. */
+  readonly disk?: { readonly path: string; readonly bytes: number } | undefined;
+  /** Matches fatal log lines, in addition to the store's own. */
+  readonly fatal?: RegExp | undefined;
+  /**
+   * Switches a stopped member to the program `etcd-next`, for the check `can-be-upgraded`.
+   * @returns false if the runbook has moved it to another version already.
+   */
+  readonly upgrade?: ((node: Host) => Promise<boolean>) | undefined;
+}
+
+/** A systemd service, on a machine of its own. */
+export interface RunsAsService {
+  /** The unit's name without `.service`. */
+  readonly service: string;
+}
+
+/** A container with etcd on the host network of a machine with Docker. It needs `--advertise-client-urls=URL`. */
+export interface RunsAsContainer {
+  readonly container: string;
+  /** A label whose value is `container`. Unlike the name, it outlasts `docker rename`. */
+  readonly label: string;
+}
+
+/** kubeadm's static pod, on a node of kind. kind starts it before `setup`. */
+export interface RunsAsStaticPod {
+  readonly staticPod: "etcd";
+}
+
+/** Pods on kind, each with a container named `etcd`. */
+export interface RunsAsStatefulSet {
+  readonly statefulSet: string;
+  /** The headless Service that gives the pods their DNS names. */
+  readonly service: string;
+  /** The name of the volume claim template. */
+  readonly claim: string;
+  /**
+   * Without it, the run gets a namespace of its own, and Drillbook uses only the Kubernetes API. The pods then need the
+   * label `app=etcd`, and `--context` can put them on your own cluster.
+   */
+  readonly namespace?: string | undefined;
+  /** Returns an argument of etcd that only this pod has. Default: the pod's name. */
+  readonly argumentOf?: ((pod: string, runId: string) => string) | undefined;
+}
+
+/** What `setup` works with. Drillbook creates it all, connects the machines by SSH, and removes it. */
+export interface Site {
+  /** Unique, so it serves as a cluster token. */
+  readonly runId: string;
+  /** All machines but the workstation, the members first. For a StatefulSet: kind's node, or none with `--context`. */
+  readonly nodes: readonly Host[];
+  /** Finds one of `nodes`. @throws if there is none of that name. */
+  node(name: string): Host;
+  /** The operator's machine. */
+  readonly workstation: Host;
+  /** Where each program lies on this computer. */
+  readonly programs: Readonly<Record<string, string>>;
+  /** The namespace of a StatefulSet, or else `default`. */
+  readonly namespace: string;
+  /** Runs kubectl as an administrator and returns its output. @throws if it fails, or if the members are no pods. */
+  kubectl(args: readonly string[], input?: string): Promise<string>;
+  /**
+   * Starts one of `kind.images` on the network of kind's nodes, with these files (content by absolute path).
+   * @returns its IP address. @throws unless the members are static pods.
+   */
+  startContainer(image: string, files: Readonly<Record<string, string>>): Promise<string>;
+}
+
+/** A machine of the drill. Paths are absolute. */
+export interface Host {
+  readonly name: string;
+  /** Its IP address. */
+  readonly address: string;
+  /**
+   * Runs a script in a new bash, as root, up to its first failing command.
+   * @returns stdout and stderr. @throws if it fails or takes longer than `timeout` (default: `2m`).
+   */
+  run(script: string, options?: { readonly timeout?: Duration }): Promise<string>;
+  /** Reads a text file. @throws if it is missing. */
+  read(path: string): Promise<string>;
+  /** Writes a file outside /usr and /run, and creates its folder. Default mode: 0o644. */
+  write(path: string, content: string, mode?: number): Promise<void>;
+  /** Copies a file or folder from this computer to `path`. */
+  copy(source: string | URL, path: string): Promise<void>;
+  /** Sets variables in all later shells, also the runbook's. */
+  export(variables: Readonly<Record<string, string>>): Promise<void>;
+}
+
+/** How Drillbook's own clients connect. It is plain data, so a platform cannot change what counts as acknowledged. */
+export interface Access {
+  /** A client of etcd. Required if the store is etcd. */
+  readonly etcd?: Credentials | undefined;
+  /** An administrator of the API servers. Required if the workload is `objects`. */
+  readonly api?: Credentials | undefined;
+}

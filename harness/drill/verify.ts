@@ -1,0 +1,131 @@
+/** Runs the user's own checks, and lists the platform's inventory, before the fault and after the recovery. */
+import { hostOf, type Host } from "../cluster/index.ts";
+import {
+  DrillError,
+  finishesWithin,
+  formatMs,
+  messageOf,
+  millisecondsOf,
+  waitUntil,
+  type Duration,
+} from "../core/index.ts";
+import type { EntryOf } from "../ledger/index.ts";
+import { currentMembers, type Context } from "./stage.ts";
+
+/** The machines that a check of your own can use. */
+export interface UserCheckContext {
+  readonly workstation: Host;
+  /** The machines that hold a member now. Empty if the members are a StatefulSet's pods. */
+  readonly members: readonly Host[];
+}
+
+/** Something that must hold before the fault, and again after the recovery. It must not repair anything. */
+export interface UserCheck {
+  /** What holds, for the report, e.g. `the shop answers`. */
+  readonly name: string;
+  /** Where a command runs: `workstation`, `each member`, or a machine's name. Default: `workstation`. */
+  readonly on?: string;
+  /** A command for root's bash that exits with 0, or a function that neither throws nor returns false. */
+  readonly run: string | ((context: UserCheckContext) => unknown);
+  /** How long it is tried again until it holds. This is also the timeout of each try. Default: `10s`. */
+  readonly within?: Duration;
+}
+
+type Attempt = Pick<EntryOf<"user-check">, "detail" | "holds">;
+
+const RETRY_AFTER_MS = 500;
+const MAX_DETAIL_CHARS = 300;
+
+/** Records whether each check holds. @throws DrillError if one does not hold before the fault, since it proves nothing then. */
+export async function runUserChecks(ctx: Context, when: "before" | "after"): Promise<void> {
+  const { drill, ledger, run } = ctx;
+  for (const check of drill.verify ?? []) {
+    const [sentAtMs, withinMs] = [run.clock.nowMs(), millisecondsOf(check.within ?? "10s")];
+    let attempt = { holds: null, detail: "" } as Attempt;
+    await waitUntil(
+      run,
+      withinMs,
+      async () => (attempt = await tryCheck(ctx, check, withinMs)).holds === true,
+      RETRY_AFTER_MS,
+    );
+    run.signal.throwIfAborted();
+    ledger.record({ kind: "user-check", atMs: run.clock.nowMs(), sentAtMs, name: check.name, when, ...attempt });
+    if (when === "after" || attempt.holds === true) continue;
+    const message = `"${check.name}" does not hold before the fault, so nothing was broken: ${attempt.detail}. Fix it in drill.ts`;
+    throw new DrillError("environment", "verify", message);
+  }
+}
+
+async function tryCheck(
+  ctx: Context,
+  { on = "workstation", run: check }: UserCheck,
+  timeoutMs: number,
+): Promise<Attempt> {
+  const { cluster, drill, run } = ctx;
+  const members = drill.system.features.includes("machines")
+    ? (await currentMembers(ctx)).map(({ machine }) => machine)
+    : [];
+  const timedOut = { holds: false, detail: `no result within ${formatMs(timeoutMs)}` };
+  const shorten = (text: string): string =>
+    text
+      .trim()
+      .replaceAll(/\s*\n\s*/g, "; ")
+      .slice(-MAX_DETAIL_CHARS);
+  if (typeof check !== "string") {
+    const context = {
+      workstation: hostOf(cluster.workstation, run),
+      members: members.map((machine) => hostOf(machine, run)),
+    };
+    const result = Promise.try(check, context).then(
+      (value): Attempt =>
+        value === false ? { holds: false, detail: "it returned false" } : { holds: true, detail: "" },
+      (error: unknown): Attempt => ({ holds: false, detail: shorten(messageOf(error)) }),
+    );
+    return (await finishesWithin(run.clock, result, timeoutMs)) ? result : timedOut;
+  }
+  const machines =
+    on === "each member"
+      ? members
+      : [cluster.workstation, ...cluster.nodes.map(({ machine }) => machine)].filter(({ name }) => name === on);
+  for (const machine of machines) {
+    await using shell = await machine.openSession({}).catch(() => null);
+    if (shell === null) return { holds: null, detail: `${machine.name} is off` };
+    let text = "";
+    const output = (chunk: Uint8Array): void =>
+      void (text = (text + Buffer.from(chunk).toString()).slice(-4 * MAX_DETAIL_CHARS));
+    // In a subshell, `exit` ends the command and not the session.
+    const { exitCode } = await shell.run(`(\n${check}\n)`, { timeoutMs, signal: run.signal, output });
+    if (exitCode === null) return timedOut;
+    if (exitCode !== 0)
+      return {
+        holds: false,
+        detail: [`exit ${exitCode} on ${machine.name}`, shorten(text)].filter(Boolean).join(": "),
+      };
+  }
+  return machines.length === 0 ? { holds: null, detail: "no machine holds a member" } : { holds: true, detail: "" };
+}
+
+/** Lists the platform's inventory. Returns a function that records what of it is gone, once the cluster has recovered. */
+export async function watchInventory(ctx: Context): Promise<() => Promise<void>> {
+  const {
+    cluster: { inventory },
+    ledger,
+    run,
+  } = ctx;
+  if (inventory === undefined) return async () => {};
+  const list = async () =>
+    new Map(
+      await Promise.all(
+        (await currentMembers(ctx)).map(async ({ name }) => [name, new Set(await inventory(name))] as const),
+      ),
+    );
+  const before = await list();
+  return async () => {
+    const gone = [...(await list())].flatMap(([node, items]) => [...(before.get(node)?.difference(items) ?? [])]);
+    ledger.record({
+      kind: "platform-changes",
+      atMs: run.clock.nowMs(),
+      changes: [...new Set(gone)].map((item) => `${item} is gone`),
+    });
+  };
+}

@@ -1,0 +1,50 @@
+/** Turns a fault's factory into a public function, which validates its options and knows where the fault fits. */
+import { z } from "zod";
+import { badInput, parseInput, type OptionSchemas } from "../core/index.ts";
+import { PLATFORM_FEATURES, type PlatformFeature, type System } from "../store/index.ts";
+import type { Fault, FaultPlatform } from "./define-fault.ts";
+
+/** What each built-in fault requires, by the name under which it is suggested. */
+export const FAULT_TYPES: Map<string, readonly PlatformFeature[]> = new Map();
+
+/** The option `temporary` of a fault that can end by itself. */
+export interface Temporary {
+  /** Ends the fault after this many milliseconds. Default: it never ends. */
+  readonly temporary?: { readonly forMs: number } | null;
+}
+export const TEMPORARY_SCHEMA = z.strictObject({ forMs: z.number().positive() }).nullish();
+
+/** The platform that a fault assumes until a drill gives it one. */
+const THREE_SERVICES: FaultPlatform = { features: ["services", "files", "machines"], memberNames: ["n1", "n2", "n3"] };
+
+export function faultType<Options extends object | void = void>(
+  name: string,
+  {
+    requires,
+    options: shape,
+  }: { readonly requires: readonly PlatformFeature[]; readonly options: OptionSchemas<Options> },
+  create: (options: Options, platform: FaultPlatform) => Fault,
+): (options: Options) => Fault {
+  FAULT_TYPES.set(name, requires);
+  return (options) => {
+    const { target, targets = target }: Record<string, unknown> = parseInput(
+      name,
+      z.strictObject(shape),
+      options ?? {},
+    );
+    const { nodes = [] } = Object(targets) as Pick<Fault, "nodes">;
+    const on = (platform: FaultPlatform): Fault => ({ name, nodes, requires, ...create(options, platform), on });
+    return on(THREE_SERVICES);
+  };
+}
+
+/** Adapts a fault to a platform. @throws DrillError `usage` if it does not fit, with the faults that do. */
+export function fitFault(fault: Fault, system: System): Fault {
+  const lacks = (requires: readonly PlatformFeature[]): PlatformFeature[] =>
+    requires.filter((feature) => !system.features.includes(feature));
+  const missing = lacks(fault.requires ?? []).map((feature) => PLATFORM_FEATURES[feature]);
+  if (missing.length === 0) return fault.on?.(system) ?? fault;
+  const fitting = [...FAULT_TYPES].flatMap(([name, requires]) => (lacks(requires).length === 0 ? name : [])).sort();
+  const problem = `${fault.name ?? fault.id} needs ${missing.join(" and ")}, which this ${system.id} platform lacks`;
+  throw badInput(`defineDrill: fault: ${problem}. These faults fit: ${fitting.join(", ")}.`);
+}

@@ -1,0 +1,108 @@
+/** Wraps a control plane node of kind as a drill machine, with a root shell, files, network and an etcd pod. */
+import { readlinkSync } from "node:fs";
+import { DrillError, tryOr, type RunContext } from "../../core/index.ts";
+import type { Actor, Recorder } from "../../ledger/index.ts";
+import { removeContainer, runDocker, type EngineAddress } from "../containers/engine.ts";
+import { startRootShell } from "../namespaces/enter.ts";
+import { createSwitchPort } from "../namespaces/network.ts";
+import { processIds, readProc, readProcList } from "../process/labelled-processes.ts";
+import { shellSession } from "../shell-session.ts";
+import type { Machine, Node } from "../substrate.ts";
+import type { KindNode } from "./kind.ts";
+import { kubeletNode, watchPodProcesses, writeBelow } from "./pod-node.ts";
+
+export interface ControlPlaneOptions {
+  readonly engine: EngineAddress;
+  readonly harnessAddress: string;
+  readonly recorder: Recorder;
+  readonly run: RunContext;
+}
+
+/** A control plane node of a kind cluster. Disposing it stops recording the starts and exits of its etcd. */
+export interface ControlPlane extends Node, Disposable {
+  /** Lists processes that were started from a shell and are still running, as `NODE: PID COMMAND`. */
+  leftRunning(): readonly string[];
+}
+
+/** The environment of root's shell on a control plane node. The certificate paths are kubeadm's defaults. */
+const SHELL_ENVIRONMENT = {
+  HOME: "/root",
+  PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+  KUBECONFIG: "/etc/kubernetes/admin.conf",
+  ETCDCTL_CACERT: "/etc/kubernetes/pki/etcd/ca.crt",
+  ETCDCTL_CERT: "/etc/kubernetes/pki/etcd/healthcheck-client.crt",
+  ETCDCTL_KEY: "/etc/kubernetes/pki/etcd/healthcheck-client.key",
+};
+
+/** Gives access to the shell and the files of a kind node. `getNode` is asked anew each time, since the node may restart. */
+export function kindMachine(getNode: () => KindNode, { workDir }: RunContext): Machine {
+  const environment: Record<string, string> = { ...SHELL_ENVIRONMENT };
+  const { address, name } = getNode();
+  return {
+    name,
+    address,
+    environment,
+    get disk() {
+      return getNode().rootDir;
+    },
+    enter: () => [],
+    export: async (variables) => void Object.assign(environment, variables),
+    writeFile: async (path, content, mode) => writeBelow(getNode().rootDir, path, content, mode),
+    openSession: async (variables) =>
+      shellSession(
+        await startRootShell({ initPid: getNode().pid, fifoDir: workDir }, { ...environment, ...variables }),
+      ),
+  };
+}
+
+/** Wraps a kind node as a drill machine and records its etcd's starts and exits. Root there is root on the host. */
+export function controlPlane(
+  node: KindNode,
+  { engine, harnessAddress, recorder, run }: ControlPlaneOptions,
+): ControlPlane {
+  const { address, containerId, name } = node;
+  const etcdPodOptions = { namespace: "kube-system", pods: [name], process: "etcd", isStatic: true };
+  const podWatcher = watchPodProcesses({ ...etcdPodOptions, cluster: node, recorder, run });
+  const docker = async (...args: readonly string[]): Promise<string> => runDocker(engine, [...args, containerId]);
+  const pidNamespaceOf = (pid: number): string | null => tryOr(() => readlinkSync(`/proc/${pid}/ns/pid`), null);
+  let powerState: "off" | "paused" | "on" = "on";
+  // Refuse access unless the node is on, because a stopped node's PID may now belong to another process.
+  const requireRunning = (): KindNode => {
+    if (powerState !== "on") throw new DrillError("harness", "machine", `${name} is ${powerState}`);
+    return node;
+  };
+  const setPower = async (state: typeof powerState, actor: Actor): Promise<void> => {
+    if (state === powerState) return;
+    const wasPaused = powerState === "paused";
+    powerState = state;
+    if (state === "paused") await docker("pause");
+    else if (state === "off") {
+      // Kill etcd before the container, so that the ledger records who caused etcd's exit.
+      podWatcher.signal(name, "SIGKILL", actor);
+      await docker("kill");
+    } else await docker(wasPaused ? "unpause" : "start");
+    node.pid = Number(await docker("inspect", "--format={{.State.Pid}}"));
+  };
+  const shell = kindMachine(requireRunning, run);
+  // Use Object.assign, because a spread would replace the `disk` getter with its current value.
+  return Object.assign(kubeletNode({ name, address, processes: podWatcher, getDisk: () => requireRunning().rootDir }), {
+    environment: shell.environment,
+    network: createSwitchPort(address, harnessAddress, { attachedPid: node.pid, canImpair: false }).network,
+    export: shell.export,
+    openSession: shell.openSession,
+    setPower,
+    deleteMachine: async (actor) => {
+      powerState = "off";
+      podWatcher.signal(name, "SIGKILL", actor);
+      await removeContainer(engine, containerId);
+    },
+    // Processes started from a shell are in the node's PID namespace, but not in its container's cgroup.
+    leftRunning: () => {
+      const namespace = powerState === "on" ? pidNamespaceOf(node.pid) : undefined;
+      return processIds()
+        .filter((pid) => pidNamespaceOf(pid) === namespace && !readProc(pid, "cgroup").includes(containerId))
+        .map((pid) => `${name}: ${pid} ${readProcList(pid, "cmdline").join(" ")}`);
+    },
+    [Symbol.dispose]: () => podWatcher[Symbol.dispose](),
+  } satisfies Partial<ControlPlane>);
+}

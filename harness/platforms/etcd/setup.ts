@@ -1,0 +1,125 @@
+/** Sets up one or two etcd clusters: certificates, configuration and first start. */
+import { readFile } from "node:fs/promises";
+import { makeAuthority, type Access, type Authority, type Credentials, type Host, type Site } from "../../api.ts";
+import type { EtcdOptions } from "./etcd.ts";
+import {
+  ETCDCTL_TLS_VARIABLES,
+  ETCD_SERVICE,
+  ETCD_UNIT,
+  etcdConfiguration,
+  etcdctlEnvironment,
+  etcdEnvFile,
+  LAYOUT,
+  memberAt,
+  multiClusterEnv,
+  nodeVariables,
+  unitWithEnvFile,
+  writeCredentials,
+} from "./layout.ts";
+
+interface ClusterNames {
+  readonly name: string;
+  readonly members: readonly string[];
+  readonly spares?: readonly string[];
+}
+
+interface EtcdSetup extends Omit<EtcdOptions, "secondCluster"> {
+  readonly dataDir: string;
+  readonly configFile: string;
+  readonly flagsOf: (node: string) => readonly string[];
+  readonly cluster: ClusterNames;
+  readonly secondCluster: ClusterNames | undefined;
+}
+
+export async function setUpEtcd(site: Site, options: EtcdSetup): Promise<Access> {
+  const { authority: own, cluster, secondCluster } = options;
+  const pair = own && { certificate: await readFile(own.certificate, "utf8"), key: await readFile(own.key, "utf8") };
+  // The run's id in the name lets you trace a stray certificate.
+  const authority = await makeAuthority(`drillbook ${site.runId}`, pair);
+  const client = await authority.issue({ name: "drillbook client", usages: ["client"] });
+  await startCluster(site, { ...options, authority, client, token: site.runId });
+  if (secondCluster !== undefined) {
+    const plain = { ...options, data: {}, files: {}, authorityKey: "nowhere" } as const;
+    await startCluster(site, {
+      ...plain,
+      authority,
+      client,
+      cluster: secondCluster,
+      token: `${site.runId}-${secondCluster.name}`,
+    });
+  }
+  const endpointsOf = ({ members }: ClusterNames): string[] =>
+    members.map((name) => memberAt(site.node(name)).clientUrl);
+  await writeCredentials(site.workstation, client);
+  await copyFiles(site.workstation, options.files);
+  await site.workstation.export(
+    secondCluster === undefined
+      ? etcdctlEnvironment(endpointsOf(cluster))
+      : {
+          ...ETCDCTL_TLS_VARIABLES,
+          ...multiClusterEnv({
+            [cluster.name]: endpointsOf(cluster),
+            [secondCluster.name]: endpointsOf(secondCluster),
+          }),
+        },
+  );
+  return { etcd: client };
+}
+
+interface ClusterSetup extends Omit<EtcdSetup, "authority"> {
+  readonly authority: Authority;
+  readonly client: Credentials;
+  /** etcd's `initial-cluster-token`, which keeps clusters apart. */
+  readonly token: string;
+}
+
+async function startCluster(site: Site, setup: ClusterSetup): Promise<void> {
+  const { cluster, data, dataDir, token } = setup;
+  const members = cluster.members.map(site.node);
+  for (const node of [...members, ...(cluster.spares ?? []).map(site.node)]) {
+    await configureNode(node, members, setup);
+    await copyFiles(node, setup.files);
+  }
+  const initialCluster = members.map((node) => `${node.name}=${memberAt(node).peerUrl}`).join(",");
+  for (const node of data?.snapshot === undefined ? [] : members) {
+    await node.copy(data?.snapshot ?? "", "/var/start.db");
+    const memberFlags = `--name=$NODE_NAME --initial-advertise-peer-urls=$PEER_URL --data-dir=${dataDir}`;
+    const clusterFlags = `--initial-cluster=${initialCluster} --initial-cluster-token=${token}`;
+    await node.run(`etcdutl snapshot restore /var/start.db ${memberFlags} ${clusterFlags}; rm /var/start.db`, {
+      timeout: "20m",
+    });
+  }
+  // Start a member only once the previous one has its WAL. Members that start together block each other for 1 s.
+  const awaitWal = `timeout 1 sh -c 'until [ -e ${dataDir}/member/wal ]; do sleep 0.005; done' || true`;
+  for (const node of members)
+    await node.run(`systemctl start --no-block ${ETCD_SERVICE}; ${node === members.at(-1) ? "" : awaitWal}`);
+}
+
+/** Installs etcd's unit, certificates and configuration. With `spareMachines: "bare"`, a spare gets only the unit. */
+async function configureNode(node: Host, members: readonly Host[], setup: ClusterSetup): Promise<void> {
+  const { authority, dataDir, environmentFile, token } = setup;
+  const [member, isMember] = [memberAt(node), members.includes(node)];
+  await node.export({ ...etcdctlEnvironment([member.clientUrl]), ...nodeVariables(node) });
+  await node.write(LAYOUT.unit, environmentFile === undefined ? ETCD_UNIT : unitWithEnvFile(environmentFile));
+  if (!isMember && setup.spareMachines === "bare") return;
+  // A member is a TLS client too: of its peers, and of itself through its HTTP gateway on loopback.
+  const { certificate, key } = await authority.issue({
+    name: node.name,
+    addresses: [node.address, "127.0.0.1", node.name, "localhost"],
+  });
+  await node.write(LAYOUT.memberCertificate, certificate);
+  await node.write(LAYOUT.memberKey, key, 0o600);
+  await writeCredentials(node, setup.client);
+  const settings = {
+    initialCluster: members.map(memberAt),
+    token,
+    flags: setup.flagsOf(node.name),
+    member: { ...member, dataDir },
+  };
+  await node.write(setup.configFile, (environmentFile === undefined ? etcdConfiguration : etcdEnvFile)(settings));
+  if (isMember && setup.authorityKey === "with-members") await node.write(LAYOUT.authorityKey, authority.key, 0o600);
+}
+
+async function copyFiles(host: Host, files: EtcdOptions["files"] = {}): Promise<void> {
+  for (const [path, source] of Object.entries(files)) await host.copy(source, path);
+}

@@ -1,0 +1,93 @@
+/** dqlite at MicroK8s' paths. Members run `dqlite-demo`, built on go-dqlite like MicroK8s (docs/fidelity.md). */
+import { dirname, relative } from "node:path";
+import { definePlatform, parseOptions, type Host, type Member, type Platform } from "../../api.ts";
+import { DISK_BYTES_SCHEMA, MEMBER_COUNT_SCHEMA, numberedNames, SPARE_COUNT_SCHEMA } from "../shared.ts";
+
+/** The options of `dqlite()`. */
+export interface DqliteOptions {
+  /** The number of members. They are named n1, n2... Default: 3. */
+  readonly members?: number;
+  /** Extra machines that have the systemd unit but run no member. Default: 0. */
+  readonly spares?: number;
+  /** Gives each member a disk of this size, for `fillDisk`. dqlite needs about 100 MB. Default: none. */
+  readonly diskBytes?: number;
+}
+
+/** The name of the member's systemd service, the same as in MicroK8s. */
+export const DQLITE_SERVICE = "snap.microk8s.daemon-k8s-dqlite";
+
+export const MEMBER = {
+  runsAs: { service: DQLITE_SERVICE },
+  dataDir: "/var/snap/microk8s/current/var/kubernetes/backend",
+  configFile: `/etc/systemd/system/${DQLITE_SERVICE}.service`,
+} satisfies Member;
+
+/** The `--dir` of `dqlite-demo`. It keeps its data in the subfolder ADDRESS, which is a symlink to `dataDir`. */
+const DEMO_DIR = "/var/lib/dqlite";
+
+/**
+ * A dqlite cluster without TLS. Each member is a service on a machine of its own.
+ * @throws DrillError `usage` for an unknown option.
+ */
+export function dqlite(options: DqliteOptions = {}): Platform {
+  const shape = { members: MEMBER_COUNT_SCHEMA.optional(), spares: SPARE_COUNT_SCHEMA, diskBytes: DISK_BYTES_SCHEMA };
+  const { diskBytes, members: count = 3, spares = 0 } = parseOptions("dqlite", options, shape);
+  const names = numberedNames("n", count + spares);
+  return definePlatform({
+    name: "dqlite",
+    store: "dqlite",
+    members: names.slice(0, count),
+    spares: names.slice(count),
+    // Mount the disk above the data folder, so that other files can fill it.
+    member: {
+      ...MEMBER,
+      disk: diskBytes === undefined ? undefined : { path: dirname(MEMBER.dataDir), bytes: diskBytes },
+    },
+    programs: { "dqlite-demo": "built-in", dqlite: "built-in" },
+    setup: async ({ nodes, workstation }) => {
+      const members = nodes.slice(0, count);
+      await workstation.export({ DQLITE_SERVERS: members.map(dbAddressOf).join(",") });
+      for (const node of nodes) {
+        await node.export({ CLIENT_URL: `http://${node.address}:8001`, DB_ADDRESS: dbAddressOf(node) });
+        const flags = `--api=${node.address}:8001 --db=${dbAddressOf(node)} --dir=${DEMO_DIR}${joinFlagOf(node, nodes)}`;
+        await node.write(MEMBER.configFile, snapUnit(DQLITE_SERVICE, `dqlite-demo ${flags}`));
+        await node.run(
+          `mkdir -p ${MEMBER.dataDir} ${DEMO_DIR}; ln -s ${relative(DEMO_DIR, MEMBER.dataDir)} ${DEMO_DIR}/$DB_ADDRESS`,
+        );
+      }
+      // Each member creates a table at startup, and exits if the database is locked. So wait for the first member's
+      // port, which opens only after that.
+      const awaitPort = (node: Host): string =>
+        `until (: </dev/tcp/${node.address}/8001) 2>/dev/null; do sleep 0.02; done`;
+      for (const node of members)
+        await node.run(`systemctl start ${DQLITE_SERVICE}; ${node === members[0] ? awaitPort(node) : ""}`, {
+          timeout: "30s",
+        });
+      return {};
+    },
+  });
+}
+
+export function dbAddressOf({ address }: Host): string {
+  return `${address}:9001`;
+}
+
+/** The first node starts the cluster, and the others join it. */
+export function joinFlagOf(node: Host, [first = node]: readonly Host[]): string {
+  return node === first ? "" : ` --join=${dbAddressOf(first)}`;
+}
+
+/** Builds the systemd unit of a MicroK8s service. By default, systemd does not restart the service when it dies. */
+export function snapUnit(service: string, command: string, restart: "no" | "on-failure" = "no"): string {
+  return `[Unit]
+Description=Service for snap application ${service.replace("snap.", "")}
+
+[Service]
+ExecStart=/usr/local/bin/${command}
+Restart=${restart}
+TimeoutStopSec=30
+
+[Install]
+WantedBy=multi-user.target
+`;
+}

@@ -1,0 +1,118 @@
+/** RKE. Each machine runs the Kubernetes components as containers in its own Docker engine. */
+import { z } from "zod";
+import { definePlatform, kubeconfig, parseOptions, type Access, type Platform, type Site } from "../../api.ts";
+import { etcdctlEnvironment, LAYOUT, memberAt, nodeVariables, writeCredentials } from "../etcd/layout.ts";
+import {
+  MEMBER_COUNT_SCHEMA,
+  numberedNames,
+  SPARE_COUNT_SCHEMA,
+  WORKLOAD_KIND_SCHEMA,
+  type WorkloadOptions,
+} from "../shared.ts";
+import { makePki, SSL_FOLDER } from "./pki.ts";
+import {
+  buildScript,
+  dockerRunArgs,
+  ELECTION_TIMEOUT_MS,
+  ETCD_DATA_DIR,
+  ETCD_SERVICE,
+  KUBERNETES_PROGRAMS,
+  NAME_LABEL,
+  serviceImagesFor,
+  servicesOf,
+  type EtcdRepository,
+  type ServiceOptions,
+} from "./services.ts";
+
+/** The options of `rke()`. */
+export interface RkeOptions extends WorkloadOptions {
+  /** The number of hosts with etcd and a control plane. They are named n1, n2... Default: 3. */
+  readonly members?: number;
+  /** Extra machines with Docker, the images and RKE's files, but no containers. Default: 0. */
+  readonly spares?: number;
+  /** RKE's `prefix_path`, which runbooks call `$PREFIX`. It is `/opt/rke` on RancherOS and CoreOS. Default: empty. */
+  readonly prefix?: "" | "/opt/rke";
+  /** The name of the etcd image. Default: `rancher/mirrored-coreos-etcd`. */
+  readonly etcdImage?: EtcdRepository;
+}
+
+/**
+ * Hosts as RKE leaves them, with its containers, flags and paths. It needs Docker and root. The program `rke` does
+ * not run, and the kubelet and kube-proxy are stand-ins (docs/fidelity.md).
+ * @throws DrillError `usage` for an unknown option.
+ */
+export function rke(options: RkeOptions = {}): Platform {
+  const {
+    etcdImage = "rancher/mirrored-coreos-etcd",
+    members = 3,
+    prefix = "",
+    spares = 0,
+    workloadKind = "objects",
+  } = parseOptions("rke", options, {
+    members: MEMBER_COUNT_SCHEMA.optional(),
+    spares: SPARE_COUNT_SCHEMA,
+    workloadKind: WORKLOAD_KIND_SCHEMA,
+    prefix: z.enum(["", "/opt/rke"]).optional(),
+    etcdImage: z.enum(["rancher/mirrored-coreos-etcd", "rancher/coreos-etcd"]).optional(),
+  });
+  const [names, images] = [numberedNames("n", members + spares), serviceImagesFor(etcdImage)];
+  return definePlatform({
+    name: "rke",
+    store: "etcd",
+    workloadKind,
+    members: names.slice(0, members),
+    spares: names.slice(members),
+    member: {
+      runsAs: { container: ETCD_SERVICE, label: NAME_LABEL },
+      dataDir: prefix + ETCD_DATA_DIR,
+      // RKE keeps etcd's settings in its container. This file shows whether a machine has RKE's files at all.
+      configFile: `${prefix}${SSL_FOLDER}/kube-ca.pem`,
+    },
+    programs: Object.fromEntries(
+      ["etcd", "etcdctl", "etcdutl", ...KUBERNETES_PROGRAMS].map((name) => [name, "built-in"]),
+    ),
+    electionTimeoutMs: ELECTION_TIMEOUT_MS,
+    settings: {
+      // The timeouts are long, because three control planes start slowly on two cores.
+      steadyWithinMs: 180_000,
+      convergeWithinMs: 120_000,
+      restartWithinMs: 60_000,
+      // Low rates, because the control planes already put load on etcd.
+      ...(workloadKind === "keys" && { writesPerSecond: 50, readsPerSecond: 20, serviceProbePeriodMs: 100 }),
+    },
+    install: async (node) => node.run(buildScript(images)),
+    setup: async (site) => setup(site, members, { images, prefix }),
+  });
+}
+
+async function setup(
+  { nodes, runId, workstation }: Site,
+  count: number,
+  options: Pick<ServiceOptions, "images" | "prefix">,
+): Promise<Access> {
+  const { prefix } = options;
+  const [members, spares] = [nodes.slice(0, count), nodes.slice(count)];
+  const { admin, files } = await makePki(runId, nodes);
+  await writeCredentials(workstation, admin);
+  const paths = { authority: LAYOUT.authority, certificate: LAYOUT.clientCertificate, key: LAYOUT.clientKey };
+  await workstation.write("/root/.kube/config", kubeconfig({ ...paths, server: "" }), 0o600);
+  await workstation.export({ ...etcdctlEnvironment(members.map((host) => memberAt(host).clientUrl)), PREFIX: prefix });
+  await Promise.all(
+    nodes.map(async (host) => {
+      await host.export({ ...nodeVariables(host), PREFIX: prefix });
+      for (const [path, content] of Object.entries(files))
+        await host.write(prefix + path, content, /(?:-key\.pem|\.yaml)$/.test(path) ? 0o600 : 0o644);
+      // Spare machines are configured as an etcd cluster of their own, so a runbook must correct their peer addresses.
+      const services = servicesOf({ ...options, host, etcdHosts: members.includes(host) ? members : spares });
+      for (const service of services) {
+        const words = ["docker", ...dockerRunArgs(service)].map(
+          (word) => `'${word.replaceAll("'", String.raw`'\''`)}'`,
+        );
+        await host.write(`/opt/rke/run/${service.name}.sh`, `${words.join(" ")}\n`);
+      }
+      const starts = members.includes(host) ? services.map(({ name }) => `sh /opt/rke/run/${name}.sh`) : [];
+      await host.run([`mkdir -p ${prefix}${ETCD_DATA_DIR}`, ...starts].join("\n"));
+    }),
+  );
+  return { etcd: admin, api: admin };
+}

@@ -1,0 +1,29 @@
+/** What several built-in platforms share. */
+import { generateKeyPairSync } from "node:crypto";
+import { z } from "zod";
+
+export const MEMBER_COUNT_SCHEMA = z.int().min(1).max(9);
+export const SPARE_COUNT_SCHEMA = z.int().min(0).max(9).optional();
+export const DISK_BYTES_SCHEMA = z
+  .int()
+  .min(2 ** 20)
+  .max(2 ** 30)
+  .optional();
+export const WORKLOAD_KIND_SCHEMA = z.enum(["keys", "objects"]).optional();
+
+/** The option of a platform that has a store and API servers. */
+export interface WorkloadOptions {
+  /** Whether the drill's clients write `keys` to the store, or `objects` through the API servers. Default: `objects`. */
+  readonly workloadKind?: "keys" | "objects";
+}
+
+export function numberedNames(prefix: string, count: number, first = 1): string[] {
+  return Array.from({ length: count }, (_, index) => `${prefix}${first + index}`);
+}
+
+/** A key that signs the tokens of service accounts. The API server derives the public key only from SEC1 or PKCS #1. */
+export function serviceAccountKey(): string {
+  return generateKeyPairSync("ec", { namedCurve: "P-256" })
+    .privateKey.export({ type: "sec1", format: "pem" })
+    .toString();
+}

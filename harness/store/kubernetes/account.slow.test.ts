@@ -1,0 +1,87 @@
+/** The account of writes over objects of a real API: what was acknowledged is held, and what is lost or comes back beneath the API is seen. */
+import { afterAll, expect, test } from "vitest";
+import { startKubeApi, apiProgramsOrSkip, N1, REQUEST_TIMEOUT_MS } from "../../../fixtures/live/api-on-etcd.ts";
+import { readAllKeys, runInFreshShell } from "../../../fixtures/live/etcd-cluster.ts";
+import {
+  explainKey,
+  keyHistories,
+  type KeyHistory,
+  type KeyVerdict,
+  type WriteEntry,
+} from "../../judge/key-histories.ts";
+import { startWorkload, WORKLOAD_PREFIX } from "../../workload/index.ts";
+import { storeDefaults } from "../stores.ts";
+import { objectNameOf } from "./object.ts";
+
+const cleanup = new AsyncDisposableStack();
+afterAll(async () => cleanup.disposeAsync());
+
+const WORKS_FOR_MS = 6000;
+const PLAN = {
+  writesPerSecond: 20,
+  readsPerSecond: 10,
+  timeoutMs: REQUEST_TIMEOUT_MS,
+  clients: 3,
+  minimum: { windowMs: 1000, acknowledgedShare: 0.9, lastWriteWithinMs: 250 },
+};
+
+/** Where the API keeps an object in etcd. */
+const placeOf = (key: string): string => `/registry/podtemplates/default/${objectNameOf(key)}`;
+
+test("a workload's objects are all kept; one that is taken away is lost, and one that is put back as it was is resurrected", async (context) => {
+  const { client, cluster, etcdFixture } = await startKubeApi({ cleanup, programs: await apiProgramsOrSkip(context) });
+  const { entries, recorder, run } = etcdFixture;
+  const workload = startWorkload({
+    cluster,
+    plan: PLAN,
+    store: { unsupported: storeDefaults("etcd", "objects").unsupported },
+    run,
+    recorder,
+  });
+  await run.clock.sleep(WORKS_FOR_MS, run.signal);
+  await workload.stop();
+  const { byKey, violations, writes } = keyHistories(entries);
+  expect(violations).toEqual([]);
+  const acknowledged = writes.filter(({ outcome }) => outcome === "acknowledged");
+  expect(acknowledged.length).toBeGreaterThan(50);
+  expect(new Set(acknowledged.map(({ op }) => op))).toEqual(new Set(["put", "delete"]));
+  const others = writes.filter(({ outcome }) => outcome !== "acknowledged");
+  expect(others.filter(({ op, reason }) => op !== "delete" || reason !== "not-there")).toEqual([]);
+  // Each write is one change of the store, told with its own number.
+  expect(new Set(acknowledged.map(({ revision }) => revision)).size).toBe(acknowledged.length);
+
+  let markers = 0;
+  const verdicts = async (): Promise<ReadonlyMap<string, KeyVerdict>> => {
+    const marker = { key: `drillbook/marker/${markers++}`, value: run.runId };
+    expect((await client.put(marker.key, marker.value)).outcome).toBe("acknowledged");
+    const { end, keys } = await readAllKeys(cluster, N1, { prefix: WORKLOAD_PREFIX, ...marker });
+    expect(end).toMatchObject({ complete: true, reason: null });
+    expect([...keys.keys()].filter((key) => !byKey.has(key))).toEqual([]);
+    return new Map([...byKey].map(([key, history]) => [key, explainKey(history, keys.get(key) ?? null)]));
+  };
+  const wrong = (all: ReadonlyMap<string, KeyVerdict>): readonly (readonly [string, number, boolean])[] =>
+    [...all].flatMap(([key, { lost, phantom, resurrected, rewritten, refusedButApplied }]) =>
+      lost.length > 0 || phantom || resurrected || rewritten !== null || refusedButApplied !== null
+        ? [[key, lost.length, resurrected] as const]
+        : [],
+    );
+  expect(wrong(await verdicts())).toEqual([]);
+
+  const puts = ({ writes: all }: KeyHistory): readonly WriteEntry[] =>
+    all.filter(({ op, outcome }) => op === "put" && outcome === "acknowledged");
+  const whole = [...byKey.values()].filter(({ writes: all }) => all.every(({ outcome }) => outcome === "acknowledged"));
+  const taken = whole.find(({ writes: all }) => all.length === 1);
+  const back = whole.find((one) => puts(one).length > 1 && one.writes.at(-1)?.op === "put");
+  const [first] = back === undefined ? [] : puts(back);
+  if (taken === undefined || back === undefined || first === undefined) throw new Error("the workload was too short");
+  const place = placeOf(back.key);
+  // Without the newline that etcdctl adds.
+  const beneath = `set -e
+etcdctl del ${placeOf(taken.key)}
+etcdctl get ${place} --rev=${first.revision} --print-value-only | head --bytes=-1 | etcdctl put ${place}`;
+  expect(await runInFreshShell(cluster.workstation, beneath)).toMatchObject({ exitCode: 0, output: "1\nOK\n" });
+  const later = back.writes.length - 1 - back.writes.indexOf(first);
+  expect(new Set(wrong(await verdicts()).map(String))).toEqual(
+    new Set([`${taken.key},1,false`, `${back.key},${later},true`]),
+  );
+});

@@ -1,0 +1,7 @@
+# A node of kind, with what runbooks expect on a server. The base is the default image of kind 0.30, which its release
+# notes pin by this digest. Where no registry answers, `drillbook images --kind` gives another base.
+ARG BASE=kindest/node:v1.34.0@sha256:7416a61b42b1662ca6ca89f02028ac133a309a2a30ba309614e8ec94d976dc5a
+FROM $BASE
+RUN apt-get update \
+  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends sudo \
+  && rm -rf /var/lib/apt/lists/* /var/cache/apt/archives/*.deb

@@ -1,0 +1,18 @@
+/** Two of three masters are removed. As Deckhouse warns, etcd loses its quorum when the second one is removed. */
+import { defineDrill, leaderAndReplacements, survivorAndReplacements } from "drillbook";
+import { deckhouse } from "../platform.ts";
+import { removeControlPlanes } from "./fault.ts";
+
+export default defineDrill({
+  title: "two of three masters are removed, and the last one accepts no writes",
+  proves: "that --force-new-cluster makes the last master writable again without losing an acknowledged write",
+  cluster: deckhouse({ controlPlanes: 3 }),
+  fault: removeControlPlanes(),
+  runbook: "../force-new-cluster/runbook.md",
+  choices: { others: ["present", "gone"] },
+  variant: { others: "gone" },
+  roles: survivorAndReplacements,
+  detection: { kind: "no-member-serves" },
+  membership: { voters: 1, clusterId: "kept" },
+  controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndReplacements } },
+});

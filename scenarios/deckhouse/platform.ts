@@ -1,0 +1,8 @@
+/** Deckhouse's control plane has kubeadm's layout. Its own controllers do not run (docs/fidelity.md). */
+import { definePlatform, kind, type KindOptions, type Platform } from "drillbook";
+
+export function deckhouse(options: KindOptions): Platform {
+  const base = kind(options);
+  const d8 = { file: new URL("commands/d8", import.meta.url) };
+  return definePlatform({ ...base, name: "deckhouse", programs: { ...base.programs, d8 } });
+}

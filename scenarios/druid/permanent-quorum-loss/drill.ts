@@ -1,0 +1,45 @@
+/** Two of three members of Gardener's etcd-main lose their data, and etcd-druid's own runbook is followed, untouched. */
+import { defineCases, druid, loseDisks, noRoles } from "drillbook";
+
+export default defineCases(
+  {
+    cluster: druid({ workloadKind: "keys" }),
+    runbook: "upstream.drill.yaml",
+    roles: noRoles,
+    detection: { kind: "no-member-serves" },
+    recoveryPoint: { kind: "backup", step: "before", description: "the full snapshot from before the fault" },
+    // The restore does not bump the revision, and the runbook does not claim to.
+    membership: { clusterId: "changed", revisionMayGoBack: true },
+    objectives: { rto: "5m", rpo: "2m" },
+    controls: {
+      recoveryOnly: {
+        kind: "not-applicable",
+        reason: "a healthy first member keeps its data, so the runbook hangs as in first-member-survives",
+      },
+    },
+    settings: { detectWithinMs: 30_000 },
+  },
+  {
+    "first-member-lost": {
+      title: "the first two members of etcd-main lose their data",
+      proves:
+        "that etcd-druid's runbook brings back three members with all that the backup holds, and spares etcd-events",
+      fault: loseDisks({ targets: { nodes: ["etcd-main-0", "etcd-main-1"] } }),
+    },
+    "first-member-survives": {
+      title: "all members of etcd-main but the first lose their data",
+      proves:
+        "that etcd-druid's runbook deletes no volume claim, so that the first member never gets ready, and that another selector recovers",
+      fault: loseDisks({ targets: { nodes: ["etcd-main-1", "etcd-main-2"] } }),
+      expected: {
+        kind: "failed",
+        findings: ["every-step-ran", "converged", "every-member-writes"],
+        stopsAt: ["timeout-sh-kubectl"],
+        reason:
+          "step 03 selects volume claims by a label that they lack, so the first member keeps its data and waits for two peers",
+        docsHeading: "etcd-druid's runbook deletes no volume claim",
+        corrected: { runbook: "corrected.drill.yaml" },
+      },
+    },
+  },
+);

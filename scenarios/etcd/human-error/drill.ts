@@ -1,0 +1,75 @@
+/** Operator mistakes that cause real incidents. Each case's `.drill.yaml` selects one section of a plain Markdown runbook. */
+import { commands, defineDrill, etcd } from "drillbook";
+
+const objectives = { rto: "2m", rpo: "0s" } as const;
+
+export default [
+  defineDrill({
+    case: "data-emptied",
+    title: "somebody empties a member's data folder and starts it again",
+    proves: "that the runbook replaces a member that has lost its data, and no acknowledged write is lost",
+    cluster: etcd(),
+    fault: commands({
+      effect: "the data folder is emptied",
+      targets: "a-follower",
+      run: "systemctl stop etcd; rm -rf /var/lib/etcd/*; systemctl start etcd || true",
+      symptom: "journalctl -u etcd | grep 'has already been bootstrapped'",
+    }),
+    runbook: "data-emptied.drill.yaml",
+    objectives,
+  }),
+  defineDrill({
+    case: "member-never-starts",
+    title: "somebody adds a second voter to a one-member etcd cluster, and it never starts",
+    proves: "that the runbook gives a single member its quorum back, and no acknowledged write is lost",
+    cluster: etcd({ members: 1 }),
+    fault: commands({
+      effect: "a second voter is added at an address where nothing runs",
+      targets: "all",
+      run: "etcdctl member add typo --peer-urls=https://127.0.0.1:23800",
+      symptom: `etcdctl endpoint status --write-out=fields | grep '^"Leader" : 0$'`,
+    }),
+    runbook: "member-never-starts.drill.yaml",
+    objectives,
+  }),
+  defineDrill({
+    case: "expired-certificates",
+    title: "the certificates of all etcd members have expired",
+    proves: "that the runbook renews the certificates, and no acknowledged write is lost",
+    cluster: etcd({ authorityKey: "with-members" }),
+    needs: ["openssl"],
+    // Restart the members too, because connections that are already open keep working with an expired certificate.
+    fault: commands({
+      effect: "the certificate has expired, and the member is restarted",
+      targets: "all",
+      run: `cd /etc/etcd/pki
+        systemctl stop etcd
+        openssl x509 -x509toreq -copy_extensions copy -in member.crt -signkey member.key -out member.csr
+        openssl x509 -req -copy_extensions copy -in member.csr -CA ca.crt -CAkey ca.key -days 0 -out expired.crt
+        mv expired.crt member.crt
+        systemctl start --no-block etcd
+        until ss -ltn | grep -q :2380; do sleep 0.1; done`,
+      symptom: "journalctl -u etcd | grep 'certificate has expired'",
+      within: "15s",
+    }),
+    runbook: "expired-certificates.drill.yaml",
+    objectives,
+  }),
+  defineDrill({
+    case: "wrong-member-removed",
+    title: "somebody removes a healthy etcd member",
+    proves: "that the runbook adds the member again, and no acknowledged write is lost",
+    cluster: etcd(),
+    fault: commands({
+      effect: "the member is removed from the cluster",
+      targets: "a-follower",
+      run: `id=$(etcdctl member list | grep "$PEER_URL" | cut -d, -f1)
+        export ETCDCTL_ENDPOINTS=$(etcdctl member list | grep -v "$PEER_URL" | awk -F', ' 'NR == 1 { print $5 }')
+        until etcdctl member remove "$id"; do sleep 0.5; done`,
+      symptom: "! systemctl is-active etcd",
+      within: "15s",
+    }),
+    runbook: "wrong-member-removed.drill.yaml",
+    objectives,
+  }),
+];

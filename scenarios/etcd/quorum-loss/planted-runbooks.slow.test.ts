@@ -1,0 +1,85 @@
+/** Runbooks with a planted defect, followed by the command as a person would: each must come out as stated beside it, for that reason. */
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { execa } from "execa";
+import { describe, expect, test as anyTest } from "vitest";
+import { startDrillbook } from "../../../fixtures/live/drillbook-process.ts";
+import { programsOrSkip } from "../../../fixtures/live/programs.ts";
+import { PLANTED_RUNBOOKS } from "../../../fixtures/runbooks/etcd-quorum-loss/expected.ts";
+import { exitCodeOf } from "../../../harness/core/index.ts";
+import { parseResult, type DrillResult } from "../../../harness/judge/index.ts";
+
+const PROJECT = fileURLToPath(new URL("../../../", import.meta.url));
+const RUNBOOKS = join(PROJECT, "fixtures/runbooks/etcd-quorum-loss");
+
+/** Two at a time: each is a command of its own, in a folder of its own. */
+const test = anyTest.extend<{ readonly dir: string }>({
+  dir: async ({ task }, use) => {
+    await programsOrSkip(task.context, "etcd", "etcdctl", "etcdutl");
+    const dir = mkdtempSync(join(tmpdir(), "drillbook-runbooks-"));
+    await use(dir);
+    rmSync(dir, { recursive: true, force: true });
+  },
+}).concurrent;
+
+/** The command on this runbook, to its end. */
+async function follow(
+  dir: string,
+  ...argv: readonly string[]
+): Promise<{ readonly exitCode: number | null; readonly out: string; readonly err: string }> {
+  // Two at the full rate take two processors whole, and then neither cluster answers.
+  await using run = startDrillbook(["run", "etcd-quorum-loss", "--seed", "5", "--rate", "50", ...argv], {
+    cwd: dir,
+    stateDir: join(dir, "state"),
+  });
+  const { exitCode } = await run.ended;
+  return { exitCode, out: run.out(), err: run.err() };
+}
+
+describe.concurrent.each(PLANTED_RUNBOOKS.filter((runbook) => runbook.kind === "judged"))(
+  "$file, which $defect",
+  (runbook) => {
+    test(`comes out ${runbook.outcome}`, async ({ dir }) => {
+      const { exitCode, out } = await follow(dir, "--json", "--runbook", join(RUNBOOKS, runbook.file));
+      const result: DrillResult = parseResult(out);
+      const outcomes = Object.fromEntries(result.findings.map((finding) => [finding.checkId, finding.outcome]));
+      expect([result.outcome, exitCode]).toEqual([runbook.outcome, exitCodeOf(runbook.outcome)]);
+      expect(outcomes).toMatchObject({
+        ...Object.fromEntries(runbook.failed.map((id) => [id, "failed"])),
+        ...Object.fromEntries(runbook.passed.map((id) => [id, "passed"])),
+        "fault-confirmed": "passed",
+      });
+      const settings = result.findings.find(({ checkId }) => checkId === "configuration-kept")?.summary ?? "";
+      expect(/^`--force-new-cluster` is still in n\d's settings \(\S+\.md:\d+\)/.test(settings)).toBe(
+        runbook.failed.includes("configuration-kept"),
+      );
+      // The verdict is that of the record alone: from another folder, without scenarios/, it has the same bytes.
+      expect(await judgedElsewhere(dir)).toBe(out);
+    });
+  },
+);
+
+test.for(PLANTED_RUNBOOKS.filter((runbook) => runbook.kind === "refused"))(
+  "$file, which $defect, is refused before anything is started",
+  async (runbook, { dir }) => {
+    const { exitCode, out, err } = await follow(dir, "--runbook", join(RUNBOOKS, runbook.file));
+    expect(exitCode).toBe(2);
+    for (const { line } of runbook.problems) expect(out + err).toContain(`${runbook.file}:${line}: `);
+    expect(existsSync(join(dir, "reports"))).toBe(false);
+  },
+);
+
+/** What `judge` writes for the only run in `dir` after that was moved, by a copy of the harness without scenarios/. */
+async function judgedElsewhere(dir: string): Promise<string> {
+  const [runId = ""] = readdirSync(join(dir, "reports"));
+  const moved = join(dir, "elsewhere");
+  renameSync(join(dir, "reports", runId), moved);
+  rmSync(join(moved, "result.json"));
+  const bare = join(dir, "bare");
+  for (const part of ["harness", "package.json"]) cpSync(join(PROJECT, part), join(bare, part), { recursive: true });
+  symlinkSync(join(PROJECT, "node_modules"), join(bare, "node_modules"));
+  await execa(process.execPath, [join(bare, "harness/cli/drillbook.js"), "judge", moved], { reject: false });
+  return readFileSync(join(moved, "result.json"), "utf8");
+}

@@ -1,0 +1,36 @@
+/** Simulates an operator who removes a hung member, believing it dead. The member then resumes. */
+import { defineFault, probes, steps, type Fault, type SingleTarget } from "drillbook";
+
+/** Removes a member while it is paused (SIGSTOP), then resumes it. Targeting a follower avoids an election. */
+export function removePausedMember({ target }: { readonly target: SingleTarget }): Fault {
+  return defineFault({
+    id: "remove-paused-member",
+    effect: `a member is paused (SIGSTOP), removed from the cluster, and resumed (SIGCONT)`,
+    choose: (context) => {
+      const selection = steps.chooseTarget(target, context);
+      return { ...selection, memberId: steps.memberIdOf(selection.node.name, context) };
+    },
+    blastRadius: ({ node: { name, process } }) => [
+      `${name}: pauses ${process}, removes it from the member list, resumes it`,
+    ],
+    inject: async ({ memberId, node }, context) => {
+      await node.machine.signal(node.process, "SIGSTOP", "fault");
+      await steps.removeMember(node, memberId, context);
+      await node.machine.signal(node.process, "SIGCONT", "fault");
+      // Ignore a timeout here: if the member keeps running, a symptom probe reports that.
+      await steps.waitForExit(node, context.run);
+    },
+    symptoms: {
+      "others-do-not-list-the-target": async ({ memberId, node }, context) => {
+        const others = context.cluster.nodes.filter((peer) => peer !== node);
+        const statuses = await steps.statusesOf(others, context);
+        const memberLists = statuses.flatMap(({ members }) => (members === null ? [] : [members]));
+        if (memberLists.length < others.length)
+          return { seen: null, detail: "not every other member returned its member list" };
+        const count = memberLists.filter((list) => list.some((member) => member.memberId === memberId)).length;
+        return { seen: count === 0, detail: `${count} of ${memberLists.length} others list ${node.name}` };
+      },
+      "target-process-is-gone": probes.processesGone,
+    },
+  });
+}

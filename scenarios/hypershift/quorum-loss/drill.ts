@@ -1,0 +1,35 @@
+/**
+ * Two of three etcd members of a HyperShift hosted control plane crash-loop. HyperShift's runbook takes a snapshot of
+ * the healthy member and restores it on the first member only.
+ */
+import { crashLoop, defineDrill, hypershift, leaderAndReplacements, survivorAndReplacements } from "drillbook";
+
+export default defineDrill({
+  title: "two of three etcd members of a hosted control plane have a corrupt database and crash-loop",
+  proves:
+    "that HyperShift's runbook restores only the first member and leaves the others empty, and that restoring all members loses nothing",
+  cluster: hypershift({ workloadKind: "keys" }),
+  fault: crashLoop({ target: "majority" }),
+  roles: survivorAndReplacements,
+  detection: { kind: "no-member-serves" },
+  recoveryPoint: {
+    kind: "survivor-commit",
+    description: "what the surviving member had committed when its snapshot was saved",
+  },
+  membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },
+  expected: {
+    kind: "failed",
+    findings: ["converged", "acknowledged-writes-kept", "loss-within-objective", "members-agree", "revision-monotonic"],
+    mayAlsoFail: ["no-stale-values", "no-duplicate-writes", "transactions-atomic", "watches-complete"],
+    reason:
+      "the members that start empty never receive the restored data, so they serve an empty store in the same cluster",
+    docsHeading: "Restored on the first member only",
+    corrected: {
+      runbook: "corrected.md",
+      membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },
+      settings: {},
+    },
+  },
+  objectives: { rto: "4m", rpo: "0s" },
+  controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-quorum-loss", roles: leaderAndReplacements } },
+});

@@ -1,0 +1,75 @@
+/** The commands of MicroK8s's runbook on containers, as they stand there, with its own absolute paths. */
+import { createHash } from "node:crypto";
+import { readdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { describe, expect, test, vi } from "vitest";
+import { systemProgramsOrSkip } from "../../fixtures/live/programs.ts";
+import { runBlock } from "../../fixtures/machine/contract/under-test.ts";
+import { scratchRun } from "../../fixtures/machine/scratch-run.ts";
+import { messageOf } from "../../harness/core/index.ts";
+import { SUBSTRATES } from "../../harness/machine/index.ts";
+import { systemOf } from "../../harness/cluster/index.ts";
+import { dqlite, microk8s, type ClusterNode } from "../../harness/index.ts";
+
+const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
+
+/** Of the runbook: its words. `EXCLUDED` is what they leave out. */
+const BACKEND = "/var/snap/microk8s/current/var/kubernetes/backend";
+const STOP = "snap stop microk8s";
+const ARCHIVE = `tar -c -v -z --exclude=*.yaml --exclude=metadata* -f dqlite-data.tar.gz ${BACKEND}`;
+const UNPACK = "tar zxfv";
+const EXCLUDED = /\.yaml$|^metadata/;
+
+/** The files that an archive of the store has, each with its hash, as this computer sees them. */
+async function storeOf({ dataDir, machine }: ClusterNode): Promise<Readonly<Record<string, string>>> {
+  const folder = join(machine.disk, dataDir);
+  const entries = await readdir(folder, { withFileTypes: true });
+  const names = entries.filter((entry) => entry.isFile() && !EXCLUDED.test(entry.name)).map(({ name }) => name);
+  const hashOf = async (name: string): Promise<string> =>
+    createHash("sha256")
+      .update(await readFile(join(folder, name)))
+      .digest("hex");
+  return Object.fromEntries(await Promise.all(names.map(async (name) => [name, await hashOf(name)] as const)));
+}
+
+describe.skipIf(typeof hostSupport === "string")(
+  `MicroK8s's runbook on containers${typeof hostSupport === "string" ? ` (${hostSupport})` : ""}`,
+  () => {
+    test("archives the store at its own path, and unpacks it there on another machine, also on a new one", async (context) => {
+      if (typeof hostSupport === "string") throw new Error(hostSupport);
+      const { programs: commands } = microk8s({ workloadKind: "keys" });
+      const system = systemOf({ ...dqlite({ members: 1, spares: 1 }), programs: commands });
+      const programs = await systemProgramsOrSkip(context, system);
+      const { image } = await hostSupport.prepare({ progress: () => {}, signal: context.signal, nestedDocker: false });
+      await using scratch = scratchRun();
+      const { recorder, run: scratchOf } = scratch;
+      const ground = { engine: hostSupport.engine, image, run: scratchOf, recorder };
+      await using substrate = await SUBSTRATES.docker.open(ground);
+      await using cluster = await system.provision({ substrate, run: scratchOf, recorder, programs });
+      const [good, other] = cluster.nodes;
+      if (good === undefined || other === undefined) throw new Error("there are two");
+      await using client = cluster.openClient(good.name, { timeoutMs: 5000 });
+      await vi.waitFor(
+        async () => expect(await client.put("key", "value")).toMatchObject({ outcome: "acknowledged" }),
+        {
+          timeout: 60_000,
+        },
+      );
+
+      await using onGood = await good.machine.openSession({});
+      expect(await runBlock(onGood, STOP)).toMatchObject({ exitCode: 0 });
+      const store = await storeOf(good);
+      expect(Object.keys(store)).not.toEqual([]);
+      const { output } = await runBlock(onGood, ARCHIVE);
+      const packed = output.split("\n").filter((line) => line.startsWith(`${BACKEND}/`) && !line.endsWith("/"));
+      expect(packed.map((line) => line.slice(BACKEND.length + 1)).sort()).toEqual(Object.keys(store).sort());
+
+      await other.machine.deleteMachine("fault");
+      await other.machine.installMachine();
+      await using onOther = await other.machine.openSession({});
+      const unpack = `scp ${good.name}:dqlite-data.tar.gz .; cd /; ${UNPACK} ~/dqlite-data.tar.gz`;
+      expect(await runBlock(onOther, unpack)).toMatchObject({ exitCode: 0 });
+      expect(await storeOf(other)).toEqual(store);
+    });
+  },
+);

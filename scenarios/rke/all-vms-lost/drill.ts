@@ -1,0 +1,77 @@
+/** All VMs of an RKE cluster are deleted. One host is restored from backup, and the other hosts join it. */
+import { backedUpAndNewRoles, defineDrill, type DeclaredDrill, type DrillDefinition } from "drillbook";
+import { RANCHEROS_PREFIX, rkeHosts } from "../hosts.ts";
+import { ALL_MACHINES_LOST } from "../../shared.ts";
+
+const CHOICES = {
+  /** Where RKE keeps its folders: at the default paths, or under /opt/rke as on RancherOS. */
+  folders: ["usual", "rancheros"],
+  /** Which script forces a new cluster: `looks` checks its result, and the older `sleeps` only waits. */
+  script: ["looks", "sleeps"],
+  /** The etcd image name: the current one, or the former one that the older script expects. */
+  image: ["today", "former"],
+} as const satisfies DeclaredDrill["choices"];
+
+type Variant = { readonly [Choice in keyof typeof CHOICES]: (typeof CHOICES)[Choice][number] };
+
+const DEFAULT_VARIANT: Variant = { folders: "usual", script: "looks", image: "today" };
+
+interface Case extends Pick<DrillDefinition, "case" | "expected" | "proves"> {
+  readonly workloadKind: "keys" | "objects";
+  readonly variant: Variant;
+}
+
+const DEFAULT_CLAIM =
+  "that one host's folders and its saved container commands are enough to rebuild the cluster with all the data in that backup";
+
+const CASES: readonly Case[] = [
+  { case: "keys", workloadKind: "keys", variant: DEFAULT_VARIANT, proves: DEFAULT_CLAIM },
+  { case: "objects", workloadKind: "objects", variant: DEFAULT_VARIANT, proves: DEFAULT_CLAIM },
+  {
+    case: "rancheros",
+    workloadKind: "keys",
+    variant: { ...DEFAULT_VARIANT, folders: "rancheros" },
+    proves: "that the runbook also rebuilds the cluster from one host if RKE keeps its folders in /opt/rke",
+  },
+  {
+    case: "script-sleeps",
+    workloadKind: "keys",
+    variant: { ...DEFAULT_VARIANT, script: "sleeps", image: "former" },
+    proves: "that the runbook also works with the older restore script, as long as the etcd image has its former name",
+  },
+  {
+    case: "script-sleeps-image-renamed",
+    workloadKind: "keys",
+    variant: { ...DEFAULT_VARIANT, script: "sleeps" },
+    proves:
+      "that the older restore script reports success but leaves no member if the etcd image was renamed, and that the runbook's member check catches this",
+    expected: {
+      kind: "failed",
+      findings: ["every-step-ran", "converged", "every-member-writes"],
+      stopsAt: ["check-list"],
+      reason:
+        "the older script does not recognize the image's name, so it stops etcd's container and starts no replacement",
+      docsHeading: "A script that knows the image by its name leaves no member, and says that it made one",
+      corrected: { runbook: "runbook.md", variant: DEFAULT_VARIANT, proves: DEFAULT_CLAIM },
+    },
+  },
+];
+
+export default CASES.map(({ workloadKind, variant, ...fields }) =>
+  defineDrill({
+    ...fields,
+    title: "all virtual machines of an RKE cluster are deleted, and it is rebuilt from the backup of one host",
+    cluster: rkeHosts({
+      workloadKind,
+      prefix: variant.folders === "rancheros" ? RANCHEROS_PREFIX : "",
+      etcdImage: variant.image === "former" ? "rancher/coreos-etcd" : "rancher/mirrored-coreos-etcd",
+    }),
+    choices: CHOICES,
+    variant,
+    ...ALL_MACHINES_LOST,
+    preparation: backedUpAndNewRoles,
+    recoveryPoint: { kind: "backup", step: "save-folders", description: "one host's backup from before the fault" },
+    objectives: { rto: "5m", rpo: "1m" },
+    membership: { voters: 3, clusterId: "kept", revisionMayGoBack: true },
+  }),
+);
