@@ -1,7 +1,24 @@
 import { expect, test } from "vitest";
-import { commands, defineDrill, etcd, loseDisks, loseMajority } from "./index.ts";
+import {
+  commands,
+  crashLoop,
+  defineDrill,
+  defineFault,
+  definePlatform,
+  etcd,
+  fillDisk,
+  kill,
+  kind,
+  loseDisks,
+  loseMajority,
+  microk8s,
+  runDrill,
+} from "./index.ts";
 
 const SOUND = { title: "t", cluster: etcd(), fault: loseMajority({ survivor: "leader" }) };
+const FAULT = { id: "f", effect: "e", targets: "one", inject: async () => {}, symptoms: { s: async () => true } };
+const withMember = (fields: object): object => ({ ...etcd(), member: { ...etcd().member, ...fields } });
+const withProgram = (tool: unknown): object => ({ ...etcd(), programs: { tool } });
 
 test("a drill takes its defaults from its fault and its cluster", () => {
   expect(defineDrill({ ...SOUND, cluster: etcd({ members: 5 }), objectives: { rto: "1m" } })).toMatchObject({
@@ -25,4 +42,26 @@ test.each<[string, (options: never) => unknown, object]>([
   ["Did you mean a-follower?", loseMajority, { survivor: "follower" }],
   ["Did you mean leader?", loseDisks, { targets: "leeder" }],
   ["symptom: is required", commands, { effect: "e", targets: "one", run: "true" }],
+  ["Did you mean controlPlanes?", kind, { controlPlane: 3 }],
+  ["Did you mean workloadKind?", microk8s, { workloadkind: "keys" }],
+  ["crashLoop needs members that run as pods", defineDrill, { ...SOUND, fault: crashLoop({ target: "one" }) }],
+  ["a small data disk (diskBytes)", defineDrill, { ...SOUND, fault: fillDisk({ targets: "one" }) }],
+  ["These faults fit: badNetwork, commands, damagedWhileDown,", defineDrill, { ...SOUND, cluster: microk8s() }],
+  ["kill({ machine: true })", defineDrill, { ...SOUND, cluster: kind(), fault: kill({ targets: "one" }) }],
+  ['verify.0.on: unknown machine "n4"', defineDrill, { ...SOUND, verify: [{ name: "a", on: "n4", run: "true" }] }],
+  ["verify.0.run: expected a command", defineDrill, { ...SOUND, verify: [{ name: "a", run: " " }] }],
+  ["a fault needs a symptom", defineFault, { ...FAULT, symptoms: {} }],
+  ["a temporary fault needs lift", defineFault, { ...FAULT, temporary: { forMs: 1 } }],
+  ["Did you mean symptoms?", defineFault, { ...FAULT, symptom: {} }],
+  ["Did you mean etcd?", definePlatform, { ...etcd(), store: "etdc" }],
+  ["two machines are named n1", definePlatform, { ...etcd(), spares: ["n1"] }],
+  ["member.dataDir: expected an absolute path", definePlatform, withMember({ dataDir: "data" })],
+  ["member.runsAs.service: leave out .service", definePlatform, withMember({ runsAs: { service: "a.service" } })],
+  ["programs.tool.sha256: is required", definePlatform, withProgram({ url: "https://example.com/tool" })],
+  ["programs.tool.file: there is no such", definePlatform, withProgram({ file: "/nowhere" })],
 ])("refused: %s", (message, make, options) => expect(() => make(options as never)).toThrow(message));
+
+test.each<[string, string, object]>([
+  ["Did you mean seed?", "etcd-quorum-loss", { sed: 1 }],
+  ["Did you mean etcd-quorum-loss?", "etcd-quorum-los", {}],
+])("runDrill refuses: %s", async (message, name, options) => expect(runDrill(name, options)).rejects.toThrow(message));

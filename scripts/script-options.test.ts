@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 
 const here = fileURLToPath(new URL(".", import.meta.url));
 
-test.each(["campaign.ts", "campaign-catalogue.ts", "bench.ts"])(
+test.each(["nightly.ts", "bench.ts"])(
   "%s starts nothing when it is asked for help or told what it does not know",
   async (script) => {
     const help = await execa(process.execPath, [`${here}${script}`, "--help"]);

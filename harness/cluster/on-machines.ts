@@ -31,9 +31,16 @@ export async function onMachines(request: NodeRequest): Promise<Nodes> {
       installMachine: async () => watched.installMachine().then(async () => install(bare)),
     };
     await install(bare);
-    if ("container" in runsAs) return clusterNode(request, group, machine, { process: runsAs.container });
-    const process = "service" in runsAs ? runsAs.service : "";
-    return clusterNode(request, group, machine, { process, processTag: serviceCgroupSuffix(run.runId, name, process) });
+    const process = "container" in runsAs ? runsAs.container : "service" in runsAs ? runsAs.service : "";
+    const tag = "service" in runsAs && { processTag: serviceCgroupSuffix(run.runId, name, process) };
+    const node = clusterNode(request, group, machine, { process, ...tag });
+    await bare.export({
+      NODE_NAME: name,
+      NODE_ADDRESS: bare.address,
+      CLIENT_URL: node.clientUrl,
+      PEER_URL: node.peerUrl,
+    });
+    return node;
   };
   const creations = groups.flatMap((group) =>
     [...group.members, ...group.spares].map(async (name) => createNode(group, name)),

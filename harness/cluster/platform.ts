@@ -113,7 +113,10 @@ export interface RunsAsStatefulSet {
   readonly argumentOf?: ((pod: string, runId: string) => string) | undefined;
 }
 
-/** What `setup` works with. Drillbook creates it all, connects the machines by SSH, and removes it. */
+/**
+ * What `setup` works with. Drillbook creates it all, connects the machines by SSH, and removes it. Except on kind, each
+ * node's shells have `NODE_NAME`, `NODE_ADDRESS`, `CLIENT_URL` and `PEER_URL`.
+ */
 export interface Site {
   /** Unique, so it serves as a cluster token. */
   readonly runId: string;

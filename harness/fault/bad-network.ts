@@ -9,7 +9,7 @@ import type { ClusterNode } from "../store/index.ts";
 import { defineFault, type Observation } from "./define-fault.ts";
 import { faultType, TEMPORARY_SCHEMA, type Temporary } from "./fault-type.ts";
 import { onEveryNode } from "./probes.ts";
-import { TARGETS_SCHEMA, chooseTargets, effectOf, type Targets } from "./targets.ts";
+import { TARGETS_SCHEMA, effectOf, type Targets } from "./targets.ts";
 
 interface BadNetworkOptions extends Temporary {
   readonly targets: Targets;
@@ -42,7 +42,7 @@ export const badNetwork = faultType(
       id: "bad-network",
       effect: effectOf(targets, impairmentLabel, temporary),
       needs: ["network-faults", isLossy ? "packet-loss" : "bandwidth"],
-      choose: (context) => chooseTargets(targets, context),
+      targets,
       blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: its network (${impairmentLabel})`),
       inject: async ({ nodes }) => setImpairment(nodes, impairment),
       temporary,

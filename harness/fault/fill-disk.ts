@@ -27,8 +27,8 @@ const OPERATION_TIMEOUT_MS = 5000;
 export const fillDisk = faultType(
   "fillDisk",
   { requires: ["small-disk"], options: { targets: TARGETS_SCHEMA, writes: z.int().nonnegative().optional() } },
-  ({ targets, writes = 64 }: FillDiskOptions) => {
-    return defineFault({
+  ({ targets, writes = 64 }: FillDiskOptions) =>
+    defineFault({
       id: "fill-disk",
       effect: effectOf(targets, "the data disk is full, and clients keep writing"),
       choose: async (context) => {
@@ -54,8 +54,7 @@ export const fillDisk = faultType(
       },
       // This fault has no `lift`: the runbook must delete the file that fills the disk.
       symptoms: DISK_SYMPTOMS,
-    });
-  },
+    }),
 );
 
 export const DISK_SYMPTOMS: Readonly<Record<string, Probe>> = {

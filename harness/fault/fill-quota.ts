@@ -19,8 +19,8 @@ const MAX_PUTS = 1024;
 const ALARM_TIMEOUT_MS = 2000;
 
 /** Overwrites keys until etcd rejects a write and raises NOSPACE. */
-export const fillQuota = faultType("fillQuota", { requires: ["etcd"], options: {} }, () => {
-  return defineFault({
+export const fillQuota = faultType("fillQuota", { requires: ["etcd"], options: {} }, () =>
+  defineFault({
     id: "fill-quota",
     effect: "values are overwritten until the database has used up its quota and the cluster takes no more writes",
     choose: targetAllMembers,
@@ -52,8 +52,8 @@ export const fillQuota = faultType("fillQuota", { requires: ["etcd"], options: {
         return { seen: outcome === "acknowledged" ? false : null, detail };
       },
     },
-  });
-});
+  }),
+);
 
 const probeNoSpaceAlarm = onEveryNode(async ({ name }, { cluster }) => {
   const { alarms } = await cluster.status(name, { timeoutMs: REPLY_TIMEOUT_MS });

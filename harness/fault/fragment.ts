@@ -22,8 +22,8 @@ const STATUS_TIMEOUT_MS = 10_000;
 export const fragment = faultType(
   "fragment",
   { requires: ["etcd", "machines"], options: { freeBytes: z.int().positive() } },
-  ({ freeBytes }: { readonly freeBytes: number }) => {
-    return defineFault({
+  ({ freeBytes }: { readonly freeBytes: number }) =>
+    defineFault({
       id: "fragment",
       effect:
         "values are written, deleted and compacted away, so that most of each member's database file is free pages",
@@ -64,8 +64,7 @@ export const fragment = faultType(
         const details = sizes.map(({ detail }, index) => `${nodes[index]?.name}: ${detail}`);
         return { seen: sizes.some(({ free }) => free > freeBytes / 2), detail: details.join(", ") };
       },
-    });
-  },
+    }),
 );
 
 /** Returns the size of a member's database file and of its free pages, in bytes. @throws if etcd reports none. */

@@ -101,8 +101,8 @@ export const loseMajority = faultType(
 export const powerOffMajority = faultType(
   "powerOffMajority",
   { requires: ["etcd", "services"], options: { survivor: z.enum(["leader", "a-follower"]) } },
-  ({ survivor }: { readonly survivor: "leader" | "a-follower" }) => {
-    return defineFault<MajorityTargets>({
+  ({ survivor }: { readonly survivor: "leader" | "a-follower" }) =>
+    defineFault<MajorityTargets>({
       id: "power-off",
       effect: `a majority of the machines goes offline with intact disks and returns at the end of the drill; ${survivor === "leader" ? "the leader" : "a follower"} is left`,
       noRestartReason: "the stopped members are on unreachable machines",
@@ -114,8 +114,7 @@ export const powerOffMajority = faultType(
       oldData: ({ nodes }) => ({ kind: "in-place", nodes: nodes.map(({ name }) => name) }),
       inject: async ({ nodes }) => killAll(nodes),
       symptoms: { ...quorumLossSymptoms(STEP_DOWN_MARGIN_MS), "target-processes-are-gone": processesGone },
-    });
-  },
+    }),
 );
 
 const LOST_DATA_FOLDER = "lost-data";

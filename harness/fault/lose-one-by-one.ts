@@ -23,8 +23,8 @@ const ELECTION_MARGIN_MS = 13_000;
 const STATUS_TIMEOUT_MS = 500;
 
 /** Kills every member in seeded random order, then restarts all. */
-export const loseOneByOne = faultType("loseOneByOne", { requires: ["services"], options: {} }, () => {
-  return defineFault({
+export const loseOneByOne = faultType("loseOneByOne", { requires: ["services"], options: {} }, () =>
+  defineFault({
     id: FAULT_ID,
     effect: "the members are killed one after another until none is left; then all are started again",
     choose: ({ cluster, run }) => {
@@ -51,8 +51,8 @@ export const loseOneByOne = faultType("loseOneByOne", { requires: ["services"], 
     temporary: { forMs: ALL_MEMBERS_DOWN_MS },
     lift: async ({ nodes }) => startAll(nodes),
     symptoms: CLOSED_PORT_SYMPTOMS,
-  });
-});
+  }),
+);
 
 /** Waits until the survivors agree on a leader, or all report none if they lack a quorum. A timeout is not an error. */
 async function waitForElection(survivors: readonly ClusterNode[], context: FaultContext): Promise<void> {

@@ -19,8 +19,8 @@ const SECTOR_BYTES = 512;
 export const tornWrite = faultType(
   "tornWrite",
   { requires: ["etcd", "services"], options: { targets: TARGETS_SCHEMA, temporary: TEMPORARY_SCHEMA } },
-  ({ temporary = null, targets }: Temporary & { readonly targets: Targets }) => {
-    return defineFault({
+  ({ temporary = null, targets }: Temporary & { readonly targets: Targets }) =>
+    defineFault({
       id: "torn-write",
       effect: effectOf(targets, "processes killed (SIGKILL), with a half-written WAL record", temporary),
       targets,
@@ -33,8 +33,7 @@ export const tornWrite = faultType(
       temporary,
       lift: async ({ nodes }) => startAll(nodes),
       symptoms: { "target-processes-are-gone": processesGone, "last-wal-record-is-torn": probeLastRecordIsTorn },
-    });
-  },
+    }),
 );
 
 async function readLastWalRecord(node: ClusterNode): Promise<{ path: string; data: Buffer; endByte: number }> {

@@ -3,8 +3,8 @@ import { globSync, readFileSync } from "node:fs";
 import process from "node:process";
 
 const BUDGET = [
-  { folders: ["harness"], lines: 38_500, files: 300 },
-  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 50_800, files: 475 },
+  { folders: ["harness"], lines: 39_500, files: 310 },
+  { folders: ["harness", "scripts", "scenarios", "fixtures"], lines: 51_400, files: 495 },
 ];
 
 for (const { files: maxFiles, folders, lines: maxLines } of BUDGET) {

@@ -136,9 +136,3 @@ export async function writeCredentials(host: Host, { authority, certificate, key
 export function memberAt({ address, name }: Pick<Host, "address" | "name">): MemberAddress {
   return { name, clientUrl: `https://${address}:2379`, peerUrl: `https://${address}:2380` };
 }
-
-/** The variables that describe a machine and its member to a runbook. */
-export function nodeVariables(host: Host): Readonly<Record<string, string>> {
-  const { clientUrl, name, peerUrl } = memberAt(host);
-  return { NODE_NAME: name, NODE_ADDRESS: host.address, CLIENT_URL: clientUrl, PEER_URL: peerUrl };
-}

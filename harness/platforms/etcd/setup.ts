@@ -12,7 +12,6 @@ import {
   LAYOUT,
   memberAt,
   multiClusterEnv,
-  nodeVariables,
   unitWithEnvFile,
   writeCredentials,
 } from "./layout.ts";
@@ -99,7 +98,7 @@ async function startCluster(site: Site, setup: ClusterSetup): Promise<void> {
 async function configureNode(node: Host, members: readonly Host[], setup: ClusterSetup): Promise<void> {
   const { authority, dataDir, environmentFile, token } = setup;
   const [member, isMember] = [memberAt(node), members.includes(node)];
-  await node.export({ ...etcdctlEnvironment([member.clientUrl]), ...nodeVariables(node) });
+  await node.export(etcdctlEnvironment([member.clientUrl]));
   await node.write(LAYOUT.unit, environmentFile === undefined ? ETCD_UNIT : unitWithEnvFile(environmentFile));
   if (!isMember && setup.spareMachines === "bare") return;
   // A member is a TLS client too: of its peers, and of itself through its HTTP gateway on loopback.

@@ -48,7 +48,7 @@ export function dqlite(options: DqliteOptions = {}): Platform {
       const members = nodes.slice(0, count);
       await workstation.export({ DQLITE_SERVERS: members.map(dbAddressOf).join(",") });
       for (const node of nodes) {
-        await node.export({ CLIENT_URL: `http://${node.address}:8001`, DB_ADDRESS: dbAddressOf(node) });
+        await node.export({ DB_ADDRESS: dbAddressOf(node) });
         const flags = `--api=${node.address}:8001 --db=${dbAddressOf(node)} --dir=${DEMO_DIR}${joinFlagOf(node, nodes)}`;
         await node.write(MEMBER.configFile, snapUnit(DQLITE_SERVICE, `dqlite-demo ${flags}`));
         await node.run(

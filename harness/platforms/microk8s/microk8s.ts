@@ -89,11 +89,7 @@ async function setup({ nodes, runId }: Site): Promise<Access> {
     }
     await node.write(`${PKI_DIR}/serviceaccount.key`, tokenKey, 0o600);
     await node.write(KUBECONFIG, kubeconfig({ ...paths, server: `https://127.0.0.1:${API_PORT}` }), 0o600);
-    await node.export({
-      CLIENT_URL: `https://${node.address}:${API_PORT}`,
-      DB_ADDRESS: dbAddressOf(node),
-      MICROK8S_KUBECONFIG: KUBECONFIG,
-    });
+    await node.export({ DB_ADDRESS: dbAddressOf(node), MICROK8S_KUBECONFIG: KUBECONFIG });
     const kine = `kine-dqlite --storage-dir=${MEMBER.dataDir} --db=${dbAddressOf(node)}${joinFlagOf(node, nodes)}`;
     await node.write(MEMBER.configFile, snapUnit(DQLITE_SERVICE, kine));
     // Restart on failure: an API server exits if dqlite has no quorum yet, as on the first node to be started again.

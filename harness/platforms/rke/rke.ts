@@ -1,7 +1,7 @@
 /** RKE. Each machine runs the Kubernetes components as containers in its own Docker engine. */
 import { z } from "zod";
 import { definePlatform, kubeconfig, parseOptions, type Access, type Platform, type Site } from "../../api.ts";
-import { etcdctlEnvironment, LAYOUT, memberAt, nodeVariables, writeCredentials } from "../etcd/layout.ts";
+import { etcdctlEnvironment, LAYOUT, memberAt, writeCredentials } from "../etcd/layout.ts";
 import {
   MEMBER_COUNT_SCHEMA,
   numberedNames,
@@ -99,7 +99,7 @@ async function setup(
   await workstation.export({ ...etcdctlEnvironment(members.map((host) => memberAt(host).clientUrl)), PREFIX: prefix });
   await Promise.all(
     nodes.map(async (host) => {
-      await host.export({ ...nodeVariables(host), PREFIX: prefix });
+      await host.export({ PREFIX: prefix });
       for (const [path, content] of Object.entries(files))
         await host.write(prefix + path, content, /(?:-key\.pem|\.yaml)$/.test(path) ? 0o600 : 0o644);
       // Spare machines are configured as an etcd cluster of their own, so a runbook must correct their peer addresses.

@@ -27,6 +27,6 @@ export default defineCases(SHARED, {
     proves: "that every database file shrinks, and that no acknowledged write is lost",
     cluster: etcd({ members: 3 }),
     runbook: "several-members.md",
-    membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },
+    membership: { clusterId: "kept" },
   },
 });

@@ -25,7 +25,7 @@ const SHARED: Partial<DrillDefinition> = {
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndLost } },
 };
 
-const UNCHANGED_MEMBERSHIP = { voters: 3, clusterId: "kept", revisionMayGoBack: false } as const;
+const UNCHANGED_MEMBERSHIP = { clusterId: "kept" } as const;
 
 /** Declares that the runbook as written is expected to fail, because the old members return and cause a split brain. */
 const expectSplitBrain = (reason: string, correctedRunbook: string): ExpectedFailure => ({
@@ -69,6 +69,6 @@ export default defineCases(SHARED, {
       "restored-fenced.md",
     ),
     objectives: { rto: "80s", rpo: "0s" },
-    membership: { voters: 3, clusterId: "changed", revisionMayGoBack: false },
+    membership: { clusterId: "changed" },
   },
 });

@@ -22,7 +22,7 @@ export default defineCases(SHARED, {
       description: "what the leader had committed, which includes every acknowledged write",
     },
     objectives: { rto: RTO, rpo: "0s" },
-    membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },
+    membership: { clusterId: "kept" },
   },
   follower: {
     title: "etcd permanently loses quorum, and a follower survives",

@@ -13,7 +13,7 @@ const RTO = "80s";
 /** Fields for the cases that restore the survivor's data, so no acknowledged write may be lost. */
 const SURVIVOR_RESTORE_FIELDS: Partial<DrillDefinition> = {
   objectives: { rto: RTO, rpo: "0s" },
-  membership: { voters: 3, clusterId: "changed", revisionMayGoBack: false },
+  membership: { clusterId: "changed" },
 };
 
 /** Fields for the cases that restore an earlier backup. Writes made after that backup are lost by design. */
@@ -36,7 +36,7 @@ export default defineCases(SHARED, {
     title: "etcd loses quorum and is restored from an earlier backup with a revision bump",
     proves: "that bumping the revision on restore gives watchers a compaction error instead of silently missed events",
     runbook: "runbook-raised-revisions.md",
-    membership: { voters: 3, clusterId: "changed", revisionMayGoBack: false },
+    membership: { clusterId: "changed" },
   },
   "live-member": {
     ...SURVIVOR_RESTORE_FIELDS,

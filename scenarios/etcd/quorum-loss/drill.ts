@@ -10,5 +10,5 @@ export default defineDrill({
   // The RTO is four times the recovery time measured on two cores (docs/findings.md).
   objectives: { rto: "2m", rpo: "0s" },
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-no-leader", roles: leaderAndReplacements } },
-  membership: { voters: 3, clusterId: "kept", revisionMayGoBack: false },
+  membership: { clusterId: "kept" },
 });

@@ -15,7 +15,7 @@ const SHARED: Partial<DrillDefinition> = {
   controls: { recoveryOnly: { kind: "harmless", stopsAt: "confirm-alarm" } },
 };
 
-const UNCHANGED_MEMBERSHIP = { voters: 3, clusterId: "kept", revisionMayGoBack: false } as const;
+const UNCHANGED_MEMBERSHIP = { clusterId: "kept" } as const;
 
 export default defineCases(SHARED, {
   "all-members": {

@@ -1,0 +1,48 @@
+/** Drills as users write them. */
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { verdictOf } from "../fixtures/live/own-drill.ts";
+
+test.concurrent("it runs untouched, and the verdict states the harm that the user allows", async (context) => {
+  const own = `authority: { certificate: "ca.crt", key: "ca.key" }, files: { "/opt/restore.sh": "restore.sh" }, data: { gigabytes: 0.002 }`;
+  const flags = `flags: ["--pre-vote", "--warning-apply-duration=1s", "--auto-compaction-retention=1h"]`;
+  const verdict = await verdictOf(
+    context,
+    `cluster: etcd({ ${own}, ${flags} }), fault: loseMajority({ survivor: "leader" })`,
+    {
+      "runbook.md": readFileSync(new URL("../fixtures/runbooks/company.md", import.meta.url), "utf8"),
+      "restore.sh": `etcdutl snapshot restore /var/backups/etcd.db --data-dir /var/lib/etcd --name $(hostname) --initial-cluster $1 --initial-advertise-peer-urls $PEER_URL`,
+      "runbook.drill.yaml": `runbook: runbook.md
+before: Nightly backup
+machines: { db-1: survivor, db-2: replacement-1, db-3: replacement-2, every server: each member }
+values: { /etc/ssl/ca.pem: /etc/etcd/pki/ca.crt }
+skip: { Update the status page: not drilled }
+promises: { rpo: 1h, revisions: may-go-back }`,
+    },
+  );
+  expect(verdict).toMatch(
+    /^PASSED .*\nRecovered in .* lost, as the recovery point allows\. The revision went back, as the drill allows\. Watches missed \d+ acknowledged writes after that\. 16 of 17 steps ran as written\./m,
+  );
+});
+
+test.concurrent("a step that fails in an entered shell is named, with the member's last log line", async (context) => {
+  const drill = `cluster: etcd({ environmentFile: "/etc/default/etcd", dataDir: "/data/etcd" }), fault: kill({ targets: "a-follower", temporary: null }), settings: { convergeWithinMs: 8000 }`;
+  const verdict = await verdictOf(context, drill, {
+    "runbook.md": "```sh\nssh $HEALTHY_NAME\nsystemctl stop etcd\nrm -r /data/etcd\nsystemctl start etcd\n```",
+  });
+  expect(verdict).toContain("Step systemctl-start-etcd failed on workstation: exit 1 (runbook.md:5).");
+  expect(verdict).toMatch(/etcd on n\d exited: .*has already been bootstrapped/);
+  expect(verdict).toMatch(/The runbook made it worse: .*systemctl-stop-etcd \(runbook.md:3\)|^INCONCLUSIVE/m);
+});
+
+test.concurrent.for(["kill", "pause"])("a cluster heals after %s of a whole machine", async (name, context) => {
+  const fault = `${name}({ targets: "leader", machine: true, temporary: { forMs: 5000 } })`;
+  expect(await verdictOf(context, `cluster: etcd(), fault: ${fault}, runbook: null`, {})).toMatch(/^PASSED /m);
+});
+
+test.concurrent("a check that does not hold before the fault blames no runbook", async (context) => {
+  const fault = `kill({ targets: "one", temporary: { forMs: 1000 } })`;
+  const verify = `[{ name: "never", run: "echo no shop; false", within: "1s" }]`;
+  const verdict = await verdictOf(context, `cluster: etcd(), fault: ${fault}, runbook: null, verify: ${verify}`, {});
+  expect(verdict).toMatch(/^BROKEN [^]*"never" does not hold before the fault.*exit 1 on workstation: no shop/m);
+});

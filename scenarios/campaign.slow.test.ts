@@ -1,0 +1,58 @@
+/** Whole drills with deceptive runbooks, and drills that end at a random instant. Each nightly run draws new instants. */
+import { randomInt } from "node:crypto";
+import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { expect, test, type TestContext } from "vitest";
+import { $ } from "zx";
+import { startDrillbook } from "../fixtures/live/drillbook-process.ts";
+import { programsOrSkip } from "../fixtures/live/programs.ts";
+import { JUDGED_RUNBOOKS } from "../fixtures/runbooks/judged/expected.ts";
+import { runDrill } from "../harness/index.ts";
+import { judge } from "../harness/judge/index.ts";
+import { readLedger, resolveLedgerFile } from "../harness/ledger/index.ts";
+import { labelledProcesses, sendSignal } from "../harness/machine/process/labelled-processes.ts";
+
+const ROOT = join(import.meta.dirname, "..");
+
+async function folderFor(context: TestContext): Promise<string> {
+  await programsOrSkip(context, "etcd", "etcdctl", "etcdutl");
+  const folder = mkdtempSync(join(tmpdir(), "drillbook-campaign-"));
+  context.onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+test.concurrent.for(JUDGED_RUNBOOKS)("$file is $outcome", async ({ drillId, file, message, outcome }, context) => {
+  const runbook = join(ROOT, "fixtures/runbooks/judged", file);
+  const run = await runDrill(drillId, { runbook, rate: 50, seed: 1, out: await folderFor(context) });
+  expect(run.outcome, run.verdict).toBe(outcome);
+  expect(run.verdict.split("\n")[1]).toMatch(message);
+});
+
+const ENDINGS = ["SIGINT", "SIGKILL", "SIGKILL of every process"].flatMap((how) =>
+  [0, 30_000].map((fromMs) => ({ how, afterMs: fromMs + randomInt(500, 30_000) })),
+);
+
+test.concurrent.for(ENDINGS)("$how after $afterMs ms blames nobody and leaves nothing", async (ending, context) => {
+  const cwd = await folderFor(context);
+  const stateDir = join(cwd, "state");
+  await using run = startDrillbook(["run", "etcd-quorum-loss", "--rate", "20", "--out", "."], { cwd, stateDir });
+  await Promise.race([delay(ending.afterMs), run.ended]);
+  const runId = (): string => readdirSync(cwd).find((name) => name.includes("quorum-loss")) ?? "none";
+  run.kill(ending.how === "SIGINT" ? "SIGINT" : "SIGKILL");
+  if (ending.how.includes("every")) for (const { pid } of labelledProcesses(runId())) sendSignal(pid, "SIGKILL");
+  await run.ended;
+  await expect.poll(() => labelledProcesses(runId()), { timeout: 120_000 }).toEqual([]);
+  const env = { ...process.env, XDG_STATE_HOME: stateDir };
+  await $({ cwd, env, quiet: true })`${process.execPath} ${ROOT}/harness/cli/drillbook.js clean`;
+
+  const file = resolveLedgerFile(join(cwd, runId(), "ledger.ndjson"));
+  if (!existsSync(file)) return;
+  const ledger = await readLedger(file);
+  const { findings, outcome } = judge(ledger);
+  // The `residue` entry follows the teardown, so the drill may have finished before the signal.
+  const isFinished = ledger.entries.some(({ kind }) => kind === "residue");
+  expect(outcome).toBeOneOf(isFinished ? ["interrupted", "passed"] : ["interrupted"]);
+  expect(findings.filter((one) => one.outcome === "broken" && one.checkId !== "steady-before-fault")).toEqual([]);
+});

@@ -1,0 +1,92 @@
+/** Follows the how-to pages in an empty folder, with the packed package. */
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { afterAll, beforeAll, expect, test, type TestContext } from "vitest";
+import { installPackage, isUndecided, project, ROOT, shell } from "../fixtures/live/user-project.ts";
+import { readMarkdown } from "../harness/runbook/markdown.ts";
+
+/** The pages' code blocks that name their file in a comment. */
+const FILES = new Map(
+  ["add-a-platform", "add-a-fault", "from-code"]
+    .flatMap((page) => readMarkdown(readFileSync(join(ROOT, `docs/${page}.md`), "utf8")).blocks)
+    .flatMap(({ text }) => {
+      const [, path] = /^(?:\/\/|#|<!--) (drills\/[\w./-]+|[\w.]+\.ts$)/m.exec(text) ?? [];
+      return path === undefined ? [] : [[path, `${text}\n`] as const];
+    }),
+);
+
+function write(path: string, text: string): void {
+  mkdirSync(dirname(join(project, path)), { recursive: true });
+  writeFileSync(join(project, path), text, { mode: 0o755 });
+}
+
+async function run(context: TestContext, command: string): ReturnType<typeof shell> {
+  const result = await shell(`npx --no-install ${command}`);
+  if (isUndecided(result.all)) context.skip(result.all.slice(-1000));
+  return result;
+}
+
+const ending = (exitCode: number, text: RegExp): object => ({ exitCode, all: expect.stringMatching(text) });
+
+beforeAll(async () => {
+  await installPackage();
+  rmSync(join(project, "drills/restore"), { recursive: true });
+  for (const [path, text] of FILES) write(path, text);
+  await shell("npm pkg set type=module");
+  for (const name of ["vitest", ".bin/allure", "@types"])
+    symlinkSync(join(ROOT, "node_modules", name), join(project, "node_modules", name));
+});
+afterAll(() => rmSync(project, { recursive: true, force: true }));
+
+test("the examples are short, and an editor accepts them", async () => {
+  const lineCount = (path: string): number => FILES.get(path)?.split("\n").length ?? Infinity;
+  expect(lineCount("drills/onekube/platform.ts") + lineCount("drills/onekube/onekube")).toBeLessThan(150);
+  expect(lineCount("drills/config-lost/fault.ts")).toBeLessThan(30);
+  const flags = "--noEmit --strict --module nodenext --allowImportingTsExtensions --types node --skipLibCheck";
+  expect(await shell(`${ROOT}/node_modules/.bin/tsc ${flags} *.ts drills/*/*.ts`)).toEqual({ exitCode: 0, all: "" });
+});
+
+test("a platform of the user's own recovers from a loss of quorum", async (context) => {
+  expect(await run(context, "drillbook run onekube")).toEqual(
+    ending(0, /^PASSED .*\n.*No acknowledged write was lost/m),
+  );
+});
+
+test("it fails with an empty runbook", async (context) => {
+  write("empty.md", "On the workstation:\n\n```sh\ntrue\n```\n");
+  expect(await run(context, "drillbook run onekube --runbook empty.md")).toEqual(
+    ending(1, /^FAILED .*\n.*not recover/m),
+  );
+});
+
+test("a fault and a check of the user's own pass through runDrill, and Allure shows the run", async (context) => {
+  expect(await run(context, "node nightly.ts")).toEqual(ending(0, /^PASSED [^]*censored: false/));
+  if ((await shell("java -version")).exitCode !== 0) context.skip("Allure needs Java");
+  expect(await run(context, "drillbook report --allure reports/*config-lost*")).toEqual(ending(0, /allure-report/));
+});
+
+test("in Vitest a drill passes, and the user's check fails a careless runbook", async (context) => {
+  for (const [path, text] of FILES)
+    if (path.includes("config-lost"))
+      write(path.replace("config-lost", "careless"), text.replace("systemctl start", "chmod 666 /etc/etcd/*.yml\n$&"));
+  const { all } = await shell(
+    "NO_COLOR=1 npx --no-install node node_modules/vitest/vitest.mjs run config-lost careless",
+  );
+  if (isUndecided(all)) context.skip(all.slice(-1000));
+  expect(all).toMatch(/^Verdict: FAILED .*\n.*Your check "the settings are not world-writable" no longer holds/m);
+  expect(all).toMatch(/Tests +1 failed \| 1 passed/);
+});
+
+test.for(["microk8s()", "kind({ controlPlanes: 1 })"])(
+  "a drill on %s passes",
+  { timeout: 900_000 },
+  async (cluster, context) => {
+    const fault = `pause({ targets: "one", temporary: { forMs: 5000 } })`;
+    const fields = `title: "A member hangs", cluster: ${cluster}, fault: ${fault}, runbook: null`;
+    write(
+      "drills/hang/drill.ts",
+      `import { defineDrill, kind, microk8s, pause } from "drillbook";\nexport default defineDrill({ ${fields} });`,
+    );
+    expect(await run(context, "drillbook run hang")).toEqual(ending(0, /^PASSED /m));
+  },
+);
