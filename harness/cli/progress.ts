@@ -33,7 +33,7 @@ const WAITING_TEXT_BY_PHASE: Readonly<Record<Phase, string>> = {
   "read-back": "every member's keys",
   watches: "the watchers to catch up",
   "rolling-restart": "each member to restart",
-  "old-data": "a lost member to be refused",
+  rejoin: "a lost member to be refused",
   upgrade: "the next version to start",
   teardown: "the machines to stop",
 };
@@ -87,7 +87,7 @@ export function openProgress(stream: OutputStream, { drillId, mode, typicalMs }:
       if (entry.kind === "step") remainingSteps = remainingSteps.filter(({ id }) => id !== entry.id);
       if (entry.kind === "service-probe" && entry.ok !== null) isUpByNode.set(entry.node, entry.ok);
       // The members are not probed in these phases, so their last up/down state is stale.
-      if (phase === "old-data" || phase === "upgrade" || phase === "teardown") isUpByNode.clear();
+      if (phase === "rejoin" || phase === "upgrade" || phase === "teardown") isUpByNode.clear();
       if (mode !== "notes") for (const line of progressLines(entry)) print(entry.kind === "phase" ? line : `  ${line}`);
     },
     [Symbol.asyncDispose]: async () => {

@@ -6,9 +6,8 @@ import { CAPABILITIES } from "../machine/index.ts";
 import { failedAndHealthy, noRoles, type System } from "../store/index.ts";
 import { systemOf, type Platform } from "../cluster/index.ts";
 import { fitFault } from "../fault/index.ts";
-import type { Drill } from "./drill.ts";
+import type { Drill, UserCheck } from "./drill.ts";
 import { DEFAULT_SETTINGS } from "./settings.ts";
-import type { UserCheck } from "./verify.ts";
 
 /** What a drill.ts exports. It gets its name from its folder. */
 export type DeclaredDrill = Omit<Drill, "id">;

@@ -12,7 +12,7 @@ import type {
 } from "../ledger/index.ts";
 import type { Capability } from "../machine/index.ts";
 import type { RoleBinder, System, SystemSettings } from "../store/index.ts";
-import type { UserCheck } from "./verify.ts";
+import type { Host } from "../cluster/index.ts";
 
 /** One disaster and its recovery, end to end. */
 export interface Drill {
@@ -164,4 +164,23 @@ export function runbookKindOf({ expected }: Drill, wantedRunbook: WantedRunbook,
 export function drillWithRunbook(drill: Drill, runbookKind: RunbookKind): Drill {
   if (runbookKind === "as-written" || drill.expected.kind === "passed") return drill;
   return { ...drill, ...drill.expected.corrected, expected: { kind: "passed" } };
+}
+
+/** The machines that a check of your own can use. */
+export interface UserCheckContext {
+  readonly workstation: Host;
+  /** The machines that hold a member now. Empty if the members are a StatefulSet's pods. */
+  readonly members: readonly Host[];
+}
+
+/** Something that must hold before the fault, and again after the recovery. It must not repair anything. */
+export interface UserCheck {
+  /** What holds, for the report, e.g. `the shop answers`. */
+  readonly name: string;
+  /** Where a command runs: `workstation`, `each member`, or a machine's name. Default: `workstation`. */
+  readonly on?: string;
+  /** A command for root's bash that exits with 0, or a function that neither throws nor returns false. */
+  readonly run: string | ((context: UserCheckContext) => unknown);
+  /** How long it is tried again until it holds. This is also the timeout of each try. Default: `10s`. */
+  readonly within?: Duration;
 }

@@ -18,5 +18,5 @@ export { allVariants, caseOfVariant, pairwiseVariants } from "./variants.ts";
 export { settingsOf } from "./settings.ts";
 export { bindRunbook, drillPlan, runEnvOf } from "./bind-runbook.ts";
 export { defineCases, defineDrill, type DeclaredDrill, type DrillDefinition } from "./define-drill.ts";
-export type { UserCheck, UserCheckContext } from "./verify.ts";
+export type { UserCheck, UserCheckContext } from "./drill.ts";
 export { fetchHelpTexts, inspectLoad, refuseUnknownFlags } from "./preflight.ts";

@@ -75,7 +75,7 @@ describe("machines that were dark come back", () => {
     const started = driven.ledger.entries.filter((one) => one.kind === "process" && one.event === "started");
     const beganMs = (phase: Phase): number =>
       driven.ledger.entries.find((one) => one.kind === "phase" && one.phase === phase)?.atMs ?? Infinity;
-    const returned = started.filter(({ atMs }) => atMs >= beganMs("old-data") && atMs < beganMs("upgrade"));
+    const returned = started.filter(({ atMs }) => atMs >= beganMs("rejoin") && atMs < beganMs("upgrade"));
     expect(returned).toMatchObject([
       { node: "n2", actor: "harness" },
       { node: "n3", actor: "harness" },

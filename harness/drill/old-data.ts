@@ -32,7 +32,7 @@ interface RevivedMember {
  * recovered member runs on the same machine, that member is stopped first and is not started again.
  */
 export async function tryRejoinWithOldData(ctx: Context, oldData: OldData | null, keepCluster: boolean): Promise<void> {
-  enterPhase(ctx, "old-data");
+  enterPhase(ctx, "rejoin");
   ctx.run.signal.throwIfAborted();
   if (keepCluster)
     return record(ctx, null, { event: "none", detail: "the cluster is kept as the runbook has left it" });

@@ -1,35 +1,9 @@
 /** Runs the user's own checks, and lists the platform's inventory, before the fault and after the recovery. */
-import { hostOf, type Host } from "../cluster/index.ts";
-import {
-  DrillError,
-  finishesWithin,
-  formatMs,
-  messageOf,
-  millisecondsOf,
-  waitUntil,
-  type Duration,
-} from "../core/index.ts";
+import { hostOf } from "../cluster/index.ts";
+import { DrillError, finishesWithin, formatMs, messageOf, millisecondsOf, waitUntil } from "../core/index.ts";
 import type { EntryOf } from "../ledger/index.ts";
+import type { UserCheck } from "./drill.ts";
 import { currentMembers, type Context } from "./stage.ts";
-
-/** The machines that a check of your own can use. */
-export interface UserCheckContext {
-  readonly workstation: Host;
-  /** The machines that hold a member now. Empty if the members are a StatefulSet's pods. */
-  readonly members: readonly Host[];
-}
-
-/** Something that must hold before the fault, and again after the recovery. It must not repair anything. */
-export interface UserCheck {
-  /** What holds, for the report, e.g. `the shop answers`. */
-  readonly name: string;
-  /** Where a command runs: `workstation`, `each member`, or a machine's name. Default: `workstation`. */
-  readonly on?: string;
-  /** A command for root's bash that exits with 0, or a function that neither throws nor returns false. */
-  readonly run: string | ((context: UserCheckContext) => unknown);
-  /** How long it is tried again until it holds. This is also the timeout of each try. Default: `10s`. */
-  readonly within?: Duration;
-}
 
 type Attempt = Pick<EntryOf<"user-check">, "detail" | "holds">;
 

@@ -49,8 +49,8 @@ export const badNetwork = faultType(
       lift: async ({ nodes }) => setImpairment(nodes, null),
       liftOnDispose: true,
       symptoms: {
-        [isLossy ? "packets-to-the-targets-are-lost" : "what-the-targets-send-is-slow"]: onEveryNode(
-          async ({ machine }, { run: { signal } }) => probeNetwork({ machine, signal }, impairment),
+        [isLossy ? "packet-loss" : "low-bandwidth"]: onEveryNode(async ({ machine }, { run: { signal } }) =>
+          probeNetwork({ machine, signal }, impairment),
         ),
       },
     });

@@ -92,7 +92,7 @@ const DAMAGE_BY_KIND: Readonly<Record<DamageKind, DamageDefinition>> = {
     effect: "one byte in the middle of its write-ahead log is changed",
     apply: corruptWalRecord,
     symptoms: {
-      "closed-records-differ": async ({ baseline: { walPrefix } }) => {
+      "wal-changed": async ({ baseline: { walPrefix } }) => {
         const label = `the first ${walPrefix.bytes} bytes of the write-ahead log`;
         const digest = await hashFilePrefix(walPrefix.path, walPrefix.bytes);
         if (digest === null) return { seen: null, detail: `${label} are not there` };

@@ -58,8 +58,8 @@ export const fillDisk = faultType(
 );
 
 export const DISK_SYMPTOMS: Readonly<Record<string, Probe>> = {
-  "disks-of-targets-are-full": onEveryNode(probeDiskFull),
-  "no-file-finds-room-there": onEveryNode(probeNoRoomForFile),
+  "disk-full": onEveryNode(probeDiskFull),
+  "new-file-fails": onEveryNode(probeNoRoomForFile),
 };
 
 function dataDiskPath({ dataDir, diskDir = dataDir, machine }: ClusterNode): string {

@@ -50,8 +50,8 @@ async function staged({
   return { armed, entries, puts, look };
 }
 
-const NOTHING_SEEN = { "members-tell-of-no-space": false, "a-write-is-turned-away-for-space": false };
-const ALL_SEEN = { "members-tell-of-no-space": true, "a-write-is-turned-away-for-space": true };
+const NOTHING_SEEN = { "nospace-alarm": false, "write-fails-with-nospace": false };
+const ALL_SEEN = { "nospace-alarm": true, "write-fails-with-nospace": true };
 
 describe("a quota that is filled", () => {
   test("writes until a write is turned away for space, and both symptoms are seen after it and not before", async () => {
@@ -71,14 +71,14 @@ describe("a quota that is filled", () => {
   test("is not taken for full by its witness when a member does not tell of it", async () => {
     const { armed, look } = await staged({ room: 2, tells: ["n1", "n2"] });
     await armed.inject();
-    expect(await look("after")).toMatchObject({ "members-tell-of-no-space": false });
+    expect(await look("after")).toMatchObject({ "nospace-alarm": false });
   });
 
   test("says that it could not fill when a write fails for another reason, or the quota is too large", async () => {
     const deadline: Attempt = { ...NO_SPACE, reason: "deadline" };
     const failing = await staged({ room: 3, otherwise: deadline });
     await expect(failing.armed.inject()).rejects.toThrow("write 4 ended with deadline");
-    expect(await failing.look("after")).toMatchObject({ "a-write-is-turned-away-for-space": null });
+    expect(await failing.look("after")).toMatchObject({ "write-fails-with-nospace": null });
     await expect((await staged({ room: Infinity })).armed.inject()).rejects.toThrow("smaller --quota-backend-bytes");
   });
 });

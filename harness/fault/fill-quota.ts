@@ -40,9 +40,9 @@ export const fillQuota = faultType("fillQuota", { requires: ["etcd"], options: {
       );
     },
     symptoms: {
-      "members-tell-of-no-space": async (targets, context) =>
+      "nospace-alarm": async (targets, context) =>
         eventually(context, ALARM_TIMEOUT_MS, async () => probeNoSpaceAlarm(targets, context)),
-      "a-write-is-turned-away-for-space": async ({ nodes }, { cluster, run, when }) => {
+      "write-fails-with-nospace": async ({ nodes }, { cluster, run, when }) => {
         // Probe through the last member, because the fault wrote through the first.
         const probeNode = nodes.at(-1)?.name ?? "";
         await using client = openMemberClient(cluster, probeNode, REPLY_TIMEOUT_MS);

@@ -143,6 +143,6 @@ describe("the witness", () => {
 
   test("finds no process, and nobody who listens", async () => {
     expect(await seenOf(disks, "target-processes-are-gone")).toBe(true);
-    expect(await seenOf(disks, "nobody-listens-at-the-targets")).toBe(true);
+    expect(await seenOf(disks, "ports-closed")).toBe(true);
   });
 });

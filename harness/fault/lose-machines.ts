@@ -130,7 +130,7 @@ export const loseMachines = faultType(
 
 const MEMBER_DOWN_SYMPTOMS = {
   "target-processes-are-gone": processesGone,
-  "nobody-listens-at-the-targets": refusesConnections("clientUrl", "peerUrl"),
+  "ports-closed": refusesConnections("clientUrl", "peerUrl"),
 };
 
 /** Checks that the machine has no cluster data, configuration, files in /root or containers. */

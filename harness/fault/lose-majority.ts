@@ -81,7 +81,7 @@ export const loseMajority = faultType(
         ...quorumSymptoms,
         "data-folders-are-gone": dataFoldersGone,
         ...(isStalest && {
-          "survivor-lacks-what-was-acknowledged": async (targets, context) => {
+          "survivor-lags": async (targets, context) => {
             // Wait until the survivor has no leader, because it can still receive entries before that.
             await quorumSymptoms["survivor-has-no-leader"]?.(targets, context);
             return targets.lagControl?.observe(context.when) ?? { seen: null, detail: "" };

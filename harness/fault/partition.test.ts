@@ -128,7 +128,7 @@ describe("the witness", () => {
     const { observe, symptoms } = await arm({ targets: "one", mode: "drop-sent" }, { prints: () => row(rest) });
     await observe("after");
     expect(symptoms()["requests-of-the-others-arrive"]).toBe(false);
-    expect(symptoms()).not.toHaveProperty("no-member-names-a-leader");
+    expect(symptoms()).not.toHaveProperty("no-leader");
   });
 
   test("does not know what nobody could look at", async () => {

@@ -101,7 +101,7 @@ export const partition = faultType(
             observeHalfOpen((await measureConnectivityOnce(context)).filter(({ node }) => !nodes.includes(node))),
         }),
         // Isolating a majority of the members, or all, leaves no group with a quorum.
-        ...((targets === "majority" || targets === "all") && { "no-member-names-a-leader": probeNoLeader }),
+        ...((targets === "majority" || targets === "all") && { "no-leader": probeNoLeader }),
       },
     });
   },

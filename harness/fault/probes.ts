@@ -139,8 +139,8 @@ export function refusesConnections(...urlFields: readonly ("clientUrl" | "peerUr
 
 /** Probes that check that every member that the fault hits refuses client and peer connections. */
 export const CLOSED_PORT_SYMPTOMS = {
-  "nobody-listens-for-clients": refusesConnections("clientUrl"),
-  "nobody-listens-for-peers": refusesConnections("peerUrl"),
+  "client-port-closed": refusesConnections("clientUrl"),
+  "peer-port-closed": refusesConnections("peerUrl"),
 };
 
 /** Docker API paths that list all containers and all images (https://docs.docker.com/reference/api/engine). */

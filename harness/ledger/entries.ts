@@ -19,7 +19,7 @@ export const PHASES = [
   "read-back",
   "watches",
   "rolling-restart",
-  "old-data",
+  "rejoin",
   "upgrade",
   "teardown",
 ] as const;

@@ -274,7 +274,7 @@ const PHASES_WAITING_FOR_CLUSTER: ReadonlySet<Phase> = new Set([
   "convergence",
   "watches",
   "rolling-restart",
-  "old-data",
+  "rejoin",
   "upgrade",
 ]);
 

@@ -161,7 +161,7 @@ test("a failure shows the last fatal line of a member, unless the member accepte
   const down = without(LEDGER, "service-probe", ({ node }) => node === "n3");
   const entries = [...down.entries, fatal("n1", "panic: healed"), fatal("n3", "panic: earlier"), fatal("n3", json)];
   entries.sort((a, b) => a.atMs - b.atMs);
-  entries.push({ kind: "phase", atMs: AT.end, phase: "old-data" }, fatal("n3", "panic: provoked"));
+  entries.push({ kind: "phase", atMs: AT.end, phase: "rejoin" }, fatal("n3", "panic: provoked"));
   expect(runReport({ ...down, entries }, sampleResult({ outcome: "failed" })).logs).toEqual([
     expect.stringMatching(/^\+[\d.]+ s {2}etcd on n3 exited: discovery failed: no name "x"$/),
   ]);

@@ -215,7 +215,7 @@ function lastMemberErrors({ entries }: Ledger, { timeline }: DrillResult): reado
   let expectsErrors = false;
   for (const entry of entries) {
     // Ignore the phases in which errors are expected: teardown, and restarting a lost member on its pre-fault data.
-    if (entry.kind === "phase") expectsErrors = entry.phase === "old-data" || entry.phase === "teardown";
+    if (entry.kind === "phase") expectsErrors = entry.phase === "rejoin" || entry.phase === "teardown";
     const event = expectsErrors ? null : toMemberEvent(entry);
     // The key includes the entry's kind, so that an exit code does not replace the log line that explains the exit.
     if (event?.type === "error") lastErrorByKindAndNode.set(`${entry.kind} ${event.node}`, event);

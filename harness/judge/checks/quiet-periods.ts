@@ -52,7 +52,5 @@ export function phaseAtMs({ all }: Evidence, phase: Phase): number | null {
 
 /** When the harness next disturbs the cluster, by restarting lost members or by teardown. Else the ledger's end. */
 export function quietPeriodsEndMs(evidence: Evidence): number {
-  return (
-    phaseAtMs(evidence, "old-data") ?? phaseAtMs(evidence, "teardown") ?? evidence.ledger.entries.at(-1)?.atMs ?? 0
-  );
+  return phaseAtMs(evidence, "rejoin") ?? phaseAtMs(evidence, "teardown") ?? evidence.ledger.entries.at(-1)?.atMs ?? 0;
 }

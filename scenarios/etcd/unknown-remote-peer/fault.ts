@@ -77,7 +77,7 @@ export function removedThenRestarted({ othersPanic, remove: nodeToRemove }: Remo
           probes.refusesConnections("clientUrl")({ nodes: [removed] }, context),
         ),
       "others-apply-the-removal-again": probeLoggedAfterRestart(REPLAY_LINES),
-      ...(othersPanic && { "others-end-with-the-panic": probeLoggedAfterRestart([PANIC_MESSAGE]) }),
+      ...(othersPanic && { "others-panic": probeLoggedAfterRestart([PANIC_MESSAGE]) }),
     },
   });
 }
