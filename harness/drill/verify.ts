@@ -67,8 +67,8 @@ async function tryCheck(
     let text = "";
     const output = (chunk: Uint8Array): void =>
       void (text = (text + Buffer.from(chunk).toString()).slice(-4 * MAX_DETAIL_CHARS));
-    // In a subshell, `exit` ends the command and not the session.
-    const { exitCode } = await shell.run(`(\n${check}\n)`, { timeoutMs, signal: run.signal, output });
+    // In a subshell, `exit` ends the command and not the session. Without it, bash 5.2 runs the ERR trap for `( ! a | b )`.
+    const { exitCode } = await shell.run(`(\n${check}\nexit $?\n)`, { timeoutMs, signal: run.signal, output });
     if (exitCode === null) return timedOut;
     if (exitCode !== 0)
       return {

@@ -13,6 +13,7 @@ import {
 import { faultType } from "./fault-type.ts";
 import {
   REPLY_TIMEOUT_MS,
+  replyTimeoutOf,
   dataFoldersGone,
   eventually,
   observeNotAcknowledged,
@@ -161,8 +162,8 @@ function quorumLossSymptoms(marginMs: number): Readonly<Record<string, Probe<Maj
   return {
     "survivor-has-no-leader": async ({ survivor }, context) =>
       eventually(context, maxElectionMs(context, marginMs), async () => probeNoLeader(survivor, context)),
-    "survivor-answers-no-linearizable-read": async ({ survivor }, { cluster }) => {
-      await using client = cluster.openClient(survivor.name, { timeoutMs: REPLY_TIMEOUT_MS });
+    "survivor-answers-no-linearizable-read": async ({ survivor }, { cluster, when }) => {
+      await using client = cluster.openClient(survivor.name, replyTimeoutOf(when));
       return observeNotAcknowledged(await client.get(PROBE_KEY), "a read");
     },
     "survivor-acknowledges-no-write": async ({ survivor }, context) => rejectsWrites(survivor, context),

@@ -45,9 +45,14 @@ export const PROBE_KEY = "drillbook/witness/write";
 /** The timeout for a probe's request. A healthy member answers within milliseconds. */
 export const REPLY_TIMEOUT_MS = 1000;
 
+/** Before the fault a late reply is no symptom, and a busy host can delay one for seconds. */
+export const replyTimeoutOf = (when: ProbeContext["when"]): { readonly timeoutMs: number } => ({
+  timeoutMs: when === "before" ? 10 * REPLY_TIMEOUT_MS : REPLY_TIMEOUT_MS,
+});
+
 /** Checks that the member is reachable but does not acknowledge a write. */
 export async function rejectsWrites({ name }: ClusterNode, { cluster, run, when }: ProbeContext): Promise<Observation> {
-  await using client = cluster.openClient(name, { timeoutMs: REPLY_TIMEOUT_MS });
+  await using client = cluster.openClient(name, replyTimeoutOf(when));
   return observeNotAcknowledged(await client.put(PROBE_KEY, `${run.runId}/${when}`), `a write through ${name}`);
 }
 
@@ -86,10 +91,13 @@ async function processState({ processTag }: ClusterNode): Promise<string | null>
 }
 
 const processStateProbe = (expectedState: "T" | null): Probe =>
-  onEveryNode(async (node) => {
-    const state = await processState(node);
-    return { seen: state === expectedState, detail: state === null ? "no process" : `process state ${state}` };
-  });
+  // A process acts on a signal only when it next gets the processor.
+  onEveryNode(async (node, context) =>
+    eventually(context, REPLY_TIMEOUT_MS, async () => {
+      const state = await processState(node);
+      return { seen: state === expectedState, detail: state === null ? "no process" : `process state ${state}` };
+    }),
+  );
 /** Checks that none of the members that the fault hits is running. */
 export const processesGone = processStateProbe(null);
 /** Checks that the process of every member that the fault hits is stopped by a signal. */
@@ -171,8 +179,8 @@ export async function probeDockerEmpty({ machine, name }: ClusterNode, kind: key
 /** Checks that the targets do not respond and, if too few members remain, that those acknowledge no write. */
 export function outageSymptoms(targets: Targets, platform: FaultPlatform): Readonly<Record<string, Probe>> {
   return {
-    "targets-do-not-answer": onEveryNode(async ({ name }, { cluster }) => {
-      const { answered, reason } = await cluster.status(name, { timeoutMs: REPLY_TIMEOUT_MS });
+    "targets-do-not-answer": onEveryNode(async ({ name }, { cluster, when }) => {
+      const { answered, reason } = await cluster.status(name, replyTimeoutOf(when));
       return { seen: !answered, detail: answered ? "answers" : `does not answer (${reason ?? ""})` };
     }),
     ...(leavesMinority(targets, platform) && { "others-acknowledge-no-write": othersAcknowledgeNoWrite }),

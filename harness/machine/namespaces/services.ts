@@ -1,7 +1,7 @@
 /** Controls a machine's services through systemd, and records every process start, signal and exit. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from "node:fs";
-import { constants } from "node:os";
+import { constants, uptime } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { exec, DrillError, messageOf, tryOr } from "../../core/index.ts";
@@ -58,6 +58,7 @@ const CRASH_SIGNALS = new Set(["SIGABRT", "SIGBUS", "SIGFPE", "SIGILL", "SIGSEGV
 
 /** How often to poll the services. It must be short, because a member with bad flags exits after about 20 ms. */
 const POLL_INTERVAL_MS = 10;
+const EXEC_TIMEOUT_MS = 1000;
 const START_TIMEOUT_MS = 10_000;
 /** How long to wait for log lines after an exit. journald notifies readers about 250 ms late (journal-file.c). */
 const JOURNAL_DELAY_MS = 2000;
@@ -77,6 +78,7 @@ export function watchServices(options: ServicesOptions): Services {
   const pendingStarts = new Map<string, PromiseWithResolvers<Actor> & { readonly actor: Actor }>();
   const logFollowers = new Map<string, ChildProcess>();
   const lastInvocationByService = new Map<string, string>();
+  const endedInvocationByService = new Map<string, string>();
   const environments: Readonly<Record<string, string>>[] = [];
   /** How often each service has exited, and how many of those exits already appear in its log file. */
   const exitsByService = new Map<string, { readonly atMs: number; readonly count: number }>();
@@ -99,22 +101,19 @@ export function watchServices(options: ServicesOptions): Services {
   const wasRestartedBySystemd = async (invocation: string): Promise<boolean> =>
     (await syncAndReadExit(invocation))?.willRestart === true;
   const onStart = (name: string, main: ProcessIdentity): void => {
-    const command = commandLineOf(main.pid);
-    const variables = readProcList(main.pid, "environ");
-    // While a wrapper script calls exec, cmdline and environ read as empty. The next poll will see the program.
-    if (command.length === 0 || (variables.length === 0 && commandLineOf(main.pid).join() !== command.join())) return;
-    environments.push(Object.fromEntries(variables.map((variable) => variable.split("=", 2))));
+    const firstSeen = startOf(main.pid, disk);
+    if (firstSeen === null) return;
+    const settledStart = afterExec(main, firstSeen, disk);
     const pendingStart = pendingStarts.get(name);
     pendingStarts.delete(name);
-    const configuration = readConfigFileOf(command, disk);
     const previousInvocation = lastInvocationByService.get(name);
     const invocation =
-      variables.find((variable) => variable.startsWith("INVOCATION_ID="))?.slice("INVOCATION_ID=".length) ??
+      invocationOf(main.pid) ||
       tryOr(() => readlinkSync(`/proc/${main.pid}/root/run/systemd/units/invocation:${name}.service`), "");
     lastInvocationByService.set(name, invocation);
     const trackedProcess = trackProcess(options, name, main.pid);
     runningServices.set(name, { ...trackedProcess, main, invocation });
-    using log = openLogWithStartLine(options, name, command);
+    using log = openLogWithStartLine(options, name, firstSeen.command);
     const journalArgs = [journalDirFlag(disk), "--follow", "--lines=all", "--output=cat", `--unit=${name}.service`];
     if (!logFollowers.has(name))
       logFollowers.set(name, spawn("journalctl", journalArgs, { stdio: ["ignore", log.fd, "ignore"] }));
@@ -122,14 +121,17 @@ export function watchServices(options: ServicesOptions): Services {
       const actor =
         pendingStart?.actor ??
         (previousInvocation !== undefined && (await wasRestartedBySystemd(previousInvocation)) ? null : shellActor);
-      const configField = configuration === null ? {} : { configuration };
-      trackedProcess.record("started", { actor, command, variables: variables.map(redactVariable), ...configField });
+      const { isScript: _isScript, ...start } = await settledStart;
+      environments.push(Object.fromEntries(start.variables.map((variable) => variable.split("=", 2))));
+      trackedProcess.record("started", { actor, ...start, variables: start.variables.map(redactVariable) });
       pendingStart?.resolve(pendingStart.actor);
     });
   };
   const onExit = (name: string, service: RunningService): void => {
     const { invocation } = service;
     runningServices.delete(name);
+    // Old children that outlive the main process are no new start. A young one may be a daemon that it has forked.
+    if (invocation !== "" && pidsOfService(group, name).some(isOld)) endedInvocationByService.set(name, invocation);
     exitsByService.set(name, { atMs: performance.now(), count: (exitsByService.get(name)?.count ?? 0) + 1 });
     enqueue(async () => {
       const exit =
@@ -147,7 +149,7 @@ export function watchServices(options: ServicesOptions): Services {
   const poll = (): void => {
     for (const [name, service] of runningServices) if (!isAlive(service.main)) onExit(name, service);
     for (const name of nonSystemServicesIn(group)) {
-      const main = runningServices.has(name) ? null : mainProcess(group, name);
+      const main = runningServices.has(name) ? null : mainProcess(group, name, endedInvocationByService.get(name));
       if (main !== null) onStart(name, main);
     }
   };
@@ -224,6 +226,35 @@ export function watchServices(options: ServicesOptions): Services {
   };
 }
 
+interface Start {
+  readonly command: readonly string[];
+  readonly variables: readonly string[];
+  readonly configuration?: string;
+  readonly isScript: boolean;
+}
+
+/** What a process was started with. Null while it calls exec: cmdline and environ then read as empty. */
+function startOf(pid: number, disk: string): Start | null {
+  const [argv, variables] = [readProcList(pid, "cmdline"), readProcList(pid, "environ")];
+  if (argv.length === 0 || readProcList(pid, "cmdline").join() !== argv.join()) return null;
+  const isScript = /(^|\/)(ba|da)?sh$/.test(argv[0] ?? "");
+  // The kernel prepends the interpreter to a script.
+  const command = isScript && argv[1]?.startsWith("/") === true ? argv.slice(1) : argv;
+  const configuration = readConfigFileOf(command, disk);
+  return { command, variables, isScript, ...(configuration !== null && { configuration }) };
+}
+
+/** A wrapper script may `exec` the program. Waits for that, so that the record does not depend on the time of a poll. */
+async function afterExec(main: ProcessIdentity, firstSeen: Start, disk: string): Promise<Start> {
+  let start = firstSeen;
+  for (const deadlineMs = performance.now() + EXEC_TIMEOUT_MS; start.isScript && performance.now() < deadlineMs;) {
+    await delay(POLL_INTERVAL_MS);
+    if (!isAlive(main)) break;
+    start = startOf(main.pid, disk) ?? start;
+  }
+  return start;
+}
+
 /** The contents of the command's `--config-file`, or null if there is none. */
 function readConfigFileOf(command: readonly string[], disk: string): string | null {
   const [, path] = /(?:^| )--?config-file[= ](\S+)/.exec(command.join(" ")) ?? [];
@@ -243,9 +274,23 @@ function nonSystemServicesIn(group: string): readonly string[] {
   });
 }
 
-/** Returns the service's first process, or null while systemd has forked it but not yet run the program. */
-function mainProcess(group: string, name: string): ProcessIdentity | null {
-  const [pid] = pidsOfService(group, name);
+/** The `INVOCATION_ID` that a process has inherited, or "". */
+function invocationOf(pid: number): string {
+  const variable = readProcList(pid, "environ").find((text) => text.startsWith("INVOCATION_ID="));
+  return variable?.slice("INVOCATION_ID=".length) ?? "";
+}
+
+/** Whether a process is older than a second. /proc counts 100 ticks a second (USER_HZ). */
+function isOld(pid: number): boolean {
+  return Number(identityOf(pid)?.startTime) / 100 < uptime() - 1;
+}
+
+/**
+ * Returns the service's first process, or null while systemd has forked it but not yet run the program. It ignores
+ * what is left of the run `endedInvocation`.
+ */
+function mainProcess(group: string, name: string, endedInvocation: string | undefined): ProcessIdentity | null {
+  const pid = pidsOfService(group, name).find((candidate) => invocationOf(candidate) !== endedInvocation);
   if (pid === undefined || readProc(pid, "comm").startsWith("(")) return null;
   const [program = ""] = readProcList(pid, "cmdline");
   return /^$|^\(|\/systemd(-executor)?$/.test(program) ? null : identityOf(pid);
@@ -258,12 +303,6 @@ function pidsOfService(group: string, name: string): readonly number[] {
 /** The pids in a cgroup. Empty if the cgroup is gone. */
 export function pidsInCgroup(group: string): readonly number[] {
   return tryOr(() => readFileSync(join(group, "cgroup.procs"), "latin1").split("\n").filter(Boolean).map(Number), []);
-}
-
-/** Returns a process's command line, without the interpreter (e.g. `/bin/sh`) that the kernel prepends to a script. */
-function commandLineOf(pid: number): readonly string[] {
-  const argv = readProcList(pid, "cmdline");
-  return argv[1]?.startsWith("/") === true && /\/(ba|da)?sh$/.test(argv[0] ?? "") ? argv.slice(1) : argv;
 }
 
 /** How one run of a service ended, according to systemd's journal. */
