@@ -16,7 +16,11 @@ systemctl start etcd
 \`\`\`
 `,
   "stop.sh": "set -e; sudo --non-interactive systemctl stop etcd; rm -r /var/lib/etcd",
-  "runbook.drill.yaml": "runbook: runbook.md\nbefore: Backup\non: n1\npromises: { rpo: 1h }",
+  "runbook.plan.yaml": `runbook: runbook.md
+variables: [ETCDCTL_*, PEER_URL]
+before: [{ block: snapshot save, on: n1, backup: true }]
+steps: [{ block: snapshot restore, on: n1 }]
+promises: { rpo: 1h }`,
 };
 
 test("a restore without a revision bump fails, and names the flag", async (context) => {

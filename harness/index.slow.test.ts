@@ -12,16 +12,23 @@ test.concurrent("it runs untouched, and the verdict states the harm that the use
     {
       "runbook.md": readFileSync(new URL("../fixtures/runbooks/company.md", import.meta.url), "utf8"),
       "restore.sh": `etcdutl snapshot restore /var/backups/etcd.db --data-dir /var/lib/etcd --name $(hostname) --initial-cluster $1 --initial-advertise-peer-urls $PEER_URL`,
-      "runbook.drill.yaml": `runbook: runbook.md
-before: Nightly backup
+      "runbook.plan.yaml": `runbook: runbook.md
+variables: [ETCDCTL_CERT, ETCDCTL_KEY]
+before: [{ block: snapshot save, on: db-1, backup: true }]
+steps:
+  - { block: endpoint health, on: db-1, expect: failure, readOnly: true }
+  - { text: Update the status page, skip: not drilled }
+  - { block: for host, on: db-1 }
+  - { block: sudo su, on: every server, parallel: machines }
+  - { command: systemctl status, mayFail: true }
+  - { block: ssh db-2, on: workstation }
 machines: { db-1: survivor, db-2: replacement-1, db-3: replacement-2, every server: each member }
 values: { /etc/ssl/ca.pem: /etc/etcd/pki/ca.crt }
-skip: { Update the status page: not drilled }
 promises: { rpo: 1h, revisions: may-go-back }`,
     },
   );
   expect(verdict).toMatch(
-    /^PASSED .*\nRecovered in .* lost, as the recovery point allows\. The revision went back, as the drill allows\. Watches missed \d+ acknowledged writes after that\. 16 of 17 steps ran as written\./m,
+    /^PASSED .*\nRecovered in .* lost, as the recovery point allows\. The revision went back, as the drill allows\. Watches missed \d+ acknowledged writes after that\. 32 of 33 steps ran as written \(1 skipped, 4 failed and tolerated, 24 in parallel\)\./m,
   );
 });
 
@@ -29,10 +36,12 @@ test.concurrent("a step that fails in an entered shell is named, with the member
   const drill = `cluster: etcd({ environmentFile: "/etc/default/etcd", dataDir: "/data/etcd" }), fault: kill({ targets: "a-follower", temporary: null }), settings: { convergeWithinMs: 8000 }`;
   const verdict = await verdictOf(context, drill, {
     "runbook.md": "```sh\nssh $HEALTHY_NAME\nsystemctl stop etcd\nrm -r /data/etcd\nsystemctl start etcd\n```",
+    "runbook.plan.yaml":
+      "runbook: runbook.md\nvariables: [HEALTHY_NAME]\nsteps: [{ block: ssh, on: workstation, name: Wipe }]",
   });
-  expect(verdict).toContain("Step systemctl-start-etcd failed on workstation: exit 1 (runbook.md:5).");
+  expect(verdict).toContain('Step "Wipe" failed on workstation: exit 1 (runbook.md:5).');
   expect(verdict).toMatch(/etcd on n\d exited: .*has already been bootstrapped/);
-  expect(verdict).toMatch(/The runbook made it worse: .*systemctl-stop-etcd \(runbook.md:3\)|^INCONCLUSIVE/m);
+  expect(verdict).toMatch(/The runbook made it worse: .*"Wipe" \(runbook.md:3\)|^INCONCLUSIVE/m);
 });
 
 test.concurrent.for(["kill", "pause"])("a cluster heals after %s of a whole machine", async (name, context) => {

@@ -62,7 +62,8 @@ test("a runbook cannot act outside the namespace, and fails if it repairs nothin
   const privilegedPod = "kubectl run escape --image=none --privileged";
   const attempts = ["kubectl -n default delete configmap precious", "kubectl delete nodes --all", privilegedPod];
   const block = attempts.map((command) => `(${command} || true) 2>&1 | grep -i forbidden`).join("\n");
-  writeFileSync(join(cwd, "escape.md"), `\`\`\`sh step=escape on=workstation timeout=60s\n${block}\n\`\`\`\n`);
+  writeFileSync(join(cwd, "escape.md"), `\`\`\`sh\n${block}\n\`\`\`\n`);
+  writeFileSync(join(cwd, "escape.plan.yaml"), "runbook: escape.md\nsteps: [{ block: forbidden, on: workstation }]");
   await using run = drillbook(...ALLOWED_DRILL, "--runbook=escape.md", "--json");
   expect((await run.ended).exitCode, run.err()).toBe(1);
   const { findings } = JSON.parse(run.out()) as { findings: readonly object[] };

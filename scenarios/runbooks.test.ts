@@ -4,17 +4,11 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
+import { runbookAt } from "../fixtures/in-memory/runbook.ts";
 import { listScenariosIn } from "../harness/cli/catalogue.ts";
 import { loadScenario } from "../harness/cli/load-scenario.ts";
 import { bindRunbook, drillName, drillWithRunbook, drillPlan, runEnvOf, type Drill } from "../harness/drill/index.ts";
-import {
-  NotCachedError,
-  parseRunbook,
-  readSource,
-  stepsOf,
-  type RunbookStep,
-  type RunbookSource,
-} from "../harness/runbook/index.ts";
+import { NotCachedError, readSource, stepsOf, type RunbookSource } from "../harness/runbook/index.ts";
 
 /** The runbooks that each scenario's drills are about, and the corrected ones, by the scenario's folder. */
 const declared = new Map<string, ReadonlySet<string>>();
@@ -50,7 +44,7 @@ const runbooks = [...declared]
   .flatMap(([folder, own]) => [...own].map((runbook) => join(folder, runbook)))
   .filter((file) => file.endsWith(".md") && existsSync(file));
 
-const NOT_DOWNLOADED = "the vendor's runbook is not in the cache; `drillbook read` of its binding downloads it";
+const NOT_DOWNLOADED = "the vendor's runbook is not in the cache; `drillbook read` of its plan downloads it";
 
 /** Null for a runbook on the web that was not downloaded. */
 function cachedSource(file: string): RunbookSource | null {
@@ -74,7 +68,8 @@ test.each([...declared])("the runbooks in %s are those that its drills declare",
 
 test.for(fitted)("%s: its runbook leaves nothing open", ([, drill, file], { skip }) => {
   const source = cachedSource(file) ?? skip(NOT_DOWNLOADED);
-  expect(drillPlan(drill, source, runEnvOf(drill, false)).questions).toEqual([]);
+  const { questions, unreviewed } = drillPlan(drill, source, runEnvOf(drill, false));
+  expect([...questions, ...unreviewed]).toEqual([]);
 });
 
 test.each(stories)("the expected failure of %s has its story: %s", (_drill, docsHeading) => {
@@ -109,18 +104,11 @@ test.for(backups)("the backup of %s is a step of its runbook's preparation", ([,
 test.for(backups)("%s asks for a backup if the runbook takes none", ([, drill]) => {
   const source = readSource(fileURLToPath(new URL("etcd/quorum-loss/runbook.md", import.meta.url)), basename);
   const { questions } = drillPlan(drill, source, runEnvOf(drill, false));
-  expect(questions.map(({ answer }) => answer)).toContainEqual(["before"]);
+  expect(questions.map(({ about }) => about)).toContain("backup");
 });
 
 describe.each(runbooks)("%s", (file) => {
-  const runbook = parseRunbook(readFileSync(file, "utf8"), file);
-  const steps: readonly RunbookStep[] = [...stepsOf(runbook, "preparation"), ...stepsOf(runbook, "recovery")];
-
-  test("has no problem, and every block of it is a step", () => {
-    expect(runbook.problems).toEqual([]);
-    expect(steps.length).toBeGreaterThan(0);
-    expect(steps).toHaveLength(runbook.blocks.length);
-  });
+  const { steps } = runbookAt(file);
 
   test("a step that says it only looks does not act", () => {
     expect(steps.filter((step) => !step.mutates && ACTING.test(step.text)).map((step) => step.id)).toEqual([]);
@@ -128,11 +116,12 @@ describe.each(runbooks)("%s", (file) => {
 
   test("no command on a node gives etcdctl its endpoints twice, which it refuses", () => {
     expect(
-      steps.filter(({ text }) => text.includes("--endpoints") && !/\bexec /.test(text)).map((step) => step.id),
+      steps.filter(({ text }) => text.includes("--endpoints") && !/\bexec |_in_pod /.test(text)).map((step) => step.id),
     ).toEqual([]);
   });
 
-  test.each(steps)("$id is bash", ({ text }) => {
+  test("its steps are bash", () => {
+    const text = steps.map((step) => step.text).join("\n");
     expect(() => execFileSync("bash", ["-n"], { input: text, stdio: ["pipe", "ignore", "pipe"] })).not.toThrow();
   });
 });

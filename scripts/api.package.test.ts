@@ -3,12 +3,13 @@ import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "nod
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test, type TestContext } from "vitest";
 import { installPackage, isUndecided, project, ROOT, shell } from "../fixtures/live/user-project.ts";
-import { readMarkdown } from "../harness/runbook/markdown.ts";
+import { passagesOf } from "../harness/runbook/index.ts";
 
 /** The pages' code blocks that name their file in a comment. */
 const FILES = new Map(
   ["add-a-platform", "add-a-fault", "from-code"]
-    .flatMap((page) => readMarkdown(readFileSync(join(ROOT, `docs/${page}.md`), "utf8")).blocks)
+    .flatMap((page) => passagesOf(readFileSync(join(ROOT, `docs/${page}.md`), "utf8"), page))
+    .filter(({ kind }) => kind === "code")
     .flatMap(({ text }) => {
       const [, path] = /^(?:\/\/|#|<!--) (drills\/[\w./-]+|[\w.]+\.ts$)/m.exec(text) ?? [];
       return path === undefined ? [] : [[path, `${text}\n`] as const];
@@ -33,6 +34,8 @@ beforeAll(async () => {
   rmSync(join(project, "drills/restore"), { recursive: true });
   for (const [path, text] of FILES) write(path, text);
   await shell("npm pkg set type=module");
+  for (const drill of ["onekube", "config-lost"])
+    await shell(`npx --no-install drillbook read drills/${drill}/runbook.md --accept`);
   for (const name of ["vitest", ".bin/allure", "@types"])
     symlinkSync(join(ROOT, "node_modules", name), join(project, "node_modules", name));
 });
@@ -53,7 +56,8 @@ test("a platform of the user's own recovers from a loss of quorum", async (conte
 });
 
 test("it fails with an empty runbook", async (context) => {
-  write("empty.md", "On the survivor:\n\n```sh\ntrue\n```\n");
+  write("empty.md", "```sh\ntrue\n```\n");
+  write("empty.plan.yaml", "runbook: empty.md\nsteps: [{ block: true, on: survivor }]");
   expect(await run(context, "drillbook run onekube --runbook empty.md")).toEqual(
     ending(1, /^FAILED .*\n.*not recover/m),
   );
@@ -69,6 +73,7 @@ test("in Vitest a drill passes, and the user's check fails a careless runbook", 
   for (const [path, text] of FILES)
     if (path.includes("config-lost"))
       write(path.replace("config-lost", "careless"), text.replace("systemctl start", "chmod 666 /etc/etcd/*.yml\n$&"));
+  await shell("npx --no-install drillbook read drills/careless/runbook.md --accept");
   const { all } = await shell(
     "NO_COLOR=1 npx --no-install node node_modules/vitest/vitest.mjs run config-lost careless",
   );

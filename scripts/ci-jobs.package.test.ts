@@ -13,8 +13,8 @@ const QUICK = {
   "drill.ts": `import { commands, defineDrill, etcd } from "drillbook";
     const fault = commands({ effect: "is stopped", targets: "all", run: "pkill -9 -x etcd; systemctl stop etcd", symptom: "! pidof etcd" });
     export default defineDrill({ title: "etcd is stopped", cluster: etcd({ members: 1 }), fault });`,
-  "runbook.md": "On etcd-1:\n\n```sh\nsystemctl start etcd\n```\n",
-  "runbook.drill.yaml": "runbook: runbook.md\nmachines: { etcd-1: n1 }\n",
+  "runbook.md": "```sh\nsystemctl start etcd\n```\n",
+  "runbook.plan.yaml": "runbook: runbook.md\nsteps: [{ block: systemctl start, on: n1 }]\nreviewed: { (top): 75544d }",
 };
 const restoreCache = (to: string): string =>
   `mkdir -p ${to} && find ${ownFolder("cache")} -maxdepth 1 -regex '.*/\\(etcd-3.6\\|openssh\\|sudo\\)[^/]*' -exec cp -r -t ${to} {} +`;

@@ -1,11 +1,12 @@
 /** Follows the README in an empty folder, with the packed package. */
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { parse } from "yaml";
 import { installPackage, isUndecided, project, README_EXAMPLES, ROOT, shell } from "../fixtures/live/user-project.ts";
 
 const drillFile = join(project, "drills/restore/drill.ts");
-const [inClone, , binding = "", drill = "", run = "", ...untested] = README_EXAMPLES;
+const [inClone, , plan = "", drill = "", run = "", ...untested] = README_EXAMPLES;
 
 let installed: Awaited<ReturnType<typeof shell>>;
 beforeAll(async () => void (installed = await installPackage()));
@@ -15,14 +16,10 @@ test("the README has no other examples than these, and the two commands that CI 
   expect([inClone?.match(/^npm \w+/gm), untested]).toEqual([["npm start", "npm test"], []]);
 });
 
-test("init drafts the binding, and nothing starts until it is filled in", async () => {
-  expect(installed).toEqual({ exitCode: 0, all: expect.stringContaining("Check the answers in restore.drill.yaml") });
-  expect(await shell(run)).toEqual({
-    exitCode: 2,
-    all: expect.stringContaining("restore.md:23: What is <own-peer-url>?"),
-  });
-  expect(existsSync(join(project, "reports"))).toBe(false);
-  writeFileSync(join(project, "restore.drill.yaml"), binding);
+test("init drafts the README's plan, which is unconfirmed", async () => {
+  expect(installed).toEqual({ exitCode: 0, all: expect.stringContaining("Nobody has confirmed the plan") });
+  expect(parse(readFileSync(join(project, "restore.plan.yaml"), "utf8"))).toEqual(parse(plan));
+  expect((await shell("npx --no-install drillbook read restore.md")).exitCode).toBe(3);
 });
 
 test.for([
@@ -45,5 +42,7 @@ test("an editor accepts the drill, and marks a wrong option", async () => {
 test("the drill recovers the cluster", async (context) => {
   const { all } = await shell(run);
   if (isUndecided(all)) context.skip(all.slice(-1000));
-  expect(all).toMatch(/^PASSED .*\n.*No acknowledged write was lost\. 8 of 8 steps ran as written\.$/m);
+  expect(all).toMatch(
+    /^PASSED .*\n.*No acknowledged write was lost\. 12 of 12 steps ran as written \(3 in parallel\)\.$/m,
+  );
 });

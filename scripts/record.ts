@@ -11,7 +11,7 @@ if (import.meta.main) {
 
 /** The Markdown table of the planted bugs that need no real cluster. A test compares it with docs/track-record.md. */
 export function plantedBugTable(): string {
-  const realEtcdBugCount = PLANTED_RUNBOOKS.filter((runbook) => runbook.kind === "judged").length;
+  const realEtcdBugCount = PLANTED_RUNBOOKS.length;
   return [
     `${PLANTED_BUGS.length} defects, each shown by \`npx vitest run --project unit fixtures/defects -t <defect>\`; ${realEtcdBugCount} more on real etcd are in "Planted runbooks" below.`,
     "",

@@ -7,7 +7,7 @@ import type { SubstrateKind } from "../machine/index.ts";
 import type { ReadArguments } from "./read.ts";
 import type { EvidenceCommand } from "./evidence.ts";
 import type { CompareCommand, RtoCommand } from "./experiments.ts";
-import type { CiSystem } from "./init.ts";
+import type { InitFlags } from "./init.ts";
 import type { RunOptions } from "./request.ts";
 import { drillbookVersion, printableLines, type Terminal } from "./terminal.ts";
 
@@ -35,10 +35,10 @@ With several drills the worst result wins, in the order 1, 3, 130, 4, 0.`;
 
 const READ_EXIT_CODES_HELP = `
 Exit codes:
-  0    the runbook can run
+  0    the runbook can run, and its plan is confirmed
   1    --fail-on found a mistake
-  2    a file cannot be read, or NAME.drill.yaml does not match the runbook
-  3    the runbook leaves questions open, e.g. which machine runs a step; answer them in NAME.drill.yaml`;
+  2    a file cannot be read, or the plan has a mistake
+  3    a question is open, or the runbook has text that nobody has confirmed`;
 
 const INSPECT_EXIT_CODES_HELP = `
 Exit codes:
@@ -93,8 +93,12 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
   program
     .command("init")
     .summary("create a drill for your runbook, or an example drill")
-    .description("Creates drillbook.config.json and one drill in which etcd loses its quorum. Overwrites nothing.")
-    .argument("[runbook]", "your runbook; a draft NAME.drill.yaml is written beside it")
+    .description(
+      "Creates drillbook.config.json and a drill for the platform and the disaster that the runbook is about. In a terminal, asks what the runbook leaves open. Overwrites nothing.",
+    )
+    .argument("[runbook]", "your runbook; a draft NAME.plan.yaml is written beside it")
+    .option("--platform <name>", "etcd, kind, microk8s or rke (default: guessed from the runbook)")
+    .option("--fault <name>", "restore, quorum-loss, one-member or full-quota (default: guessed from the runbook)")
     .addOption(
       new Option("--ci <system>", "also write a nightly job for your drills").choices([
         "github",
@@ -102,8 +106,8 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
         "kubernetes",
       ]),
     )
-    .action(async (runbook: string | undefined, { ci }: { ci?: CiSystem }) =>
-      exitWith(await (await import("./init.ts")).init(runbook, ci, terminal)),
+    .action(async (runbook: string | undefined, flags: InitFlags) =>
+      exitWith(await (await import("./init.ts")).init(runbook, flags, terminal)),
     );
 
   program
@@ -112,16 +116,18 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
     .description(
       "Prints a runbook's plan (line, machine, command), its mistakes, and the questions that it leaves open, such as which machine runs a step or what a placeholder stands for. Needs no cluster.",
     )
-    .argument("<runbook>", "a Markdown file, or its NAME.drill.yaml")
-    .argument("[new]", "a newer version of the runbook; prints what changed in the plan")
-    .option("--drill <drill>", "also check machines, hosts, paths and programs against this drill")
-    .option("--write", "add the open questions to NAME.drill.yaml", false)
+    .argument("<runbook>", "a Markdown file, or its NAME.plan.yaml")
+    .argument("[new]", "a newer version of the runbook; prints what changed")
+    .option(
+      "--drill <drill>",
+      "check machines, paths, programs and services against this drill (default: your drill that follows it)",
+    )
+    .option("--write", "draft NAME.plan.yaml, or add what it lacks", false)
+    .option("--accept", "confirm the plan for the runbook's text as it stands", false)
+    .option("--base <ref>", "print the commands and paragraphs that changed since this git revision")
     .addOption(new Option("--format <format>", "output format").choices(["text", "json", "sarif"]).default("text"))
     .addOption(
-      new Option(
-        "--fail-on <level>",
-        "exit with 1 on a mistake of this level or worse; open questions then do not cause exit code 3",
-      ).choices(["error", "note"]),
+      new Option("--fail-on <level>", "exit with 1 on a mistake of this level or worse").choices(["error", "note"]),
     )
     .addHelpText("after", READ_EXIT_CODES_HELP)
     .action(async (firstFile: string, secondFile: string | undefined, flags: Omit<ReadArguments, "file">) => {
@@ -141,7 +147,7 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
         .argParser(parseSeedRange)
         .conflicts(["repeat", "seed", "oneCase", "keep"]),
     )
-    .option("--runbook <file>", "follow your own runbook, or its NAME.drill.yaml, instead of the drill's")
+    .option("--runbook <file>", "follow your own runbook, or its NAME.plan.yaml, instead of the drill's")
     .addOption(
       new Option(
         "--load <file>",
@@ -229,7 +235,7 @@ function defineCommands(terminal: Terminal, options: TestOverrides, exitWith: (c
       "Runs both versions with the same fault and seeds. Prints a Markdown comment for the pull request to stdout.",
     )
     .argument("[drill]", "the drill to run (default: the one that uses the runbook)")
-    .requiredOption("--runbook <file>", "the runbook, or its NAME.drill.yaml")
+    .requiredOption("--runbook <file>", "the runbook, or its NAME.plan.yaml")
     .requiredOption("--base <ref>", "git ref of the old version")
     .option("--head <ref>", "git ref of the new version (default: the working tree)")
     .option(

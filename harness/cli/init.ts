@@ -1,11 +1,13 @@
 /** `init`: creates a config file, a drill and its runbook. Never overwrites a file. */
-import { dataDirsIn } from "../runbook/index.ts";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, parse, relative, resolve } from "node:path";
+import { createInterface } from "node:readline/promises";
 import { fileURLToPath } from "node:url";
-import { badInput, PROGRAM } from "../core/index.ts";
+import { badInput, PROGRAM, unknownName } from "../core/index.ts";
+import { detect, FAULTS, PLATFORMS } from "../runbook/draft/index.ts";
+import { dataDirsIn } from "../runbook/index.ts";
 import { listScenariosIn, CONFIG_FILE, readProjectConfig } from "./catalogue.ts";
-import { read } from "./read.ts";
+import { read, refuseOtherForms } from "./read.ts";
 import type { Terminal } from "./terminal.ts";
 
 const TEMPLATE_DIR = fileURLToPath(new URL("templates", import.meta.url));
@@ -15,16 +17,24 @@ const CI_JOB_BY_SYSTEM = {
   gitlab: { file: ".gitlab/drills.yml", next: "Then follow the three steps at the top of .gitlab/drills.yml." },
   kubernetes: { file: "drills.cronjob.yml", next: "Then follow the two steps at the top of drills.cronjob.yml." },
 } as const;
-/** The values of `--ci`. */
-export type CiSystem = keyof typeof CI_JOB_BY_SYSTEM;
+/** The options of `init`. */
+export interface InitFlags {
+  readonly ci?: keyof typeof CI_JOB_BY_SYSTEM;
+  readonly platform?: string;
+  readonly fault?: string;
+}
 
 /** The maximum number of CI shards. Each shard repeats the whole installation, so more would save little time. */
 const MAX_SHARDS = 4;
 
 /** Creates a drill for `runbook`, or else an example. `ci` adds a CI job, and omits the example if drills exist. */
-export async function init(runbook: string | undefined, ci: CiSystem | undefined, terminal: Terminal): Promise<number> {
+export async function init(runbook: string | undefined, flags: InitFlags, terminal: Terminal): Promise<number> {
   const { cwd, stdout } = terminal;
-  if (runbook !== undefined && !existsSync(resolve(cwd, runbook))) throw badInput(`There is no runbook ${runbook}.`);
+  const { ci } = flags;
+  if (runbook !== undefined) refuseOtherForms(runbook, cwd, flags.platform !== undefined);
+  else if ((flags.platform ?? flags.fault) !== undefined) throw badInput("--platform and --fault need a runbook.");
+  const text = runbook === undefined ? "" : readFileSync(resolve(cwd, runbook), "utf8");
+  const choice = choose(text, flags);
   const config = readProjectConfig(cwd) ?? { scenarios: "drills", builtIn: true };
   const name =
     parse(runbook ?? "")
@@ -33,21 +43,21 @@ export async function init(runbook: string | undefined, ci: CiSystem | undefined
       ?.join("-") ?? "quorum-loss";
   const scenarioDir = resolve(cwd, config.scenarios, name);
   const readTemplate = (file: string): string => readFileSync(join(TEMPLATE_DIR, file), "utf8");
-  const addFile = (path: string, text: string): void => {
+  const addFile = (path: string, content: string): void => {
     stdout.write(`${existsSync(path) ? "kept   " : "created"} ${relative(cwd, path)}\n`);
     mkdirSync(dirname(path), { recursive: true });
-    if (!existsSync(path)) writeFileSync(path, text);
+    if (!existsSync(path)) writeFileSync(path, content);
   };
   addFile(join(cwd, CONFIG_FILE), `${JSON.stringify(config, null, 2)}\n`);
   addFile(join(cwd, ".gitignore"), "node_modules/\nreports/\nevidence/\ndrill-history/\nshards/\n.drillbook-cache/\n");
   if (runbook !== undefined) {
     const file = resolve(cwd, runbook);
-    addFile(join(scenarioDir, "drill.ts"), renderDrillModule(relative(scenarioDir, file), readFileSync(file, "utf8")));
-    stdout.write("\n");
-    await read({ file: runbook, drill: name, format: "text", write: true }, terminal);
+    addFile(join(scenarioDir, "drill.ts"), renderDrillModule(relative(scenarioDir, file), text, choice));
+    stdout.write(`\n${choice.explanation}\n\n`);
+    await draftWithUser({ file: runbook, drill: name }, terminal);
   } else if (ci === undefined || listScenariosIn(dirname(scenarioDir)).length === 0) {
-    addFile(join(scenarioDir, "drill.ts"), renderDrillModule("runbook.md", ""));
-    for (const file of ["runbook.md", "runbook.drill.yaml"]) addFile(join(scenarioDir, file), readTemplate(file));
+    addFile(join(scenarioDir, "drill.ts"), renderDrillModule("runbook.md", "", choice));
+    for (const file of ["runbook.md", "runbook.plan.yaml"]) addFile(join(scenarioDir, file), readTemplate(file));
     stdout.write(`\nRun it: ${PROGRAM} run ${name}\n`);
   }
   if (ci === undefined) return 0;
@@ -67,18 +77,108 @@ export async function init(runbook: string | undefined, ci: CiSystem | undefined
   return 0;
 }
 
-function renderDrillModule(runbook: string, text: string): string {
-  const envFilePath = /\/etc\/(?:(?:default|sysconfig)\/etcd|(?:etcd\/)?etcd\.(?:env|conf))(?!\.?\w)/.exec(text)?.[0];
-  const pathOptions = Object.entries({ environmentFile: envFilePath, dataDir: dataDirsIn(text)[0] });
-  const options = pathOptions.map(([name, path]) => (path === undefined ? "" : `, ${name}: "${path}"`)).join("");
-  return `import { defineDrill, etcd, loseMajority } from "drillbook";
+/** Drafts the plan. In a terminal, asks its questions one by one, and then whether the plan is right. */
+async function draftWithUser(
+  target: { readonly file: string; readonly drill: string },
+  terminal: Terminal,
+): Promise<void> {
+  const command = { ...target, format: "text", write: true } as const;
+  if (terminal.stdout.isTTY !== true || !process.stdin.isTTY) return void (await read(command, terminal));
+  const prompt = createInterface({ input: process.stdin, output: terminal.stdout });
+  const ask = async (question: string, suggestion: string): Promise<string> => {
+    const reply = prompt.question(`${question} `);
+    prompt.write(suggestion);
+    return reply;
+  };
+  try {
+    if ((await read({ ...command, ask }, terminal)) === 0) return;
+    if (/^y/i.test(await ask("\nDoes the plan do all that the runbook says? [y/N]", "")))
+      await read({ ...command, write: false, accept: true }, terminal);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ABORT_ERR") throw error;
+    terminal.stdout.write(`\nThe draft is saved. To go on: ${PROGRAM} read ${target.file}\n`);
+  } finally {
+    prompt.close();
+  }
+}
+
+interface Choice {
+  readonly platform: (typeof PLATFORMS)[number];
+  readonly fault: (typeof FAULTS)[number];
+  readonly explanation: string;
+}
+
+function choose(text: string, flags: InitFlags): Choice {
+  const guesses = detect(text);
+  const pick = <Name extends string>(what: "fault" | "platform", names: readonly Name[]): [Name, string] => {
+    const [given, guess] = [flags[what], guesses[what]];
+    const name = names.find((known) => known === (given ?? guess.name));
+    if (name === undefined) throw badInput(`--${what}: ${unknownName(what, given ?? "", names)}`);
+    const others = names.filter((other) => other !== name).join(", ");
+    return [name, given === undefined ? `, because ${guess.reason}. --${what} chooses another: ${others}.` : "."];
+  };
+  const [[platform, whyPlatform], [fault, whyFault]] = [pick("platform", PLATFORMS), pick("fault", FAULTS)];
+  if (platform === "microk8s" && (fault === "restore" || fault === "full-quota"))
+    throw badInput(`The fault ${fault} needs etcd. For microk8s, choose --fault quorum-loss or one-member.`);
+  const kubeadm = platform === "kind" ? " (kubeadm control planes)" : "";
+  return {
+    platform,
+    fault,
+    explanation: `Platform: ${platform}${kubeadm}${whyPlatform}\nDisaster: ${fault}${whyFault}`,
+  };
+}
+
+function renderDrillModule(runbook: string, text: string, { fault, platform }: Choice): string {
+  const environmentFile = /\/etc\/(?:(?:default|sysconfig)\/etcd|(?:etcd\/)?etcd\.(?:env|conf))(?!\.?\w)/.exec(
+    text,
+  )?.[0];
+  const quota = String(16 * 1024 * 1024);
+  const isFull = fault === "full-quota";
+  const etcdOptions = {
+    members: 3,
+    environmentFile,
+    dataDir: dataDirsIn(text).find((path) => path !== "/var/lib/etcd"),
+    flags: isFull ? [`--quota-backend-bytes=${quota}`] : undefined,
+  };
+  const isSingle =
+    fault === "restore" &&
+    !/\b(?:all|each|every|other|three) (?:[\w-]+ ){0,3}(?:nodes?|masters?|planes?)\b/i.test(text);
+  const kindOptions = {
+    controlPlanes: isSingle ? 1 : 3,
+    etcdFlags: isFull ? { "quota-backend-bytes": quota } : undefined,
+  };
+  const options = Object.entries({ etcd: etcdOptions, kind: kindOptions, microk8s: {}, rke: {} }[platform])
+    .flatMap(([key, value]) => (value === undefined ? [] : `${key}: ${JSON.stringify(value)}`))
+    .join(", ");
+  const isDown = 'detection: { kind: "no-member-serves" }';
+  const [title, call, ...fields] = {
+    restore: ["All members lose their data", 'loseDisks({ targets: "all" })', "roles: noRoles", isDown],
+    "quorum-loss":
+      platform === "microk8s"
+        ? [
+            "Two of three members lose their data",
+            'loseDisks({ targets: "majority" })',
+            "roles: survivorAndReplacements",
+            isDown,
+          ]
+        : ["Two of three members are lost", 'loseMajority({ survivor: "leader" })'],
+    "one-member": ["One member loses its data", 'loseDisks({ targets: "a-follower" })'],
+    "full-quota": ["The database has used up its quota", "fillQuota()", "roles: leaderAndFollowers", isDown],
+  }[fault];
+  const imports = [
+    "defineDrill",
+    platform,
+    call?.replace(/\(.*/, ""),
+    /^roles: (\w+)/.exec(fields[0] ?? "")?.[1],
+  ].filter(Boolean);
+  return `import { ${imports.join(", ")} } from "drillbook";
 
 export default defineDrill({
-  title: "Two of three etcd members are lost",
-  cluster: etcd({ members: 3${options} }),
-  fault: loseMajority({ survivor: "leader" }),
-  runbook: ${JSON.stringify(runbook)},
-  objectives: { rto: "2m", rpo: "0s" },
+  title: "${title}",
+  cluster: ${platform}(${options === "" ? "" : `{ ${options} }`}),
+  fault: ${call},
+${fields.map((field) => `  ${field},\n`).join("")}  runbook: ${JSON.stringify(runbook)},
+  objectives: { rto: "${platform === "etcd" ? "2m" : "5m"}", rpo: "0s" },
 });
 `;
 }

@@ -17,7 +17,7 @@ import {
   type ExpectedFailure,
 } from "../drill/index.ts";
 import { allowsEarlyStop, type ControlKind, type RunbookKind } from "../ledger/index.ts";
-import { defaultBindingPath, formatQuestion, readSource, type Runbook } from "../runbook/index.ts";
+import { defaultPlanPath, formatQuestion, readSource, type Runbook } from "../runbook/index.ts";
 import { scenarioOf, NAME, SCENARIOS_DIR, MultipleCasesError, shortenPath, type CatalogueEntry } from "./catalogue.ts";
 import type { LoadScriptFile } from "./messages.ts";
 import type { WorkerRequest } from "./request.ts";
@@ -172,9 +172,11 @@ export async function prepareRun(request: WorkerRequest): Promise<PreparedRun> {
   const runEnv = runEnvOf(drill, request.substrate === "process");
   const plan = drillPlan(drill, source, runEnv);
   if (plan.questions.length === 0) return { ...bindRunbook(drill, source, plan, runEnv), runbookKind, load };
-  const draftAnswersHint = `To see the plan and draft the answers: ${PROGRAM} read ${relative(".", file)} --drill ${drillName(drill)} --write`;
-  const lines = plan.questions.map((question) => formatQuestion(question, source));
-  if (plan.questions.some(({ answer }) => answer !== undefined)) lines.push(draftAnswersHint);
+  const command = `${PROGRAM} read ${relative(".", file)} --drill ${drillName(drill)}`;
+  const lines =
+    source.planText === null
+      ? [`  ${source.file} has no plan. To draft ${source.planFile}: ${command} --write`]
+      : [...plan.questions.map((question) => formatQuestion(question, source)), `To see the plan: ${command}`];
   throw badInput(`The runbook cannot be followed as it stands; nothing was started.\n${lines.join("\n")}`);
 }
 
@@ -187,8 +189,8 @@ function findLoadScript({ load }: Drill, { control, drill, load: loadFile }: Wor
   throw badInput(`There is no k6 script ${shownPath}; nothing was started.`);
 }
 
-/** Whether `file` is the drill's own runbook or that runbook's `.drill.yaml`. */
+/** Whether `file` is the drill's own runbook or that runbook's plan. */
 export async function drillUsesRunbook(entry: CatalogueEntry, file: string): Promise<boolean> {
   const runbook = entry.loadError === undefined ? (await loadDrill(entry)).runbook : null;
-  return runbook !== null && defaultBindingPath(resolve(dirname(entry.file), runbook)) === defaultBindingPath(file);
+  return runbook !== null && defaultPlanPath(resolve(dirname(entry.file), runbook)) === defaultPlanPath(file);
 }

@@ -1,6 +1,6 @@
 /** Shows progress: one line per event, plus a status line (redrawn on a terminal, repeated in a log). */
 import { formatMs } from "../core/index.ts";
-import { findToleratedExitNote, type Phase, type StepEntry } from "../ledger/index.ts";
+import { hasSucceeded, type Phase, type StepEntry } from "../ledger/index.ts";
 import type { ProgressEntry, StepLocation } from "./messages.ts";
 import { printable, printableLines, type OutputStream } from "./terminal.ts";
 
@@ -84,7 +84,10 @@ export function openProgress(stream: OutputStream, { drillId, mode, typicalMs }:
       if (entry.kind === "phase") phase = entry.phase;
       if (entry.kind === "end") phase = undefined;
       if (entry.kind === "runbook") inRunbook = entry.event === "started";
-      if (entry.kind === "step") remainingSteps = remainingSteps.filter(({ id }) => id !== entry.id);
+      if (entry.kind === "step") {
+        const done = remainingSteps.find(({ id, line }) => id === entry.id && line === entry.line);
+        remainingSteps = remainingSteps.filter((step) => step !== done);
+      }
       if (entry.kind === "service-probe" && entry.ok !== null) isUpByNode.set(entry.node, entry.ok);
       // The members are not probed in these phases, so their last up/down state is stale.
       if (phase === "rejoin" || phase === "upgrade" || phase === "teardown") isUpByNode.clear();
@@ -126,9 +129,14 @@ function progressLines(entry: ProgressEntry): readonly string[] {
   }
 }
 
-function stepLine({ endMs, exitCode, id, line, node, outputTail, startMs, status }: StepEntry): string {
+function stepLine(step: StepEntry): string {
+  const { endMs, exitCode, id, line, node, startMs, status } = step;
   const textByStatus = {
-    ran: exitCode === 0 ? findToleratedExitNote(outputTail) : `FAILED, exit ${exitCode ?? "not known"}`,
+    ran: hasSucceeded(step)
+      ? exitCode === 0
+        ? ""
+        : `exit ${exitCode}, tolerated`
+      : `FAILED, exit ${exitCode ?? "not known"}`,
     "timed-out": "TIMED OUT",
     "session-ended": "ENDED ITS SHELL",
     skipped: status,

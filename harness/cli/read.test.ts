@@ -1,9 +1,10 @@
 import { hash } from "node:crypto";
 import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
+import { execa } from "execa";
 import { expect, test, vi } from "vitest";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 
@@ -11,21 +12,83 @@ const { drillbook, terminal } = setUpCommandLine([]);
 const at = (name: string): string => join(terminal().cwd, name);
 const sh = (text: string): string => `\`\`\`sh\n${text}\n\`\`\`\n`;
 
-test("--write drafts the questions, and keeps answers and comments", async () => {
-  writeFileSync(at("r.md"), sh("chmod <mode> <file>"));
-  writeFileSync(at("r.drill.yaml"), "runbook: r.md\nvalues:\n  <mode>: 0700 # mine\n");
-  expect([await drillbook("read", "r.md", "--write"), await drillbook("read", "r.md")]).toEqual([3, 3]);
-  const draft = readFileSync(at("r.drill.yaml"), "utf8");
-  expect(draft).toContain('<mode>: 0700 # mine\n  <file>: "?" # line 2');
-  writeFileSync(at("r.drill.yaml"), draft.replaceAll('"?"', "n1"));
-  expect(await drillbook("read", "r.drill.yaml")).toBe(0);
-  expect(terminal().out()).toMatch(/2 +n1 +chmod 0700 n1/);
+const edit = (file: string, from: string | RegExp, to: string): void =>
+  writeFileSync(at(file), readFileSync(at(file), "utf8").replace(from, to));
+const PLAN = "runbook: r.md\nsteps: [{ block: oc, on: workstation }]\n";
+
+test("--write adds what the plan lacks, keeps answers and comments, and --accept waits for the answers", async () => {
+  writeFileSync(at("r.md"), `On the workstation:\n${sh("chmod <mode> <file>")}`);
+  writeFileSync(at("r.plan.yaml"), "runbook: r.md\nvalues:\n  <mode>: 0700 # mine\n");
+  expect([await drillbook("read", "r.md", "--write"), await drillbook("read", "r.md", "--accept")]).toEqual([3, 3]);
+  expect(readFileSync(at("r.plan.yaml"), "utf8")).toContain('<mode>: 0700 # mine\n  <file>: "?"');
+  edit("r.plan.yaml", '"?"', "a");
+  expect([await drillbook("read", "r.md"), await drillbook("read", "r.plan.yaml", "--accept")]).toEqual([3, 0]);
+  expect(terminal().out()).toMatch(/3 +workstation +chmod 0700 a/);
 });
 
-test.each(["machine: {}", "skip: { gone: why }", "a: ["])("a binding with %s is bad input", async (line) => {
-  writeFileSync(at("r.md"), sh("ls"));
-  writeFileSync(at("r.drill.yaml"), `runbook: r.md\n${line}`);
-  expect(await drillbook("read", "r.drill.yaml")).toBe(2);
+test("a changed command needs no confirmation, and changed prose does", async () => {
+  writeFileSync(at("r.md"), `First.\n${sh("oc a")}`);
+  writeFileSync(at("r.plan.yaml"), PLAN);
+  const codes = [await drillbook("read", "r.md", "--accept")];
+  for (const [from, to] of [
+    ["oc a", "rm a"],
+    ["First.", "On all nodes:"],
+  ] as const) {
+    edit("r.md", from, to);
+    codes.push(await drillbook("read", "r.md"));
+  }
+  expect(codes).toEqual([0, 0, 3]);
+  expect(terminal().out()).toContain("r.md:1: On all nodes:");
+});
+
+test.each(["machine: {}", "skip: { gone: why }", "a: [", "before: [{ block: a, mayfail: true }]"])(
+  "a plan with %s is refused at its line",
+  async (line) => {
+    writeFileSync(at("r.md"), sh("oc a"));
+    writeFileSync(at("r.plan.yaml"), PLAN + line);
+    expect(await drillbook("read", "r.plan.yaml")).toBe(2);
+    expect(terminal().out() + terminal().err()).toContain("r.plan.yaml:3: ");
+  },
+);
+
+test("--base shows the commands and paragraphs that changed", async () => {
+  writeFileSync(at("r.md"), sh("oc a\noc b"));
+  writeFileSync(at("r.plan.yaml"), PLAN);
+  await execa("sh", ["-ec", "git init -q; git add r.*; git -c user.name=a -c user.email=a@b commit -qm a"], {
+    cwd: at(""),
+  });
+  writeFileSync(at("r.md"), `Delete all.\n${sh("oc a\noc c")}`);
+  await drillbook("read", "r.md", "--base", "HEAD");
+  expect(terminal().out()).toMatch(
+    /^- line 3, workstation: oc b\n\+ line 4, workstation: oc c\n\+ line 1, text: Delete all.\n\n/,
+  );
+  expect(await drillbook("read", "r.md", "--base", "nowhere")).toBe(2);
+});
+
+test.each([
+  ["p.yml", "- hosts: etcd\n", "Ansible"],
+  ["p.rst", "Title\n~~~~~\n", "reStructuredText"],
+  ["p.sh", "systemctl stop etcd\n", "is a script"],
+  ["p.md", sh("systemctl stop k3s"), "k3s"],
+  ["p.md", sh("talosctl bootstrap"), "Talos"],
+])("init refuses %s, and leaves no file: %j", async (file, text, reason) => {
+  writeFileSync(at(file), text);
+  const files = readdirSync(at(""));
+  expect([await drillbook("init", file), readdirSync(at(""))]).toEqual([2, files]);
+  expect(terminal().err()).toContain(reason);
+});
+
+test.each([
+  ["etcdctl member remove 1", "etcd", "one-member"],
+  ["etcdctl alarm disarm", "etcd", "full-quota"],
+  ["etcdutl snapshot restore /a.db", "etcd", "restore"],
+  ["mv /etc/kubernetes/manifests/etcd.yaml .\netcdutl snapshot restore /a.db", "kind", "restore"],
+  ["microk8s stop", "microk8s", "quorum-loss"],
+  ["docker stop etcd", "rke", "quorum-loss"],
+])("init writes a drill for %j: %s, %s", async (commands, platform, fault) => {
+  writeFileSync(at("r.md"), sh(commands));
+  expect(await drillbook("init", "r.md")).toBe(0);
+  expect(terminal().out()).toMatch(new RegExp(`^Platform: ${platform}\\b.*\nDisaster: ${fault}\\b`, "m"));
 });
 
 test("--fail-on goes by mistakes alone, and SARIF has their lines", async () => {
@@ -37,22 +100,21 @@ test("--fail-on goes by mistakes alone, and SARIF has their lines", async () => 
   expect(await drillbook("read", "open.md", "--fail-on", "error")).toBe(0);
 });
 
-test("two versions are compared by their plans, not by their lines", async () => {
-  writeFileSync(at("old.md"), sh("oc a\noc b\noc c"));
-  writeFileSync(at("new.md"), `Text.\n${sh("oc a\noc c\noc d")}`);
-  await drillbook("read", "old.md", "new.md");
-  expect(terminal().out()).toMatch(/^- line 3, workstation: oc b\n\+ line 5, workstation: oc d\n\n/);
-});
-
 test("a runbook on the web is downloaded once, and only with its digest", async () => {
   vi.stubEnv("XDG_CACHE_HOME", at("cache"));
   let served = sh("oc changed");
   await using server = createServer((_request, response) => response.end(served)).listen(0, "127.0.0.1");
   await once(server, "listening");
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/r.md`;
-  writeFileSync(at("r.drill.yaml"), JSON.stringify({ runbook: { url, sha256: hash("sha256", sh("oc a")) } }));
+  writeFileSync(
+    at("r.plan.yaml"),
+    JSON.stringify({
+      runbook: { url, sha256: hash("sha256", sh("oc a")) },
+      steps: [{ block: "oc", on: "workstation" }],
+    }),
+  );
   const codes = [];
-  for (served of [served, sh("oc a"), ""]) codes.push(await drillbook("read", "r.drill.yaml"));
+  for (served of [served, sh("oc a"), ""]) codes.push(await drillbook("read", "r.plan.yaml", "--accept"));
   expect(codes).toEqual([2, 0, 0]);
 });
 

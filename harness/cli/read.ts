@@ -1,46 +1,53 @@
-/** `read`: prints a runbook's plan, open questions and lint findings without starting a cluster. */
+/** `read`: prints a runbook's plan, mistakes, open questions and unconfirmed text, without starting a cluster. */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { basename, relative, resolve } from "node:path";
+import { basename, dirname, relative, resolve } from "node:path";
 import { diff } from "node:util";
-import { Document, isScalar, parseDocument } from "yaml";
-import { badInput, EXIT_USAGE, PROGRAM } from "../core/index.ts";
+import { badInput, exec, EXIT_USAGE, messageOf, PROGRAM } from "../core/index.ts";
 import { fetchHelpTexts, drillPlan, runEnvOf } from "../drill/index.ts";
 import { checkCommands } from "../measure/index.ts";
 import {
-  defaultBindingPath,
-  download,
+  acceptPlan,
+  answerQuestions,
+  draftPlan,
   findEtcdCalls,
-  resolvePlan,
-  formatQuestion,
   lint,
-  machineNames,
+  whyNotDrillable,
+  type Lint,
+} from "../runbook/draft/index.ts";
+import {
+  download,
+  formatQuestion,
   NotCachedError,
+  parsePlan,
   passagesOf,
   readCommands,
   readSource,
-  UNANSWERED,
-  type Lint,
+  resolvePlan,
   type Plan,
   type Row,
-  type RunEnv,
   type RunbookSource,
 } from "../runbook/index.ts";
 import { STORES } from "../store/index.ts";
 import { installedPrograms } from "../tools/index.ts";
-import { availableDrills, selectDrills, type CatalogueEntry } from "./catalogue.ts";
+import { availableDrills, SCENARIOS_DIR, selectDrills, type CatalogueEntry } from "./catalogue.ts";
 import { drillUsesRunbook, loadDrill } from "./load-scenario.ts";
 import { readScenarios } from "./read-scenarios.ts";
 import { printableLines, writeText, type Terminal } from "./terminal.ts";
 
 export interface ReadArguments {
   readonly file: string;
-  /** The path of an earlier version of the runbook, whose plan is compared with the current plan. */
+  /** The path of an earlier version of the runbook, to compare with. */
   readonly old?: string;
+  /** A git revision with an earlier version of the runbook and its plan. */
+  readonly base?: string;
   readonly drill?: string;
   readonly format: "text" | "json" | "sarif";
-  /** Exit with 1 if a lint finding has this level or a worse one. Open questions then do not cause exit code 3. */
+  /** Exit with 1 if a lint finding has this level or a worse one. */
   readonly failOn?: Lint["level"];
   readonly write: boolean;
+  readonly accept?: boolean;
+  /** With `write`: asks a person, whose reply starts as the suggestion. */
+  readonly ask?: ((question: string, suggestion: string) => Promise<string>) | undefined;
 }
 
 const EXIT_LINT_FINDINGS = 1;
@@ -49,71 +56,127 @@ const EXIT_OPEN_QUESTIONS = 3;
 /** Prints the runbook's plan, lint findings and open questions. @returns the exit code; see `read --help`. */
 export async function read(command: ReadArguments, terminal: Terminal): Promise<number> {
   const { cwd } = terminal;
-  const entry = command.drill === undefined ? null : await findDrill(command.drill, cwd);
+  if (command.write && command.accept === true)
+    throw badInput("Review what --write drafts before you confirm it with --accept.");
+  if (!command.file.endsWith(".plan.yaml")) refuseOtherForms(command.file, cwd, true);
+  let source = await loadRunbookSource(command.file, cwd);
+  const entry =
+    command.drill === undefined ? await findOwnDrill(command.file, cwd) : await findDrill(command.drill, cwd);
   const drill = entry && (await loadDrill(entry));
   const env = drill && runEnvOf(drill, process.platform === "linux");
-  const planOfSource = (version: RunbookSource): Plan =>
+  const planOf = (version: RunbookSource): Plan =>
     drill && env ? drillPlan(drill, version, env) : resolvePlan(version, null);
-  const initialSource = await loadRunbookSource(command.file, cwd);
-  const questionsWithSuggestion = command.write
-    ? planOfSource(initialSource).questions.filter(({ suggestion }) => suggestion !== undefined)
-    : [];
-  const draftPath = command.write ? writeBindingDraft(initialSource, questionsWithSuggestion, env, cwd) : null;
-  const source = draftPath === null ? initialSource : await loadRunbookSource(command.file, cwd);
-  const plan = planOfSource(source);
-  // Write the open questions last, because the suggested answers can settle them or raise new ones.
-  if (draftPath !== null) writeBindingDraft(source, plan.questions, env, cwd);
-  const suggestionLines = questionsWithSuggestion.map(
-    ({ answer = [], suggestion }) =>
-      `  ${answer.join(": ")} -> ${[suggestion].flat().join("\n").replaceAll("\n", "\n      ")}`,
-  );
-  const oldSource = command.old === undefined ? null : await loadRunbookSource(command.old, cwd);
-  // If the old version has no binding file (e.g. it was exported from git), use the current binding.
-  const changes =
-    oldSource &&
-    diffPlans(planOfSource(oldSource.bindingFile === null ? { ...source, text: oldSource.text } : oldSource), plan);
-  const { checkedWith: etcdVersion, unknown } = await findUnknownEtcdCommands(source);
+  const save = (planText: string): void => {
+    source = { ...source, ...parsePlan(source.planFile, planText) };
+    writeFileSync(resolve(cwd, source.planFile), planText);
+  };
+  const draft = (): string => draftPlan(source, basename(source.file), env, planOf);
+  if (command.write) save(draft());
+  for (let [asked, count] = [new Set<string>(), -1]; command.ask !== undefined && asked.size > count; save(draft())) {
+    count = asked.size;
+    save(await answerQuestions(source, planOf(source), asked, command.ask));
+  }
+  const hasPlan = source.planText !== null;
+  // Without a plan, show what the draft would be.
+  if (!hasPlan) source = { ...source, ...parsePlan(source.planFile, draft()) };
+  const canAccept = hasPlan && planOf(source).questions.every(({ about }) => about === "review");
+  if (command.accept === true && canAccept) save(acceptPlan(source.planText ?? "", planOf(source)));
+  const plan = planOf(source);
+  const old = await loadOldSource(command, source, cwd);
+  const changes = old && diffItems(contentOf(old, planOf(old)), contentOf(source, plan));
+  const version = drill?.system.versions["etcd"];
+  const { checkedWith, unknown } = await findUnknownEtcdCommands(source, version);
   const findings = [...lint(source.text, source.file), ...unknown].sort((a, b) => a.line - b.line);
-
-  const { questions } = plan;
-  const drillFlag = command.drill === undefined ? "" : ` --drill ${command.drill}`;
-  const runbookFlag =
-    entry && (await drillUsesRunbook(entry, resolve(cwd, command.file))) ? "" : ` --runbook ${command.file}`;
-  const nextStepHint =
-    questions.length === 0
-      ? `Nothing is open.${entry === null ? "" : ` Run it: ${PROGRAM} run ${command.drill}${runbookFlag}`}`
-      : draftPath === null
-        ? `To draft the answers: ${PROGRAM} read ${command.file}${drillFlag} --write`
-        : `Check the answers in ${draftPath} and replace any "${UNANSWERED}", then: ${PROGRAM} read ${draftPath}${drillFlag}`;
-  const paragraphs = [
-    changes === null ? [source.file, ...table(plan.rows)] : changes.length === 0 ? ["The plan is unchanged."] : changes,
+  const { questions, unreviewed } = plan;
+  const isOwnDrill = entry !== null && (await drillUsesRunbook(entry, resolve(cwd, command.file)));
+  const again = `${PROGRAM} read ${command.file}${entry === null || isOwnDrill ? "" : ` --drill ${entry.id}`}`;
+  const isOpen = !hasPlan || questions.length + unreviewed.length > 0;
+  const run =
+    entry === null ? "" : ` Run it: ${PROGRAM} run ${entry.id}${isOwnDrill ? "" : ` --runbook ${command.file}`}`;
+  const nextStep =
     [
-      planSummary(plan),
-      etcdVersion === null
-        ? "Flags were not checked: etcd is not installed yet. The first drill installs it."
-        : `Flags were checked against etcd ${etcdVersion}.`,
+      [!hasPlan, `This is a guess: the runbook has no plan. To write it to ${source.planFile}: ${again} --write`],
+      [!canAccept, `Answer in ${source.planFile}; --write adds what it lacks. Then: ${again} --accept`],
+      [isOpen, `If the plan in ${source.planFile} does all that the text says, confirm it: ${again} --accept`],
+    ].find(([applies]) => applies)?.[1] ?? `Nothing is open.${run}`;
+  const paragraphs = [
+    changes === null ? [source.file, ...table(plan.rows)] : changes.length === 0 ? ["Nothing has changed."] : changes,
+    [
+      planSummary(plan, source),
+      entry === null
+        ? "Machines, paths and programs were not checked: name a drill with --drill."
+        : `Checked against the drill ${entry.id}.`,
+      checkedWith === null
+        ? `Flags were not checked: etcd${version === undefined ? "" : ` ${version}`} is not installed yet. The first drill installs it.`
+        : `Flags were checked against etcd ${checkedWith}.`,
     ],
     findings.map(({ level, line, message, rule }) => `${source.file}:${line}: ${level}: ${message} [${rule}]`),
-    suggestionLines.length === 0 ? [] : [`Answered for you in ${draftPath}; check these:`, ...suggestionLines],
+    unreviewed.length === 0
+      ? []
+      : [
+          "Not confirmed. Does this text ask for a step?",
+          ...unreviewed.map(({ line, text }) => formatQuestion({ line, message: text }, source)),
+        ],
     questions.length === 0
       ? []
       : [`${questions.length} open:`, ...questions.map((question) => formatQuestion(question, source))],
-    [nextStepHint],
+    [nextStep],
   ];
-  const jsonOutput =
+  const json =
     command.format === "sarif"
       ? toSarif(source, findings)
-      : { runbook: source.file, ...plan, changes, findings, checkedWith: etcdVersion };
+      : { runbook: source.file, ...plan, changes, findings, checkedWith };
   const text = paragraphs.flatMap((lines) => (lines.length === 0 ? [] : lines.join("\n"))).join("\n\n");
   await writeText(
     terminal.stdout,
-    `${command.format === "text" ? printableLines(text) : JSON.stringify(jsonOutput, null, 2)}\n`,
+    `${command.format === "text" ? printableLines(text) : JSON.stringify(json, null, 2)}\n`,
   );
-
   if (command.failOn !== undefined && findings.some(({ level }) => level === "error" || command.failOn === "note"))
     return EXIT_LINT_FINDINGS;
-  if (source.bindingFile !== null && questions.some(({ answer }) => answer === undefined)) return EXIT_USAGE;
-  return command.failOn === undefined && questions.length > 0 ? EXIT_OPEN_QUESTIONS : 0;
+  // A runbook without a plan can be linted.
+  if (!hasPlan) return command.failOn === undefined || command.accept === true ? EXIT_OPEN_QUESTIONS : 0;
+  if (questions.some(({ about }) => about === undefined)) return EXIT_USAGE;
+  return isOpen ? EXIT_OPEN_QUESTIONS : 0;
+}
+
+/** @throws DrillError `usage` if the file is missing, is not Markdown, or is for a platform that Drillbook lacks. */
+export function refuseOtherForms(file: string, cwd: string, hasPlatform: boolean): void {
+  if (!existsSync(resolve(cwd, file))) throw badInput(`There is no runbook ${file}.`);
+  const reason = whyNotDrillable(file, readFileSync(resolve(cwd, file), "utf8"), hasPlatform);
+  if (reason !== undefined) throw badInput(`${file} ${reason}`);
+}
+
+/** The project's first drill that follows the runbook. */
+async function findOwnDrill(file: string, cwd: string): Promise<CatalogueEntry | null> {
+  for (const entry of availableDrills(cwd).filter((known) => !known.file.startsWith(SCENARIOS_DIR)))
+    if (await drillUsesRunbook(entry, resolve(cwd, file)).catch(() => false)) return entry;
+  return null;
+}
+
+/** Loads the version to compare with. If it has no plan of its own, the current plan applies. */
+async function loadOldSource(
+  { base, old }: ReadArguments,
+  source: RunbookSource,
+  cwd: string,
+): Promise<RunbookSource | null> {
+  if (old !== undefined) {
+    const version = await loadRunbookSource(old, cwd);
+    return version.planText === null ? { ...source, text: version.text } : version;
+  }
+  if (base === undefined) return null;
+  const git = async (file: string, ...args: string[]): Promise<string> =>
+    exec("git", ["-C", dirname(resolve(cwd, file)), ...args]);
+  await git(source.planFile, "rev-parse", "--verify", "--end-of-options", `${base}^{commit}`).catch(
+    (error: unknown) => {
+      throw badInput(`--base ${base} is no revision of this repository. Fetch it first. ${messageOf(error)}`);
+    },
+  );
+  const [text, planText] = await Promise.all(
+    [source.file, source.planFile].map(async (file) =>
+      git(file, "show", `${base}:./${basename(file)}`).catch(() => null),
+    ),
+  );
+  return { ...source, text: text ?? "", ...(planText && parsePlan(source.planFile, planText)) };
 }
 
 async function findDrill(name: string, cwd: string): Promise<CatalogueEntry> {
@@ -138,11 +201,11 @@ async function loadRunbookSource(file: string, cwd: string): Promise<RunbookSour
   }
 }
 
-async function findUnknownEtcdCommands({
-  file,
-  text,
-}: RunbookSource): Promise<{ readonly checkedWith: string | null; readonly unknown: readonly Lint[] }> {
-  const etcdPrograms = await installedPrograms("etcd");
+async function findUnknownEtcdCommands(
+  { file, text }: RunbookSource,
+  version: string | undefined,
+): Promise<{ readonly checkedWith: string | null; readonly unknown: readonly Lint[] }> {
+  const etcdPrograms = await installedPrograms("etcd", version);
   const { cliSyntax } = STORES.etcd;
   const commands = findEtcdCalls(text, file).flatMap((call) =>
     readCommands({ id: call.level, line: call.line, text: call.text }, cliSyntax),
@@ -168,34 +231,70 @@ function machineLabelOf({ how, shells, on, part }: Row): string {
   return how === "skipped" ? "skipped" : `${part === "preparation" ? "before: " : ""}${machine}`;
 }
 
+/** The command, with each departure from the text. */
+function commandOf({ command, entry, how, quote }: Row): string {
+  const marks = [
+    quote !== undefined && `${how === "skipped" ? "" : "for "}"${quote}"`,
+    ...(["parallel", "expect", "if", "timeout"] as const).map(
+      (field) => entry[field] !== undefined && `${field}: ${entry[field]}`,
+    ),
+    entry.mayFail === true && "may fail",
+    entry.readOnly === true && "read-only",
+  ].filter(Boolean);
+  return marks.length === 0 ? command : `${command}   [${marks.join("; ")}]`;
+}
+
 function table(rows: readonly Row[]): readonly string[] {
   const width = Math.max(7, ...rows.map((row) => machineLabelOf(row).length));
   const formatRow = (line: string, machine: string, command: string): string =>
     `${line.padStart(5)}  ${machine.padEnd(width)}  ${command.replaceAll("\n", `\n${" ".repeat(width + 9)}`)}`;
-  const commandOf = ({ command, quote }: Row): string => (quote === undefined ? command : `${command}   <- "${quote}"`);
   return [
     formatRow("line", "machine", "command"),
     ...rows.map((row) => formatRow(String(row.line), machineLabelOf(row), commandOf(row))),
   ];
 }
 
-function planSummary({ unusedLines, rows, sampleLines }: Plan): string {
-  const countRows = (status: Row["how"]): number => rows.filter((row) => row.how === status).length;
-  const lines = sampleLines.length === 0 ? "" : ` (line ${sampleLines.join(", ")})`;
-  return `Commands: ${countRows("as written")} as written, ${countRows("replaced")} replaced, ${countRows("skipped")} skipped. Other blocks: ${sampleLines.length} of output or settings${lines}, ${unusedLines.length} in sections that are not followed.`;
+function planSummary({ rows }: Plan, { plan }: RunbookSource): string {
+  const count = (status: Row["how"]): number => rows.filter((row) => row.how === status).length;
+  const sections = Object.keys(plan.skip ?? {}).map((section) => `"${section}"`);
+  return `Commands: ${count("as written")} as written, ${count("replaced")} from the plan, ${count("skipped")} skipped.${sections.length === 0 ? "" : ` Skipped sections: ${sections.join(", ")}.`}`;
 }
 
-/** Lists the plan's removed (`-`) and added (`+`) commands. Ignores changed line numbers. */
-function diffPlans(oldPlan: Plan, newPlan: Plan): readonly string[] {
-  const comparableRowTexts = ({ rows }: Plan): string[] =>
-    rows.map((row) => `${machineLabelOf(row)}: ${row.command.replaceAll(/\s*\\\n\s*/g, " ")}`);
-  const [oldRows, newRows] = [[...oldPlan.rows], [...newPlan.rows]];
-  if (oldRows.length + newRows.length === 0) return [];
-  return diff(comparableRowTexts(oldPlan), comparableRowTexts(newPlan)).flatMap(([diffSign, key]) => {
-    const [oldRow, newRow] = [diffSign >= 0 ? oldRows.shift() : null, diffSign <= 0 ? newRows.shift() : null];
-    const sign = diffSign > 0 ? "-" : "+";
-    return diffSign === 0 ? [] : `${sign} line ${(oldRow ?? newRow)?.line}, ${key.replaceAll("\n", `\n${sign}   `)}`;
+interface Numbered {
+  readonly line: number;
+  readonly text: string;
+}
+
+/** Lists what was removed (`-`) and added (`+`). Ignores changed line numbers. */
+function diffItems(oldItems: readonly Numbered[], newItems: readonly Numbered[]): readonly string[] {
+  const [oldRest, newRest] = [[...oldItems], [...newItems]];
+  if (oldRest.length + newRest.length === 0) return [];
+  return diff(
+    oldItems.map(({ text }) => text),
+    newItems.map(({ text }) => text),
+  ).flatMap(([side, text]) => {
+    const [oldItem, newItem] = [side >= 0 ? oldRest.shift() : null, side <= 0 ? newRest.shift() : null];
+    const sign = side > 0 ? "-" : "+";
+    return side === 0 ? [] : `${sign} line ${(oldItem ?? newItem)?.line}, ${text.replaceAll("\n", `\n${sign}   `)}`;
   });
+}
+
+/** The plan's commands with their machines, and all other text of the runbook. */
+function contentOf({ file, text }: RunbookSource, { rows }: Plan): readonly Numbered[] {
+  const running = rows.filter(({ isOwnText }) => isOwnText).map(({ line }) => line);
+  const prose = passagesOf(text, file).flatMap((passage) => {
+    const planned = passage.commands.filter(({ line }) => running.includes(line));
+    const rest = planned
+      .reduce((block, command) => block.replace(command.text, ""), passage.text)
+      .replaceAll(/\s+/g, " ")
+      .trim();
+    return /\p{L}/u.test(rest) ? [{ line: passage.line, text: `text: ${rest}` }] : [];
+  });
+  const commands = rows.map((row) => ({
+    line: row.line,
+    text: `${machineLabelOf(row)}: ${commandOf(row).replaceAll(/\s*\\\n\s*/g, " ")}`,
+  }));
+  return [...commands, ...prose];
 }
 
 /** Converts lint findings to SARIF (https://docs.oasis-open.org/sarif/sarif/v2.1.0/). */
@@ -208,42 +307,4 @@ function toSarif({ file }: RunbookSource, findings: readonly Lint[]): object {
   }));
   const rules = [...new Set(findings.map(({ rule }) => rule))].map((id) => ({ id }));
   return { version: "2.1.0", runs: [{ tool: { driver: { name: "Drillbook", rules } }, results }] };
-}
-
-/** Adds unanswered questions to the `.drill.yaml`, keeping existing answers and comments. Returns the file's path. */
-function writeBindingDraft(
-  { bindingFile, file, text }: RunbookSource,
-  questions: Plan["questions"],
-  env: RunEnv | null,
-  cwd: string,
-): string {
-  const name = bindingFile ?? defaultBindingPath(file);
-  const path = resolve(cwd, name);
-  const bindingDraft: Document = existsSync(path)
-    ? parseDocument(readFileSync(path, "utf8"), { schema: "failsafe" })
-    : new Document({ runbook: basename(file) });
-  if (!existsSync(path)) {
-    const headings = new Set(passagesOf(text, file).flatMap((passage) => passage.headings));
-    const hints = [
-      ...(env === null ? [] : [`Machines: ${machineNames(env, "recovery").join(", ")}.`]),
-      "Values may use each machine's variables: $N1_NAME, $SURVIVOR_ADDRESS, $REPLACEMENT_1_PEER_URL, $N2_CLIENT_URL.",
-      "`on: MACHINE` answers for all blocks that name no machine.",
-      "To leave a step out, put its quote and your reason under `skip:` instead of `do:`.",
-      "To run some sections only, add `follow: [HEADING, ...]`. To run the backup before the fault, add `before: HEADING` and `promises: { rpo: 1h }`.",
-      ...[...headings].map((heading) => `  ${heading}`),
-    ];
-    bindingDraft.commentBefore = hints.map((hint) => ` ${hint}`).join("\n");
-  }
-  for (const { answer, line, message, suggestion = UNANSWERED } of questions) {
-    if (answer === undefined || bindingDraft.hasIn(answer)) continue;
-    if (isScalar(bindingDraft.get(answer[0], true))) bindingDraft.delete(answer[0]);
-    bindingDraft.setIn(
-      answer,
-      Object.assign(bindingDraft.createNode(suggestion), {
-        comment: `${line === null ? "" : ` line ${line}:`} ${suggestion === UNANSWERED ? message : `suggested, because: ${message.replace(/\. (?:Say|List) .*/, ".")}`}`,
-      }),
-    );
-  }
-  writeFileSync(path, bindingDraft.toString({ lineWidth: 0 }));
-  return name;
 }

@@ -13,7 +13,7 @@ export interface RunOptions {
   readonly repeat?: number;
   /** The reports folder. */
   readonly out: string;
-  /** The path of a runbook or of its `.drill.yaml`. */
+  /** The path of a runbook or of its plan. */
   readonly runbook?: string | undefined;
   /** The path of a k6 script that generates load during the drill. */
   readonly load?: string | undefined;

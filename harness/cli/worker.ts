@@ -15,7 +15,6 @@ import {
 import { controlPlan, ledgerHeader, runDrill, settingsOf } from "../drill/index.ts";
 import {
   openLedger,
-  findToleratedExitNote,
   withoutSecrets,
   type EnvironmentRecord,
   type LedgerEntry,
@@ -156,7 +155,7 @@ async function runWithLedger({ drill, runbook, runbookKind }: PreparedRun, paylo
     if (hasProbeResultChanged || isAlwaysForwarded(entry))
       void send({
         kind: "entry",
-        entry: entry.kind === "step" ? { ...entry, outputTail: findToleratedExitNote(entry.outputTail) ?? "" } : entry,
+        entry: entry.kind === "step" ? { ...entry, outputTail: "" } : entry,
       });
   });
   abortOnUncaughtError((message) =>

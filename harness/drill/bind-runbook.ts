@@ -1,4 +1,4 @@
-/** Validates a user's runbook against a drill's machines, and applies the objectives from its `.drill.yaml`. */
+/** Validates a user's runbook against a drill's machines, and applies the objectives from its plan. */
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import { millisecondsOf } from "../core/index.ts";
@@ -7,7 +7,6 @@ import {
   resolvePlan,
   runbookFromPlan,
   stepsOf,
-  unknownChoiceProblems,
   type Plan,
   type Question,
   type Runbook,
@@ -22,7 +21,10 @@ const SHELL_BUILTIN =
   /^(?:\W+|cd|export|set|unset|source|eval|read|wait|exit|logout|return|trap|type|alias|local|declare|readonly|shift|shopt|break|continue|pushd|popd|umask|ulimit|mapfile|readarray|disown|let|hash)$/;
 
 /** Lists the machines and role names (e.g. `survivor`) that a runbook can use. `sharesHostUsr` is false in Docker. */
-export function runEnvOf({ fault, preparation, variant, roles, system }: Drill, sharesHostUsr: boolean): RunEnv {
+export function runEnvOf(
+  { choices, fault, preparation, variant, roles, system }: Drill,
+  sharesHostUsr: boolean,
+): RunEnv {
   const { dataDir, files, memberNames: members, nodeNames: nodes, programs } = system;
   // Only the names of roles, such as `survivor`, are needed. They do not depend on real member status, so fake it.
   const statuses = nodes.map((node) => placeholderStatus(node, members.includes(node)));
@@ -45,6 +47,7 @@ export function runEnvOf({ fault, preparation, variant, roles, system }: Drill, 
     dataDir,
     files,
     hasProgram,
+    choices,
     variant,
     roles: { preparation: rolesKnownInAdvance.map(({ role }) => role), recovery: recoveryRoleNames },
   };
@@ -57,26 +60,29 @@ function placeholderStatus(node: string, answered: boolean): MemberStatus {
 /** Builds the runbook's plan for this drill, with the open questions that prevent the runbook from running. */
 export function drillPlan(drill: Drill, source: RunbookSource, env: RunEnv): Plan {
   const plan = resolvePlan(source, env);
-  const { before, promises } = source.binding;
-  const runbook = runbookFromPlan(source, plan, env, 0);
-  const questions: Question[] = [...plan.questions, ...unknownChoiceProblems(runbook, drill.choices ?? null)];
-  if (drill.recoveryPoint.kind === "backup" && before === undefined && stepsOf(runbook, "preparation").length === 0)
-    questions.push({ line: null, message: "The drill needs a backup. Which command takes it?", answer: ["before"] });
-  if (before !== undefined && promises?.rpo === undefined && drill.objectives.rpo === "0s") {
-    const message = "Writes after the backup are lost, and the drill allows no loss. State your RPO, such as 1h.";
-    questions.push({ line: null, message, answer: ["promises", "rpo"] });
+  const questions: Question[] = [...plan.questions];
+  if (drill.recoveryPoint.kind === "backup" && plan.rows.every(({ part }) => part !== "preparation"))
+    questions.push({
+      line: ["steps"],
+      message: 'The drill needs a backup. Add its block or a snapshot under "before".',
+      about: "backup",
+    });
+  if (backupOf(plan) !== undefined && source.plan.promises?.rpo === undefined && drill.objectives.rpo === "0s") {
+    const message =
+      "Writes after the backup are lost, and the drill allows no loss. Add promises: { rpo: 1h }, or your own RPO.";
+    questions.push({ line: ["before"], message, about: "rpo" });
   }
   return { ...plan, questions };
 }
 
-/** Turns a plan without open questions into a runnable runbook, and gives the drill its `.drill.yaml` objectives. */
+/** Turns a plan without open questions into a runnable runbook, and gives the drill the plan's objectives. */
 export function bindRunbook(
   drill: Drill,
   source: RunbookSource,
   plan: Plan,
   env: RunEnv,
 ): { readonly drill: Drill; readonly runbook: Runbook } {
-  const { before, promises = {} } = source.binding;
+  const { promises = {} } = source.plan;
   const { rpo = drill.objectives.rpo, rto = drill.objectives.rto, members = drill.membership.voters, quota } = promises;
   // Use the RTO as the step timeout, since a slower step fails the drill anyway.
   const runbook = runbookFromPlan(source, plan, env, Math.max(60_000, millisecondsOf(rto)));
@@ -89,7 +95,7 @@ export function bindRunbook(
   const predictedRoles = env.roles.preparation.some((role) => usesRole(backupSteps, role))
     ? drill.fault.predictedRoles
     : null;
-  const step = before === undefined ? undefined : backupSteps[0]?.id;
+  const step = backupOf(plan)?.name;
   return {
     runbook,
     drill: {
@@ -104,9 +110,14 @@ export function bindRunbook(
         ...drill.membership,
         voters: members,
         ...(quota && { quota }),
-        ...(promises["cluster-id"] && { clusterId: "changed" }),
+        ...(promises["cluster-id"] && { clusterId: promises["cluster-id"] === "new" ? "changed" : "kept" }),
         ...(promises.revisions && { revisionMayGoBack: true }),
       },
     },
   };
+}
+
+/** The command whose start is the recovery point. */
+function backupOf({ rows }: Plan): Plan["rows"][number] | undefined {
+  return rows.find(({ entry, how }) => how !== "skipped" && (entry.backup === true || entry.snapshot !== undefined));
 }

@@ -2,7 +2,7 @@
 import { DrillError } from "../core/index.ts";
 import type { MemberStatus, RecoveryPointEntry } from "../ledger/index.ts";
 import type { Target } from "../runbook/index.ts";
-import type { RoleBinder, RoleBinding } from "../store/index.ts";
+import { variablePrefix, type RoleBinder, type RoleBinding } from "../store/index.ts";
 import { WORKLOAD_PREFIX } from "../workload/index.ts";
 import { roleBinderOf } from "./plan.ts";
 import { statusesOf, type Context } from "./stage.ts";
@@ -88,7 +88,20 @@ function recordRoles(
       ...binding,
       reason: binding.reason + why,
     });
-  return { cluster, bindings: [...prepared, ...newRoles] };
+  const bindings = [...prepared, ...newRoles];
+  return { cluster, bindings, variables: memberIdVariables(bindings, statuses) };
+}
+
+/** Builds variables such as `FAILED_MEMBER_ID`, as `etcdctl member list` prints them. */
+function memberIdVariables(roles: Roles, statuses: Statuses): Readonly<Record<string, string>> {
+  const members = statuses.flatMap((status) => status.members ?? []);
+  const names = [...statuses.map(({ node }) => ({ role: node, node })), ...roles];
+  return Object.fromEntries(
+    names.flatMap(({ node, role }) => {
+      const id = members.find(({ name }) => name === node)?.memberId ?? "";
+      return /^\d+$/.test(id) ? [[`${variablePrefix(role)}_MEMBER_ID`, BigInt(id).toString(16)]] : [];
+    }),
+  );
 }
 
 /**

@@ -27,17 +27,17 @@ export interface Drill {
   readonly fault: Fault;
   /** Host capabilities that the runbook needs, in addition to those that the fault needs. Default: none. */
   readonly needs?: readonly Capability[];
-  /** The runbook or its `.drill.yaml`, relative to the drill's folder. Default: `runbook.md`. Null for no runbook. */
+  /** The runbook or its `.plan.yaml`, relative to the drill's folder. Default: `runbook.md`. Null for no runbook. */
   readonly runbook: string | null;
   /** Decisions that the runbook leaves to the operator, each with its possible values. Default: none. */
   readonly choices?: Choices;
   /**
-   * The value selected for each of the `choices`. A runbook step marked `if=CHOICE:VALUE` runs only if that value is
+   * The value selected for each of the `choices`. An entry of the plan with `if: CHOICE:VALUE` runs only if that value is
    * selected.
    */
   readonly variant?: Variant;
   /**
-   * Picks a node for each role (machine name in the runbook) of the steps before the fault (`when=before`). They keep
+   * Picks a node for each role (machine name in the runbook) of the steps before the fault (`before`). They keep
    * these roles during recovery. Null if there are no such steps, or they all run on the operator's workstation.
    */
   readonly preparation: RoleBinder | null;
@@ -45,7 +45,7 @@ export interface Drill {
   readonly roles: RoleBinder;
   /**
    * The cluster that the operator believes is broken. Set it to simulate recovering the wrong cluster. Ignored if a
-   * runbook step selects the cluster (`names=cluster`). Default: the cluster that gets the fault.
+   * runbook step selects the cluster (`namesCluster`). Default: the cluster that gets the fault.
    */
   readonly suspectedCluster?: string;
   /** The alert that starts the runbook. Default: set by the fault, else `not-steady`. */
@@ -141,7 +141,7 @@ type ExpectedOutcome = { readonly kind: "passed" } | ExpectedFailure;
 export interface ExpectedFailure extends Omit<ExpectedFailurePlan, "mayAlsoFail" | "stopsAt"> {
   /** Further checks that may or may not fail because of the same defect. Default: none. */
   readonly mayAlsoFail?: ExpectedFailurePlan["mayAlsoFail"];
-  /** The ids of the steps where the runbook may stop. Set this if and only if the check `every-step-ran` may fail. */
+  /** The names of the steps where the runbook may stop. Set this if and only if the check `every-step-ran` may fail. */
   readonly stopsAt?: readonly string[];
   readonly corrected: CorrectedRunbook;
 }

@@ -22,7 +22,7 @@ const FENCE = [
 function runbook(...steps: readonly (readonly [id: string, role: string, block: string])[]): string {
   return [
     "# Runbook",
-    ...steps.map(([id, on, block]) => `\`\`\`sh step=${id} on=${on} timeout=9s\n${block}\n\`\`\``),
+    ...steps.map(([id, on, block]) => `\`\`\`sh name=${id} on=${on} timeout=9s\n${block}\n\`\`\``),
   ].join("\n\n");
 }
 

@@ -3,7 +3,7 @@ import { baselineDrill } from "../../fixtures/defects/baseline.ts";
 import { runInMemory, type MemoryRun } from "../../fixtures/in-memory/drive.ts";
 import { leaderAndReplacements } from "../store/index.ts";
 
-const BEFORE = "```sh step=save on=survivor when=before\nCOMMAND\n```\n\n";
+const BEFORE = "```sh name=save on=survivor before=true\nCOMMAND\n```\n\n";
 
 /** The survivor drill with a preparation of one command before its runbook. */
 async function prepared(command: string, settings = {}): Promise<MemoryRun> {
@@ -31,7 +31,7 @@ test("what is prepared comes before the fault, is accounted for, and is no part 
   const driven = await prepared("true");
   const { entries } = driven.ledger;
   expect(driven.result.outcome).toBe("passed");
-  expect(driven.result.runbook?.blocks).toMatchObject({ preparation: 1 });
+  expect(driven.result.runbook?.steps[0]).toMatchObject({ part: "preparation" });
   expect(driven.result.runbook?.steps[0]).toMatchObject({ id: "save", part: "preparation", status: "ran" });
   const at = (kind: string, part: string): number =>
     entries.findIndex((one) => one.kind === kind && "part" in one && one.part === part);

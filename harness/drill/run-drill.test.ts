@@ -7,14 +7,14 @@ import { FAST_SETTINGS } from "../../fixtures/in-memory/drive.ts";
 import { runToCompletion, manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import { DrillError, seededRandom, type RunContext } from "../core/index.ts";
 import { PHASES, type ControlPlan, type LedgerEntry } from "../ledger/index.ts";
-import { parseRunbook } from "../runbook/index.ts";
+import { runbookOf } from "../../fixtures/in-memory/runbook.ts";
 import { leaderAndReplacements, survivorAndReplacements, type Cluster } from "../store/index.ts";
 import type { Drill } from "./drill.ts";
 import { runDrill } from "./run-drill.ts";
 import { settingsOf } from "./settings.ts";
 
 const RUNBOOK =
-  "# Runbook\n\n```sh step=save on=workstation when=before\ntrue\n```\n\n```sh step=recover on=survivor\nrecover\n```\n";
+  "# Runbook\n\n```sh name=save on=workstation before=true\ntrue\n```\n\n```sh name=recover on=survivor\nrecover\n```\n";
 
 let evidenceDir: string;
 beforeEach(async () => {
@@ -103,7 +103,7 @@ async function stage({
     ledger,
     openSubstrate: async () => Promise.resolve(world.substrate),
     programs: {},
-    runbook: parseRunbook(runbookText, "runbook.md"),
+    runbook: runbookOf(runbookText),
     settings: settingsOf(drill),
     control,
     runbookKind: "as-written",
@@ -173,7 +173,7 @@ describe("runDrill", () => {
 
   it("does not recover by itself when the runbook does nothing", async () => {
     const { entries, phases } = await stage({
-      runbookText: "# Runbook\n\n```sh step=nothing on=survivor\ntrue\n```\n",
+      runbookText: "# Runbook\n\n```sh name=nothing on=survivor\ntrue\n```\n",
     });
     expect(phases).not.toContain("rolling-restart");
     expect(ofKind(entries, "marker")).toMatchObject([{ pass: "after-convergence", revision: null }]);

@@ -7,7 +7,7 @@ import { numberedNodeRoles } from "../store/index.ts";
 import type { Drill } from "./index.ts";
 
 const MACHINES = ["node-1", "node-2", "node-3"];
-const step = (id: string, on: string, command: string): string => `\`\`\`sh step=${id} on=${on}\n${command}\n\`\`\`\n`;
+const step = (id: string, on: string, command: string): string => `\`\`\`sh name=${id} on=${on}\n${command}\n\`\`\`\n`;
 
 /** Everything of the cluster is thrown away, and it begins again, empty. */
 const BEGIN_AGAIN = [
@@ -15,7 +15,8 @@ const BEGIN_AGAIN = [
   ...MACHINES.map((on) => step(`start-${on}`, on, "start")),
   ...MACHINES.map((on) => step(`wait-${on}`, on, "await")),
 ].join("\n");
-const FIND_OUT = "```sh step=identify on=workstation effect=none names=cluster\nill-cluster memory events\n```\n\n";
+const FIND_OUT =
+  "```sh name=identify on=workstation readOnly=true namesCluster=true\nill-cluster memory events\n```\n\n";
 
 interface Staging {
   readonly runbook: string;

@@ -16,7 +16,7 @@ import {
   refusesConnections,
   REPLY_TIMEOUT_MS,
 } from "./probes.ts";
-import { killAll, onWorkstation } from "./steps.ts";
+import { leaveEmptyFolders, killAll, onWorkstation } from "./steps.ts";
 import { chooseTargets, effectOf, leavesMinority, TARGETS_SCHEMA, type Targets } from "./targets.ts";
 
 interface LossOptions {
@@ -43,6 +43,7 @@ export const loseDisks = faultType("loseDisks", { requires: [], options }, ({ ta
     inject: async ({ nodes }) => {
       await killAll(nodes);
       await Promise.all(nodes.map(async ({ dataDir, machine }) => machine.remove(dataDir)));
+      await leaveEmptyFolders(nodes, platform);
     },
     symptoms: {
       // The harness cannot reach a pod's own ports, so a failed write stands in for them.

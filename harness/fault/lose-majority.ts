@@ -21,7 +21,7 @@ import {
   PROBE_KEY,
   processesGone,
 } from "./probes.ts";
-import { killAll } from "./steps.ts";
+import { leaveEmptyFolders, killAll } from "./steps.ts";
 import { chooseTarget, maxElectionMs, type ChosenTargets } from "./targets.ts";
 
 export interface LoseMajorityOptions {
@@ -42,7 +42,7 @@ const SURVIVOR_LABELS: Readonly<Record<LoseMajorityOptions["survivor"], string>>
 export const loseMajority = faultType(
   "loseMajority",
   { requires: ["etcd", "services"], options: { survivor: z.enum(["leader", "a-follower", "stalest"]) } },
-  ({ survivor: selector }: LoseMajorityOptions) => {
+  ({ survivor: selector }: LoseMajorityOptions, platform) => {
     const isStalest = selector === "stalest";
     const quorumSymptoms = quorumLossSymptoms(isStalest ? PAUSED_STEP_DOWN_MARGIN_MS : STEP_DOWN_MARGIN_MS);
     const recoveryPoint = { kind: "survivor-commit", description: "what the survivor had committed" } as const;
@@ -77,6 +77,7 @@ export const loseMajority = faultType(
         await lagControl?.resume();
         await first.machine.setAside(first.dataDir, LOST_DATA_FOLDER);
         await Promise.all(nodes.slice(1).map(async ({ dataDir, machine }) => machine.remove(dataDir)));
+        await leaveEmptyFolders(nodes, platform);
       },
       symptoms: {
         ...quorumSymptoms,

@@ -114,10 +114,11 @@ export function existsOn({ machine }: ClusterNode, path: string): boolean {
   }
 }
 
-/** Checks that the data folder of every member that the fault hits is gone. */
+/** Checks that the data folder of every member that the fault hits is gone or empty. */
 export const dataFoldersGone = onEveryNode(async (node) => {
-  const exists = existsOn(node, node.dataDir);
-  return { seen: !exists, detail: `/${node.dataDir} ${exists ? "exists" : "is gone"}` };
+  const files = existsOn(node, node.dataDir) ? await readdir(join(node.machine.disk, node.dataDir)) : null;
+  const state = files === null ? "is gone" : files.length === 0 ? "is empty" : "exists";
+  return { seen: state !== "exists", detail: `/${node.dataDir} ${state}` };
 });
 
 /** The connect timeout. A new container on a loaded host can need more than 500 ms. */

@@ -1,8 +1,10 @@
 /** Shared injection steps: stopping members and running commands. */
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
 import { DrillError, finishesWithin, formatMs, waitUntil, type RunContext } from "../core/index.ts";
 import { runOn } from "../machine/index.ts";
 import type { ClusterNode } from "../store/index.ts";
-import type { ClusterRun, FaultContext } from "./define-fault.ts";
+import type { ClusterRun, FaultContext, FaultPlatform } from "./define-fault.ts";
 
 /** Creates the error for a fault that could not be injected. Running the drill again may succeed. */
 export function injectionError(message: string): DrillError {
@@ -90,4 +92,10 @@ export async function removeMember(
   const failUnlessUnhealthyCluster = 'echo "$said" | grep -q "unhealthy cluster" || { echo "$said"; false; }';
   const script = `until said=$(${removeCommand}); do\n${failUnlessUnhealthyCluster}\nsleep 0.2\ndone`;
   await runOn(commandMachine, script, { signal: context.run.signal, timeoutMs: REMOVE_WITHIN_MS });
+}
+
+/** A lost disk leaves its mount point, so an etcd service finds an empty data folder. */
+export async function leaveEmptyFolders(nodes: readonly ClusterNode[], { features }: FaultPlatform): Promise<void> {
+  if (!features.includes("etcd") || !features.includes("services") || features.includes("containers")) return;
+  for (const { dataDir, machine } of nodes) await mkdir(join(machine.disk, dataDir), { mode: 0o700, recursive: true });
 }

@@ -164,7 +164,7 @@ function stepDurationsOf({
   }));
 }
 
-/** Returns how each step's duration changed. Pairs steps by text first, since an inserted step shifts generated ids. */
+/** Returns how each step's duration changed. Pairs steps by text first, since several steps share a name. */
 function stepDifferences({ base, head }: RunPair): readonly { name: string; ms: number }[] {
   const [removedSteps, addedSteps] = [new Set(stepDurationsOf(base)), new Set(stepDurationsOf(head))];
   const differences = [];

@@ -30,7 +30,7 @@ export function auditRecord(
     judgedBy,
     startedAt,
     scenario: { drillId, title, system, fault: fault.effect, faultProof: fault.proof },
-    procedure: runbook && { file: runbook.file, sha256: runbook.sha256, deviations: runbook.binding?.exceptions ?? [] },
+    procedure: runbook && { file: runbook.file, sha256: runbook.sha256, deviations: runbook.plan?.exceptions ?? [] },
     recoveryPoint: plan.recoveryPoint.description,
     objectivesMs: objectives,
     reconciliation: {

@@ -137,7 +137,7 @@ describe("compare", () => {
     const sleeping = (...durations: number[]): RunPair["base"] => {
       const same = { part: "recovery", role: "", node: "n1", status: "ran", exitCode: 0, startMs: 0 } as const;
       const steps = durations.map((endMs, at) => ({ ...same, id: `sleep-${at + 1}`, line: at + 1, endMs }));
-      const runbook = { file: "", sha256: "", blocks: null, steps };
+      const runbook = { file: "", sha256: "", steps };
       return {
         result: { ...result(durations.reduce((a, b) => a + b)), runbook },
         runbook: durations.join("\n"),

@@ -97,7 +97,7 @@ export function renderRtoPage(
     ["runbook", runbook === null ? "none: the cluster heals itself" : `${runbook.file}, SHA-256 ${runbook.sha256}`],
     [
       "not run as written",
-      header.runbook?.binding?.exceptions.map(({ how, line }) => `line ${line} ${how}`).join(", ") || "nothing",
+      header.runbook?.plan?.exceptions.map(({ how, line }) => `line ${line} ${how}`).join(", ") || "nothing",
     ],
     ["measured", "from the fault until the cluster is steady again"],
     [

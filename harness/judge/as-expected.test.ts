@@ -112,13 +112,6 @@ describe("it is not as expected when", () => {
     expect(judged(ledger).expected.asExpected).toBe(false);
   });
 
-  test("the runbook is followed to its end, and a block of it is nobody's", () => {
-    const extra = mapEntries(healthyLedger(), "runbook", (one) => ({ ...one, blocks: one.blocks + 1 }));
-    const { expected: came } = judged(expecting(extra, "every-step-ran"));
-    expect(came).toMatchObject({ asExpected: false, countsAs: "failed" });
-    expect(came.details.join(" ")).toMatch(/^The runbook is followed to its end, and the scenario says/);
-  });
-
   test("only a part of what is declared fails", () => {
     expect(judged(expecting(stopped, "every-step-ran", "converged")).expected).toMatchObject({ asExpected: false });
   });

@@ -2,7 +2,7 @@
 import { formatMs } from "../core/index.ts";
 import { replayPreFaultProbes, type Span } from "../measure/index.ts";
 import type { CheckResult } from "./check.ts";
-import type { Evidence } from "./evidence.ts";
+import { isFailedStep, type Evidence } from "./evidence.ts";
 import type { FaultProof } from "./result.ts";
 
 /**
@@ -51,6 +51,9 @@ function describeFailedPrecondition(evidence: Evidence): string | null {
   if (ledgerProblems(evidence).length > 0) return "its ledger is inconsistent";
   if (evidence.all("run-error").some(({ outcome }) => outcome === "broken"))
     return "the harness or its host failed during the run";
+  const planLine = evidence.all("step").find(isFailedStep)?.planLine;
+  if (planLine !== undefined && evidence.all("step").find(isFailedStep)?.node !== null)
+    return `the plan's own command failed (${evidence.ledger.header.runbook?.plan?.file}:${planLine})`;
   const preFaultStatus = replayPreFaultProbes(evidence.ledger).status;
   if (evidence.timeline.injectedAtMs !== null && !preFaultStatus.steady && preFaultStatus.sawFailedProbe)
     return "the cluster was not steady when the fault was injected";

@@ -1,6 +1,7 @@
 /** Builds the `Evidence`: the facts that are derived once from a ledger and passed to every check. */
 import { memoize } from "../core/index.ts";
 import {
+  hasSucceeded,
   entriesOf,
   type EntryKind,
   type EntryOf,
@@ -92,8 +93,8 @@ export function couldNotRun({ exitCode, status }: StepEntry): boolean {
   return status === "skipped" || (status === "ran" && [126, 127, null].includes(exitCode));
 }
 
-function isFailedStep({ exitCode, status }: StepEntry): boolean {
-  return status !== "not-chosen" && (status !== "ran" || exitCode !== 0);
+export function isFailedStep(step: StepEntry): boolean {
+  return step.status !== "not-chosen" && !hasSucceeded(step);
 }
 
 export function describeLoss({ write, missingOn, afterRecoveryPoint, rollbackProblem }: LostWrite): string {

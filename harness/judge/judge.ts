@@ -105,6 +105,13 @@ function reasonsAgainstPass(evidence: Evidence, outcomes: readonly Outcome[]): r
   for (const problem of ledgerProblems(evidence)) addReason("broken", `The ledger is inconsistent: ${problem}.`);
   for (const contradiction of unsupportedFeaturesOf(ledger).contradicted) addReason("broken", contradiction);
   if (all("end").length === 0) addReason("interrupted", "The ledger is incomplete: the run did not finish.");
+  const { runbook } = ledger.header;
+  const [unreviewedLine] = runbook?.plan?.unreviewed ?? [];
+  if (unreviewedLine !== undefined)
+    addReason(
+      "inconclusive",
+      `The runbook has text that nobody has confirmed (${runbook?.file}:${unreviewedLine}), and a step may hide in it. \`drillbook read\` shows it, and --accept confirms it.`,
+    );
   if (outcomes.length === 0) addReason("inconclusive", "No check was applied: nothing passes by default.");
   const hasFault = plan.control.kind !== "no-fault" && plan.control.kind !== "recovery-only";
   if (hasFault && faultProof(evidence) !== "confirmed")
@@ -124,16 +131,9 @@ function longestLagMs({ all, timeline }: Evidence): number | null {
 function runbookResult({ all, ledger }: Evidence): RunbookResult | null {
   const { runbook } = ledger.header;
   if (runbook === null) return null;
-  const runbookEntry = all("runbook").at(-1);
-  const blocks = runbookEntry && {
-    total: runbookEntry.blocks,
-    preparation: runbookEntry.preparationSteps,
-    steps: runbookEntry.steps,
-    prose: runbookEntry.proseBlocks,
-  };
-  return { file: runbook.file, sha256: runbook.sha256, blocks: blocks ?? null, steps: all("step").map(stepResult) };
+  return { file: runbook.file, sha256: runbook.sha256, steps: all("step").map(stepResult) };
 }
 
-function stepResult({ id, part, line, role, node, status, exitCode, startMs, endMs }: StepEntry): StepResult {
-  return { id, part, line, role, node, status, exitCode, startMs, endMs };
+function stepResult({ id, part, line, role, node, status, exitCode, expect, startMs, endMs }: StepEntry): StepResult {
+  return { id, part, line, role, node, status, exitCode, ...(expect && { expect }), startMs, endMs };
 }

@@ -84,15 +84,14 @@ const writeTotals = z.strictObject({
  */
 export type WriteTotals = Infer<typeof writeTotals>;
 
-const { id, part, line, role, node, status, exitCode, startMs, endMs } = ENTRY_SCHEMAS.step.shape;
-const step = z.strictObject({ id, part, line, role, node, status, exitCode, startMs, endMs });
+const { id, part, line, role, node, status, exitCode, expect, startMs, endMs } = ENTRY_SCHEMAS.step.shape;
+const step = z.strictObject({ id, part, line, role, node, status, exitCode, expect, startMs, endMs });
 /** The result of one runbook step. */
 export type StepResult = Infer<typeof step>;
 
 const runbook = z.strictObject({
   file: text,
   sha256: text,
-  blocks: z.strictObject({ total: count, preparation: count, steps: count, prose: count }).nullable(),
   steps: z.array(step),
 });
 /** The runbook and its step results. */

@@ -31,7 +31,7 @@ export const RUN_RECORD = z.object({
   problems: z.array(text),
   proves: text.nullable(),
   /** Its texts are empty if the drill has no runbook. Null if the run did not start. */
-  runbook: z.object({ kind: z.enum(RUNBOOK_KINDS), file: text, sha256: text, bindingSha256: text }).nullable(),
+  runbook: z.object({ kind: z.enum(RUNBOOK_KINDS), file: text, sha256: text, planSha256: text }).nullable(),
   /** Null if the measurement is unreliable. */
   recoveryTimeMs: z.object({ low: ms.nullable(), high: ms.nullable(), censored: z.boolean() }).nullable(),
   lostWrites: z.object({ low: count, high: count }).nullable(),
@@ -96,7 +96,7 @@ export function runRecord(
       kind: runbookKind,
       file: result.runbook?.file ?? "",
       sha256: result.runbook?.sha256 ?? "",
-      bindingSha256: header?.runbook?.binding?.sha256 ?? "",
+      planSha256: header?.runbook?.plan?.sha256 ?? "",
     },
     recoveryTimeMs: isRunValid && TIMING_PRECONDITIONS.every(hasPassed) ? measurements.recoveryTimeMs : null,
     lostWrites: measurements.writes.lost,

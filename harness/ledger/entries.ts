@@ -320,13 +320,10 @@ export const ENTRY_SCHEMAS = {
     runbook: {
       part: runbookPart,
       event: z.enum(["started", "ended"]),
-      /** The number of code blocks in the runbook. Each must be either a step or marked as prose. */
-      blocks: id,
       /** The number of steps that run before the fault. */
       preparationSteps: id,
       /** The number of recovery steps. */
       steps: id,
-      proseBlocks: id,
     },
     /** Processes that the runbook started outside systemd and left running, each as `NODE: PID COMMAND`. */
     "left-running": { processes: z.array(text) },
@@ -343,18 +340,27 @@ export const ENTRY_SCHEMAS = {
     /** A runbook step that finished, was skipped after a failure, or was not selected. */
     step: {
       part: runbookPart,
+      /** The step's name: its list item or heading, or the plan's `name`. Several steps may share it. */
       id: text,
-      /** The 1-based line in the runbook on which the step's code block begins. */
+      /** The 1-based line of the step's command in the runbook. */
       line: z.int().positive(),
-      /** The step's command, if the step came from a plain Markdown runbook. `line` is then the line of this command. */
+      /** The command that ran. */
       command: text.exactOptional(),
       /** The runbook's name for the machine that runs the step, e.g. `survivor`. */
       role: text,
       /** The node (or `workstation`) that the step ran on. Null if the step was skipped. */
       node: text.nullable(),
-      /** False if the runbook declares the step read-only. */
+      /** Set if the plan has replaced the runbook's command. */
+      replaced: z.literal(true).exactOptional(),
+      /** The line in the plan, if the command is the plan's own. Its failure then is not the runbook's. */
+      planLine: id.exactOptional(),
+      /** The exit code that the plan expects, if not 0. */
+      expect: z.enum(["failure", "any"]).exactOptional(),
+      /** Steps with the same number run at the same time on their machines. */
+      parallel: id.exactOptional(),
+      /** False if the plan declares the step read-only. */
       mutates: z.boolean(),
-      /** The step's `if=CHOICE:VALUE` condition. Null if the step always runs. */
+      /** The step's `if` condition. Null if the step always runs. */
       onlyIf: stepCondition.nullable(),
       /** `skipped`: an earlier step failed. `not-chosen`: the step's `onlyIf` condition did not hold. */
       status: z.enum(["ran", "timed-out", "skipped", "not-chosen", "session-ended"]),
@@ -555,10 +561,8 @@ export type RunErrorEntry = EntryByKind["run-error"];
 export type UpgradeEntry = EntryByKind["upgrade"];
 export type WitnessEntry = EntryByKind["witness"];
 
-/** The note that ends a step's output if its command failed but was allowed to. The step then counts as successful. */
-export const TOLERATED_FAILURE_NOTE = "(tolerated: a status check)";
-
-/** Extracts `exit N (tolerated: ...)` from a step's output. Returns undefined if the output has no such note. */
-export function findToleratedExitNote(outputTail: string): string | undefined {
-  return new RegExp(String.raw`exit \d+ ${RegExp.escape(TOLERATED_FAILURE_NOTE)}(?=\s*$)`).exec(outputTail)?.[0];
+/** Whether a step ended as its plan expects. From 126 on, the command could not run or was killed, which nobody expects. */
+export function hasSucceeded({ exitCode, expect, status }: Pick<StepEntry, "exitCode" | "expect" | "status">): boolean {
+  if (status !== "ran" || exitCode === null || exitCode >= 126) return false;
+  return expect === "any" || (exitCode === 0) === (expect === undefined);
 }

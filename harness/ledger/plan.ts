@@ -1,5 +1,4 @@
 /** The ledger header: the run's environment and its checks, so that a run can be judged without its drill file. */
-import { parse } from "yaml";
 import { z } from "zod";
 import { CHECK_IDS } from "./check-ids.ts";
 import { id, taggedSchemas, text, type Infer } from "./parts.ts";
@@ -321,20 +320,21 @@ const runbook = z.strictObject({
   text,
   /** How many secrets were replaced in `text`. */
   redactions: id,
-  /** The server settings that the runbook changes on purpose, according to its `.drill.yaml`. */
+  /** The server settings that the runbook changes on purpose, according to its plan. */
   changes: z.array(text).exactOptional(),
-  /** For a plain Markdown runbook: its number of commands, and those that its `.drill.yaml` replaces or skips. */
-  binding: z
+  /** The runbook's plan, and where it departs from the text. */
+  plan: z
     .strictObject({
-      file: text.nullable(),
-      /** The digest of the settings in the `.drill.yaml` file and of the scripts that they refer to. */
-      sha256: text.exactOptional(),
-      /** The number of commands in the plan of the runbook. */
-      commands: id,
-      /** The commands that the `.drill.yaml` replaces or skips. */
+      file: text,
+      /** The digest of the plan without `reviewed`, and of the scripts that it calls. */
+      sha256: text,
+      /** The commands that the plan replaces or skips. */
       exceptions: z.array(
         z.strictObject({ line: id, how: z.enum(["replaced", "skipped"]), quote: text, answer: text }),
       ),
+      skippedSections: z.array(text),
+      /** The lines of text that nobody has confirmed. With any, the run cannot pass. */
+      unreviewed: z.array(id),
     })
     .exactOptional(),
 });
@@ -366,17 +366,6 @@ export type LedgerHeader = Infer<typeof HEADER>;
 /** Matches a runbook's YAML front matter. Group 1 is the content. */
 export const FRONT_MATTER: RegExp = /^\ufeff?---[ \t]*\r?\n([^]*?\n)??---[ \t]*(?:\r?\n|$)/;
 
-const frontMatterSchema = z.object({ changes: z.array(z.string()).default([]) }).nullable();
-
-/** Returns the server flags listed under `changes:` in a runbook's front matter. Null if that YAML is invalid. */
-export function declaredFlags(markdown: string): readonly string[] | null {
-  try {
-    const { data, success } = frontMatterSchema.safeParse(parse(FRONT_MATTER.exec(markdown)?.[1] ?? ""));
-    return success ? (data?.changes ?? []).map((flag) => flag.replace(/^--/, "")) : null;
-  } catch {
-    return null; // invalid YAML
-  }
-}
 /** Shard number `index` (1-based) out of `of` shards. */
 export interface Shard {
   readonly index: number;

@@ -53,11 +53,11 @@ test("of a sound drill nothing is changed, so neither is its verdict", () => {
 
 test("a runbook keeps its lines, and says how many secrets it lost", () => {
   const key = "-----BEGIN PRIVATE KEY-----\nMIIE\nMIIE\n-----END PRIVATE KEY-----";
-  const text = `# Runbook\n\n${key}\n\n\`\`\`sh step=a on=survivor\nexport TOKEN=abc\nB_TOKEN="$(cat t)"\n\`\`\`\n`;
+  const text = `# Runbook\n\n${key}\n\n\`\`\`sh name=a on=survivor\nexport TOKEN=abc\nB_TOKEN="$(cat t)"\n\`\`\`\n`;
   const runbook = toRunbookRecord({ file: "runbook.md", sha256: "ab", text }, secrets);
   expect(runbook).toMatchObject({ file: "runbook.md", sha256: "ab", redactions: 2 });
   expect(runbook.text).toBe(
-    '# Runbook\n\n[secret left out: private key]\n\n\n\n\n```sh step=a on=survivor\nexport TOKEN=[secret left out: named a secret]\nB_TOKEN="$(cat t)"\n```\n',
+    '# Runbook\n\n[secret left out: private key]\n\n\n\n\n```sh name=a on=survivor\nexport TOKEN=[secret left out: named a secret]\nB_TOKEN="$(cat t)"\n```\n',
   );
   expect(runbook.text.split("\n").length).toBe(text.split("\n").length);
 });

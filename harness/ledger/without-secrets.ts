@@ -35,12 +35,12 @@ export function toRunbookRecord(runbook: Omit<RunbookRecord, "redactions">, secr
     const lineBreaks = runbook.text.slice(start, end).replace(/[^\n]/g, "");
     return redactedText.slice(0, start) + placeholder + lineBreaks + redactedText.slice(end);
   }, runbook.text);
-  const { binding, changes, file, sha256 } = runbook;
-  const bindingFields = {
+  const { changes, file, plan, sha256 } = runbook;
+  const planFields = {
     ...(changes && { changes }),
-    ...(binding && { binding: redactValue(binding, secrets) as typeof binding }),
+    ...(plan && { plan: redactValue(plan, secrets) as typeof plan }),
   };
-  return { file, sha256, text, redactions: spans.length, ...bindingFields };
+  return { file, sha256, text, redactions: spans.length, ...planFields };
 }
 
 /** Formats an environment variable for the ledger. Only etcd's variables keep their values. */

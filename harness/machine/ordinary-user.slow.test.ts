@@ -13,7 +13,7 @@ const ROOT = join(import.meta.dirname, "../..");
 const FILES = {
   "drill.ts": `import { defineDrill, etcd, kill } from "drillbook";
     export default defineDrill({ title: "own", cluster: etcd({ members: 1 }), fault: kill({ targets: "all", temporary: null }) });`,
-  "runbook.drill.yaml": "runbook: runbook.md\non: n1",
+  "runbook.plan.yaml": `runbook: runbook.md\nsteps: [{ block: install, on: n1 }]\nreviewed: { (top): 75544d }`,
   "runbook.md": `\`\`\`sh
 install -d -m 700 -o etcd /srv/private
 sudo -u etcd touch /srv/private/by-sudo

@@ -4,7 +4,7 @@ import { AT, mapEntries, healthyLedger, without } from "../../fixtures/ledgers/b
 import { ledgerWithLoad } from "../../fixtures/ledgers/with-load.ts";
 import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
 import { judge, type DrillResult, type Finding, type WriteTotals } from "../judge/index.ts";
-import { readLedger, TOLERATED_FAILURE_NOTE } from "../ledger/index.ts";
+import { readLedger } from "../ledger/index.ts";
 import { count, formatRecoveryTime, unitlessSeconds, toSentence } from "./format.ts";
 import { runReport, stepOutcome } from "./run-report.ts";
 
@@ -169,8 +169,7 @@ test("a failure shows the last fatal line of a member, unless the member accepte
 });
 
 test("a status check that may fail shows its own exit code", () => {
-  const text = `exit 1 ${TOLERATED_FAILURE_NOTE}`;
-  expect(stepOutcome({ status: "ran", exitCode: 0, outputTail: `unhealthy\n${text}\n` })).toEqual({ text, ok: true });
+  expect(stepOutcome({ status: "ran", exitCode: 1, expect: "any" })).toEqual({ text: "exit 1, tolerated", ok: true });
 });
 
 test.for([

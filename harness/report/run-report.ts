@@ -2,7 +2,7 @@
 import type { Outcome } from "../core/index.ts";
 import {
   entriesOf,
-  findToleratedExitNote,
+  hasSucceeded,
   type ControlKind,
   type Ledger,
   type LedgerEntry,
@@ -34,8 +34,6 @@ export interface RunReport {
   readonly source: { readonly at: string; readonly lines: readonly string[] } | null;
   /** Each member's last error, unless the member accepted a write afterwards. Empty if the run passed. */
   readonly logs: readonly string[];
-  /** The end of each step's output, by step id. */
-  readonly stepOutputs: ReadonlyMap<string, string>;
   readonly facts: readonly (readonly [label: string, value: string])[];
   /** The checks that decided the outcome. Checks that failed only as a result of these are in `consequences`. */
   readonly problems: readonly Finding[];
@@ -88,7 +86,6 @@ export function runReport(ledger: Ledger, result: DrillResult): RunReport {
     failedStep,
     source: excerptOf(ledger, failedStep, problems),
     logs: result.outcome === "passed" ? [] : lastMemberErrors(ledger, result),
-    stepOutputs: new Map(entriesOf(ledger, "step").map(({ id, outputTail }) => [id, outputTail])),
     facts: factsOf(result),
     problems,
     consequences,
@@ -103,16 +100,14 @@ export function ciOutcome({ expected }: DrillResult, finding: Pick<Finding, "out
 }
 
 /** Describes how a step ended, e.g. "exit 1" or "timed out", and whether that counts as success. */
-export function stepOutcome({
-  exitCode,
-  outputTail = "",
-  status,
-}: Pick<StepEntry, "exitCode" | "status"> & { outputTail?: string | undefined }): {
+export function stepOutcome(step: Pick<StepEntry, "exitCode" | "expect" | "status">): {
   readonly text: string;
   readonly ok: boolean;
 } {
-  if (status === "ran" && exitCode === 0) return { text: findToleratedExitNote(outputTail) ?? "exit 0", ok: true };
-  if (status === "ran") return { text: `exit ${exitCode ?? `code ${UNKNOWN_TEXT}`}`, ok: false };
+  const [{ exitCode, expect, status }, ok] = [step, hasSucceeded(step)];
+  const note =
+    expect === "failure" ? (ok ? ", as expected" : ", but it must fail") : ok && exitCode !== 0 ? ", tolerated" : "";
+  if (status === "ran") return { text: `exit ${exitCode ?? `code ${UNKNOWN_TEXT}`}${note}`, ok };
   const text = {
     "timed-out": "timed out",
     "not-chosen": "not chosen",
@@ -131,7 +126,11 @@ function failedStepOf({ entries, header }: Ledger): FailedStep | null {
   const step = entries.find((entry): entry is StepEntry => entry.kind === "step" && !stepOutcome(entry).ok);
   if (step === undefined) return null;
   const output = keepLastChars(escapeOutput(step.outputTail), MAX_OUTPUT_CHARS).replaceAll("\t", "  ").trimEnd();
-  return { step, at: `${header.runbook?.file}:${step.line}`, output };
+  const at =
+    step.planLine === undefined
+      ? `${header.runbook?.file}:${step.line}`
+      : `${header.runbook?.plan?.file}:${step.planLine}`;
+  return { step, at, output };
 }
 
 function excerptOf({ header }: Ledger, failure: FailedStep | null, problems: readonly Finding[]): RunReport["source"] {
@@ -141,6 +140,7 @@ function excerptOf({ header }: Ledger, failure: FailedStep | null, problems: rea
     .map(({ summary }) => parseInt(summary.split(`(${file}:`)[1] ?? ""))
     .find((line) => line > 0);
   const firstLine = failure?.step.line ?? citedLine;
+  if (failure?.step.planLine !== undefined) return { at: failure.at, lines: failure.step.command?.split("\n") ?? [] };
   if (firstLine === undefined) return null;
   const remainingLines = text.split(/\r?\n/).slice(firstLine - 1);
   const fenceEndIndex = remainingLines.findIndex((line, index) => index > 0 && /^\s*(`{3,}|~{3,})\s*$/.test(line));
@@ -149,20 +149,32 @@ function excerptOf({ header }: Ledger, failure: FailedStep | null, problems: rea
   return { at: `${file}:${firstLine}`, lines: lines.map((line, index) => `${firstLine + index} | ${line}`) };
 }
 
-/** States how many steps ran as written, because replaced or skipped steps were not tested. */
+/** Counts where the run departed from the runbook, because those parts were not tested. */
 function describeStepCoverage({ entries, header }: Ledger): readonly string[] {
-  if (header.runbook?.binding === undefined) return [];
-  const { commands, exceptions } = header.runbook.binding;
-  const steps = entries.filter((entry) => entry.kind === "step");
-  const allStepsOk = steps.some(({ part }) => part === "recovery") && steps.every((step) => stepOutcome(step).ok);
-  return allStepsOk ? [`${commands - exceptions.length} of ${commands} steps ran as written.`] : [];
+  const plan = header.runbook?.plan;
+  const recorded = entries.filter((entry) => entry.kind === "step");
+  const steps = recorded.filter(({ status }) => status !== "not-chosen");
+  if (plan === undefined || steps.length === 0) return [];
+  const started = steps.filter(({ status }) => status !== "skipped");
+  const skipped = plan.exceptions.filter(({ how }) => how === "skipped").length;
+  const asWritten = started.filter(({ replaced }) => replaced === undefined).length;
+  const departures = Object.entries({
+    "from the plan": started.length - asWritten,
+    skipped,
+    "never reached": steps.length - started.length,
+    "failed and tolerated": started.filter((step) => hasSucceeded(step) && step.exitCode !== 0).length,
+    "in parallel": started.filter(({ parallel }) => parallel !== undefined).length,
+    [plan.skippedSections.length === 1 ? "section skipped" : "sections skipped"]: plan.skippedSections.length,
+  }).flatMap(([what, number]) => (number === 0 ? [] : `${number} ${what}`));
+  const note = departures.length === 0 ? "" : ` (${departures.join(", ")})`;
+  return [`${asWritten} of ${steps.length + skipped} steps ran as written${note}.`];
 }
 
 function etcdStartTimeoutHint(failedStep: FailedStep | null): string | null {
   const isTimedOutEtcdStart =
     failedStep?.step.status === "timed-out" && /systemctl (?:re)?start etcd/.test(failedStep.step.command ?? "");
   return isTimedOutEtcdStart
-    ? "`systemctl start etcd` returns only with a quorum (Type=notify). Use --no-block for all but the last member."
+    ? "`systemctl start etcd` returns only with a quorum (Type=notify). Start the members at the same time (`parallel: machines` in the plan), or with --no-block."
     : null;
 }
 
@@ -170,7 +182,7 @@ function etcdStartTimeoutHint(failedStep: FailedStep | null): string | null {
 function revisionBumpHint({ header }: Ledger, failedChecks: readonly Finding[]): string | null {
   if (!failedChecks.some(({ checkId }) => checkId === "revision-monotonic") || header.system === "microk8s")
     return null;
-  return "Restore with `--bump-revision 1000000000 --mark-compacted`. If all clients restart their watches, allow this with `promises: { revisions: may-go-back }` in the binding.";
+  return "Restore with `--bump-revision 1000000000 --mark-compacted`. If all clients restart their watches, allow this with `promises: { revisions: may-go-back }` in the plan.";
 }
 
 function skippedUpgradeNote({ findings, outcome }: DrillResult): string | null {
@@ -243,7 +255,7 @@ function harmfulStepNote({ entries, header }: Ledger, { outcome, timeline }: Dri
     (entry) => entry.kind === "service-probe" && entry.ok === false && entry.sentAtMs > lastWriteMs + timeoutMs,
   );
   if (suspectSteps.length === 0 || !stayedDown || lastWriteMs < (timeline.injectedAtMs ?? 0) + timeoutMs) return null;
-  const stepNames = suspectSteps.map(({ id, line }) => `${id} (${header.runbook?.file}:${line})`).join(" or ");
+  const stepNames = suspectSteps.map(({ id, line }) => `"${id}" (${header.runbook?.file}:${line})`).join(" or ");
   return `The runbook made it worse: the cluster took writes until step ${stepNames}, and none after it.`;
 }
 
@@ -263,7 +275,8 @@ function explainOutcome(
   if (failedStep !== null) {
     const { at, step } = failedStep;
     const nodeSuffix = step.node === null ? "" : ` on ${step.node}`;
-    return { reasons: [`Step ${step.id} failed${nodeSuffix}: ${stepOutcome(step).text} (${at}).`, ...figures], notes };
+    const subject = step.planLine === undefined ? `Step "${step.id}"` : `The plan's own command for "${step.id}"`;
+    return { reasons: [`${subject} failed${nodeSuffix}: ${stepOutcome(step).text} (${at}).`, ...figures], notes };
   }
   if (outcome === "failed") {
     const [firstProblem] = problems;
@@ -452,10 +465,10 @@ function formatPercent(share: number): string {
 function describeSlowestSteps({ runbook }: DrillResult): string {
   const timedSteps = (runbook?.steps ?? []).flatMap((step) => {
     const durationMs = stepDurationMs(step);
-    return durationMs === null || step.part === "preparation" ? [] : [{ id: step.id, durationMs }];
+    return durationMs === null || step.part === "preparation" ? [] : [{ ...step, durationMs }];
   });
   const slowestSteps = timedSteps.toSorted((a, b) => b.durationMs - a.durationMs).slice(0, MAX_SLOWEST_STEPS_SHOWN);
   return slowestSteps.length === 0
     ? "no step ran"
-    : slowestSteps.map(({ durationMs, id }) => `${id} ${seconds(durationMs)}`).join(", ");
+    : slowestSteps.map(({ durationMs, id, line }) => `${id} (line ${line}) ${seconds(durationMs)}`).join("; ");
 }

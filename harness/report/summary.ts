@@ -18,7 +18,7 @@ export function renderSummary(report: RunReport): string {
     step.part === "preparation" ? `${step.id} (before the disaster)` : step.id,
     String(step.line),
     step.node ?? "",
-    stepOutcome({ ...step, outputTail: report.stepOutputs.get(step.id) }).text,
+    stepOutcome(step).text,
     formatSecondsOr(stepDurationMs(step), ""),
   ]);
   const otherCheckRows = [...consequences, ...undecided, ...skipped].map((finding) => [

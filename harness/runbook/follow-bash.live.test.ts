@@ -7,7 +7,7 @@ import { seededRandom, systemClock, type RunContext } from "../core/index.ts";
 import type { LedgerEntry, StepEntry } from "../ledger/index.ts";
 import { openProcessSubstrate } from "../machine/index.ts";
 import { followRunbook } from "./follow.ts";
-import { resolvePlan, parseRunbook, runbookFromPlan, type Runbook } from "./index.ts";
+import { runbookOf } from "../../fixtures/in-memory/runbook.ts";
 
 let folder: string;
 beforeEach(async () => {
@@ -16,7 +16,7 @@ beforeEach(async () => {
 afterEach(async () => rm(folder, { recursive: true, force: true }));
 
 /** Follows a runbook of steps on the workstation and gives their entries. */
-async function follow(runbook: string | Runbook): Promise<readonly StepEntry[]> {
+async function follow(runbook: string): Promise<readonly StepEntry[]> {
   const entries: LedgerEntry[] = [];
   const recorder = { record: (entry: LedgerEntry): void => void entries.push(entry), flush: (): void => undefined };
   const run: RunContext = {
@@ -31,7 +31,7 @@ async function follow(runbook: string | Runbook): Promise<readonly StepEntry[]> 
   const workstation = await substrate.createWorkstation({ name: "workstation", programs: {} });
   const cluster = { nodes: [], workstation, roleEnvironment: () => ({ SURVIVOR_NAME: "n2" }) };
   await followRunbook({
-    runbook: typeof runbook === "string" ? parseRunbook(runbook, "runbook.md") : runbook,
+    runbook: runbookOf(runbook),
     part: "recovery",
     variant: null,
     bindings: [],
@@ -47,26 +47,28 @@ const step = (attributes: string, ...commands: readonly string[]): string =>
 
 test("folder, variables and functions stay from one step to the next", async () => {
   const entries = await follow(
-    step("step=a", "cd /", "who=$SURVIVOR_NAME", 'tell() { echo "$who in $PWD"; }') + step("step=b", "tell"),
+    step("name=a", "cd /", "who=$SURVIVOR_NAME", 'tell() { echo "$who in $PWD"; }') + step("name=b", "tell"),
   );
   expect(entries).toMatchObject([
-    { id: "a", status: "ran", exitCode: 0 },
-    { id: "b", status: "ran", exitCode: 0, outputTail: "n2 in /\n", outputFile: "evidence/steps/02-b.txt" },
+    ...Array.from({ length: 3 }, () => ({ id: "a", status: "ran", exitCode: 0 })),
+    { id: "b", status: "ran", exitCode: 0, outputTail: "n2 in /\n", outputFile: "evidence/steps/04-line-7.txt" },
   ]);
-  await expect(readFile(join(folder, "evidence/steps/02-b.txt"), "utf8")).resolves.toBe("n2 in /\n");
+  await expect(readFile(join(folder, "evidence/steps/04-line-7.txt"), "utf8")).resolves.toBe("n2 in /\n");
 });
 
 test("a command that fails ends its step and the runbook, with its own exit code", async () => {
-  const entries = await follow(step("step=a", "echo before", "(exit 7)", "echo after") + step("step=b", "echo never"));
+  const entries = await follow(step("name=a", "echo before", "(exit 7)", "echo after") + step("name=b", "echo never"));
   expect(entries).toMatchObject([
-    { id: "a", status: "ran", exitCode: 7, outputTail: "before\n" },
+    { id: "a", line: 2, exitCode: 0, outputTail: "before\n" },
+    { id: "a", line: 3, exitCode: 7 },
+    { id: "a", line: 4, status: "skipped" },
     { id: "b", status: "skipped" },
   ]);
 });
 
 test("a loop whose condition never comes ends at the step's time-out", async () => {
   const entries = await follow(
-    step("step=a timeout=300ms", "until false; do sleep 0.05; done") + step("step=b", "echo never"),
+    step("name=a timeout=300ms", "until false; do sleep 0.05; done") + step("name=b", "echo never"),
   );
   expect(entries).toMatchObject([
     { id: "a", status: "timed-out", exitCode: null },
@@ -75,7 +77,7 @@ test("a loop whose condition never comes ends at the step's time-out", async () 
 });
 
 test("a step that leaves its shell has not done its work, whatever it said", async () => {
-  const entries = await follow(step("step=a", "exit 0") + step("step=b", "echo never"));
+  const entries = await follow(step("name=a", "true; exit 0") + step("name=b", "echo never"));
   expect(entries).toMatchObject([
     { id: "a", status: "session-ended", exitCode: null },
     { id: "b", status: "skipped" },
@@ -87,17 +89,9 @@ test.each([
   ["su\ncp /gone /tmp; echo copied\nls", [0, 1, null]],
   ["su stranger\nls", [1, null]],
   ["su\nsu stranger\nls", [0, 1, null]],
-  ["ls /gone\nmv /var/lib/etcd /tmp\nmv /gone /tmp", [0, 0, 1]],
+  ["[ -d /gone ] && mv /gone /tmp\nls /gone\nls", [0, 2, null]],
   ["false\ntest $? = 1", [0]],
-])("the exit codes of the existing runbook %j", async (commands, exitCodes) => {
-  const source = {
-    file: "r.md",
-    text: `~~~sh\n${commands}\n~~~`,
-    binding: { on: "workstation" },
-    bindingFile: null,
-    scripts: {},
-  };
-  const site = { nodes: [], members: [], roles: { preparation: [], recovery: [] } };
-  const entries = await follow(runbookFromPlan(source, resolvePlan(source, site), site, 50_000));
+])("the exit codes of %j", async (commands, exitCodes) => {
+  const entries = await follow(step("", commands));
   expect(entries.map(({ exitCode }) => exitCode)).toEqual(exitCodes);
 });

@@ -2,14 +2,14 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { DrillError, seededRandom, type RunContext } from "../core/index.ts";
+import { seededRandom, type RunContext } from "../core/index.ts";
 import { manualClock, type ManualClock } from "../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, StepEntry } from "../ledger/index.ts";
 import type { RunBlockOptions, BlockResult, Node, ShellSession } from "../machine/index.ts";
 import { fakeCluster } from "../../fixtures/in-memory/fake-cluster.ts";
 import type { RoleBinding } from "../store/index.ts";
 import { followRunbook, type FollowOptions, type Target } from "./follow.ts";
-import { parseRunbook } from "./parse.ts";
+import { runbookOf } from "../../fixtures/in-memory/runbook.ts";
 
 /** What happens when the fake shells are given a block; `log` tells what was done to them, in order. */
 type Script = (block: string, options: RunBlockOptions) => BlockResult | Promise<BlockResult>;
@@ -74,7 +74,7 @@ function options(fences: readonly string[], script: Script, changes: Partial<Fol
   };
   const { nodes } = fakeCluster({ nodes: ["n1", "n2", "n3"] });
   return {
-    runbook: parseRunbook(text, "runbook.md"),
+    runbook: runbookOf(text),
     part: "recovery",
     variant: null,
     bindings: BINDINGS,
@@ -102,10 +102,10 @@ test("steps run in order, each on the machine of its role, in one shell for each
   await followRunbook(
     options(
       [
-        "step=a on=survivor timeout=5s",
-        "step=b on=replacement-1",
-        "step=c on=freshest effect=none",
-        "step=d on=workstation",
+        "name=a on=survivor timeout=5s",
+        "name=b on=replacement-1",
+        "name=c on=freshest readOnly=true",
+        "name=d on=workstation",
       ],
       () => RAN,
     ),
@@ -128,19 +128,17 @@ test("steps run in order, each on the machine of its role, in one shell for each
     part: "recovery",
     atMs: 0,
     event: "started",
-    blocks: 4,
+
     preparationSteps: 0,
     steps: 4,
-    proseBlocks: 0,
   });
   expect(entries.at(-1)).toMatchObject({
     kind: "runbook",
     part: "recovery",
     event: "ended",
-    blocks: 4,
+
     preparationSteps: 0,
     steps: 4,
-    proseBlocks: 0,
   });
   expect(steps().map(({ id, role, node, mutates: acts }) => [id, role, node, acts])).toEqual([
     ["a", "survivor", "n2", true],
@@ -152,7 +150,7 @@ test("steps run in order, each on the machine of its role, in one shell for each
 
 test("a step's entry holds its line, its times, and its output", async () => {
   await followRunbook(
-    options(["step=look on=survivor"], async (_block, { output }) => {
+    options(["name=look on=survivor"], async (_block, { output }) => {
       await clock.advance(5);
       output(Buffer.from("one\n"));
       output(Buffer.from("two\n"));
@@ -166,7 +164,8 @@ test("a step's entry holds its line, its times, and its output", async () => {
       part: "recovery",
       atMs: 12,
       id: "look",
-      line: 1,
+      line: 2,
+      command: "command 1",
       role: "survivor",
       node: "n2",
       mutates: true,
@@ -178,17 +177,17 @@ test("a step's entry holds its line, its times, and its output", async () => {
       outputTail: "one\ntwo\n",
       outputBytes: 8,
       redactions: 0,
-      outputFile: expect.stringMatching(/^drillbook-follow-\w+\/steps\/01-look\.txt$/),
+      outputFile: expect.stringMatching(/^drillbook-follow-\w+\/steps\/01-line-2\.txt$/),
     },
   ]);
-  await expect(readFile(join(evidenceDir, "steps/01-look.txt"), "utf8")).resolves.toBe("one\ntwo\n");
+  await expect(readFile(join(evidenceDir, "steps/01-line-2.txt"), "utf8")).resolves.toBe("one\ntwo\n");
 });
 
 describe("a runbook that leaves a choice open is followed in one reading", () => {
-  const runbook = ["step=a on=survivor", "step=b on=survivor if=order:up", "step=c on=nobody if=order:down|sideways"];
+  const runbook = ["name=a on=survivor", "name=b on=survivor if=order:up", "name=c on=nobody if=order:down|sideways"];
 
   test("steps of the other are recorded as not chosen, and stop nothing", async () => {
-    const both = [...runbook, "step=d on=survivor"];
+    const both = [...runbook, "name=d on=survivor"];
     expect(await followRunbook(options(both, () => RAN, { variant: { order: "up" } }))).toBe(true);
     expect(steps()).toMatchObject([
       { id: "a", status: "ran", onlyIf: null },
@@ -236,7 +235,7 @@ describe("the first step that fails is the last that runs", () => {
     { status: "timed-out", exitCode: null },
     { status: "session-ended", exitCode: null },
   ])("%j", async (failure) => {
-    const three = ["step=a on=survivor", "step=b on=survivor", "step=c on=replacement-1"];
+    const three = ["name=a on=survivor", "name=b on=survivor", "name=c on=replacement-1"];
     await followRunbook(options(three, (block) => (block === "command 2" ? failure : RAN)));
     expect(steps()).toMatchObject([
       { id: "a", status: "ran", exitCode: 0 },
@@ -249,7 +248,7 @@ describe("the first step that fails is the last that runs", () => {
   });
 
   test.each(["nobody", "unheard-of"])("a step whose role is bound to no node is skipped itself: %s", async (role) => {
-    await followRunbook(options(["step=a on=survivor", `step=b on=${role}`, "step=c on=survivor"], () => RAN));
+    await followRunbook(options(["name=a on=survivor", `name=b on=${role}`, "name=c on=survivor"], () => RAN));
     expect(steps()).toMatchObject([
       { id: "a", status: "ran" },
       { id: "b", role, ...SKIPPED },
@@ -259,30 +258,35 @@ describe("the first step that fails is the last that runs", () => {
 
   test("a role that two bindings give to two nodes is not bound", async () => {
     const bindings = [...BINDINGS, { role: "survivor", node: "n3", reason: "it answers too" }];
-    await followRunbook(options(["step=a on=survivor"], () => RAN, { bindings }));
+    await followRunbook(options(["name=a on=survivor"], () => RAN, { bindings }));
     expect(steps()).toMatchObject([{ id: "a", ...SKIPPED }]);
     expect(log).toEqual([]);
   });
 });
 
-test("a runbook without a step is followed from its start to its end, and says so", async () => {
-  await followRunbook(options([], () => RAN, { runbook: parseRunbook("```sh\nfor reading\n```\n", "runbook.md") }));
-  expect(entries).toMatchObject([
-    { event: "started", blocks: 1, steps: 0, proseBlocks: 1 },
-    { event: "ended", blocks: 1, steps: 0, proseBlocks: 1 },
-  ]);
+test.each([
+  ["mayFail=true", [true, true, false]],
+  ["expect=failure", [false, true, false]],
+])("with %s the exit codes 0, 1 and 127 let it go on: %j", async (field, goesOn) => {
+  const results = [];
+  for (const exitCode of [0, 1, 127])
+    results.push(await followRunbook(options([`on=survivor ${field}`], () => ({ status: "ran", exitCode }))));
+  expect(results).toEqual(goesOn);
 });
 
-test("a runbook with problems is refused before anything is done or recorded", async () => {
-  const following = followRunbook(options(["step=a on=survivor", "stpe=b on=survivor"], () => RAN));
-  await expect(following).rejects.toThrow(DrillError);
-  await expect(following).rejects.toThrow(/runbook\.md:5: unknown attribute "stpe"/);
-  expect([log, entries]).toEqual([[], []]);
+test("parallel steps all start before one must end, and the next step waits for all", async () => {
+  const bothStarted = Promise.withResolvers<BlockResult>();
+  const script: Script = async () => {
+    if (log.filter((line) => line.includes("command 1")).length === 2) bothStarted.resolve(RAN);
+    return bothStarted.promise;
+  };
+  expect(await followRunbook(options(["on=n1,n3 parallel=machines", "on=n2"], script))).toBe(true);
+  expect(steps().map(({ parallel }) => parallel)).toEqual([1, 1, undefined]);
 });
 
 describe("when the run is interrupted", () => {
   const reason = new Error("told to end");
-  const two = ["step=a on=survivor", "step=b on=survivor"];
+  const two = ["name=a on=survivor", "name=b on=survivor"];
 
   test("the step that was cut short is not accused, and the runbook has not ended", async () => {
     const following = followRunbook(
@@ -313,7 +317,7 @@ describe("when the run is interrupted", () => {
 test("output that cannot be kept is trouble of the harness; the runbook goes on", async () => {
   await writeFile(join(evidenceDir, "steps"), "a file where the folder must be");
   await followRunbook(
-    options(["step=a on=survivor", "step=b on=survivor"], (_block, { output }) => {
+    options(["name=a on=survivor", "name=b on=survivor"], (_block, { output }) => {
       output(Buffer.from("text"));
       return RAN;
     }),
@@ -324,13 +328,13 @@ test("output that cannot be kept is trouble of the harness; the runbook goes on"
 });
 
 test("one part of the runbook is followed at a time, and the accounts of both are of the whole runbook", async () => {
-  const both = ["step=save on=workstation when=before", "step=restore on=survivor", "step=look on=survivor"];
+  const both = ["name=save on=workstation before=true", "name=restore on=survivor", "name=look on=survivor"];
   expect(await followRunbook(options(both, () => RAN, { part: "preparation" }))).toBe(true);
   expect(await followRunbook(options(both, () => RAN, { part: "recovery" }))).toBe(true);
   expect(steps().map(({ id, part, outputFile }) => [id, part, outputFile?.replace(/.*\//, "")])).toEqual([
-    ["save", "preparation", "01-save.txt"],
-    ["restore", "recovery", "02-restore.txt"],
-    ["look", "recovery", "03-look.txt"],
+    ["save", "preparation", "01-line-2.txt"],
+    ["restore", "recovery", "02-line-6.txt"],
+    ["look", "recovery", "03-line-10.txt"],
   ]);
   const accounts = entries.filter((entry) => entry.kind === "runbook");
   expect(accounts.map(({ part, event }) => [part, event])).toEqual([
@@ -339,16 +343,16 @@ test("one part of the runbook is followed at a time, and the accounts of both ar
     ["recovery", "started"],
     ["recovery", "ended"],
   ]);
-  for (const one of accounts) expect(one).toMatchObject({ blocks: 3, preparationSteps: 1, steps: 2, proseBlocks: 0 });
+  for (const one of accounts) expect(one).toMatchObject({ preparationSteps: 1, steps: 2 });
 });
 
 test("it says whether every step ran to a good end", async () => {
-  expect(await followRunbook(options(["step=a on=survivor"], () => ({ status: "ran", exitCode: 1 })))).toBe(false);
-  expect(await followRunbook(options(["step=a on=nobody"], () => RAN))).toBe(false);
+  expect(await followRunbook(options(["name=a on=survivor"], () => ({ status: "ran", exitCode: 1 })))).toBe(false);
+  expect(await followRunbook(options(["name=a on=nobody"], () => RAN))).toBe(false);
 });
 
 describe("a runbook that names the cluster that it is about", () => {
-  const fences = ["step=find on=workstation names=cluster", "step=look on=workstation", "step=stop on=survivor"];
+  const fences = ["name=find on=workstation namesCluster=true", "name=look on=workstation", "name=stop on=survivor"];
   const saying =
     (text: string): Script =>
     (_block, { output }) => {

@@ -1,16 +1,18 @@
 /** Runs a runbook's steps in order on their machines and records the results. Stops at the first failure and never retries. */
 import { basename, join, posix } from "node:path";
-import { DrillError, secretFinder, type RunContext, type SecretFinder } from "../core/index.ts";
-import type { RunbookPart, Variant, Recorder, StepEntry } from "../ledger/index.ts";
+import { secretFinder, type RunContext, type SecretFinder } from "../core/index.ts";
+import { hasSucceeded, type RunbookPart, type Variant, type Recorder, type StepEntry } from "../ledger/index.ts";
 import { UNSET_LIST_VARIABLE, type BlockResult, type Machine, type ShellSession } from "../machine/index.ts";
 import type { Cluster, RoleBinding } from "../store/index.ts";
-import { formatProblem, runsInVariant, stepsOf, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
+import { runsInVariant, stepsOf, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
 import { openStepOutput } from "./step-output.ts";
 
 /** The cluster that the steps operate on. */
 export interface Target {
   /** The node for each role (a machine name in the runbook, e.g. `survivor`). A role without a node is "unbound". */
   readonly bindings: readonly RoleBinding[];
+  /** What the diagnosis has found out for the shells, e.g. `FAILED_MEMBER_ID`. */
+  readonly variables?: Readonly<Record<string, string>>;
   /** The cluster's machines. They are only used to run steps, since nothing but the runbook may change the cluster. */
   readonly cluster: Pick<Cluster, "nodes" | "workstation" | "roleEnvironment">;
 }
@@ -18,9 +20,9 @@ export interface Target {
 export interface FollowOptions extends Target {
   readonly runbook: Runbook;
   readonly part: RunbookPart;
-  /** The value selected for each choice that steps test with `if=CHOICE:VALUE`. Null if the runbook has no choices. */
+  /** The value selected for each choice that steps test with `if`. Null if the runbook has no choices. */
   readonly variant: Variant | null;
-  /** Looks up the cluster selected by a `names=cluster` step. Returns null for an unknown name. */
+  /** Looks up the cluster selected by a `namesCluster` step. Returns null for an unknown name. */
   readonly findCluster?: (name: string) => Promise<Target | null>;
   readonly recorder: Recorder;
   readonly run: RunContext;
@@ -28,66 +30,45 @@ export interface FollowOptions extends Target {
 
 /**
  * Runs the runbook's preparation or recovery steps, and records each. After a step fails, the remaining ones are
- * recorded as skipped. Steps whose `if=` does not hold are recorded as not chosen. Each machine keeps one shell for all
- * its steps, until a step selects another cluster.
- * @returns whether every step ran and exited with 0. A failing step does not throw.
+ * recorded as skipped. Steps of another variant are recorded as not chosen. Each machine keeps one shell for all its
+ * steps, until a step selects another cluster.
+ * @returns whether every step ended as the plan expects. A failing step does not throw.
  * @throws the run's abort reason, without recording the interrupted step.
- * @throws DrillError `usage`, before running anything, if the runbook is invalid.
  */
 export async function followRunbook(options: FollowOptions): Promise<boolean> {
   const { runbook, part, recorder, run } = options;
-  assertValid(runbook);
   run.signal.throwIfAborted();
-  const steps = stepsOf(runbook, part);
-  const firstStepNumber = part === "preparation" ? 1 : stepsOf(runbook, "preparation").length + 1;
-  const recordRunbookEvent = (event: "started" | "ended"): void => {
-    const { length: blocks } = runbook.blocks;
-    // Count the blocks that are not steps, so that a check can verify that no block was overlooked.
-    const proseBlocks = runbook.blocks.filter((block) => block.kind === "prose").length;
-    recorder.record({
-      kind: "runbook",
-      atMs: run.clock.nowMs(),
-      part,
-      event,
-      blocks,
-      preparationSteps: stepsOf(runbook, "preparation").length,
-      steps: stepsOf(runbook, "recovery").length,
-      proseBlocks,
-    });
+  const counts = {
+    preparationSteps: stepsOf(runbook, "preparation").length,
+    steps: stepsOf(runbook, "recovery").length,
   };
-
-  recordRunbookEvent("started");
-  await using machineShells = new MachineShells(options);
-  let allStepsSucceeded = true;
-  for (const [index, step] of steps.entries()) {
-    if (!runsInVariant(step, options.variant)) {
-      recorder.record(notRunEntry(step, "not-chosen", run.clock.nowMs()));
-      continue;
-    }
-    const machine = allStepsSucceeded ? machineFor(step.role, machineShells.currentTarget) : null;
-    if (machine === null) {
-      allStepsSucceeded = false;
-      recorder.record(notRunEntry(step, "skipped", run.clock.nowMs()));
-      continue;
-    }
-    const entry = await runStep(step, firstStepNumber + index, await machineShells.on(machine), options);
+  recorder.record({ kind: "runbook", atMs: run.clock.nowMs(), part, event: "started", ...counts });
+  await using shells = new MachineShells(options);
+  let hasFailed = false;
+  const follow = async (step: RunbookStep): Promise<void> => {
+    if (!runsInVariant(step, options.variant))
+      return recorder.record(notRunEntry(step, "not-chosen", run.clock.nowMs()));
+    const machine = hasFailed ? null : machineFor(step.role, shells.currentTarget);
+    const entry =
+      machine === null
+        ? notRunEntry(step, "skipped", run.clock.nowMs())
+        : await runStep(step, runbook.steps.indexOf(step) + 1, await shells.on(machine, step.isSnapshot), options);
     recorder.record(entry);
-    allStepsSucceeded = entry.status === "ran" && entry.exitCode === 0;
-    if (allStepsSucceeded && step.namesCluster)
-      allStepsSucceeded = await machineShells.findCluster(entry.outputTail.trimEnd().split("\n").at(-1) ?? "");
+    const lastLine = entry.outputTail.trimEnd().split("\n").at(-1) ?? "";
+    if (!hasSucceeded(entry) || (step.namesCluster && !(await shells.findCluster(lastLine)))) hasFailed = true;
+  };
+  for (const steps of Map.groupBy(stepsOf(runbook, part), (step) => step.parallel ?? step).values()) {
+    const lanes = Map.groupBy(steps, ({ role }) => machineFor(role, shells.currentTarget)?.name);
+    // Let every machine end its step before an error closes the shells.
+    const results = await Promise.allSettled(
+      lanes.values().map(async (lane) => {
+        for (const step of lane) await follow(step);
+      }),
+    );
+    for (const result of results) if (result.status === "rejected") throw result.reason;
   }
-  recordRunbookEvent("ended");
-  return allStepsSucceeded;
-}
-
-function assertValid(runbook: Runbook): void {
-  if (runbook.problems.length === 0) return;
-  const problemList = runbook.problems.map(formatProblem).join("\n");
-  throw new DrillError(
-    "usage",
-    "runbook",
-    `the runbook cannot be followed before its problems are put right:\n${problemList}`,
-  );
+  recorder.record({ kind: "runbook", atMs: run.clock.nowMs(), part, event: "ended", ...counts });
+  return !hasFailed;
 }
 
 /** The machine for a runbook role (e.g. `survivor`) and its name in the ledger. Null if there are none or several. */
@@ -137,37 +118,28 @@ class MachineShells implements AsyncDisposable {
     return true;
   }
 
-  async on({ name, machine }: NamedMachine): Promise<MachineShell> {
-    const existingShell = this.#open.get(name);
+  async on({ name, machine }: NamedMachine, isSnapshot: boolean): Promise<MachineShell> {
+    const [key, unset] = isSnapshot ? [`${name} snapshot`, []] : [name, this.#options.runbook.unset];
+    const existingShell = this.#open.get(key);
     if (existingShell !== undefined) return existingShell;
-    const { cluster, bindings } = this.currentTarget;
+    const { cluster, bindings, variables } = this.currentTarget;
     const nodeNamesAsRoles = cluster.nodes.map((node) => ({ role: node.name, node: node.name, reason: "" }));
     const environment = {
       ...cluster.roleEnvironment([...nodeNamesAsRoles, ...bindings]),
-      ...etcdctlVariablesToUnset(this.#options.runbook),
+      ...variables,
+      ...(unset.length > 0 && { [UNSET_LIST_VARIABLE]: unset.join(" ") }),
     };
     const session = this.#stack.use(await machine.openSession(environment));
     // The shell does not inherit the harness's environment. Redact the secrets in it anyway, in case they get printed.
     const secrets = secretFinder(process.env, machine.environment, environment);
     const shell = { name, session, secrets, environment };
-    this.#open.set(name, shell);
+    this.#open.set(key, shell);
     return shell;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#stack.disposeAsync();
   }
-}
-
-/** Lists the ETCDCTL_* variables to unset because the runbook passes them as flags. etcdctl rejects the duplicate. */
-function etcdctlVariablesToUnset(runbook: Runbook): Readonly<Record<string, string>> {
-  const commands = stepsOf(runbook)
-    .map(({ command = "" }) => command)
-    .filter((command) => !/\b(?:curl|exec) /.test(command));
-  const flags = new Set(commands.join("\n").match(/(?<=--)(?:endpoints|cacert|cert|key)(?=[= ])/g));
-  return flags.size === 0
-    ? {}
-    : { [UNSET_LIST_VARIABLE]: [...flags].map((flag) => `ETCDCTL_${flag.toUpperCase()}`).join(" ") };
 }
 
 async function runStep(
@@ -177,12 +149,10 @@ async function runStep(
   { run, recorder }: FollowOptions,
 ): Promise<StepEntry> {
   run.signal.throwIfAborted();
-  const fileName = `${String(stepNumber).padStart(2, "0")}-${step.id}.txt`;
+  const fileName = `${String(stepNumber).padStart(2, "0")}-line-${step.line}.txt`;
   const output = await openStepOutput(join(run.evidenceDir, "steps", fileName), secrets);
   const expandVariables = (text: string): string =>
-    step.command === undefined
-      ? text
-      : text.replaceAll(/\{\{([A-Z\d_]+)\}\}/g, (match, variable: string) => environment[variable] ?? match);
+    text.replaceAll(/\{\{([A-Z\d_]+)\}\}/g, (match, variable: string) => environment[variable] ?? match);
   const startMs = run.clock.nowMs();
   let result: BlockResult;
   let endMs: number;
@@ -205,7 +175,7 @@ async function runStep(
   }
   return {
     ...commonFields(step, run.clock.nowMs()),
-    ...(step.command !== undefined && { command: secrets.redact(expandVariables(step.command)).text }),
+    command: secrets.redact(expandVariables(step.command)).text,
     node: name,
     status: result.status,
     exitCode: result.status === "ran" ? result.exitCode : null,
@@ -223,10 +193,14 @@ function notRunEntry(step: RunbookStep, status: "skipped" | "not-chosen", atMs: 
   return { ...commonFields(step, atMs), ...emptyFields, status, outputTail: "", outputBytes: 0, redactions: 0 };
 }
 
-function commonFields(
-  step: RunbookStep,
-  atMs: number,
-): Pick<StepEntry, "kind" | "atMs" | "part" | "id" | "line" | "role" | "mutates" | "onlyIf"> {
-  const { part, id, line, role, mutates, onlyIf } = step;
-  return { kind: "step", atMs, part, id, line, role, mutates, onlyIf };
+function commonFields(step: RunbookStep, atMs: number) {
+  const {
+    command: _command,
+    isSnapshot: _isSnapshot,
+    namesCluster: _names,
+    text: _text,
+    timeoutMs: _timeout,
+    ...fields
+  } = step;
+  return { kind: "step", atMs, ...fields } as const;
 }

@@ -10,7 +10,7 @@ import { seededRandom, systemClock } from "../core/index.ts";
 import type { LedgerEntry, StepEntry } from "../ledger/index.ts";
 import { openProcessSubstrate } from "../machine/index.ts";
 import { followRunbook } from "./follow.ts";
-import { parseRunbook } from "./parse.ts";
+import { runbookOf } from "../../fixtures/in-memory/runbook.ts";
 import { MAX_OUTPUT_BYTES, TAIL_CHARACTERS } from "./step-output.ts";
 
 let folder: string;
@@ -34,9 +34,9 @@ async function follow(commands: string, attributes = ""): Promise<readonly StepE
   await using substrate = await openProcessSubstrate({ run, recorder });
   const workstation = await substrate.createWorkstation({ name: "workstation", programs: {} });
   const cluster = { nodes: [], workstation, roleEnvironment: () => ({}) };
-  const runbook = `\`\`\`sh on=workstation step=hard ${attributes}\n${commands}\n\`\`\`\n\n\`\`\`sh on=workstation step=next\necho next\n\`\`\`\n`;
+  const runbook = `\`\`\`sh on=workstation name=hard ${attributes}\n${commands}\n\`\`\`\n\n\`\`\`sh on=workstation name=next\necho next\n\`\`\`\n`;
   await followRunbook({
-    runbook: parseRunbook(runbook, "runbook.md"),
+    runbook: runbookOf(runbook),
     part: "recovery",
     variant: null,
     bindings: [],
@@ -48,7 +48,7 @@ async function follow(commands: string, attributes = ""): Promise<readonly StepE
 }
 
 const NEXT = { id: "next", status: "ran", exitCode: 0, outputTail: "next\n" };
-const file = (): string => join(folder, "evidence/steps/01-hard.txt");
+const file = (): string => join(folder, "evidence/steps/01-line-2.txt");
 
 test("a step that prints 1 GB: all of it is counted, 10 MB and the end are kept, memory stays bounded", async () => {
   const before = process.memoryUsage().rss;
@@ -111,7 +111,7 @@ test("binary, colours and what looks like the end of a block are output, and do 
     "set",
     "(exit 7)",
     "echo never",
-  ].join("\n");
+  ].join("; ");
   const [hard, next] = await follow(commands);
   expect(hard).toMatchObject({ status: "ran", exitCode: 7 });
   expect(next).toMatchObject({ status: "skipped" });

@@ -1,30 +1,19 @@
-/** Reads runbooks, binds them to machines, and follows them. */
+/** Reads runbooks with their plans, and follows them. The drafter, draft/, is no part of this. */
 export {
-  defaultBindingPath,
+  defaultPlanPath,
   download,
   DURATION_SCHEMA,
   NotCachedError,
+  parsePlan,
   readSource,
-  UNANSWERED,
   type PinnedUrl,
   type RunbookSource,
-} from "./binding.ts";
-export { findEtcdCalls, lint, type Lint } from "./lint.ts";
-export { passagesOf } from "./passages.ts";
+} from "./plan-file.ts";
 export { formatQuestion, type Plan, type Question, type Row } from "./plan.ts";
+export { dataDirsIn, resolvePlan } from "./questions.ts";
 export { runbookFromPlan } from "./steps.ts";
-export { dataDirsIn, resolvePlan, machineNames, type RunEnv } from "./values.ts";
+export type { RunEnv } from "./values.ts";
 export { followRunbook, type FollowOptions, type Target } from "./follow.ts";
 export { readCommands, readRunbookCommands } from "./commands/read.ts";
-export { parseRunbook } from "./parse.ts";
-export { unknownChoiceProblems } from "./choices.ts";
-export {
-  runsInVariant,
-  stepsOf,
-  type ProseBlock,
-  type Runbook,
-  type RunbookBlock,
-  type RunbookProblem,
-  type RunbookProblemCode,
-  type RunbookStep,
-} from "./runbook.ts";
+export { runsInVariant, stepsOf, type Runbook, type RunbookStep } from "./runbook.ts";
+export { passagesOf } from "./passages.ts";

@@ -3,25 +3,27 @@
  * MkDocs and MyST allow code fences at any indentation.
  */
 import { FRONT_MATTER } from "../ledger/index.ts";
-import { commandsOf, isUnfinished, STARTS_WITH_PROGRAM, type Command } from "./commands/split.ts";
+import { commandsOf, isUnfinished, STARTS_WITH_PROGRAM, type BlockContent } from "./commands/split.ts";
 
 /** A paragraph or a code block. */
-export interface Passage {
-  readonly kind: "text" | "code";
+export interface Passage extends BlockContent {
+  /** `markup` is a heading, a tab, an HTML comment or the like. */
+  readonly kind: "text" | "code" | "markup";
+  /** What follows the opening fence of a code block. */
+  readonly info?: string;
   /** The number of the first line, from 1. For a code block, that is the line of its opening fence. */
   readonly line: number;
   readonly text: string;
-  /** The headings and tab titles above the passage, outermost first. Passages of one section share this array. */
+  /** The headings and tab titles above the passage, outermost first. */
   readonly headings: readonly string[];
   readonly tab: string | null;
   /** The list items that contain the passage, outermost first. */
   readonly items: readonly string[];
-  /** The commands in a code block. Empty for a paragraph, and for a block of sample output or settings. */
-  readonly commands: readonly Command[];
   /** Set only if the block has no closing fence: the line number of the next fence, or of the file's last line. */
   readonly unclosedAt?: number;
 }
 
+const NO_COMMANDS: BlockContent = { commands: [], output: [] };
 const FENCE = /^([\s>]*(?:(?:[-+*]|\d+[.)])\s+)?)(`{3,}|~{3,})([^`]*)$/;
 const BULLET = /^(?:[-+*]|\d+[.)]|[a-z][.)])\s+/;
 /** Matches the start of a tab in Docusaurus, Hugo, MkDocs or MyST. */
@@ -38,11 +40,13 @@ const ETCD_ENV_FILE_CONTENT =
   /^(?=[^]*ETCD_(?:INITIAL_CLUSTER_STATE|FORCE))(?:(?:ETCD_(?:INITIAL|FORCE|LISTEN|ADVERTISE|NAME|DATA_DIR)\w*=.*|#.*)(?:\n+|$))+$/;
 const SHELL_LANGUAGE = /^(?:(?:ba|z)?sh|shell)$/i;
 
-/** Splits a runbook into passages. A `.txt` file is read as text saved from a browser, any other file as Markdown. */
+/** Splits a runbook into passages. A `.txt` file, or one without blocks and headings, is read as plain text. */
 export function passagesOf(text: string, file: string): readonly Passage[] {
   const blankOutLines = (part: string): string => part.replaceAll(/.+/g, "");
   const lines = text.replace(FRONT_MATTER, blankOutLines).split(/\r\n|\r|\n/);
-  return file.endsWith(".txt") ? splitPlainText(lines) : splitMarkdown(lines);
+  if (file.endsWith(".txt")) return splitPlainText(lines);
+  const passages = splitMarkdown(lines);
+  return passages.some(({ kind }) => kind === "code") || /^#+ /m.test(text) ? passages : splitPlainText(lines);
 }
 
 function splitMarkdown(lines: readonly string[]): readonly Passage[] {
@@ -51,10 +55,8 @@ function splitMarkdown(lines: readonly string[]): readonly Passage[] {
   let enclosingHeadings: readonly { readonly depth: number; readonly text: string }[] = [];
   let items: readonly { readonly indent: number; readonly text: string }[] = [];
   let tab: { readonly name: string; readonly indent: number; readonly nestingLevel: number } | null = null;
-  let headings: readonly string[] = [];
   const addPassage = (passage: Omit<Passage, "headings" | "items" | "tab">): void => {
-    const currentHeadings = [...enclosingHeadings.map(({ text }) => text), ...(tab === null ? [] : [tab.name])];
-    if (currentHeadings.join("\n") !== headings.join("\n")) headings = currentHeadings;
+    const headings = [...enclosingHeadings.map(({ text }) => text), ...(tab === null ? [] : [tab.name])];
     passages.push({ ...passage, headings, tab: tab?.name ?? null, items: items.map(({ text }) => text) });
   };
   const findLineIndex = (startIndex: number, isMatch: (line: string) => boolean): number => {
@@ -79,11 +81,23 @@ function splitMarkdown(lines: readonly string[]): readonly Passage[] {
     const underline = /^(=+|-{2,})\s*$/.exec(lines[index + 1] ?? "")?.[1];
     const heading = /^(#{1,6})\s+(.*?)(?:\s+#+|\s*\{#.*\})?$/.exec(content);
 
+    const addMarkup = (): void =>
+      addPassage({ ...NO_COMMANDS, kind: "markup", line, text: lines.slice(line - 1, index + 1).join("\n") });
     if (content === openDirectives.at(-1)) openDirectives.pop();
-    else if (content.startsWith("<!--")) index = findLineIndex(index, (row) => row.includes("-->"));
-    else if (directive !== undefined || tabName !== undefined || MARKUP_ONLY_LINE.test(content))
+    else if (content.startsWith("<!--")) {
+      index = findLineIndex(index, (row) => row.includes("-->"));
+      addMarkup();
+    } else if (tabName !== undefined && /^\{\{<.* lang="/.test(content)) {
+      // The body of such a tab in Hugo's Docsy is code, without a fence.
+      index = findLineIndex(line, (row) => TAB_END.test(trimLine(row))) - 1;
+      addPassage({
+        ...codePassage(lines.slice(line, index + 1), line + 1, /lang="(\w+)/.exec(content)?.[1] ?? ""),
+        line,
+      });
+    } else if (directive !== undefined || tabName !== undefined || MARKUP_ONLY_LINE.test(content)) {
+      addMarkup();
       items = [...items, { indent, text: "" }];
-    else if (fence !== undefined) {
+    } else if (fence !== undefined) {
       const end = findLineIndex(line, (row) => trimLine(row).startsWith(fence));
       const isClosed = /^[`~]+\s*$/.test(trimLine(lines[end] ?? ""));
       const rawBody = lines.slice(line, end).map((row) => (margin.includes(">") ? row.replace(/^(?:\s*>)+/, "") : row));
@@ -91,11 +105,9 @@ function splitMarkdown(lines: readonly string[]): readonly Passage[] {
         fenceInfo.startsWith("{") ? row.replace(/^(\s*):input:/, "$1$$").replace(/^\s*:[\w-]+:.*/, "") : row,
       );
       const language = /[\w-]+/.exec(fenceInfo.replace(/^\{[\w-]+\}/, ""))?.[0] ?? "";
-      const title = /title="(.*?)"/.exec(fenceInfo)?.[1];
       addPassage({
-        ...(title === undefined
-          ? codePassage(body, line + 1, language)
-          : addTitleToFirstComment(codePassage(body, line + 1, language), title)),
+        ...codePassage(body, line + 1, language),
+        info: fenceInfo.trim(),
         line,
         ...(isClosed ? {} : { unclosedAt: Math.min(end + 1, lines.length) }),
       });
@@ -109,6 +121,7 @@ function splitMarkdown(lines: readonly string[]): readonly Passage[] {
         ...enclosingHeadings.filter((title) => title.depth < depth),
         { depth, text: stripMarkup(heading?.[2] ?? content) },
       ];
+      addMarkup();
       if (heading === null) index++;
     } else {
       index =
@@ -119,7 +132,7 @@ function splitMarkdown(lines: readonly string[]): readonly Passage[] {
         .slice(line - 1, index + 1)
         .map(trimLine)
         .join(" ");
-      addPassage({ kind: "text", line, text, commands: [] });
+      addPassage({ ...NO_COMMANDS, kind: "text", line, text });
       if (BULLET.test(content)) items = [...items, { indent, text }];
     }
   }
@@ -136,7 +149,7 @@ function codePassage(
   body: readonly string[],
   firstLine: number,
   language: string,
-): Pick<Passage, "commands" | "kind" | "text"> {
+): Pick<Passage, "commands" | "kind" | "output" | "text"> {
   const margin = body.reduce(
     (minIndent, row) => (row.trim() === "" ? minIndent : Math.min(minIndent, row.search(/\S/))),
     Infinity,
@@ -145,20 +158,9 @@ function codePassage(
   return {
     kind: "code",
     text,
-    commands:
-      NON_SHELL_LANGUAGE.test(language) || ETCD_ENV_FILE_CONTENT.test(text)
-        ? []
-        : commandsOf(text, firstLine, SHELL_LANGUAGE.test(language)),
-  };
-}
-
-/** Adds the fence's title to the first command's comment, because the title may name the machine. */
-function addTitleToFirstComment(block: ReturnType<typeof codePassage>, title: string): ReturnType<typeof codePassage> {
-  return {
-    ...block,
-    commands: block.commands.map((command, index) =>
-      index === 0 ? { ...command, comment: `${title}: ${command.comment}` } : command,
-    ),
+    ...(NON_SHELL_LANGUAGE.test(language) || ETCD_ENV_FILE_CONTENT.test(text)
+      ? NO_COMMANDS
+      : commandsOf(text, firstLine, SHELL_LANGUAGE.test(language))),
   };
 }
 
@@ -171,7 +173,7 @@ function splitPlainText(lines: readonly string[]): readonly Passage[] {
     const text = (lines[index] ?? "").trim().replace(/^(?:\[.*?\])?[$#] /, (prompt) => (prompt === "# " ? "" : prompt));
     if (!STARTS_WITH_PROGRAM.test(text)) {
       if (/\w/.test(text))
-        passages.push({ ...emptyContext, kind: "text", line, text: lines[index]?.trim() ?? "", commands: [] });
+        passages.push({ ...emptyContext, ...NO_COMMANDS, kind: "text", line, text: lines[index]?.trim() ?? "" });
       continue;
     }
     const body = [text];
@@ -206,4 +208,33 @@ export function stripMarkup(text: string): string {
 /** The sentences of a paragraph, without its list marker. */
 export function sentencesOf(text: string): readonly string[] {
   return stripMarkup(text.replace(BULLET, "")).split(/(?<=[.!?])\s+(?=[A-Z])/);
+}
+
+/** The first 60 characters or so of a sentence or command, up to the end of a word. */
+export function excerpt(text: string): string {
+  return stripMarkup(text)
+    .replace(/^(.{60}\S*).*/, "$1")
+    .replace(/[:.]$/, "");
+}
+
+/** Whether a text has the quote, whatever their markup, case and line breaks. */
+export function hasQuote(text: string, quote: string): boolean {
+  return stripMarkup(text).toLowerCase().includes(stripMarkup(quote).toLowerCase());
+}
+
+/** The name of the passage's section: its heading, or `Heading > Tab`. */
+export function sectionOf({ headings, tab }: Passage): string {
+  return headings.slice(tab === null ? -1 : -2).join(" > ") || "(top)";
+}
+
+/** Whether the passage is in the section `Heading` or `Heading > Heading`, or in one below it. */
+export function isUnder(path: string, { headings }: Passage): boolean {
+  const normalize = (heading: string): string =>
+    stripMarkup(heading)
+      .replace(/^[\d.]+ /, "")
+      .toLowerCase();
+  const parts = (headings.length === 0 ? ["(top)"] : headings)
+    .flatMap((heading) => heading.split(" > "))
+    .map(normalize);
+  return path.split(" > ").every((part) => parts.includes(normalize(part)));
 }

@@ -1,154 +1,132 @@
-/** Turns a plan into executable steps, one for each command on each machine that runs it. */
-import { TOLERATED_FAILURE_NOTE } from "../ledger/index.ts";
+/** Turns a plan into steps, one for each command on each machine that runs it. */
 import { hash } from "node:crypto";
+import { posix } from "node:path";
+import { millisecondsOf } from "../core/index.ts";
+import type { StepCondition } from "../ledger/index.ts";
 import { UNSET_LIST_VARIABLE } from "../machine/index.ts";
-import type { RunbookSource } from "./binding.ts";
-import { parseRunbook } from "./parse.ts";
-import { hasStepAttributes, shellsAfter, type Plan, type Row } from "./plan.ts";
-import type { Runbook, RunbookStep } from "./runbook.ts";
-import { expandMachineNames, type RunEnv } from "./values.ts";
+import { variablePrefix } from "../store/index.ts";
+import type { Entry, RunbookSource } from "./plan-file.ts";
+import { shellsAfter, type Plan, type Row } from "./plan.ts";
+import { WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
+import { expandMachineNames, isListed, type RunEnv } from "./values.ts";
 
-const ENV_SUDO_SSH = String.raw`^(?:\w+=\S* |sudo (?:-E )?|ssh \S+ ["']?)*`;
-/** Query commands, for which a non-zero exit code is not a failure. */
-const QUERY_COMMAND = new RegExp(
-  String.raw`${ENV_SUDO_SSH}(?:systemctl (?:status|is-active)|pgrep|pidof|ps|ss|journalctl|ping)\b`,
-);
-const READ_ONLY_COMMAND = new RegExp(
-  String.raw`${ENV_SUDO_SSH}(?:ls|df|du|cd|curl\b.*/health|(?:kubectl|oc) (?:get|describe|logs)|etcdctl\b.* (?:endpoint \w+|member list|alarm list|get))\b|^(?:export )?(?:\w+=\S* *)+$`,
-  "s",
-);
-/** Matches mv, rm or cp and captures the first path. If that is the data folder, the step runs only if it exists. */
-const MOVE_REMOVE_OR_COPY = /^(?:sudo )?(?:mv|rm|cp)(?: -\w+)* (\/[\w./-]*\w)(?:\/\*?)?(?: [^;&|\n]*)?$/;
-const AWAIT_ETCD = "while systemctl is-active etcd | grep -qx activating; do sleep 0.1; done";
-const ETCD_START_VERB = new RegExp(
-  String.raw`(?<=${ENV_SUDO_SSH}(?:.*&& (?:sudo )?)?systemctl )(?:(?:re)?start|enable --now)(?= etcd(?:\.service)?["']?(?:\s+#.*)?$)`,
-);
+/** What a drill's machines set for etcdctl, and a real shell lacks. */
+const ETCDCTL_VARIABLES = ["ETCDCTL_ENDPOINTS", "ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY"];
+
+/** Parses an entry's `if`. */
+export function conditionOf(entry: Entry): StepCondition | null {
+  const [choice = "", values] = entry.if?.split(":") ?? [];
+  return values === undefined ? null : { choice, values: values.split("|") };
+}
 
 /**
- * Converts a plan without open questions into a runnable runbook.
- * @param timeoutMs the timeout of each step.
+ * Converts a plan without open questions into a runbook that can be followed.
+ * @param timeoutMs the timeout of a step whose entry has none.
  */
 export function runbookFromPlan(source: RunbookSource, plan: Plan, env: RunEnv, timeoutMs: number): Runbook {
-  const { binding, bindingFile, file, scripts, text } = source;
-  const { names, quota, settings = [] } = binding.promises ?? {};
-  const changes = [
-    ...settings.map((flag) => flag.replace(/^--/, "")),
-    ...(names ? ["name"] : []),
-    ...(quota ? ["quota-backend-bytes"] : []),
-  ];
-  if (hasStepAttributes(text)) return { ...parseRunbook(text, file), ...(changes.length > 0 && { changes }) };
-
-  const rows = expandPerMachine(plan.rows, env);
-  const allCommands = rows.map(({ command }) => command).join("\n");
-  const isRollingRestart = /systemctl restart/.test(allCommands) && !/snapshot restore/.test(allCommands);
-  const startsMembersOneByOne = isRollingRestart || /member add|force.new.cluster/i.test(allCommands);
-  const lastMemberStartIndex = rows.findLastIndex(({ command }) => ETCD_START_VERB.test(command));
-  const firstMutationIndex = rows.findIndex((row) => row.part === "recovery" && mayChangeState(row));
-  const countByStepName = new Map<string, number>();
-  const steps = rows.map((row, index): RunbookStep => {
-    const { command, line, on, part } = row;
-    let script = command
-      .replace(/^\.\/\S+/, (name) =>
-        row.how === "replaced" && name in scripts ? `bash -ec ${shellQuote(scripts[name] ?? "")} ${name}` : name,
-      )
-      // Remove -t from `exec` and `run`, because steps have no terminal and docker would fail.
-      .replace(
-        /(?<=\b(?:kubectl|oc|d8|docker|podman|crictl|nerdctl)\b.* (?:exec|run)\b(?:(?! -- ).)*) -(?:it|ti|i -t|t -i)\b/,
-        " -i",
-      );
-    // `systemctl start etcd` blocks until there is a quorum. Add --no-block, as if the operator used another terminal.
-    if (index < lastMemberStartIndex && part === "recovery" && !startsMembersOneByOne)
-      script = script.replace(ETCD_START_VERB, "$& --no-block");
-    const entersOrLeavesShell = shellsAfter(row).length !== row.shells.length;
-    const precedesFirstMutation = part === "recovery" && index < firstMutationIndex && !command.startsWith("cd ");
-    // Let queries fail, and read-only commands before the first change, unless they exit with 126+ (not run, killed).
-    if (!entersOrLeavesShell && !mayChangeState(row) && (precedesFirstMutation || QUERY_COMMAND.test(command)))
-      script = `{ ${script}\n} || { set -- $?; [ $1 -lt 126 ] && echo "exit $1 ${TOLERATED_FAILURE_NOTE}"; }`;
-    script = script.replace(/^((?:\[\[?|test) [^&|\n]*)&&([^|\n]*)$/, "if $1; then $2\nfi");
-    const sourcePath = MOVE_REMOVE_OR_COPY.exec(command)?.[1];
-    if (sourcePath?.replace(/\/member$/, "") === (env.dataDir ?? "/var/lib/etcd") && part === "recovery")
-      script = `if [ -e ${sourcePath} ]; then ${script}\nelse echo "${sourcePath} is gone already"; fi`;
-    const name = stepNameOf(command);
-    const count = countByStepName.set(name, (countByStepName.get(name) ?? 0) + 1).get(name);
-    const id = count === 1 ? name : `${name}-${count}`;
-    return {
-      kind: "step",
-      id,
-      line,
-      part,
-      role: on ?? "",
-      command,
-      text: wrapForShell(row, script),
-      timeoutMs,
-      mutates: mayChangeState(row),
-      namesCluster: false,
-      onlyIf: null,
-    };
+  const { file, planFile, scripts, text } = source;
+  const { names, quota, settings = [] } = source.plan.promises ?? {};
+  const groups = groupsOf(plan.rows);
+  let parallel = 0;
+  const steps = groups.flatMap((rows, index) => {
+    const [own, next] = [rows, groups[index + 1]].map((group) => group?.[0]?.entry.parallel);
+    if (own !== "with previous") parallel++;
+    const machines = expandMachineNames(rows[0]?.on ?? "", env);
+    const shared = own === undefined && next !== "with previous" ? {} : { parallel };
+    const rowsByMachine =
+      rows[0]?.entry.snapshot === undefined
+        ? machines.flatMap((on) => rows.map((row) => ({ ...row, on })))
+        : snapshotRows(rows[0], machines, env);
+    return rowsByMachine.map((row) => ({ ...stepOf(row, scripts, timeoutMs), ...shared }));
   });
-  // After the last member starts, wait for the members that were started with --no-block.
-  const waitSteps = steps
-    .filter(
-      (step, index) =>
-        step.text.includes("--no-block") && !/--no-block|\bssh /.test(`${step.command}${rows[index]?.shells.join()}`),
-    )
-    .map((step) => ({ ...step, id: `${step.id}-returns`, command: AWAIT_ETCD, text: AWAIT_ETCD, mutates: false }));
-  steps.splice(lastMemberStartIndex + 1, 0, ...waitSteps);
-  const unrunBlocks = [...plan.sampleLines, ...plan.unusedLines].map(
-    (line) => ({ kind: "prose", line, text: "" }) as const,
-  );
-  const exceptions = plan.rows.flatMap(({ command, how, line, quote = "" }) =>
-    how === "as written" ? [] : [{ line, how, quote, answer: command }],
-  );
+  const { reviewed: _reviewed, ...decisions } = source.plan;
   return {
     file,
     text,
-    title: file,
     sha256: hash("sha256", text),
-    blocks: [...steps, ...unrunBlocks],
-    problems: [],
-    changes,
-    binding: {
-      file: bindingFile,
-      sha256: hash("sha256", JSON.stringify([source.binding, source.scripts])),
-      commands: plan.rows.length,
-      exceptions,
+    steps,
+    unset: ETCDCTL_VARIABLES.filter((name) => !isListed(name, source)),
+    changes: [
+      ...settings.map((flag) => flag.replace(/^--/, "")),
+      ...(names ? ["name"] : []),
+      ...(quota ? ["quota-backend-bytes"] : []),
+    ],
+    plan: {
+      file: planFile,
+      sha256: hash("sha256", JSON.stringify([decisions, scripts])),
+      exceptions: plan.rows.flatMap(({ command, how, line, quote = "" }) =>
+        how === "as written" ? [] : [{ line, how, quote, answer: command }],
+      ),
+      skippedSections: Object.keys(source.plan.skip ?? {}),
+      unreviewed: plan.unreviewed.map(({ line }) => line),
     },
   };
 }
 
-/** Repeats each code block for each of its machines in turn. A command that reads `$?` joins the previous step. */
-function expandPerMachine(rows: readonly Row[], env: RunEnv): readonly Row[] {
-  const blocks: Row[][] = [];
+/** Groups the commands that run together on one machine before the next. One that reads `$?` joins the one before. */
+function groupsOf(rows: readonly Row[]): readonly (readonly Row[])[] {
+  const groups: Row[][] = [];
   for (const row of rows.filter(({ how }) => how !== "skipped")) {
-    const block = blocks.at(-1) ?? [];
-    const previousRow = block.at(-1);
-    if (previousRow?.block !== row.block || previousRow.on !== row.on) blocks.push([row]);
+    const group = groups.at(-1) ?? [];
+    const previous = group.at(-1);
+    if (
+      previous?.path.join() !== row.path.join() ||
+      previous.on !== row.on ||
+      previous.entry.parallel !== row.entry.parallel
+    )
+      groups.push([row]);
     else if (/^[^;\n]*\$\?/.test(row.command))
-      block.splice(-1, 1, { ...previousRow, command: `{ ${previousRow.command}\n} && :\n${row.command}` });
-    else block.push(row);
+      group.splice(-1, 1, { ...row, line: previous.line, command: `{ ${previous.command}\n} && :\n${row.command}` });
+    else group.push(row);
   }
-  return blocks.flatMap((block) =>
-    expandMachineNames(block[0]?.on ?? "", env).flatMap((machine) => block.map((row) => ({ ...row, on: machine }))),
-  );
+  return groups;
 }
 
-function mayChangeState(row: Row): boolean {
-  if (shellsAfter(row).length !== row.shells.length) return false;
-  const command = row.command
-    .replace(/^(?:\w+="[^"]*"; )+/, "")
-    .replaceAll(/\\\n|2>&1|\| *(?:grep|head|tail|jq|wc)\b/g, " ");
-  return /[;&|>`\n]|\$\(/.test(command) || !(QUERY_COMMAND.test(command) || READ_ONLY_COMMAND.test(command));
+/** Saves one snapshot on a member, and copies it to the other machines. */
+function snapshotRows(row: Row, machines: readonly string[], { members }: RunEnv): readonly Row[] {
+  const path = row.entry.snapshot ?? "";
+  const member = machines.find((machine) => machine !== WORKSTATION_ROLE) ?? members[0] ?? "";
+  const on = (machine: string, command: string): Row => ({
+    ...row,
+    on: machine,
+    command: `mkdir -p ${posix.dirname(path)} && ${command}`,
+  });
+  const copies = machines
+    .filter((machine) => machine !== member)
+    .map((machine) => on(machine, `scp {{${variablePrefix(member)}_NAME}}:${path} ${path}`));
+  return [on(member, row.command), ...copies];
 }
 
-/** Derives a step id: `sudo systemctl stop etcd` becomes `systemctl-stop-etcd`. */
-function stepNameOf(command: string): string {
-  const variable = /^(?:export )?(\w{1,40})=(?:\$\(|["']|\S*$)/.exec(command)?.[1];
-  if (variable !== undefined && !command.includes("; ")) return `set-${variable.toLowerCase().replaceAll("_", "-")}`;
-  const words = command
-    .replace(/^\S*\/([\w-]+)\S*/, "$1")
-    .split(/\s+/)
-    .filter((word) => /^[a-z][a-z-]{1,19}$/.test(word) && !/^(?:sudo|in|do|then)$/.test(word));
-  return words.slice(0, 3).join("-") || "command";
+function stepOf(row: Row, scripts: RunbookSource["scripts"], timeoutMs: number): RunbookStep {
+  const { command, entry, how, line, name, on, part, planLine } = row;
+  const script = command
+    .replace(/^\.\/\S+/, (file) =>
+      how === "replaced" && file in scripts ? `bash -ec ${shellQuote(scripts[file] ?? "")} ${file}` : file,
+    )
+    // Steps have no terminal, and docker refuses -t without one.
+    .replace(
+      /(?<=\b(?:kubectl|oc|d8|docker|podman|crictl|nerdctl)\b.* (?:exec|run)\b(?:(?! -- ).)*) -(?:it|ti|i -t|t -i)\b/,
+      " -i",
+    )
+    // As under `set -e`, a false condition is no failure.
+    .replace(/^(\[\[? [^&|\n]*)&&(?! *(?:\[|test ))([^|\n]*)$/, "if $1; then $2\nfi");
+  const expect = entry.mayFail === true ? "any" : entry.expect === "failure" ? "failure" : undefined;
+  return {
+    id: name,
+    line,
+    part,
+    role: on ?? "",
+    command,
+    text: wrapForShell(row, script),
+    timeoutMs: entry.timeout === undefined ? timeoutMs : millisecondsOf(entry.timeout),
+    mutates: entry.readOnly !== true,
+    namesCluster: entry.namesCluster === true,
+    isSnapshot: entry.snapshot !== undefined,
+    onlyIf: conditionOf(entry),
+    ...(expect !== undefined && { expect }),
+    ...(how === "replaced" && { replaced: true }),
+    ...(planLine !== undefined && { planLine }),
+  };
 }
 
 const EXIT_MARKER = "drillbook-exit-code";

@@ -85,7 +85,7 @@ export async function readProcessLog(machine: Pick<Node, "readLog">, process: st
 }
 
 /** Matches a variable that describes a machine to the runbook, such as `SURVIVOR_NAME`, and captures its prefix. */
-export const ROLE_VARIABLE: RegExp = /^([A-Z][A-Z\d_]*?)_(?:NAME|ADDRESS|CLIENT_URL|PEER_URL)$/;
+export const ROLE_VARIABLE: RegExp = /^([A-Z][A-Z\d_]*?)_(?:NAME|ADDRESS|CLIENT_URL|PEER_URL|MEMBER_ID)$/;
 
 /** Converts a runbook's name for a machine to a variable prefix, e.g. `replacement-1` to `REPLACEMENT_1`. */
 export function variablePrefix(role: string): string {

@@ -91,11 +91,12 @@ async function resolveOwn(
 }
 
 /** Returns the named program and related ones (e.g. etcdctl for etcd). Empty if they need a build or download first. */
-export async function installedPrograms(name: string): Promise<Programs> {
+export async function installedPrograms(name: string, version?: string): Promise<Programs> {
   const group = programGroupOf(name);
   for (const source of group.sources) {
-    const lookup = await SOURCES[source].lookUp(group, localHost());
-    if (lookup.kind === "ready") return lookup.programs;
+    const lookup = await SOURCES[source].lookUp(group, localHost(), version);
+    if (lookup.kind === "ready" && lookup.programs.every((program) => program.version === (version ?? program.version)))
+      return lookup.programs;
   }
   return [];
 }

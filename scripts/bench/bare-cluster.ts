@@ -2,10 +2,10 @@
  * The etcd-quorum-loss drill without Drillbook: one plain bash script that starts three members, kills two, and
  * runs the runbook's blocks one after the other. Drillbook only creates the certificates and settings beforehand.
  */
-import { readFile, symlink, writeFile } from "node:fs/promises";
+import { symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { execa } from "execa";
-import { parseRunbook, stepsOf } from "../../harness/runbook/index.ts";
+import { runbookAt } from "../../fixtures/in-memory/runbook.ts";
 import { etcdctlEnvironment, LAYOUT, type MemberAddress } from "../../harness/platforms/etcd/layout.ts";
 import { resolvePrograms } from "../../harness/tools/index.ts";
 import {
@@ -20,20 +20,21 @@ const RUNBOOK_PATH = "scenarios/etcd/quorum-loss/runbook.md";
 /** About as many writes as a drill makes before its fault: 200 per second for 6 s, plus the probes. */
 const WRITES_BEFORE_FAULT = 1500;
 
-/** Breaks and recovers etcd with plain bash in `folder`. Returns each step's duration by id and the `total`, in ms. */
+/** Breaks and recovers etcd with plain bash in `folder`. Returns each step's duration by line and the `total`, in ms. */
 export async function timeRecoveryInBash(folder: string): Promise<Record<string, number>> {
   const members = await createMemberFolders(folder, 3);
   for (const { name, path } of await resolvePrograms(["etcd", "etcdctl", "etcdutl"], { progress: console.log }))
     await symlink(path, join(folder, name));
   await writeFile(join(folder, "systemctl"), FAKE_SYSTEMCTL_SCRIPT, { mode: 0o755 });
-  const script = scriptWithoutHarness(folder, members, await readFile(RUNBOOK_PATH, "utf8"));
+  const script = scriptWithoutHarness(folder, members);
   const env = { PATH: `${folder}:/usr/sbin:/usr/bin:/sbin:/bin`, LANG: "C.UTF-8" };
   const bash = execa("bash", ["--noprofile", "--norc", "-c", script], { env, extendEnv: false });
   const durationMsByStep: Record<string, number> = {};
   for await (const line of bash) {
     if (line === "provisioned") await writeKeys(folder).finally(() => bash.stdin.end("\n"));
     const [, name, fromNs, toNs] = /^(\S+) (\d{16,}) (\d{16,})$/.exec(line) ?? [];
-    if (name !== undefined) durationMsByStep[name] = (Number(toNs) - Number(fromNs)) / 1e6;
+    if (name !== undefined)
+      durationMsByStep[name] = (durationMsByStep[name] ?? 0) + (Number(toNs) - Number(fromNs)) / 1e6;
   }
   return durationMsByStep;
 }
@@ -55,7 +56,7 @@ case $1 in
 esac
 `;
 
-function scriptWithoutHarness(folder: string, members: readonly MemberAddress[], runbook: string): string {
+function scriptWithoutHarness(folder: string, members: readonly MemberAddress[]): string {
   const shellFunctions = members.map((member) => {
     const { clientUrl, name, peerUrl } = member;
     const environment = { ...etcdctlEnvironment([clientUrl]), CLIENT_URL: clientUrl, PEER_URL: peerUrl };
@@ -63,8 +64,8 @@ function scriptWithoutHarness(folder: string, members: readonly MemberAddress[],
     return `${name}() { cd '${join(folder, name)}'; export ${variables.join(" ")}; hostname() { echo ${name}; }; }`;
   });
   const allClientUrls = members.map((member) => member.clientUrl).join(",");
-  const steps = stepsOf(parseRunbook(runbook, RUNBOOK_PATH)).map(
-    (step) => `step=$(now)\non ${step.role}\n${withRelativePaths(step.text)}\necho "${step.id} $step $(now)"`,
+  const steps = runbookAt(RUNBOOK_PATH).steps.map(
+    (step) => `step=$(now)\non ${step.role}\n${withRelativePaths(step.text)}\necho "line-${step.line} $step $(now)"`,
   );
   return `set -e
 trap 'kill -TERM $watchers || true; kill -KILL $(cat ${folder}/n?/etcd.pid) || true' EXIT

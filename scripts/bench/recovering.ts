@@ -52,6 +52,7 @@ async function timeDrillSteps(outDir: string, seed: number): Promise<StepTimes> 
   const args = ["harness/cli/drillbook.js", "run", "etcd-quorum-loss", `--seed=${seed}`, `--out=${outDir}`, "--json"];
   const { runbook, timeline } = parseResult((await execa(process.execPath, args)).stdout);
   const msByStep: StepTimes = { total: (timeline.runbookEndedAtMs ?? NaN) - (timeline.runbookStartedAtMs ?? NaN) };
-  for (const { id, startMs, endMs } of runbook?.steps ?? []) msByStep[id] = (endMs ?? NaN) - (startMs ?? NaN);
+  for (const { line, startMs, endMs } of runbook?.steps ?? [])
+    msByStep[`line-${line}`] = (msByStep[`line-${line}`] ?? 0) + (endMs ?? NaN) - (startMs ?? NaN);
   return msByStep;
 }

@@ -1,6 +1,6 @@
 /** Checks for problems that show only at a member's next start: a leftover flag, or data at odds with its Raft log. */
 import { parse } from "yaml";
-import { declaredFlags, type EntryOf, type MemberStatus, type ProcessEntry } from "../../ledger/index.ts";
+import type { EntryOf, MemberStatus, ProcessEntry } from "../../ledger/index.ts";
 import { healthAfterRestart, statusOf } from "../../measure/index.ts";
 import { broken, failed, inconclusive, passed, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
@@ -31,7 +31,7 @@ export const RESTART_CHECKS = {
         ...all("platform-changes").flatMap(({ changes: texts }) => texts.map(platformChange)),
       ];
       const { runbook } = ledger.header;
-      const announcedSettings = new Set([...(declaredFlags(runbook?.text ?? "") ?? []), ...(runbook?.changes ?? [])]);
+      const announcedSettings = new Set(runbook?.changes);
       if (evidence.plan.checks.some((check) => check.id === "quota-as-promised" && check.quota === "raised"))
         announcedSettings.add("quota-backend-bytes");
       const isAnnounced = ({ setting }: SettingChange): boolean => announcedSettings.has(setting);

@@ -26,7 +26,7 @@ test("a step of another variant is recorded, and is not missed", () => {
   const { findings, outcome, runbook } = judge(ledger);
   expect(findings.find(({ checkId }) => checkId === "every-step-ran")).toMatchObject({
     outcome: "passed",
-    summary: "All 6 steps ran and exited with 0; 1 are of other variants; 1 code blocks are not steps.",
+    summary: "All 6 steps ran and exited with 0; 1 are of other variants.",
   });
   expect(outcome).toBe("passed");
   expect(runbook?.steps.map(({ status }) => status)).toContain("not-chosen");
@@ -79,18 +79,11 @@ const planted: readonly PlantedBugCase[] = [
     "every-step-ran",
     "the runbook has no step",
     without(
-      mapEntries(healthy, "runbook", (one) => ({ ...one, blocks: 1, steps: 0 })),
+      mapEntries(healthy, "runbook", (one) => ({ ...one, steps: 0 })),
       "step",
     ),
     "failed",
     /no step/,
-  ],
-  [
-    "every-step-ran",
-    "a block is not accounted for",
-    mapEntries(healthy, "runbook", (one) => ({ ...one, blocks: 9 })),
-    "failed",
-    /do not add up/,
   ],
   [
     "every-step-ran",

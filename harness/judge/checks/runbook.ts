@@ -1,5 +1,13 @@
 /** Checks the runbook itself: its commands exist, each machine that it names is one node, and every step ran. */
-import type { EntryOf, MemberStatus, Variant, RunbookPart, StepCondition, StepEntry } from "../../ledger/index.ts";
+import {
+  hasSucceeded,
+  type EntryOf,
+  type MemberStatus,
+  type Variant,
+  type RunbookPart,
+  type StepCondition,
+  type StepEntry,
+} from "../../ledger/index.ts";
 import { checkCommands, statusOf, type CommandNote } from "../../measure/index.ts";
 import { broken, failed, inconclusive, passed, proven, skipped, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
@@ -62,11 +70,11 @@ export const RUNBOOK_CHECKS = {
     },
   },
 
-  /** Fails if a step failed or a code block is not marked as step or prose. `broken` if a step is not recorded. */
+  /** Fails if a step did not end as the plan expects. `broken` if a step is not recorded. */
   "every-step-ran": {
     proves:
-      "Every block of the runbook is a step or prose, and every step, of the preparation too, ran and exited with 0, but for those of another variant of the runbook.",
-    reason: "An unclassified block or a skipped step leaves part of the runbook untested.",
+      "Every step of the plan, of the preparation too, ran and ended as the plan expects, but for those of another variant.",
+    reason: "A step that fails or is never reached leaves part of the runbook untested.",
     source: "docs/architecture.md#the-laws-that-keep-a-verdict-true",
     parameters: ({ hasRunbook }) => (hasRunbook ? {} : null),
     causes: [
@@ -87,7 +95,7 @@ export const RUNBOOK_CHECKS = {
           variantConflicts,
         );
       const steps = recordedSteps.filter(({ status }) => status !== "not-chosen");
-      const failedSteps = steps.filter((step) => step.status !== "ran" || step.exitCode !== 0);
+      const failedSteps = steps.filter((step) => !hasSucceeded(step));
       const [failedStep] = failedSteps;
       if (failedStep !== undefined)
         return failed(`The runbook stopped: ${describeStep(failedStep)}.`, failedSteps.map(describeStep), {
@@ -100,23 +108,20 @@ export const RUNBOOK_CHECKS = {
         return inconclusive(hasStarted ? "The runbook was not followed to its end." : "The runbook was not followed.");
       }
       if (runbookEnd.steps === 0) return failed("The runbook has no step: it cannot recover anything.");
-      const { blocks, preparationSteps, proseBlocks } = runbookEnd;
-      if (blocks !== preparationSteps + runbookEnd.steps + proseBlocks)
-        return failed(
-          `The runbook has ${blocks} blocks: ${preparationSteps} steps before the disaster, ${runbookEnd.steps} after it and ${proseBlocks} of prose do not add up.`,
-        );
+      const { preparationSteps } = runbookEnd;
       const stepCount = preparationSteps + runbookEnd.steps;
       if (recordedSteps.length === 0) return inconclusive(`The runbook has ${stepCount} steps, and none is recorded.`);
       const recordedPrep = recordedSteps.filter((step) => step.part === "preparation").length;
-      const ids = new Set(recordedSteps.map((step) => step.id));
+      const ids = new Set(recordedSteps.map(({ command, id, line, role }) => `${id} ${line} ${role} ${command}`));
       if (recordedSteps.length !== stepCount || recordedPrep !== preparationSteps || ids.size !== recordedSteps.length)
         return broken(`The runbook has ${stepCount} steps, and ${recordedSteps.length} are recorded.`);
       if (!steps.some(({ part }) => part === "recovery"))
         return failed("In this variant the runbook has no step: it cannot recover anything.");
-      const variantNote = stepCount === steps.length ? "" : ` ${stepCount - steps.length} are of other variants;`;
-      return passed(
-        `All ${steps.length} steps ran and exited with 0;${variantNote} ${proseBlocks} code blocks are not steps.`,
-      );
+      const variantNote = stepCount === steps.length ? "" : `; ${stepCount - steps.length} are of other variants`;
+      const tolerated = steps.filter(({ exitCode }) => exitCode !== 0);
+      const ending =
+        tolerated.length === 0 ? " and exited with 0" : `; the plan tolerates the failure of ${tolerated.length}`;
+      return passed(`All ${steps.length} steps ran${ending}${variantNote}.`, tolerated.map(describeStep));
     },
   },
 } satisfies Partial<Checks>;
@@ -180,7 +185,7 @@ function onlyIfText(onlyIf: StepCondition | null): string {
 
 function describeStep(step: StepEntry): string {
   const description = {
-    ran: `exited with ${step.exitCode}`,
+    ran: `exited with ${step.exitCode}${step.expect === "failure" ? ", and the plan expects a failure" : ""}`,
     "timed-out": "timed out",
     skipped: "was skipped",
     "not-chosen": "is of another variant",

@@ -9,6 +9,7 @@ export const ETCD_SERVICE = "etcd";
 export const LAYOUT = {
   dataDir: "/var/lib/etcd",
   configuration: "/etc/etcd/etcd.conf.yml",
+  clientVariables: "/etc/etcd/etcdctl.env",
   unit: "/etc/systemd/system/etcd.service",
   authority: "/etc/etcd/pki/ca.crt",
   authorityKey: "/etc/etcd/pki/ca.key",

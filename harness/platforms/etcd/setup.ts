@@ -109,6 +109,11 @@ async function configureNode(node: Host, members: readonly Host[], setup: Cluste
   await node.write(LAYOUT.memberCertificate, certificate);
   await node.write(LAYOUT.memberKey, key, 0o600);
   await writeCredentials(node, setup.client);
+  // etcdadm leaves this file on each member.
+  const exports = Object.entries(etcdctlEnvironment([member.clientUrl])).map(
+    ([name, value]) => `export ${name}=${value}\n`,
+  );
+  await node.write(LAYOUT.clientVariables, exports.join(""));
   const settings = {
     initialCluster: members.map(memberAt),
     token,

@@ -128,8 +128,8 @@ test("Markdown of the runbook cannot bring in elements", () => {
     "[a](javascript:alert(1)) [b](data:text/html,x) [c](other.md) [d](https://example.invalid/d) [e][ref]",
     "![picture](http://example.invalid/p.png) ![p][ref]",
     "[ref]: JavaScript:alert(1)",
-    "```sh step=x on=y\n<script>alert(2)</script>\n```",
-    "- list\n\n  ```sh step=nested on=y\n  nested\n  ```",
+    "```sh name=x on=y\n<script>alert(2)</script>\n```",
+    "- list\n\n  ```sh name=nested on=y\n  nested\n  ```",
   ].join("\n\n");
   const ledger: Ledger = { ...LEDGER, header: { ...LEDGER.header, runbook: { ...RUNBOOK_RECORD, text } } };
   const html = renderPage(ledger, sampleResult());
@@ -141,7 +141,7 @@ test("Markdown of the runbook cannot bring in elements", () => {
     "<script>alert(1)</script>",
     "<script>alert(2)</script>",
     "[picture: picture]",
-    "sh step=nested on=y nested",
+    "sh name=nested on=y nested",
   ]) {
     expect(page).toContain(part);
   }

@@ -29,31 +29,24 @@ const MAX_OUTPUT_CHARS = 4000;
 /** Renders the runbook with the result of each step. Returns null if the drill has no runbook. */
 export function runbookSection({ entries, header: { runbook } }: Ledger): Element | null {
   if (runbook === null) return null;
-  const { binding, file, sha256, text } = runbook;
-  const steps = entries.filter((entry) => entry.kind === "step");
-  if (binding !== undefined) {
-    const lines = text.split("\n");
-    const blocks = steps.map((step) =>
-      renderBlock(`line ${step.line}`, step.command ?? lines[step.line - 1]?.trim() ?? "", [renderStepResult(step)]),
-    );
-    return foldedSection("runbook", "Runbook", binding.exceptions.length > 0, [
-      note(`${file}, sha256 ${sha256}${binding.file === null ? "" : `, bound by ${binding.file}`}`),
-      ...binding.exceptions.map(({ answer, how, line, quote }) =>
-        note(`Line ${line}, “${quote}”, is ${how}: ${answer}`),
-      ),
-      folded("Steps and their output", blocks),
-      folded("The whole runbook", [preformatted(text)]),
-    ]);
-  }
-  const article = renderMarkdown(text, ({ lang, meta, position, value }) => {
-    const line = position?.start.line ?? 0;
-    const results = steps.filter((step) => step.line === line).map(renderStepResult);
-    if (results.length === 0) results.push(note(/(^|\s)step=/.test(meta ?? "") ? "Not run." : "Not a step."));
-    return renderBlock(`line ${line} · ${lang ?? ""} ${meta ?? ""}`, value, results);
+  const { file, plan, sha256, text } = runbook;
+  const steps = new Set(entries.filter((entry) => entry.kind === "step"));
+  const article = renderMarkdown(text, ({ position, value }) => {
+    const [line, lastLine] = [position?.start.line ?? 0, position?.end.line ?? 0];
+    const own = [...steps].filter((step) => step.line >= line && step.line <= lastLine);
+    for (const step of own) steps.delete(step);
+    return renderBlock(`line ${line}`, value, own.length === 0 ? [note("Not run.")] : own.map(renderStepResult));
   });
-  return foldedSection("runbook", "Runbook", false, [
-    note(`${file}, sha256 ${sha256}`),
+  const { exceptions = [], skippedSections = [] } = plan ?? {};
+  const otherSteps = [...steps].map((step) =>
+    renderBlock(`line ${step.line}`, step.command ?? "", [renderStepResult(step)]),
+  );
+  return foldedSection("runbook", "Runbook", exceptions.length > 0, [
+    note(`${file}, sha256 ${sha256}${plan === undefined ? "" : `, with the plan ${plan.file}`}`),
+    ...exceptions.map(({ answer, how, line, quote }) => note(`Line ${line}, “${quote}”, is ${how}: ${answer}`)),
+    ...skippedSections.map((section) => note(`The section “${section}” is skipped.`)),
     h("article.runbook", ...article),
+    ...(otherSteps.length === 0 ? [] : [folded("Steps outside the blocks", otherSteps)]),
   ]);
 }
 
@@ -68,7 +61,7 @@ function renderStepResult(step: StepEntry): Element {
   const caption = [step.node ?? step.role, formatSecondsOr(stepDurationMs(step), "not run")].join(", ");
   const tone = step.status === "not-chosen" || step.status === "skipped" ? "skipped" : ok ? "passed" : "failed";
   return h("div", { className: ["step"] }, [
-    h("p", [h("span", { className: ["chip", tone] }, text), " ", h("strong", step.id), ` ${caption}`]),
+    h("p", [h("span", { className: ["chip", tone] }, text), " ", h("strong", `line ${step.line}`), ` ${caption}`]),
     output === "" ? null : ok ? folded("Output", [outputBlock]) : outputBlock,
     step.outputFile === null || output === "" ? null : note(`Full output: ${step.outputFile}`),
   ]);

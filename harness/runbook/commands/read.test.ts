@@ -1,16 +1,10 @@
-import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { parseRunbook } from "../parse.ts";
-import { readRunbookCommands } from "./read.ts";
+import { runbookAt } from "../../../fixtures/in-memory/runbook.ts";
+import { readCommands, readRunbookCommands } from "./read.ts";
 
 const LINES = { programs: { etcd: "flags", etcdctl: "subcommands", etcdutl: "subcommands" } } as const;
 
-const FENCE = "```";
-const read = (commands: string) =>
-  readRunbookCommands(
-    parseRunbook(`# Runbook\n\n${FENCE}sh step=one on=n\n${commands}\n${FENCE}\n`, "runbook.md"),
-    LINES,
-  );
+const read = (text: string) => readCommands({ id: "one", line: 4, text }, LINES);
 
 /** Program and arguments of each command, or why it was not read. */
 const said = (commands: string) =>
@@ -65,7 +59,7 @@ describe("commands of a runbook", () => {
 
 test("the runbook of the main drill is read whole", () => {
   const file = new URL("../../../scenarios/etcd/quorum-loss/runbook.md", import.meta.url);
-  const commands = readRunbookCommands(parseRunbook(readFileSync(file, "utf8"), "runbook.md"), LINES);
+  const commands = readRunbookCommands(runbookAt(file.pathname), LINES);
   expect(commands.filter(({ parseError: unread }) => unread !== null)).toEqual([]);
   expect(commands.length).toBeGreaterThan(15);
 });

@@ -3,7 +3,7 @@ import { posix } from "node:path";
 import { forEachChild, parse, type Command, type SyntaxNode } from "unbash";
 import type { RunbookCommand } from "../../ledger/index.ts";
 import type { CliSyntax } from "../../store/index.ts";
-import { stepsOf, type Runbook, type RunbookStep } from "../runbook.ts";
+import type { Runbook, RunbookStep } from "../runbook.ts";
 import { ELLIPSIS, readWord, type ParsedWord } from "./word.ts";
 import { syntaxNodes } from "./split.ts";
 
@@ -18,10 +18,9 @@ const COMMAND_RUNNERS: ReadonlySet<string> = new Set(
 );
 
 /** Finds the runbook's calls to the programs that `syntax` describes, in document order. */
-export function readRunbookCommands(runbook: Pick<Runbook, "blocks">, syntax: CliSyntax): readonly RunbookCommand[] {
-  return stepsOf(runbook).flatMap(({ command, id, line, text }) =>
-    readCommands(command === undefined ? { id, line: line + 1, text } : { id, line, text: command }, syntax),
-  );
+export function readRunbookCommands({ steps }: Pick<Runbook, "steps">, syntax: CliSyntax): readonly RunbookCommand[] {
+  const onceForAllMachines = new Map(steps.map((step) => [`${step.line} ${step.command}`, step]));
+  return [...onceForAllMachines.values()].flatMap((step) => readCommands({ ...step, text: step.command }, syntax));
 }
 
 /** Lists the programs that a shell command calls by name, leaving out those called by path. */

@@ -11,36 +11,46 @@ export interface Command {
   readonly comment: string;
 }
 
+/** The commands of a code block, and its lines that look like their output. */
+export interface BlockContent {
+  readonly commands: readonly Command[];
+  readonly output: readonly Command[];
+}
+
 /** Programs that often appear in runbooks and cannot be mistaken for English words. */
 export const PROGRAM_PATTERN =
-  "kubectl|oc|d8|helm|talosctl|kubeadm|etcdctl|etcdutl|microk8s|rke2|k3s|systemctl|journalctl|docker|crictl|sudo|ssh|scp|rsync|rm|cp|mv|ls|cd|tar|sed|mkdir|chown|chmod|bash|curl|jq|pkill|killall|ln|dd|openssl|apt-get|yum|dnf";
+  "kubectl|oc|d8|helm|talosctl|kubeadm|etcdctl|etcdutl|microk8s|rke2|k3s|systemctl|journalctl|docker|crictl|sudo|ssh|scp|rsync|rm|cp|mv|ls|cd|tar|sed|mkdir|chown|chmod|bash|curl|jq|pkill|killall|ln|dd|openssl|apt-get|yum|dnf|ansible-playbook|echo|printf|chattr";
 
 /** Recognizes a command outside a shell code block. */
 export const STARTS_WITH_PROGRAM: RegExp = new RegExp(
-  String.raw`^(?:(?:\[.*?\])?[$#] )?(?:(?:${PROGRAM_PATTERN}) \S|(?:export )?\w+=\S|for \w+ in |cat <<)`,
+  String.raw`^(?:(?:\[.*?\])?[$#] )?(?:(?:${PROGRAM_PATTERN}|service(?= \S+ (?:re)?st(?:art|op))) \S|(?:export )?\w+=\S|for \w+ in |cat <<)`,
 );
 
-/** Matches the placeholders `<name>` and `{{ name }}`. */
-export const PLACEHOLDER: RegExp = /(?<!<)<[A-Za-z/](?:[\w ./:@'-]*[\w/])?>|\{\{ ?(?!end|else)[A-Za-z][\w-]* ?\}\}/g;
+/** Matches the placeholders `<name>`, `<<NAME>>` and `{{ name }}`. */
+export const PLACEHOLDER: RegExp =
+  /<<[\w-]+>>|(?<!<)<[A-Za-z/](?:[\w ./:@'-]*[\w/])?>|\{\{ ?(?!end|else)[A-Za-z][\w-]* ?\}\}/g;
 
 /** Matches shell prompts: `$ `, `host$ `, `host $ `, `user@host:~# `, `[user@host dir]# `, `sh-4.4# `. */
 const SHELL_PROMPT =
   /^\s*(?:\[(?:[\w.-]+@)?([\w.-]+)[^\]]*\][$#]|(?:ba)?sh-[\d.]+[$#]|(?:[\w.-]+@)?([\w.-]+)(?::\S*?)?(?: ?\$|#)|[$%])\s+(?=\S)/;
 /** Matches a command that has no prompt, ignoring case. Does not match output such as `etcdctl version: 3.5`. */
-const BARE_CMD = new RegExp(String.raw`^\s*(?:${PROGRAM_PATTERN}|service(?= \S+ (?:re)?st(?:art|op)$)) (?!\S+: )`, "i");
+const BARE_CMD = new RegExp(
+  String.raw`^\s*(?:${PROGRAM_PATTERN}|(?:find|cat|export)(?= [/.$<A-Z])|service(?= \S+ (?:re)?st(?:art|op)$)) (?!\S+: )`,
+  "i",
+);
 const OUTPUT_TABLE_HEADER = /^\s*(?:[A-Z][A-Z-]+(?:\s+|$)){2,}$/;
 /** Matches sample output: `Snapshot saved`, `key: value`, `+---+`, `8e9e05c5, started`, `INFO[0000]`, `--flag`. */
 const OUTPUT =
-  /^\s*(?:[A-Z][a-z]+\b(?!=)|[\w.-]+(?: [Vv]ersion)?[:,](?:\s|$)|[|+●-]|\{"|\.{3}|https?:|[A-Z]+\[\d|\d+[\s.:/-]|\w+-[\w-]*=|\[\w+\]\s*$)/;
+  /^\s*(?:[A-Z][a-z]+\b(?!=)|[\w.-]+(?: [Vv]ersion)?[:,](?:\s|$)|[|+●-]|\{"|\.{3}|https?:|[A-Z]+\[\d|\d+[\s.:/-]|\w+-[\w-]*=|\[\w+\]\s*$|[^ -~\t])/;
 
 /**
  * Extracts the commands from a code block, in order.
  * @param isShell whether the fence names a shell. If not, a block that begins with sample output has no commands.
  */
-export function commandsOf(block: string, firstLine: number, isShell = true): readonly Command[] {
+export function commandsOf(block: string, firstLine: number, isShell = true): BlockContent {
   const lines = normalizeRootPrompts(block.split("\n"), isShell);
   const hasPrompts = SHELL_PROMPT.test(lines.find((line) => SHELL_PROMPT.test(line) || line.includes("<<")) ?? "");
-  const commands: Command[] = [];
+  const [commands, output]: [Command[], Command[]] = [[], []];
   let comment = "";
   let isInOutputTable = false;
   for (let row = 0; row < lines.length; row++) {
@@ -61,7 +71,8 @@ export function commandsOf(block: string, firstLine: number, isShell = true): re
         OUTPUT.test(lineText))
     ) {
       const startsWithSampleOutput = !isShell && !hasPrompts && commands.length === 0;
-      if (startsWithSampleOutput && !lines.some((line) => BARE_CMD.test(line))) break;
+      if (startsWithSampleOutput && !lines.some((line) => BARE_CMD.test(line) || SHELL_PROMPT.test(line))) break;
+      output.push({ line: firstLine + row, text: lineText.trim(), host: null, comment: "" });
       continue;
     }
     const line = firstLine + row;
@@ -72,7 +83,7 @@ export function commandsOf(block: string, firstLine: number, isShell = true): re
     commands.push({ line, text: text.trimEnd(), host: prompt?.[1] ?? prompt?.[2] ?? null, comment: comment.trim() });
     comment = "";
   }
-  return commands;
+  return { commands, output };
 }
 
 /** Treats `# ` as root's prompt instead of a comment if every command in the block starts with `# `. */
@@ -81,7 +92,7 @@ function normalizeRootPrompts(lines: readonly string[], isShell: boolean): reado
     (line) =>
       STARTS_WITH_PROGRAM.test(line) || BARE_CMD.test(line) || (isShell && /^[a-z./]/.test(line) && !OUTPUT.test(line)),
   );
-  const usesHashAsPrompt = commands[0] === lines[0] && commands.every((line) => line.startsWith("# "));
+  const usesHashAsPrompt = commands.length > 0 && commands.every((line) => line.startsWith("# "));
   return usesHashAsPrompt ? lines.map((line) => line.replace(/^# (?![A-Z][a-z])/, "$ ")) : lines;
 }
 

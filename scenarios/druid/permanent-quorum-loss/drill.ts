@@ -4,7 +4,7 @@ import { defineCases, druid, loseDisks, noRoles } from "drillbook";
 export default defineCases(
   {
     cluster: druid({ workloadKind: "keys" }),
-    runbook: "upstream.drill.yaml",
+    runbook: "upstream.plan.yaml",
     roles: noRoles,
     detection: { kind: "no-member-serves" },
     recoveryPoint: { kind: "backup", step: "before", description: "the full snapshot from before the fault" },
@@ -34,11 +34,11 @@ export default defineCases(
       expected: {
         kind: "failed",
         findings: ["every-step-ran", "converged", "every-member-writes"],
-        stopsAt: ["timeout-sh-kubectl"],
+        stopsAt: ["await-first-member"],
         reason:
           "step 03 selects volume claims by a label that they lack, so the first member keeps its data and waits for two peers",
         docsHeading: "etcd-druid's runbook deletes no volume claim",
-        corrected: { runbook: "corrected.drill.yaml" },
+        corrected: { runbook: "corrected.plan.yaml" },
       },
     },
   },

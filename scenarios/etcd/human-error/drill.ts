@@ -1,4 +1,4 @@
-/** Operator mistakes that cause real incidents. Each case's `.drill.yaml` selects one section of a plain Markdown runbook. */
+/** Operator mistakes that cause real incidents. Each case's plan follows other sections of one runbook. */
 import { commands, defineDrill, etcd } from "drillbook";
 
 const objectives = { rto: "2m", rpo: "0s" } as const;
@@ -15,7 +15,7 @@ export default [
       run: "systemctl stop etcd; rm -rf /var/lib/etcd/*; systemctl start etcd || true",
       symptom: "journalctl -u etcd | grep 'has already been bootstrapped'",
     }),
-    runbook: "data-emptied.drill.yaml",
+    runbook: "data-emptied.plan.yaml",
     objectives,
   }),
   defineDrill({
@@ -29,7 +29,7 @@ export default [
       run: "etcdctl member add typo --peer-urls=https://127.0.0.1:23800",
       symptom: `etcdctl endpoint status --write-out=fields | grep '^"Leader" : 0$'`,
     }),
-    runbook: "member-never-starts.drill.yaml",
+    runbook: "member-never-starts.plan.yaml",
     objectives,
   }),
   defineDrill({
@@ -52,7 +52,7 @@ export default [
       symptom: "journalctl -u etcd | grep 'certificate has expired'",
       within: "15s",
     }),
-    runbook: "expired-certificates.drill.yaml",
+    runbook: "expired-certificates.plan.yaml",
     objectives,
   }),
   defineDrill({
@@ -69,7 +69,7 @@ export default [
       symptom: "! systemctl is-active etcd",
       within: "15s",
     }),
-    runbook: "wrong-member-removed.drill.yaml",
+    runbook: "wrong-member-removed.plan.yaml",
     objectives,
   }),
 ];

@@ -38,38 +38,25 @@ async function follow(
   return { exitCode, out: run.out(), err: run.err() };
 }
 
-describe.concurrent.each(PLANTED_RUNBOOKS.filter((runbook) => runbook.kind === "judged"))(
-  "$file, which $defect",
-  (runbook) => {
-    test(`comes out ${runbook.outcome}`, async ({ dir }) => {
-      const { exitCode, out } = await follow(dir, "--json", "--runbook", join(RUNBOOKS, runbook.file));
-      const result: DrillResult = parseResult(out);
-      const outcomes = Object.fromEntries(result.findings.map((finding) => [finding.checkId, finding.outcome]));
-      expect([result.outcome, exitCode]).toEqual([runbook.outcome, exitCodeOf(runbook.outcome)]);
-      expect(outcomes).toMatchObject({
-        ...Object.fromEntries(runbook.failed.map((id) => [id, "failed"])),
-        ...Object.fromEntries(runbook.passed.map((id) => [id, "passed"])),
-        "fault-confirmed": "passed",
-      });
-      const settings = result.findings.find(({ checkId }) => checkId === "configuration-kept")?.summary ?? "";
-      expect(/^`--force-new-cluster` is still in n\d's settings \(\S+\.md:\d+\)/.test(settings)).toBe(
-        runbook.failed.includes("configuration-kept"),
-      );
-      // The verdict is that of the record alone: from another folder, without scenarios/, it has the same bytes.
-      expect(await judgedElsewhere(dir)).toBe(out);
+describe.concurrent.each(PLANTED_RUNBOOKS)("$file, which $defect", (runbook) => {
+  test(`comes out ${runbook.outcome}`, async ({ dir }) => {
+    const { exitCode, out } = await follow(dir, "--json", "--runbook", join(RUNBOOKS, runbook.file));
+    const result: DrillResult = parseResult(out);
+    const outcomes = Object.fromEntries(result.findings.map((finding) => [finding.checkId, finding.outcome]));
+    expect([result.outcome, exitCode]).toEqual([runbook.outcome, exitCodeOf(runbook.outcome)]);
+    expect(outcomes).toMatchObject({
+      ...Object.fromEntries(runbook.failed.map((id) => [id, "failed"])),
+      ...Object.fromEntries(runbook.passed.map((id) => [id, "passed"])),
+      "fault-confirmed": "passed",
     });
-  },
-);
-
-test.for(PLANTED_RUNBOOKS.filter((runbook) => runbook.kind === "refused"))(
-  "$file, which $defect, is refused before anything is started",
-  async (runbook, { dir }) => {
-    const { exitCode, out, err } = await follow(dir, "--runbook", join(RUNBOOKS, runbook.file));
-    expect(exitCode).toBe(2);
-    for (const { line } of runbook.problems) expect(out + err).toContain(`${runbook.file}:${line}: `);
-    expect(existsSync(join(dir, "reports"))).toBe(false);
-  },
-);
+    const settings = result.findings.find(({ checkId }) => checkId === "configuration-kept")?.summary ?? "";
+    expect(/^`--force-new-cluster` is still in n\d's settings \(\S+\.md:\d+\)/.test(settings)).toBe(
+      runbook.failed.includes("configuration-kept"),
+    );
+    // The verdict is that of the record alone: from another folder, without scenarios/, it has the same bytes.
+    expect(await judgedElsewhere(dir)).toBe(out);
+  });
+});
 
 /** What `judge` writes for the only run in `dir` after that was moved, by a copy of the harness without scenarios/. */
 async function judgedElsewhere(dir: string): Promise<string> {

@@ -1,0 +1,75 @@
+import { expect, test } from "vitest";
+import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
+import { parsePlan, resolvePlan, type RunEnv } from "../index.ts";
+import { draftPlan, findEtcdCalls, lint } from "./index.ts";
+
+const ENV: RunEnv = {
+  nodes: ["n1", "n2", "n3"],
+  members: ["n1", "n2", "n3"],
+  roles: { preparation: [], recovery: ["survivor", "replacement-1", "replacement-2"] },
+};
+const sh = (text: string): string => `\n\n\`\`\`sh\n${text}\n\`\`\`\n\n`;
+const draft = (text: string) =>
+  parsePlan(
+    "r.plan.yaml",
+    draftPlan(sourceOf(text, null), "r.md", ENV, (source) => resolvePlan(source, ENV)),
+  ).plan;
+
+test.each([
+  ["On etcd-1, copy it to etcd-2:", { on: "etcd-1" }],
+  ["On S2 and S3, remove the data:", { on: "S2, S3" }],
+  ["Now from a healthy node, add it:", { on: "a healthy node" }],
+  ["For each member, restore the snapshot:", { on: "each member" }],
+  ["**etcd-2:**", { on: "etcd-2" }],
+  ["## Clean up on all nodes", { on: "all nodes" }],
+  ["On all nodes, at the same time in three terminals:", { parallel: "machines" }],
+  ["The command must fail:", { expect: "failure" }],
+  ["**Never** run this:", { on: "?" }],
+  [`Log in:${sh("ssh etcd-1")}Stop the member of cluster2:`, { on: "same shell" }],
+])("the block after %j is drafted with %j", (words, fields) =>
+  expect(draft(words + sh("rm a")).steps?.at(-1)).toMatchObject(fields),
+);
+
+test.each([
+  ["Then run the playbook `recover.yml`.", "?"],
+  ["This restores nothing yet; you need to restart etcd on all masters.", "?"],
+  ["2. Make sure you work out the list of members.", "?"],
+  ["Finally, clean up with `rm -rf /a` on all nodes.", "?"],
+  ["Wait ten minutes.", "?"],
+  ["`./etcdctl member add a`", "./etcdctl member add a"],
+  ["1. [Stop the members](#stop)", undefined],
+])("the paragraph %j runs %j", (words, run) => expect(draft(sh("ls") + words).steps?.[1]?.run).toBe(run));
+
+test("output is skipped, a tab is asked about, and a rollback is set aside", () => {
+  const tab = (name: string): string => `{{< tab header="${name}" lang="bash" >}}\nrm ${name}\n{{< /tab >}}\n`;
+  const { skip, steps } = draft(
+    `# R\n${tab("old")}${tab("new")}\n\`\`\`\nnode/a cordoned\n\`\`\`\n## Rollback${sh("rm b")}`,
+  );
+  expect(skip).toEqual({ "R > old": "?", Rollback: "not part of the recovery" });
+  expect(steps).toMatchObject([{ block: "rm new" }, { skip: "sample output" }]);
+});
+
+const RESTORE = "etcdutl snapshot restore a.db --initial-cluster a=b --bump-revision 9";
+
+test.each([
+  ["NODE=ncn-mxxx", ["example-value"]],
+  ["etcdctl –w table", ["typographic-dash"]],
+  [String.raw`sed '/--name/a\ \ --x\ \\' a`, []],
+  [RESTORE, []],
+  ["etcdutl snapshot restore a.db --skip-hash-check", ["no-revision-bump", "no-member-flags", "skip-hash-check"]],
+  [
+    `${RESTORE} --data-dir /var/lib/etcd\ncp -R default.etcd/member /a`,
+    ["restore-into-live-folder", "restore-not-used"],
+  ],
+  [RESTORE.replace("a=b", "a=b,c=d"), ["one-member-restored"]],
+  [`mv /etc/kubernetes/manifests/etcd.yaml .\nsleep 20\n${RESTORE}`, ["api-server-running", "no-wait-for-etcd"]],
+  ["echo 'force-new-cluster: true' >>a", ["force-new-cluster-kept"]],
+  ["echo 'force-new-cluster: true' >>a\nsed -i /force-new-cluster/d a", []],
+])("the mistakes of %j", (commands, rules) =>
+  expect(lint(sh(commands), "r.md").map(({ rule }) => rule)).toEqual(rules),
+);
+
+test("flags before a subcommand do not hide it, and a container named etcdctl is no call", () => {
+  const calls = findEtcdCalls(sh("etcdctl --name a snapshot restore b\noc rsh -c etcdctl -n a b"), "r.md");
+  expect(calls.map(({ text }) => text)).toEqual(["etcdctl snapshot restore --name a b", "oc rsh -c etcdctl -n a b"]);
+});

@@ -1,0 +1,107 @@
+/** Finds the common mistakes of real restores. What depends on the cluster is a note. */
+import { sectionOf, type Passage } from "../passages.ts";
+import type { Lint } from "./lint.ts";
+import { findMachine } from "./machines.ts";
+
+const GUIDE = "https://etcd.io/docs/v3.6/op-guide/recovery/";
+const KUBERNETES =
+  "https://kubernetes.io/docs/tasks/administer-cluster/configure-upgrade-etcd/#restoring-an-etcd-cluster";
+
+/** Checks each `snapshot restore`, and each `force-new-cluster`. */
+export function restoreMistakes(passages: readonly Passage[]): readonly Lint[] {
+  const commands = passages.flatMap((passage) => passage.commands.map((command) => ({ ...command, passage })));
+  const textOf = (list: readonly { readonly text: string }[]): string => list.map(({ text }) => text).join("\n");
+  const restores = commands.filter(({ text }) => /\bsnapshot restore\b/.test(text));
+  return commands.flatMap((command, index): readonly Lint[] => {
+    const { line, passage, text } = command;
+    const [before, after] = [textOf(commands.slice(0, index)), textOf(commands.slice(index + 1))];
+    const finding = (
+      isSo: boolean,
+      rule: string,
+      level: Lint["level"],
+      message: string,
+      source = GUIDE,
+    ): readonly Lint[] => (isSo ? [{ line, rule, level, message: `${message} See ${source}` }] : []);
+    const laterText = textOf(passages.filter((other) => other.line > passage.line));
+    const forced = finding(
+      /force.new.cluster/i.test(text) &&
+        /^(?!.*(?:\/d\b|false|grep)).*(?:>>|\bsed |\btee )/s.test(text) &&
+        !/force.new.cluster/i.test(after),
+      "force-new-cluster-kept",
+      /force.new.cluster|\b(?:flag|revert|undo)\b/i.test(laterText) || /\b(?:cp|mv|rm) /.test(after) ? "note" : "error",
+      "No later command removes force-new-cluster, so the next restart drops all other members. Remove it once the member runs.",
+    );
+    if (!restores.includes(command)) return forced;
+    const folder = /--data-dir[= ]"?(\/[\w./-]*\w)/.exec(text)?.[1];
+    const isLiveFolder = folder === "/var/lib/etcd" && !/\b(?:rm|mv|find) [^\n]*(?:\/var\/lib\/etcd|\$)/.test(before);
+    const isFresh = commands
+      .slice(0, index)
+      .some((other) => /snapshot save/.test(other.text) && !/back ?up|nightly/i.test(sectionOf(other.passage)));
+    const leadIns = [
+      ...passage.items,
+      passages[passages.indexOf(passage) - 1]?.text ?? "",
+      command.comment,
+      ...passage.headings,
+    ];
+    const movesManifest = /\bmv [^\n]*manifests[^\n]*/.exec(before);
+    const afterMove = before.slice((movesManifest?.index ?? 0) + (movesManifest?.[0].length ?? 0));
+    const isKubernetes = /\bkube(?:let|ctl|adm)\b|\/etc\/kubernetes/.test(textOf(commands));
+    return [
+      ...finding(
+        !text.includes("--bump-revision") && !isFresh,
+        "no-revision-bump",
+        "note",
+        "An earlier backup takes the revision back, and open watches miss writes. Add --bump-revision 1000000000 --mark-compacted.",
+      ),
+      ...finding(
+        !/--initial-cluster[= ]|\$\{?\w*(?:FLAGS|ARGS|OPTS)/.test(text) && !/ETCD_INITIAL_CLUSTER=/.test(before),
+        "no-member-flags",
+        "note",
+        'The restored member is "default" at http://localhost:2380, alone. Add --name, --initial-cluster and --initial-advertise-peer-urls.',
+      ),
+      ...finding(
+        isLiveFolder,
+        "restore-into-live-folder",
+        "note",
+        `No command before it empties ${folder}, and the restore refuses a folder that is not empty. Move the old data away first.`,
+      ),
+      ...finding(
+        folder !== undefined && /\b(?:cp|mv) [^\n]*\bdefault\.etcd/.test(after),
+        "restore-not-used",
+        "error",
+        `The restore writes to ${folder}, but a later command takes default.etcd, which nothing makes. Use one folder.`,
+      ),
+      ...finding(
+        text.includes("--skip-hash-check") && !before.includes("snap/db"),
+        "skip-hash-check",
+        "note",
+        "--skip-hash-check accepts a damaged snapshot. Only a copied member/snap/db needs it; otherwise remove it.",
+      ),
+      ...finding(
+        restores.length === 1 &&
+          /--initial-cluster[= ]\S+,/.test(text) &&
+          !/\b(?:for|ssh) /.test(text) &&
+          !/\b(?:all|each|every|repeat)\b/i.test(leadIns.join(" ") + laterText.match(/repeat/i)?.[0]) &&
+          findMachine(leadIns)?.includes(",") !== true,
+        "one-member-restored",
+        "note",
+        "The cluster has several members, and only one seems to be restored. The others would start empty. Restore the same snapshot on each.",
+      ),
+      ...finding(
+        isKubernetes &&
+          !/kube-apiserver|manifests(?:\/?\s|\/\*)/.test(before + after.split(/\bstart |\n[^\n]*manifests\/?$/m)[0]),
+        "api-server-running",
+        "note",
+        "No command stops the API servers, so they keep caches of the old data. Stop them all first, and start them afterwards.",
+        KUBERNETES,
+      ),
+      ...finding(
+        movesManifest !== null && !/\b(?:until|while|wait|crictl stop)\b/.test(afterMove),
+        "no-wait-for-etcd",
+        "note",
+        "The kubelet notices a moved manifest within 20 s, and etcd then needs time to stop. Wait until its container is gone: until ! crictl ps | grep -w etcd; do sleep 1; done.",
+        KUBERNETES,
+      ),
+    ];
+  });
+}

@@ -1,0 +1,16 @@
+runbook: runbook.md
+values:
+  <failed-name>: $FAILED_NAME
+  <failed-peer-url>: $FAILED_PEER_URL
+variables: [ETCDCTL_*]
+steps:
+  - { block: etcdctl member remove, on: healthy }
+  - { block: etcdctl member add, on: healthy }
+  - { block: systemctl stop etcd, on: failed }
+skip:
+  Drop a second voter that never started: for another mistake
+  Renew the certificates: for another mistake
+reviewed:
+  etcd after a human error: ac61d1
+  Remove a member: d0b328 900ec9 6955b9 75544d
+  Add a member again: c69fa6 6955b9 75544d 900465 75544d

@@ -1,3 +1,0 @@
-runbook: runbook.md
-follow: Drop a second voter that never started
-on: n1
