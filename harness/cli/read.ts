@@ -281,9 +281,9 @@ function diffItems(oldItems: readonly Numbered[], newItems: readonly Numbered[])
 
 /** The plan's commands with their machines, and all other text of the runbook. */
 function contentOf({ file, text }: RunbookSource, { rows }: Plan): readonly Numbered[] {
-  const running = rows.filter(({ isOwnText }) => isOwnText).map(({ line }) => line);
+  const running = new Set(rows.filter(({ isOwnText }) => isOwnText).map(({ line }) => line));
   const prose = passagesOf(text, file).flatMap((passage) => {
-    const planned = passage.commands.filter(({ line }) => running.includes(line));
+    const planned = passage.commands.filter(({ line }) => running.has(line));
     const rest = planned
       .reduce((block, command) => block.replace(command.text, ""), passage.text)
       .replaceAll(/\s+/g, " ")

@@ -233,8 +233,8 @@ export function isUnder(path: string, { headings }: Passage): boolean {
     stripMarkup(heading)
       .replace(/^[\d.]+ /, "")
       .toLowerCase();
-  const parts = (headings.length === 0 ? ["(top)"] : headings)
+  const parts = new Set((headings.length === 0 ? ["(top)"] : headings)
     .flatMap((heading) => heading.split(" > "))
-    .map(normalize);
-  return path.split(" > ").every((part) => parts.includes(normalize(part)));
+    .map(normalize));
+  return path.split(" > ").every((part) => parts.has(normalize(part)));
 }

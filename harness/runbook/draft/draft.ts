@@ -142,16 +142,16 @@ interface Draft {
 function addMachines(draft: Draft): void {
   const { env, source } = draft;
   const { before = [], machines = {}, steps = [] } = source.plan;
-  const known = [
+  const known = new Set([
     SAME_SHELL,
     UNANSWERED,
     "workstation",
     "each member",
     ...(env === null ? [] : machineNames(env, "recovery")),
-  ];
+  ]);
   const guessed = new Set([...draft.guesses.values()].flat().map(({ on }) => on));
   for (const { on = UNANSWERED } of [...before, ...steps].filter((entry) => guessed.has(entry.on)))
-    for (const words of on in machines ? [] : on.split(/,\s*/)) if (!known.includes(words)) addMachine(words, draft);
+    for (const words of on in machines ? [] : on.split(/,\s*/)) if (!known.has(words)) addMachine(words, draft);
 }
 
 function addMachine(words: string, { document, env, source }: Draft): void {
