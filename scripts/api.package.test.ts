@@ -54,6 +54,7 @@ test("a platform of the user's own recovers from a loss of quorum", async (conte
 
 test("it fails with an empty runbook", async (context) => {
   write("empty.md", "On the survivor:\n\n```sh\ntrue\n```\n");
+  write("empty.drill.yaml", "runbook: empty.md\nmachines: { the survivor: survivor }");
   expect(await run(context, "drillbook run onekube --runbook empty.md")).toEqual(
     ending(1, /^FAILED .*\n.*not recover/m),
   );
