@@ -3,5 +3,4 @@ export { countWorkloadWrites, type WorkloadWriteCounter } from "./client-writes.
 export { databasePathOf } from "./member-files.ts";
 export * from "./steps.ts";
 export { chooseTarget, chooseTargets, statusesOf } from "./targets.ts";
-export { readProcessLog } from "../store/index.ts";
 export { formatMs, waitUntil } from "../core/index.ts";

@@ -1,7 +1,7 @@
 /** Shared injection steps: stopping members and running commands. */
 import { DrillError, finishesWithin, formatMs, waitUntil, type RunContext } from "../core/index.ts";
 import { runOn } from "../machine/index.ts";
-import type { ClusterNode } from "../store/index.ts";
+import { readProcessLog, type ClusterNode } from "../store/index.ts";
 import type { ClusterRun, FaultContext } from "./define-fault.ts";
 
 /** Creates the error for a fault that could not be injected. Running the drill again may succeed. */
@@ -90,4 +90,9 @@ export async function removeMember(
   const failUnlessUnhealthyCluster = 'echo "$said" | grep -q "unhealthy cluster" || { echo "$said"; false; }';
   const script = `until said=$(${removeCommand}); do\n${failUnlessUnhealthyCluster}\nsleep 0.2\ndone`;
   await runOn(commandMachine, script, { signal: context.run.signal, timeoutMs: REMOVE_WITHIN_MS });
+}
+
+/** Reads the member's whole log, including what it wrote before a restart. */
+export async function readLog({ machine, process }: ClusterNode): Promise<string> {
+  return (await readProcessLog(machine, process)).toString("utf8");
 }

@@ -52,7 +52,10 @@ test("one that has come when the time-out is looked at is heard, and may be late
   }, TIMEOUT_MS);
   // As the watch on the loop does it, in the same turn: what it is late by is one standstill, and its next look begins then.
   setTimeout(() => order.push("look"), TIMEOUT_MS);
-  const came = await roundTrip(link, { headers: {} }, TIMEOUT_MS);
+  const coming = roundTrip(link, { headers: {} }, TIMEOUT_MS);
+  // The three timers may have begun in different milliseconds. Now all are due in one turn.
+  standStill(TIMEOUT_MS + 2);
+  const came = await coming;
   for (const socket of [other, toOther, own, toOwn]) socket.destroy();
 
   expect(order).toEqual(["first standstill", "look", "second standstill", "answer"]);

@@ -122,8 +122,8 @@ const SYMPTOM_TIMEOUT_MS = 6000;
 
 /** Checks that each remaining member logged one of these messages after a restart. */
 function probeLoggedAfterRestart(messages: readonly string[]): Probe<RemovalTargets> {
-  const logProbe = probes.onEveryNode(async ({ machine, process }) => {
-    const restarts = (await steps.readProcessLog(machine, process)).toString("utf8").split(STARTUP_MESSAGE).slice(2);
+  const logProbe = probes.onEveryNode(async (node) => {
+    const restarts = (await steps.readLog(node)).split(STARTUP_MESSAGE).slice(2);
     const match = messages.find((message) => restarts.some((log) => log.includes(message)));
     return { seen: match !== undefined, detail: `${match ?? "no such message"} after ${restarts.length} restarts` };
   });
