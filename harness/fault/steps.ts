@@ -3,7 +3,7 @@ import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { DrillError, finishesWithin, formatMs, waitUntil, type RunContext } from "../core/index.ts";
 import { runOn } from "../machine/index.ts";
-import type { ClusterNode } from "../store/index.ts";
+import { readProcessLog, type ClusterNode } from "../store/index.ts";
 import type { ClusterRun, FaultContext, FaultPlatform } from "./define-fault.ts";
 
 /** Creates the error for a fault that could not be injected. Running the drill again may succeed. */
@@ -98,4 +98,9 @@ export async function removeMember(
 export async function leaveEmptyFolders(nodes: readonly ClusterNode[], { features }: FaultPlatform): Promise<void> {
   if (!features.includes("etcd") || !features.includes("services") || features.includes("containers")) return;
   for (const { dataDir, machine } of nodes) await mkdir(join(machine.disk, dataDir), { mode: 0o700, recursive: true });
+}
+
+/** Reads the member's whole log, including what it wrote before a restart. */
+export async function readLog({ machine, process }: ClusterNode): Promise<string> {
+  return (await readProcessLog(machine, process)).toString("utf8");
 }
