@@ -101,6 +101,8 @@ describe("the witness", () => {
   test("looks for the folders itself", async () => {
     expect(await seenOf(disks, "target-data-folders-are-gone")).toBe(true);
     await mkdir(join(dir, "var/lib/etcd"), { recursive: true });
+    expect(await seenOf(disks, "target-data-folders-are-gone")).toBe(true);
+    await mkdir(join(dir, "var/lib/etcd/member"));
     expect(await seenOf(disks, "target-data-folders-are-gone")).toBe(false);
   });
 

@@ -221,7 +221,7 @@ describe("the witness", () => {
   let home: string;
   beforeEach(async () => {
     home = await mkdtemp(join(tmpdir(), "drillbook-test-"));
-    await mkdir(join(home, "var/lib/etcd"), { recursive: true });
+    await mkdir(join(home, "var/lib/etcd/member"), { recursive: true });
   });
   afterEach(async () => rm(home, { recursive: true }));
 

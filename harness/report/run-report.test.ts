@@ -83,7 +83,7 @@ test("the step that failed is the reason, with its place in the runbook and what
     one.id === "replace-first" ? { ...one, exitCode: 7, outputTail: "\u001b[31mno quorum\u001b[0m\n" } : one,
   );
   const { failedStep, problems, summary, undecided } = runReport(ledger, judge(ledger));
-  expect(summary).toMatch(/^Step replace-first failed on n2: exit 7 \(.*\.md:\d+\)\. Recovered in /);
+  expect(summary).toMatch(/^Step "replace-first" failed on n2: exit 7 \(.*\.md:\d+\)\. Recovered in /);
   expect(failedStep?.output).toBe("no quorum");
   expect(problems.map(({ outcome }) => outcome)).toEqual(["failed"]);
   expect(undecided).toEqual([]);

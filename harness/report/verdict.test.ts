@@ -20,7 +20,7 @@ test("the verdict of a drill that passed fits a small screen and holds its numbe
   expect(text).toMatch(
     /^PASSED .*\nRecovered in 8\.51 s; writes were possible after 4\.60 s\. No acknowledged write was lost\.\n/,
   );
-  expect(text).toContain("force-new-cluster 1.70 s, replace-second 1.10 s, replace-first 1.00 s");
+  expect(text).toContain("force-new-cluster (line 15) 1.70 s; replace-second (line 29) 1.10 s");
   expect(text).toContain(`${CHECKED} of ${CHECKED} passed`);
   expect(text).toContain("reports/run/report.html");
 });

@@ -45,7 +45,16 @@ export function passagesOf(text: string, file: string): readonly Passage[] {
   const blankOutLines = (part: string): string => part.replaceAll(/.+/g, "");
   const lines = text.replace(FRONT_MATTER, blankOutLines).split(/\r\n|\r|\n/);
   if (file.endsWith(".txt")) return splitPlainText(lines);
-  const passages = splitMarkdown(lines);
+  const frontMatter = (FRONT_MATTER.exec(text)?.slice(0, 1) ?? []).map((part): Passage => ({
+    ...NO_COMMANDS,
+    kind: "markup",
+    line: 1,
+    text: part,
+    headings: [],
+    items: [],
+    tab: null,
+  }));
+  const passages = [...frontMatter, ...splitMarkdown(lines)];
   return passages.some(({ kind }) => kind === "code") || /^#+ /m.test(text) ? passages : splitPlainText(lines);
 }
 
@@ -233,8 +242,8 @@ export function isUnder(path: string, { headings }: Passage): boolean {
     stripMarkup(heading)
       .replace(/^[\d.]+ /, "")
       .toLowerCase();
-  const parts = new Set((headings.length === 0 ? ["(top)"] : headings)
-    .flatMap((heading) => heading.split(" > "))
-    .map(normalize));
+  const parts = new Set(
+    (headings.length === 0 ? ["(top)"] : headings).flatMap((heading) => heading.split(" > ")).map(normalize),
+  );
   return path.split(" > ").every((part) => parts.has(normalize(part)));
 }

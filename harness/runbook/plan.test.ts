@@ -49,7 +49,7 @@ test.each(["a \\\n  b", "a |\n  b", "cat <<E\nkey: x\n$ y\nE", "for a in b; do\n
 
 test.each([
   ["$ cd /\nrm a", ["cd /", "rm a"]],
-  ["$ ls\necho a >>b\nfind /a -delete", ["ls", "echo a >>b", "find /a -delete"]],
+  ["$ ls\necho 'a: 1' >>b\nfind /a -delete", ["ls", "echo 'a: 1' >>b", "find /a -delete"]],
   ["恢复：\n# rm a\n# rm b", ["rm a", "rm b"]],
   ["# Drop the log\n# rm a", ["rm a"]],
   ["# rm a\ntool b", ["tool b"]],
@@ -140,6 +140,28 @@ test.each([
 ])("if %j becomes %j, the plan %s", (from, to, expected) => {
   const { questions, unreviewed } = resolvePlan({ ...CONFIRMED, text: TEXT.replace(from, to) }, ENV);
   expect(questions.length > 0 ? "asks" : unreviewed.length > 0 ? "shows" : "runs").toBe(expected);
+});
+
+test.each([
+  "sudo ssh n2",
+  "ssh -t n2 sudo -i",
+  'ssh -t n2 "sudo su -"',
+  "cd /tmp && ssh n2",
+  "TERM=xterm ssh n2",
+  "ssh -o A=b -p 22 n2",
+])("%s opens a shell", (login) => {
+  const { questions, rows } = resolvePlan(oneBlock(`${login}\nrm a`), ENV);
+  expect([questions, rows[1]?.shells]).toEqual([[], [login]]);
+});
+
+test("a removed step in prose, new front matter, and a second section of a skipped name are noticed", () => {
+  const text = `# A${sh("rm a")}Wait.\n# B\nCall.\n`;
+  const entries = "steps:\n  - { block: rm, on: n1 }\n  - { text: Wait, on: n1, run: sleep 1 }\nskip: { B: later }";
+  const source = accepted(sourceOf(text, entries));
+  const withoutWait = { ...source, plan: { ...source.plan, steps: source.plan.steps?.slice(0, 1) } };
+  expect(resolvePlan(withoutWait, ENV).unreviewed).toMatchObject([{ text: "Wait." }]);
+  expect(open({ ...source, text: `---\nfirst: rm b\n---\n${text}` })).toContain("is new");
+  expect(open({ ...source, text: `${text}# B${sh("rm b")}` })).toContain("fits the headings on lines");
 });
 
 const SCENARIOS = join(import.meta.dirname, "../../scenarios");

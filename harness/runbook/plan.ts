@@ -29,6 +29,8 @@ export interface Row {
   readonly quote?: string;
   /** Set if the command is the plan's own, so that its failure is not the runbook's. */
   readonly planLine?: number;
+  /** The line of the paragraph that repeats the command. */
+  readonly repeatedAt?: number;
   /** The fields of the entries that apply to the command. */
   readonly entry: Entry;
 }
@@ -63,7 +65,7 @@ export const SAME_SHELL = "same shell";
 
 /** Matches a command such as `sudo -i` or `ssh n2`, which opens a shell for the following commands. */
 const SHELL_OPENING_COMMAND =
-  /^(?:sudo(?: -u \S+)? (?:-[is]|(?:ba)?sh)|sudo -iu \S+|(?:sudo )?su(?: -l?)?(?: \w+)?|ssh(?: -[iplJoF] \S+| -\w+)* [^\s-]\S*|oc rsh(?: -[nc] \S+| -\S+)* [^\s-]\S*|(?:sudo )?(?:kubectl|oc|d8 k|docker|podman|crictl|nerdctl)\b.* (?:rsh|exec .*?-(?:it?|ti))\b.* (?:\S*\/)?(?:ba)?sh)(?:\s+#.*)?$/;
+  /^(?:sudo(?: -u \S+)? (?:-[is]|(?:ba)?sh)|sudo -iu \S+|(?:sudo )?su(?: -l?)?(?: \w+)?|(?:.*(?:&&|;) )?(?:sudo |\w+=\S+ )*ssh(?: -[iplJoF] \S+| -\w+)* [^\s-]\S*(?: ["']?(?:sudo -[is]|(?:sudo )?(?:su(?: -)?|(?:ba)?sh))["']?)?|oc rsh(?: -[nc] \S+| -\S+)* [^\s-]\S*|(?:sudo )?(?:kubectl|oc|d8 k|docker|podman|crictl|nerdctl)\b.* (?:rsh|exec .*?-(?:it?|ti))\b.* (?:\S*\/)?(?:ba)?sh)(?:\s+#.*)?$/;
 
 /** Returns the nested shells (e.g. from `ssh n2`) that are open after this command. */
 export function shellsAfter({ command, shells }: Pick<Row, "command" | "shells">): readonly string[] {
@@ -104,6 +106,13 @@ export function buildPlan(source: RunbookSource): Plan {
       line: ["skip", section],
       message: `There is no section "${section}".${didYouMean(section, headings)}`,
     });
+  for (const section of Object.keys(plan.skip ?? {})) {
+    const isHeading = ({ headings: path, kind, tab, text: line }: Passage): boolean =>
+      kind === "markup" && tab === null && line.startsWith("#") && path.at(-1) === section.split(" > ").at(-1);
+    const lines = all.filter((passage) => isHeading(passage) && isUnder(section, passage)).map(({ line }) => line);
+    const message = `"${section}" fits the headings on lines ${lines.join(", ")}. Write "Parent > Heading", or rename one.`;
+    if (lines.length > 1) questions.push({ line: ["skip", section], message });
+  }
   const [before, steps] = [placeEntries("before", context), placeEntries("steps", context)];
   const blocks = passages.filter(({ kind }) => kind === "code");
   const quotesOf = (list: readonly Placed[]): string[] => list.flatMap(({ entry }) => entry.block ?? []);
@@ -228,6 +237,7 @@ function planText(placed: Placed, context: Context): void {
       shells,
       on,
       name: entry.name ?? nameOf(paragraph, context),
+      repeatedAt: paragraph.line,
       path: [...row.path, ...path],
     });
   }

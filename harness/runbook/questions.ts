@@ -26,7 +26,7 @@ const INTERACTIVE_COMMAND =
 /** The variables that every bash has. */
 const SHELL_VARIABLE = /^(?:HOME|PATH|USER|HOSTNAME|(?:OLD)?PWD|RANDOM|SECONDS|E?UID|IFS|REPLY|PIPESTATUS|BASH\w*|_)$/;
 const HOST_IN_COMMAND_PATTERN =
-  /\/\/([\w.-]+):23(?:79|80)|\bssh(?: -[iplJoF] \S+| -\w+)* (?:\w+@)?(\w[\w.-]*)(?=\s|$)|(?<=\b(?:scp|rsync) .*)(?<=[ @])([\w.-]+):|(?<=\bfor (?:\w+) in (?:\S+ )*)([a-z][\w.-]*)(?=(?: \S+)*(?:;|\n)\s*do\s+(?:ssh|scp|rsync) )|member add (\w[\w.-]*)|(?<=[ ,="])([a-z][\w.-]*)(?==https?:\S+?:2380)|(?<![\w.])(\d{1,3}(?:\.\d{1,3}){3})(?![\w.]|\/\d)/g;
+  /\/\/([\w.-]+):23(?:79|80)|\bssh(?: -[iplJoF] \S+| -(?![iplJoF] )\w+)* (?:\w+@)?(\w[\w.-]*)(?=\s|$)|(?<=\b(?:scp|rsync) .*)(?<=[ @])([\w.-]+):|(?<=\bfor (?:\w+) in (?:\S+ )*)([a-z][\w.-]*)(?=(?: \S+)*(?:;|\n)\s*do\s+(?:ssh|scp|rsync) )|member add (\w[\w.-]*)|(?<=[ ,="])([a-z][\w.-]*)(?==https?:\S+?:2380)|(?<![\w.])(\d{1,3}(?:\.\d{1,3}){3})(?![\w.]|\/\d)/g;
 const CERTIFICATE_OR_CONFIG_REGEX =
   /(?:--(?:cacert|cert|key)[= ]|ETCDCTL_(?:CACERT|CERT|KEY)=)["']?(\/[\w./-]+)|(?<![\w/])(\/etc\/[\w/.-]*etcd[\w.-]*)(?=["'\s]|$)/g;
 

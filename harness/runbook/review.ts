@@ -70,7 +70,11 @@ function digestsOf(items: readonly Item[]): string[] {
 /** Whether it is a paragraph that neither is a step nor introduces a block. A step may hide there. */
 function isProseOnly({ passage }: Item, passages: readonly Passage[], rows: readonly Row[]): boolean {
   const isLeadIn = passages[passages.indexOf(passage) + 1]?.kind === "code";
-  return passage.kind === "text" && !isLeadIn && rows.every(({ block }) => block !== passage.line);
+  return (
+    passage.kind === "text" &&
+    !isLeadIn &&
+    rows.every(({ block, repeatedAt }) => (repeatedAt ?? block) !== passage.line)
+  );
 }
 
 function itemsOf(passage: Passage, rows: readonly Row[]): readonly Item[] {
@@ -78,7 +82,9 @@ function itemsOf(passage: Passage, rows: readonly Row[]): readonly Item[] {
     const digest = mark + hash("sha256", hidden + text.replaceAll(/\s+/g, " ").trim()).slice(0, 6);
     return { line, text, passage, digest };
   };
-  if (passage.kind !== "code") return [item(passage.line, passage.text)];
+  // A paragraph that loses its entry must be confirmed again.
+  const isStep = rows.some(({ block, repeatedAt }) => (repeatedAt ?? block) === passage.line);
+  if (passage.kind !== "code") return [item(passage.line, passage.text, "", isStep ? "step" : "")];
   const { commands, info = "", output } = passage;
   const running = rows.filter(({ block, isOwnText }) => block === passage.line && isOwnText).map(({ line }) => line);
   if (running.length === 0) return [item(passage.line, passage.text, "", info)];

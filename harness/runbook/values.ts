@@ -148,6 +148,6 @@ export function findUnsetVariables(row: Row, previousRows: readonly Row[]): read
   return [...new Set(usedVariables)].filter(
     (name) =>
       /^[A-Za-z_]/.test(name) &&
-      !new RegExp(String.raw`\b${name}\+?=|\b(?:for|read|mapfile)\b[^;$\n]* ${name}\b`).test(script),
+      !new RegExp(String.raw`\b${name}\+?=|\b(?:for|read|mapfile|printf)\b[^;$\n]* ${name}\b`).test(script),
   );
 }

@@ -1,21 +1,21 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <testsuites tests="36" failures="0" errors="0" skipped="1">
-  <testsuite name="etcd-quorum-loss" timestamp="2026-12-25T07:23:31.794Z" time="31.073795999999998" tests="36" failures="0" errors="0" skipped="1">
+  <testsuite name="etcd-quorum-loss" timestamp="2026-12-26T15:51:48.573Z" time="33.44167899999999" tests="36" failures="0" errors="0" skipped="1">
     <properties>
-      <property name="run" value="20261225T072331Z-etcd-quorum-loss-9933"/>
-      <property name="seed" value="1"/>
-      <property name="writes possible again" value="8.11 s"/>
-      <property name="full redundancy" value="30.98 to 31.08 s (RTO 120 s: met)"/>
-      <property name="time by phase" value="fault to first error 0.00 s + detection 3.05 s + wait for first step 0.01 s + runbook 28.01 s + settling 0.00 s"/>
+      <property name="run" value="20261226T155145Z-etcd-quorum-loss-fb98"/>
+      <property name="seed" value="1821750157"/>
+      <property name="writes possible again" value="8.90 s"/>
+      <property name="full redundancy" value="33.30 to 33.45 s (RTO 120 s: met)"/>
+      <property name="time by phase" value="fault to first error 0.00 s + detection 3.16 s + wait for first step 0.02 s + runbook 30.25 s + settling 0.00 s"/>
       <property name="not included" value="the time that people need to react"/>
-      <property name="acknowledged writes lost" value="0 of 5,119 (RPO 0 s: met)"/>
-      <property name="other writes" value="3,729 refused; 1,517 got no reply, of which 81 took effect. These never count as lost"/>
-      <property name="slowest steps" value="remove-flag 7.95 s, start-replacement-2 7.16 s, start-replacement-1 7.10 s"/>
+      <property name="acknowledged writes lost" value="0 of 5,677 (RPO 0 s: met)"/>
+      <property name="other writes" value="3,919 refused; 1,615 got no reply, of which 75 took effect. These never count as lost"/>
+      <property name="slowest steps" value="7. Add the second replacement (line 192) 7.36 s; 4. Take the flag out again (line 108) 7.29 s; 6. Add the first replacement (line 158) 7.25 s"/>
       <property name="checks" value="34 of 35 passed, 1 skipped"/>
     </properties>
-    <testcase classname="etcd-quorum-loss" name="verdict" time="31.073795999999998">
-      <system-out><![CDATA[passed: Recovered in 31.08 s; writes were possible after 8.11 s. No acknowledged write was lost.
-Service was back for good 16.10 s after the fault. Writes had resumed earlier, but stopped again for 7.93 s in total.
+    <testcase classname="etcd-quorum-loss" name="verdict" time="33.44167899999999">
+      <system-out><![CDATA[passed: Recovered in 33.45 s; writes were possible after 8.90 s. No acknowledged write was lost. 58 of 58 steps ran as written.
+Service was back for good 16.50 s after the fault. Writes had resumed earlier, but stopped again for 7.30 s in total.
 Upgrade not checked: the next minor version is not here. `npx --no-install drillbook run etcd-quorum-loss --upgrade` gets it, once for all drills.
 etcd loses its majority for good and is recovered from the one survivor]]></system-out>
     </testcase>
@@ -23,7 +23,7 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
       <system-out><![CDATA[passed: The cluster had been steady for 5.00 s or more before the injection.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="workload-adequate">
-      <system-out><![CDATA[passed: 999 of 1000 writes planned in the 5.00 s before the injection were acknowledged, the last one 2 ms before it.]]></system-out>
+      <system-out><![CDATA[passed: 992 of 1000 writes planned in the 5.00 s before the injection were acknowledged, the last one 1 ms before it.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="fault-confirmed">
       <system-out><![CDATA[passed: The probes saw all 4 symptoms of the fault after the injection, and none before.]]></system-out>
@@ -38,10 +38,10 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
       <system-out><![CDATA[passed: All 21 commands match their program's --help.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="roles-bound">
-      <system-out><![CDATA[passed: survivor is n3, replacement-1 is n1, replacement-2 is n2.]]></system-out>
+      <system-out><![CDATA[passed: survivor is n2, replacement-1 is n1, replacement-2 is n3.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="every-step-ran">
-      <system-out><![CDATA[passed: All 18 steps ran and exited with 0; 0 code blocks are not steps.]]></system-out>
+      <system-out><![CDATA[passed: All 58 steps ran and exited with 0.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="converged">
       <system-out><![CDATA[passed: Steady state held for 5.00 s.]]></system-out>
@@ -50,31 +50,31 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
       <system-out><![CDATA[passed: Each of 3 members acknowledged writes after the recovery and after the restart.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="timing-reliable">
-      <system-out><![CDATA[passed: The harness's event loop stalled for at most 23 ms. The probes paused for at most 6 ms beyond their period.]]></system-out>
+      <system-out><![CDATA[passed: The harness's event loop stalled for at most 45 ms. The probes paused for at most 12 ms beyond their period.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="recovery-time-within-objective">
-      <system-out><![CDATA[passed: The recovery took between 30.98 s and 31.08 s; the objective is 120.00 s.]]></system-out>
+      <system-out><![CDATA[passed: The recovery took between 33.30 s and 33.45 s; the objective is 120.00 s.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="read-back-complete">
       <system-out><![CDATA[passed: All 3 members were read back twice.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="acknowledged-writes-kept">
-      <system-out><![CDATA[passed: All 5119 acknowledged writes are present on every member.]]></system-out>
+      <system-out><![CDATA[passed: All 5677 acknowledged writes are present on every member.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="no-stale-values">
-      <system-out><![CDATA[passed: No member holds a replaced, deleted or foreign value. 81 of 1517 writes without a reply were applied, which is allowed.]]></system-out>
+      <system-out><![CDATA[passed: No member holds a replaced, deleted or foreign value. 75 of 1615 writes without a reply were applied, which is allowed.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="no-duplicate-writes">
       <system-out><![CDATA[passed: Every acknowledged put is stored at its original revision, and no put was applied twice.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="transactions-atomic">
-      <system-out><![CDATA[passed: All 463 acknowledged transactions over several keys are atomic.]]></system-out>
+      <system-out><![CDATA[passed: All 515 acknowledged transactions over several keys are atomic.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="loss-within-objective">
-      <system-out><![CDATA[passed: 0 acknowledged writes are lost (0 ms of data); the objective is 0 ms.]]></system-out>
+      <system-out><![CDATA[passed: 0 acknowledged writes are lost (0 ms of data); the RPO is 0 ms.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="linearizable">
-      <system-out><![CDATA[passed: The reads of 588 keys are linearizable, per key and per transaction; the order across unrelated keys was not checked.]]></system-out>
+      <system-out><![CDATA[passed: The reads of 629 keys are linearizable, per key and per transaction; the order across unrelated keys was not checked.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="members-agree">
       <system-out><![CDATA[passed: All 3 members have the same data, key by key and by their own hashes.]]></system-out>
@@ -83,7 +83,7 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
       <system-out><![CDATA[passed: All 3 members kept their data over the restart, key by key.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="revision-monotonic">
-      <system-out><![CDATA[passed: All 4420 revisions are in order; the 2985 after the runbook began are above the previous maximum, 2754.]]></system-out>
+      <system-out><![CDATA[passed: All 4888 revisions are in order; the 3415 after the runbook began are above the previous maximum, 2829.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="membership-as-promised">
       <system-out><![CDATA[passed: Every member lists 3 voters with their nodes' addresses.]]></system-out>
@@ -113,7 +113,7 @@ etcd loses its majority for good and is recovered from the one survivor]]></syst
       <system-out><![CDATA[passed: All 3 members were restarted in turn; the same members in the same cluster were steady again.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="watches-complete">
-      <system-out><![CDATA[passed: 3 watchers received 14892 changes in order, each once and none left out. watcher-n1 lost its connection 1 time, was refused 68 times and went on. watcher-n2 lost its connection 1 time, was refused 98 times and went on. watcher-n3 lost its connection 2 times, was refused 12 times and went on.]]></system-out>
+      <system-out><![CDATA[passed: 3 watchers received 16506 changes in order, each once and none left out. watcher-n2 lost its connection 2 times, was refused 8 times and went on. watcher-n3 lost its connection 1 time, was refused 103 times and went on. watcher-n1 lost its connection 1 time, was refused 71 times and went on.]]></system-out>
     </testcase>
     <testcase classname="etcd-quorum-loss" name="no-fatal-log-line">
       <system-out><![CDATA[passed: No fatal line or panic in the logs of 3 members after the recovery.]]></system-out>

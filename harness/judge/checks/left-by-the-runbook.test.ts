@@ -120,8 +120,7 @@ const onNewNode = (isAlike: boolean): Ledger =>
   );
 
 const announcing = (flag: string, ledger: Ledger): Ledger => {
-  const text = `---\nchanges: [${flag}]\n---\n${RUNBOOK_RECORD.text}`;
-  return { ...ledger, header: { ...ledger.header, runbook: { ...RUNBOOK_RECORD, text } } };
+  return { ...ledger, header: { ...ledger.header, runbook: { ...RUNBOOK_RECORD, changes: [flag] } } };
 };
 
 /** It never converged: one stream stands bad when the wait ends, and no member is restarted. */

@@ -69,7 +69,14 @@ async function onPaper(options: EtcdOptions): Promise<Paper> {
 
 describe("a new cluster", () => {
   const CLIENT = [LAYOUT.authority, LAYOUT.clientCertificate, LAYOUT.clientKey];
-  const FURNISHED = [...CLIENT, LAYOUT.memberCertificate, LAYOUT.memberKey, LAYOUT.configuration, LAYOUT.unit];
+  const FURNISHED = [
+    LAYOUT.clientVariables,
+    ...CLIENT,
+    LAYOUT.memberCertificate,
+    LAYOUT.memberKey,
+    LAYOUT.configuration,
+    LAYOUT.unit,
+  ];
   const pathsOf = ({ files }: Paper): Readonly<Record<string, ReadonlySet<string>>> =>
     Object.fromEntries(Object.entries(files).map(([name, own]) => [name, new Set(Object.keys(own))]));
 

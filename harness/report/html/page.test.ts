@@ -110,9 +110,9 @@ test("a failed step opens the page with its source lines and its output, and eac
   const texts = blocks.map((one) => textOf(one).replace(/\s+/g, " "));
   expect(texts).toHaveLength(8);
   expect(texts[1]).toContain("systemctl stop etcd");
-  expect(texts[1]).toContain("exit 0 stop-survivor n1, 0.60 s");
-  expect(texts[4]).toContain("exit 7 replace-first n2, 1.00 s it failed");
-  expect(texts[6]).toContain("Not a step.");
+  expect(texts[1]).toContain("exit 0 line 11 n1, 0.60 s");
+  expect(texts[4]).toContain("exit 7 line 25 n2, 1.00 s it failed");
+  expect(texts[6]).toContain("Not run.");
 });
 
 test("a step without a record is not said to have run", () => {
@@ -128,8 +128,8 @@ test("Markdown of the runbook cannot bring in elements", () => {
     "[a](javascript:alert(1)) [b](data:text/html,x) [c](other.md) [d](https://example.invalid/d) [e][ref]",
     "![picture](http://example.invalid/p.png) ![p][ref]",
     "[ref]: JavaScript:alert(1)",
-    "```sh name=x on=y\n<script>alert(2)</script>\n```",
-    "- list\n\n  ```sh name=nested on=y\n  nested\n  ```",
+    "```sh\n<script>alert(2)</script>\n```",
+    "- list\n\n  ```sh\n  nested\n  ```",
   ].join("\n\n");
   const ledger: Ledger = { ...LEDGER, header: { ...LEDGER.header, runbook: { ...RUNBOOK_RECORD, text } } };
   const html = renderPage(ledger, sampleResult());
@@ -137,12 +137,7 @@ test("Markdown of the runbook cannot bring in elements", () => {
   const links = elements(parsed(html)).flatMap((one) => one.properties["href"] ?? []);
   expect(links).toEqual(["https://example.invalid/d"]);
   const page = byId(html, "runbook");
-  for (const part of [
-    "<script>alert(1)</script>",
-    "<script>alert(2)</script>",
-    "[picture: picture]",
-    "sh name=nested on=y nested",
-  ]) {
+  for (const part of ["<script>alert(1)</script>", "<script>alert(2)</script>", "[picture: picture]", "nested"]) {
     expect(page).toContain(part);
   }
 });

@@ -35,7 +35,7 @@ const SHELL_PROMPT =
   /^\s*(?:\[(?:[\w.-]+@)?([\w.-]+)[^\]]*\][$#]|(?:ba)?sh-[\d.]+[$#]|(?:[\w.-]+@)?([\w.-]+)(?::\S*?)?(?: ?\$|#)|[$%])\s+(?=\S)/;
 /** Matches a command that has no prompt, ignoring case. Does not match output such as `etcdctl version: 3.5`. */
 const BARE_CMD = new RegExp(
-  String.raw`^\s*(?:${PROGRAM_PATTERN}|(?:find|cat|export)(?= [/.$<A-Z])|service(?= \S+ (?:re)?st(?:art|op)$)) (?!\S+: )`,
+  String.raw`^\s*(?:${PROGRAM_PATTERN}|(?:find|cat|export)(?= [/.$<A-Z])|service(?= \S+ (?:re)?st(?:art|op)$)) (?![\w-]+: )`,
   "i",
 );
 const OUTPUT_TABLE_HEADER = /^\s*(?:[A-Z][A-Z-]+(?:\s+|$)){2,}$/;

@@ -63,8 +63,8 @@ test.each([
   ],
   [RESTORE.replace("a=b", "a=b,c=d"), ["one-member-restored"]],
   [`mv /etc/kubernetes/manifests/etcd.yaml .\nsleep 20\n${RESTORE}`, ["api-server-running", "no-wait-for-etcd"]],
-  ["echo 'force-new-cluster: true' >>a", ["force-new-cluster-kept"]],
-  ["echo 'force-new-cluster: true' >>a\nsed -i /force-new-cluster/d a", []],
+  ["echo 'force-new-cluster: true' >>a\nsystemctl start etcd", ["force-new-cluster-kept"]],
+  ["echo 'force-new-cluster: true' >>a\nsystemctl start etcd\nsed -i /force-new-cluster/d a", []],
 ])("the mistakes of %j", (commands, rules) =>
   expect(lint(sh(commands), "r.md").map(({ rule }) => rule)).toEqual(rules),
 );

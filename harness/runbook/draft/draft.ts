@@ -188,7 +188,10 @@ function answer({ about, after = [], line, message, subject = "" }: Question, dr
     const own = message.includes("Only root") ? "root" : message.includes("keep their data") ? env?.dataDir : undefined;
     const suggestion = own ?? SUGGESTED_VALUES.find(([key]) => key.test(subject))?.[1];
     // Whether a real shell has such a variable, only a person knows.
-    setNew(document, ["values", subject], OWN_VARIABLE.test(subject) ? UNANSWERED : (suggestion ?? UNANSWERED));
+    const isUnknown =
+      OWN_VARIABLE.test(subject) ||
+      (suggestion === "$FAILED_MEMBER_ID" && env?.roles.recovery.includes("failed") === false);
+    setNew(document, ["values", subject], isUnknown ? UNANSWERED : (suggestion ?? UNANSWERED));
   } else if (about === "command") {
     const command = block?.commands.find((candidate) => candidate.line === line);
     const quote = block && command && quoteOf(command, block.commands);

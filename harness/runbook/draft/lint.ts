@@ -61,15 +61,17 @@ const ERROR_RULES: Readonly<Record<string, LintRule>> = {
 };
 
 const NOTE_LEVEL_RULES: Readonly<Record<string, LintRule>> = {
-  // In CommonMark, a fence four spaces deeper than the text of its list item is part of an indented block.
+  // In CommonMark, a fence four spaces deeper than the text of its list item is part of an indented block. `a.` is no item.
   "fence-as-text": ({ isPlainText, lines, passages }) => {
     const indentOf = (line: number): number => lines[line - 1]?.text.search(/\S/) ?? 0;
     const fences = passages.filter(({ info, items, line }, index) => {
-      const item = passages.findLast((passage, at) => at < index && passage.text === items.at(-1));
+      const item = passages.findLast(
+        (passage, at) => at < index && passage.text === items.findLast((text) => /^[^a-z]/.test(text)),
+      );
       return (
         info !== undefined &&
         !items.includes("") &&
-        indentOf(line) >= (item === undefined ? 0 : indentOf(item.line) + 3) + 4
+        indentOf(line) >= (item === undefined ? 0 : indentOf(item.line) + item.text.search(/(?<= )\S/)) + 4
       );
     });
     const message = "The fence is indented so far that some sites show it as text.";

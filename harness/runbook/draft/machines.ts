@@ -65,5 +65,9 @@ function suggestHost(
   const siblings = [
     ...new Set(text.match(new RegExp(String.raw`(?<![\w.-])${RegExp.escape(host.replace(/\d+$/, ""))}\d+\b`, "g"))),
   ].sort();
-  return (roles.includes("survivor") ? roles : env.members)[siblings.indexOf(host)];
+  return (roles.includes("survivor") ? roles : env.members)[
+    /\D[1-3]$/.test(host) && !siblings[0]?.endsWith("0") && /^\D/.test(host)
+      ? Number(host.at(-1)) - 1
+      : siblings.indexOf(host)
+  ];
 }

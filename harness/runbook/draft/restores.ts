@@ -26,6 +26,7 @@ export function restoreMistakes(passages: readonly Passage[]): readonly Lint[] {
     const forced = finding(
       /force.new.cluster/i.test(text) &&
         /^(?!.*(?:\/d\b|false|grep)).*(?:>>|\bsed |\btee )/s.test(text) &&
+        /start|manifests/.test(`${text}\n${after}`) &&
         !/force.new.cluster/i.test(after),
       "force-new-cluster-kept",
       /force.new.cluster|\b(?:flag|revert|undo)\b/i.test(laterText) || /\b(?:cp|mv|rm) /.test(after) ? "note" : "error",

@@ -62,7 +62,7 @@ reviewed:
   02-Scale-down Etcd StatefulSet resource to 0: bbc239 144372
   03-Delete all PVCs for the Etcd cluster: 83733b 144372
   04-Delete All Member Leases: e43390 c7e6d3 5d7a8a db069b ba6bb2 f6ba81
-  05-Modify ConfigMap: 7ccfba ff16ab a08d69 17aa5a 36a198 a178fc 5296ae c3ae9e cf86dc d75018 b4c506 5f7998 bbfbae 5d3032 ebc552
+  05-Modify ConfigMap: 7ccfba ff16ab a08d69 17aa5a 36a198 a65d91 5296ae c3ae9e cf86dc a14305 b4c506 5f7998 bbfbae 4cb410 ebc552
   06-Scale up Etcd cluster to size 1: d56ec8 144372
   07-Wait for Single-Member etcd cluster to be completely ready: d537f9 c3de22 01366f 6409ab
   08-Enable Etcd reconciliation: 1e7860 6f1a3f 144372 d8651b 22e665 97e6d8
