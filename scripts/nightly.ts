@@ -198,11 +198,12 @@ async function runDrills(
   );
   if (!stdout)
     return [{ row: args[0] ?? "", outcome: "broken", note: `\`drillbook run\` exited with ${exitCode} and no result` }];
-  return parseSuite(stdout).drills.map((drill) => ({
-    row: drill.drillId + rowSuffix,
-    outcome: drill.outcome,
-    note: [`seed ${seed}`, ...(drill.outcome === "passed" ? [] : outcomeReasons(drill))].join("; "),
-  }));
+  return parseSuite(stdout).drills.map((drill) => {
+    const note = [`seed ${seed}`, ...(drill.outcome === "passed" ? [] : outcomeReasons(drill))].join("; ");
+    // A busy host says nothing about the commit. The case stays stale in the table, so it runs first next time.
+    const lackedCpu = drill.outcome === "inconclusive" && note.includes("the host was overloaded");
+    return { row: drill.drillId + rowSuffix, outcome: lackedCpu ? "skipped" : drill.outcome, note };
+  });
 }
 
 async function runTests(name: string): Promise<readonly Result[]> {

@@ -6,7 +6,9 @@ import { findingOf, findingText } from "../../fixtures/ledgers/planted.ts";
 import { MUTANTS } from "../../fixtures/mutants/index.ts";
 import { CHECK_IDS, baselineLedger } from "../../fixtures/mutants/matrix.ts";
 import type { Ledger, ProcessorWaitEntry } from "../ledger/index.ts";
-import { MAX_CPU_WAIT_MS } from "./blame.ts";
+import { applyBlameRules, MAX_CPU_WAIT_MS } from "./blame.ts";
+import { failed } from "./check.ts";
+import { evidenceOf } from "./evidence.ts";
 
 const overloaded = (ledger: Ledger, when: (entry: ProcessorWaitEntry) => boolean = () => true): Ledger =>
   mapEntries(ledger, "processor-wait", (one) =>
@@ -56,4 +58,15 @@ test("that a cluster stays down on an overloaded machine does not credit the run
 test("a run in which no member was found has no measured wait, and its time is not trusted", () => {
   const unseen = mapEntries(healthyLedger(), "processor-wait", (one) => ({ ...one, waitedMs: 0, timeslices: 0 }));
   expect(findingOf(unseen, "timing-reliable").outcome).toBe("inconclusive");
+});
+
+test.each([
+  [3, "failed"],
+  [8, "inconclusive"],
+])("a timeout in a cluster of %i, whose members wait 4 ms for a CPU, is %s", (size, outcome) => {
+  const busy = mapEntries(healthyLedger(), "processor-wait", (one) => ({ ...one, waitedMs: 4 * one.timeslices }));
+  const evidence = { ...evidenceOf(busy), startingNodes: Array.from({ length: size }, (_, index) => `n${index}`) };
+  expect(applyBlameRules(evidence, failed("Writes timed out.", [], { fromMs: 0, untilMs: Infinity }))).toMatchObject({
+    outcome,
+  });
 });

@@ -20,8 +20,16 @@ export function applyBlameRules(evidence: Evidence, { period, isProven, ...resul
   });
   const whyNotBlamed = result.outcome === "failed" && isProven !== true ? describeFailedPrecondition(evidence) : null;
   if (whyNotBlamed !== null) return asInconclusive(`This does not count against the runbook: ${whyNotBlamed}`);
-  const overloadReason = period === undefined ? null : describeOverload(evidence, period);
+  const overloadReason = period === undefined ? null : describeOverload(evidence, period, blameLimitMs(evidence));
   return overloadReason === null ? result : asInconclusive(`That proves nothing: ${overloadReason}`);
+}
+
+/**
+ * A request waits for a CPU on every member, so a larger cluster times out at a shorter wait. Measured with eight
+ * members on two cores: up to 1.5 ms when they served, and 2 to 5 ms when every write timed out.
+ */
+function blameLimitMs({ startingNodes }: Evidence): number {
+  return Math.min(MAX_CPU_WAIT_MS, Math.ceil((3 * MAX_CPU_WAIT_MS) / startingNodes.length));
 }
 
 export function spanBeforeFault({ plan, timeline }: Evidence): Span {
@@ -30,15 +38,19 @@ export function spanBeforeFault({ plan, timeline }: Evidence): Span {
 }
 
 /** Returns a message if the members waited too long for a CPU in this span, or if samples are missing. Else null. */
-export function describeOverload({ all, unsupported }: Evidence, { fromMs, untilMs }: Span): string | null {
+export function describeOverload(
+  { all, unsupported }: Evidence,
+  { fromMs, untilMs }: Span,
+  limitMs: number = MAX_CPU_WAIT_MS,
+): string | null {
   if (unsupported["cpu-wait"] !== undefined) return null;
   const samples = all("processor-wait").filter(({ atMs, sinceMs }) => atMs >= fromMs && sinceMs <= untilMs);
   if (samples.length === 0 || all("processor-wait").every(({ timeslices }) => timeslices === 0))
     return "the members' CPU wait was not measured";
   const worstCpuWaitMs = Math.max(...samples.map(({ timeslices, waitedMs }) => waitedMs / Math.max(1, timeslices)));
-  return worstCpuWaitMs <= MAX_CPU_WAIT_MS
+  return worstCpuWaitMs <= limitMs
     ? null
-    : `the host was overloaded (in the worst second, the members' average wait for a CPU was ${formatMs(worstCpuWaitMs, "up")}; the limit is ${MAX_CPU_WAIT_MS} ms). Run the drill with fewer parallel jobs, or on a bigger machine`;
+    : `the host was overloaded (in the worst second, the members' average wait for a CPU was ${formatMs(worstCpuWaitMs, "up")}; the limit is ${limitMs} ms). Run the drill with fewer parallel jobs, or on a bigger machine`;
 }
 
 export function spanAfterFault({ recovery, timeline }: Evidence): Span {

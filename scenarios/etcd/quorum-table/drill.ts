@@ -25,8 +25,9 @@ export default Object.entries(FAILURE_TOLERANCE_BY_SIZE).map(([size, tolerance])
     membership: { clusterId: "kept", revisionMayGoBack: false },
     service: expectedServiceAfterEachLoss(members, tolerance),
     controls: { selfHealing: "all members are restarted when the fault ends" },
-    // Lower the write and probe rates, so that nine members have enough CPU on two cores.
-    settings: { writesPerSecond: 50, readsPerSecond: 20, serviceProbePeriodMs: 100, clusterProbePeriodMs: 500 },
+    // Every member is probed and applies every write, so the load grows with the square of the size. At these rates,
+    // nine members fit on two cores.
+    settings: { writesPerSecond: 20, readsPerSecond: 10, serviceProbePeriodMs: 250, clusterProbePeriodMs: 1000 },
   });
 });
 
