@@ -80,7 +80,8 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
   // Without a plan, show what the draft would be.
   if (!hasPlan) source = { ...source, ...parsePlan(source.planFile, draft()) };
   const canAccept = hasPlan && planOf(source).questions.every(({ about }) => about === "review");
-  if (command.accept === true && canAccept) save(acceptPlan(source.planText ?? "", planOf(source)));
+  const confirmed = command.accept === true && canAccept ? planOf(source) : null;
+  if (confirmed !== null) save(acceptPlan(source.planText ?? "", confirmed));
   const plan = planOf(source);
   const old = await loadOldSource(command, source, cwd);
   const changes = old && diffItems(contentOf(old, planOf(old)), contentOf(source, plan));
@@ -111,6 +112,10 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
         : `Flags were checked against etcd ${checkedWith}.`,
     ],
     findings.map(({ level, line, message, rule }) => `${source.file}:${line}: ${level}: ${message} [${rule}]`),
+    (confirmed?.questions ?? []).map(
+      (question) =>
+        `Confirmed:${formatQuestion({ ...question, message: question.message.replace(/ Confirm it.*/, "") }, source).slice(1)}`,
+    ),
     unreviewed.length === 0
       ? []
       : [

@@ -162,8 +162,11 @@ export function runbookKindOf({ expected }: Drill, wantedRunbook: WantedRunbook,
 
 /** Adapts a drill that expects a failure to a corrected or user-supplied runbook, which is expected to pass. */
 export function drillWithRunbook(drill: Drill, runbookKind: RunbookKind): Drill {
-  if (runbookKind === "as-written" || drill.expected.kind === "passed") return drill;
-  return { ...drill, ...drill.expected.corrected, expected: { kind: "passed" } };
+  if (runbookKind === "as-written") return drill;
+  const adapted = { ...drill, ...(drill.expected.kind === "failed" && drill.expected.corrected) };
+  // Whether the cluster id changes depends on the runbook. For one of the user's own, only its plan promises that.
+  const membership = { ...adapted.membership, ...(runbookKind === "given" && { clusterId: "any" as const }) };
+  return { ...adapted, membership, expected: { kind: "passed" } };
 }
 
 /** The machines that a check of your own can use. */

@@ -95,3 +95,9 @@ test.each([
   const entries = await follow(step("", commands));
   expect(entries.map(({ exitCode }) => exitCode)).toEqual(exitCodes);
 });
+
+test("a variable that the plan lists and a sourced file lacks is the plan's mistake", async () => {
+  const entries = await follow(step("", "echo A=1 >env", "source env", "echo $A", "rm -rf $B/gone"));
+  expect(entries.map(({ planLine }) => planLine)).toEqual([undefined, undefined, undefined, 1]);
+  expect(entries[3]).toMatchObject({ exitCode: 127, outputTail: expect.stringMatching(/^\$B is not set/) });
+});

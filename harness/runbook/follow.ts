@@ -4,7 +4,14 @@ import { secretFinder, type RunContext, type SecretFinder } from "../core/index.
 import { hasSucceeded, type RunbookPart, type Variant, type Recorder, type StepEntry } from "../ledger/index.ts";
 import { UNSET_LIST_VARIABLE, type BlockResult, type Machine, type ShellSession } from "../machine/index.ts";
 import type { Cluster, RoleBinding } from "../store/index.ts";
-import { runsInVariant, stepsOf, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
+import {
+  NOT_SET_MESSAGE,
+  runsInVariant,
+  stepsOf,
+  WORKSTATION_ROLE,
+  type Runbook,
+  type RunbookStep,
+} from "./runbook.ts";
 import { openStepOutput } from "./step-output.ts";
 
 /** The cluster that the steps operate on. */
@@ -176,6 +183,7 @@ async function runStep(
   return {
     ...commonFields(step, run.clock.nowMs()),
     command: secrets.redact(expandVariables(step.command)).text,
+    ...(capturedOutput.tail.includes(NOT_SET_MESSAGE) && { planLine: step.variablesLine }),
     node: name,
     status: result.status,
     exitCode: result.status === "ran" ? result.exitCode : null,
@@ -200,6 +208,7 @@ function commonFields(step: RunbookStep, atMs: number) {
     namesCluster: _names,
     text: _text,
     timeoutMs: _timeout,
+    variablesLine: _line,
     ...fields
   } = step;
   return { kind: "step", atMs, ...fields } as const;

@@ -75,7 +75,7 @@ test.each([
   ["etcdctl --cacert /ssl/ca.pem get a", "", "no /ssl/ca.pem"],
   ["etcdutl snapshot restore a.db", "", "No step saves this snapshot"],
   ["rm -rf /data/etcd/*", "", "not in /data/etcd"],
-  ["$ ls\nremoved a", "", "Is this output?"],
+  ["$ ls\nremoved a", "", "counts as output"],
 ])("%j with %j is asked about: %s", (commands, plan, question) =>
   expect(open(oneBlock(commands, plan))).toContain(question),
 );
@@ -107,6 +107,13 @@ test("a block runs whole on one machine after another, and no command is rewritt
     runbookFromPlan(source, resolvePlan(source, ENV), ENV, 1).steps.map(({ role, text }) => `${role}: ${text}`),
   ).toEqual([1, 2].flatMap((number) => [`replacement-${number}: rm a`, `replacement-${number}: systemctl start etcd`]));
 });
+
+test.each([
+  ["[ -d a ] && rm a", "if [ -d a ]; then rm a\nfi"],
+  ["docker exec -it a b", "docker exec -i a b"],
+])("%j is printed as it runs, and counts as a departure", (text, command) =>
+  expect(resolvePlan(oneBlock(text), ENV).rows).toMatchObject([{ command, how: "replaced" }]),
+);
 
 test("a section is repeated with other words, a paragraph runs in its place, and a snapshot is handed out", () => {
   const text = `# Add\n${sh("rm kv-2")}Wait.\n# Next\nRepeat this for kv-3.`;

@@ -29,6 +29,8 @@ export interface Row {
   readonly quote?: string;
   /** Set if the command is the plan's own, so that its failure is not the runbook's. */
   readonly planLine?: number;
+  /** The variables that the command takes from its shell only because the plan lists them. */
+  readonly listed?: readonly string[];
   /** The line of the paragraph that repeats the command. */
   readonly repeatedAt?: number;
   /** The fields of the entries that apply to the command. */

@@ -36,7 +36,7 @@ const CERTIFICATE_OR_CONFIG_REGEX =
  */
 export function resolvePlan(source: RunbookSource, env: RunEnv | null): Plan {
   const plan = buildPlan(source);
-  const rows = withValues(plan.rows, source);
+  const rows = withValues(plan.rows, source, env);
   const questions = [...unansweredIn(source.plan, []), ...plan.questions];
   const running = rows.filter(({ command, how }) => how !== "skipped" && !command.startsWith(UNANSWERED));
   for (const [index, row] of running.entries()) {

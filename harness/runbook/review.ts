@@ -45,7 +45,7 @@ export function review(
     const changes = diff(known.get(section)?.split(" ") ?? [], digestsOf(items));
     const added = changes.flatMap(([sign]) => (sign > 0 ? [] : rest.splice(0, 1).filter(() => sign < 0)));
     for (const item of added.filter(({ digest }) => digest.startsWith(OUTPUT_MARK))) {
-      const message = `Is this output? If so, confirm it with --accept. If not, add { command: QUOTE } below its block.`;
+      const message = `This counts as output, and does not run. Confirm it with --accept, or add { command: QUOTE } below its block.`;
       questions.push({ line: item.line, message: `${message}\n${item.text}`, about: "review" });
     }
     if (reviewed === undefined) unreviewed.push(...added.filter((item) => isProseOnly(item, passages, rows)));

@@ -23,7 +23,12 @@ export interface RunbookStep extends Pick<
   readonly namesCluster: boolean;
   /** Set for Drillbook's own snapshot, which has a shell of its own with all variables. */
   readonly isSnapshot: boolean;
+  /** The line of the plan's `variables`, which is at fault if the step prints `NOT_SET_MESSAGE`. */
+  readonly variablesLine: number;
 }
+
+/** What a step prints after the name of a variable that the plan lists and its shell lacks. */
+export const NOT_SET_MESSAGE = 'is not set, but the plan lists it under "variables".';
 
 /** The name by which a step runs on the operator's own machine, which is not a node of the cluster. */
 export const WORKSTATION_ROLE = "workstation";

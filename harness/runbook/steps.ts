@@ -7,7 +7,7 @@ import { UNSET_LIST_VARIABLE } from "../machine/index.ts";
 import { variablePrefix } from "../store/index.ts";
 import type { Entry, RunbookSource } from "./plan-file.ts";
 import { shellsAfter, type Plan, type Row } from "./plan.ts";
-import { WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
+import { NOT_SET_MESSAGE, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
 import { expandMachineNames, isListed, type RunEnv } from "./values.ts";
 
 /** What a drill's machines set for etcdctl, and a real shell lacks. */
@@ -37,7 +37,7 @@ export function runbookFromPlan(source: RunbookSource, plan: Plan, env: RunEnv, 
       rows[0]?.entry.snapshot === undefined
         ? machines.flatMap((on) => rows.map((row) => ({ ...row, on })))
         : snapshotRows(rows[0], machines, env);
-    return rowsByMachine.map((row) => ({ ...stepOf(row, scripts, timeoutMs), ...shared }));
+    return rowsByMachine.map((row) => ({ ...stepOf(row, source, timeoutMs), ...shared }));
   });
   const { reviewed: _reviewed, ...decisions } = source.plan;
   return {
@@ -97,19 +97,14 @@ function snapshotRows(row: Row, machines: readonly string[], { members }: RunEnv
   return [on(member, row.command), ...copies];
 }
 
-function stepOf(row: Row, scripts: RunbookSource["scripts"], timeoutMs: number): RunbookStep {
+function stepOf(row: Row, { lineOf, scripts }: RunbookSource, timeoutMs: number): RunbookStep {
   const { command, entry, how, line, name, on, part, planLine } = row;
-  const script = command
-    .replace(/^\.\/\S+/, (file) =>
-      how === "replaced" && file in scripts ? `bash -ec ${shellQuote(scripts[file] ?? "")} ${file}` : file,
-    )
-    // Steps have no terminal, and docker refuses -t without one.
-    .replace(
-      /(?<=\b(?:kubectl|oc|d8|docker|podman|crictl|nerdctl)\b.* (?:exec|run)\b(?:(?! -- ).)*) -(?:it|ti|i -t|t -i)\b/,
-      " -i",
-    )
-    // As under `set -e`, a false condition is no failure.
-    .replace(/^(\[\[? [^&|\n]*)&&(?! *(?:\[|test ))([^|\n]*)$/, "if $1; then $2\nfi");
+  const script = command.replace(/^\.\/\S+/, (file) =>
+    how === "replaced" && file in scripts ? `bash -ec ${shellQuote(scripts[file] ?? "")} ${file}` : file,
+  );
+  const guards = (row.listed ?? []).map(
+    (variable) => `[ -n "\${${variable}+x}" ] || { echo '$${variable} ${NOT_SET_MESSAGE}'; (exit 127); }\n`,
+  );
   const expect = entry.mayFail === true ? "any" : entry.expect === "failure" ? "failure" : undefined;
   return {
     id: name,
@@ -117,11 +112,12 @@ function stepOf(row: Row, scripts: RunbookSource["scripts"], timeoutMs: number):
     part,
     role: on ?? "",
     command,
-    text: wrapForShell(row, script),
+    text: wrapForShell(row, guards.join("") + script),
     timeoutMs: entry.timeout === undefined ? timeoutMs : millisecondsOf(entry.timeout),
     mutates: entry.readOnly !== true,
     namesCluster: entry.namesCluster === true,
     isSnapshot: entry.snapshot !== undefined,
+    variablesLine: lineOf(["variables"]),
     onlyIf: conditionOf(entry),
     ...(expect !== undefined && { expect }),
     ...(how === "replaced" && { replaced: true }),

@@ -2,8 +2,9 @@
 import type { Choices, Variant, RunbookPart } from "../ledger/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../store/index.ts";
 import { syntaxNodes } from "./commands/split.ts";
+import { excerpt } from "./passages.ts";
 import { UNANSWERED, type RunbookSource } from "./plan-file.ts";
-import { wholeWord, type Row } from "./plan.ts";
+import { shellsAfter, wholeWord, type Row } from "./plan.ts";
 import { WORKSTATION_ROLE } from "./runbook.ts";
 
 /** What a drill offers a runbook: its machines, their names, and the files and programs on them. */
@@ -54,21 +55,45 @@ export function isListed(name: string, { plan }: RunbookSource): boolean {
 }
 
 /** Puts the values into each command. A machine's variable becomes `{{NAME}}`, which holds in single quotes and over ssh. */
-export function withValues(rows: readonly Row[], source: RunbookSource): readonly Row[] {
+export function withValues(rows: readonly Row[], source: RunbookSource, env: RunEnv | null): readonly Row[] {
   const { values = {} } = source.plan;
+  const prefixes = [...(env?.roles.preparation ?? []), ...(env?.roles.recovery ?? []), ...(env?.nodes ?? [])].map(
+    variablePrefix,
+  );
+  const isOfMachine = (name: string): boolean => prefixes.includes(ROLE_VARIABLE.exec(name)?.[1] ?? "");
   const filled: Row[] = [];
   for (const raw of rows) {
     const row =
       raw.how === "skipped" ? raw : { ...raw, ...markReplaced(raw, source), command: fillValues(raw, source) };
-    const assignments = findUnsetVariables(
+    const unset = findUnsetVariables(
       row,
       filled.filter(({ on }) => on === row.on),
-    )
+    );
+    // A command may source a variable itself. Those of machines are set by the drill.
+    const listed = /(?:^|[\s;(])(?:source|eval|\.) /.test(row.command)
+      ? []
+      : unset.filter((name) => isListed(name, source) && !(name in values) && !isOfMachine(name));
+    const assignments = unset
       .filter((name) => Object.hasOwn(values, name))
       .map((name) => `${name}="${toRolePlaceholders(values[name] ?? "", source)}"; `);
-    filled.push({ ...row, command: assignments.join("") + row.command });
+    const script = asScript(row);
+    filled.push({ ...script, listed, command: assignments.join("") + script.command });
   }
   return filled;
+}
+
+/** Changes what works only as a person types it. That counts as a departure from the text. */
+function asScript(row: Row): Row {
+  // Steps have no terminal, and docker refuses -t without one.
+  let command = row.command.replace(
+    /(?<=\b(?:kubectl|oc|d8|docker|podman|crictl|nerdctl)\b.* (?:exec|run)\b(?:(?! -- ).)*) -(?:it|ti|i -t|t -i)\b/,
+    " -i",
+  );
+  // As under `set -e`, a false condition is no failure.
+  if (shellsAfter(row).length === row.shells.length)
+    command = command.replace(/^(\[\[? [^&|\n]*?) *&& *(?! |\[|test )([^|\n]*)$/, "if $1; then $2\nfi");
+  if (row.how === "skipped" || command === row.command) return row;
+  return { ...row, command, how: "replaced", quote: row.quote ?? excerpt(row.command) };
 }
 
 /** Marks a command as `replaced` if a value of the plan changes its program or a flag, not just a name or path. */

@@ -244,18 +244,20 @@ const cases: readonly Case[] = [
   ],
   [
     "cluster-id-as-promised",
-    "a runbook of the user's own makes a new cluster",
+    "a runbook of the user's own makes a new cluster, although its plan promises the old one",
     withPlan(
       seen(AT.injecting, Infinity, (status) => ({ ...status, clusterId: "5" })),
       { runbookKind: "given" },
     ),
-    "passed",
-    /was changed/,
+    "failed",
+    /should have been kept/,
   ],
   [
     "cluster-id-as-promised",
-    "a runbook of the user's own leaves two clusters",
-    withPlan(seen(AT.lastAction, Infinity, n2({ clusterId: "5" })), { runbookKind: "given" }),
+    "a runbook that promises no id leaves two clusters",
+    withPlan(seen(AT.lastAction, Infinity, n2({ clusterId: "5" })), {
+      checks: [{ id: "cluster-id-as-promised", clusterId: "any" }],
+    }),
     "failed",
     /n2 was in cluster/,
   ],

@@ -61,7 +61,7 @@ export const MEMBER_CHECKS = {
     },
   },
 
-  /** A user-supplied runbook may change the cluster id. The check then passes and reports what happened. */
+  /** Without a promise, the check only reports whether the id has changed. */
   "cluster-id-as-promised": {
     proves:
       "After the recovery and after the restart every member reports the old cluster id, or a new one, as the runbook promises.",
@@ -81,9 +81,8 @@ export const MEMBER_CHECKS = {
         (probes.at(-1)?.statuses ?? []).flatMap((status) => (status.clusterId === null ? [] : [{ ...status, when }])),
       );
       const ids = new Set(statuses.map(({ clusterId }) => clusterId));
-      const mayKeepOrChangeId =
-        expectation.clusterId === "any" || (evidence.plan.runbookKind === "given" && ids.size === 1);
-      const keptOrChanged = mayKeepOrChangeId ? (ids.has(oldId) ? "kept" : "changed") : expectation.clusterId;
+      const keptOrChanged =
+        expectation.clusterId === "any" ? (ids.has(oldId) ? "kept" : "changed") : expectation.clusterId;
       const mismatches = statuses.flatMap(({ clusterId, node, when }) =>
         oldId === null || (clusterId === oldId) === (keptOrChanged === "kept")
           ? []
