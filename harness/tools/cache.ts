@@ -37,6 +37,8 @@ const TEMP_MAX_AGE_MS = 6 * 3_600_000;
 export interface ProgramStamp extends Pick<ResolvedProgram, "name" | "version" | "sha256"> {
   readonly dataBytes: number;
   readonly modifiedAtMs: number;
+  /** Set for a wrapper script, since `sha256` then is that of the real binary. */
+  readonly wrapperSha256?: string;
   readonly libraries?: readonly LibraryRecord[];
 }
 
@@ -70,8 +72,9 @@ export async function stampProgram(
     throw new DrillError("environment", "programs", `${command} reports no version: ${detail}`);
   }
   const sha256 = await fileHash(pkg?.binary ?? path);
+  const wrapper = pkg?.binary !== undefined && { wrapperSha256: await fileHash(path) };
   const libraries = pkg?.libraries ?? [];
-  return { name, version, sha256, dataBytes: stat.size, modifiedAtMs: stat.mtimeMs, libraries };
+  return { name, version, sha256, dataBytes: stat.size, modifiedAtMs: stat.mtimeMs, libraries, ...wrapper };
 }
 
 /** Returns the cached metadata, or undefined if a program's content has changed. A new mtime alone does not count. */
@@ -86,7 +89,7 @@ export async function readCachedMetadata(
     const stat = statSync(path, { throwIfNoEntry: false });
     if (stamp === undefined || stat?.size !== stamp.dataBytes) return undefined;
     const isUnchanged = stat.mtimeMs === stamp.modifiedAtMs;
-    if (!isUnchanged && (await fileHash(path)) !== stamp.sha256) return undefined;
+    if (!isUnchanged && (await fileHash(path)) !== (stamp.wrapperSha256 ?? stamp.sha256)) return undefined;
     currentStamps.push(isUnchanged ? stamp : { ...stamp, modifiedAtMs: stat.mtimeMs });
   }
   if (currentStamps.some((stamp) => !stamps.includes(stamp))) trySaveProgramMetadata(file, currentStamps);
