@@ -154,7 +154,7 @@ function renderDrillModule(runbook: string, text: string, { fault, platform }: C
   const [title, call, ...fields] = {
     restore: ["All members lose their data", 'loseDisks({ targets: "all" })', "roles: noRoles", isDown],
     "quorum-loss":
-      platform === "microk8s"
+      platform === "microk8s" || platform === "kind"
         ? [
             "Two of three members lose their data",
             'loseDisks({ targets: "majority" })',

@@ -90,10 +90,10 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
   const findings = [...lint(source.text, source.file), ...unknown].sort((a, b) => a.line - b.line);
   const { questions, unreviewed } = plan;
   const isOwnDrill = entry !== null && (await drillUsesRunbook(entry, resolve(cwd, command.file)));
-  const again = `${PROGRAM} read ${command.file}${entry === null || isOwnDrill ? "" : ` --drill ${entry.id}`}`;
+  const name = command.drill ?? entry?.id;
+  const again = `${PROGRAM} read ${command.file}${entry === null || isOwnDrill ? "" : ` --drill ${name}`}`;
   const isOpen = !hasPlan || questions.length + unreviewed.length > 0;
-  const run =
-    entry === null ? "" : ` Run it: ${PROGRAM} run ${entry.id}${isOwnDrill ? "" : ` --runbook ${command.file}`}`;
+  const run = entry === null ? "" : ` Run it: ${PROGRAM} run ${name}${isOwnDrill ? "" : ` --runbook ${command.file}`}`;
   const nextStep =
     [
       [!hasPlan, `This is a guess: the runbook has no plan. To write it to ${source.planFile}: ${again} --write`],

@@ -66,6 +66,9 @@ test.each([
   ["echo $PEER_URL", "", "Nothing sets $PEER_URL"],
   ["rm <x>", "values: { <x>: $SURVIVER_NAME }", "Did you mean SURVIVOR?"],
   ["rm <x>", 'values: { <x>: "?" }', "What stands for <x>"],
+  ["rm <成员名>", "", "What is <成员名>?"],
+  ["mv /etc/kubernetes/manifests /root", "", "have no /etc/kubernetes"],
+  ["./verify.sh", "", "have no ./verify.sh"],
   ["journalctl -fu etcd", "", "never ends"],
   ["sudo vi a", "", "waits for a person"],
   ["aws s3 cp a b", "", 'no program "aws"'],
@@ -100,6 +103,14 @@ test("values replace assignments, set variables, and turn hosts into machines", 
     "n1: echo {{SURVIVOR_NAME}}=https://{{SURVIVOR_ADDRESS}}:2380 db-10",
   ]);
 });
+
+test("a value is set again after a login that used it", () =>
+  expect(steps(oneBlock("ssh $HOST\nexit\nscp $HOST:a .", "values: { HOST: n2 }")).at(-1)).toBe(
+    'n1: HOST="n2"; scp $HOST:a .',
+  ));
+
+test("a comment that stands above no command is shown before the first review", () =>
+  expect(resolvePlan(oneBlock("rm a\n# Replay the changes"), ENV).unreviewed.at(-1)?.text).toContain("Replay"));
 
 test("a block runs whole on one machine after another, and no command is rewritten", () => {
   const source = sourceOf(sh("rm a\nsystemctl start etcd"), "steps: [{ block: rm, on: each replacement }]");

@@ -68,7 +68,15 @@ function unansweredIn(value: unknown, path: PlanPath): readonly Question[] {
   return Object.entries(value).flatMap(([key, field]): readonly Question[] => {
     const line = [...path, Array.isArray(value) ? Number(key) : key];
     if (field !== UNANSWERED) return unansweredIn(field, line);
-    const { block, command, text } = value as Row["entry"];
+    const { block, command, text, snapshot } = value as Row["entry"];
+    if (snapshot !== undefined && path[0] === "before")
+      return [
+        {
+          line,
+          about: "answer",
+          message: key === "on" ? "Which machines have the backup?" : "Which file is the backup?",
+        },
+      ];
     const message = {
       machines: `Which machine is meant by "${key}"?`,
       values: `What stands for ${key} in the drill?`,
@@ -197,6 +205,13 @@ function checkMachines(
   ))
     if (![...files, prior].some((text) => text.includes(`/${service}.service`)))
       askCommand(`The drill's machines have no service "${service}".`);
+  for (const path of matches(/\/etc\/kubernetes\b|(?<=^|\s)\.\/[\w./-]+\.sh\b/g))
+    if (
+      row.isOwnText &&
+      !(path.startsWith(".") && prior.includes(path.slice(2))) &&
+      !files.some((file) => file.includes(path.replace(/^\./, "")))
+    )
+      askCommand(`The drill's machines have no ${path}.`);
   for (const program of programsIn(command).filter((name) => hasProgram?.(name) === false && !prior.includes(name)))
     if (!command.includes(`${program}()`) && !INTERACTIVE_COMMAND.test(command))
       askCommand(`The drill's machines have no program "${program}".`);

@@ -67,8 +67,9 @@ function digestsOf(items: readonly Item[]): string[] {
   return items.map(({ digest }) => digest);
 }
 
-/** Whether it is a paragraph that neither is a step nor introduces a block. A step may hide there. */
+/** Whether it is a paragraph or a comment that neither is a step nor introduces a command. A step may hide there. */
 function isProseOnly({ passage }: Item, passages: readonly Passage[], rows: readonly Row[]): boolean {
+  if (passage.kind === "code") return passage.commands.length > 0 && /^\s*#.*(?:\n\s*\n|(?![^]))/m.test(passage.text);
   const isLeadIn = passages[passages.indexOf(passage) + 1]?.kind === "code";
   return (
     passage.kind === "text" &&

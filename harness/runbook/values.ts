@@ -160,8 +160,10 @@ function fillValues({ command, how }: Row, source: RunbookSource): string {
 export function findUnsetVariables(row: Row, previousRows: readonly Row[]): readonly string[] {
   // A function reads its variables only when it is called.
   if (row.how === "skipped" || !row.command.includes("$") || /^\w+ ?\(\)/.test(row.command)) return [];
-  const mayShareShell = ({ how, shells, on, part }: Row): boolean =>
+  const mayShareShell = ({ command, how, shells, on, part }: Row): boolean =>
     how !== "skipped" &&
+    // A login runs in a subshell, so what it assigns does not last.
+    shellsAfter({ command, shells }).length <= shells.length &&
     part === row.part &&
     shells.every((shell, depth) => row.shells[depth] === shell) &&
     (on === row.on || /each |,|null/.test(`${on}${row.on}`));

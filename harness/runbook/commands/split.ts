@@ -26,9 +26,9 @@ export const STARTS_WITH_PROGRAM: RegExp = new RegExp(
   String.raw`^(?:(?:\[.*?\])?[$#] )?(?:(?:${PROGRAM_PATTERN}|service(?= \S+ (?:re)?st(?:art|op))) \S|(?:export )?\w+=\S|for \w+ in |cat <<)`,
 );
 
-/** Matches the placeholders `<name>`, `<<NAME>>` and `{{ name }}`. */
+/** Matches the placeholders `<name>` in any script, `<<NAME>>` and `{{ name }}`. */
 export const PLACEHOLDER: RegExp =
-  /<<[\w-]+>>|(?<!<)<[A-Za-z/](?:[\w ./:@'-]*[\w/])?>|\{\{ ?(?!end|else)[A-Za-z][\w-]* ?\}\}/g;
+  /<<[\w-]+>>|(?<!<)<[A-Za-z/](?:[\w ./:@'-]*[\w/])?>|(?<!<)<(?=[^<>\n]*[^ -~\t\n])[^\s<>][^<>\n#]*>|\{\{ ?(?!end|else)[A-Za-z][\w-]* ?\}\}/g;
 
 /** Matches shell prompts: `$ `, `host$ `, `host $ `, `user@host:~# `, `[user@host dir]# `, `sh-4.4# `. */
 const SHELL_PROMPT =

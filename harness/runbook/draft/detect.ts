@@ -53,18 +53,25 @@ export function detect(text: string): {
         sign === undefined ? "nothing in the runbook says otherwise" : `the runbook has "${sign.exec(text)?.[0]}"`,
     };
   };
+  // Prose also mentions what not to do, and what other programs do.
+  const code = text.replaceAll(/(?<!`)`[^`\n]+`(?!`)/g, "");
   return {
     platform: first("etcd", [
       ["microk8s", /\bmicrok8s[ .]/],
-      ["etcd", /\bsystemctl (?:start|stop|restart) etcd\b|\bservice etcd \w+/],
+      ["etcd", /\bsystemctl (?:start|stop|restart) etcd(?![\w-])|\bservice etcd \w+/],
       ["kind", /\/etc\/kubernetes\/manifests|\bkubeadm /],
       ["rke", /\brke (?:up|etcd)|\bdocker (?:stop|start|exec) etcd\b/],
     ] as const),
     fault: first<(typeof FAULTS)[number]>("quorum-loss", [
-      ["quorum-loss", /force.new.cluster/i],
+      [
+        "quorum-loss",
+        /force.new.cluster/i.test(code) || !code.includes("snapshot restore") ? /force.new.cluster/i : /(?!)/,
+      ],
       // A snapshot that the recovery itself takes comes from a member that is left.
       [
-        /^#.*\b(?:back ?up|nightly)/im.test(text) || !text.includes("snapshot save") ? "restore" : "quorum-loss",
+        /^#.*\b(?:back ?up|nightly|snapshotting)/im.test(text) || !code.includes("snapshot save")
+          ? "restore"
+          : "quorum-loss",
         /snapshot restore/,
       ],
       ["one-member", /member remove/],

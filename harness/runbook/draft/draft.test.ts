@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
 import { parsePlan, resolvePlan, type RunEnv } from "../index.ts";
-import { draftPlan, findEtcdCalls, lint } from "./index.ts";
+import { detect, draftPlan, findEtcdCalls, lint } from "./index.ts";
 
 const ENV: RunEnv = {
   nodes: ["n1", "n2", "n3"],
@@ -26,6 +26,8 @@ test.each([
   ["The command must fail:", { expect: "failure" }],
   ["**Never** run this:", { on: "?" }],
   [`Log in:${sh("ssh etcd-1")}Stop the member of cluster2:`, { on: "same shell" }],
+  [`# R\n## Restore\n### Log in${sh("ssh etcd-1")}### Clean`, { on: "same shell" }],
+  ["D1/D2 决策后：", { on: "the node" }],
 ])("the block after %j is drafted with %j", (words, fields) =>
   expect(draft(words + sh("rm a")).steps?.at(-1)).toMatchObject(fields),
 );
@@ -48,6 +50,40 @@ test("output is skipped, a tab is asked about, and a rollback is set aside", () 
   expect(skip).toEqual({ "R > old": "?", Rollback: "not part of the recovery" });
   expect(steps).toMatchObject([{ block: "rm new" }, { skip: "sample output" }]);
 });
+
+test("of two ways to restore, the whole one is followed; routine checks are set aside", () => {
+  const restore = "etcdutl snapshot restore a.db";
+  const text = `# R\n## 1. Routine checks${sh("ls")}## 2. Simple${sh(restore)}## 3. Whole${sh(`${restore}\nsystemctl start etcd`)}`;
+  expect(draft(text)).toMatchObject({
+    skip: { "1. Routine checks": "not part of the recovery", "2. Simple": "?" },
+    before: [{ snapshot: "a.db" }],
+  });
+});
+
+test.each([
+  ["Copy it to each member:", "scp a $HOST:", { run: "?" }],
+  ["Start them:", "etcd --name m1 &\netcd --name m2 &", { on: "m2" }],
+  ["On each node, look:", "ssh n1 ls\nssh n2 ls", { on: "workstation" }],
+  [`${sh("kubectl get a")}Then:`, "rm -r /var/lib/etcd", { on: "the node" }],
+])("after %j, the last entry for %j has %j", (words, commands, fields) =>
+  expect(draft(words + sh(commands)).steps?.at(-1)).toMatchObject(fields),
+);
+
+test.each([
+  [
+    sh("systemctl start etcd-backup.service\nmv /etc/kubernetes/manifests/a b\netcdutl snapshot restore a"),
+    "kind",
+    "restore",
+  ],
+  [
+    `Do not use \`--force-new-cluster\`. A job runs \`snapshot save\`.${sh("etcdutl snapshot restore a")}`,
+    "etcd",
+    "restore",
+  ],
+  ["Add `force-new-cluster: true`, and run `member remove`.", "etcd", "quorum-loss"],
+])("%j is for %s and %s", (text, platform, fault) =>
+  expect(detect(text)).toMatchObject({ platform: { name: platform }, fault: { name: fault } }),
+);
 
 const RESTORE = "etcdutl snapshot restore a.db --initial-cluster a=b --bump-revision 9";
 

@@ -11,6 +11,7 @@ import { suggestMachine } from "./machines.ts";
 const SUGGESTED_VALUES = [
   [/^http:\/\/$/, "https://"],
   [/^\.\w/, ""],
+  [/^\W*(?:priv(?:ate)?|ssh)[_-]?key\W*$/i, "/root/.ssh/id_ed25519"],
   [/^\/.*\bca\.(?:crt|pem)$/, "/etc/etcd/pki/ca.crt"],
   [/^\/.*key(?:\.pem)?$/, "/etc/etcd/pki/client.key"],
   [/^\/.*\.(?:crt|pem)$/, "/etc/etcd/pki/client.crt"],
@@ -47,6 +48,15 @@ export function draftPlan(
     );
     const byPlace = inserts?.toReversed().toSorted((a, b) => Number(b.after?.[1] ?? -1) - Number(a.after?.[1] ?? -1));
     for (const question of [...(byPlace ?? []), ...(others ?? [])]) answer(question, draft);
+    // Where the drill does not list its files, nothing asks for the backup.
+    const code = passages.flatMap(({ kind, text }) => (kind === "code" ? text : [])).join("\n");
+    if (
+      source.planText === null &&
+      env?.files === undefined &&
+      /snapshot restore/.test(code) &&
+      !/snapshot save|snap\/db/.test(code)
+    )
+      answer({ about: "backup", line: 1, message: "", subject: code }, draft);
     if (format(document) === current.planText) break;
   }
   return format(document);
@@ -191,6 +201,8 @@ function answer({ about, after = [], line, message, subject = "" }: Question, dr
     const isUnknown =
       OWN_VARIABLE.test(subject) ||
       (suggestion === "$FAILED_MEMBER_ID" && env?.roles.recovery.includes("failed") === false);
+    if (own === "root" && source.text.includes(`/home/${subject}`))
+      setNew(document, ["values", `/home/${subject}`], "/root");
     setNew(document, ["values", subject], isUnknown ? UNANSWERED : (suggestion ?? UNANSWERED));
   } else if (about === "command") {
     const command = block?.commands.find((candidate) => candidate.line === line);

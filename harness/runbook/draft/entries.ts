@@ -11,7 +11,12 @@ const RECOVERY = /\b(?:restor|recover|procedure|replac|rebuild)/i;
 const BACKUP = /\b(?:back(?:ing)? ?ups?|snapshot(?:s|ting)?)\b/i;
 const ASIDE =
   /\b(?:roll(?:ing)? ?back|undo|troubleshoot|test(?:ing|s)?\b|drill|related|references?|see also|monitor|automat|schedul|storage|retention|if\b.*(?:fails?|wrong|not|n't))/i;
-const REMOTE = /^(?:\w+=\$\(|cat <<.*\| *)?(?:sudo )?(?:kubectl|oc|d8 k|helm|ssh|scp) |^(?:export )?\w+=[^\s(]*$/;
+/** Unlike ASIDE, these are no steps even if they have a number. */
+const BACKGROUND = /\b(?:routine|monthly|weekly|how \w+ works?|where \w+ \w+ are|check the backups|traps|caveats)\b/i;
+const STARTS_ETCD = /systemctl (?:re)?start etcd(?![\w-])|^\W*etcd \\|\bmv \S+ \/etc\/kubernetes\/manifests\/?$/m;
+const NEEDS_A_NODE =
+  /^(?!ssh |scp |kubectl).*(?:\/var\/lib\/etcd|\/etc\/(?:kubernetes|etcd)\/(?!pki|etcdctl)|\b(?:systemctl|crictl) )/;
+const REMOTE = /^(?:\w+=\$\(|cat <<.*\| *)?(?:sudo )?(?:kubectl[\w-]*|oc|d8 k|helm|ssh|scp) |^(?:export )?\w+=[^\s(]*$/;
 const QUERY = /^(?:sudo )?(?:systemctl status|pgrep|pidof|journalctl)\b[^;&]*$/;
 const READ_ONLY =
   /^(?:\w+=\S* |sudo (?:-E )?)*(?:source|export|ls|df|du|cat|journalctl|systemctl (?:status|is-\w+)|kubectl\b.* (?:get|describe|logs)|etcd[cu]tl\b.* (?:endpoint \w+|member list|alarm list|snapshot status))\b[^;&>]*$/s;
@@ -34,14 +39,26 @@ export function chooseSections(
   const topologies = [/\bsingle|\bone[- ](?:node|member)/i, /\bHA\b|multi|high.avail/i];
   const hasBoth = topologies.every((topology) => blocks.some((block) => topology.test(pathOf(block).join())));
   const skip: Record<string, string> = {};
+  // If one section restores and starts etcd by itself, the others that restore are alternatives to it.
+  const textOf = (path: string): string =>
+    blocks.flatMap((block) => (pathOf(block).join() === path ? block.text : [])).join("\n");
+  const paths = blocks.map((block) => pathOf(block).join()).filter((path) => textOf(path).includes("snapshot restore"));
+  const whole = hasBoth ? undefined : paths.find((path) => STARTS_ETCD.test(textOf(path)));
+  const isAlternative = (path: readonly string[]): boolean =>
+    whole !== undefined &&
+    !`${whole},`.startsWith(`${path.join()},`) &&
+    !path.join().startsWith(whole) &&
+    (paths.includes(path.join()) ||
+      /^[\d. ]*(?:restor(?:e|ing)(?::| on| with| from)|repairing)/i.test(path.at(-1) ?? ""));
   for (const passage of passages) {
     const path = pathOf(passage);
-    const aside = path.find((name) => ASIDE.test(name) && !/^\W*(?:step )?\d/i.test(name));
+    const aside = path.find((name) => BACKGROUND.test(name) || (ASIDE.test(name) && !/^\W*(?:step )?\d/i.test(name)));
     const otherTopology = hasBoth ? path.find((name) => topologies[isSingle ? 1 : 0]?.test(name)) : undefined;
     const isOtherBackup =
       passage.kind === "code" && isBackup(passage) && (otherBackups.length > 0 || path.at(-1) !== backup);
     if (aside !== undefined) skip[aside] = "not part of the recovery";
     else if (otherTopology !== undefined) skip[otherTopology] = "for another kind of cluster";
+    else if (isAlternative(path)) skip[path.at(-1) ?? ""] = UNANSWERED;
     else if (isOtherBackup)
       skip[path.find((name) => BACKUP.test(name)) ?? ""] = "not the backup that the drill restores";
   }
@@ -73,12 +90,16 @@ export function guessEntries(passages: readonly Passage[]): ReadonlyMap<Passage,
       first?.text.startsWith("ssh ") === true && shellsAfter({ command: first.text, shells: [] }).length > 0;
     const staysInShell =
       named === undefined &&
-      isSameSection &&
+      (isSameSection || (!isRemote && headings.length > 2 && last?.passage.headings[1] === headings[1])) &&
       (last?.shells.length ?? 0) > 0 &&
       !isLogin &&
       !/\bexit\b/i.test(prose.join());
     const inherited = (isSameSection ? last?.on : undefined) ?? findMachine(headings.toReversed());
-    const on = isLogin ? "workstation" : (named ?? inherited ?? (isRemote ? "workstation" : (last?.on ?? "the node")));
+    const reachesHosts = commands.length > 0 && commands.every((command) => /^(?:ssh|scp) /.test(command.text));
+    const isFromOutside = isLogin || (reachesHosts && /^(?:all|each|every|an?) /.test(named ?? ""));
+    const guess = inherited ?? (isRemote ? "workstation" : last?.on);
+    const isWrongPlace = guess === "workstation" && commands.some((command) => NEEDS_A_NODE.test(command.text));
+    const on = isFromOutside ? "workstation" : (named ?? (isWrongPlace ? undefined : guess) ?? "the node");
     if (kind === "text") {
       const step = findProseStep(
         passage,
@@ -113,6 +134,7 @@ function headingOf({ headings, tab }: Passage): string | undefined {
 }
 
 function machineOfCommand({ comment, host, text }: Command): string | undefined {
+  if (/^ssh \S+ ./.test(text)) return host ?? undefined;
   return host ?? findMachine([comment, /\s# (.*)$/.exec(text)?.[1] ?? ""]);
 }
 
@@ -138,9 +160,12 @@ function blockEntries({ commands, info = "", text }: Passage, on: string, leadIn
     /systemctl (?:re)?start etcd/.test(text) &&
     /^(?:all|each|every|both)\b|,/.test(on) &&
     !/one (?:at a time|by one|after)/i.test(leadIn);
+  // A block may spell out one command for each member.
+  const names = commands.map((command) => /--name[= ]([a-z][\w.-]*\d)\s/.exec(command.text)?.[1]);
+  const memberNames = names.length > 1 && new Set(names.filter(Boolean)).size === names.length ? names : [];
   const entry: Entry = {
     block,
-    on,
+    on: memberNames[0] ?? on,
     ...((/at the same time|simultaneous|in parallel/i.test(leadIn) || (isStart && !/ restart /.test(text))) && {
       parallel: "machines",
     }),
@@ -149,12 +174,15 @@ function blockEntries({ commands, info = "", text }: Passage, on: string, leadIn
     ) && { expect: "failure" }),
     ...(commands.every((command) => READ_ONLY.test(command.text.replaceAll("\\\n", " "))) && { readOnly: true }),
   };
-  let current = on;
+  let current = entry.on;
   const overrides = commands.flatMap((command, index): readonly Entry[] => {
-    const machine = index === 0 ? undefined : machineOfCommand(command);
+    const machine = index === 0 ? undefined : (memberNames[index] ?? machineOfCommand(command));
     const fields = {
       ...(machine !== undefined && machine !== current && { on: (current = machine) }),
       ...(NOT_ALWAYS.test(command.comment) && { skip: "an alternative to the command before it" }),
+      ...(/^scp /.test(command.text) &&
+        commands.length === 1 &&
+        /\bto (?:each|every|all)\b/i.test(sentence) && { run: UNANSWERED }),
       ...(QUERY.test(command.text) && entry.expect === undefined && { mayFail: true }),
     };
     return Object.keys(fields).length === 0 ? [] : [{ command: quoteOf(command, commands, "on" in fields), ...fields }];
@@ -168,6 +196,7 @@ export function quoteOf(command: Command, commands: readonly Command[], prefersC
     prefersComment ? command.comment : "",
     shortQuote(command.text),
     shortQuote(command.text, 8),
+    /--name[= ]\S+/.exec(command.text)?.[0] ?? "",
     command.comment,
   ];
   const isUnique = (quote: string): boolean =>
@@ -177,7 +206,7 @@ export function quoteOf(command: Command, commands: readonly Command[], prefersC
 
 /** The first words, without a leading `sudo`. */
 export function shortQuote(text: string, words = 4): string {
-  const line = stripMarkup(text.trim().split("\n")[0] ?? "").replace(/^(?:sudo |ETCDCTL_API=3 )+/, "");
+  const line = stripMarkup(text.trim().split("\n")[0] ?? "").replace(/^(?:sudo (?!-|su\b)|ETCDCTL_API=3 )+/, "");
   return line
     .split(" ")
     .slice(0, words)

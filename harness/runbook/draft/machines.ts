@@ -17,7 +17,8 @@ export function findMachine(texts: readonly string[]): string | undefined {
   for (const sentence of texts.flatMap((text) => sentencesOf(text).toReversed())) {
     const [, hosts, phrase, label] = /^(?:do not|don't|never)\b/i.test(sentence) ? [] : (PLACE.exec(sentence) ?? []);
     const words = (hosts ?? label)?.split(new RegExp(AND)).join(", ") ?? phrase?.replaceAll(",", "");
-    if (words !== undefined) return words;
+    // `D1` and `P2` are labels of decisions and priorities.
+    if (words !== undefined && !/^[A-Z]\d\b/.test(label ?? "")) return words;
   }
   return undefined;
 }

@@ -4,7 +4,7 @@ import { excerpt, sentencesOf, stripMarkup, type Passage } from "../passages.ts"
 
 const LEAD_IN = String.raw`(?:^|[;:] )(?:(?:then|next|now|first|finally|also|again|afterwards|please|make sure(?: that)?(?: you)?|don't forget to|you (?:must|should|need to|can)),? |(?:on|after|once|when|in) [^,]+, )*`;
 const VERB = String.raw`(?:edit|change|modify|open|add|put|write|append|remove|set|update|delete|increase|copy|move|stop|start|restart|reboot|repeat|do the same|likewise|replace|restore|create|provision|wipe|wait|sleep|run|execute|clean|clear|empty|purge|(?:dis|en)able|turn|comment|rename|kill|shut|compact|form|work out)\b`;
-const INSTRUCTION = new RegExp(LEAD_IN + VERB, "i");
+const INSTRUCTION = new RegExp(`${LEAD_IN}${VERB}(?! is )`, "i");
 const EDIT = new RegExp(String.raw`${LEAD_IN}(?:edit|open)\b`, "i");
 const TIMED_WAIT = /\b(?:wait|give it|sleep)\b[^,.]*(?:\b(?:seconds?|minutes?)|\d ?(?:s|min))\b/i;
 const INLINE_COMMAND = new RegExp(
